@@ -7,6 +7,8 @@
 #include <rocksdb/listener.h>
 
 #include <algorithm>
+#include <array>
+#include <cstdio>
 #include <cstdlib>
 #include <set>
 
@@ -121,6 +123,24 @@ class CompactionOutput final : public rocksdb::FSWritableFileOwnerWrapper {
   bool is_full() const { return room_.free() < room_.flush_reserve(); }
   static rocksdb::IOStatus refusal() { return rocksdb::IOStatus::NoSpace("what is left is kept for the log"); }
   const Room& room_;
+};
+
+// Passes RocksDB's warnings on to the node's log. RocksDB 7.8 must not write its own file LOG: if
+// one line finds the disk full, the next one fails an assertion and ends the process.
+class Warnings final : public rocksdb::Logger {
+ public:
+  explicit Warnings(const Hooks::Parts& parts) : Logger(rocksdb::WARN_LEVEL), parts_(parts) {}
+  void LogHeader(const char*, va_list) override {}  // the options, at every start
+  using Logger::Logv;
+  __attribute__((format(printf, 2, 0))) void Logv(const char* format, va_list arguments) override {
+    std::array<char, line_bytes_max> line{};
+    std::vsnprintf(line.data(), line.size(), format, arguments);
+    LOG_WARN(parts_.log, "engine.rocksdb", "{}", parts_.directory.readable(line.data()));
+  }
+
+ private:
+  static constexpr std::size_t line_bytes_max = 512;
+  const Hooks::Parts parts_;
 };
 
 std::shared_ptr<rocksdb::FileSystem> make_disk(DiskFaults* faults) {
@@ -287,6 +307,7 @@ Hooks::~Hooks() = default;
 void Hooks::install(rocksdb::DBOptions& options) {
   options.listeners.push_back(listener_);
   options.env = env_.get();
+  options.info_log = std::make_shared<Warnings>(listener_->parts());
 }
 void Hooks::begin(rocksdb::DB& db, const std::vector<rocksdb::ColumnFamilyHandle*>& handles) {
   listener_->begin(db, handles);

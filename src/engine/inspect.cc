@@ -141,7 +141,6 @@ Result<Findings> inspect(const Options& options, std::uint64_t recorded) {
   // Skip damaged records, to see what follows them. The batch numbers show what is missing.
   db_options.wal_recovery_mode = rocksdb::WALRecoveryMode::kSkipAnyCorruptedRecords;
   db_options.wal_filter = &filter;
-  db_options.info_log_level = rocksdb::FATAL_LEVEL;
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
   for (const auto& name : names) families.emplace_back(name, default_family_options());
   std::vector<rocksdb::ColumnFamilyHandle*> handles;

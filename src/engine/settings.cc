@@ -52,10 +52,8 @@ rocksdb::DBOptions database_options(const Options& options) {
   db.max_total_wal_size = options.wal_bytes_max;
   db.max_background_jobs = 2;
   db.bytes_per_sync = limits::mebi;
-  db.keep_log_file_num = 2;
   // The sync record needs a new hash of the manifest after each change.
   db.max_manifest_file_size = 4 * limits::mebi;
-  db.info_log_level = rocksdb::WARN_LEVEL;
   db.dump_malloc_stats = false;
   db.stats_dump_period_sec = 0;
   // Flush all families together, so that the marker in the tables holds for every table: the log

@@ -262,6 +262,15 @@ TEST_F(FullDisk, IsSharedByStoresThatFillItTogether) {
   for (Tenant& store : stores_) EXPECT_TRUE(store.gets_room());
 }
 
+// RocksDB 7.8 ends the process after it has failed to write to its file LOG.
+TEST_F(FullDisk, MeetsNoLogFileOfRocksDb) {
+  Tenant& store = add();
+  ASSERT_TRUE(store.write());
+  store.close();
+  store.start();
+  EXPECT_FALSE(std::filesystem::exists(root_ / "0" / "LOG"));
+}
+
 // Another program takes all the space that is left. Writes must wait until there is room again, and
 // the store must not fail.
 TEST_F(FullDisk, WaitsWhileOthersFillTheDisk) {
