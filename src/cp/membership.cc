@@ -107,7 +107,8 @@ void MembershipReconciler::observe(const topology::View& view, Time now) {
     next_ask_ = now;
   }
   const NodeId preferred = spec_ && !spec_->voters.empty() ? spec_->voters.front() : NodeId();
-  const bool is_able = preferred != NodeId() && view.reaches(preferred) && !view.full.contains(preferred);
+  const bool is_able = preferred != NodeId() && view.reaches(preferred) && !view.full.contains(preferred) &&
+                       !view.worse_connected.contains(preferred);
   if (preferred != preferred_ || !is_able) preferred_since_ = is_able ? now : Time::max();
   if (is_able && preferred_since_ == Time::max()) preferred_since_ = now;
   preferred_ = preferred;

@@ -50,9 +50,10 @@ class MembershipReconciler {
     // How often a replica that the map leaves out asks whether its group has removed it.
     Duration ask_interval = std::chrono::seconds(1);
     // To spread the leaders over the nodes, leadership moves to the group's preferred leader, the
-    // first voter of its spec. That node must have been reachable and had room on its disk, and the
-    // group must have been without an election, for `calm`. The pause before each further attempt
-    // doubles, up to spread_pause_max.
+    // first voter of its spec. For `calm`, the group must have been without an election, and that
+    // node must have been able to lead: reachable, with room on its disk, and in touch with every
+    // member that this node reaches. The pause before each further attempt doubles, up to
+    // spread_pause_max.
     Duration calm = spread_after_default;
     Duration spread_pause_max = std::chrono::minutes(10);
   };
@@ -87,7 +88,7 @@ class MembershipReconciler {
   std::vector<NodeId> owners_;
   MapEpoch epoch_;
   NodeId preferred_;
-  // The preferred leader has been reachable, and its disk had room, without a break since then.
+  // The preferred leader has been able to lead without a break since then.
   Time preferred_since_ = Time::max();
   Time elected_{};
   Time next_check_{};

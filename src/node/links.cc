@@ -105,6 +105,7 @@ void Node::on_node_message(env::ConnectionId connection, NodeId from, const Byte
       ack.settled = report.settled;
       ack.full = env_.storage.pressure() == env::Pressure::disk_full;
     }
+    if (peers_.protocol(connection) >= 3) ack.unreached = liveness_.unreached();
     loop_.outbox().add(from, env::Lane::control, PartitionId(), wire::encode_message(ack));
     loop_.schedule_round();
   } else if (auto* ack = std::get_if<wire::PingAck>(&*decoded)) {

@@ -1,5 +1,8 @@
 #include "node/liveness.h"
 
+#include <algorithm>
+#include <iterator>
+
 #include "base/limits.h"
 
 namespace rift::node {
@@ -12,13 +15,31 @@ Liveness::Liveness(const StampTime::Start& start, const causal::Stamper& stamper
       stamp_time_(start) {}
 
 void Liveness::set_members(const topology::Catalog& map) {
-  std::vector<NodeId> members;
+  members_.clear();
   for (const auto& [node, member] : map.members) {
-    if (member.state != topology::MemberState::lost) members.push_back(node);
+    if (member.state != topology::MemberState::lost) members_.push_back(node);
   }
-  detector_.set_members(members);
-  clock_watch_.set_members(members);
-  stamp_time_.set_members(members);
+  detector_.set_members(members_);
+  clock_watch_.set_members(members_);
+  stamp_time_.set_members(members_);
+  std::erase_if(unreached_by_, [&map](const auto& entry) { return !map.members.contains(entry.first); });
+}
+
+std::vector<NodeId> Liveness::unreached() const {
+  const std::vector<NodeId> reached = detector_.reachable();
+  std::vector<NodeId> others;
+  std::set_difference(members_.begin(), members_.end(), reached.begin(), reached.end(), std::back_inserter(others));
+  return others;
+}
+
+std::set<NodeId> Liveness::worse_connected() const {
+  const std::vector<NodeId> reached = detector_.reachable();
+  const auto is_reached = [&reached](NodeId node) { return std::binary_search(reached.begin(), reached.end(), node); };
+  std::set<NodeId> worse;
+  for (const auto& [peer, unreached] : unreached_by_) {
+    if (std::any_of(unreached.begin(), unreached.end(), is_reached)) worse.insert(peer);
+  }
+  return worse;
 }
 
 topology::View Liveness::view(std::shared_ptr<const topology::Catalog> map) const {
@@ -26,6 +47,7 @@ topology::View Liveness::view(std::shared_ptr<const topology::Catalog> map) cons
           .self = self_,
           .reachable = detector_.reachable(),
           .full = full_,
+          .worse_connected = worse_connected(),
           .clock_skew = clock_watch_.verdict(),
           .stamp_lead = stamp_time_.lead()};
 }
@@ -44,7 +66,8 @@ bool Liveness::on_ack(NodeId from, const wire::PingAck& ack, const Now& now) {
     stamp_time_.note(clock, {.reached = ack.reached, .settled = ack.settled}, now);
   }
   const bool room_changed = ack.full ? full_.insert(from).second : full_.erase(from) > 0;
-  return judge_clocks(now) || heard.changed || room_changed;
+  const bool reach_changed = std::exchange(unreached_by_[from], ack.unreached) != ack.unreached;
+  return judge_clocks(now) || heard.changed || room_changed || reach_changed;
 }
 
 bool Liveness::judge_clocks(const Now& now) {

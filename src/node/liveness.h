@@ -1,8 +1,9 @@
-// What pings tell this node: which members answer, whose disk is full, and whether the clocks
-// agree. Node sends the pings, passes in the answers, and publishes view() when it has changed.
-// Used on the shard's thread.
+// What pings tell this node: which members answer, whom those reach, whose disk is full, and
+// whether the clocks agree. Node sends the pings, passes in the answers, and publishes view() when
+// it has changed. Used on the shard's thread.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <set>
 
@@ -24,6 +25,7 @@ class Liveness {
   topology::View view(std::shared_ptr<const topology::Catalog> map) const;
   const std::optional<topology::ClockSkew>& clock_skew() const { return clock_watch_.verdict(); }
   Duration reachable_age(Time now) const { return detector_.reachable_age(now); }
+  std::vector<NodeId> unreached() const;  // the members that do not answer
 
   // Returns the pings to send, and whether view() has changed. Call it at next_ping().
   FailureDetector::Ticked ping(const Now& now);
@@ -39,13 +41,17 @@ class Liveness {
 
  private:
   bool judge_clocks(const Now& now);
+  std::set<NodeId> worse_connected() const;
 
   NodeId self_;
   const causal::Stamper& stamper_;
   FailureDetector detector_;
   ClockWatch clock_watch_;
   StampTime stamp_time_;
+  std::vector<NodeId> members_;
   std::set<NodeId> full_;  // peers without disk space for puts
+  // By peer: the members that it did not reach at its last answer.
+  std::map<NodeId, std::vector<NodeId>> unreached_by_;
 };
 
 }  // namespace rift::node

@@ -12,6 +12,7 @@ namespace rift::node {
 
 namespace {
 
+constexpr std::uint32_t protocol_of_eras = 2;
 constexpr Duration refusal_pause_min = std::chrono::minutes(1);
 constexpr Duration refusal_pause_max = std::chrono::hours(1);
 
@@ -111,7 +112,7 @@ std::uint32_t Peers::protocol(env::ConnectionId connection) const {
 bool Peers::has_older(const topology::Catalog& catalog) const {
   return std::any_of(protocols_.begin(), protocols_.end(), [&](const auto& announced) {
     const topology::Member* member = catalog.member(announced.first);
-    return member != nullptr && member->state != topology::MemberState::lost && announced.second < protocol_newest;
+    return member != nullptr && member->state != topology::MemberState::lost && announced.second < protocol_of_eras;
   });
 }
 

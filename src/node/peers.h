@@ -20,8 +20,8 @@ namespace rift::node {
 // Every node speaks wire::protocol_version. This one also speaks the later versions, up to
 // protocol_newest. A receiver drops a whole message if it has an unknown field, so a new field
 // needs a new version, and is left out for older nodes. Version 2 adds times and a full disk to
-// PingAck, and eras (topology::Partition::era) to the map.
-constexpr std::uint32_t protocol_newest = 2;
+// PingAck, and eras (topology::Partition::era) to the map. Version 3 adds PingAck::unreached.
+constexpr std::uint32_t protocol_newest = 3;
 
 class Peers {
  public:
@@ -60,8 +60,8 @@ class Peers {
   // The newest protocol that both ends of the connection speak.
   std::uint32_t protocol(env::ConnectionId connection) const;
   // Ask this before the map gets eras, which older members cannot read. True if a member last
-  // connected with an older protocol than this node's. A member that has not connected since this
-  // node's start counts as up to date: otherwise one that is down would keep eras out of the map.
+  // connected with protocol version 1. A member that has not connected since this node's start
+  // counts as up to date: otherwise one that is down would keep eras out of the map.
   bool has_older(const topology::Catalog& catalog) const;
   // The peer at the other end, if `catalog` names it with the disk that it has shown. If a later
   // map names it again, it is heard again.

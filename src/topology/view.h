@@ -46,6 +46,8 @@ struct View {
   NodeId self;
   std::vector<NodeId> reachable;  // sorted; self included
   std::set<NodeId> full = {};     // other nodes whose disks have no room for puts
+  // Other nodes that do not reach every member which this node reaches.
+  std::set<NodeId> worse_connected = {};
   std::optional<ClockSkew> clock_skew = std::nullopt;
   // Set while the members' wall clocks are behind the stamps.
   std::optional<StampLead> stamp_lead = std::nullopt;

@@ -101,6 +101,8 @@ struct PingAck {
   WallTime reached{};    // the answering node's time for stamps (node/stamp_time.h)
   bool settled = false;  // it has compared that time with a majority
   bool full = false;     // its disk has no room for puts
+  // The members that do not answer its pings. Since protocol version 3.
+  std::vector<NodeId> unreached{};
   friend bool operator==(const PingAck&, const PingAck&) = default;
 };
 void fields(auto& io, Is<PingAck> auto& m) {
@@ -110,6 +112,7 @@ void fields(auto& io, Is<PingAck> auto& m) {
   io.scalar(4, m.reached);
   io.scalar(5, m.settled);
   io.scalar(6, m.full);
+  io.packed(7, m.unreached);
 }
 
 using NodeMessage = std::variant<Forward, ForwardReply, MapPull, MapPush, Ping, PingAck>;

@@ -192,6 +192,35 @@ TEST_F(SetBack, T02TheOddOneIsStillRefused) {
 }
 
 // Three nodes with 100 ms and 100 Mbit/s between them.
+class Bridge : public Story {
+ protected:
+  Bridge() : Story({.nodes = 3, .network = {}, .disk = {}}) {
+    MUST(cluster_.create_keyspace({.name = "bank", .mode = Mode::cp}));
+  }
+  bool leads_within(NodeId node, Duration limit) {
+    return cluster_.wait([&] { return cluster_.leader_of("bank") == node; }, limit);
+  }
+};
+
+TEST_F(Bridge, TheLeaderInItsMiddleStaysUntilThePreferredNodeReachesEverybody) {
+  const NodeId preferred = cluster_.owners("bank").front();
+  ASSERT_TRUE(leads_within(preferred, seconds(30)));
+  crash(preferred, SimDisk::Crash::kill);
+  ASSERT_TRUE(cluster_.wait([&] { return cluster_.leader_of("bank").value_or(preferred) != preferred; }, seconds(10)));
+  const NodeId middle = *cluster_.leader_of("bank");
+  const NodeId other_end(1 + 2 + 3 - preferred.value() - middle.value());
+  cluster_.split({{preferred}, {other_end}});
+  MUST(cluster_.restart(preferred));
+
+  EXPECT_FALSE(leads_within(preferred, seconds(60)));
+  for (const NodeId node : cluster_.ids()) {
+    const auto written = put(node, "bank", "k", Bytes("v"));
+    EXPECT_TRUE(written && written->outcome == Outcome::done) << to_string(node);
+  }
+  cluster_.heal();
+  EXPECT_TRUE(leads_within(preferred, seconds(20)));
+}
+
 class Far : public Story {
  protected:
   static constexpr std::uint64_t bytes_per_second = 100'000'000 / 8;

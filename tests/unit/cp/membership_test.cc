@@ -156,11 +156,12 @@ struct Spread {
     see(nodes({1, 2, 3}));
     stewardship.elected(now);
   }
-  void see(Nodes reachable, std::set<NodeId> full = {}) {
+  void see(Nodes reachable, std::set<NodeId> full = {}, std::set<NodeId> worse_connected = {}) {
     stewardship.observe(topology::View{.catalog = std::make_shared<const topology::Catalog>(catalog),
                                        .self = NodeId(1),
                                        .reachable = std::move(reachable),
-                                       .full = std::move(full)},
+                                       .full = std::move(full),
+                                       .worse_connected = std::move(worse_connected)},
                         now);
   }
   // n1 leads, n2 is preferred.
@@ -197,6 +198,16 @@ TEST(MembershipReconciler, NotToOneWhoHasOnlyJustComeBack) {
   spread.see(nodes({1, 2, 3}));
   EXPECT_EQ(spread.after(milliseconds(9999)), std::nullopt);
   spread.see(nodes({1, 2}));  // another node becomes unreachable, which does not matter here
+  EXPECT_EQ(spread.after(milliseconds(1)), NodeId(2));
+}
+
+// The clients of the nodes that it does not reach would be refused.
+TEST(MembershipReconciler, NotToOneWhoIsWorseConnected) {
+  Spread spread;
+  spread.see(nodes({1, 2, 3}), {}, {NodeId(2), NodeId(3)});
+  EXPECT_EQ(spread.after(seconds(60)), std::nullopt);
+  spread.see(nodes({1, 2, 3}));
+  EXPECT_EQ(spread.after(milliseconds(9999)), std::nullopt);
   EXPECT_EQ(spread.after(milliseconds(1)), NodeId(2));
 }
 
