@@ -61,7 +61,7 @@ SideAvailability availability_of(std::span<const Operation> operations, std::str
     answers.push_back(op.complete);
     const Duration took = op.complete - timeline.cut;
     if (!found.first_success || took < *found.first_success) found.first_success = took;
-    if (op.invoke <= timeline.cut + options.last_words) continue;
+    if (!timeline.is_apart(op.node, op.invoke - options.last_words - Duration(1), op.complete)) continue;
     ++found.late_done;
     if (found.late_done_witness.size() < witness_max) found.late_done_witness.push_back(op.index);
   }

@@ -44,6 +44,18 @@ const Operation* find_write(const ObjectKey& object, const Operation& read, Time
   return found == object.operations.end() ? nullptr : *found;
 }
 
+// Apart from its absences, which time may explain, the key is a register.
+KeyFinding check_values(const ObjectKey& object) {
+  std::vector<Operation> kept;
+  for (const Operation* op : object.operations) {
+    const bool saw_absence = op->kind == Kind::read ? !op->value : op->has_seen && !op->seen;
+    if (saw_absence) continue;
+    Operation& copy = kept.emplace_back(*op);
+    if (copy.kind == Kind::cas && !copy.expected && copy.outcome != Outcome::not_done) copy.kind = Kind::write;
+  }
+  return check_key(joined({}, kept));
+}
+
 }  // namespace
 
 KeyFinding check_expiry(const ObjectKey& object) {
@@ -82,7 +94,7 @@ KeyFinding check_expiry(const ObjectKey& object) {
       return violated(object.key, fmt::format("{} found {} long after its time", describe(read), describe(write)),
                       {&write, &read});
   }
-  return {};
+  return check_values(object);
 }
 
 }  // namespace rift::chaos::check

@@ -38,12 +38,12 @@ std::vector<ForeignValue> find_foreign_values(std::span<const Operation> operati
       if (is_foreign) foreign.push_back(foreign_value(key, all[i]->value, ops));
     }
   }
+  // The accounts of a wallet are keys of their own, which begin with its name.
+  const auto is_account = [&wallets](std::string_view key) {
+    return std::any_of(wallets.begin(), wallets.end(), [key](std::string_view name) { return key.starts_with(name); });
+  };
   for (const auto& [key, versions] : final_state) {
-    // The accounts of a wallet are keys of their own, which begin with its name.
-    const bool is_account = std::any_of(wallets.begin(), wallets.end(), [&](std::string_view wallet) {
-      return std::string_view(key).starts_with(wallet);
-    });
-    if (is_account || known.contains(key)) continue;
+    if (is_account(key) || known.contains(key)) continue;
     for (const Held& held : versions) {
       if (held.value) foreign.push_back(foreign_value(key, held.value, {}));
     }

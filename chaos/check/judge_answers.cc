@@ -6,6 +6,19 @@
 namespace rift::chaos::check {
 namespace {
 
+// Counts the vanished writes whose level and durability had promised that they stay.
+std::size_t count_broken_promises(const LostReport& vanished, const Evidence& evidence, const RowFacts& facts) {
+  if (facts.may_have_forgotten) return 0;
+  const auto is_broken_promise = [&](const Operation& op) {
+    if (!std::binary_search(vanished.lost.begin(), vanished.lost.end(), op.index)) return false;
+    const Level level = op.level == Level::unspecified ? evidence.write_level : op.level;
+    const bool is_one_copy = level == Level::one || level == Level::any;
+    return !is_one_copy || !facts.disk_replaced_by || op.invoke > *facts.disk_replaced_by;
+  };
+  return static_cast<std::size_t>(
+      std::count_if(evidence.operations.begin(), evidence.operations.end(), is_broken_promise));
+}
+
 void judge_ap_answers(Judgement& judgement, const Row& run, const Demands& demands) {
   const SessionReport& sessions = run.sessions;
   judgement.need(demands.sessions == Violation::ignored || sessions.judged > 0, "no session could be judged");
@@ -14,9 +27,6 @@ void judge_ap_answers(Judgement& judgement, const Row& run, const Demands& deman
                                   sessions.unread_writes, sessions.reads_back));
   judgement.violation(demands.sequential_lost, run.sequentially_lost.lost.size(),
                       "acknowledged writes lost to writes that had ended before");
-  judgement.fail_if(!run.measured.vanished.lost.empty(),
-                    "{} acknowledged writes are gone, and nothing newer has taken their place",
-                    run.measured.vanished.lost.size());
   if (!demands.converged_within) return;
   const Convergence& convergence = run.measured.convergence;
   judgement.need(convergence.samples > 0 && convergence.keys > 0, "no samples of the replicas after the heal");
@@ -26,7 +36,8 @@ void judge_ap_answers(Judgement& judgement, const Row& run, const Demands& deman
 
 }  // namespace
 
-void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidence, const Demands& demands) {
+void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidence, const RowFacts& facts,
+                   const Demands& demands) {
   const Measured& measured = run.measured;
   const LinearizabilityReport& order = measured.linearizability;
   const std::string why = order.findings.empty() ? "" : " (" + order.findings.front().reason + ")";
@@ -47,7 +58,7 @@ void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidenc
                  objects.empty() ? "" : objects.back().finding.reason);
   judgement.violation(demands.elements_lost, measured.elements.lost.size(), "acknowledged elements lost");
   judgement.violation(demands.stale, measured.staleness.stale, "stale reads");
-  if (demands.stale_age_min && measured.staleness.stale > 0) {
+  if (demands.stale_age_min) {
     judgement.add(Verdict::not_shown, measured.staleness.worst < *demands.stale_age_min,
                   "the worst stale read was {} old, {} was to be shown", show(measured.staleness.worst),
                   show(demands.stale_age_min));
@@ -57,10 +68,12 @@ void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidenc
                     measured.staleness.phantoms.size());
   judgement.fail_if(!measured.foreign.empty(), "{} values found at the end cannot have been written",
                     measured.foreign.size());
-  const auto back = evidence.mode == Mode::cp ? find_reads_that_go_back(evidence.operations, evidence.keyspace)
-                                              : std::vector<std::uint64_t>{};
-  judgement.fail_if(demands.raft_assumptions_hold && !back.empty(), "the reads of one client went back: operation {}",
-                    back.empty() ? 0 : back.front());
+  const std::size_t gone = count_broken_promises(measured.vanished, evidence, facts);
+  judgement.fail_if(gone > 0, "{} acknowledged writes are gone, and nothing newer has taken their place", gone);
+  if (evidence.mode == Mode::cp && demands.raft_assumptions_hold) {
+    const std::string first = run.reads_back.empty() ? "" : fmt::format(" (operation {})", run.reads_back.front());
+    judgement.violation(demands.sessions, run.reads_back.size(), "the reads of one client went back" + first);
+  }
   // Copies that had too little time to agree are no wrong answer.
   judgement.too_little_if(demands.raft_assumptions_hold && measured.has_digests && !measured.digests_equal,
                           "the replicas differ at the end");

@@ -32,10 +32,13 @@ bool had_its_time(const Operation& op, const Timeline& timeline, Duration timeou
   return !cuts_short(timeline.heal) && std::none_of(timeline.changes.begin(), timeline.changes.end(), cuts_short);
 }
 
-bool was_jammed(const Operation& op, const RowFacts& facts) {
-  return std::any_of(facts.jams.begin(), facts.jams.end(), [&](const Jam& jam) {
-    return jam.node == op.node && op.scheduled < jam.to && op.scheduled + facts.timeout > jam.from;
-  });
+bool was_hindered(const Operation& op, Side side, const RowFacts& facts) {
+  const auto meets = [&](const std::vector<NodeSpan>& spans) {
+    return std::any_of(spans.begin(), spans.end(), [&](const NodeSpan& span) {
+      return span.node == op.node && op.scheduled < span.to && op.scheduled + facts.timeout > span.from;
+    });
+  };
+  return meets(facts.jams) || (side == Side::majority && meets(facts.without_quorum));
 }
 
 bool has_owner_on(const Operation& op, Side side, const Timeline& timeline, const RowFacts& facts) {
@@ -61,9 +64,13 @@ void judge_unowned_keys(Judgement& judgement, Row& run, const Evidence& evidence
 void judge_side(Judgement& judgement, Row& run, const Evidence& evidence, Side side, const RowFacts& facts,
                 const Demands& demands) {
   const auto& timeline = evidence.timeline;
-  // The minority is empty if nothing divides the nodes, the majority if no side has one.
-  if ((side == Side::majority ? timeline.majority : timeline.minority).empty()) return;
   const SideDemands& demanded = side == Side::majority ? demands.majority : demands.minority;
+  // The minority is empty if nothing divides the nodes, the majority if no side has one.
+  if ((side == Side::majority ? timeline.majority : timeline.minority).empty()) {
+    judgement.need(demanded.reads != Service::none && demanded.writes != Service::none,
+                   "there was no {} side that could be refused", to_string(side));
+    return;
+  }
   const SideAvailability& measured = side == Side::majority ? run.measured.majority : run.measured.minority;
   const std::uint64_t attempts = measured.outcomes.total();
   judgement.need(attempts >= demands.attempts_per_side_min, "only {} attempts on the {} side, {} are needed", attempts,
@@ -74,7 +81,7 @@ void judge_side(Judgement& judgement, Row& run, const Evidence& evidence, Side s
       if (is_write(op) != writes) return false;
       if (demands.owned_keys_only && !has_owner_on(op, side, timeline, facts)) return false;
       // Nothing excuses an answer of a side that must refuse, so all its operations count.
-      return service != Service::high || (had_its_time(op, timeline, facts.timeout) && !was_jammed(op, facts));
+      return service != Service::high || (had_its_time(op, timeline, facts.timeout) && !was_hindered(op, side, facts));
     };
     const SideAvailability seen =
         availability_of(evidence.operations, evidence.keyspace, side, timeline, {.counts = is_judged});

@@ -10,7 +10,11 @@ std::string show(const std::optional<Duration>& duration) {
 
 void Judgement::within(const std::optional<Duration>& limit, const std::optional<Duration>& took,
                        std::string_view what) {
-  if (limit) too_little_if(!took || *took > *limit, "{}: {}, {} is allowed", what, show(took), show(limit));
+  if (!limit || (took && *took <= *limit)) return;
+  const bool is_by_stall = took && *took - stall_ <= *limit;
+  need(!is_by_stall, "{}: {}, {} is allowed, but this program itself stood still for {}", what, show(took), show(limit),
+       show(stall_));
+  too_little_if(!is_by_stall, "{}: {}, {} is allowed", what, show(took), show(limit));
 }
 
 void Judgement::violation(Violation rule, std::uint64_t seen, std::string_view what) {

@@ -17,8 +17,7 @@ std::string show(const std::optional<Duration>& duration);  // "never" for none
 // Collects the findings about a run. The gravest one decides the verdict.
 class Judgement {
  public:
-  // `excuse`: why missing and late answers prove nothing; empty if they do.
-  explicit Judgement(const std::string& excuse) : excuse_(excuse) {}
+  explicit Judgement(const Evidence& evidence) : excuse_(evidence.excuse), stall_(evidence.stall) {}
 
   template <class... Args>
   void add(Verdict verdict, bool is_bad, fmt::format_string<Args...> format, Args&&... args) {
@@ -47,16 +46,23 @@ class Judgement {
  private:
   std::size_t count(Verdict wanted) const;
   const std::string& excuse_;
+  const Duration stall_;
   std::vector<std::pair<Verdict, std::string>> notes_;
   std::size_t missed_ = 0;  // demands on the service
 };
+
+// Turns each Violation::promised into forbidden or ignored.
+Demands demands_in_force(Demands demands, const Evidence& evidence, const RowFacts& facts);
+// Reads at level one may be stale. All other operations must still have one order.
+void judge_without_weak_reads(Judgement& judgement, const Evidence& evidence, const RowFacts& facts);
 
 // Takes the measures of the row that measure() does not have.
 void measure_row(Row& run, const Evidence& evidence, const Demands& demands);
 // After the heal, all nodes as one side.
 SideAvailability measure_healed(const Evidence& evidence, const RowFacts& facts);
 
-void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidence, const Demands& demands);
+void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidence, const RowFacts& facts,
+                   const Demands& demands);
 void judge_sides(Judgement& judgement, Row& run, const Evidence& evidence, const RowFacts& facts,
                  const Demands& demands);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <map>
 #include <unordered_map>
 #include <unordered_set>
 
@@ -127,18 +128,27 @@ std::optional<std::uint64_t> find_overwriter(const Operation& added, std::span<c
 std::vector<Loss> find_losses(std::span<const Operation> operations, std::string_view keyspace,
                               std::span<const LedgerRow> ledger) {
   std::unordered_map<std::string_view, const Operation*> writers;  // by version
+  // A program without the SDK records no versions. Its writes are known by key and value.
+  std::map<std::pair<std::string_view, std::string_view>, const Operation*> unversioned;
   for (const Operation& op : operations) {
-    if (op.keyspace == keyspace && is_write(op) && !op.version.empty()) writers.emplace(op.version, &op);
+    if (op.keyspace != keyspace || !is_write(op)) continue;
+    if (!op.version.empty()) writers.emplace(op.version, &op);
+    if (op.version.empty() && op.kind == Kind::write && op.outcome == Outcome::done)
+      unversioned.emplace(std::pair(op.key.view(), op.value->view()), &op);
   }
+  const auto writer_of = [&](std::string_view key, const Held& held) -> const Operation* {
+    if (const auto found = writers.find(held.version); found != writers.end()) return found->second;
+    const auto found = held.value ? unversioned.find({key, held.value->view()}) : unversioned.end();
+    return found == unversioned.end() ? nullptr : found->second;
+  };
   std::vector<Loss> losses;
   for (const LedgerRow& row : ledger) {
     Loss& loss = losses.emplace_back(Loss{.row = row});
-    const auto loser = writers.find(row.loser.version);
-    const auto winner = writers.find(row.winner.version);
-    if (winner != writers.end()) loss.winner = winner->second->index;
-    if (loser == writers.end()) continue;
-    loss.loser = loser->second->index;
-    loss.is_acknowledged = loser->second->outcome == Outcome::done;
+    if (const Operation* winner = writer_of(row.key, row.winner)) loss.winner = winner->index;
+    const Operation* loser = writer_of(row.key, row.loser);
+    if (loser == nullptr) continue;
+    loss.loser = loser->index;
+    loss.is_acknowledged = loser->outcome == Outcome::done;
   }
   std::stable_sort(losses.begin(), losses.end(), [](const Loss& a, const Loss& b) {
     return a.loser.value_or(~std::uint64_t{0}) < b.loser.value_or(~std::uint64_t{0});
@@ -166,6 +176,8 @@ LostReport find_vanished_writes(std::span<const Operation> operations, std::stri
     // Those with a time to live may have ended, and a wallet is several keys.
     const bool is_kept = model != Model::expiring && model != Model::lock && model != Model::wallet;
     if (!is_kept || model == Model::none) continue;
+    const bool is_absent = held_of(key, final_state).empty();
+    const bool is_deleted = std::any_of(ops.begin(), ops.end(), may_have_deleted);
     std::optional<ApVersion> newest = ApVersion();
     for (const Held& held : held_of(key, final_state)) {
       const auto version = parse_ap_version(held.version);
@@ -175,9 +187,11 @@ LostReport find_vanished_writes(std::span<const Operation> operations, std::stri
     }
     for (const Operation* op : ops) {
       const auto version = parse_ap_version(op->version);
-      if (!is_done_write(*op) || !version || op->version.empty()) continue;
+      if (!is_done_write(*op) || !version || (op->version.empty() && op->kind == Kind::erase)) continue;
       ++report.judged;
-      if (newest && *newest < *version) report.lost.push_back(op->index);
+      // Of a write without a version, only this is certain: it leaves a value or a tombstone.
+      const bool is_gone = op->version.empty() ? is_absent && !is_deleted : newest && *newest < *version;
+      if (is_gone) report.lost.push_back(op->index);
     }
   }
   std::sort(report.lost.begin(), report.lost.end());

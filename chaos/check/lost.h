@@ -53,7 +53,7 @@ LostReport find_lost_writes(std::span<const Operation> operations, std::string_v
                             const FinalState& final_state);
 
 // ap: acknowledged writes that no version can have replaced: every owner holds an older one, or
-// nothing. No setting allows this.
+// nothing. Only the loss of a disk, or of what it had not synced, can excuse this.
 LostReport find_vanished_writes(std::span<const Operation> operations, std::string_view keyspace,
                                 const FinalState& final_state);
 

@@ -69,11 +69,18 @@ void find_broken(std::vector<Read> reads, std::vector<std::uint64_t>& broken) {
 
 }  // namespace
 
-std::vector<std::uint64_t> find_reads_that_go_back(std::span<const Operation> operations, std::string_view keyspace) {
+std::vector<std::uint64_t> find_reads_that_go_back(std::span<const Operation> operations, std::string_view keyspace,
+                                                   Revisions revisions) {
   Readers readers;
-  for (const auto& [key, ops] : by_key(operations, keyspace)) add_reads(ops, readers);
   std::vector<std::uint64_t> broken;
-  for (auto& [client, reads] : readers) find_broken(std::move(reads), broken);
+  const auto judge_readers = [&] {
+    for (auto& [client, reads] : std::exchange(readers, {})) find_broken(std::move(reads), broken);
+  };
+  for (const auto& [key, ops] : by_key(operations, keyspace)) {
+    add_reads(ops, readers);
+    if (revisions == Revisions::of_key) judge_readers();
+  }
+  judge_readers();
   std::sort(broken.begin(), broken.end());
   if (broken.size() > reads_named_max) broken.resize(reads_named_max);
   return broken;

@@ -49,7 +49,7 @@ void judge_times(Judgement& judgement, const Row& run, const RowFacts& facts, co
 void judge_healed(Judgement& judgement, const SideAvailability& healed, const Demands& demands) {
   if (healed.all.attempts > 0)
     judgement.within(demands.answered_within, healed.first_success, "first operation after the heal");
-  judgement.need(healed.all.attempts > 0, "no attempts after the heal");
+  judgement.need(healed.all.attempts > 0 || demands.healed == Service::any, "no attempts after the heal");
   judgement.too_little_if(
       demands.healed == Service::high && healed.all.attempts > 0 && healed.all.ratio() < demands.availability_min,
       "after the heal {} of {} were answered, {:.0f} % is demanded", healed.all.available, healed.all.attempts,
@@ -65,10 +65,9 @@ bool has_broken_object(const Measured& measured) {
 // Whether something broke that the demands allow.
 bool has_broken(const Row& run, const Demands& demands) {
   const Measured& m = run.measured;
-  const bool is_unordered = run.mode == Mode::ap && demands.not_linearizable != Violation::forbidden &&
-                            m.linearizability.answer == Linearizable::no;
+  const bool is_unordered = m.linearizability.answer == Linearizable::no || !run.reads_back.empty();
   return wants_a_violation(demands) || is_unordered || m.staleness.stale > 0 || !m.lost.lost.empty() ||
-         !m.elements.lost.empty() || has_broken_object(m) || run.sessions.broken() > 0;
+         !m.vanished.lost.empty() || !m.elements.lost.empty() || has_broken_object(m) || run.sessions.broken() > 0;
 }
 
 void choose_witness(Row& row) {
@@ -115,8 +114,10 @@ bool wants_a_violation(const Demands& demands) {
   return std::find(rules.begin(), rules.end(), Violation::must_show) != rules.end();
 }
 
-Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& demands) {
+Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& asked) {
+  const Demands demands = demands_in_force(asked, evidence, facts);
   Row run;
+  run.must_be_linearizable = demands.not_linearizable == Violation::forbidden && demands.raft_assumptions_hold;
   run.id = evidence.id;
   run.keyspace = evidence.keyspace;
   run.mode = evidence.mode;
@@ -128,10 +129,11 @@ Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& demand
   const SideAvailability healed = measure_healed(evidence, facts);
   run.healed = healed.all;
 
-  Judgement judgement(evidence.excuse);
+  Judgement judgement(evidence);
   judge_adequacy(judgement, evidence, facts, demands, run.measured);
   for (const std::string& rule : facts.broken) judgement.fail_if(demands.raft_assumptions_hold, "{}", rule);
-  judge_answers(judgement, run, evidence, demands);
+  judge_answers(judgement, run, evidence, facts, demands);
+  if (demands.raft_assumptions_hold) judge_without_weak_reads(judgement, evidence, facts);
   // An interrupted run may answer too little.
   if (evidence.trouble.empty()) {
     judge_sides(judgement, run, evidence, facts, demands);

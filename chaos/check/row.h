@@ -18,8 +18,9 @@ struct SideDemands {
   Service writes = Service::any;
 };
 
-// `must_show`: this kind of wrong answer must occur, as the price of a setting.
-enum class Violation : std::uint8_t { forbidden, must_show, ignored };
+// `must_show`: this kind of wrong answer must occur, as the price of a setting. `promised`:
+// forbidden, unless clients read at level one or a fault takes what the keyspace does not sync.
+enum class Violation : std::uint8_t { forbidden, must_show, ignored, promised };
 
 // What an experiment demands of one keyspace.
 struct Demands {
@@ -31,7 +32,7 @@ struct Demands {
   // Keys that are more than registers (objects.h): a counter that lost additions, an item that was
   // sold twice.
   Violation objects = Violation::forbidden;
-  // ap: read your writes and monotonic reads, by versions.
+  // Monotonic reads, and in ap also read your writes, by versions.
   Violation sessions = Violation::ignored;
   Violation sequential_lost = Violation::ignored;  // ap, where the clocks of the nodes agree
   Violation elements_lost = Violation::ignored;    // of sets and lists (lost.h)
@@ -75,13 +76,6 @@ struct FaultProof {
   std::uint64_t count = 0;
 };
 
-// A node whose link to the leader was jammed. The row demands no service for clients pinned to it.
-struct Jam {
-  NodeId node{};
-  Time from{};
-  Time to{};
-};
-
 // What the driver observed in the cluster, beside the history.
 struct RowFacts {
   // Each of the next three is empty if this had not happened by the end of the load. A row that
@@ -95,7 +89,17 @@ struct RowFacts {
   std::uint64_t terms_grown = 0;
   bool leader_changed = false;
   std::vector<FaultProof> proofs{};
-  std::vector<Jam> jams{};
+  // While a node's link to the leader was jammed, nobody owes its clients an answer.
+  std::vector<NodeSpan> jams{};
+  // The same while a node of the majority side reached no majority that runs, if the keyspace needs
+  // one.
+  std::vector<NodeSpan> without_quorum{};
+  // A fault has taken what was not synced, and the keyspace acknowledges writes before the sync.
+  bool may_have_forgotten = false;
+  // A disk was replaced by then. It may have held the only copy of a write at level one or any.
+  std::optional<Time> disk_replaced_by{};
+  // Nodes that have left the cluster. Nobody owes their clients an answer after the heal.
+  std::vector<NodeId> removed{};
   // The owners of every key; only for rows with owned_keys_only.
   std::map<std::string, std::vector<NodeId>, std::less<>> homes{};
   // Violated rules of the protocol: two leaders in a term (cp), a silently lost write (ap).
@@ -115,8 +119,10 @@ struct Row {
   std::optional<Duration> write_p50;
   // The longest time during the fault in which no node answered.
   Duration gap{};
-  SessionReport sessions;        // ap
-  LostReport sequentially_lost;  // ap
+  bool must_be_linearizable = false;      // by the demands that were in force
+  std::vector<std::uint64_t> reads_back;  // cp: see find_reads_that_go_back()
+  SessionReport sessions;                 // ap
+  LostReport sequentially_lost;           // ap
   std::optional<double> p99_factor;
   std::optional<Duration> slowest_refusal;  // on sides that must serve nothing
   // With owned_keys_only: the share of attempts at keys with an owner on the client's side, for the
@@ -131,7 +137,7 @@ struct Row {
 };
 // Each of `evidence.links` and `facts.proofs` must show an effect, or the run is INCONCLUSIVE. Both
 // may be empty only if the experiment has no fault.
-Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& demands);
+Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& asked);
 
 struct Results {
   std::uint64_t seed = 0;

@@ -17,7 +17,7 @@ std::optional<Duration> slowest_refusal(const Evidence& evidence, const Demands&
   };
   std::optional<Duration> slowest;
   for (const Operation& op : evidence.operations) {
-    const bool is_due = op.scheduled >= timeline.cut + AvailabilityOptions{}.grace && op.scheduled < timeline.heal;
+    const bool is_due = timeline.is_apart(op.node, op.scheduled - AvailabilityOptions{}.grace, op.scheduled);
     if (op.keyspace != evidence.keyspace || !is_due || !is_refused(op)) continue;
     slowest = std::max(slowest.value_or(Duration::zero()), op.complete - op.invoke);
   }
@@ -73,7 +73,11 @@ void measure_row(Row& run, const Evidence& evidence, const Demands& demands) {
   run.gap = availability_of_all(evidence, evidence.timeline.cut, evidence.timeline.heal).longest_gap;
   if (demands.p99_factor_max) run.p99_factor = p99_factor(evidence);
   if (demands.refused_within) run.slowest_refusal = slowest_refusal(evidence, demands);
-  if (evidence.mode != Mode::ap) return;
+  if (evidence.mode == Mode::cp) {
+    const Revisions revisions = evidence.partitions == 1 ? Revisions::of_keyspace : Revisions::of_key;
+    run.reads_back = find_reads_that_go_back(evidence.operations, evidence.keyspace, revisions);
+    return;
+  }
   // If versions follow the bare wall clock, a larger one need not be newer.
   run.sessions =
       find_broken_sessions(evidence.operations, evidence.keyspace,
@@ -85,9 +89,11 @@ void measure_row(Row& run, const Evidence& evidence, const Demands& demands) {
 
 SideAvailability measure_healed(const Evidence& evidence, const RowFacts& facts) {
   const Timeline& timeline = evidence.timeline;
-  // The end of the run cuts the last operations short.
-  return availability_of_all(evidence, timeline.heal, timeline.end,
-                             [&](const Operation& op) { return op.scheduled < timeline.end - facts.timeout; });
+  return availability_of_all(evidence, timeline.heal, timeline.end, [&](const Operation& op) {
+    const bool is_member = std::find(facts.removed.begin(), facts.removed.end(), op.node) == facts.removed.end();
+    // The end of the run cuts the last operations short.
+    return is_member && op.scheduled < timeline.end - facts.timeout;
+  });
 }
 
 }  // namespace rift::chaos::check

@@ -40,12 +40,16 @@ constexpr std::size_t session_offenders_max = 3;
 SessionReport find_broken_sessions(std::span<const Operation> operations, std::string_view keyspace,
                                    NewerBy newer_by = NewerBy::time_and_version, bool by_tokens = false);
 
+// Which revisions can be compared. Each partition counts its own, and a history does not tell the
+// partition of a key.
+enum class Revisions : std::uint8_t { of_keyspace, of_key };
+
 // Finds reads of one client that go back in time, in a cp keyspace. Each read must fit a revision
-// of the group that is not below that of the client's earlier reads, whatever their keys. So the
-// keyspace must have one partition, as in all cp rows. This must hold even where stale reads are
-// allowed: then the reads and the ordered writes form a sequentially consistent history. Ignores
-// reads without a revision of keys that were deleted, because compaction removes tombstones.
-// Returns at most six operation indexes.
-std::vector<std::uint64_t> find_reads_that_go_back(std::span<const Operation> operations, std::string_view keyspace);
+// that is not below that of the client's earlier reads. If none goes back, then the reads and the
+// ordered writes are sequentially consistent, even where reads are stale. Ignores reads without a
+// revision of keys that were deleted, because compaction removes tombstones. Returns at most six
+// operation indexes.
+std::vector<std::uint64_t> find_reads_that_go_back(std::span<const Operation> operations, std::string_view keyspace,
+                                                   Revisions revisions = Revisions::of_keyspace);
 
 }  // namespace rift::chaos::check

@@ -82,8 +82,8 @@ class KeyReads {
   // older than every write. So do all if only times count.
   EarliestEnds::Rank rank_of_write(const Operation& write) const {
     const auto version = parse_ap_version(write.version);
-    return version && newer_by_ == NewerBy::time_and_version ? position_of(*version)
-                                                             : static_cast<EarliestEnds::Rank>(versions_.size());
+    const bool has_order = version && !write.version.empty() && newer_by_ == NewerBy::time_and_version;
+    return has_order ? position_of(*version) : static_cast<EarliestEnds::Rank>(versions_.size());
   }
   EarliestEnds::Rank rank_of_read(const Operation& read) const {
     const auto version = parse_ap_version(read.version);

@@ -12,6 +12,12 @@
 
 namespace rift::chaos::check {
 
+struct NodeSpan {
+  NodeId node{};
+  Time from{};
+  Time to{};
+};
+
 struct Timeline {
   Time start{};
   Time cut{};   // the time at which the last link had been cut
@@ -21,12 +27,23 @@ struct Timeline {
   std::vector<Time> changes{};
   std::vector<NodeId> majority{};
   std::vector<NodeId> minority{};
+  // When each node of the minority was set apart. With several faults, that is not all the time from
+  // `cut` to `heal`. Empty: it is.
+  std::vector<NodeSpan> apart{};
 
   Side side_of(NodeId node) const {
     if (std::find(majority.begin(), majority.end(), node) != majority.end()) return Side::majority;
     return std::find(minority.begin(), minority.end(), node) != minority.end() ? Side::minority : Side::none;
   }
   bool is_cut_at(Time time) const { return time >= cut && time < heal; }
+  // Whether the node was apart from the other side for all of this time.
+  bool is_apart(NodeId node, Time from, Time to) const {
+    const bool is_minority = side_of(node) == Side::minority;
+    if (apart.empty()) return from >= cut && to < heal;
+    return std::any_of(apart.begin(), apart.end(), [&](const NodeSpan& span) {
+      return (span.node == node || !is_minority) && from >= span.from && to < span.to;
+    });
+  }
   std::vector<NodeId> nodes() const {
     std::vector<NodeId> all = majority;
     all.insert(all.end(), minority.begin(), minority.end());

@@ -34,6 +34,10 @@ struct Evidence {
   Mode mode = Mode::cp;
   // ap: each key is a linearizable register, as in a cp keyspace.
   bool atomic = false;
+  std::uint32_t partitions = 1;
+  // The levels of operations that name none.
+  Level read_level = Level::majority;
+  Level write_level = Level::majority;
   std::span<const Operation> operations;  // covers all keyspaces
   Timeline timeline;
   std::vector<LinkProof> links;  // every directed link that was cut
@@ -53,6 +57,9 @@ struct Evidence {
   // Why answers that are missing or late say nothing about the cluster: the program that measures
   // stood still, or the machine was busy with other work. Empty if it was not.
   std::string excuse;
+  // The longest time for which the program that measures stood still. A measured time may be too
+  // long by this much.
+  Duration stall{};
 };
 
 struct Measured {

@@ -16,9 +16,10 @@ check::Demands demands_of(const topology::KeyspaceSpec& keyspace) {
   demands.attempts_per_side_min = 0;
   demands.contended_keys_min = 0;
   demands.answered_within = std::chrono::seconds(10);
-  if (keyspace.mode == Mode::cp) return demands;
-  demands.objects = check::Violation::ignored;  // no ap keyspace has conditions or transactions
-  if (!keyspace.atomic) demands.not_linearizable = demands.stale = demands.lost = check::Violation::ignored;
+  const auto promised_if = [](bool is_so) { return is_so ? check::Violation::promised : check::Violation::ignored; };
+  demands.not_linearizable = demands.stale = demands.lost = promised_if(keyspace.mode == Mode::cp || keyspace.atomic);
+  // No ap keyspace has conditions or transactions.
+  demands.objects = demands.sessions = promised_if(keyspace.mode == Mode::cp);
   return demands;
 }
 
@@ -31,6 +32,11 @@ std::map<std::string, check::Demands> default_demands(const std::vector<topology
 }
 
 std::string_view to_string(Action action) { return action_names.at(static_cast<std::size_t>(action)); }
+
+bool is_on_links(Action action) {
+  return action == Action::cut || action == Action::delay || action == Action::loss || action == Action::limit ||
+         action == Action::reset;
+}
 
 const topology::KeyspaceSpec* Experiment::find(const std::string& keyspace) const {
   const auto found =
@@ -48,10 +54,26 @@ std::vector<const topology::KeyspaceSpec*> Experiment::keyspaces_of(const LoadPl
   return result;
 }
 
+std::uint32_t Experiment::joining() const {
+  return static_cast<std::uint32_t>(std::count_if(steps.begin(), steps.end(), [](const Step& step) {
+    return step.action == Action::members && step.move == fault::MemberMove::add;
+  }));
+}
+
+double Experiment::operations() const {
+  double per_second = 0;
+  for (const LoadPlan& load : loads) {
+    const std::size_t clients = (load.clients * nodes + load.roaming) * keyspaces_of(load).size();
+    if (load.has_workload) per_second += static_cast<double>(clients) * load.rate;
+  }
+  return per_second * to_seconds(length);
+}
+
 Duration Experiment::end_of(const Step& step) const {
+  if (step.action == Action::heal) return step.at;
   Duration end = step.lasts ? step.at + *step.lasts : std::max(length - calm, step.at);
   for (const Step& other : steps) {
-    if (other.action == Action::heal && other.at >= step.at) end = std::min(end, other.at);
+    if (other.action == Action::heal && other.at > step.at) end = std::min(end, other.at);
   }
   return end;
 }

@@ -45,6 +45,7 @@ enum class Action : std::uint8_t {
   heal,  // ends everything that lasts
 };
 std::string_view to_string(Action action);
+bool is_on_links(Action action);  // otherwise it strikes nodes
 
 struct Step {
   Duration at{};
@@ -71,7 +72,7 @@ struct Experiment {
   std::string title;
   std::string source;  // the text of the file
   std::uint32_t nodes = 5;
-  std::uint32_t spares = 0;  // more nodes, which `members = "add"` takes in
+  std::uint32_t spares = 0;  // more members, without pinned clients
   std::vector<topology::KeyspaceSpec> keyspaces;
   // Simulator: the wall clocks differ by at most this, in either direction.
   Duration clocks_apart = std::chrono::milliseconds(20);
@@ -86,6 +87,10 @@ struct Experiment {
   // The keyspaces in which the load runs.
   std::vector<const topology::KeyspaceSpec*> keyspaces_of(const LoadPlan& load) const;
   const topology::KeyspaceSpec* find(const std::string& keyspace) const;
+  std::uint32_t founders() const { return nodes + spares; }
+  // How many nodes the steps add. They get the numbers after those of the founders.
+  std::uint32_t joining() const;
+  double operations() const;  // about how many the workloads make
   // When the first fault begins and the last one ends. Without faults: the whole run but the calm.
   Duration fault_begins() const;
   Duration fault_ends() const;

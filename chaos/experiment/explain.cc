@@ -164,7 +164,7 @@ std::string tell(const LoadPlan& load, const Experiment& experiment) {
                      load.roaming == 0 ? "" : fmt::format(" and {} that go to any node", load.roaming), load.rate);
 }
 
-std::string wrapped(const std::string& first, const std::string& text) {
+std::string labelled(const std::string& first, const std::string& text) {
   std::string out = first;
   std::size_t at = first.size();
   for (std::size_t from = 0; from < text.size();) {
@@ -192,11 +192,11 @@ std::string explain(const Experiment& experiment) {
   std::string text = experiment.title + "\n\n";
   std::string keyspaces;
   for (const auto& spec : experiment.keyspaces) keyspaces += (keyspaces.empty() ? "" : ", ") + tell(spec);
-  text += wrapped(
+  text += labelled(
       "cluster    ",
       fmt::format("{} nodes{}; {}", experiment.nodes,
-                  experiment.spares == 0 ? "" : fmt::format(" and {} without a copy", experiment.spares), keyspaces));
-  for (const LoadPlan& load : experiment.loads) text += wrapped("clients    ", tell(load, experiment));
+                  experiment.spares == 0 ? "" : fmt::format(" and {} without clients", experiment.spares), keyspaces));
+  for (const LoadPlan& load : experiment.loads) text += labelled("clients    ", tell(load, experiment));
   text += '\n';
   Duration last = -Duration(1);
   std::size_t shown = 0;
@@ -206,7 +206,7 @@ std::string explain(const Experiment& experiment) {
       break;
     }
     const std::string at = step.at == last ? "" : in_seconds(step.at);
-    text += wrapped(fmt::format("{:>8}   ", at), tell(step, experiment));
+    text += labelled(fmt::format("{:>8}   ", at), tell(step, experiment));
     last = step.at;
   }
   if (experiment.steps.empty()) text += "           nothing happens to the cluster\n";

@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::size_t file_bytes_max = 1 * limits::mebi;
 constexpr double nodes_max = 9;
+constexpr double operations_max = 20e6;  // the history takes about 200 bytes for each
 constexpr Duration length_min = std::chrono::seconds(1);
 constexpr Duration length_max = std::chrono::hours(24);
 
@@ -83,6 +84,8 @@ Result<void> read_load(Table& table, Experiment& experiment) {
       return table.wrong("an ap keyspace refuses compare-and-set, which '" + std::string(to_string(plan.workload)) +
                          "' needs");
   }
+  if (experiment.keyspaces_of(plan).empty())
+    return table.wrong(fmt::format("'{}' needs a cp keyspace, and there is none", to_string(plan.workload)));
   TRY(table.number("clients", plan.clients, 0, 100));
   TRY(table.number("roaming", plan.roaming, 0, 1000));
   if (plan.clients + plan.roaming == 0) return table.wrong("a load needs clients");
@@ -116,7 +119,7 @@ Result<void> read_expectations(Table& table, Experiment& experiment) {
     if (of_one == nullptr) continue;
     if (!of_one->is_table()) return table.wrong(*of_one, "write [expect." + spec.name + "]");
     Table demands(*of_one, table.file());
-    TRY(read_demands(demands, experiment.demands[spec.name]));
+    TRY(read_demands(demands, spec.mode, experiment.demands[spec.name]));
     TRY(demands.end());
   }
   return expect.end();
@@ -147,6 +150,22 @@ std::uint32_t joining_nodes(Table& table) {
   return count;
 }
 
+// What must hold between the steps, the loads and the length.
+Result<void> check_whole(Table& table, const Experiment& experiment) {
+  if (!experiment.steps.empty() && experiment.fault_ends() + std::chrono::seconds(1) > experiment.length)
+    return table.wrong("the run must go on for at least 1s after the last fault: raise 'length'");
+  for (const Step& step : experiment.steps) {
+    const bool is_instant = step.action == Action::heal || step.action == Action::reset;
+    if (is_instant || experiment.end_of(step) > step.at) continue;
+    return table.wrong(fmt::format("the step {} would last no time: say how long, as in: for = \"3s\"", step.text));
+  }
+  if (experiment.operations() <= operations_max) return {};
+  return table.wrong(fmt::format(
+      "the loads make {:.0f} million operations, and a run can judge {:.0f} million: lower 'rate', 'clients' or "
+      "'length'",
+      experiment.operations() / 1e6, operations_max / 1e6));
+}
+
 Result<void> read_all(Table& table, Experiment& experiment) {
   TRY(table.text("title", experiment.title));
   TRY(table.number("nodes", experiment.nodes, 1, nodes_max));
@@ -166,9 +185,11 @@ Result<void> read_all(Table& table, Experiment& experiment) {
       experiment.loads.push_back(plan);
     }
   }
-  const std::uint32_t all_nodes = experiment.nodes + experiment.spares + joining_nodes(table);
+  const std::uint32_t all_nodes = experiment.founders() + joining_nodes(table);
   TRY(for_each_table(table, "step", [&](Table& part) { return read_step(part, all_nodes, experiment); }));
   if (experiment.steps.size() > steps_max) return table.wrong("there are more than 1000 steps");
+  if (experiment.founders() + experiment.joining() > nodes_max)
+    return table.wrong(fmt::format("with those that join there are more than {} nodes", nodes_max));
   std::stable_sort(experiment.steps.begin(), experiment.steps.end(),
                    [](const Step& a, const Step& b) { return a.at < b.at; });
   // A fault without an end lasts for 10 s.
@@ -180,8 +201,7 @@ Result<void> read_all(Table& table, Experiment& experiment) {
   TRY(table.duration("length", experiment.length));
   if (experiment.length < length_min || experiment.length > length_max)
     return table.wrong("an experiment takes from 1s to 24h");
-  if (!experiment.steps.empty() && experiment.fault_ends() + std::chrono::seconds(1) > experiment.length)
-    return table.wrong("the run must go on for at least 1s after the last fault: raise 'length'");
+  TRY(check_whole(table, experiment));
   return read_expectations(table, experiment);
 }
 

@@ -36,9 +36,26 @@ Result<void> optional_number(Table& table, const std::string& key, std::optional
   return table.number(key, out.emplace(), 0, most);
 }
 
+// Nobody measures these in the other mode, so the demand would be ignored, or fail for no reason.
+Result<void> check_mode(Table& table, Mode mode) {
+  const std::vector<std::string> of_cp = {"step_down_within", "caught_up_within", "voters_equal_within",
+                                          "same_leader",      "new_terms",        "raft"};
+  const std::vector<std::string> of_ap = {"lost_in_sequence", "agreed_within"};
+  for (const std::string& key : mode == Mode::cp ? of_ap : of_cp) {
+    if (const Node* node = table.find(key))
+      return table.wrong(*node, fmt::format("'{}' means nothing for a keyspace of mode {}", key, to_string(mode)));
+  }
+  return {};
+}
+
+std::optional<Service> parse_healed(const std::string& text) {
+  return text == "refused" ? std::nullopt : parse_service(text);
+}
+
 }  // namespace
 
-Result<void> read_demands(Table& table, check::Demands& demands) {
+Result<void> read_demands(Table& table, Mode mode, check::Demands& demands) {
+  TRY(check_mode(table, mode));
   bool is_strict = false;
   TRY(table.flag("strict", is_strict));
   if (is_strict) {
@@ -60,7 +77,7 @@ Result<void> read_demands(Table& table, check::Demands& demands) {
   for (const auto& [key, rule] : rules) TRY(table.word(key, *rule, parse_violation, violations));
   TRY(read_side(table, "majority", demands.majority));
   TRY(read_side(table, "minority", demands.minority));
-  TRY(table.word("healed", demands.healed, parse_service, {"served", "any"}));
+  TRY(table.word("healed", demands.healed, parse_healed, {"served", "any"}));
   const std::pair<const char*, std::optional<Duration>*> times[] = {
       {"stale_for", &demands.stale_age_min},
       {"first_answer_within", &demands.first_success_within},

@@ -7,11 +7,6 @@ namespace {
 
 using fault::Role;
 
-bool is_on_links(Action action) {
-  return action == Action::cut || action == Action::delay || action == Action::loss || action == Action::limit ||
-         action == Action::reset;
-}
-
 // Where a step strikes, as it stands in the file.
 struct Target {
   std::string text;
@@ -135,6 +130,10 @@ std::string why_not_there(const Step& step, std::uint32_t nodes, const Experimen
     const bool is_all = groups.size() == 1 && groups[0].size() == 1 && groups[0][0].role == Role::all;
     return is_all ? "" : fmt::format("write: {} = \"all\"", to_string(step.action));
   }
+  const bool is_one_node = groups.size() == 1 && groups[0].size() == 1 && groups[0][0].role != Role::minority &&
+                           groups[0][0].role != Role::majority && groups[0][0].role != Role::rest &&
+                           groups[0][0].role != Role::all;
+  if (step.action == Action::members && !is_one_node) return "a step changes one member: write a step for each";
   const bool has_shape = groups.size() == 1 && groups[0].size() == 1 &&
                          (groups[0][0].role == Role::each || groups[0][0].role == Role::ring);
   if (step.action == Action::cut && groups.size() == 1 && !has_shape)

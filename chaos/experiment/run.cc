@@ -73,7 +73,6 @@ class Runner {
 
   Result<void> make_loads() {
     std::uint64_t first_client = 1;
-    double operations = 0;
     for (const LoadPlan& plan : experiment_.loads) {
       if (!plan.command.empty() && stage_.why_no_programs().empty()) {
         TRY(stage_.start_programs(plan));
@@ -91,19 +90,18 @@ class Runner {
         clients.mode = keyspace->mode;
         options.keyspaces.push_back(std::move(clients));
       }
-      if (options.keyspaces.empty()) continue;
       options.clients_per_node = plan.clients;
       options.roaming_clients = plan.roaming;
       options.period = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(1 / plan.rate));
       options.length = experiment_.length;
       options.first_client = first_client;
       first_client += options.client_count();
-      operations += static_cast<double>(options.client_count()) * plan.rate * to_seconds(experiment_.length);
       timeout_ = std::max(timeout_, plan.shape.timeout);
       loads_.push_back(TRY(load::Load::create(options, recorder_, stage_.store())));
     }
-    // A long run would otherwise need twice its memory whenever the history grows.
-    recorder_.expect(static_cast<std::size_t>(operations) + 1000);
+    // A long run would otherwise need twice its memory whenever the history grows. A run by keys
+    // ends when its user wants.
+    if (!options_.interact) recorder_.expect(static_cast<std::size_t>(experiment_.operations()) + 1000);
     return {};
   }
 
@@ -198,17 +196,29 @@ class Runner {
     options_.progress({.at = now().time_since_epoch(),
                        .length = experiment_.length,
                        .phase = phase,
-                       .operations = recorder_.history().operations.size(),
+                       .operations = recorder_.history().operations.size() + stage_.count_program_operations(),
                        .open = open_count(),
                        .history = &recorder_.history()});
   }
 
+  // Empty if every operation belongs to a keyspace of the experiment.
+  std::string why_of_no_keyspace(const std::vector<Stage::Recorded>& recorded) const {
+    for (const Stage::Recorded& one : recorded) {
+      for (const history::Operation& op : one.history.operations) {
+        if (experiment_.find(op.keyspace.str()) != nullptr) continue;
+        if (op.keyspace.empty())
+          return "a program's lines name no keyspace: add \"ks\" to them, or `keyspace` to its load";
+        return fmt::format("a program has used the keyspace '{}', which this experiment lacks", op.keyspace.view());
+      }
+    }
+    return {};
+  }
+
   void take_programs() {
     auto recorded = stage_.stop_programs();
-    if (!recorded) {
-      lacks_writes_ = true;
-      return note_trouble(recorded.error().detail);
-    }
+    const std::string why_not = recorded ? why_of_no_keyspace(*recorded) : recorded.error().detail;
+    lacks_writes_ = !why_not.empty();
+    if (lacks_writes_) return note_trouble(why_not);
     for (const Stage::Recorded& one : *recorded) recorder_.add(one.history, one.zero);
     auto deletes = history::deletes_of_ranges(recorder_.history());
     if (!deletes) return note_trouble(deletes.error().detail);
@@ -259,6 +269,9 @@ class Runner {
     evidence.keyspace = spec.name;
     evidence.mode = spec.mode;
     evidence.atomic = spec.atomic;
+    evidence.partitions = spec.partitions;
+    evidence.read_level = spec.read;
+    evidence.write_level = spec.write;
     evidence.operations = history.operations;
     evidence.timeline = strikes_->timeline(spec.mode);
     evidence.links = strikes_->links();
@@ -274,8 +287,9 @@ class Runner {
     evidence.newer_by = by_time ? check::NewerBy::time : check::NewerBy::time_and_version;
     evidence.trouble = trouble_.empty() ? end.trouble : trouble_;
     evidence.excuse = excuse;
+    evidence.stall = longest_stall_;
     check::RowFacts facts;
-    strikes_->add_to(facts);
+    strikes_->add_to(facts, spec);
     if (const auto group = groups_.find(spec.name); group != groups_.end()) group->second.add_to(facts);
     facts.timeout = timeout_;
     facts.broken = stage_.broken(spec.name);

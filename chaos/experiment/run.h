@@ -44,13 +44,19 @@ struct RunOptions {
 
 // One fault of the run, for the report.
 struct Struck {
-  std::string text;       // "cut n1 n2 / n3 n4 n5"
-  std::string skipped{};  // why the stage could not do it; empty if it did
+  std::string text;                     // "cut n1 n2 / n3 n4 n5"
+  std::optional<fault::Fault> fault{};  // nothing if it was skipped
+  std::string skipped{};                // why the stage could not do it; empty if it did
   Time begin{};
   Time end{};
   fault::Nodes minority{};  // the nodes that it left without service
   bool is_felt = true;      // false: clients must not notice it
   Effect effect{};
+
+  template <class Kind>
+  const Kind* as() const {  // null if it is of another kind
+    return fault ? std::get_if<Kind>(&*fault) : nullptr;
+  }
 };
 
 // What the nodes said of themselves.

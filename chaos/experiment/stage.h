@@ -69,6 +69,7 @@ class Stage {
   // Runs a program of the user's once for each node. stop_programs() returns what they recorded,
   // with the moment of their clock at which this run began.
   virtual Result<void> start_programs(const LoadPlan& load) = 0;
+  virtual std::uint64_t count_program_operations() = 0;  // so far, to show progress
   struct Recorded {
     history::History history;
     Time zero;

@@ -18,6 +18,26 @@ bool makes_sides(const Step& step, const Experiment& experiment) {
   return experiment.end_of(step) - step.at > check::AvailabilityOptions{}.grace;
 }
 
+bool holds(const fault::Nodes& nodes, NodeId node) {
+  return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
+}
+
+// Opens a span for each of `nodes` that has none, and ends the spans of all other nodes.
+void track(std::vector<check::NodeSpan>& spans, fault::Nodes nodes, Time now) {
+  for (check::NodeSpan& span : spans) {
+    if (span.to == Time::max() && std::erase(nodes, span.node) == 0) span.to = now;
+  }
+  for (const NodeId node : std::set(nodes.begin(), nodes.end()))
+    spans.push_back({.node = node, .from = now, .to = Time::max()});
+}
+
+// Whether the fault takes writes that a keyspace of this durability has acknowledged.
+bool takes_unsynced(const Struck& struck, topology::Durability durability) {
+  const bool is_end = struck.as<fault::Kill>() != nullptr || struck.as<fault::Restart>() != nullptr;
+  if (is_end) return durability == topology::Durability::none;
+  return struck.as<fault::PowerLoss>() != nullptr && durability != topology::Durability::fsync;
+}
+
 }  // namespace
 
 Strikes::Strikes(const Experiment& experiment, Stage& stage, load::Recorder& recorder, const Groups& groups, Rng rng)
@@ -43,30 +63,39 @@ void Strikes::run_due() {
   }
 }
 
-fault::Facts Strikes::facts() {
-  const auto first_cp = std::find_if(experiment_.keyspaces.begin(), experiment_.keyspaces.end(),
-                                     [](const auto& spec) { return spec.mode == Mode::cp; });
+// The first cp keyspace, if the name is empty.
+const GroupWatch* Strikes::group_of(const std::string& keyspace) const {
+  for (const auto& spec : experiment_.keyspaces) {
+    const auto group = groups_.find(spec.name);
+    if (group != groups_.end() && (keyspace.empty() || keyspace == spec.name)) return &group->second;
+  }
+  return nullptr;
+}
+
+std::optional<NodeId> Strikes::leader(const std::string& keyspace) {
+  const GroupWatch* group = group_of(keyspace);
+  const auto leads = group == nullptr ? std::nullopt : group->leader();
+  return leads && holds(stage_.running(), *leads) ? leads : std::nullopt;
+}
+
+fault::Facts Strikes::facts(Action action) {
   fault::Facts facts;
   facts.nodes = stage_.running();
+  // A node that comes back while a cut lasts must not be a bridge over it.
+  if (is_on_links(action) || action == Action::members) {
+    const fault::Nodes running = std::exchange(facts.nodes, stage_.members());
+    facts.stopped = facts.nodes;
+    std::erase_if(facts.stopped, [&running](NodeId node) { return holds(running, node); });
+  }
   for (const Struck& struck : struck_) {
     if (struck.end == Time() && !struck.minority.empty()) facts.cut_off = struck.minority;
   }
-  const auto group_of = [this, first_cp](const std::string& keyspace) {
-    const bool has_cp = first_cp != experiment_.keyspaces.end();
-    const auto group = groups_.find(keyspace.empty() && has_cp ? first_cp->name : keyspace);
-    return group == groups_.end() ? nullptr : &group->second;
-  };
-  facts.leader = [group_of, running = facts.nodes](const std::string& keyspace) -> std::optional<NodeId> {
-    const GroupWatch* group = group_of(keyspace);
-    const auto leader = group == nullptr ? std::nullopt : group->leader();
-    const bool runs = leader && std::find(running.begin(), running.end(), *leader) != running.end();
-    return runs ? leader : std::nullopt;
-  };
+  facts.leader = [this](const std::string& keyspace) { return leader(keyspace); };
   facts.owners = [this](const std::string& keyspace, const std::string& key) {
     const auto map = stage_.keyspace(keyspace);
     return map ? topology::place(*map, key).owners : fault::Nodes();
   };
-  facts.voters = [group_of](const std::string& keyspace) {
+  facts.voters = [this](const std::string& keyspace) {
     const GroupWatch* group = group_of(keyspace);
     return group == nullptr ? fault::Nodes() : group->owners();
   };
@@ -74,7 +103,7 @@ fault::Facts Strikes::facts() {
 }
 
 Result<std::vector<fault::Fault>> Strikes::resolve(const Step& step) {
-  const fault::Facts known = facts();
+  const fault::Facts known = facts(step.action);
   const auto nodes = [&]() -> Result<fault::Nodes> {
     fault::Nodes all;
     for (const fault::Nodes& group : TRY(fault::resolve(step.where, known, rng_)))
@@ -111,7 +140,7 @@ Result<std::vector<fault::Fault>> Strikes::resolve(const Step& step) {
       return Faults{fault::Disk{TRY(nodes()), step.trouble, step.by}};
     case Action::members: {
       if (step.move == fault::MemberMove::add) {
-        const NodeId joins(experiment_.nodes + experiment_.spares + ++joined_);
+        const NodeId joins(experiment_.founders() + ++joined_);
         return Faults{fault::ChangeMembers{step.move, joins}};
       }
       return Faults{fault::ChangeMembers{step.move, TRY(nodes()).front()}};
@@ -142,7 +171,8 @@ void Strikes::begin(std::size_t number) {
     const FaultId id = next_id_++;
     const Duration lasts = std::max(experiment_.end_of(step) - now.time_since_epoch(), Duration());
     if (const auto begun = stage_.begin(id, fault, lasts); !begun) return note_trouble(begun.error());
-    Struck& struck = struck_.emplace_back(Struck{.text = fault::describe(fault), .begin = stage_.now()});
+    Struck& struck =
+        struck_.emplace_back(Struck{.text = fault::describe(fault), .fault = fault, .begin = stage_.now()});
     struck.is_felt = step.action != Action::members;
     note_sides(step, fault, struck);
     history::FaultRecord record{.at = struck.begin, .name = std::string(fault::name_of(fault))};
@@ -151,6 +181,7 @@ void Strikes::begin(std::size_t number) {
     recorder_.fault(std::move(record));
     active_[number].emplace(id, Active{.struck = struck_.size() - 1, .fault = std::move(fault)});
   }
+  note_spans();
   events_.insert({.at = std::max(Time(experiment_.end_of(step)), now), .is_end = true, .step = number});
 }
 
@@ -206,17 +237,10 @@ void Strikes::note_sides(const Step& step, const fault::Fault& fault, Struck& st
     return;
   }
   if (std::holds_alternative<fault::Cut>(fault)) {
-    fault::Links cut;
-    for (const auto& [number, faults] : active_) {
-      for (const auto& [id, active] : faults) {
-        const auto* other = std::get_if<fault::Cut>(&active.fault);
-        const fault::Links links = other == nullptr ? fault::Links() : other->links();
-        cut.insert(cut.end(), links.begin(), links.end());
-      }
-    }
+    fault::Links cut = cut_links();
     const fault::Links links = std::get<fault::Cut>(fault).links();
     cut.insert(cut.end(), links.begin(), links.end());
-    const fault::Sides sides = fault::sides_of(stage_.members(), cut, facts().leader(""));
+    const fault::Sides sides = fault::sides_of(stage_.members(), cut, leader(""));
     struck.minority = sides.minority;
     recorder_.set_sides(sides.majority, sides.minority);
   } else if (!nodes.empty()) {
@@ -229,6 +253,37 @@ void Strikes::note_sides(const Step& step, const fault::Fault& fault, Struck& st
     if (is_one) struck.minority = {first};
   }
   minority_.insert(struck.minority.begin(), struck.minority.end());
+}
+
+fault::Links Strikes::cut_links() const {
+  fault::Links all;
+  for (const auto& [number, faults] : active_) {
+    for (const auto& [id, active] : faults) {
+      const auto* cut = std::get_if<fault::Cut>(&active.fault);
+      const fault::Links links = cut == nullptr ? fault::Links() : cut->links();
+      all.insert(all.end(), links.begin(), links.end());
+    }
+  }
+  return all;
+}
+
+// Notes what the faults that last now do to each node.
+void Strikes::note_spans() {
+  const Time now = stage_.now();
+  const fault::Nodes members = stage_.members();
+  const std::optional<NodeId> leads = leader("");
+  fault::Links cut = cut_links();
+  fault::Nodes apart = fault::sides_of(members, cut, leads).minority;
+  for (const auto& [number, faults] : active_) {
+    for (const auto& [id, active] : faults) {
+      const Struck& struck = struck_[active.struck];
+      if (struck.as<fault::Cut>() == nullptr) apart.insert(apart.end(), struck.minority.begin(), struck.minority.end());
+      const fault::Links silent = fault::links_between(fault::stopped_by(active.fault), members);
+      cut.insert(cut.end(), silent.begin(), silent.end());
+    }
+  }
+  track(apart_, std::move(apart), now);
+  track(without_quorum_, fault::sides_of(members, cut, leads).minority, now);
 }
 
 // A node that joins, or replaces another, is a new machine: it stands on the side of the majority.
@@ -261,6 +316,7 @@ void Strikes::end(std::size_t number) {
   const Time before = stage_.now();
   auto faults = active_.extract(number);
   if (faults.empty()) return;
+  note_spans();  // first, because a node may answer as soon as the fault has ended
   for (const auto& [id, active] : faults.mapped()) {
     auto effect = stage_.end(id);
     if (!effect) note_trouble(effect.error());
@@ -270,11 +326,7 @@ void Strikes::end(std::size_t number) {
     recorder_.fault(
         {.at = before, .name = "end_of_" + std::string(fault::name_of(active.fault)), .links = struck.effect.links});
   }
-  const bool is_cut = std::any_of(active_.begin(), active_.end(), [](const auto& entry) {
-    return std::any_of(entry.second.begin(), entry.second.end(),
-                       [](const auto& one) { return std::holds_alternative<fault::Cut>(one.second.fault); });
-  });
-  if (!is_cut) recorder_.set_sides({}, {});
+  if (cut_links().empty()) recorder_.set_sides({}, {});
 }
 
 void Strikes::note_trouble(const Error& error) {
@@ -314,6 +366,7 @@ check::Timeline Strikes::timeline(Mode mode) const {
   std::set<NodeId> minority = minority_;
   if (mode == Mode::ap) minority.insert(minority_ap_.begin(), minority_ap_.end());
   for (const NodeId moved : moved_) minority.erase(moved);
+  timeline.apart = apart_;
   timeline.minority.assign(minority.begin(), minority.end());
   for (std::uint32_t n = 1; n <= experiment_.nodes; ++n) {
     if (!minority.contains(NodeId(n)) && !moved_.contains(NodeId(n))) timeline.majority.push_back(NodeId(n));
@@ -322,11 +375,18 @@ check::Timeline Strikes::timeline(Mode mode) const {
 }
 
 std::vector<check::LinkProof> Strikes::links() const {
+  fault::Nodes stopped;
+  for (const Struck& struck : struck_) {
+    const fault::Nodes nodes = struck.fault ? fault::stopped_by(*struck.fault) : fault::Nodes();
+    stopped.insert(stopped.end(), nodes.begin(), nodes.end());
+  }
   std::map<std::pair<NodeId, NodeId>, check::LinkProof> links;
   for (const Struck& struck : struck_) {
     for (const check::LinkProof& proof : struck.effect.links) {
       // Beyond the cut nobody knows a node that has joined since, so there is nothing to hold back.
-      if (std::max(proof.from, proof.to).value() > experiment_.nodes + experiment_.spares) continue;
+      if (std::max(proof.from, proof.to).value() > experiment_.founders()) continue;
+      // Nor does a node send anything while it is stopped.
+      if (proof.proof() == 0 && (holds(stopped, proof.from) || holds(stopped, proof.to))) continue;
       check::LinkProof& sum = links[{proof.from, proof.to}];
       sum.from = proof.from;
       sum.to = proof.to;
@@ -339,8 +399,15 @@ std::vector<check::LinkProof> Strikes::links() const {
   return all;
 }
 
-void Strikes::add_to(check::RowFacts& facts) const {
+void Strikes::add_to(check::RowFacts& facts, const topology::KeyspaceSpec& keyspace) const {
   facts.jams = jams_;
+  if (keyspace.mode == Mode::cp || keyspace.write != Level::one) facts.without_quorum = without_quorum_;
+  for (const Struck& struck : struck_) {
+    facts.may_have_forgotten |= takes_unsynced(struck, keyspace.durability);
+    const auto* change = struck.as<fault::ChangeMembers>();
+    if (change != nullptr && change->move == fault::MemberMove::remove) facts.removed.push_back(change->node);
+    if (change != nullptr && change->move == fault::MemberMove::replace) facts.disk_replaced_by = struck.end;
+  }
   std::map<std::string, std::uint64_t> proofs;
   for (const Struck& struck : struck_) {
     for (const check::FaultProof& proof : struck.effect.proofs) proofs[proof.what] += proof.count;

@@ -30,7 +30,7 @@ class Strikes {
   // Nodes that a clock fault hits count as the minority only in ap keyspaces.
   check::Timeline timeline(Mode mode) const;
   std::vector<check::LinkProof> links() const;
-  void add_to(check::RowFacts& facts) const;
+  void add_to(check::RowFacts& facts, const topology::KeyspaceSpec& keyspace) const;
   const std::vector<Struck>& struck() const { return struck_; }
   std::optional<Time> began() const;                       // the first fault
   const std::string& trouble() const { return trouble_; }  // the first fault that failed
@@ -50,8 +50,12 @@ class Strikes {
   void begin(std::size_t number);
   void end(std::size_t number);
   Result<std::vector<fault::Fault>> resolve(const Step& step);
-  fault::Facts facts();
+  fault::Facts facts(Action action);
+  std::optional<NodeId> leader(const std::string& keyspace);
+  const GroupWatch* group_of(const std::string& keyspace) const;
+  fault::Links cut_links() const;
   void note_sides(const Step& step, const fault::Fault& fault, Struck& struck);
+  void note_spans();
   void move_to_majority(NodeId node);
   void note_trouble(const Error& error);
 
@@ -71,7 +75,10 @@ class Strikes {
   std::set<NodeId> minority_;     // in either mode
   std::set<NodeId> minority_ap_;  // more of them, in ap
   std::set<NodeId> moved_;        // nodes whose membership changed count for no side
-  std::vector<check::Jam> jams_;
+  // A span that still lasts ends at Time::max().
+  std::vector<check::NodeSpan> jams_;
+  std::vector<check::NodeSpan> apart_;           // check::Timeline::apart
+  std::vector<check::NodeSpan> without_quorum_;  // check::RowFacts::without_quorum
   std::string trouble_;
 };
 

@@ -17,14 +17,6 @@ std::string show(const Nodes& nodes) {
   return text;
 }
 
-std::string show(const Links& links) {
-  if (links.size() > 4) return fmt::format("{} links", links.size());
-  std::string text;
-  for (const Link& link : links)
-    text += fmt::format("{}{}>{}", text.empty() ? "" : " ", name_of_end(link.from), name_of_end(link.to));
-  return text;
-}
-
 std::string show(const Cut& cut) {
   std::string text;
   for (const Nodes& group : cut.groups) text += (text.empty() ? "" : cut.is_one_way ? " > " : " / ") + show(group);
@@ -66,33 +58,44 @@ std::string_view name_of(const Fault& fault) {
                     fault);
 }
 
+std::string describe(const Links& links) {
+  if (links.size() > 4) return fmt::format("{} links", links.size());
+  std::string text;
+  for (const Link& link : links)
+    text += fmt::format("{}{}>{}", text.empty() ? "" : " ", name_of_end(link.from), name_of_end(link.to));
+  return text;
+}
+
 std::string describe(const Fault& fault) {
   return std::visit(
-      overloaded{
-          [](const Cut& f) { return "cut " + show(f); },
-          [](const Delay& f) {
-            return fmt::format(
-                "delay {} by {:.0f} ms{}", show(f.links), to_milliseconds(f.delay),
-                f.jitter == Duration::zero() ? "" : fmt::format(" +- {:.0f}", to_milliseconds(f.jitter)));
-          },
-          [](const Loss& f) { return fmt::format("lose {:.0f} % of the packets of {}", f.share * 100, show(f.links)); },
-          [](const Limit& f) {
-            return fmt::format("limit {} to {:g} kbit/s", show(f.links), static_cast<double>(f.bytes_per_second) / 125);
-          },
-          [](const Garble& f) {
-            return fmt::format("deliver {:.0f} % of the messages twice and {:.0f} % out of order", f.repeat * 100,
-                               f.reorder * 100);
-          },
-          [](const Reset& f) { return "reset " + show(f.links); },
-          [](const Kill& f) { return "kill " + show(f.nodes); },
-          [](const PowerLoss& f) { return "power loss of " + show(f.nodes); },
-          [](const Pause& f) { return "pause " + show(f.nodes); },
-          [](const Restart& f) { return "restart " + show(f.nodes); },
-          [](const StepClock& f) {
-            return fmt::format("set the clock of {} {:+g} s", show(f.nodes), static_cast<double>(f.by.count()) / 1000);
-          },
-          [](const Disk& f) { return fmt::format("disk of {}: {}", show(f.nodes), to_string(f.trouble)); },
-          [](const ChangeMembers& f) { return fmt::format("{} {}", to_string(f.move), to_string(f.node)); }},
+      overloaded{[](const Cut& f) { return "cut " + show(f); },
+                 [](const Delay& f) {
+                   return fmt::format(
+                       "delay {} by {:.0f} ms{}", describe(f.links), to_milliseconds(f.delay),
+                       f.jitter == Duration::zero() ? "" : fmt::format(" +- {:.0f}", to_milliseconds(f.jitter)));
+                 },
+                 [](const Loss& f) {
+                   return fmt::format("lose {:g} % of the packets of {}", f.share * 100, describe(f.links));
+                 },
+                 [](const Limit& f) {
+                   return fmt::format("limit {} to {:g} kbit/s", describe(f.links),
+                                      static_cast<double>(f.bytes_per_second) / 125);
+                 },
+                 [](const Garble& f) {
+                   return fmt::format("deliver {:g} % of the messages twice and {:g} % out of order", f.repeat * 100,
+                                      f.reorder * 100);
+                 },
+                 [](const Reset& f) { return "reset " + describe(f.links); },
+                 [](const Kill& f) { return "kill " + show(f.nodes); },
+                 [](const PowerLoss& f) { return "power loss of " + show(f.nodes); },
+                 [](const Pause& f) { return "pause " + show(f.nodes); },
+                 [](const Restart& f) { return "restart " + show(f.nodes); },
+                 [](const StepClock& f) {
+                   return fmt::format("set the clock of {} {:+g} s", show(f.nodes),
+                                      static_cast<double>(f.by.count()) / 1000);
+                 },
+                 [](const Disk& f) { return fmt::format("disk of {}: {}", show(f.nodes), to_string(f.trouble)); },
+                 [](const ChangeMembers& f) { return fmt::format("{} {}", to_string(f.move), to_string(f.node)); }},
       fault);
 }
 
@@ -130,6 +133,14 @@ Nodes nodes_of(const Fault& fault) {
         return {};
       },
       fault);
+}
+
+Nodes stopped_by(const Fault& fault) {
+  const auto* disk = std::get_if<Disk>(&fault);
+  const bool stops = std::holds_alternative<Kill>(fault) || std::holds_alternative<PowerLoss>(fault) ||
+                     std::holds_alternative<Pause>(fault) ||
+                     (disk != nullptr && disk->trouble == DiskTrouble::failing_sync);
+  return stops ? nodes_of(fault) : Nodes();
 }
 
 }  // namespace rift::chaos::fault

@@ -105,11 +105,14 @@ using Fault = std::variant<Cut, Delay, Loss, Limit, Garble, Reset, Kill, PowerLo
 
 std::string_view name_of(const Fault& fault);  // "cut", "delay", ...: the `f` in the history
 std::string describe(const Fault& fault);      // "cut n1 n2 / n3 n4 n5", "pause n3"
+std::string describe(const Links& links);      // "n1>n2 n2>n1", or "20 links"
 std::string_view to_string(DiskTrouble trouble);
 std::string_view to_string(MemberMove move);
 
 // The nodes that the fault hits directly. Empty for faults of links.
 Nodes nodes_of(const Fault& fault);
+// The nodes that do not run while the fault lasts.
+Nodes stopped_by(const Fault& fault);
 // Every link from one of `from` to another node of `to`.
 Links links_between(const Nodes& from, const Nodes& to);
 

@@ -164,6 +164,7 @@ class Resolver {
 
   Result<void> draw(std::size_t count, const Selector& selector, Nodes& group) {
     Nodes candidates = free_;
+    for (const NodeId node : facts_.stopped) std::erase(candidates, node);
     if (selector.role == Role::cut_off)
       std::erase_if(candidates, [&](NodeId node) {
         return std::find(facts_.cut_off.begin(), facts_.cut_off.end(), node) == facts_.cut_off.end();
@@ -244,6 +245,8 @@ Result<std::vector<Cut>> resolve_cuts(const Where& where, const Facts& facts, Rn
 
 Result<Links> resolve_links(const Where& where, const Facts& facts, Rng& rng) {
   const std::vector<Nodes> groups = TRY(resolve(where, facts, rng));
+  if (groups.size() == 1 && links_between(groups[0], facts.nodes).empty())
+    return fail(Code::invalid, "a single node has no links");
   if (where.is_one_way) return links_between(groups[0], groups[1]);
   Links links;
   const auto add = [&](const Links& some) { links.insert(links.end(), some.begin(), some.end()); };

@@ -61,7 +61,9 @@ Result<Where> parse_where(std::string_view text);
 
 // The state of the cluster when a fault is due.
 struct Facts {
-  Nodes nodes;    // members that run
+  Nodes nodes;  // those that the fault can strike
+  // Those among them that are dead or paused. Only a name, `rest` or `all` takes them.
+  Nodes stopped{};
   Nodes cut_off;  // those that a cut keeps from the majority
   // Nothing if no leader is known now. The name is empty for the first cp keyspace.
   std::function<std::optional<NodeId>(const std::string& keyspace)> leader;

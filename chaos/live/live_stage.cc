@@ -29,13 +29,6 @@ bool needs_node_faults(const experiment::Experiment& experiment) {
   });
 }
 
-std::uint32_t added_nodes(const experiment::Experiment& experiment) {
-  return static_cast<std::uint32_t>(
-      std::count_if(experiment.steps.begin(), experiment.steps.end(), [](const experiment::Step& step) {
-        return step.action == experiment::Action::members && step.move == fault::MemberMove::add;
-      }));
-}
-
 std::vector<std::string> resting_keys(const experiment::Experiment& experiment) {
   std::vector<std::string> keys;
   for (const experiment::LoadPlan& load : experiment.loads) {
@@ -84,10 +77,10 @@ std::string LiveStage::why_not(const experiment::Step& step) const {
 
 Result<void> LiveStage::set_up(const experiment::Experiment& experiment) {
   experiment_ = experiment;
-  const std::uint32_t founders = experiment.nodes + experiment.spares;
+  const std::uint32_t founders = experiment.founders();
   cluster_ = TRY(LocalCluster::up({.name = "experiment",
                                    .dir = options_.dir,
-                                   .nodes = founders + added_nodes(experiment),
+                                   .nodes = founders + experiment.joining(),
                                    .binary = options_.binary,
                                    .node_faults = needs_node_faults(experiment),
                                    .on_down = options_.on_down}));
@@ -113,7 +106,7 @@ Result<void> LiveStage::set_up(const experiment::Experiment& experiment) {
   std::erase_if(proxies, [founders](const auto& entry) { return entry.first.value() > founders; });
   store_ =
       TRY(LiveStore::connect(proxies, {.retries = experiment.retries, .tokens = experiment.tokens}, mailbox_, clock_));
-  programs_ = std::make_unique<Programs>(cluster_->dir());
+  programs_ = std::make_unique<Programs>(options_.programs_dir);
   return {};
 }
 
@@ -156,12 +149,26 @@ void LiveStage::look() {
   const auto now = std::chrono::steady_clock::now();
   if (now < next_look_) return;
   next_look_ = now + look_period;
-  if (on_status_) on_status_(clock_.now(), watch_->statuses());
+  if (on_status_) {
+    experiment::Statuses statuses = watch_->statuses();
+    follow_map(statuses);
+    // A node that was removed behind a cut keeps its old replicas: nobody talks to it any more.
+    std::erase_if(statuses, [this](const auto& entry) { return !catalog_->members.contains(entry.first); });
+    on_status_(clock_.now(), statuses);
+  }
   std::vector<int> pids;
-  for (const auto& node : cluster_->supervisor().report()) {
+  for (const auto& node : processes()) {
     if (node.state == cluster::NodeState::running) pids.push_back(node.pid);
   }
   cpu_wait_.observe(pids);
+}
+
+// The supervisor answers nobody while it starts or stops a node, and the load must go on. So while
+// a job runs, this returns what the supervisor said last.
+const std::vector<cluster::NodeReport>& LiveStage::processes() {
+  std::erase_if(jobs_, [](const auto& job) { return job->is_done.load(); });
+  if (jobs_.empty()) processes_ = cluster_->supervisor().report();
+  return processes_;
 }
 
 std::shared_ptr<LiveStage::Job> LiveStage::run_job(std::function<Result<void>()> work) {
@@ -282,10 +289,7 @@ Result<void> LiveStage::renew_others() {
 // Whether another fault that still lasts keeps the node from running.
 bool LiveStage::is_held(NodeId node) const {
   return std::any_of(faults_.begin(), faults_.end(), [node](const auto& entry) {
-    const fault::Fault& fault = entry.second.fault;
-    const bool stops = std::holds_alternative<fault::Kill>(fault) || std::holds_alternative<fault::PowerLoss>(fault) ||
-                       std::holds_alternative<fault::Pause>(fault);
-    const fault::Nodes nodes = stops && !entry.second.is_ended ? fault::nodes_of(fault) : fault::Nodes();
+    const fault::Nodes nodes = entry.second.is_ended ? fault::Nodes() : fault::stopped_by(entry.second.fault);
     return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
   });
 }
@@ -317,10 +321,11 @@ Result<void> LiveStage::change_members(const fault::ChangeMembers& change, const
   switch (change.move) {
     case fault::MemberMove::add: {
       TRY(members.add(endpoints_.at(change.node)));  // it was started and not founded
+      const std::uint32_t joined = change.node.value() - experiment_.founders();
       AdminClient admin(endpoints.front());
       for (const topology::KeyspaceSpec& spec : experiment_.keyspaces) {
         if (spec.mode == Mode::cp)
-          TRY(admin.alter_keyspace({.name = spec.name, .read = {}, .write = {}, .copies = spec.copies + 1}));
+          TRY(admin.alter_keyspace({.name = spec.name, .read = {}, .write = {}, .copies = spec.copies + joined}));
       }
       return {};
     }
@@ -328,7 +333,7 @@ Result<void> LiveStage::change_members(const fault::ChangeMembers& change, const
       TRY(members.remove(change.node, [](const std::string&) {}));
       return {};
     case fault::MemberMove::replace: {
-      TRY(nodes.kill(change.node));
+      (void)nodes.kill(change.node);  // it may be dead already; if it still runs, the start fails
       std::error_code error;
       std::filesystem::remove_all(cluster::node_folder(cluster_->plan(), change.node) + "/data", error);
       if (error) return rift::fail(Code::io, "cannot empty the disk: " + error.message());
@@ -404,7 +409,7 @@ Result<experiment::Effect> LiveStage::end(experiment::FaultId id) {
           },
           [&](const fault::Disk& f) -> Result<void> {
             for (const NodeId node : f.nodes) TRY(nodes.disturb_disk(node, {}));
-            start_again(f.nodes);  // a node whose syncs fail ends
+            start_again(fault::stopped_by(f));
             return proven("troubled disks", begun.done), Result<void>();
           },
           [&](const fault::ChangeMembers&) -> Result<void> { return finished("changes of members"), Result<void>(); }},
@@ -433,14 +438,15 @@ std::vector<NodeId> LiveStage::running() {
 }
 
 // The map changes only with the members. It is fetched again when a node reports a newer one.
-std::optional<topology::Keyspace> LiveStage::keyspace(const std::string& name) {
-  if (watch_) {
-    for (const auto& [node, status] : watch_->statuses()) {
-      if (status.epoch <= catalog_->epoch) continue;
-      auto newer = AdminClient(endpoints_.at(node), call_limit).catalog();
-      if (newer && newer->epoch > catalog_->epoch) catalog_ = std::move(*newer);
-    }
+void LiveStage::follow_map(const experiment::Statuses& statuses) {
+  for (const auto& [node, status] : statuses) {
+    if (status.epoch <= catalog_->epoch) continue;
+    auto newer = AdminClient(endpoints_.at(node), call_limit).catalog();
+    if (newer && newer->epoch > catalog_->epoch) catalog_ = std::move(*newer);
   }
+}
+
+std::optional<topology::Keyspace> LiveStage::keyspace(const std::string& name) {
   const topology::Keyspace* found = catalog_->find(name);
   return found == nullptr ? std::nullopt : std::optional(*found);
 }
@@ -483,7 +489,7 @@ Result<void> LiveStage::start_programs(const experiment::LoadPlan& load) {
   std::map<NodeId, std::string> proxies = client_endpoints(cluster_->plan());
   std::erase_if(proxies, [this](const auto& entry) { return entry.first.value() > experiment_.nodes; });
   const auto keyspaces = experiment_.keyspaces_of(load);
-  return programs_->start(load.command, proxies, keyspaces.empty() ? std::string() : keyspaces.front()->name);
+  return programs_->start(load.command, proxies, keyspaces.size() == 1 ? keyspaces.front()->name : std::string());
 }
 
 Result<std::vector<experiment::Stage::Recorded>> LiveStage::stop_programs() {

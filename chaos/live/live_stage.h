@@ -24,7 +24,8 @@ namespace rift::chaos::live {
 class LiveStage final : public experiment::Stage {
  public:
   struct Options {
-    std::string dir;                          // of the cluster; must be new
+    std::string dir{};                        // of the cluster; must be new
+    std::string programs_dir{};               // for what the user's programs print and record
     std::string binary{};                     // empty: this program
     std::function<void()> on_down = nullptr;  // see LocalClusterOptions
   };
@@ -52,6 +53,7 @@ class LiveStage final : public experiment::Stage {
   std::vector<std::string> broken(const std::string&) override { return {}; }
   std::string excuse() override;
   Result<void> start_programs(const experiment::LoadPlan& load) override;
+  std::uint64_t count_program_operations() override { return programs_->count_operations(); }
   Result<std::vector<Recorded>> stop_programs() override;
 
   LocalCluster& cluster() { return *cluster_; }
@@ -80,6 +82,8 @@ class LiveStage final : public experiment::Stage {
   bool is_held(NodeId node) const;
   std::uint64_t slowed(const fault::Links& links) const;
   std::vector<std::string> endpoints_of_majority();
+  void follow_map(const experiment::Statuses& statuses);
+  const std::vector<cluster::NodeReport>& processes();
   void look();
 
   Options options_;
@@ -94,7 +98,8 @@ class LiveStage final : public experiment::Stage {
   std::chrono::steady_clock::time_point next_look_{};
   std::optional<topology::Catalog> catalog_;  // the newest that is known
   std::map<experiment::FaultId, Begun> faults_;
-  std::vector<std::shared_ptr<Job>> jobs_;
+  std::vector<std::shared_ptr<Job>> jobs_;  // that may still run
+  std::vector<cluster::NodeReport> processes_;
   std::unique_ptr<Programs> programs_;
   CpuWait cpu_wait_;
 };

@@ -14,6 +14,14 @@ namespace {
 
 constexpr auto stop_limit = std::chrono::seconds(5);
 
+// The kernel ends the shell when this process dies (cluster::Child). The loop then ends what the
+// shell has started. All that the command starts inherits descriptor 3, so the child's output
+// closes when the last of them has ended.
+constexpr std::string_view script = R"sh(export RIFT_HISTORY={} RIFT_HISTORY_NODE={} RIFT_ENDPOINTS={}
+(while kill -0 $$; do sleep 1; done; kill -KILL 0) >/dev/null 2>&1 &
+({}
+) 3>&1 >{})sh";
+
 std::string quoted(const std::string& text) {
   std::string out = "'";
   for (const char symbol : text) out += symbol == '\'' ? "'\\''" : std::string(1, symbol);
@@ -25,16 +33,23 @@ void replace_all(std::string& text, std::string_view what, const std::string& wi
     text.replace(at, what.size(), with);
 }
 
-// A program may print other things too, JSON among them: an operation has "f". It may have been
-// ended in the middle of its last line.
+const char* ending(bool is_printed) { return is_printed ? ".out" : ".jsonl"; }
+
+// A program may print other things too, JSON among them: an operation has "f".
+bool is_operation(const std::string& line) { return line.starts_with('{') && line.find("\"f\"") != std::string::npos; }
+
+// A printed line that is cut off shows that the program has buffered its output. The operations that
+// were still in the buffer are missing, and the checkers would blame the cluster for their effects.
+// The SDK buffers nothing: its last line may be cut off, and no operation is missing.
 Result<void> read_lines(const std::string& path, bool is_printed, history::HistoryReader& reader) {
   std::ifstream file(path, std::ios::binary);
   for (std::string line; std::getline(file, line);) {
-    const bool is_cut = file.eof();
-    const bool is_other = is_printed && (!line.starts_with('{') || line.find("\"f\"") == std::string::npos);
-    if (is_cut || is_other) line.clear();
-    if (const auto added = reader.add(line); !added)
-      return rift::fail(added.error().code, fmt::format("{}: {}", path, added.error().detail));
+    const bool is_cut = file.eof() && line.starts_with('{');
+    if (is_printed && !is_cut && !is_operation(line)) line.clear();
+    const auto added = reader.add(line);
+    if (added || (is_cut && !is_printed)) continue;
+    if (is_cut) return rift::fail(Code::invalid, path + " ends in the middle of a line: flush after each line");
+    return rift::fail(added.error().code, fmt::format("{}: {}", path, added.error().detail));
   }
   return {};
 }
@@ -47,33 +62,57 @@ Programs::~Programs() {
 
 Result<void> Programs::start(const std::string& command, const std::map<NodeId, std::string>& endpoints,
                              const std::string& keyspace) {
+  std::error_code error;
+  std::filesystem::create_directories(folder_, error);
+  if (error) return rift::fail(Code::io, fmt::format("cannot make {}: {}", folder_, error.message()));
   for (const auto& [node, endpoint] : endpoints) {
     std::string words = command;
     replace_all(words, "{endpoint}", endpoint);
     replace_all(words, "{node}", to_string(node));
     const std::string path = fmt::format("{}/program-{}-{}", folder_, running_.size() + 1, to_string(node));
+    // An earlier run may have left these, and they are appended to.
+    for (const char* old : {".jsonl", ".out", ".err"}) std::filesystem::remove(path + old, error);
     // A child has its own process group, so what it starts can be ended with it.
-    auto child = cluster::Child::start(
-        {.command = {"/bin/sh", "-c",
-                     fmt::format("export RIFT_HISTORY={} RIFT_HISTORY_NODE={} RIFT_ENDPOINTS={}; ({}\n) >{}",
-                                 quoted(path + ".jsonl"), to_string(node), quoted(endpoint), words,
-                                 quoted(path + ".out"))},
-         .stderr_path = path + ".err"});
+    auto child = cluster::Child::start({.command = {"/bin/sh", "-c",
+                                                    fmt::format(script, quoted(path + ".jsonl"), to_string(node),
+                                                                quoted(endpoint), words, quoted(path + ".out"))},
+                                        .stderr_path = path + ".err"});
     if (!child) return tl::unexpected(child.error());
     running_.push_back({.node = node, .keyspace = keyspace, .path = path, .child = std::move(*child)});
   }
   return {};
 }
 
+std::uint64_t Programs::count_operations() {
+  std::uint64_t all = 0;
+  for (Running& one : running_) {
+    for (const bool is_printed : {false, true}) {
+      std::streamoff& counted_to = one.counted_to.at(is_printed ? 1 : 0);
+      std::ifstream file(one.path + ending(is_printed), std::ios::binary);
+      file.seekg(counted_to);
+      for (std::string line; std::getline(file, line) && !file.eof();) {
+        counted_to += static_cast<std::streamoff>(line.size()) + 1;
+        const bool is_completion =
+            line.find("\"invoke\"") == std::string::npos && line.find("\"nemesis\"") == std::string::npos;
+        if (is_operation(line) && is_completion) ++one.operations;
+      }
+    }
+    all += one.operations;
+  }
+  return all;
+}
+
 Result<std::vector<history::History>> Programs::stop() {
   for (Running& one : running_) ::kill(-one.child.pid(), SIGTERM);
   std::vector<history::History> histories;
+  const auto deadline = std::chrono::steady_clock::now() + stop_limit;
+  const auto time_left = [deadline] { return std::max<Duration>(deadline - std::chrono::steady_clock::now(), {}); };
   for (Running& one : running_) {
-    (void)one.child.wait(stop_limit);
-    ::kill(-one.child.pid(), SIGKILL);  // what the program has left behind
+    (void)one.child.read_line(time_left());  // waits for the end of the output
+    ::kill(-one.child.pid(), SIGKILL);       // what the program has left behind
     for (const bool is_printed : {false, true}) {
       history::HistoryReader reader;
-      TRY(read_lines(one.path + (is_printed ? ".out" : ".jsonl"), is_printed, reader));
+      TRY(read_lines(one.path + ending(is_printed), is_printed, reader));
       history::History history = reader.take();
       for (history::Operation& op : history.operations) {
         if (op.keyspace.empty()) op.keyspace = one.keyspace;

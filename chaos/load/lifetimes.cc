@@ -10,7 +10,8 @@ namespace {
 constexpr Duration lease = std::chrono::seconds(2);
 constexpr Duration time_to_live = std::chrono::seconds(2);
 constexpr std::uint64_t locks_max = 4;
-constexpr std::size_t own_max = 4;  // keys that a client remembers
+constexpr std::size_t own_max = 4;  // deleted keys that a client remembers
+constexpr std::size_t sessions_max = 64;
 
 std::string remember(Client& client, std::string key) {
   if (client.own.size() == own_max) client.own.erase(client.own.begin());
@@ -67,11 +68,14 @@ Action draw_lock(const Clients& clients, Client& client) {
   return action;
 }
 
+// A new session takes the place of a random one. So a client reads sessions of every age: some just
+// before their end, and some long after it.
 Action draw_session(const Clients& clients, Client& client) {
   const bool is_read = !client.rng.chance(clients.write_share) && !client.own.empty();
-  const std::size_t which = client.rng.below(own_max);
+  const std::size_t which = client.rng.below(sessions_max);
   if (is_read) return single(clients, client, request_of(clients, Verb::get, client.own[which % client.own.size()]));
-  const std::string key = remember(client, fmt::format("session:{}.{}", client.id, client.sequence));
+  const std::string key = fmt::format("session:{}.{}", client.id, client.sequence);
+  (client.own.size() < sessions_max ? client.own.emplace_back() : client.own[which]) = key;
   caller::Operation request = request_of(clients, Verb::put, key);
   request.value = Bytes(key);
   request.operands.ensure().ttl = time_to_live;

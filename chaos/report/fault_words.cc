@@ -1,11 +1,10 @@
 #include "chaos/report/fault_words.h"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
+#include <cmath>
 #include <map>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "chaos/report/words.h"
 
@@ -17,112 +16,97 @@ constexpr Duration instant_max = std::chrono::milliseconds(50);
 
 using experiment::Struck;
 
-std::vector<std::string_view> split(std::string_view text, std::string_view between) {
-  std::vector<std::string_view> parts;
-  for (std::size_t end = text.find(between); end != std::string_view::npos; end = text.find(between)) {
-    parts.push_back(text.substr(0, end));
-    text.remove_prefix(end + between.size());
-  }
-  parts.push_back(text);
-  return parts;
-}
-
-// "n1 n2" as "n1 and n2". In a cut, "c" stands for the clients.
-std::string people(std::string_view nodes) {
+// "n1 and n2". In a cut, NodeId() stands for the clients.
+std::string people(const fault::Nodes& nodes) {
   std::vector<std::string> names;
-  for (const std::string_view node : split(nodes, " ")) names.emplace_back(node == "c" ? "the clients" : node);
+  for (const NodeId node : nodes) names.push_back(node == NodeId() ? "the clients" : to_string(node));
   return listed(names);
 }
-bool are_many(std::string_view nodes) { return nodes.find(' ') != std::string_view::npos; }
-std::string_view was(std::string_view nodes) { return are_many(nodes) ? "were" : "was"; }
+std::string_view was(const fault::Nodes& nodes) { return nodes.size() > 1 ? "were" : "was"; }
 
-// "n1 n4 / n2 n3 n5" as "3|2".
-std::string sizes_of(std::string_view groups) {
-  std::vector<std::ptrdiff_t> sizes;
-  for (const std::string_view group : split(groups, " / ")) {
-    const auto nodes = split(group, " ");
-    sizes.push_back(std::count_if(nodes.begin(), nodes.end(), [](std::string_view node) { return node != "c"; }));
-  }
+fault::Nodes without_clients(fault::Nodes nodes) {
+  std::erase(nodes, NodeId());
+  return nodes;
+}
+
+std::string sizes_of(const fault::Cut& cut) {
+  std::vector<std::size_t> sizes;
+  for (const fault::Nodes& group : cut.groups) sizes.push_back(without_clients(group).size());
   std::sort(sizes.rbegin(), sizes.rend());
-  std::string text;
-  for (const std::ptrdiff_t size : sizes) text += (text.empty() ? "" : "|") + std::to_string(size);
-  return text;
+  return fmt::format("{}", fmt::join(sizes, "|"));
 }
 
-std::string tell_cut(std::string_view groups) {
-  const auto one_way = split(groups, " > ");
-  if (one_way.size() == 2)
-    return fmt::format("nothing that {} sent reached {}", people(one_way[0]), people(one_way[1]));
-  const auto sides = split(groups, " / ");
-  for (std::size_t i = 0; i < sides.size() && sides.size() == 2; ++i) {
-    if (sides[i] == "c") return "the clients could not reach " + people(sides[1 - i]);
-  }
-  return "the network was split " + sizes_of(groups);
-}
-
-struct Kind {
-  std::string_view begins;  // the words of chaos/fault
+// How one fault is told, and what its kind is called where faults are only counted.
+struct Words {
+  std::string sentence;
   std::string_view one;
   std::string_view more;
-  // Gets what follows those words.
-  std::string (*tell)(std::string_view rest);
 };
 
-const std::array kinds = {
-    Kind{"cut ", "cut", "cuts", tell_cut},
-    Kind{"delay ", "slow line", "slow lines",
-         [](std::string_view rest) {
-           const auto parts = split(rest, " by ");
-           const auto late = split(parts.back(), " +- ");
-           return fmt::format("messages on {} were {} late{}", parts.front(), late.front(),
-                              late.size() == 2 ? fmt::format(", give or take {}", late.back()) : "");
-         }},
-    Kind{"lose ", "lossy line", "lossy lines",
-         [](std::string_view rest) { return fmt::format("the network lost {}", rest); }},
-    Kind{"limit ", "narrow line", "narrow lines",
-         [](std::string_view rest) {
-           const auto parts = split(rest, " to ");
-           return fmt::format("{} carried at most {}", parts.front(), parts.back());
-         }},
-    Kind{"deliver ", "spell of garbled messages", "spells of garbled messages",
-         [](std::string_view rest) { return fmt::format("the network delivered {}", rest); }},
-    Kind{"reset ", "reset of connections", "resets of connections",
-         [](std::string_view rest) { return fmt::format("the connections of {} were reset", rest); }},
-    Kind{"kill ", "kill", "kills",
-         [](std::string_view rest) { return fmt::format("{} {} killed", people(rest), was(rest)); }},
-    Kind{"power loss of ", "power loss", "power losses",
-         [](std::string_view rest) { return fmt::format("{} lost power", people(rest)); }},
-    Kind{"pause ", "pause", "pauses",
-         [](std::string_view rest) { return fmt::format("{} {} paused", people(rest), was(rest)); }},
-    Kind{"restart ", "restart", "restarts",
-         [](std::string_view rest) { return fmt::format("{} {} restarted", people(rest), was(rest)); }},
-    Kind{"set the clock of ", "wrong clock", "wrong clocks",
-         [](std::string_view rest) {
-           const std::size_t by = std::min(rest.find_first_of("+-"), rest.size());
-           const std::string_view nodes = rest.substr(0, by == 0 ? 0 : by - 1);
-           const bool is_behind = rest.substr(by).starts_with('-');
-           return fmt::format("the clock{} of {} {} {} {}", are_many(nodes) ? "s" : "", people(nodes), was(nodes),
-                              rest.substr(std::min(by + 1, rest.size())), is_behind ? "behind" : "ahead");
-         }},
-    Kind{"disk of ", "bad disk", "bad disks",
-         [](std::string_view rest) {
-           const auto parts = split(rest, ": ");
-           const bool is_state = parts.back() == "full" || parts.back() == "slow";
-           return is_state ? fmt::format("the disk of {} was {}", people(parts.front()), parts.back())
-                           : fmt::format("the disk of {} had a {}", people(parts.front()), parts.back());
-         }},
-    Kind{"add ", "new node", "new nodes",
-         [](std::string_view) { return std::string("a new node joined the cluster"); }},
-    Kind{"remove ", "removed node", "removed nodes",
-         [](std::string_view rest) { return fmt::format("{} left the cluster", rest); }},
-    Kind{"replace ", "replaced disk", "replaced disks",
-         [](std::string_view rest) { return fmt::format("{} got a new, empty disk", rest); }},
-};
+Words words_of(const fault::Cut& cut) {
+  const auto words = [](std::string sentence) { return Words{std::move(sentence), "cut", "cuts"}; };
+  const auto& groups = cut.groups;
+  if (cut.is_one_way && groups.size() == 2)
+    return words(fmt::format("nothing that {} sent reached {}", people(groups[0]), people(groups[1])));
+  for (std::size_t i = 0; i < groups.size() && groups.size() == 2; ++i) {
+    if (groups[i] == fault::Nodes{NodeId()}) return words("the clients could not reach " + people(groups[1 - i]));
+  }
+  return words("the network was split " + sizes_of(cut));
+}
+Words words_of(const fault::Delay& f) {
+  const bool has_jitter = f.jitter != Duration::zero();
+  return {fmt::format("messages on {} were {:.0f} ms late{}", fault::describe(f.links), to_milliseconds(f.delay),
+                      has_jitter ? fmt::format(", give or take {:.0f}", to_milliseconds(f.jitter)) : ""),
+          "slow line", "slow lines"};
+}
+Words words_of(const fault::Loss& f) {
+  return {fmt::format("the network lost {:g} % of the packets of {}", f.share * 100, fault::describe(f.links)),
+          "lossy line", "lossy lines"};
+}
+Words words_of(const fault::Limit& f) {
+  const double kilobits = static_cast<double>(f.bytes_per_second) / 125;
+  return {fmt::format("{} carried at most {:g} kbit/s", fault::describe(f.links), kilobits), "narrow line",
+          "narrow lines"};
+}
+Words words_of(const fault::Garble& f) {
+  return {fmt::format("the network delivered {:g} % of the messages twice and {:g} % out of order", f.repeat * 100,
+                      f.reorder * 100),
+          "spell of garbled messages", "spells of garbled messages"};
+}
+Words words_of(const fault::Reset& f) {
+  return {fmt::format("the connections of {} were reset", fault::describe(f.links)), "reset of connections",
+          "resets of connections"};
+}
+Words words_of(const fault::Kill& f) {
+  return {fmt::format("{} {} killed", people(f.nodes), was(f.nodes)), "kill", "kills"};
+}
+Words words_of(const fault::PowerLoss& f) { return {people(f.nodes) + " lost power", "power loss", "power losses"}; }
+Words words_of(const fault::Pause& f) {
+  return {fmt::format("{} {} paused", people(f.nodes), was(f.nodes)), "pause", "pauses"};
+}
+Words words_of(const fault::Restart& f) {
+  return {fmt::format("{} {} restarted", people(f.nodes), was(f.nodes)), "restart", "restarts"};
+}
+Words words_of(const fault::StepClock& f) {
+  return {fmt::format("the clock{} of {} {} {:g} s {}", f.nodes.size() > 1 ? "s" : "", people(f.nodes), was(f.nodes),
+                      std::abs(to_seconds(f.by)), f.by.count() < 0 ? "behind" : "ahead"),
+          "wrong clock", "wrong clocks"};
+}
+Words words_of(const fault::Disk& f) {
+  const bool is_state = f.trouble == fault::DiskTrouble::full || f.trouble == fault::DiskTrouble::slow;
+  return {fmt::format("the disk of {} {} {}", people(f.nodes), is_state ? "was" : "had a", to_string(f.trouble)),
+          "bad disk", "bad disks"};
+}
+Words words_of(const fault::ChangeMembers& f) {
+  if (f.move == fault::MemberMove::add) return {"a new node joined the cluster", "new node", "new nodes"};
+  if (f.move == fault::MemberMove::remove)
+    return {to_string(f.node) + " left the cluster", "removed node", "removed nodes"};
+  return {to_string(f.node) + " got a new, empty disk", "replaced disk", "replaced disks"};
+}
 
-const Kind* kind_of(const Struck& struck) {
-  const auto found =
-      std::find_if(kinds.begin(), kinds.end(), [&](const Kind& kind) { return struck.text.starts_with(kind.begins); });
-  return found == kinds.end() ? nullptr : &*found;
+// The fault must have struck.
+Words words_of(const Struck& struck) {
+  return std::visit([](const auto& kind) { return words_of(kind); }, *struck.fault);
 }
 
 Time end_of(const Struck& struck, Time end_of_run) { return struck.end == Time() ? end_of_run : struck.end; }
@@ -152,46 +136,38 @@ std::vector<Told> merge(std::span<const Struck> struck, Time end_of_run) {
 }
 
 std::string count_kinds(std::span<const Struck> struck, Time end_of_run) {
-  std::map<const Kind*, std::uint64_t> counts;
+  std::map<std::pair<std::string_view, std::string_view>, std::uint64_t> counts;  // by the two names of a kind
   Time from = Time::max(), to{};
   for (const Struck& one : struck) {
     if (!has_struck(one)) continue;
-    ++counts[kind_of(one)];
+    const Words words = words_of(one);
+    ++counts[{words.one, words.more}];
     from = std::min(from, one.begin), to = std::max(to, end_of(one, end_of_run));
   }
   std::vector<std::string> parts;
-  for (const auto& [kind, count] : counts)
-    parts.push_back(kind == nullptr ? counted(count, "other", "others") : counted(count, kind->one, kind->more));
+  for (const auto& [names, count] : counts) parts.push_back(counted(count, names.first, names.second));
   return fmt::format("within {} the cluster went through {}", in_seconds(to - from), listed(parts));
 }
 
 }  // namespace
 
-bool is_cut(const Struck& struck) { return struck.text.starts_with("cut ") && has_struck(struck); }
+bool is_cut(const Struck& struck) { return struck.as<fault::Cut>() != nullptr; }
 
-bool is_one_way(const Struck& cut) { return cut.text.find(" > ") != std::string::npos; }
+bool is_one_way(const Struck& cut) { return cut.as<fault::Cut>()->is_one_way; }
 
-std::string sizes_of_cut(const Struck& struck) { return sizes_of(std::string_view(struck.text).substr(4)); }
+std::string sizes_of_cut(const Struck& cut) { return sizes_of(*cut.as<fault::Cut>()); }
 
-std::vector<std::vector<NodeId>> groups_of(const Struck& struck) {
-  std::vector<std::vector<NodeId>> groups(1);
-  for (std::string_view word : split(struck.text, " ")) {
-    if (word.ends_with(':')) word.remove_suffix(1);
-    std::uint32_t number = 0;
-    const bool is_number =
-        word.size() > 1 && word.front() == 'n' &&
-        std::from_chars(word.data() + 1, word.data() + word.size(), number).ptr == word.data() + word.size();
-    if (word == "/" || word == ">") groups.emplace_back();
-    if (is_number) groups.back().push_back(NodeId(number));
+std::vector<fault::Nodes> groups_of(const Struck& struck) {
+  std::vector<fault::Nodes> groups = {fault::nodes_of(*struck.fault)};
+  if (const auto* cut = struck.as<fault::Cut>()) {
+    for (const fault::Nodes& group : cut->groups) groups.push_back(without_clients(group));
   }
-  std::erase_if(groups, [](const auto& group) { return group.empty(); });
+  std::erase_if(groups, [](const fault::Nodes& group) { return group.empty(); });
   return groups;
 }
 
 std::string tell(const Struck& struck) {
-  const Kind* kind = kind_of(struck);
-  if (kind == nullptr || !has_struck(struck)) return printable(struck.text);
-  return printable(kind->tell(std::string_view(struck.text).substr(kind->begins.size())));
+  return has_struck(struck) ? words_of(struck).sentence : printable(struck.text);
 }
 
 std::string proof_of(const Struck& struck) {

@@ -1,5 +1,4 @@
-// Tells the faults of a run in the past tense, from the words of chaos/fault: "pause n3" becomes
-// "n3 was paused". Internal to chaos/report.
+// Tells the faults of a run in the past tense: "n3 was paused". Internal to chaos/report.
 #pragma once
 
 #include <span>
@@ -10,16 +9,16 @@
 
 namespace rift::chaos::report {
 
-inline bool has_struck(const experiment::Struck& struck) { return struck.skipped.empty(); }
+inline bool has_struck(const experiment::Struck& struck) { return struck.fault.has_value(); }
 bool is_cut(const experiment::Struck& struck);
 bool is_one_way(const experiment::Struck& cut);
 
-// "n3 was paused", "the network was split 3|2". A fault of an unknown kind keeps its own words.
+// "n3 was paused", "the network was split 3|2". A skipped step keeps the words of the file.
 std::string tell(const experiment::Struck& struck);
 // The groups that could not reach each other, largest first: "3|2".
-std::string sizes_of_cut(const experiment::Struck& struck);
-// The nodes on each side of a cut, or those that another fault names.
-std::vector<std::vector<NodeId>> groups_of(const experiment::Struck& struck);
+std::string sizes_of_cut(const experiment::Struck& cut);
+// The nodes on each side of a cut, or those that another fault hits. The fault must have struck.
+std::vector<fault::Nodes> groups_of(const experiment::Struck& struck);
 // What shows that it had an effect: "12 of 12 links held back traffic".
 std::string proof_of(const experiment::Struck& struck);
 // "for 20.0 s", or nothing if it was over at once.

@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "chaos/report/html_parts.h"
 #include "chaos/report/html_style.h"
 #include "chaos/report/words.h"
 
@@ -17,23 +18,6 @@ using check::Verdict;
 constexpr std::string_view matrix_style = R"css(
 td{white-space:normal;vertical-align:top}td.id,td.num{white-space:nowrap}
 )css";
-
-std::string_view colour_of(Verdict verdict) {
-  switch (verdict) {
-    case Verdict::pass:
-      return "good";
-    case Verdict::expected:
-      return "note";
-    case Verdict::fail:
-    case Verdict::error:
-      return "bad";
-    case Verdict::not_shown:
-    case Verdict::inconclusive:
-    case Verdict::skipped:
-      return "warn";
-  }
-  return "warn";
-}
 
 std::string size_text(std::uint64_t bytes) {
   if (bytes < 10'000) return fmt::format("{} bytes", bytes);
@@ -48,10 +32,10 @@ std::string line_html(const MatrixLine& line) {
   std::string reasons;
   for (const std::string& reason : line.reasons) reasons += "<br><small>" + escaped(reason) + "</small>";
   return fmt::format(
-      "<tr><th scope=\"row\">{}</th><td>{}{}</td><td class=\"id\">{} {}</td><td><span class=\"chip {}\">{}</span></td>"
+      "<tr><th scope=\"row\">{}</th><td>{}{}</td><td class=\"id\">{} {}</td><td>{}</td>"
       "<td>{}</td><td>{}</td><td class=\"num\">{:.0f} s</td></tr>\n",
-      name, escaped(line.title), reasons, escaped(line.keyspace), mode_label(line.mode), colour_of(line.verdict),
-      check::to_string(line.verdict), escaped(line.cost), escaped(line.proof), to_seconds(line.took));
+      name, escaped(line.title), reasons, escaped(line.keyspace), mode_label(line.mode), chip_html(line.verdict),
+      escaped(line.cost), escaped(line.proof), to_seconds(line.took));
 }
 
 }  // namespace

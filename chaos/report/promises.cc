@@ -86,22 +86,16 @@ std::string_view to_string(Seen seen) {
   return "not shown";
 }
 
-Promises judge_promises(const check::Row& row, const experiment::Experiment& experiment,
-                        const check::History& history) {
+Promises judge_promises(const check::Row& row, const experiment::Experiment& experiment) {
   const topology::KeyspaceSpec* spec = experiment.find(row.keyspace);
-  const auto demands = experiment.demands.find(row.keyspace);
-  const bool is_strict =
-      demands == experiment.demands.end() ||
-      (demands->second.not_linearizable == check::Violation::forbidden && demands->second.raft_assumptions_hold);
-  const bool is_ordered = (row.mode == Mode::cp || (spec != nullptr && spec->atomic)) && is_strict;
+  const bool is_ordered = (row.mode == Mode::cp || (spec != nullptr && spec->atomic)) && row.must_be_linearizable;
 
   const Promise order = judge_order(row.measured);
   Promise back{.why = "not judged"}, own = back;
   if (order.seen == Seen::held) {  // it includes both
     back = own = {.seen = Seen::held, .why = "follows from the first"};
   } else if (row.mode == Mode::cp) {
-    const auto reads = check::find_reads_that_go_back(history.operations, row.keyspace);
-    back = {.seen = reads.empty() ? Seen::held : Seen::broken, .why = reads.empty() ? "" : "some reads"};
+    back = row.reads_back.empty() ? Promise{.seen = Seen::held} : Promise{.seen = Seen::broken, .why = "some reads"};
   } else {
     // By the bare wall clock, versions do not tell which of two reads was newer.
     if (spec == nullptr || !spec->wall_clock) back = judge_session(row.sessions.reads_back, row.sessions.judged);
@@ -109,8 +103,7 @@ Promises judge_promises(const check::Row& row, const experiment::Experiment& exp
   }
   Promises promises{order, back, own, judge_agreement(row.measured)};
   promises[0].is_made = is_ordered;
-  promises[1].is_made = row.mode == Mode::cp || is_ordered || experiment.tokens;
-  promises[2].is_made = is_ordered || experiment.tokens;
+  promises[1].is_made = promises[2].is_made = is_ordered || (row.mode == Mode::ap && experiment.tokens);
   promises[3].is_made = true;
   return promises;
 }

@@ -26,6 +26,6 @@ struct Promise {
 };
 using Promises = std::array<Promise, guarantees.size()>;  // in the order of `guarantees`
 
-Promises judge_promises(const check::Row& row, const experiment::Experiment& experiment, const check::History& history);
+Promises judge_promises(const check::Row& row, const experiment::Experiment& experiment);
 
 }  // namespace rift::chaos::report

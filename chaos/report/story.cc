@@ -50,7 +50,7 @@ Story make_story(const experiment::Experiment& experiment, const experiment::Out
         {row.keyspace, row.mode, check::node_series(operations, row.keyspace, outcome.timeline, stale)});
     story.costs.push_back(find_costs(row, outcome.history));
     story.paces.push_back(measure_pace(operations, row.keyspace, outcome.timeline, stale));
-    story.promises.push_back(judge_promises(row, experiment, outcome.history));
+    story.promises.push_back(judge_promises(row, experiment));
   }
   story.comics = draw_comics(story.results.rows, story.costs, story.struck, outcome.history);
   return story;

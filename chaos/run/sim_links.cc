@@ -36,9 +36,11 @@ void SimLinks::apply(const fault::Link& link) {
 
 std::uint64_t SimLinks::slowed(std::uint64_t id) const {
   std::uint64_t least = UINT64_MAX;
-  for (const auto& [link, before] : faults_.at(id).before)
-    least = std::min(least, cluster_.network().slowed(link.from, link.to) - before);
-  return faults_.at(id).before.empty() ? 0 : least;
+  for (const auto& [link, before] : faults_.at(id).before) {
+    const bool is_dead = !cluster_.node(link.from).is_up() || !cluster_.node(link.to).is_up();
+    if (!is_dead) least = std::min(least, cluster_.network().slowed(link.from, link.to) - before);
+  }
+  return least == UINT64_MAX ? 0 : least;
 }
 
 std::vector<check::LinkProof> SimLinks::end(std::uint64_t id) {

@@ -37,7 +37,7 @@ std::string SimStage::why_not(const experiment::Step& step) const {
 
 Result<void> SimStage::set_up(const experiment::Experiment& experiment) {
   Cluster::Options shape;
-  shape.nodes = experiment.nodes + experiment.spares;
+  shape.nodes = experiment.founders();
   // Prevents leadership transfers that the experiment does not ask for.
   shape.cp.spread_after = std::chrono::hours(1);
   shape.wall_offset_max = std::chrono::duration_cast<std::chrono::milliseconds>(experiment.clocks_apart);
@@ -147,9 +147,9 @@ void SimStage::change_members(const fault::ChangeMembers& change) {
   switch (change.move) {
     case fault::MemberMove::add: {
       cluster_->add_node(change.node);
-      administrator_->add(change.node, [this] {
+      administrator_->add(change.node, [this, joined = ++joined_] {
         for (const topology::KeyspaceSpec& spec : keyspaces_) {
-          if (spec.mode == Mode::cp) administrator_->set_copies(spec.name, spec.copies + 1, {});
+          if (spec.mode == Mode::cp) administrator_->set_copies(spec.name, spec.copies + joined, {});
         }
       });
       return;

@@ -43,6 +43,7 @@ class SimStage final : public experiment::Stage {
   std::vector<std::string> broken(const std::string& keyspace) override;
   std::string excuse() override { return {}; }
   Result<void> start_programs(const experiment::LoadPlan& load) override;
+  std::uint64_t count_program_operations() override { return 0; }
   Result<std::vector<Recorded>> stop_programs() override { return std::vector<Recorded>(); }
 
   World& world() { return world_; }
@@ -70,6 +71,7 @@ class SimStage final : public experiment::Stage {
   std::unique_ptr<SimLinks> links_;
   std::unique_ptr<Administrator> administrator_;
   std::vector<topology::KeyspaceSpec> keyspaces_;
+  std::uint32_t joined_ = 0;  // nodes that steps have added
   Time zero_{};
   std::function<void(Time, const experiment::Statuses&)> watch_;
   std::map<experiment::FaultId, Begun> faults_;

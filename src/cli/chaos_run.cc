@@ -25,7 +25,6 @@ std::vector<On> places(const std::string& on) {
 // The folder of one run: a folder of its own only if there are several.
 std::string folder_of(const ChaosRunOptions& options, On on, std::uint64_t seed) {
   std::string folder = options.out;
-  if (folder.empty()) return folder;
   if (options.on == "both") folder += "/" + std::string(to_string(on));
   if (options.repeat > 1) folder += fmt::format("/seed-{}", seed);
   return folder;

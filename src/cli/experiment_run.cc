@@ -68,18 +68,15 @@ bool Stop::is_asked() {
 }
 
 Result<ExperimentRan> run(const ExperimentRun& wanted, Stop& stop) {
-  std::ofstream history;
-  if (!wanted.out.empty()) {
-    std::error_code error;
-    std::filesystem::create_directories(wanted.out, error);
-    if (error) return rift::fail(Code::io, fmt::format("cannot make {}: {}", wanted.out, error.message()));
-    history.open(wanted.out + "/history.jsonl", std::ios::trunc);
-    if (!history) return rift::fail(Code::io, "cannot write into " + wanted.out);
-  }
+  std::error_code error;
+  std::filesystem::create_directories(wanted.out, error);
+  if (error) return rift::fail(Code::io, fmt::format("cannot make {}: {}", wanted.out, error.message()));
+  std::ofstream history(wanted.out + "/history.jsonl", std::ios::trunc);
+  if (!history) return rift::fail(Code::io, "cannot write into " + wanted.out);
   ProgressLine progress;
   experiment::RunOptions options{
       .seed = wanted.seed, .is_stopped = [&stop] { return stop.is_asked(); }, .interact = wanted.interact};
-  if (!wanted.out.empty()) options.history = [&history](std::string_view line) { history << line; };
+  options.history = [&history](std::string_view line) { history << line; };
   if (wanted.watch) options.progress = wanted.watch;
   if (!wanted.watch && wanted.shows_progress) options.progress = [&progress](const auto& now) { progress.show(now); };
 
@@ -89,10 +86,11 @@ Result<ExperimentRan> run(const ExperimentRun& wanted, Stop& stop) {
     stage = std::make_unique<chaos::sim::SimStage>(wanted.seed);
   } else {
     scratch = TRY(Scratch::make(wanted.scratch));
-    if (wanted.shows_progress)
-      tell("starting {} nodes in {}\n", wanted.experiment.nodes + wanted.experiment.spares, scratch->path());
-    stage = std::make_unique<chaos::live::LiveStage>(
-        chaos::live::LiveStage::Options{.dir = scratch->path(), .on_down = [] { StopSignal::request(); }});
+    if (wanted.shows_progress) tell("starting {} nodes in {}\n", wanted.experiment.founders(), scratch->path());
+    // A program may change its working directory.
+    const std::string programs_dir = std::filesystem::absolute(wanted.out + "/programs", error);
+    stage = std::make_unique<chaos::live::LiveStage>(chaos::live::LiveStage::Options{
+        .dir = scratch->path(), .programs_dir = programs_dir, .on_down = [] { StopSignal::request(); }});
   }
   auto finished = experiment::run_experiment(wanted.experiment, *stage, options);
   if (!wanted.watch && wanted.shows_progress) progress.end();
@@ -108,7 +106,6 @@ Result<ExperimentRan> run(const ExperimentRun& wanted, Stop& stop) {
   chaos::experiment::Outcome outcome = TRY(std::move(finished));
   outcome.results.replay = wanted.replay;
   ExperimentRan ran{.story = chaos::report::make_story(wanted.experiment, outcome), .kept = std::move(kept)};
-  if (wanted.out.empty()) return ran;
   if (!history.flush()) return rift::fail(Code::io, "cannot write the history into " + wanted.out);
   TRY(write_report(wanted, ran.story));
   return ran;
@@ -119,7 +116,7 @@ void print(const ExperimentRun& wanted, const ExperimentRan& ran) {
   write_out("{}\n{}\n", chaos::report::table(ran.story, {.colour = colour}),
             chaos::report::summarize(ran.story).text());
   write_out("\nreplay   {}\n", as_typed(wanted.replay));
-  if (!wanted.out.empty()) write_out("report   {}/report.html\n", wanted.out);
+  write_out("report   {}/report.html\n", wanted.out);
   if (!ran.kept.empty()) tell("the cluster's data and the nodes' logs stay in {}\n", ran.kept);
 }
 

@@ -31,7 +31,7 @@ struct ExperimentRun {
   On on = On::processes;
   std::uint64_t seed = 1;
   std::string replay{};           // the command that repeats the run
-  std::string out{};              // folder for the report; empty: none is written
+  std::string out{};              // folder for the report
   std::string scratch = "chaos";  // the name of the cluster's folder: rift-NAME-XXXXXX
   bool keep = false;              // keep the cluster's folder in any case
   bool shows_progress = true;

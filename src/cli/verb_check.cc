@@ -132,8 +132,8 @@ struct Judged {
   }
 };
 
-Judged judge(const History& history, const std::string& keyspace, const std::string& mode) {
-  Judged judged{.keyspace = keyspace, .mode = mode.empty() ? mode_of(history, keyspace) : *parse_mode(mode)};
+Judged judge(const History& history, const std::string& keyspace, Mode mode) {
+  Judged judged{.keyspace = keyspace, .mode = mode};
   for (const auto& [key, operations] : check::by_key(history.operations, keyspace)) {
     ModelCount& count = judged.models[check::model_of(operations)];
     ++count.keys;
@@ -219,22 +219,38 @@ json json_of(const Judged& one) {
           {"findings", std::move(findings)}};
 }
 
-Exit judge_all(const Context& context, const CheckOptions& options, const History& history) {
+// A cp keyspace does not promise that reads at level one are fresh. Returns how many there were.
+std::size_t drop_weak_reads(History& history, const std::string& keyspace) {
+  return std::erase_if(history.operations, [&keyspace](const Operation& op) {
+    return op.kind == history::Kind::read && op.level == Level::one && op.keyspace == keyspace;
+  });
+}
+
+Exit judge_all(const Context& context, const CheckOptions& options, History history) {
+  const std::size_t operations = history.operations.size();
+  std::size_t weak_reads = 0;
   std::set<std::string> keyspaces;
   for (const Operation& op : history.operations) keyspaces.insert(op.keyspace.str());
   std::vector<check::Verdict> verdicts;
   std::vector<Judged> all;
   {
     const Progress progress(context.format, [] { return std::string("checking"); });
-    for (const std::string& keyspace : keyspaces) all.push_back(judge(history, keyspace, options.mode));
+    for (const std::string& keyspace : keyspaces) {
+      const Mode mode = options.mode.empty() ? mode_of(history, keyspace) : *parse_mode(options.mode);
+      // With --mode cp the user wants to know whether all answers have one order.
+      if (mode == Mode::cp && options.mode.empty()) weak_reads += drop_weak_reads(history, keyspace);
+      all.push_back(judge(history, keyspace, mode));
+    }
   }
   for (const Judged& one : all) verdicts.push_back(one.verdict());
-  const std::vector<std::string> left_out = unchecked(history, all);
+  std::vector<std::string> left_out = unchecked(history, all);
+  if (weak_reads > 0)
+    left_out.push_back(fmt::format("{} reads at level one, which may be stale; --mode cp judges them too", weak_reads));
   if (context.format == Format::json) {
     json values = json::array();
     for (const Judged& one : all) values.push_back(json_of(one));
     const json value = {{"schema", "rift.check/1"},
-                        {"operations", std::to_string(history.operations.size())},
+                        {"operations", std::to_string(operations)},
                         {"keyspaces", std::move(values)},
                         {"not_checked", left_out}};
     write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
@@ -247,13 +263,13 @@ Exit judge_all(const Context& context, const CheckOptions& options, const Histor
 }
 
 Exit run_check(const Context& context, const CheckOptions& options) {
-  const auto history = read_all(options.paths, context.format);
+  auto history = read_all(options.paths, context.format);
   if (!history) {
     show_error(context.format, history.error(),
                "rift chaos run last-tea --on sim && rift check rift-chaos/history.jsonl");
     return Exit::usage;
   }
-  if (options.as.empty()) return judge_all(context, options, *history);
+  if (options.as.empty()) return judge_all(context, options, std::move(*history));
   const std::size_t written =
       history::write_porcupine(*history, [](std::string_view text) { put_out(std::string(text)); });
   tell("{} of {} operations; the others had no effect or show nothing\n", written, history->operations.size());

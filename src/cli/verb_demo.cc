@@ -77,7 +77,7 @@ Result<Exit> demo(const Context& context, const DemoOptions& options, Stop& stop
   std::optional<Play> play;
   if (!options.is_auto) {
     wanted.experiment.steps.clear();
-    wanted.experiment.length = std::chrono::hours(24);
+    wanted.experiment.length = std::chrono::hours(12);
     wanted.experiment.demands = experiment::default_demands(wanted.experiment.keyspaces);
     play.emplace(wanted.experiment);
     wanted.interact = [&play](const experiment::Controls& controls) { play->interact(controls); };

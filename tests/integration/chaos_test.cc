@@ -76,6 +76,43 @@ TEST(Chaos, TheSameFileAndSeedGiveTheSameRunInTheSimulator) {
   EXPECT_EQ(read_text(folder.path() + "/a/history.jsonl"), read_text(folder.path() + "/b/history.jsonl"));
 }
 
+// The simulated TCP sends a lost packet again sooner than Linux does. There, the row can demand
+// service too.
+TEST(Chaos, TheSimulatedClusterServesWhileAFifthOfThePacketsIsLost) {
+  const Folder folder;
+  const Program rift(folder);
+  std::string text = rift.run({"chaos", "show", "C12-loss-heavy"}).out;
+  text.erase(text.find("majority = \"any\""));
+  const std::string path = write_file(folder, "mine.toml", text);
+  const Finished run =
+      rift.run({"chaos", "run", path, "--on", "sim", "--repeat", "3", "--out", folder.path() + "/out"});
+  EXPECT_EQ(run.exit, 0) << run.out << run.err;
+}
+
+// Each of these files made the judge accuse a cluster that had kept its promises.
+TEST(Chaos, OrdinaryExperimentsAccuseNoCluster) {
+  const std::string bank = "[[keyspace]]\nname = \"bank\"\n";
+  const auto step = [](int at, int lasts, const std::string& action) {
+    return "[[step]]\nat = \"" + std::to_string(at) + "s\"\nfor = \"" + std::to_string(lasts) + "s\"\n" + action + "\n";
+  };
+  const std::string cut = step(1, 6, "cut = \"n1 / rest\"");
+  const std::string files[] = {
+      bank + "partitions = 4\n",
+      bank + "read = \"one\"\n[[load]]\nroaming = 2\n" + cut,
+      bank + cut + step(9, 3, "pause = \"n3\"") + "[expect.bank]\nminority = \"refused\"\n",
+      cut + step(4, 6, "members = \"replace n1\""),
+      bank + step(1, 8, "kill = \"n2\"") + step(2, 3, "delay = \"all\"\nby = \"5ms\"") +
+          step(6, 6, "members = \"replace n2\""),
+      bank + "durability = \"wal\"\n" + step(3, 1, "disk = \"all\"\ntrouble = \"power loss\""),
+      "nodes = 3\n" + bank + step(1, 4, "members = \"add\"") + step(6, 4, "members = \"add\"")};
+  const Folder folder;
+  for (const std::string& text : files) {
+    const std::string path = write_file(folder, "mine.toml", text);
+    const Finished run = Program(folder).run({"chaos", "run", path, "--on", "sim", "--out", folder.path() + "/out"});
+    EXPECT_EQ(run.exit, 0) << text << run.out << run.err;
+  }
+}
+
 // Each node gets a script that writes to a keyspace which no workload uses. All that it has started
 // must end with the run.
 TEST(Chaos, AProgramOfTheUsersIsRunOnEveryNodeJudgedAndEnded) {
@@ -104,7 +141,7 @@ TEST(Chaos, AProgramOfTheUsersIsRunOnEveryNodeJudgedAndEnded) {
 
 // The rest of the matrix takes most of an hour: `rift chaos matrix`. On a busy machine the verdict
 // may be INCONCLUSIVE, but never wrong.
-TEST(Chaos, ASplitAndARollingRestartHoldOnRealProcesses) {
+TEST(Chaos, ASplitIsJudgedInBothModesOnRealProcesses) {
   const Folder folder;
   const Finished matrix =
       Program(folder).run({"chaos", "matrix", "--rows", "C3,A2-sticky", "--out", folder.path() + "/out", "-o", "json"});
@@ -124,7 +161,9 @@ TEST(Check, JudgesWhatTheSdkHasRecorded) {
   const Program bot(folder, {"RIFT_HISTORY=" + path, "RIFT_ENDPOINTS=" + nodes.addresses().front()});
   EXPECT_EQ(bot.run({"put", "--ks", "bank", "a", "1"}).exit, 0);
   EXPECT_EQ(bot.run({"txn", "--ks", "bank", "if a = 1", "then put a 2", "else put a 3"}).exit, 0);
-  EXPECT_EQ(bot.run({"get", "--ks", "bank", "a"}).exit, 0);
+  EXPECT_EQ(bot.run({"txn", "--ks", "bank", "if a = 1", "then put a 4", "else put a 5"}).exit, 2);
+  EXPECT_EQ(bot.run({"txn", "--ks", "bank", "if a = 5"}).exit, 0);
+  EXPECT_EQ(bot.run({"get", "--ks", "bank", "a"}).out, "5\n");
   EXPECT_EQ(bot.run({"put", "--ks", "bank", "old:1", "x"}).exit, 0);
   EXPECT_EQ(bot.run({"del", "--ks", "bank", "old:", "--prefix"}).exit, 0);
   EXPECT_EQ(bot.run({"get", "--ks", "bank", "old:1"}).exit, 0);
@@ -137,6 +176,34 @@ TEST(Check, JudgesWhatTheSdkHasRecorded) {
       << R"({"f":"read","value":["a","1"],"type":"ok","start":9000000000000000000,"time":9000000000000000001,"process":1,"ks":"bank"})"
       << '\n';
   EXPECT_EQ(Program(folder).run({"check", path}).exit, 4);
+}
+
+TEST(Check, ExportsWhatHadAnEffectForPorcupine) {
+  const Folder folder;
+  const std::string path =
+      write_file(folder, "x.jsonl", R"({"f":"write","value":["a","1"],"type":"ok","start":1,"time":2,"process":1}
+{"f":"write","value":["a","2"],"type":"fail","start":3,"time":4,"process":1}
+{"f":"read","value":["a","1"],"type":"ok","start":5,"time":6,"process":1}
+)");
+  const Finished finished = Program(folder).run({"check", path, "--as", "porcupine"});
+  EXPECT_EQ(finished.exit, 0) << finished.err;
+  const json operations = json::parse(finished.out, nullptr, false);
+  ASSERT_EQ(operations.size(), 2U) << finished.out;
+  EXPECT_EQ(operations[0]["Input"]["value"], "1");
+  EXPECT_EQ(operations[1]["Output"]["value"], "1");
+  EXPECT_EQ(operations[1]["Call"], 5);
+}
+
+TEST(Check, LeavesOutReadsAtLevelOneUnlessToldOtherwise) {
+  const Folder folder;
+  const std::string path =
+      write_file(folder, "x.jsonl", R"({"f":"write","value":["a","1"],"type":"ok","start":1,"time":2,"process":1}
+{"f":"read","value":["a",null],"type":"ok","start":5,"time":6,"process":1,"level":"one"}
+)");
+  const Finished finished = Program(folder).run({"check", path});
+  EXPECT_EQ(finished.exit, 0) << finished.out;
+  EXPECT_NE(finished.out.find("1 reads at level one"), std::string::npos) << finished.out;
+  EXPECT_EQ(Program(folder).run({"check", path, "--mode", "cp"}).exit, 4);
 }
 
 TEST(Check, AFileThatIsNoHistoryIsRefusedWithItsLine) {

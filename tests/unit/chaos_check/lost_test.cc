@@ -181,5 +181,20 @@ TEST(LostElements, NameTheFirstWriteThatDidNotKnowThem) {
   EXPECT_EQ(found.lost[0].overwritten_by, 30U);
 }
 
+TEST(WritesWithoutVersions, AreFoundInTheLedgerByTheirValue) {
+  const auto ops = history({write("milk", {0, 10}), write("tea", {5, 15})});
+  const std::vector<LedgerRow> ledger = {{.key = "k", .loser = {"milk", "1.1.1.1"}, .winner = {"tea", "2.2.1.1"}}};
+  const Loss loss = find_losses(ops, "bank", ledger).at(0);
+  EXPECT_TRUE(loss.is_acknowledged);
+  EXPECT_EQ(loss.loser, ops[0].index);
+  EXPECT_EQ(loss.winner, ops[1].index);
+}
+
+TEST(WritesWithoutVersions, HaveVanishedIfNothingIsLeftOfTheirKey) {
+  const auto ops = history({write("milk", {0, 10})});
+  EXPECT_EQ(find_vanished_writes(ops, "bank", {}).lost.size(), 1U);
+  EXPECT_TRUE(find_vanished_writes(ops, "bank", {{"k", {Held("tea", "2.2.1.1")}}}).lost.empty());
+}
+
 }  // namespace
 }  // namespace rift::chaos::check

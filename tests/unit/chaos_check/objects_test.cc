@@ -154,5 +154,11 @@ TEST(TimesToLive, ExplainAnAbsenceOnlyByWhatMayHaveComeLater) {
   expect_yes(check({brief, write("b", {20, 30}), unknown(erase("", {15, 16})), read({}, {100, 110})}));
 }
 
+TEST(TimesToLive, ExcuseNoOldValue) {
+  const Operation first = expiring(write("a", {0, 10}), 3'600'000);
+  expect_no(check({first, write("b", {20, 30}), read("a", {100, 110})}), "although");
+  expect_yes(check({expiring(write("a", {0, 10}), 50), cas({}, "b", {100, 110}), read("b", {120, 130})}));
+}
+
 }  // namespace
 }  // namespace rift::chaos::check

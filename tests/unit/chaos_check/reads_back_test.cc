@@ -64,5 +64,11 @@ TEST(GoingBack, SaysNothingAboutVersionsOfAnApKeyspace) {
   EXPECT_THAT(find_reads_that_go_back(std::vector{newer, older}, "bank"), IsEmpty());
 }
 
+TEST(GoingBack, RevisionsOfTwoPartitionsAreNotCompared) {
+  const std::vector reads{seen("b", 3, {0, 1}, 2, 1), seen("a", 5, {0, 1}, 1, 2), seen("b", 1, {2, 3}, 1, 3),
+                          seen("a", 4, {4, 5}, 1, 4)};
+  EXPECT_THAT(find_reads_that_go_back(reads, "bank", Revisions::of_key), ElementsAre(4U));
+}
+
 }  // namespace
 }  // namespace rift::chaos::check

@@ -114,5 +114,17 @@ TEST(RowOfAnApKeyspace, ASideIsPromisedOnlyTheKeysThatHaveAnOwnerOnIt) {
   expect(run.judge(), Verdict::fail, "operations on keys without an owner on the majority side");
 }
 
+TEST(RowOfAnApKeyspace, AWriteAtLevelOneMayDieWithItsDisk) {
+  Sample run = ap_sample();
+  run.demands.lost = run.demands.stale = run.demands.not_linearizable = Violation::ignored;
+  run.last->erase("k3");
+  run.facts.disk_replaced_by = at_ms(end_ms);
+  expect(run.judge(), Verdict::fail, "gone, and nothing newer");
+  for (Operation& op : run.operations) op.level = Level::one;
+  EXPECT_EQ(run.judge().verdict, Verdict::expected);
+  run.facts.disk_replaced_by = at_ms(heal_ms);
+  expect(run.judge(), Verdict::fail, "gone, and nothing newer");
+}
+
 }  // namespace
 }  // namespace rift::chaos::check

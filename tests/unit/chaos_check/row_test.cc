@@ -266,5 +266,33 @@ TEST(Row, MapsToExitCodes) {
   EXPECT_EQ(code({}), 1);
 }
 
+TEST(Row, OnlyReadsAtLevelOneMayBeStale) {
+  Sample run;
+  run.demands.not_linearizable = run.demands.stale = run.demands.sessions = Violation::promised;
+  const auto make_stale = [&run](std::int64_t at) -> Operation& {
+    const Operation& old = run.first(Kind::write, at - 2'000);
+    Operation& stale = run.first(Kind::read, at + 6);
+    stale.value = old.value;
+    stale.version = old.version;
+    return stale;
+  };
+  Operation& weak = make_stale(3'000);
+  expect(run.judge(), Verdict::fail, "stale reads");
+  weak.level = Level::one;
+  EXPECT_EQ(run.judge().verdict, Verdict::expected);
+  make_stale(4'200);
+  expect(run.judge(), Verdict::fail, "not linearizable even without the reads at level one");
+}
+
+TEST(Row, NobodyOwesTheClientsOfARemovedNodeAnAnswer) {
+  Sample run;
+  for (Operation& op : run.operations) {
+    if (op.node == NodeId(2) && op.scheduled > at_ms(heal_ms)) op.outcome = Outcome::not_done;
+  }
+  expect(run.judge(), Verdict::fail, "after the heal");
+  run.facts.removed = {NodeId(2)};
+  EXPECT_EQ(run.judge().verdict, Verdict::pass);
+}
+
 }  // namespace
 }  // namespace rift::chaos::check

@@ -149,5 +149,10 @@ TEST(Staleness, IsMeasuredFromTheEarliestWriteWithALargerVersion) {
   EXPECT_EQ(found.worst, std::chrono::milliseconds(50));
 }
 
+TEST(ReadsWithoutVersions, AreStaleByTimeInAnApKeyspace) {
+  const auto ops = history({write("a", {0, 10}), write("b", {20, 30}), read("a", {40, 50}), read({}, {40, 50})});
+  EXPECT_EQ(find_stale_reads(ops, "bank", NewerBy::time_and_version).stale, 2U);
+}
+
 }  // namespace
 }  // namespace rift::chaos::check

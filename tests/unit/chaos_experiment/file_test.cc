@@ -40,7 +40,7 @@ TEST(ExperimentFile, RunsWithATitleAlone) {
   EXPECT_TRUE(made.steps.empty());
   EXPECT_EQ(made.length, seconds(20));
   EXPECT_EQ(made.demands.size(), 2U);
-  EXPECT_EQ(made.demands.at("bank").not_linearizable, check::Violation::forbidden);
+  EXPECT_EQ(made.demands.at("bank").not_linearizable, check::Violation::promised);
   EXPECT_EQ(made.demands.at("carts").not_linearizable, check::Violation::ignored);
 }
 
@@ -326,6 +326,21 @@ TEST_F(SavedFile, IsRefusedIfItIsFarTooLong) {
   ASSERT_FALSE(made.has_value());
   EXPECT_EQ(made.error().code, Code::too_large);
   EXPECT_THAT(made.error().detail, HasSubstr("has more than 1048576 bytes"));
+}
+
+TEST(ExperimentFile, RefusesWhatWouldBeIgnored) {
+  EXPECT_THAT(error_of("[expect.bank]\nagreed_within = \"5s\""), HasSubstr("means nothing for a keyspace of mode cp"));
+  EXPECT_THAT(error_of("[expect.carts]\nnew_terms = 1"), HasSubstr("means nothing for a keyspace of mode ap"));
+  EXPECT_THAT(error_of("[expect.bank]\nhealed = \"refused\""), HasSubstr("'refused' is no healed"));
+  EXPECT_THAT(error_of_keyspace("mode = \"ap\"\n[[load]]\nworkload = \"cas\""), HasSubstr("needs a cp keyspace"));
+  EXPECT_THAT(error_of_step("members = \"remove n2, n3\""), HasSubstr("a step changes one member"));
+  EXPECT_THAT(error_of("length = \"15s\"\n[[step]]\nat = \"5s\"\npause = \"n3\""), HasSubstr("would last no time"));
+}
+
+TEST(ExperimentFile, RefusesWhatNoMachineCouldRun) {
+  EXPECT_THAT(error_of("length = \"60m\"\n[[load]]\nclients = 100\nrate = 10000"),
+              HasSubstr("a run can judge 20 million"));
+  EXPECT_THAT(error_of_step("members = \"add\"\nrepeat = {times = 5, every = \"5s\"}"), HasSubstr("more than 9 nodes"));
 }
 
 }  // namespace

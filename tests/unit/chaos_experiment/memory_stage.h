@@ -81,7 +81,13 @@ class MemoryStage final : public Stage {
   }
 
   std::vector<NodeId> members() override { return nodes; }
-  std::vector<NodeId> running() override { return nodes; }
+  std::vector<NodeId> running() override {
+    std::vector<NodeId> left = nodes;
+    for (const Begun& one : begun) {
+      for (const NodeId node : one.ended ? fault::Nodes() : fault::stopped_by(one.fault)) std::erase(left, node);
+    }
+    return left;
+  }
   std::optional<topology::Keyspace> keyspace(const std::string& name) override {
     const topology::Keyspace* found = catalog.find(name);
     return found == nullptr ? std::nullopt : std::optional(*found);
@@ -104,6 +110,7 @@ class MemoryStage final : public Stage {
     commands.push_back(load.command);
     return {};
   }
+  std::uint64_t count_program_operations() override { return 0; }
   Result<std::vector<Recorded>> stop_programs() override { return recorded; }
 
   // The leader of every cp keyspace.

@@ -250,7 +250,7 @@ TEST(Run, ExcusesTheClusterIfThisProgramStoodStill) {
   busy.stands_still_for = seconds(3);
   const Outcome excused = run(experiment(steps, "20s"), busy);
   EXPECT_EQ(verdict(excused), Verdict::inconclusive) << reasons(excused);
-  EXPECT_THAT(reasons(excused), HasSubstr("this program stood still for 3.0 s"));
+  EXPECT_THAT(reasons(excused), HasSubstr("stood still for 3.0"));
   MemoryStage mute;
   mute.on_time = [&](Time now) {
     mute.memory.refusal =
@@ -258,6 +258,83 @@ TEST(Run, ExcusesTheClusterIfThisProgramStoodStill) {
   };
   const Outcome failed = run(experiment(steps, "20s"), mute);
   EXPECT_EQ(verdict(failed), Verdict::fail) << reasons(failed);
+}
+
+TEST(Run, HoldsNoGapAgainstTheClusterThatAShortStallExplains) {
+  MemoryStage stage;
+  stage.stands_still_at = Time(seconds(4));
+  stage.stands_still_for = milliseconds(350);
+  const Outcome outcome = run(
+      experiment("[[step]]\nat = \"2s\"\nfor = \"8s\"\npause = \"n5\"\n[expect.bank]\ngap = \"300ms\"", "120s"), stage);
+  EXPECT_EQ(verdict(outcome), Verdict::inconclusive) << reasons(outcome);
+  EXPECT_THAT(reasons(outcome), HasSubstr("this program itself stood still for 0.35 s"));
+}
+
+TEST(Run, KnowsWhenEachNodeWasApart) {
+  MemoryStage stage;
+  const Outcome outcome = run(experiment(R"(
+    [[step]]
+    at = "1s"
+    for = "4s"
+    cut = "n1 / rest"
+    [[step]]
+    at = "7s"
+    for = "3s"
+    pause = "n3"
+  )"),
+                              stage);
+  const auto is_apart = [&](std::uint32_t node, int second) {
+    return outcome.timeline.is_apart(NodeId(node), Time(seconds(second)), Time(seconds(second)));
+  };
+  EXPECT_TRUE(is_apart(1, 2));
+  EXPECT_FALSE(is_apart(3, 2));
+  EXPECT_FALSE(is_apart(1, 6));
+  EXPECT_FALSE(is_apart(1, 8));
+  EXPECT_TRUE(is_apart(3, 8));
+}
+
+TEST(Run, DemandsNoServiceWhileMostNodesAreDead) {
+  MemoryStage stage;
+  stage.on_time = [&](Time) {
+    stage.memory.refusal = stage.running().size() < 3 ? refuse({}, Code::no_leader, "") : Response();
+  };
+  const Outcome outcome = run(
+      experiment("[[step]]\nat = \"2s\"\nfor = \"8s\"\nkill = \"n1, n2, n3\"\n[expect.bank]\nmajority = \"served\""),
+      stage);
+  EXPECT_EQ(verdict(outcome), Verdict::inconclusive) << reasons(outcome);
+}
+
+TEST(Run, CutsTheLinksOfAPausedNodeToo) {
+  MemoryStage stage;
+  const Outcome outcome = run(experiment(R"(
+    [[step]]
+    at = "1s"
+    for = "2s"
+    pause = "n3"
+    [[step]]
+    at = "2s"
+    for = "3s"
+    cut = "n1 / rest"
+  )"),
+                              stage);
+  EXPECT_EQ(outcome.struck.at(1).text, "cut n1 / n2 n3 n4 n5");
+}
+
+TEST(Run, IsAnErrorIfThereIsNoLinkToDelay) {
+  MemoryStage stage;
+  const Outcome outcome =
+      run(experiment("[[step]]\nat = \"1s\"\ndelay = \"all\"\nby = \"50ms\"", "15s", "nodes = 1"), stage);
+  EXPECT_THAT(reasons(outcome), HasSubstr("a single node has no links"));
+}
+
+TEST(Run, IsAnErrorIfAProgramNamesNoKeyspaceOfTheExperiment) {
+  for (const auto& [name, reason] : {std::pair("", "name no keyspace"), std::pair("bnak", "the keyspace 'bnak'")}) {
+    MemoryStage stage;
+    stage.recorded.emplace_back().history.operations.emplace_back().keyspace = name;
+    const Outcome outcome = run(experiment("", "2s"), stage);
+    EXPECT_EQ(verdict(outcome), Verdict::error);
+    EXPECT_THAT(reasons(outcome), HasSubstr(reason));
+  }
 }
 
 TEST(Run, StreamsItsHistory) {

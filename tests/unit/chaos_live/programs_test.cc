@@ -3,6 +3,7 @@
 #include <signal.h>
 
 #include <chrono>
+#include <fstream>
 #include <thread>
 
 #include <gmock/gmock.h>
@@ -47,6 +48,8 @@ class ProgramsTest : public ::testing::Test {
 
 TEST_F(ProgramsTest, RunOnceForEachNodeAndMayPrintTheirHistory) {
   start(R"(echo I begin; echo '{"level":"info"}'; echo )" + put("{node}.{endpoint}") + "; echo and go on");
+  EXPECT_EQ(programs_.count_operations(), 2U);
+  EXPECT_EQ(programs_.count_operations(), 2U) << "no line counts twice";
   const auto histories = programs_.stop();
   ASSERT_TRUE(histories.has_value()) << histories.error().detail;
   ASSERT_EQ(histories->size(), 2U);
@@ -66,8 +69,25 @@ TEST_F(ProgramsTest, MayWriteTheirHistoryWhereTheSdkDoes) {
   EXPECT_EQ(histories->size(), 2U);
 }
 
-TEST_F(ProgramsTest, MayBeEndedInTheMiddleOfALine) {
+TEST_F(ProgramsTest, AreAnErrorIfTheirOutputWasBuffered) {
   start("echo " + put("tea") + R"(; printf '{"process":1,"ty')");
+  const auto histories = programs_.stop();
+  ASSERT_FALSE(histories.has_value());
+  EXPECT_THAT(histories.error().detail, HasSubstr("flush after each line"));
+}
+
+TEST_F(ProgramsTest, GetTimeToPrintTheirLastLines) {
+  const std::string script = folder_.path() + "/bot.sh";
+  std::ofstream(script) << "last() { sleep 0.3; echo " << put("tea") << "; exit; }\ntrap last TERM\ntouch "
+                        << folder_.path() << "/$1.done\nsleep 1000\n";
+  start("sh " + script + " {node}");
+  const auto histories = programs_.stop();
+  ASSERT_TRUE(histories.has_value()) << histories.error().detail;
+  EXPECT_EQ(histories->size(), 2U);
+}
+
+TEST_F(ProgramsTest, MayBeEndedInTheMiddleOfALineOfTheSdk) {
+  start("(echo " + put("tea") + R"(; printf '{"process":1,"ty') > "$RIFT_HISTORY")");
   const auto histories = programs_.stop();
   ASSERT_TRUE(histories.has_value()) << histories.error().detail;
   EXPECT_EQ(histories->at(0).operations.size(), 1U);

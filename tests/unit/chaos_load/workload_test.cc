@@ -181,6 +181,10 @@ TEST_P(InBothModes, SessionsEndAfterTheirTimeToLive) {
     ended += op.value ? 0 : 1;
   }
   EXPECT_GT(ended, 10U);
+  const auto is_long_after = [&ends](const Operation& op) {
+    return op.invoke > ends.at(op.key.str()) + std::chrono::seconds(2);
+  };
+  EXPECT_GT(std::count_if(played.operations.begin(), played.operations.end(), is_long_after), 10);
 }
 
 TEST_P(InBothModes, DeletedKeysAreNeverWrittenAgain) {

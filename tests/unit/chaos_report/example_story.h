@@ -105,6 +105,7 @@ inline check::Row example_row(Mode mode) {
                          .unknown = mode == Mode::cp ? 12U : 0U};
   if (mode == Mode::cp) {
     row.verdict = check::Verdict::pass;
+    row.must_be_linearizable = true;
     return row;
   }
   row.verdict = check::Verdict::expected;
@@ -129,7 +130,10 @@ inline check::Row example_row(Mode mode) {
 }
 
 inline experiment::Struck example_cut() {
-  experiment::Struck cut{.text = "cut n1 n4 / n2 n3 n5", .begin = at_ms(5012), .end = at_ms(25020)};
+  experiment::Struck cut{.text = "cut n1 n4 / n2 n3 n5",
+                         .fault = fault::Cut{{{NodeId(1), NodeId(4)}, {NodeId(2), NodeId(3), NodeId(5)}}},
+                         .begin = at_ms(5012),
+                         .end = at_ms(25020)};
   cut.minority = {NodeId(1), NodeId(4)};
   cut.effect.links = example_row(Mode::cp).links;
   return cut;

@@ -50,7 +50,8 @@ Story hostile_story(std::size_t bytes = 1'000'000) {
   }
   for (auto& change : outcome.leaders) change.keyspace = bad;
   experiment::Struck skipped{.text = bad, .skipped = long_bad};
-  experiment::Struck odd{.text = "pause " + bad, .begin = at_ms(6000), .end = at_ms(7000)};
+  experiment::Struck odd{
+      .text = "pause " + bad, .fault = fault::Pause{{NodeId(3)}}, .begin = at_ms(6000), .end = at_ms(7000)};
   odd.effect.proofs = {{.what = bad, .count = 1}};
   outcome.struck.push_back(skipped);
   outcome.struck.push_back(odd);
@@ -276,7 +277,10 @@ TEST(Html, DoesNotGrowWithTheRun) {
   experiment::Outcome outcome = example_outcome();
   outcome.timeline.end = outcome.timeline.heal = at_ms(3'600'000);
   for (std::int64_t second = 30; second < 3600; second += 5) {
-    outcome.struck.push_back({.text = "pause n3", .begin = at_ms(second * 1000), .end = at_ms(second * 1000 + 2000)});
+    outcome.struck.push_back({.text = "pause n3",
+                              .fault = fault::Pause{{NodeId(3)}},
+                              .begin = at_ms(second * 1000),
+                              .end = at_ms(second * 1000 + 2000)});
     outcome.leaders.push_back({at_ms(second * 1000), "bank", NodeId(3)});
   }
   Rng rng(5);

@@ -24,8 +24,13 @@ Story story_with(std::vector<experiment::Struck> struck, std::vector<NodeId> min
   return make_story(example_experiment(), outcome);
 }
 
-experiment::Struck struck(std::string text, std::int64_t begin, std::int64_t end, std::vector<NodeId> minority = {}) {
-  return {.text = std::move(text), .begin = at_ms(begin), .end = at_ms(end), .minority = std::move(minority)};
+experiment::Struck struck(const fault::Fault& fault, std::int64_t begin, std::int64_t end,
+                          std::vector<NodeId> minority = {}) {
+  return {.text = fault::describe(fault),
+          .fault = fault,
+          .begin = at_ms(begin),
+          .end = at_ms(end),
+          .minority = std::move(minority)};
 }
 
 TEST(Summary, SaysInMeasuredNumbersWhatHappened) {
@@ -77,7 +82,7 @@ TEST(Summary, CountsNoAnswersOfASplitThatIsAllGrace) {
 }
 
 TEST(Summary, TellsAPauseWithoutWordsOfASplit) {
-  const Story story = story_with({struck("pause n3", 5012, 8012, {NodeId(3)})}, {NodeId(3)});
+  const Story story = story_with({struck(fault::Pause{{NodeId(3)}}, 5012, 8012, {NodeId(3)})}, {NodeId(3)});
   const std::string text = summarize(story).text();
   EXPECT_THAT(text, HasSubstr("For 3.0 s n3 was paused. CP (bank): n1, n2, n4 and n5 answered again after 1.1 s, n3 "));
   for (const std::string& whole : {text, table(story), html(story)}) {
@@ -87,7 +92,8 @@ TEST(Summary, TellsAPauseWithoutWordsOfASplit) {
 }
 
 TEST(Summary, CountsWhatWasAnsweredIfNoNodeWasSetApart) {
-  const Story story = story_with({struck("delay 20 links by 100 ms +- 50", 5012, 25020)}, {});
+  const fault::Delay delay{fault::Links(20), std::chrono::milliseconds(100), std::chrono::milliseconds(50)};
+  const Story story = story_with({struck(delay, 5012, 25020)}, {});
   EXPECT_THAT(summarize(story).text(),
               HasSubstr("For 20.0 s messages on 20 links were 100 ms late, give or take 50. CP "
                         "(bank): "));
@@ -95,8 +101,8 @@ TEST(Summary, CountsWhatWasAnsweredIfNoNodeWasSetApart) {
 }
 
 TEST(Summary, SaysWhatCouldNotBeDone) {
-  experiment::Struck skipped = struck("clock = any", 5000, 5000);
-  skipped.skipped = "this stage has no clocks";
+  const experiment::Struck skipped{
+      .text = "clock = any", .skipped = "this stage has no clocks", .begin = at_ms(5000), .end = at_ms(5000)};
   const Story story = story_with({skipped}, {});
   EXPECT_THAT(summarize(story).text(),
               HasSubstr("For 35.0 s nothing happened to the cluster. 1 step could not be done here."));
@@ -124,19 +130,19 @@ TEST(FaultWords, TellEveryFaultInThePastTense) {
       {fault::ChangeMembers{fault::MemberMove::add}, "a new node joined the cluster"},
       {fault::ChangeMembers{fault::MemberMove::remove, NodeId(2)}, "n2 left the cluster"},
       {fault::ChangeMembers{fault::MemberMove::replace, NodeId(2)}, "n2 got a new, empty disk"}};
-  for (const auto& [fault, text] : expected) EXPECT_EQ(tell(struck(fault::describe(fault), 0, 1000)), text);
-  EXPECT_EQ(tell(struck("a fault of the future", 0, 1000)), "a fault of the future");
+  for (const auto& [fault, text] : expected) EXPECT_EQ(tell(struck(fault, 0, 1000)), text);
 }
 
 TEST(FaultWords, TellAFewFaultsOneByOneAndManyByKind) {
-  const std::vector<experiment::Struck> two = {struck("pause n1", 1000, 5000), struck("cut n1 / n2 n3 c", 4000, 9000)};
+  const fault::Cut cut{{{NodeId(1)}, {NodeId(2), NodeId(3), NodeId()}}};
+  const std::vector<experiment::Struck> two = {struck(fault::Pause{{NodeId(1)}}, 1000, 5000), struck(cut, 4000, 9000)};
   EXPECT_EQ(tell_all(two, at_ms(9000)), "for 4.0 s n1 was paused; meanwhile, for 5.0 s the network was split 2|1");
   std::vector<experiment::Struck> many;
-  for (int i = 0; i < 4; ++i) many.push_back(struck("pause n" + std::to_string(i + 1), i * 1000, i * 1000 + 500));
-  many.push_back(struck("kill n1", 5000, 6000));
+  for (std::uint32_t i = 0; i < 4; ++i) many.push_back(struck(fault::Pause{{NodeId(i + 1)}}, i * 1000, i * 1000 + 500));
+  many.push_back(struck(fault::Kill{{NodeId(1)}}, 5000, 6000));
   EXPECT_THAT(tell_all(many, at_ms(9000)), HasSubstr("within 6.0 s the cluster went through "));
   EXPECT_THAT(tell_all(many, at_ms(9000)), HasSubstr("4 pauses"));
-  const std::vector<experiment::Struck> flapping(10, struck("cut n1 / n2 n3", 1000, 2000));
+  const std::vector<experiment::Struck> flapping(10, struck(cut, 1000, 2000));
   EXPECT_EQ(tell_all(flapping, at_ms(9000)), "10 times within 1.0 s the network was split 2|1");
 }
 

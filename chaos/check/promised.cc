@@ -1,0 +1,52 @@
+// What a keyspace has promised in one run. That depends on the levels that its clients asked for,
+// and on the faults.
+#include <algorithm>
+
+#include "chaos/check/judgement.h"
+
+namespace rift::chaos::check {
+namespace {
+
+bool is_weak_read(const Operation& op, const Evidence& evidence) {
+  const Level level = op.level == Level::unspecified ? evidence.read_level : op.level;
+  return op.keyspace == evidence.keyspace && op.kind == Kind::read && level == Level::one;
+}
+
+bool has_weak_reads(const Evidence& evidence) {
+  return std::any_of(evidence.operations.begin(), evidence.operations.end(),
+                     [&evidence](const Operation& op) { return is_weak_read(op, evidence); });
+}
+
+void settle(Violation& rule, bool is_promised) {
+  if (rule == Violation::promised) rule = is_promised ? Violation::forbidden : Violation::ignored;
+}
+
+}  // namespace
+
+Demands demands_in_force(Demands demands, const Evidence& evidence, const RowFacts& facts) {
+  const bool are_reads_fresh = !facts.may_have_forgotten && !has_weak_reads(evidence);
+  for (Violation* rule : {&demands.not_linearizable, &demands.stale, &demands.objects, &demands.sessions})
+    settle(*rule, are_reads_fresh);
+  settle(demands.lost, !facts.may_have_forgotten);
+  if (facts.may_have_forgotten && evidence.mode == Mode::cp) demands.raft_assumptions_hold = false;
+  return demands;
+}
+
+void judge_without_weak_reads(Judgement& judgement, const Evidence& evidence, const RowFacts& facts) {
+  const bool is_ordered = evidence.mode == Mode::cp || evidence.atomic;
+  if (!is_ordered || facts.may_have_forgotten || !has_weak_reads(evidence)) return;
+  std::vector<Operation> others;
+  std::copy_if(evidence.operations.begin(), evidence.operations.end(), std::back_inserter(others),
+               [&](const Operation& op) { return op.keyspace == evidence.keyspace && !is_weak_read(op, evidence); });
+  std::vector<KeyFinding> findings = check_linearizable(others, evidence.keyspace).findings;
+  if (evidence.mode == Mode::cp) {
+    for (ObjectFinding& object : check_objects(others, evidence.keyspace, nullptr).findings)
+      findings.push_back(std::move(object.finding));
+  }
+  const auto broken = std::find_if(findings.begin(), findings.end(),
+                                   [](const KeyFinding& finding) { return finding.answer == Linearizable::no; });
+  if (broken == findings.end()) return;
+  judgement.fail_if(true, "not linearizable even without the reads at level one ({})", broken->reason);
+}
+
+}  // namespace rift::chaos::check
