@@ -68,7 +68,9 @@ void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidenc
                     measured.staleness.phantoms.size());
   judgement.fail_if(!measured.foreign.empty(), "{} values found at the end cannot have been written",
                     measured.foreign.size());
-  const std::size_t gone = count_broken_promises(measured.vanished, evidence, facts);
+  const std::size_t gone = demands.lost == Violation::forbidden
+                               ? measured.vanished.lost.size()
+                               : count_broken_promises(measured.vanished, evidence, facts);
   judgement.fail_if(gone > 0, "{} acknowledged writes are gone, and nothing newer has taken their place", gone);
   if (evidence.mode == Mode::cp && demands.raft_assumptions_hold) {
     const std::string first = run.reads_back.empty() ? "" : fmt::format(" (operation {})", run.reads_back.front());

@@ -32,13 +32,20 @@ bool had_its_time(const Operation& op, const Timeline& timeline, Duration timeou
   return !cuts_short(timeline.heal) && std::none_of(timeline.changes.begin(), timeline.changes.end(), cuts_short);
 }
 
-bool was_hindered(const Operation& op, Side side, const RowFacts& facts) {
+bool needs_quorum(const Operation& op, const Evidence& evidence) {
+  const Level usual = is_write(op) ? evidence.write_level : evidence.read_level;
+  const Level level = op.level == Level::unspecified ? usual : op.level;
+  return (evidence.mode == Mode::cp && is_write(op)) || (level != Level::one && level != Level::any);
+}
+
+bool was_hindered(const Operation& op, const Evidence& evidence, const RowFacts& facts) {
   const auto meets = [&](const std::vector<NodeSpan>& spans) {
     return std::any_of(spans.begin(), spans.end(), [&](const NodeSpan& span) {
       return span.node == op.node && op.scheduled < span.to && op.scheduled + facts.timeout > span.from;
     });
   };
-  return meets(facts.jams) || (side == Side::majority && meets(facts.without_quorum));
+  const bool is_majority = evidence.timeline.side_of(op.node) == Side::majority;
+  return meets(facts.jams) || (is_majority && needs_quorum(op, evidence) && meets(facts.without_quorum));
 }
 
 bool has_owner_on(const Operation& op, Side side, const Timeline& timeline, const RowFacts& facts) {
@@ -81,7 +88,8 @@ void judge_side(Judgement& judgement, Row& run, const Evidence& evidence, Side s
       if (is_write(op) != writes) return false;
       if (demands.owned_keys_only && !has_owner_on(op, side, timeline, facts)) return false;
       // Nothing excuses an answer of a side that must refuse, so all its operations count.
-      return service != Service::high || (had_its_time(op, timeline, facts.timeout) && !was_hindered(op, side, facts));
+      return service != Service::high ||
+             (had_its_time(op, timeline, facts.timeout) && !was_hindered(op, evidence, facts));
     };
     const SideAvailability seen =
         availability_of(evidence.operations, evidence.keyspace, side, timeline, {.counts = is_judged});

@@ -19,8 +19,8 @@ void Judgement::within(const std::optional<Duration>& limit, const std::optional
 
 void Judgement::violation(Violation rule, std::uint64_t seen, std::string_view what) {
   fail_if(rule == Violation::forbidden && seen > 0, "{}: {}", what, seen);
-  add(Verdict::not_shown, rule == Violation::must_show && seen == 0, "{}: not seen, and the row is there to show it",
-      what);
+  add(Verdict::not_shown, rule == Violation::must_show && seen == 0,
+      "{}: not seen, and the experiment is there to show it", what);
 }
 
 void Judgement::conclude(Row& run, Verdict without_findings) const {

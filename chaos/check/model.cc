@@ -62,14 +62,14 @@ Model model_of(std::span<const Operation* const> operations) {
 
 ByKey::ByKey(std::span<const Operation> operations, std::string_view keyspace) {
   std::unordered_map<std::string_view, std::uint32_t> numbers;
-  std::vector<std::pair<const Operation*, std::uint32_t>> chosen;  // with the number of the key
+  std::vector<std::uint32_t> chosen;  // for each operation of the keyspace, the number of its key
   std::vector<std::size_t> counts;
   for (const Operation& op : operations) {
     if (op.keyspace != keyspace) continue;
-    const auto [at, is_new] = numbers.emplace(op.key, static_cast<std::uint32_t>(counts.size()));
+    const auto [at, is_new] = numbers.try_emplace(op.key, static_cast<std::uint32_t>(counts.size()));
     if (is_new) counts.push_back(0), keys_.push_back({.key = op.key, .operations = {}});
     ++counts[at->second];
-    chosen.emplace_back(&op, at->second);
+    chosen.push_back(at->second);
   }
   operations_.resize(chosen.size());
   std::vector<const Operation**> next;  // where the next operation of each key goes
@@ -78,7 +78,10 @@ ByKey::ByKey(std::span<const Operation> operations, std::string_view keyspace) {
     keys_[i].operations = {behind, counts[i]};
     next.push_back(std::exchange(behind, behind + counts[i]));
   }
-  for (const auto& [op, key] : chosen) *next[key]++ = op;
+  auto key = chosen.begin();
+  for (const Operation& op : operations) {
+    if (op.keyspace == keyspace) *next[*key++]++ = &op;
+  }
 }
 
 void ByKey::keep(Model model) {

@@ -38,15 +38,18 @@ void judge_without_weak_reads(Judgement& judgement, const Evidence& evidence, co
   std::vector<Operation> others;
   std::copy_if(evidence.operations.begin(), evidence.operations.end(), std::back_inserter(others),
                [&](const Operation& op) { return op.keyspace == evidence.keyspace && !is_weak_read(op, evidence); });
-  std::vector<KeyFinding> findings = check_linearizable(others, evidence.keyspace).findings;
+  const FinalState* end = evidence.final_state ? &*evidence.final_state : nullptr;
+  std::vector<KeyFinding> findings = end == nullptr ? check_linearizable(others, evidence.keyspace).findings
+                                                    : check_linearizable(others, evidence.keyspace, *end).findings;
   if (evidence.mode == Mode::cp) {
-    for (ObjectFinding& object : check_objects(others, evidence.keyspace, nullptr).findings)
+    for (ObjectFinding& object : check_objects(others, evidence.keyspace, end).findings)
       findings.push_back(std::move(object.finding));
   }
-  const auto broken = std::find_if(findings.begin(), findings.end(),
-                                   [](const KeyFinding& finding) { return finding.answer == Linearizable::no; });
-  if (broken == findings.end()) return;
-  judgement.fail_if(true, "not linearizable even without the reads at level one ({})", broken->reason);
+  if (findings.empty()) return;
+  const KeyFinding& worst = *std::min_element(findings.begin(), findings.end(), comes_first);
+  const bool is_broken = worst.answer == Linearizable::no;
+  judgement.fail_if(is_broken, "not linearizable even without the reads at level one ({})", worst.reason);
+  judgement.need(is_broken, "linearizability could not be decided ({})", worst.reason);
 }
 
 }  // namespace rift::chaos::check

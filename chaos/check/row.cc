@@ -7,6 +7,8 @@
 namespace rift::chaos::check {
 namespace {
 
+constexpr std::size_t rules_told_max = 10;
+
 void judge_adequacy(Judgement& judgement, const Evidence& evidence, const RowFacts& facts, const Demands& demands,
                     const Measured& measured) {
   for (const LinkProof& link : evidence.links) {
@@ -131,7 +133,10 @@ Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& asked)
 
   Judgement judgement(evidence);
   judge_adequacy(judgement, evidence, facts, demands, run.measured);
-  for (const std::string& rule : facts.broken) judgement.fail_if(demands.raft_assumptions_hold, "{}", rule);
+  const bool do_rules_hold = demands.raft_assumptions_hold && !facts.may_have_forgotten;
+  const std::size_t told = std::min(facts.broken.size(), rules_told_max);
+  for (const std::string& rule : std::span(facts.broken).first(told)) judgement.fail_if(do_rules_hold, "{}", rule);
+  judgement.fail_if(do_rules_hold && told < facts.broken.size(), "and {} more", facts.broken.size() - told);
   judge_answers(judgement, run, evidence, facts, demands);
   if (demands.raft_assumptions_hold) judge_without_weak_reads(judgement, evidence, facts);
   // An interrupted run may answer too little.

@@ -91,8 +91,8 @@ struct RowFacts {
   std::vector<FaultProof> proofs{};
   // While a node's link to the leader was jammed, nobody owes its clients an answer.
   std::vector<NodeSpan> jams{};
-  // The same while a node of the majority side reached no majority that runs, if the keyspace needs
-  // one.
+  // The same while a node of the majority side could not get a majority of the owners
+  // together. That excuses only operations that need one.
   std::vector<NodeSpan> without_quorum{};
   // A fault has taken what was not synced, and the keyspace acknowledges writes before the sync.
   bool may_have_forgotten = false;

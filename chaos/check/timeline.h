@@ -27,8 +27,8 @@ struct Timeline {
   std::vector<Time> changes{};
   std::vector<NodeId> majority{};
   std::vector<NodeId> minority{};
-  // When each node of the minority was set apart. With several faults, that is not all the time from
-  // `cut` to `heal`. Empty: it is.
+  // When each node of the minority was set apart. With several faults, that is not all the time
+  // from `cut` to `heal`. Empty: it is.
   std::vector<NodeSpan> apart{};
 
   Side side_of(NodeId node) const {

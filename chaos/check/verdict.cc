@@ -24,6 +24,12 @@ std::string_view to_string(Verdict verdict) {
   return "ERROR";
 }
 
+Linearizable Measured::order() const {
+  if (!elements.lost.empty()) return Linearizable::no;
+  if (objects.findings.empty() || linearizability.answer == Linearizable::no) return linearizability.answer;
+  return objects.findings.front().finding.answer;  // the violations come first
+}
+
 Measured measure(const Evidence& evidence) {
   const auto& operations = evidence.operations;
   const auto& timeline = evidence.timeline;

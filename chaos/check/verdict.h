@@ -84,6 +84,7 @@ struct Measured {
   std::uint64_t contended_keys = 0;
   std::uint64_t fault_proof = 0;  // the minimum over the links; 0 without links
 
+  Linearizable order() const;  // of all keys: registers and objects
   bool knows_losses(Mode mode) const { return mode == Mode::ap ? has_ledger : has_final_state; }
 };
 Measured measure(const Evidence& evidence);

@@ -146,10 +146,14 @@ std::string axis(const Experiment& experiment) {
   return "0 s" + std::string(plot_columns - 3 - std::min(end.size(), plot_columns - 3), ' ') + end;
 }
 
-std::string tell(const topology::KeyspaceSpec& spec) {
-  return fmt::format("{} ({}, {} cop{}{}{}{})", spec.name, to_string(spec.mode), spec.copies,
-                     spec.copies == 1 ? "y" : "ies", spec.atomic ? ", atomic" : "", spec.sloppy ? ", sloppy" : "",
-                     spec.wall_clock ? ", wall clock" : "");
+// The partitions matter where not every node has a copy.
+std::string tell(const topology::KeyspaceSpec& spec, std::uint32_t nodes) {
+  return fmt::format(
+      "{} ({}, {} cop{}{}{}{}{})", spec.name, to_string(spec.mode), spec.copies, spec.copies == 1 ? "y" : "ies",
+      spec.copies == nodes   ? ""
+      : spec.partitions == 1 ? " of one partition"
+                             : fmt::format(" of {} partitions", spec.partitions),
+      spec.atomic ? ", atomic" : "", spec.sloppy ? ", sloppy" : "", spec.wall_clock ? ", wall clock" : "");
 }
 
 std::string tell(const LoadPlan& load, const Experiment& experiment) {
@@ -191,7 +195,8 @@ std::string tell(const Step& step, const Experiment& experiment) {
 std::string explain(const Experiment& experiment) {
   std::string text = experiment.title + "\n\n";
   std::string keyspaces;
-  for (const auto& spec : experiment.keyspaces) keyspaces += (keyspaces.empty() ? "" : ", ") + tell(spec);
+  for (const auto& spec : experiment.keyspaces)
+    keyspaces += (keyspaces.empty() ? "" : ", ") + tell(spec, experiment.nodes);
   text += labelled(
       "cluster    ",
       fmt::format("{} nodes{}; {}", experiment.nodes,

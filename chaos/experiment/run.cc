@@ -9,6 +9,7 @@
 #include "chaos/experiment/strikes.h"
 #include "chaos/load/load.h"
 #include "history/ranges.h"
+#include "history/record.h"
 
 namespace rift::chaos::experiment {
 namespace {
@@ -44,6 +45,11 @@ class Runner {
     Strikes strikes(experiment_, stage_, recorder_, groups_, rng_.fork());
     strikes_ = &strikes;
     stage_.zero_clock();
+    // `rift check` cannot tell the mode by a history without versions.
+    for (const auto& spec : experiment_.keyspaces) {
+      if (spec.mode == Mode::ap)
+        recorder_.fault({.at = Time(), .name = std::string(history::ap_keyspace), .keyspace = spec.name});
+    }
     if (const auto carried = carry_out(); !carried) {
       TRY(check_not_stopped());
       note_trouble(carried.error().detail);
@@ -121,7 +127,9 @@ class Runner {
     while (is_due_later() || open_count() > 0) {
       TRY(check_not_stopped());
       if (now() >= Time(experiment_.fault_ends()) && !is_still_) hold_still();
+      const Time awake = now();
       strikes_->run_due();
+      longest_stall_ = std::max(longest_stall_, now() - awake);
       for (const auto& load : loads_) {
         if (load->next_due()) last_attempt = now();
         load->run_due(now());
@@ -289,7 +297,7 @@ class Runner {
     evidence.excuse = excuse;
     evidence.stall = longest_stall_;
     check::RowFacts facts;
-    strikes_->add_to(facts, spec);
+    strikes_->add_to(facts, stage_.keyspace(spec.name).value_or(topology::Keyspace()));
     if (const auto group = groups_.find(spec.name); group != groups_.end()) group->second.add_to(facts);
     facts.timeout = timeout_;
     facts.broken = stage_.broken(spec.name);

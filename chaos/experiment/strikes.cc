@@ -22,13 +22,9 @@ bool holds(const fault::Nodes& nodes, NodeId node) {
   return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
 }
 
-// Opens a span for each of `nodes` that has none, and ends the spans of all other nodes.
-void track(std::vector<check::NodeSpan>& spans, fault::Nodes nodes, Time now) {
-  for (check::NodeSpan& span : spans) {
-    if (span.to == Time::max() && std::erase(nodes, span.node) == 0) span.to = now;
-  }
-  for (const NodeId node : std::set(nodes.begin(), nodes.end()))
-    spans.push_back({.node = node, .from = now, .to = Time::max()});
+template <class Item>
+void append(std::vector<Item>& all, const std::vector<Item>& more) {
+  all.insert(all.end(), more.begin(), more.end());
 }
 
 // Whether the fault takes writes that a keyspace of this durability has acknowledged.
@@ -181,7 +177,7 @@ void Strikes::begin(std::size_t number) {
     recorder_.fault(std::move(record));
     active_[number].emplace(id, Active{.struck = struck_.size() - 1, .fault = std::move(fault)});
   }
-  note_spans();
+  note_phase();
   events_.insert({.at = std::max(Time(experiment_.end_of(step)), now), .is_end = true, .step = number});
 }
 
@@ -267,23 +263,37 @@ fault::Links Strikes::cut_links() const {
   return all;
 }
 
-// Notes what the faults that last now do to each node.
-void Strikes::note_spans() {
-  const Time now = stage_.now();
+// Must not ask the stage which nodes run: that may wait for a restart, and the load with it.
+void Strikes::note_phase() {
   const fault::Nodes members = stage_.members();
-  const std::optional<NodeId> leads = leader("");
-  fault::Links cut = cut_links();
-  fault::Nodes apart = fault::sides_of(members, cut, leads).minority;
+  Phase phase{.from = stage_.now(), .apart = {}, .wrong_clock = {}, .silent = cut_links()};
+  fault::Nodes stopped;
   for (const auto& [number, faults] : active_) {
     for (const auto& [id, active] : faults) {
       const Struck& struck = struck_[active.struck];
-      if (struck.as<fault::Cut>() == nullptr) apart.insert(apart.end(), struck.minority.begin(), struck.minority.end());
-      const fault::Links silent = fault::links_between(fault::stopped_by(active.fault), members);
-      cut.insert(cut.end(), silent.begin(), silent.end());
+      append(stopped, fault::stopped_by(active.fault));
+      if (struck.as<fault::Cut>() != nullptr) continue;
+      append(struck.as<fault::StepClock>() != nullptr ? phase.wrong_clock : phase.apart, struck.minority);
     }
   }
-  track(apart_, std::move(apart), now);
-  track(without_quorum_, fault::sides_of(members, cut, leads).minority, now);
+  std::optional<NodeId> leads = group_of("") == nullptr ? std::nullopt : group_of("")->leader();
+  if (leads && holds(stopped, *leads)) leads.reset();
+  append(phase.apart, fault::sides_of(members, phase.silent, leads).minority);
+  append(phase.silent, fault::links_between(stopped, members));
+  phases_.push_back(std::move(phase));
+}
+
+std::vector<check::NodeSpan> Strikes::spans(const std::function<fault::Nodes(const Phase&)>& nodes_in) const {
+  std::vector<check::NodeSpan> all;
+  for (const Phase& phase : phases_) {
+    const fault::Nodes nodes = nodes_in(phase);
+    std::set<NodeId> begin(nodes.begin(), nodes.end());
+    for (check::NodeSpan& span : all) {
+      if (span.to == Time::max() && begin.erase(span.node) == 0) span.to = phase.from;
+    }
+    for (const NodeId node : begin) all.push_back({.node = node, .from = phase.from, .to = Time::max()});
+  }
+  return all;
 }
 
 // A node that joins, or replaces another, is a new machine: it stands on the side of the majority.
@@ -316,7 +326,7 @@ void Strikes::end(std::size_t number) {
   const Time before = stage_.now();
   auto faults = active_.extract(number);
   if (faults.empty()) return;
-  note_spans();  // first, because a node may answer as soon as the fault has ended
+  note_phase();  // first, because a node may answer as soon as the fault has ended
   for (const auto& [id, active] : faults.mapped()) {
     auto effect = stage_.end(id);
     if (!effect) note_trouble(effect.error());
@@ -366,7 +376,11 @@ check::Timeline Strikes::timeline(Mode mode) const {
   std::set<NodeId> minority = minority_;
   if (mode == Mode::ap) minority.insert(minority_ap_.begin(), minority_ap_.end());
   for (const NodeId moved : moved_) minority.erase(moved);
-  timeline.apart = apart_;
+  timeline.apart = spans([mode](const Phase& phase) {
+    fault::Nodes nodes = phase.apart;
+    if (mode == Mode::ap) append(nodes, phase.wrong_clock);
+    return nodes;
+  });
   timeline.minority.assign(minority.begin(), minority.end());
   for (std::uint32_t n = 1; n <= experiment_.nodes; ++n) {
     if (!minority.contains(NodeId(n)) && !moved_.contains(NodeId(n))) timeline.majority.push_back(NodeId(n));
@@ -399,9 +413,18 @@ std::vector<check::LinkProof> Strikes::links() const {
   return all;
 }
 
-void Strikes::add_to(check::RowFacts& facts, const topology::KeyspaceSpec& keyspace) const {
+void Strikes::add_to(check::RowFacts& facts, const topology::Keyspace& keyspace) const {
   facts.jams = jams_;
-  if (keyspace.mode == Mode::cp || keyspace.write != Level::one) facts.without_quorum = without_quorum_;
+  std::set<fault::Nodes> groups;
+  // In a sloppy keyspace, any node may stand in for an owner.
+  for (const topology::Partition& partition : keyspace.partitions)
+    groups.insert(keyspace.sloppy ? stage_.members() : partition.owners);
+  facts.without_quorum = spans([&](const Phase& phase) {
+    fault::Nodes nodes;
+    for (const fault::Nodes& owners : groups)
+      append(nodes, fault::without_quorum(stage_.members(), owners, phase.silent));
+    return nodes;
+  });
   for (const Struck& struck : struck_) {
     facts.may_have_forgotten |= takes_unsynced(struck, keyspace.durability);
     const auto* change = struck.as<fault::ChangeMembers>();

@@ -30,7 +30,7 @@ class Strikes {
   // Nodes that a clock fault hits count as the minority only in ap keyspaces.
   check::Timeline timeline(Mode mode) const;
   std::vector<check::LinkProof> links() const;
-  void add_to(check::RowFacts& facts, const topology::KeyspaceSpec& keyspace) const;
+  void add_to(check::RowFacts& facts, const topology::Keyspace& keyspace) const;
   const std::vector<Struck>& struck() const { return struck_; }
   std::optional<Time> began() const;                       // the first fault
   const std::string& trouble() const { return trouble_; }  // the first fault that failed
@@ -46,6 +46,13 @@ class Strikes {
     std::size_t struck;  // index in struck_
     fault::Fault fault;
   };
+  // What the faults did to the nodes, from a begin or an end of one of them until the next.
+  struct Phase {
+    Time from;
+    fault::Nodes apart;        // cut off from the majority, stopped, or far away
+    fault::Nodes wrong_clock;  // in an ap keyspace, these are apart too
+    fault::Links silent;       // links that are cut, or belong to a stopped node
+  };
 
   void begin(std::size_t number);
   void end(std::size_t number);
@@ -55,7 +62,9 @@ class Strikes {
   const GroupWatch* group_of(const std::string& keyspace) const;
   fault::Links cut_links() const;
   void note_sides(const Step& step, const fault::Fault& fault, Struck& struck);
-  void note_spans();
+  void note_phase();
+  // When each node was among those that `nodes_in` returns.
+  std::vector<check::NodeSpan> spans(const std::function<fault::Nodes(const Phase&)>& nodes_in) const;
   void move_to_majority(NodeId node);
   void note_trouble(const Error& error);
 
@@ -75,10 +84,8 @@ class Strikes {
   std::set<NodeId> minority_;     // in either mode
   std::set<NodeId> minority_ap_;  // more of them, in ap
   std::set<NodeId> moved_;        // nodes whose membership changed count for no side
-  // A span that still lasts ends at Time::max().
   std::vector<check::NodeSpan> jams_;
-  std::vector<check::NodeSpan> apart_;           // check::Timeline::apart
-  std::vector<check::NodeSpan> without_quorum_;  // check::RowFacts::without_quorum
+  std::vector<Phase> phases_;
   std::string trouble_;
 };
 

@@ -18,4 +18,7 @@ struct Sides {
 // no node reaches a majority.
 Sides sides_of(const Nodes& nodes, const Links& cut, const std::optional<NodeId>& leader);
 
+// The nodes that reach no owner which reaches a majority of the owners.
+Nodes without_quorum(const Nodes& nodes, const Nodes& owners, const Links& cut);
+
 }  // namespace rift::chaos::fault

@@ -137,9 +137,9 @@ class Resolver {
         return fail(Code::invalid, "no owner of " + selector.key + " is left");
       }
       case Role::minority:
-        return draw((facts_.nodes.size() - 1) / 2, selector, group);
+        return draw((running() - 1) / 2, selector, group);
       case Role::majority:
-        return draw(facts_.nodes.size() / 2 + 1, selector, group);
+        return draw(running() / 2 + 1, selector, group);
       case Role::rest:
       case Role::each:
       case Role::ring:
@@ -153,6 +153,7 @@ class Resolver {
     return {};
   }
 
+  std::size_t running() const { return facts_.nodes.size() - facts_.stopped.size(); }
   bool is_free(NodeId node) const { return std::find(free_.begin(), free_.end(), node) != free_.end(); }
 
   Result<void> take(NodeId node, Nodes& group) {

@@ -365,7 +365,8 @@ Result<experiment::Effect> LiveStage::end(experiment::FaultId id) {
       if (is_held(node)) continue;
       run_job([&nodes, node]() -> Result<void> {
         for (const auto& report : nodes.report()) {
-          if (report.node == node && report.state == cluster::NodeState::stopped) return nodes.start(node);
+          if (report.node != node || report.state == cluster::NodeState::running) continue;
+          return report.state == cluster::NodeState::paused ? nodes.resume(node) : nodes.start(node);
         }
         return {};
       });

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <set>
 
 #include <fmt/core.h>
 
@@ -17,7 +18,8 @@ constexpr auto stop_limit = std::chrono::seconds(5);
 // The kernel ends the shell when this process dies (cluster::Child). The loop then ends what the
 // shell has started. All that the command starts inherits descriptor 3, so the child's output
 // closes when the last of them has ended.
-constexpr std::string_view script = R"sh(export RIFT_HISTORY={} RIFT_HISTORY_NODE={} RIFT_ENDPOINTS={}
+constexpr std::string_view script =
+    R"sh(export RIFT_HISTORY={} RIFT_HISTORY_NODE={} RIFT_ENDPOINTS={} PYTHONUNBUFFERED=1
 (while kill -0 $$; do sleep 1; done; kill -KILL 0) >/dev/null 2>&1 &
 ({}
 ) 3>&1 >{})sh";
@@ -38,9 +40,9 @@ const char* ending(bool is_printed) { return is_printed ? ".out" : ".jsonl"; }
 // A program may print other things too, JSON among them: an operation has "f".
 bool is_operation(const std::string& line) { return line.starts_with('{') && line.find("\"f\"") != std::string::npos; }
 
-// A printed line that is cut off shows that the program has buffered its output. The operations that
-// were still in the buffer are missing, and the checkers would blame the cluster for their effects.
-// The SDK buffers nothing: its last line may be cut off, and no operation is missing.
+// A printed line that is cut off shows that the program has buffered its output. The operations in
+// the buffer are missing, and the checkers would blame the cluster for their effects. The SDK
+// buffers nothing: its last line may be cut off, and no operation is missing.
 Result<void> read_lines(const std::string& path, bool is_printed, history::HistoryReader& reader) {
   std::ifstream file(path, std::ios::binary);
   for (std::string line; std::getline(file, line);) {
@@ -52,6 +54,17 @@ Result<void> read_lines(const std::string& path, bool is_printed, history::Histo
     return rift::fail(added.error().code, fmt::format("{}: {}", path, added.error().detail));
   }
   return {};
+}
+
+// A program that calls `rift` or the SDK and also prints an operation has recorded it twice. Its
+// own line counts: it may know that a read and a write were one `add`.
+void drop_what_was_printed(std::vector<history::History>& recorded, const std::vector<history::History>& printed) {
+  std::set<std::pair<std::string_view, std::string_view>> keys;
+  for (const history::History& history : printed) {
+    for (const history::Operation& op : history.operations) keys.emplace(op.keyspace, op.key);
+  }
+  const auto is_printed = [&keys](const history::Operation& op) { return keys.contains({op.keyspace, op.key}); };
+  for (history::History& history : recorded) std::erase_if(history.operations, is_printed);
 }
 
 }  // namespace
@@ -105,6 +118,7 @@ std::uint64_t Programs::count_operations() {
 Result<std::vector<history::History>> Programs::stop() {
   for (Running& one : running_) ::kill(-one.child.pid(), SIGTERM);
   std::vector<history::History> histories;
+  std::vector<history::History> printed;
   const auto deadline = std::chrono::steady_clock::now() + stop_limit;
   const auto time_left = [deadline] { return std::max<Duration>(deadline - std::chrono::steady_clock::now(), {}); };
   for (Running& one : running_) {
@@ -119,9 +133,12 @@ Result<std::vector<history::History>> Programs::stop() {
         // A client of the SDK may go to any node, and says so itself.
         if (op.node == NodeId() && is_printed) op.node = one.node;
       }
-      if (!history.operations.empty()) histories.push_back(std::move(history));
+      (is_printed ? printed : histories).push_back(std::move(history));
     }
   }
+  drop_what_was_printed(histories, printed);
+  std::move(printed.begin(), printed.end(), std::back_inserter(histories));
+  std::erase_if(histories, [](const history::History& history) { return history.operations.empty(); });
   if (histories.empty() && !running_.empty())
     return rift::fail(Code::invalid, fmt::format("the programs recorded nothing; what they printed is in {}",
                                                  running_.front().path + ".out and .err"));

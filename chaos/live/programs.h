@@ -27,7 +27,7 @@ class Programs {
   // keyspace is that of operations that name none; it may be empty.
   Result<void> start(const std::string& command, const std::map<NodeId, std::string>& endpoints,
                      const std::string& keyspace);
-  // How many operations the running programs have completed. Reads only what is new in their files.
+  // How many operations the programs have completed. Reads only what is new in their files.
   std::uint64_t count_operations();
   // Ends the programs and reads their histories. Errors name the program and the line. A
   // printed line that names no node gets that of its program.
@@ -39,7 +39,7 @@ class Programs {
     std::string keyspace;
     std::string path;  // of its files, without the ending
     cluster::Child child;
-    std::array<std::streamoff, 2> counted_to{};  // in what it has recorded, and in what it has printed
+    std::array<std::streamoff, 2> counted_to{};  // in what it has recorded, and has printed
     std::uint64_t operations = 0;                // up to there
   };
   std::string folder_;

@@ -49,14 +49,16 @@ void Recorder::end(Ticket ticket, const history::Operation& answered, Time now) 
 }
 
 void Recorder::share(history::Operation& op) {
-  if (!op.value || op.version.empty()) return;
-  Latest& latest = latest_[op.key];
-  if (latest.value == op.value && latest.version == op.version) {
-    op.value = latest.value;
-    op.version = latest.version;
-  } else {
-    latest = {op.value, op.version};
-  }
+  Latest& latest = latest_[op.keyspace][op.key];
+  const auto share_text = [](history::Text& text, history::Text& last) {
+    if (text.empty()) return;
+    text == last ? text = last : last = text;
+  };
+  share_text(op.version, latest.version);
+  if (op.expected) share_text(*op.expected, latest.value);
+  if (op.seen) share_text(*op.seen, latest.value);
+  const bool is_element = op.kind == history::Kind::add || op.kind == history::Kind::append;
+  if (op.value && !is_element) share_text(*op.value, latest.value);
 }
 
 void Recorder::fault(history::FaultRecord record) {

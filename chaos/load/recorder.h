@@ -40,7 +40,7 @@ class Recorder {
  private:
   // The last value and version of a key. Most answers show them again, and then share their memory.
   struct Latest {
-    history::Value value;
+    history::Text value;
     history::Text version;
   };
   history::Side side_of(NodeId node) const;
@@ -56,7 +56,7 @@ class Recorder {
   std::vector<NodeId> majority_;
   std::vector<NodeId> minority_;
   history::TextPool names_;  // of keyspaces and keys, and reasons
-  std::unordered_map<std::string_view, Latest> latest_;
+  std::map<std::string_view, std::unordered_map<std::string_view, Latest>> latest_;  // by keyspace
 };
 
 }  // namespace rift::chaos::load

@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "base/difference.h"
 #include "chaos/check/elements.h"
 #include "chaos/report/fault_words.h"
 #include "chaos/report/words.h"
@@ -117,8 +118,11 @@ class Artist {
   }
 
   std::vector<Panel> draw_register(const Loss& loss) const {
-    const std::string key = printable(thing(loss.key), 60), value = printable(loss.value, label_bytes_max);
-    const std::string winner = loss.is_winner_delete ? "the delete" : printable(loss.winner_value, label_bytes_max);
+    const std::string key = printable(thing(loss.key), 60);
+    const std::string value = printable(from_difference(loss.value, loss.winner_value), label_bytes_max);
+    const std::string winner = loss.is_winner_delete
+                                   ? "the delete"
+                                   : printable(from_difference(loss.winner_value, loss.value), label_bytes_max);
     std::vector<Panel> panels{
         {.picture = Picture::write,
          .at = loss.by->ended,

@@ -136,7 +136,8 @@ std::vector<Told> merge(std::span<const Struck> struck, Time end_of_run) {
 }
 
 std::string count_kinds(std::span<const Struck> struck, Time end_of_run) {
-  std::map<std::pair<std::string_view, std::string_view>, std::uint64_t> counts;  // by the two names of a kind
+  using Names = std::pair<std::string_view, std::string_view>;  // of a kind: one, and more
+  std::map<Names, std::uint64_t> counts;
   Time from = Time::max(), to{};
   for (const Struck& one : struck) {
     if (!has_struck(one)) continue;

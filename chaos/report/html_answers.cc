@@ -76,7 +76,7 @@ std::string verdict_row(const check::Row& row) {
   const check::Measured& m = row.measured;
   const auto& first = m.majority.first_success;
   const std::string cells =
-      row_html({keyspace_html(row), chip_html(row.verdict), yes_no(m.linearizability.answer), answered(m.majority.all),
+      row_html({keyspace_html(row), chip_html(row.verdict), yes_no(m.order()), answered(m.majority.all),
                 answered(m.minority.all), first ? in_seconds(*first) : "never", stale_cell(m), lost_count(m, row.mode),
                 agreement(m), proof_cell(row)});
   const std::string why = explanation(row);

@@ -3,6 +3,7 @@
 
 #include <fmt/core.h>
 
+#include "base/difference.h"
 #include "chaos/report/html_parts.h"
 #include "chaos/report/words.h"
 
@@ -59,8 +60,10 @@ std::string registers_html(const Story& story) {
   for (std::size_t i = 0; i < story.costs.size(); ++i) {
     for (const Loss* loss : story.costs[i].registers())
       rows.add({escaped(thing(loss->key), text_max), escaped(story.strips[i].keyspace, 64),
-                value_html(loss->value, loss->is_delete), deed_html(loss->by),
-                loss->winner_version.empty() ? "not known" : value_html(loss->winner_value, loss->is_winner_delete),
+                value_html(from_difference(loss->value, loss->winner_value), loss->is_delete), deed_html(loss->by),
+                loss->winner_version.empty()
+                    ? "not known"
+                    : value_html(from_difference(loss->winner_value, loss->value), loss->is_winner_delete),
                 deed_html(loss->over)});
   }
   if (rows.all == 0) return "";
@@ -88,13 +91,21 @@ std::string old_reads_html(const Story& story) {
                  {"key", "keyspace", "found", "read by", "newer value", "confirmed to", "out of date for"}, rows.html));
 }
 
-std::string nothing_lost(const Story& story) {
+// For a run in which no loss can be told as a comic.
+std::string plain_headline(const Story& story) {
   const auto& rows = story.results.rows;
   const bool is_known =
       std::all_of(rows.begin(), rows.end(), [](const check::Row& row) { return row.measured.knows_losses(row.mode); });
+  for (const Costs& costs : story.costs) {
+    if (costs.elements.empty()) continue;
+    const Loss& first = costs.elements.front();
+    return fmt::format("{}: {} was confirmed, and is missing", escaped(thing(first.key), text_max),
+                       escaped(name_of(first), text_max));
+  }
   if (!is_known) return "What was lost is not known";
-  const bool is_lost =
-      std::any_of(rows.begin(), rows.end(), [](const check::Row& row) { return !row.measured.lost.lost.empty(); });
+  const bool is_lost = std::any_of(rows.begin(), rows.end(), [](const check::Row& row) {
+    return !row.measured.lost.lost.empty() || !row.measured.vanished.lost.empty();
+  });
   return is_lost ? "Confirmed writes were lost" : "Nothing that was confirmed is missing";
 }
 
@@ -102,7 +113,7 @@ std::string nothing_lost(const Story& story) {
 
 std::string losses_html(const Story& story) {
   if (story.costs.empty()) return "";
-  std::string headline = nothing_lost(story), content;
+  std::string headline = plain_headline(story), content;
   for (const Comic& comic : story.comics) {
     const bool is_headline = content.empty() && comic.is_loss;
     if (is_headline) headline = title_html(comic.title);

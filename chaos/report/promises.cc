@@ -1,6 +1,6 @@
 #include "chaos/report/promises.h"
 
-#include <algorithm>
+#include <set>
 
 #include <fmt/core.h>
 
@@ -12,20 +12,21 @@ namespace {
 using check::Linearizable;
 
 std::uint64_t broken_keys(const check::Measured& m) {
-  const auto is_broken = [](const check::KeyFinding& finding) { return finding.answer == Linearizable::no; };
-  const auto& registers = m.linearizability.findings;
-  const auto& objects = m.objects.findings;
-  return static_cast<std::uint64_t>(
-      std::count_if(registers.begin(), registers.end(), is_broken) +
-      std::count_if(objects.begin(), objects.end(), [&](const auto& object) { return is_broken(object.finding); }));
+  std::set<std::string_view> keys;
+  const auto note = [&keys](const check::KeyFinding& finding) {
+    if (finding.answer == Linearizable::no) keys.insert(finding.key);
+  };
+  for (const check::KeyFinding& finding : m.linearizability.findings) note(finding);
+  for (const check::ObjectFinding& object : m.objects.findings) note(object.finding);
+  for (const check::LostElement& lost : m.elements.lost) keys.insert(lost.key);
+  return keys.size();
 }
 
 Promise judge_order(const check::Measured& m) {
   const std::uint64_t keys = m.linearizability.keys + m.objects.keys, broken = broken_keys(m);
-  if (broken > 0 || m.linearizability.answer == Linearizable::no)
+  if (m.order() == Linearizable::no)
     return {.seen = Seen::broken, .why = fmt::format("{} of {}", grouped(broken), counted(keys, "key", "keys"))};
-  if (m.linearizability.answer == Linearizable::inconclusive || !m.objects.findings.empty())
-    return {.seen = Seen::not_shown, .why = "could not be decided"};
+  if (m.order() == Linearizable::inconclusive) return {.seen = Seen::not_shown, .why = "could not be decided"};
   if (keys == 0) return {.seen = Seen::not_shown, .why = "no key was used"};
   return {.seen = Seen::held, .why = counted(keys, "key", "keys")};
 }

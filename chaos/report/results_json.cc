@@ -141,8 +141,8 @@ Json row_json(const check::Row& row) {
   Json out = {
       {"id", row.id}, {"keyspace", row.keyspace}, {"mode", to_string(row.mode)}, {"verdict", to_string(row.verdict)}};
   out["reasons"] = Json(row.reasons);
-  out["linearizable"] = linearizable(m.linearizability.answer);
-  out["operations"] = number(m.linearizability.operations);
+  out["linearizable"] = linearizable(m.order());
+  out["operations"] = number(m.linearizability.operations + m.objects.operations);
   out["contended_keys"] = number(m.contended_keys);
   out["sides"] = {{"majority", side(m.majority)}, {"minority", side(m.minority)}};
   out["availability"] = {{"majority", rounded(m.majority.all.ratio())}, {"minority", rounded(m.minority.all.ratio())}};

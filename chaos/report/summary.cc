@@ -26,7 +26,7 @@ std::string name_of(const Story& story, Side side) {
 
 std::string majority_of_cp(const Story& story, const check::SideAvailability& side) {
   const std::string name = name_of(story, Side::majority);
-  if (!side.first_success) return name + " did not answer";
+  if (!side.first_success) return name + " served nothing";
   if (*side.first_success < std::chrono::milliseconds(100)) return name + " went on answering";
   return fmt::format("{} answered again after {}", name, in_seconds(*side.first_success));
 }
@@ -41,6 +41,11 @@ std::string minority_of_cp(const Story& story, const check::SideAvailability& si
     return fmt::format("{} did {} of {} requests although it was cut off", name, grouped(side.late_done),
                        grouped(counts.total()));
   }
+  // A dead node refuses nothing: its clients find nobody.
+  const auto is_death = [](const experiment::Struck& one) {
+    return one.as<fault::Kill>() != nullptr || one.as<fault::PowerLoss>() != nullptr;
+  };
+  if (std::any_of(story.struck.begin(), story.struck.end(), is_death)) return name + " served nothing";
   if (counts.not_done == counts.total())
     return fmt::format("{} refused all {} requests", name, grouped(counts.total()));
   if (counts.not_done == 0)
@@ -114,7 +119,7 @@ std::string wrong_answers(const check::Measured& m, const Costs* costs) {
   if (!m.staleness.phantoms.empty())
     parts.push_back(counted(m.staleness.phantoms.size(), "read", "reads") + " returned what nobody wrote");
   if (!parts.empty()) return fmt::format("{}", fmt::join(parts, "; "));
-  switch (m.linearizability.answer) {
+  switch (m.order()) {
     case check::Linearizable::yes:
       return "no answer was wrong";
     case check::Linearizable::no:
@@ -151,7 +156,10 @@ std::string tell_ap(const Story& story, const check::Measured& m, const Costs* c
   } else if (pace != nullptr && !pace->sides.empty()) {
     parts.push_back(fates_of_all(*pace));
   }
-  parts.push_back(m.staleness.stale == 0 ? "no read returned an old value" : tell_stale(m.staleness));
+  // Only reads of registers are judged as stale.
+  if (m.staleness.stale > 0) parts.push_back(tell_stale(m.staleness));
+  if (m.staleness.stale == 0 && m.staleness.reads > 0 && m.objects.findings.empty())
+    parts.emplace_back("no read returned an old value");
   std::vector<std::string> lost = tell_lost(m, costs);
   if (lost.empty())
     lost.emplace_back(m.has_ledger ? "no confirmed write was lost" : "whether confirmed writes were lost is not known");
@@ -197,9 +205,10 @@ Summary summarize(const Story& story) {
     const check::Row& row = story.results.rows[i];
     const Costs* costs = i < story.costs.size() ? &story.costs[i] : nullptr;
     const Pace* pace = i < story.paces.size() ? &story.paces[i] : nullptr;
-    summary.parts.push_back(
-        {fmt::format("{} ({})", mode_label(row.mode), printable(row.keyspace, 64)), row.mode,
-         row.mode == Mode::cp ? tell_cp(story, row.measured, costs, pace) : tell_ap(story, row.measured, costs, pace)});
+    const bool is_unused = row.verdict == check::Verdict::skipped && !row.measured.has_digests;
+    const auto tell = row.mode == Mode::cp ? tell_cp : tell_ap;
+    summary.parts.push_back({fmt::format("{} ({})", mode_label(row.mode), printable(row.keyspace, 64)), row.mode,
+                             is_unused ? "no client used it." : tell(story, row.measured, costs, pace)});
   }
   return summary;
 }

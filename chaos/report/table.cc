@@ -65,7 +65,7 @@ class Table {
       const std::string cell(to_string(row.verdict));
       return options_.colour ? fmt::format("{}{}\x1b[0m", colour_of(row.verdict), fitted(cell, column_width)) : cell;
     });
-    line("linearizable", [](const check::Row& row) { return yes_no(row.measured.linearizability.answer); });
+    line("linearizable", [](const check::Row& row) { return yes_no(row.measured.order()); });
     if (story_.has_sides()) sides();
     line("stale reads", [](const check::Row& row) { return stale(row.measured); });
     line("confirmed writes lost", [](const check::Row& row) { return lost_count(row.measured, row.mode); });

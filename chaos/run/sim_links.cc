@@ -34,11 +34,14 @@ void SimLinks::apply(const fault::Link& link) {
   cluster_.network().set_quality(link.from, link.to, sum);
 }
 
-std::uint64_t SimLinks::slowed(std::uint64_t id) const {
+std::uint64_t SimLinks::slowed(std::uint64_t id, const fault::Nodes& running) const {
+  const auto runs = [&running](NodeId node) {
+    return std::find(running.begin(), running.end(), node) != running.end();
+  };
   std::uint64_t least = UINT64_MAX;
   for (const auto& [link, before] : faults_.at(id).before) {
-    const bool is_dead = !cluster_.node(link.from).is_up() || !cluster_.node(link.to).is_up();
-    if (!is_dead) least = std::min(least, cluster_.network().slowed(link.from, link.to) - before);
+    if (runs(link.from) && runs(link.to))
+      least = std::min(least, cluster_.network().slowed(link.from, link.to) - before);
   }
   return least == UINT64_MAX ? 0 : least;
 }

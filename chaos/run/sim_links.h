@@ -21,8 +21,9 @@ class SimLinks {
   void shape(std::uint64_t id, const fault::Links& links, const SimNetwork::LinkQuality& quality);
   // Ends the fault with this id. Returns what its cut has held on each link.
   std::vector<check::LinkProof> end(std::uint64_t id);
-  // Frames that were late on each link of the shape: the least of them, so that no link is spared.
-  std::uint64_t slowed(std::uint64_t id) const;
+  // Frames that were late on each link of the shape between `running` nodes: the least of them, so
+  // that no link is spared.
+  std::uint64_t slowed(std::uint64_t id, const fault::Nodes& running) const;
 
   bool are_connected(NodeId a, NodeId b) const { return !cuts_.contains({a, b}) && !cuts_.contains({b, a}); }
 

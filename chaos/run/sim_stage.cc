@@ -230,7 +230,7 @@ Result<experiment::Effect> SimStage::end(experiment::FaultId id) {
     effect.proofs.push_back({.what = what, .count = count});
   };
   const auto shaped = [&] {
-    proven("messages that were late on every link", links_->slowed(id));
+    proven("messages that were late on every link", links_->slowed(id, running()));
     links_->end(id);
   };
   const auto start_again = [&](const fault::Nodes& nodes) {

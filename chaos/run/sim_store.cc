@@ -78,10 +78,11 @@ void SimStore::note(const load::Ask& ask, const Response& response, Time invoke)
   const caller::Operation& asked = ask.request;
   if (options_.tokens && is_single(asked.verb))
     sessions_[{ask.client, asked.keyspace}].note(PartitionId(), asked.key, response.version);
+  const Level level = asked.level == Level::unspecified ? response.receipt.asked : asked.level;
   Answered answer{.keyspace = asked.keyspace,
                   .key = asked.key.to_string(),
                   .kind = kind_of(asked.verb),
-                  .level = response.receipt.degraded ? response.receipt.reached : asked.level,
+                  .level = response.receipt.degraded ? response.receipt.reached : level,
                   .version = response.version,
                   .invoke = invoke,
                   .complete = cluster_.world().now(),

@@ -117,7 +117,11 @@ void print(const ExperimentRun& wanted, const ExperimentRan& ran) {
             chaos::report::summarize(ran.story).text());
   write_out("\nreplay   {}\n", as_typed(wanted.replay));
   write_out("report   {}/report.html\n", wanted.out);
-  if (!ran.kept.empty()) tell("the cluster's data and the nodes' logs stay in {}\n", ran.kept);
+  if (ran.kept.empty()) return;
+  tell(
+      "the cluster's data and the nodes' logs stay in {0}\nnext     rift cluster up --dir {0} && rift conflicts --dir "
+      "{0}\n",
+      shell_word(ran.kept));
 }
 
 }  // namespace rift::cli

@@ -8,8 +8,12 @@
 namespace rift::cli {
 
 Result<Scratch> Scratch::make(const std::string& name) {
-  std::string path = "/tmp/rift-" + name + "-XXXXXX";
-  if (::mkdtemp(path.data()) == nullptr) return rift::fail(Code::io, "cannot make a folder in /tmp");
+  constexpr std::size_t parent_bytes_max = 64;
+  const char* wanted = std::getenv("TMPDIR");
+  const bool fits = wanted != nullptr && *wanted == '/' && std::string_view(wanted).size() <= parent_bytes_max;
+  const std::filesystem::path parent = fits ? wanted : "/tmp";
+  std::string path = parent / ("rift-" + name + "-XXXXXX");
+  if (::mkdtemp(path.data()) == nullptr) return rift::fail(Code::io, "cannot make a folder in " + parent.string());
   return Scratch(path);
 }
 

@@ -10,7 +10,8 @@ namespace rift::cli {
 
 class Scratch {
  public:
-  static Result<Scratch> make(const std::string& name);  // in /tmp, as rift-NAME-XXXXXX
+  // Makes rift-NAME-XXXXXX in $TMPDIR, or in /tmp if that is not set or too long.
+  static Result<Scratch> make(const std::string& name);
   const std::string& path() const { return path_; }
   void remove() const;
   // Deletes the folder if it is empty. Returns whether it still exists.

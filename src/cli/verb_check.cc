@@ -98,8 +98,12 @@ Result<History> read_all(const std::vector<std::string>& paths, Format format) {
   return whole;
 }
 
-// Only ap versions have parts (Operation::version).
+// An experiment names its ap keyspaces. Apart from that, only ap versions have parts
+// (Operation::version).
 Mode mode_of(const History& history, std::string_view keyspace) {
+  for (const history::FaultRecord& record : history.faults) {
+    if (record.name == history::ap_keyspace && record.keyspace == keyspace) return Mode::ap;
+  }
   for (const Operation& op : history.operations) {
     if (op.keyspace == keyspace && !op.version.empty())
       return op.version.view().find('.') == std::string_view::npos ? Mode::cp : Mode::ap;
@@ -175,8 +179,8 @@ std::string indexes(const std::vector<std::uint64_t>& witness) {
 
 void print(const Judged& one) {
   write_out("{} ({}): {}\n", one.keyspace.empty() ? "keyspace without a name" : one.keyspace,
-            one.mode == Mode::cp ? "must be linearizable"
-                                 : "ap by its versions: promises no single order; if it is atomic: --mode cp",
+            one.mode == Mode::cp ? "must be linearizable; if it is ap: --mode ap"
+                                 : "ap: promises no single order; if it is atomic: --mode cp",
             check::to_string(one.verdict()));
   for (const auto& [model, count] : one.models)
     write_out("  {:<10} {:>9} operations on {} keys\n", check::to_string(model), count.operations, count.keys);

@@ -76,8 +76,11 @@ void print_ready(const Context& context, const ClusterChoice& cluster, const jso
   for (const json& port : value.value("moved_ports", json::array())) write_out("  {}\n", port.get<std::string>());
   const std::string others = flags_of_other_clusters(value.at("dir").get<std::string>());
   if (!others.empty()) write_out("also up  {}\n", others);
-  write_out("next     rift keyspace create bank --mode cp{0}   |   rift status{0}   |   rift cluster down{0}\n",
-            cluster.flag());
+  const auto map =
+      AdminClient(value.at("nodes").front().at("listen").get<std::string>(), std::chrono::seconds(1)).catalog();
+  const bool has_keyspaces = map && map->keyspaces.size() > 1;  // one is the cluster map's own
+  write_out("next     rift keyspace {1}{0}   |   rift status{0}   |   rift cluster down{0}\n", cluster.flag(),
+            has_keyspaces ? "ls" : "create bank --mode cp");
 }
 
 // Exits with `usage` where a data verb would exit with `not_done`: no client request has failed.
@@ -178,6 +181,7 @@ Exit down(const Context& context, const ClusterOptions& options) {
     write_out("{{\"schema\":\"rift.cluster_down/1\",\"dir\":{}}}\n", json_text(dir));
   } else {
     write_out("stopped; its data stays in {}\n", dir);
+    tell("rift cluster rm{} deletes it\n", options.cluster.flag());
   }
   return Exit::done;
 }

@@ -9,8 +9,10 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "base/difference.h"
 #include "base/limits.h"
 #include "base/node_list.h"
+#include "cli/data_hints.h"
 #include "cli/json_parts.h"
 #include "cli/target.h"
 #include "cli/verbs.h"
@@ -35,15 +37,21 @@ std::string moment_text(WallTime at) {
 // The lower 16 bits of an hlc are a counter (causal/version.h).
 WallTime written_at(const Version& version) { return WallTime(std::chrono::milliseconds(version.hlc >> 16U)); }
 
-std::string shown(std::string_view bytes) {
-  const std::string text(bytes.substr(0, shown_bytes_max));
-  return json_text(text) + (bytes.size() > shown_bytes_max ? fmt::format("... ({} bytes)", bytes.size()) : "");
+// `part` is taken from a value of `size` bytes.
+std::string shown(std::string_view part, std::size_t size) {
+  const std::string text(part.substr(0, shown_bytes_max));
+  return json_text(text) + (part.size() > shown_bytes_max ? "..." : "") +
+         (size > shown_bytes_max ? fmt::format(" ({} bytes)", size) : "");
 }
+std::string shown(std::string_view bytes) { return shown(bytes, bytes.size()); }
 
-std::string shown(const KeptVersion& kept) {
-  const std::string what = kept.deleted   ? "a delete"
-                           : kept.omitted ? "(too large to be kept)"
-                                          : shown(kept.value.view());
+std::string shown(const KeptVersion& kept, const KeptVersion& other) {
+  const std::string_view value = kept.value.view();
+  const bool is_long = std::max(value.size(), other.value.size()) > shown_bytes_max;
+  const std::string what =
+      kept.deleted   ? "a delete"
+      : kept.omitted ? "(too large to be kept)"
+                     : shown(is_long ? from_difference(value, other.value.view()) : std::string(value), value.size());
   return fmt::format("{}   written {} through {}", what, moment_text(written_at(kept.version)),
                      to_string(kept.version.dot_node));
 }
@@ -124,8 +132,8 @@ Result<Losses> gather(const ConflictsOptions& options) {
 void print(const Losses& losses) {
   for (const auto& [keyspace, loss, seen_by] : losses.reported) {
     write_out("{}  {}\n", keyspace, shown(loss.key));
-    write_out("  lost   {}\n", shown(loss.loser));
-    write_out("  kept   {}\n", shown(loss.winner));
+    write_out("  lost   {}\n", shown(loss.loser, loss.winner));
+    write_out("  kept   {}\n", shown(loss.winner, loss.loser));
     write_out("  met    {} on {}\n", moment_text(loss.seen_at), names_of(seen_by));
   }
   if (losses.reported.empty()) {
@@ -171,7 +179,11 @@ void print_json(const Losses& losses) {
 
 Exit conflicts(const Context& context, const ConflictsOptions& options) {
   const auto losses = wait_for(context.format, "all nodes", [&] { return gather(options); });
-  if (!losses) return show_error(context.format, losses.error(), "rift status" + options.target.flag());
+  if (!losses) {
+    const bool is_down = losses.error().code == Code::unreachable;
+    return show_error(context.format, losses.error(),
+                      is_down ? try_cluster(options.target) : "rift status" + options.target.flag());
+  }
   context.format == Format::json ? print_json(*losses) : print(*losses);
   return losses->silent.empty() ? Exit::done : Exit::not_done;
 }

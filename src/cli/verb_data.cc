@@ -11,6 +11,7 @@
 #include "cli/value_file.h"
 #include "cli/verbs.h"
 #include "cli/wait_line.h"
+#include "client/diary.h"
 #include "kv/token.h"
 
 namespace rift::cli {
@@ -146,7 +147,10 @@ Exit carry_out(const Context& context, const DataOptions& options, const caller:
                const Extent& extent) {
   const auto start = std::chrono::steady_clock::now();
   const auto client = connect(options.target, context.format);
-  if (!client) return show_connect_error(context, options.target, client.error());
+  if (!client) {
+    client::Diary::note_unsent(operation, !options.target.via.empty(), client.error());
+    return show_connect_error(context, options.target, client.error());
+  }
   Answer reply = wait_for(context.format, options.keyspace, [&] {
     return extent.is_range ? (*client)->del_range(options.keyspace, options.key, extent.end, {.level = operation.level})
                            : (*client)->execute(operation);

@@ -160,6 +160,16 @@ Client::Callback Diary::follow(const Writer& writer, const caller::Operation& op
   };
 }
 
+void Diary::note_unsent(const caller::Operation& operation, bool is_pinned, const Error& error) {
+  const auto diary = of_process();
+  if (!diary || *diary == nullptr) return;
+  Answer answer;
+  answer.outcome = Outcome::not_done;
+  answer.code = Code::unreachable;
+  answer.why = error.detail;
+  (*diary)->follow((*diary)->new_writer(is_pinned), operation, [](const Answer&) {})(std::move(answer));
+}
+
 void Diary::begin(std::vector<Operation>& records) {
   std::string lines;
   history::HistoryWriter writer([&lines](std::string_view line) { lines += line; });

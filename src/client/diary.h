@@ -25,6 +25,8 @@ class Diary {
   Diary(const Diary&) = delete;
   Diary& operator=(const Diary&) = delete;
 
+  // Records an operation that was not sent, because its client could not connect.
+  static void note_unsent(const caller::Operation& operation, bool is_pinned, const Error& error);
   // Writes what must be the same in a whole history, such as the cluster.
   void note(const std::string& what);
   struct Writer {

@@ -37,7 +37,7 @@ enum class Kind : std::uint8_t {
 // The side of the node while links were cut; none outside a cut.
 enum class Side : std::uint8_t { none, majority, minority };
 
-using Value = std::optional<Text>;  // nullopt: the key is absent
+using Value = OptionalText;  // nullopt: the key is absent
 
 // For Operation::index of operations that a HistoryWriter writes without a number. A reader then
 // takes the number of the line.

@@ -11,6 +11,8 @@ namespace rift::history {
 
 // The name of an operation that deletes a range of keys: from `key` to `expected`.
 constexpr const char* deleted_range = "delete of a range";
+// The name of a FaultRecord which says that its keyspace is ap.
+constexpr const char* ap_keyspace = "ap_keyspace";
 
 // What was asked: kind, keyspace, key, value, condition, level and time to live. Times, node and
 // numbers are left to the caller. Operations on several keys become Kind::other.

@@ -14,6 +14,11 @@ struct Text::Block {
   char* characters() { return reinterpret_cast<char*>(this + 1); }
 };
 
+Text::Block* Text::no_text() {
+  static constinit Block mark;
+  return &mark;
+}
+
 Text::Text(std::string_view text) {
   if (text.empty()) return;
   void* memory = ::operator new(sizeof(Block) + text.size());
@@ -27,11 +32,11 @@ std::string_view Text::view() const {
 }
 
 void Text::retain() const {
-  if (block_ != nullptr) block_->owners.fetch_add(1, std::memory_order_relaxed);
+  if (block_ != nullptr && block_ != no_text()) block_->owners.fetch_add(1, std::memory_order_relaxed);
 }
 
 void Text::release() {
-  if (block_ == nullptr || block_->owners.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
+  if (block_ == nullptr || block_ == no_text() || block_->owners.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
   std::destroy_at(block_);
   ::operator delete(block_);
 }

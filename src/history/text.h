@@ -4,7 +4,9 @@
 // and destroy a Text.
 #pragma once
 
+#include <concepts>
 #include <cstdint>
+#include <optional>
 #include <ostream>
 #include <string>
 #include <string_view>
@@ -43,11 +45,43 @@ class Text {
   friend std::ostream& operator<<(std::ostream& out, const Text& text) { return out << text.view(); }
 
  private:
+  friend class OptionalText;
   struct Block;
+  static Block* no_text();  // marks a OptionalText that is absent; owns nothing
   void retain() const;
   void release();
 
   Block* block_ = nullptr;  // null: the empty text
+};
+
+// A Text or nothing, like std::optional<Text> in half the memory. An operation has three.
+class OptionalText {
+ public:
+  OptionalText() { text_.block_ = Text::no_text(); }
+  OptionalText(std::nullopt_t) : OptionalText() {}
+  template <std::convertible_to<Text> From>
+  OptionalText(From&& text) : text_(std::forward<From>(text)) {}
+
+  bool has_value() const { return text_.block_ != Text::no_text(); }
+  explicit operator bool() const { return has_value(); }
+  // These need a value.
+  const Text& operator*() const { return text_; }
+  Text& operator*() { return text_; }
+  const Text* operator->() const { return &text_; }
+
+  Text value_or(Text other) const { return has_value() ? text_ : std::move(other); }
+  Text& emplace() { return text_ = Text(); }
+  void reset() { *this = OptionalText(); }
+
+  friend bool operator==(const OptionalText& a, const OptionalText& b) {
+    return a.has_value() == b.has_value() && (!a || *a == *b);
+  }
+  friend std::ostream& operator<<(std::ostream& out, const OptionalText& text) {
+    return text ? out << *text : out << "(absent)";
+  }
+
+ private:
+  Text text_;
 };
 
 // Gives equal texts the same memory.

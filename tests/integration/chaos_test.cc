@@ -35,6 +35,7 @@ TEST(Chaos, EveryVerbAnswersInItsSchema) {
   EXPECT_EQ(run.exit, 0) << run.err;
   EXPECT_EQ(schema_error(run.out, "results"), "");
   EXPECT_EQ(schema_error(rift.run({"check", out + "/history.jsonl", "-o", "json"}).out, "check"), "");
+  EXPECT_EQ(json::parse(run.out).at("rows").back().at("linearizable"), false) << "the tea was sold twice";
   const Finished matrix =
       rift.run({"chaos", "matrix", "--on", "sim", "--rows", "A1,c5-HALVES,A3", "--out", out, "-o", "json"});
   EXPECT_EQ(matrix.exit, 0) << matrix.err;
@@ -100,6 +101,9 @@ TEST(Chaos, OrdinaryExperimentsAccuseNoCluster) {
       bank + "partitions = 4\n",
       bank + "read = \"one\"\n[[load]]\nroaming = 2\n" + cut,
       bank + cut + step(9, 3, "pause = \"n3\"") + "[expect.bank]\nminority = \"refused\"\n",
+      bank + cut + step(9, 4, "clock = \"n1\"\nby = \"+60s\"") + "[expect.bank]\nminority = \"refused\"\n",
+      bank + step(1, 6, "kill = \"n5\"") + step(2, 3, "cut = \"majority / minority\""),
+      bank + step(1, 6, "pause = \"n3\"") + step(2, 3, "delay = \"all\"\nby = \"5ms\""),
       cut + step(4, 6, "members = \"replace n1\""),
       bank + step(1, 8, "kill = \"n2\"") + step(2, 3, "delay = \"all\"\nby = \"5ms\"") +
           step(6, 6, "members = \"replace n2\""),
@@ -161,12 +165,16 @@ TEST(Check, JudgesWhatTheSdkHasRecorded) {
   const Program bot(folder, {"RIFT_HISTORY=" + path, "RIFT_ENDPOINTS=" + nodes.addresses().front()});
   EXPECT_EQ(bot.run({"put", "--ks", "bank", "a", "1"}).exit, 0);
   EXPECT_EQ(bot.run({"txn", "--ks", "bank", "if a = 1", "then put a 2", "else put a 3"}).exit, 0);
-  EXPECT_EQ(bot.run({"txn", "--ks", "bank", "if a = 1", "then put a 4", "else put a 5"}).exit, 2);
-  EXPECT_EQ(bot.run({"txn", "--ks", "bank", "if a = 5"}).exit, 0);
+  EXPECT_EQ(bot.run({"txn", "--ks", "bank", "if a = 1", "then put a 4", "else put a 5"}).exit, 0);
   EXPECT_EQ(bot.run({"get", "--ks", "bank", "a"}).out, "5\n");
   EXPECT_EQ(bot.run({"put", "--ks", "bank", "old:1", "x"}).exit, 0);
   EXPECT_EQ(bot.run({"del", "--ks", "bank", "old:", "--prefix"}).exit, 0);
   EXPECT_EQ(bot.run({"get", "--ks", "bank", "old:1"}).exit, 0);
+  MUST(nodes.supervisor().kill(NodeId(1)));
+  EXPECT_EQ(
+      bot.run({"put", "--ks", "bank", "unsent", "x", "--via", nodes.addresses().front(), "--deadline", "200ms"}).exit,
+      5);
+  EXPECT_NE(read_text(path).find("unsent"), std::string::npos) << "a refusal counts against availability";
   const Finished good = Program(folder).run({"check", path});
   EXPECT_EQ(good.exit, 0) << good.out << good.err;
   EXPECT_NE(good.out.find("keys of deleted ranges"), std::string::npos) << good.out;

@@ -65,7 +65,9 @@ TEST_F(FaultVerbs, SetAClockBackFillADiskAndCutThePower) {
   expect_done({"cluster", "power-loss", "n3"});
   EXPECT_THAT(rift_.run({"cluster", "status"}).out, HasSubstr("stopped"));
   expect_done({"cluster", "restart", "n3"});
-  EXPECT_TRUE(eventually([&] { return rift_.run({"get", "--ks", "carts", "k", "--via", "n3", "-c", "one"}).out == "v\n"; }));
+  EXPECT_TRUE(eventually([&] {
+    return rift_.run({"get", "--ks", "carts", "k", "--via", "n3", "-c", "one"}).out == "v\n";
+  }));
 }
 
 }  // namespace

@@ -191,7 +191,7 @@ TEST_F(SetBack, T02TheOddOneIsStillRefused) {
   }
 }
 
-// Three nodes with 100 ms and 100 Mbit/s between them.
+// Three nodes, of which two cannot reach each other.
 class Bridge : public Story {
  protected:
   Bridge() : Story({.nodes = 3, .network = {}, .disk = {}}) {
@@ -221,6 +221,7 @@ TEST_F(Bridge, TheLeaderInItsMiddleStaysUntilThePreferredNodeReachesEverybody) {
   EXPECT_TRUE(leads_within(preferred, seconds(20)));
 }
 
+// Three nodes with 100 ms and 100 Mbit/s between them.
 class Far : public Story {
  protected:
   static constexpr std::uint64_t bytes_per_second = 100'000'000 / 8;

@@ -280,6 +280,9 @@ TEST(Row, OnlyReadsAtLevelOneMayBeStale) {
   expect(run.judge(), Verdict::fail, "stale reads");
   weak.level = Level::one;
   EXPECT_EQ(run.judge().verdict, Verdict::expected);
+  const std::vector<Held> kept = std::exchange((*run.last)["k3"], {Held("v120", "4")});
+  expect(run.judge(), Verdict::fail, "not linearizable even without the reads at level one");
+  (*run.last)["k3"] = kept;
   make_stale(4'200);
   expect(run.judge(), Verdict::fail, "not linearizable even without the reads at level one");
 }

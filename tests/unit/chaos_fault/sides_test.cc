@@ -45,5 +45,12 @@ TEST(Sides, CountANodeThatOnlySendsOrOnlyReceivesAsCutOff) {
 
 TEST(Sides, GiveEverybodyToTheMajorityWithoutACut) { EXPECT_THAT(sides({}, std::nullopt).minority, IsEmpty()); }
 
+TEST(WithoutQuorum, CountsOnlyTheOwners) {
+  const Nodes all = {NodeId(1), NodeId(2), NodeId(3), NodeId(4), NodeId(5)};
+  const Links cut = Cut{{{NodeId(1), NodeId(2)}, {NodeId(3), NodeId(4), NodeId(5)}}}.links();
+  EXPECT_EQ(without_quorum(all, {NodeId(1), NodeId(2), NodeId(3)}, cut), (Nodes{NodeId(3), NodeId(4), NodeId(5)}));
+  EXPECT_EQ(without_quorum(all, all, cut), (Nodes{NodeId(1), NodeId(2)}));
+}
+
 }  // namespace
 }  // namespace rift::chaos::fault

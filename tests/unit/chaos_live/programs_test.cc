@@ -69,6 +69,13 @@ TEST_F(ProgramsTest, MayWriteTheirHistoryWhereTheSdkDoes) {
   EXPECT_EQ(histories->size(), 2U);
 }
 
+TEST_F(ProgramsTest, CountOnlyWhatTheyPrintOfAKeyThatTheSdkHasRecordedToo) {
+  start("echo " + put("recorded") + " > \"$RIFT_HISTORY\"; echo " + put("printed"));
+  const auto histories = MUST(programs_.stop());
+  ASSERT_EQ(histories.size(), 2U);
+  for (const history::History& history : histories) EXPECT_EQ(history.operations.at(0).value, "printed");
+}
+
 TEST_F(ProgramsTest, AreAnErrorIfTheirOutputWasBuffered) {
   start("echo " + put("tea") + R"(; printf '{"process":1,"ty')");
   const auto histories = programs_.stop();

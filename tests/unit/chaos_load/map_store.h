@@ -36,7 +36,7 @@ class MapStore final : public Store {
  private:
   Response carry_out(const caller::Operation& request) {
     std::map<std::string, Held>& map = maps[request.keyspace];
-    std::erase_if(map, [this](const auto& entry) { return entry.second.ends <= now; });
+    if (has_ttl_) std::erase_if(map, [this](const auto& entry) { return entry.second.ends <= now; });
     const std::string key = request.key.to_string();
     const Duration ttl = request.operands ? request.operands->ttl : Duration();
     const Verb verb = request.verb;
@@ -80,6 +80,7 @@ class MapStore final : public Store {
     held.value = std::move(value);
     held.version.modify_revision = Revision(++revision_);
     if (held.version.create_revision == Revision()) held.version.create_revision = held.version.modify_revision;
+    has_ttl_ |= ttl != Duration::zero();
     held.ends = ttl == Duration::zero() ? Time::max() : now + ttl;
     Response response;
     response.version = held.version;
@@ -112,6 +113,7 @@ class MapStore final : public Store {
   }
 
   std::uint64_t revision_ = 0;
+  bool has_ttl_ = false;  // some key may expire
 };
 
 }  // namespace rift::chaos::load

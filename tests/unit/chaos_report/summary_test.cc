@@ -50,7 +50,7 @@ TEST(Summary, HidesNoViolation) {
   m.minority.late_done = 7;
   m.majority.first_success.reset();
   EXPECT_THAT(summarize(story).text(),
-              HasSubstr("the 3-node side did not answer, the 2-node side did 7 of 1,600 requests although it was cut "
+              HasSubstr("the 3-node side served nothing, the 2-node side did 7 of 1,600 requests although it was cut "
                         "off; 2 reads returned an old value (worst: 0.0 s out of date); 1 confirmed write was lost."));
   auto& ap = story.results.rows[1].measured;
   ap.minority.all.available = 700;

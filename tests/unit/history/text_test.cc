@@ -40,5 +40,20 @@ TEST(TextPool, GivesEqualTextsTheSameMemory) {
   EXPECT_TRUE(pool.share("").empty());
 }
 
+TEST(OptionalText, TellsAnEmptyTextFromNone) {
+  static_assert(sizeof(OptionalText) == sizeof(Text));
+  OptionalText text;
+  EXPECT_EQ(text, std::nullopt);
+  EXPECT_EQ(OptionalText(text).value_or("other"), "other");
+  text.emplace();
+  EXPECT_NE(text, std::nullopt);
+  EXPECT_EQ(text, "");
+  *text = "tea";
+  const OptionalText copy = text;
+  text.reset();
+  EXPECT_FALSE(text.has_value());
+  EXPECT_EQ(copy, "tea");
+}
+
 }  // namespace
 }  // namespace rift::history
