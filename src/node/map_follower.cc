@@ -100,7 +100,9 @@ bool MapFollower::set_view(topology::View next) {
   // A view of an earlier map has other members: there is nothing to compare.
   const topology::View* last = view_ && view_->catalog == next.catalog ? view_.get() : nullptr;
   const bool is_same_clock = last && last->clock_skew == next.clock_skew && last->stamp_lead == next.stamp_lead;
-  if (is_same_clock && last->reachable == next.reachable && last->full == next.full) return false;
+  const bool are_same_peers = last && last->reachable == next.reachable && last->full == next.full &&
+                              last->worse_connected == next.worse_connected;
+  if (is_same_clock && are_same_peers) return false;
   if (last && last->reachable != next.reachable) {
     LOG_INFO(env_.log, "node.reachable", "{} of {} members", next.reachable.size(), catalog_->members.size());
   }
