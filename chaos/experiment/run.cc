@@ -314,9 +314,11 @@ class Runner {
     const auto note = [&](const std::vector<Struck>& list) {
       for (const Struck& one : list) {
         if (one.skipped.empty()) continue;
-        row.reasons.push_back(fmt::format("skipped: {}: {}", one.text, one.skipped));
         const bool is_grave = row.verdict == check::Verdict::fail || row.verdict == check::Verdict::error;
-        if (!is_grave) row.verdict = check::Verdict::skipped;
+        // What else the run lacked follows from that.
+        if (!is_grave && std::exchange(row.verdict, check::Verdict::skipped) != check::Verdict::skipped)
+          row.reasons.clear();
+        row.reasons.push_back(fmt::format("skipped: {}: {}", one.text, one.skipped));
       }
     };
     note(strikes_->struck());

@@ -8,7 +8,7 @@ namespace rift::chaos::experiment {
 namespace {
 
 Node copy_of(const toml::node& from) {
-  Node node{.line = from.source().begin.line, .column = from.source().begin.column};
+  Node node{.line = from.source().begin.line, .column = from.source().begin.column, .value = {}};
   if (const auto text = from.value_exact<std::string>()) {
     node.value = *text;
   } else if (const auto flag = from.value_exact<bool>()) {

@@ -26,8 +26,8 @@ struct Node {
   using Members = std::vector<Member>;  // of a table, by key
   std::uint32_t line = 1;
   std::uint32_t column = 1;
-  // monostate: a date.
-  std::variant<std::monostate, std::string, bool, double, List, Members> value{};
+  // monostate: a date. An initializer here would need Member, which is not complete yet.
+  std::variant<std::monostate, std::string, bool, double, List, Members> value;
 
   bool is_table() const { return std::holds_alternative<Members>(value); }
   bool is_list_of_tables() const;
