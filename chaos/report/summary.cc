@@ -102,7 +102,9 @@ std::vector<std::string> tell_lost(const check::Measured& m, const Costs* costs)
     parts.push_back(fmt::format("{} missing{}", counted(count, "confirmed item is", "confirmed items are"), example));
   }
   const std::size_t values = costs == nullptr ? 0 : costs->registers().size();
-  if (values > 0) parts.push_back(counted(values, "confirmed write was lost", "confirmed writes were lost"));
+  // The table counts the writes of carts too.
+  const std::string kind = m.elements.lost.empty() ? "confirmed" : "other confirmed";
+  if (values > 0) parts.push_back(counted(values, kind + " write was lost", kind + " writes were lost"));
   for (std::string& broken : tell_broken(m)) parts.push_back(std::move(broken));
   // Items, counters and others are stored by writes too: those that were lost are told above.
   if (parts.empty() && !m.lost.lost.empty())

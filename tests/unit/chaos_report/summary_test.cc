@@ -38,7 +38,7 @@ TEST(Summary, SaysInMeasuredNumbersWhatHappened) {
             "For 20.0 s the network was split 3|2, the CP leader among the 2. CP (bank): the 3-node side answered "
             "again after 1.1 s, the 2-node side refused 1,588 requests and left 12 without an answer; no answer was "
             "wrong. AP (carts): both sides answered 99.9 %; 1,456 reads returned an old value (worst: 19.8 s out of "
-            "date); 1 confirmed item is missing: milk from cart 7; 1 confirmed write was lost; all copies were "
+            "date); 1 confirmed item is missing: milk from cart 7; 1 other confirmed write was lost; all copies were "
             "equal 0.9 s after the heal.");
 }
 
