@@ -15,6 +15,7 @@ namespace {
 
 constexpr Duration look_again = std::chrono::milliseconds(200);
 constexpr Duration read_timeout = std::chrono::seconds(5);
+constexpr Duration election_limit = std::chrono::seconds(10);
 constexpr std::size_t reads_open_max = 64;
 
 // Each key with what its first owner holds, its second one, and so on.
@@ -117,14 +118,25 @@ class ValueReader {
     return written_.contains(xxh3_64(hash)) ? hash : history::Text(value);
   }
 
+  // The group may just be electing a leader, and the clients of most experiments repeat nothing.
   Result<void> read_values() {
+    const Time deadline = stage_.now() + election_limit;
+    while (true) {
+      TRY(read_once(std::exchange(to_read_, {})));
+      if (to_read_.empty()) return {};
+      if (stage_.now() >= deadline) return rift::fail(Code::timeout, trouble_);
+      stage_.run_until(stage_.now() + look_again);
+    }
+  }
+
+  // Adds the keys that could not be read to to_read_.
+  Result<void> read_once(const std::vector<std::string>& keys) {
     const std::vector<NodeId> nodes = stage_.running();
     if (nodes.empty()) return rift::fail(Code::unreachable, "no node runs at the end");
-    for (std::size_t next = 0; next < to_read_.size() || open_ > 0;) {
-      while (next < to_read_.size() && open_ < reads_open_max) ask(nodes[next % nodes.size()], to_read_[next]), ++next;
+    for (std::size_t next = 0; next < keys.size() || open_ > 0;) {
+      while (next < keys.size() && open_ < reads_open_max) ask(nodes[next % nodes.size()], keys[next]), ++next;
       stage_.run_until(stage_.now() + std::chrono::milliseconds(2));
     }
-    if (!trouble_.empty()) return rift::fail(Code::timeout, trouble_);
     return {};
   }
 
@@ -137,8 +149,10 @@ class ValueReader {
     stage_.store().submit({.client = reader_client, .node = node, .request = std::move(request)},
                           [this, key](const Response& response, Time) {
                             --open_;
-                            if (response.outcome != Outcome::done)
+                            if (response.outcome != Outcome::done) {
                               trouble_ = "final read of " + key + ": " + response.why;
+                              to_read_.push_back(key);
+                            }
                             if (response.found)
                               state_[history::recorded_key(key).str()].front().value =
                                   as_recorded(response.value.view());

@@ -52,10 +52,10 @@ void Ballast::grow_to(std::uint64_t bytes) {
   }
 }
 
-bool Ballast::give(std::uint64_t bytes) {
+bool Ballast::give(std::uint64_t bytes, std::uint64_t kept) {
   const Lock lock(mutex_);
-  if (size_ == 0) return false;
-  const std::uint64_t left = size_ - std::min<std::uint64_t>(size_, bytes);
+  if (size_ <= kept) return false;
+  const std::uint64_t left = size_ - std::min<std::uint64_t>(size_ - kept, bytes);
   if (::ftruncate(file_, static_cast<off_t>(left)) != 0) return false;
   size_ = left;
   return true;

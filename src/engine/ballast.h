@@ -25,7 +25,8 @@ class Ballast {
   // Leaves the file as it is if the disk has less space than that.
   void grow_to(std::uint64_t bytes);
   // Returns space to the disk. False if there was none to return.
-  bool give(std::uint64_t bytes);
+  // At least `kept` bytes stay reserved.
+  bool give(std::uint64_t bytes, std::uint64_t kept = 0);
 
  private:
   const std::string path_;

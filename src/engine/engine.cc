@@ -327,7 +327,8 @@ class RocksEngine::Impl {
     // A node that starts on a full disk must write a few small records before it can accept
     // deletes.
     const bool is_start = batch_bytes_.load(std::memory_order_relaxed) + batch.bytes() <= start_bytes_max;
-    if ((batch.bytes() > bytes_left_ && !is_start) || database_->hooks.is_suspended()) {
+    const bool fits = batch.bytes() <= bytes_left_ || (is_start && database_->room.has_space_for_log(batch.bytes()));
+    if (!fits || database_->hooks.is_suspended()) {
       reclaimer_.note(batch);  // a flush may be enough to free space
       return refuse();
     }

@@ -18,7 +18,6 @@ namespace rift::engine {
 namespace {
 
 constexpr std::string_view log_suffix = ".log";
-constexpr std::uint64_t log_step = limits::mebi;  // the log grows by many small writes
 
 std::string name_of(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
@@ -64,9 +63,8 @@ bool has_stall(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
 // would end the process. If the disk is full, it takes space from the ballast.
 class Output final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
-  // Allocates space in multiples of `step` bytes.
-  Output(std::unique_ptr<rocksdb::FSWritableFile> file, Room& room, std::uint64_t step)
-      : FSWritableFileOwnerWrapper(std::move(file)), room_(room), step_(step) {}
+  Output(std::unique_ptr<rocksdb::FSWritableFile> file, Room& room, Room::Writer writer)
+      : FSWritableFileOwnerWrapper(std::move(file)), room_(room), writer_(writer) {}
   void SetPreallocationBlockSize(std::size_t size) override {
     FSWritableFileOwnerWrapper::SetPreallocationBlockSize(std::min(size, preallocation_max));
   }
@@ -87,18 +85,18 @@ class Output final : public rocksdb::FSWritableFileOwnerWrapper {
   void allocate(std::uint64_t size, const rocksdb::IOOptions& options, rocksdb::IODebugContext* context) {
     written_ += size;
     if (written_ <= allocated_) return;
-    const std::uint64_t end = (written_ + step_ - 1) / step_ * step_;
+    const std::uint64_t step = writer_ == Room::Writer::log ? Room::log_step : 1;
+    const std::uint64_t end = (written_ + step - 1) / step * step;
     while (Allocate(allocated_, end - allocated_, options, context).IsNoSpace()) {
-      if (!room_.make_way(end - allocated_ + metadata_bytes)) return;
+      if (!room_.make_way(end - allocated_, writer_)) return;
     }
     allocated_ = end;
   }
 
   // By default, a log would allocate 140 MiB at once.
   static constexpr std::size_t preallocation_max = 4 * limits::mebi;
-  static constexpr std::uint64_t metadata_bytes = 64 * limits::kibi;
   Room& room_;
-  const std::uint64_t step_;
+  const Room::Writer writer_;
   std::uint64_t written_ = 0;
   std::uint64_t allocated_ = 0;
 };
@@ -275,7 +273,7 @@ class Hooks::Files final : public rocksdb::FileSystemWrapper {
     if (is_compaction_output) {
       *file = std::make_unique<CompactionOutput>(std::move(*file), room);
     } else {
-      *file = std::make_unique<Output>(std::move(*file), room, is_log ? log_step : 1);
+      *file = std::make_unique<Output>(std::move(*file), room, is_log ? Room::Writer::log : Room::Writer::other);
     }
     if (!is_log) return status;
     const auto relied_on = listener_->parts().directory.rely_on(name_of(path));

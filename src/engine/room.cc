@@ -15,6 +15,9 @@ constexpr std::uint64_t small_files_bytes = 2 * limits::mebi;
 // A full store still accepts deletes. This is the space for their log until the next flush.
 constexpr std::uint64_t log_bytes = 6 * limits::mebi;
 constexpr std::uint64_t ballast_step = limits::mebi;
+// What the file system needs to note where a file's new blocks are.
+constexpr std::uint64_t metadata_bytes = 64 * limits::kibi;
+constexpr std::uint64_t new_log_bytes = Room::log_step + metadata_bytes;
 
 std::uint64_t difference(std::uint64_t a, std::uint64_t b) { return a > b ? a - b : 0; }
 
@@ -69,6 +72,14 @@ std::uint64_t Room::look(const Load& load) {
   const bool is_sure = ballast_.size() >= wanted || !ballast_.can_hold();
   return difference(is_sure ? free_bytes : ballast_.size(), std::min(load.unflushed + small_files_bytes, reserve())) /
          2;
+}
+
+bool Room::make_way(std::uint64_t bytes, Writer writer) {
+  return ballast_.give(bytes + metadata_bytes, writer == Writer::log ? 0 : 2 * new_log_bytes);
+}
+
+bool Room::has_space_for_log(std::uint64_t bytes) const {
+  return (ballast_.can_hold() ? ballast_.size() : free()) >= bytes + new_log_bytes;
 }
 
 std::uint64_t disk_capacity(const std::string& directory) {

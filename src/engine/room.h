@@ -44,8 +44,13 @@ class Room {
   // everything, also after a restart.
   std::uint64_t look(const Load& load);
   // Called when a write of the store finds no space: gives it reserved space. False if none is
-  // left.
-  bool make_way(std::uint64_t bytes) { return ballast_.give(bytes); }
+  // left. Only the log gets the last of it: a flush can wait for space, and the log cannot.
+  enum class Writer : std::uint8_t { log, other };
+  bool make_way(std::uint64_t bytes, Writer writer);
+  // Whether a new log could take these bytes, even if others take all free space meanwhile.
+  bool has_space_for_log(std::uint64_t bytes) const;
+
+  static constexpr std::uint64_t log_step = limits::mebi;  // the log grows by many small writes
 
  private:
   const std::string directory_;

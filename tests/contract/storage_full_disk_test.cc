@@ -305,6 +305,21 @@ TEST_F(FullDisk, OutlivesAProgramThatTakesWhateverBecomesFree) {
   EXPECT_EQ(store.get(Tenant::key(0)).size(), Tenant::value_bytes);
 }
 
+// The first small batches after a start are taken on a full disk too, but only into reserved space.
+TEST_F(FullDisk, RefusesEvenTheFirstBatchIfNothingIsReserved) {
+  Tenant& store = add();
+  store.close();
+  std::filesystem::remove(root_ / "0" / "reserved_space");
+  take_all_but(900 * limits::kibi);
+  ASSERT_NO_FATAL_FAILURE(store.start());
+  take_all();
+  env::WriteBatch small;
+  small.put(env::Table::meta, "time", Bytes("now"));
+  EXPECT_FALSE(store.is_taken(small));
+  std::filesystem::remove(root_ / "other");
+  store.insist(small);
+}
+
 TEST_F(FullDisk, HasRoomForALargeBatchOrRefusesIt) {
   Tenant& store = add();
   ASSERT_TRUE(store.write());

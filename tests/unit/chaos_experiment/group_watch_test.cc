@@ -59,7 +59,7 @@ TEST(GroupWatch, TellsWhenAllReplicasHadCaughtUp) {
   watch.begin_fault(Time(seconds(2)));
   watch.end_fault(Time(seconds(3)));
   check::RowFacts facts;
-  for (const std::uint64_t third : {2, 8, 9}) {
+  for (const std::uint64_t third : {2U, 8U, 9U}) {
     watch.add_to(facts);
     EXPECT_FALSE(facts.caught_up_after.has_value());
     watch.observe(Time(seconds(3 + third)), statuses({{1, 2}}, {9, 9, third}), std::nullopt);

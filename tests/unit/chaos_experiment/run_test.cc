@@ -243,6 +243,19 @@ TEST(Run, DoesNotPassIfACopyCannotBeRead) {
   EXPECT_THAT(reasons(outcome), HasSubstr("unreachable: n3: it does not answer"));
 }
 
+TEST(Run, ReadsTheLastValuesAfterAnElectionAtTheEnd) {
+  const auto verdict_with_election_until = [](Duration until) {
+    MemoryStage stage;
+    stage.on_time = [&](Time now) {
+      const bool is_electing = now > Time(milliseconds(1800)) && now < Time(until);
+      stage.memory.refusal = is_electing ? refuse({}, Code::no_leader, "") : Response();
+    };
+    return verdict(run(experiment("workload = \"cart\"", "2s"), stage));
+  };
+  EXPECT_EQ(verdict_with_election_until(seconds(4)), Verdict::pass);
+  EXPECT_EQ(verdict_with_election_until(seconds(60)), Verdict::error);
+}
+
 TEST(Run, ExcusesTheClusterIfThisProgramStoodStill) {
   const std::string steps = "[[step]]\nat = \"2s\"\nfor = \"8s\"\npause = \"n5\"\n[expect.bank]\ngap = \"1s\"";
   MemoryStage busy;
