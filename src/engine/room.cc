@@ -10,14 +10,17 @@ namespace {
 
 constexpr std::uint64_t memtables_per_disk = 64;
 constexpr std::size_t memtable_bytes_min = 4 * limits::mebi;
-// A flush and a start also write a manifest, a new log and some small files.
-constexpr std::uint64_t small_files_bytes = 2 * limits::mebi;
-// A full store still accepts deletes. This is the space for their log until the next flush.
-constexpr std::uint64_t log_bytes = 6 * limits::mebi;
-constexpr std::uint64_t ballast_step = limits::mebi;
 // What the file system needs to note where a file's new blocks are.
 constexpr std::uint64_t metadata_bytes = 64 * limits::kibi;
 constexpr std::uint64_t new_log_bytes = Room::log_step + metadata_bytes;
+// Only logs get the last of the reserved space.
+constexpr std::uint64_t last_bytes = 2 * new_log_bytes;
+// Beside its tables, a flush or a start writes a manifest and some small files, and must leave the
+// last bytes.
+constexpr std::uint64_t small_files_bytes = 2 * limits::mebi + last_bytes;
+// A full store still accepts deletes. This is the space for their log until the next flush.
+constexpr std::uint64_t log_bytes = 6 * limits::mebi;
+constexpr std::uint64_t ballast_step = limits::mebi;
 
 std::uint64_t difference(std::uint64_t a, std::uint64_t b) { return a > b ? a - b : 0; }
 
@@ -75,7 +78,9 @@ std::uint64_t Room::look(const Load& load) {
 }
 
 bool Room::make_way(std::uint64_t bytes, Writer writer) {
-  return ballast_.give(bytes + metadata_bytes, writer == Writer::log ? 0 : 2 * new_log_bytes);
+  // Before the first look() the store is being opened, which cannot wait for space either.
+  const bool gets_all = writer == Writer::log || flush_reserve_ == 0;
+  return ballast_.give(bytes + metadata_bytes, gets_all ? 0 : last_bytes);
 }
 
 bool Room::has_space_for_log(std::uint64_t bytes) const {
