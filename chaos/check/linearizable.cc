@@ -53,7 +53,8 @@ std::vector<Operation> final_reads(std::span<const Operation* const> operations,
   const Operation& any = *operations.front();
   Time end = any.invoke;
   for (const Operation* op : operations) {
-    end = std::max(end, op->outcome == Outcome::unknown ? op->invoke : op->complete);
+    const bool is_open = op->outcome == Outcome::unknown || op->complete == Time::max();
+    end = std::max(end, is_open ? op->invoke : op->complete);
   }
   const auto held = state.find(any.key.view());
   std::vector<Operation> reads;
