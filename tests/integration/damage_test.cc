@@ -90,6 +90,7 @@ class Damaged : public testing::Test {
     ASSERT_TRUE(nodes_.supervisor().stop(victim));
     ASSERT_TRUE(nodes_.supervisor().start(victim));
     ASSERT_TRUE(nodes_.reach_each_other(3));
+    await_data_lanes();
     write(half_of_the_keys, 2 * half_of_the_keys);
     const auto status = MUST(AdminClient(nodes_.node(victim).listen, test::patience).status());
     for (const ReplicaStatus& replica : status.status.replicas) last_[replica.partition] = replica.last;
@@ -168,6 +169,17 @@ class Damaged : public testing::Test {
   static std::string text_of(const std::string& path) {
     std::ifstream file(path);
     return {std::istreambuf_iterator<char>(file), {}};
+  }
+
+  // A node is reachable once its control lane is up. An ap write that is sent before the data lane
+  // is up too reaches it only as a hint, and misses the level all.
+  void await_data_lanes() {
+    const Acknowledged& again = in_carts_.front();
+    for (const NodeId node : nodes_.ids()) {
+      const auto client = nodes_.client_of(node);
+      const CallOptions options{.level = Level::all, .deadline = std::chrono::seconds(2)};
+      ASSERT_TRUE(test::eventually([&] { return client->put("carts", again.key, again.value, options).is_done(); }));
+    }
   }
 
   void write(std::size_t first, std::size_t last) {
