@@ -11,9 +11,7 @@ std::size_t count_broken_promises(const LostReport& vanished, const Evidence& ev
   if (facts.may_have_forgotten) return 0;
   const auto is_broken_promise = [&](const Operation& op) {
     if (!std::binary_search(vanished.lost.begin(), vanished.lost.end(), op.index)) return false;
-    const Level level = op.level == Level::unspecified ? evidence.write_level : op.level;
-    const bool is_one_copy = level == Level::one || level == Level::any;
-    return !is_one_copy || !facts.disk_replaced_by || op.invoke > *facts.disk_replaced_by;
+    return !needs_one_copy(op, evidence) || !facts.disk_replaced_by || op.invoke > *facts.disk_replaced_by;
   };
   return static_cast<std::size_t>(
       std::count_if(evidence.operations.begin(), evidence.operations.end(), is_broken_promise));

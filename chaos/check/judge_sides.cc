@@ -32,12 +32,6 @@ bool had_its_time(const Operation& op, const Timeline& timeline, Duration timeou
   return !cuts_short(timeline.heal) && std::none_of(timeline.changes.begin(), timeline.changes.end(), cuts_short);
 }
 
-bool needs_quorum(const Operation& op, const Evidence& evidence) {
-  const Level usual = is_write(op) ? evidence.write_level : evidence.read_level;
-  const Level level = op.level == Level::unspecified ? usual : op.level;
-  return (evidence.mode == Mode::cp && is_write(op)) || (level != Level::one && level != Level::any);
-}
-
 bool was_hindered(const Operation& op, const Evidence& evidence, const RowFacts& facts) {
   const auto meets = [&](const std::vector<NodeSpan>& spans) {
     return std::any_of(spans.begin(), spans.end(), [&](const NodeSpan& span) {
@@ -45,7 +39,7 @@ bool was_hindered(const Operation& op, const Evidence& evidence, const RowFacts&
     });
   };
   const bool is_majority = evidence.timeline.side_of(op.node) == Side::majority;
-  return meets(facts.jams) || (is_majority && needs_quorum(op, evidence) && meets(facts.without_quorum));
+  return meets(facts.jams) || (is_majority && !needs_one_copy(op, evidence) && meets(facts.without_quorum));
 }
 
 bool has_owner_on(const Operation& op, Side side, const Timeline& timeline, const RowFacts& facts) {

@@ -51,6 +51,8 @@ class Judgement {
   std::size_t missed_ = 0;  // demands on the service
 };
 
+// Whether the operation needs only one copy: by its own level, or else by that of the keyspace.
+bool needs_one_copy(const Operation& op, const Evidence& evidence);
 // Turns each Violation::promised into forbidden or ignored.
 Demands demands_in_force(Demands demands, const Evidence& evidence, const RowFacts& facts);
 // Reads at level one may be stale. All other operations must still have one order.

@@ -8,8 +8,7 @@ namespace rift::chaos::check {
 namespace {
 
 bool is_weak_read(const Operation& op, const Evidence& evidence) {
-  const Level level = op.level == Level::unspecified ? evidence.read_level : op.level;
-  return op.keyspace == evidence.keyspace && op.kind == Kind::read && level == Level::one;
+  return op.keyspace == evidence.keyspace && op.kind == Kind::read && needs_one_copy(op, evidence);
 }
 
 bool has_weak_reads(const Evidence& evidence) {
@@ -22,6 +21,13 @@ void settle(Violation& rule, bool is_promised) {
 }
 
 }  // namespace
+
+bool needs_one_copy(const Operation& op, const Evidence& evidence) {
+  if (evidence.mode == Mode::cp && is_write(op)) return false;  // it goes through the log
+  const Level usual = is_write(op) ? evidence.write_level : evidence.read_level;
+  const Level level = op.level == Level::unspecified ? usual : op.level;
+  return level == Level::one || level == Level::any;
+}
 
 Demands demands_in_force(Demands demands, const Evidence& evidence, const RowFacts& facts) {
   const bool are_reads_fresh = !facts.may_have_forgotten && !has_weak_reads(evidence);
