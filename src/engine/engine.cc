@@ -362,7 +362,7 @@ class RocksEngine::Impl {
   env::Pressure pressure() {
     look_at_disk();
     if (space_.is_full()) return env::Pressure::disk_full;
-    return database_->hooks.is_stalled() ? env::Pressure::stalled : env::Pressure::none;
+    return database_->hooks.is_stalled(*database_->db) ? env::Pressure::stalled : env::Pressure::none;
   }
 
   env::Space space() const { return space_; }

@@ -8,10 +8,14 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cstdio>
 #include <cstdlib>
+#include <map>
 #include <set>
+#include <string>
 
+#include "base/mutex.h"
 #include "engine/faulty_files.h"
 
 namespace rift::engine {
@@ -43,19 +47,12 @@ std::uint64_t largest_compaction(rocksdb::DB& db, const std::vector<rocksdb::Col
   return largest;
 }
 
-// Whether RocksDB slows writers of this table down. Repeats RocksDB's own conditions with the
-// options of the open database.
-bool has_stall(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
-  const auto options = db.GetOptions(handle);
-  const auto ask = [&](const std::string& property) {
-    std::string value;  // RocksDB returns some numbers only as text
-    return db.GetProperty(handle, property, &value) ? std::strtoull(value.c_str(), nullptr, 10) : 0;
-  };
-  return ask(rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0") >=
-             static_cast<std::uint64_t>(options.level0_slowdown_writes_trigger) ||
-         ask(rocksdb::DB::Properties::kEstimatePendingCompactionBytes) >= options.soft_pending_compaction_bytes_limit ||
-         ask(rocksdb::DB::Properties::kNumImmutableMemTable) + 1 >=
-             static_cast<std::uint64_t>(options.max_write_buffer_number);
+bool has_stall(rocksdb::DB& db) {
+  std::uint64_t is_stopped = 0;
+  std::uint64_t delayed_rate = 0;  // 0: writes are not delayed
+  db.GetIntProperty(rocksdb::DB::Properties::kIsWriteStopped, &is_stopped);
+  db.GetIntProperty(rocksdb::DB::Properties::kActualDelayedWriteRate, &delayed_rate);
+  return is_stopped != 0 || delayed_rate != 0;
 }
 
 // A file that the store writes: a log, a flushed table or a small file. It allocates disk space
@@ -148,17 +145,6 @@ std::shared_ptr<rocksdb::FileSystem> make_disk(DiskFaults* faults) {
 
 }  // namespace
 
-void Stalls::found(const std::string& table, bool is_stalled) {
-  const Lock lock(mutex_);
-  if (tables_.emplace(table, is_stalled).second && is_stalled) stalled_.fetch_add(1, std::memory_order_relaxed);
-}
-
-void Stalls::changed(const std::string& table, bool is_stalled) {
-  const Lock lock(mutex_);
-  const bool was = std::exchange(tables_[table], is_stalled);
-  if (was != is_stalled) stalled_.fetch_add(is_stalled ? 1 : -1, std::memory_order_relaxed);
-}
-
 class Hooks::Listener final : public rocksdb::EventListener {
  public:
   explicit Listener(Parts parts) : parts_(parts) {}
@@ -192,9 +178,9 @@ class Hooks::Listener final : public rocksdb::EventListener {
     if (!info.new_bg_error.ok() || !is_suspended_.exchange(false)) return;
     LOG_INFO(parts_.log, "engine.resumed", "the disk has room again; the store takes writes");
   }
-  void OnStallConditionsChanged(const rocksdb::WriteStallInfo& info) override {
-    stalls_.changed(info.cf_name, info.condition.cur != rocksdb::WriteStallCondition::kNormal);
-  }
+  // Each thread reports its own changes after it has released RocksDB's lock, so the end of a stall
+  // may be reported before its beginning. A report only says that the state must be read again.
+  void OnStallConditionsChanged(const rocksdb::WriteStallInfo&) override { has_stall_changed_ = true; }
   void OnTableFileCreationStarted(const rocksdb::TableFileCreationBriefInfo& info) override {
     if (info.reason != rocksdb::TableFileCreationReason::kCompaction) return;
     const Lock lock(outputs_mutex_);
@@ -211,7 +197,6 @@ class Hooks::Listener final : public rocksdb::EventListener {
       const Lock lock(mutex_);
       handles_ = handles;
     }
-    for (auto* handle : handles) stalls_.found(handle->GetName(), has_stall(db, handle));
     tables_changed(db);
   }
   void end() {
@@ -227,7 +212,7 @@ class Hooks::Listener final : public rocksdb::EventListener {
     const Lock lock(outputs_mutex_);
     return compaction_outputs_.erase(path) > 0;
   }
-  bool is_stalled() const { return stalls_.any(); }
+  bool take_stall_change() { return has_stall_changed_ && has_stall_changed_.exchange(false); }
   bool is_suspended() const { return is_suspended_.load(std::memory_order_acquire); }
   const Parts& parts() const { return parts_; }
 
@@ -242,7 +227,7 @@ class Hooks::Listener final : public rocksdb::EventListener {
   }
 
   const Parts parts_;
-  Stalls stalls_;
+  std::atomic<bool> has_stall_changed_{true};  // a stall at the start is not reported
   std::atomic<bool> is_suspended_{false};
   // Since the last successful compaction.
   std::atomic<bool> is_shortage_logged_{false};
@@ -312,7 +297,11 @@ void Hooks::begin(rocksdb::DB& db, const std::vector<rocksdb::ColumnFamilyHandle
 }
 void Hooks::end() { listener_->end(); }
 void Hooks::attach(DiskThread* disk) { listener_->attach(disk); }
-bool Hooks::is_stalled() const { return listener_->is_stalled(); }
+bool Hooks::is_stalled(rocksdb::DB& db) {
+  // While stalled, always ask: a stop that is not a table's ends without a report.
+  if (listener_->take_stall_change() || is_stalled_) is_stalled_ = has_stall(db);
+  return is_stalled_;
+}
 bool Hooks::is_suspended() const { return listener_->is_suspended(); }
 
 }  // namespace rift::engine

@@ -1,15 +1,11 @@
 // RocksDB's callbacks into the engine. They report which files RocksDB creates and deletes, which
-// errors it meets and which tables stall their writers, and they limit the disk space of
+// errors it meets and when it stalls its writers, and they limit the disk space of
 // compactions. Called from RocksDB's threads; the state is read from the shard's thread.
 #pragma once
 
-#include <atomic>
-#include <map>
 #include <memory>
-#include <string>
 #include <vector>
 
-#include "base/mutex.h"
 #include "engine/disk_faults.h"
 #include "engine/disk_thread.h"
 #include "engine/failure.h"
@@ -24,21 +20,6 @@ struct DBOptions;
 }  // namespace rocksdb
 
 namespace rift::engine {
-
-// The tables whose writers RocksDB slows down or stops.
-class Stalls {
- public:
-  // RocksDB reports only changes. found() adds the state at the start, unless a change of the
-  // table was reported before.
-  void found(const std::string& table, bool is_stalled);
-  void changed(const std::string& table, bool is_stalled);
-  bool any() const { return stalled_.load(std::memory_order_relaxed) > 0; }
-
- private:
-  Mutex mutex_;  // several of RocksDB's threads report changes
-  std::map<std::string, bool> tables_ GUARDED_BY(mutex_);
-  std::atomic<int> stalled_{0};
-};
 
 class Hooks {
  public:
@@ -62,7 +43,8 @@ class Hooks {
   // Sets the disk thread to notify when the list of tables changes. Null while there is none.
   void attach(DiskThread* disk);
 
-  bool is_stalled() const;
+  // Whether RocksDB slows writers down or stops them. For the shard's thread only.
+  bool is_stalled(rocksdb::DB& db);
   // A flush found no space. RocksDB rejects writes until there is space again. Nothing is lost,
   // because the log still holds what was to be flushed.
   bool is_suspended() const;
@@ -72,6 +54,7 @@ class Hooks {
   class Files;
   std::shared_ptr<Listener> listener_;
   std::unique_ptr<rocksdb::Env> env_;
+  bool is_stalled_ = false;
 };
 
 }  // namespace rift::engine

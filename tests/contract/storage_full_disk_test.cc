@@ -60,8 +60,10 @@ class Tenant {
   }
   // Writes until the store reports that the disk is full.
   void fill() {
-    while (engine_->pressure() != env::Pressure::disk_full) {
-      if (engine_->pressure() == env::Pressure::stalled || !write()) executor_.run_for(std::chrono::milliseconds(1));
+    const auto is_full = [&] { return engine_->pressure() == env::Pressure::disk_full; };
+    while (!is_full()) {
+      ASSERT_TRUE(eventually([&] { return is_full() || (engine_->pressure() == env::Pressure::none && write()); }))
+          << "the store takes no writes, and its disk is not full";
     }
   }
   void erase(int first, int last) {
@@ -107,8 +109,11 @@ class Tenant {
     return eventually([&] { return engine_->pressure() != env::Pressure::disk_full; });
   }
   bool eventually(const std::function<bool()>& holds) {
-    for (int i = 0; i < 3000 && !holds(); ++i) executor_.run_for(std::chrono::milliseconds(10));
-    return holds();
+    for (int i = 0; i < 3000; ++i) {
+      if (holds()) return true;
+      executor_.run_for(std::chrono::milliseconds(10));
+    }
+    return false;
   }
   std::string get(const std::string& name) {
     const auto value = MUST(engine_->get(Table::hint, name));

@@ -10,34 +10,6 @@
 namespace rift::engine {
 namespace {
 
-TEST(Stalls, AreKnownForEachTable) {
-  Stalls stalls;
-  stalls.changed("log", true);
-  stalls.changed("hint", true);
-  stalls.changed("log", true);
-  stalls.changed("log", false);
-  EXPECT_TRUE(stalls.any());
-  stalls.changed("hint", false);
-  EXPECT_FALSE(stalls.any());
-}
-
-TEST(Stalls, ThatWereThereAtTheOpenEndAndHideNoLaterOne) {
-  Stalls stalls;
-  stalls.found("log", true);
-  EXPECT_TRUE(stalls.any());
-  stalls.changed("log", false);
-  EXPECT_FALSE(stalls.any());
-  stalls.changed("log", true);
-  EXPECT_TRUE(stalls.any());
-}
-
-TEST(Stalls, WhatWasToldMeanwhileIsNewerThanWhatWasFound) {
-  Stalls stalls;
-  stalls.changed("log", false);
-  stalls.found("log", true);
-  EXPECT_FALSE(stalls.any());
-}
-
 class StalledStore : public Store {
  protected:
   ~StalledStore() override {
@@ -83,6 +55,26 @@ TEST_F(StalledStore, IsNoticedAtTheOpenAndWhenItIsOver) {
   for (int i = 0; i < 1000 && engine_->pressure() != env::Pressure::none; ++i)
     executor_.run_for(std::chrono::milliseconds(10));
   EXPECT_EQ(engine_->pressure(), env::Pressure::none);
+}
+
+// The write that begins a stall reports it only when it returns. A flush may have ended the stall
+// and reported that before.
+TEST_F(StalledStore, IsNotStalledForEverIfTheEndIsReportedFirst) {
+  Options small = options();
+  small.memtable_bytes = 64 * limits::kibi;
+  engine_ = MUST(RocksEngine::create(small));
+  const std::string memtable(small.memtable_bytes * 2, 'v');
+  for (int round = 0; round < 20; ++round) {
+    hold_syncs(".sst");
+    for (int i = 0; i < 7; ++i) put(Table::hint, "k", memtable);
+    let_all_through();
+    put(Table::hint, "k", std::string(4 * limits::mebi, 'v'));  // waits until the stall is over
+    for (int i = 0; i < 1000 && engine_->pressure() != env::Pressure::none; ++i)
+      executor_.run_for(std::chrono::milliseconds(10));
+    ASSERT_EQ(engine_->pressure(), env::Pressure::none) << "round " << round;
+    close();
+    engine_ = MUST(RocksEngine::create(small));
+  }
 }
 
 }  // namespace
