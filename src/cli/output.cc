@@ -284,7 +284,8 @@ void show_json(const Show& show, const std::string& key, const Response& respons
   put_bytes(value, "key", key);
   // When `rift lock` has taken the lock, `value` names the holder, but `found` is false.
   const bool names_holder = show.verb == "lock" && !response.value.empty();
-  if (response.found || show.verb == "incr" || names_holder) put_bytes(value, "value", response.value.view());
+  if ((response.found && show.verb != "del") || show.verb == "incr" || names_holder)
+    put_bytes(value, "value", response.value.view());
   // Only `rift mget` waits until the versions are on disk. A power loss could take any other, and
   // then no read would ever meet its token.
   if (response.results) value["results"] = to_json(*response.results, show.verb == "mget");

@@ -34,6 +34,7 @@ Applied erase(const wire::Command& command, const std::optional<wire::CpValue>& 
   }
   const wire::CpValue now = tombstone(*old, state.spend());
   state.store(command.key, old, now, Event::Kind::del, turn);
+  result.found = true;
   result.version = version_of(now);
   return result;
 }

@@ -13,7 +13,7 @@ namespace rift::cp {
 struct Applied {
   Code code = Code::ok;
   Outcome outcome = Outcome::done;
-  bool found = false;         // failed condition: the key had a value; increment: true
+  bool found = false;         // failed condition, delete: the key had a value; increment: true
   bool duplicate = false;     // answered from the dedup window
   bool seen_omitted = false;  // a replayed answer whose values were too large to keep
   Bytes value{};              // failed condition: the value seen; increment: the new value

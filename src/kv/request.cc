@@ -46,6 +46,17 @@ Result<void> validate_condition(const Condition& condition) {
   return {};
 }
 
+// The verb of a step is a get by default, so a forgotten verb would write nothing, and say done.
+Result<void> validate_operands_of(const Step& step) {
+  if (!step.value.empty() && step.verb != Verb::put)
+    return fail(Code::invalid, "a step has a value, but is no put: set its verb, or leave the value out");
+  if (step.delta != 0 && step.verb != Verb::increment)
+    return fail(Code::invalid, "a step has a delta, but is no increment: set its verb, or leave the delta out");
+  if (step.ttl != Duration::zero() && step.verb != Verb::put && step.verb != Verb::increment)
+    return fail(Code::invalid, "a step has a time to live, but is no put or increment");
+  return {};
+}
+
 Result<void> validate_steps(const std::vector<Step>& steps, Verb verb) {
   for (const Step& step : steps) {
     TRY(validate_key(step.key));
@@ -56,6 +67,7 @@ Result<void> validate_steps(const std::vector<Step>& steps, Verb verb) {
         step.verb == Verb::get || step.verb == Verb::put || step.verb == Verb::del || step.verb == Verb::increment;
     if (!is_step || (verb == Verb::multi_get && step.verb != Verb::get))
       return fail(Code::invalid, "a step must be a get, put, delete or increment; of a multi-get, a get");
+    TRY(validate_operands_of(step));
   }
   return {};
 }
@@ -74,7 +86,7 @@ Result<void> validate_operands(const Request& request) {
   if (operands.range_end.size() > limits::key_bytes_max) return fail(Code::too_large, "the range's end is too long");
   if (operands.cursor.size() > limits::key_bytes_max) return fail(Code::too_large, "the cursor is too long");
   if (!operands.cursor.empty() && request.verb != Verb::scan)
-    return fail(Code::invalid, "only a scan goes on from a cursor");
+    return fail(Code::invalid, "only a scan, or a watch that names no partition, goes on from a cursor");
   if (operands.keys_max > limits::scan_page_keys_max)
     return fail(Code::invalid, fmt::format("a page has at most {} keys", limits::scan_page_keys_max));
   TRY(validate_ttl(operands.ttl));

@@ -107,7 +107,7 @@ struct Operands {
   Revision revision{};
   std::uint32_t keys_max = 0;       // scan: keys in a page; 0: limits::scan_page_keys_max
   bool keys_only = false;           // scan
-  Bytes cursor{};                   // ap scan: next_key of the previous page; empty: from the start
+  Bytes cursor{};                   // scan, watch: next_key of the last answer; empty: none yet
   std::vector<Compare> compares{};  // txn
   std::vector<Step> then_steps{};   // txn: if all compares hold; multi_get: the keys
   std::vector<Step> else_steps{};   // txn: otherwise
@@ -133,8 +133,8 @@ struct Request {
   RequestId id;
   std::string keyspace;
   // The partition in which the sender's map places the key; 0: not named. A node whose map says
-  // otherwise refuses the request. Clients must name the partition of a scan, watch, del_range or
-  // compact, unless the keyspace has only one.
+  // otherwise refuses the request. A scan or watch that names none spans all partitions; a
+  // del_range or compact must name one, unless the keyspace has only one.
   PartitionId partition;
   MapEpoch epoch;  // the sender's map; 0: unknown
   Verb verb = Verb::get;
@@ -233,15 +233,15 @@ struct Results {
   bool succeeded = false;  // txn: the compares held, so then_steps ran, not else_steps
   // scan: in the order of the keys, in ap of their hashes. txn, multi_get: one for each step.
   std::vector<Item> items{};
-  Bytes next_key{};  // scan, del_range: where to continue; empty: complete
+  Bytes next_key{};  // scan, del_range, watch: where to continue; empty: complete
   // scan, multi_get: the revision of the state that was read. txn, del_range: the revision of the
   // write; 0: nothing was written. watch: everything up to this revision has been delivered.
   Revision revision{};
   Revision compacted{};         // watch, compact: history up to this revision is deleted
   std::uint64_t deleted = 0;    // del_range
   std::vector<Event> events{};  // watch: in order; all events of a revision come together
-  // The end of a watch in the SDK: the partition that refused it. `compacted` is a revision of this
-  // partition only. Not sent by nodes.
+  // A watch over all partitions: the one that this answer is about. `revision` and `compacted` are
+  // revisions of this partition only.
   PartitionId partition{};
   friend bool operator==(const Results&, const Results&) = default;
 };
@@ -250,7 +250,7 @@ struct Response {
   RequestId id;
   Code code = Code::ok;
   Outcome outcome = Outcome::done;
-  bool found = false;  // get: the key has a value; failed cas: it had one
+  bool found = false;  // get: the key has a value; failed cas, del in cp: it had one
   Bytes value;         // get: the value; failed cas: the value found
   Version version;     // of the value, of the write, or of the delete that explains an absent key
   std::string why;     // the reason, for people; empty when done

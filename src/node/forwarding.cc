@@ -22,6 +22,10 @@ bool is_final(Code refusal) {
          refusal == Code::timeout;
 }
 
+// In a cp keyspace, level_unreachable is the word of the leader, and the client asks no other node
+// after it. But other nodes may reach the leader.
+Code out_of_reach(Mode mode) { return mode == Mode::cp ? Code::no_leader : Code::level_unreachable; }
+
 }  // namespace
 
 // Returns the leader of a cp partition if it is known and in reach, else the first owner in reach;
@@ -51,11 +55,8 @@ void Router::forward(Origin origin, Request request, const topology::Keyspace& k
     return serve(std::move(origin), std::move(request), keyspace);
   }
   if (target == NodeId()) {
-    // In a cp keyspace, level_unreachable is the word of the leader, and the client asks no other
-    // node after it. But other nodes may reach the leader.
-    const Code code = keyspace.mode == Mode::cp ? Code::no_leader : Code::level_unreachable;
     requests_.answer(origin,
-                     refuse(request.id, code,
+                     refuse(request.id, out_of_reach(keyspace.mode),
                             fmt::format("{} reaches none of the {} owners of partition {}", to_string(options_.self),
                                         partition.owners.size(), partition.id.value())));
     return;
@@ -164,6 +165,25 @@ void Router::take_forward_reply(NodeId from, Response response) {
 void Router::on_disconnect(NodeId peer, const std::string& why) {
   fail_forwards(requests_.forwarded_to(peer), Code::disconnected, why);
   loop_.schedule_round();
+}
+
+// A watch is a stream of answers, but a forwarded request gets only one: the first that tells
+// something new. The watch ends with it, and whoever has asked goes on from there.
+bool Router::ends_forwarded_watch(OpenRequest& open, const Response& response) {
+  if (std::exchange(open.skips_greeting, false)) return false;
+  loop_.cancel(open.partition, response.id);
+  return true;
+}
+
+void Router::fail_unsent_forwards(const std::vector<RequestId>& ids) {
+  for (const RequestId id : ids) {
+    const OpenRequest* open = requests_.find(id);
+    if (open == nullptr) continue;
+    // Only a request to an ap keyspace keeps its copy while it is forwarded.
+    fail_forwards({id}, out_of_reach(open->copy ? Mode::ap : Mode::cp),
+                  fmt::format("{} cannot reach {}, which serves this key; nothing was sent", to_string(options_.self),
+                              to_string(open->forwarded_to)));
+  }
 }
 
 void Router::fail_forwards(const std::vector<RequestId>& ids, Code code, const std::string& why) {

@@ -135,11 +135,11 @@ void Node::on_moved_member(env::ConnectionId connection, NodeId from, const topo
   const auto moved = topology::move_member(*map_.catalog(), member);
   if (!moved || moved->epoch == map_.catalog()->epoch || !peers_.note_address(connection, member.peer_address)) return;
   follow_members();
-  if (stopping_ || !moving_.insert(from).second) return;
+  if (stopping_ || !under_way_.moved_members.insert(from).second) return;
   MARK(env_.recorder, "node.member_moved");
   change_catalog([member](const topology::Catalog& catalog) { return topology::move_member(catalog, member); },
                  [this, member](const Result<topology::Catalog>& changed) {
-                   moving_.erase(member.node);
+                   under_way_.moved_members.erase(member.node);
                    if (!changed) return;  // the member repeats its message
                    LOG_INFO(env_.log, "node.member_moved", "{} serves clients at {} and peers at {} now",
                             to_string(member.node), member.client_address, member.peer_address);
@@ -189,7 +189,7 @@ void Node::clear_finished_evictions() {
       if (partition.evicted.empty() || !loop_.runs(partition.id)) continue;
       for (const NodeId node : departed(keyspace.mode, *loop_.replica(partition.id), loop_.now().steady)) {
         const topology::Member* member = map_.catalog()->member(node);
-        if (clearing_evictions_.emplace(partition.id, node).second)
+        if (under_way_.cleared_evictions.emplace(partition.id, node).second)
           departures.push_back({partition.id, node, member != nullptr ? member->disk : DiskId()});
       }
     }
@@ -198,7 +198,7 @@ void Node::clear_finished_evictions() {
   change_catalog([departures](const topology::Catalog& catalog) { return topology::readmit(catalog, departures); },
                  [this, departures](const Result<topology::Catalog>&) {
                    for (const topology::Departure& departure : departures)
-                     clearing_evictions_.erase({departure.partition, departure.node});
+                     under_way_.cleared_evictions.erase({departure.partition, departure.node});
                  });
 }
 

@@ -18,6 +18,7 @@
 #include "kv/admin.h"
 #include "kv/request_handler.h"
 #include "node/env.h"
+#include "node/fan_out.h"
 #include "node/identity.h"
 #include "node/liveness.h"
 #include "node/map_follower.h"
@@ -52,9 +53,9 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
 
   // RequestHandler
   void attach(SinkId id, std::unique_ptr<ReplySink> sink) override { router_.attach(id, std::move(sink)); }
-  void detach(SinkId id) override { router_.detach(id); }
-  void submit(SinkId id, std::vector<Request> requests) override { router_.submit(id, std::move(requests)); }
-  void cancel(SinkId id, std::vector<RequestId> requests) override { router_.cancel(id, requests); }
+  void detach(SinkId id) override { fan_out_.detach(id); }
+  void submit(SinkId id, std::vector<Request> requests) override { fan_out_.submit(id, std::move(requests)); }
+  void cancel(SinkId id, std::vector<RequestId> requests) override { fan_out_.cancel(id, requests); }
 
   // Admin
   void identity(Done<NodeIdentity> done) override;
@@ -187,6 +188,7 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   ShardLoop loop_;
   MapFollower map_;
   Router router_;
+  FanOut fan_out_{router_, map_};
   Peers peers_;
   ReplicaHost replicas_;
   Liveness liveness_;
@@ -200,14 +202,18 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
     Time deadline;
     Done<void> done;
   };
-  std::deque<WaitingJoin> waiting_joins_;                        // unanswered calls, oldest first
-  std::set<std::pair<PartitionId, NodeId>> clearing_evictions_;  // changes under way
+  std::deque<WaitingJoin> waiting_joins_;  // unanswered calls, oldest first
+  // What this node is writing into the map.
+  struct MapChanges {
+    std::set<std::pair<PartitionId, NodeId>> cleared_evictions;
+    std::set<NodeId> moved_members;  // their new addresses
+  };
+  MapChanges under_way_;
   struct OwnAddresses {
     std::string client;
     std::string peer;
   };
   OwnAddresses advertised_;  // empty: unknown
-  std::set<NodeId> moving_;  // members whose new address is being written into the map
   // By name: dropped keyspaces that some members may still serve, because they have not heard of
   // the drop.
   std::map<std::string, std::shared_ptr<DroppedKeyspace>> unheard_drops_;

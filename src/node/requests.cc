@@ -13,6 +13,7 @@ RequestId Requests::open(Origin origin, Request& request, Time deadline, bool ma
                    .deadline = deadline,
                    .copy = std::nullopt,
                    .forwarded_to = NodeId(),
+                   .skips_greeting = request.forwarded && request.operands && request.operands->revision != Revision(),
                    .teaching = teaching};
   request.id = id;
   if (may_forward) open.copy = request;

@@ -39,6 +39,7 @@ struct OpenRequest {
   Time deadline{};
   std::optional<Request> copy;  // kept while the request may be sent to another node
   NodeId forwarded_to;          // 0: not forwarded; set by Requests::forward()
+  bool skips_greeting = false;  // a watch from a peer: its first answer would tell nothing new
   Teaching teaching{};          // guarantees that its keyspace gives up; every receipt names them
 };
 

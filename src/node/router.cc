@@ -5,6 +5,7 @@
 #include "base/limits.h"
 #include "base/node_list.h"
 #include "kv/map_age.h"
+#include "kv/request_id.h"
 #include "node/placement.h"
 
 namespace rift::node {
@@ -59,6 +60,11 @@ void Router::cancel(SinkId id, const std::vector<RequestId>& requests) {
   for (const RequestId request : requests) {
     while (const auto open = requests_.by_origin(id, request)) give_up(*open);
   }
+}
+
+void Router::answer(SinkId id, Response response) {
+  requests_.answer(id, std::move(response));
+  loop_.schedule_round();
 }
 
 Result<const topology::Keyspace*> Router::find_keyspace(const Request& request) const {
@@ -145,13 +151,10 @@ void Router::route(Origin origin, Request request) {
                        "slow down, or spread the load over more nodes"));
     return;
   }
-  // A watch is a stream of answers, but a forwarded request gets only one. So the client must ask
-  // a node that has the partition.
-  if (request.verb == Verb::watch && (request.forwarded || !loop_.hosts(partition.id))) {
-    requests_.answer(origin, refuse(request.id, Code::wrong_node, "this node has no copy of the partition to watch",
-                                    "ask " + names_of(partition.owners)));
-    return;
-  }
+  if (keyspace.mode == Mode::ap && request.op && is_of_request_id(*request.op))
+    return requests_.answer(origin, refuse_request_id(request.id, keyspace.name));
+  // A forwarded watch is answered when something has happened, or with its next progress report.
+  if (request.verb == Verb::watch) request.budget = std::max(request.budget, limits::request_budget_default);
   // A fallback replica serves only if no owner can be reached, which forward() finds out.
   const bool is_here =
       loop_.hosts(partition.id) && (keyspace.mode == Mode::cp || holds(partition.owners, options_.self));
@@ -174,6 +177,10 @@ void Router::serve(Origin origin, Request request, const topology::Keyspace& key
 void Router::on_reply(Response response, bool last) {
   OpenRequest* open = requests_.find(response.id);
   if (open == nullptr) return;
+  if (!last && std::holds_alternative<FromPeer>(open->origin)) {
+    if (!ends_forwarded_watch(*open, response)) return;
+    last = true;
+  }
   if (open->forwarded_to == NodeId() && forward_to_leader(*open, response)) return;
   if (forward_to_next_owner(*open, response)) return;
   note_leader(*open, response);
@@ -211,9 +218,7 @@ void Router::on_stopped(PartitionId partition, const std::string& reason) {
 
 void Router::flush() {
   for (auto& [peer, response] : requests_.take_peer_replies()) answer_peer(peer, std::move(response));
-  const auto not_sent = loop_.outbox().flush(map_.durable_epoch());
-  if (!not_sent.empty())
-    fail_forwards(not_sent, Code::wrong_node, "the node that serves this key could not be reached; nothing was sent");
+  fail_unsent_forwards(loop_.outbox().flush(map_.durable_epoch()));
   for (auto& [sink, responses] : requests_.take_sink_replies()) {
     if (const auto it = sinks_.find(sink); it != sinks_.end()) it->second->deliver(std::move(responses));
   }

@@ -33,6 +33,9 @@ class Router {
   void submit(SinkId id, std::vector<Request> requests);
   void cancel(SinkId id, const std::vector<RequestId>& requests);
 
+  // Answers a client's request that was not submitted here.
+  void answer(SinkId id, Response response);
+
   // The caller must schedule a round afterwards: a refusal leaves only with the next flush().
   void route(Origin origin, Request request);
   // An answer of a replica on this node, or of the node to which the request was forwarded.
@@ -58,6 +61,7 @@ class Router {
 
  private:
   void give_up(RequestId request);
+  bool ends_forwarded_watch(OpenRequest& open, const Response& response);
   Result<const topology::Keyspace*> find_keyspace(const Request& request) const;
   Response refuse_unplaced(const Request& request, const Error& error) const;
   bool has_stood_still(Time now) const;
@@ -75,6 +79,7 @@ class Router {
   bool forward_to_next_owner(OpenRequest& open, const Response& response);
   void note_leader(const OpenRequest& open, const Response& response);
   void answer_peer(NodeId peer, Response response);
+  void fail_unsent_forwards(const std::vector<RequestId>& ids);
   void fail_forwards(const std::vector<RequestId>& ids, Code code, const std::string& why);
   void expire_forwards();
   void arm_forward_timer(Time deadline);

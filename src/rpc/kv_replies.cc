@@ -125,6 +125,7 @@ void fill_results(const Results& results, v1::Results& message) {
   message.set_revision(results.revision.value());
   message.set_compacted(results.compacted.value());
   message.set_deleted(results.deleted);
+  message.set_partition(results.partition.value());
   for (const Event& event : results.events) {
     v1::Event& out = *message.add_events();
     out.set_kind(static_cast<v1::EventKind>(event.kind));
@@ -148,6 +149,7 @@ Results to_results(v1::Results& message) {
   results.revision = Revision(message.revision());
   results.compacted = Revision(message.compacted());
   results.deleted = message.deleted();
+  results.partition = PartitionId(message.partition());
   for (v1::Event& event : *message.mutable_events()) {
     // Leave out kinds that only newer servers know.
     if (!v1::EventKind_IsValid(event.kind()) || event.kind() == v1::EVENT_KIND_UNSPECIFIED) continue;

@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 
 #include "base/limits.h"
+#include "kv/request_id.h"
+#include "kv/steps.h"
 #include "riftkv/v1/kv.pb.h"
 #include "rpc/catalog.h"
 #include "rpc/kv_messages.h"
@@ -44,6 +46,7 @@ void fill_watch(const Operands& operands, v1::WatchOperation& message) {
   message.set_range(!operands.single_key);
   message.set_end(operands.range_end.data(), operands.range_end.size());
   message.set_from_revision(operands.revision.value());
+  message.set_cursor(operands.cursor.data(), operands.cursor.size());
 }
 
 void take_watch(v1::WatchOperation& message, Request& request) {
@@ -51,6 +54,7 @@ void take_watch(v1::WatchOperation& message, Request& request) {
   take_range(message.mutable_end(), request);
   request.operands->single_key = !message.range();
   request.operands->revision = Revision(message.from_revision());
+  request.operands->cursor = Bytes(std::move(*message.mutable_cursor()));
 }
 
 void take_lock(v1::LockOperation& message, Request& request) {
@@ -236,12 +240,14 @@ Result<Request> to_request(RequestId id, v1::Operation& operation) {
   TRY(take_verb(operation, request));
   request.keyspace = std::move(*operation.mutable_keyspace());
   request.key = Bytes(std::move(*operation.mutable_key()));
+  if (request.key.empty() && request.operands) request.key = first_key(*request.operands);
   request.epoch = MapEpoch(operation.map_epoch());
   request.budget = std::chrono::milliseconds(operation.budget_ms());
   request.write_back = !operation.no_write_back();
   request.token = operation.token();
   request.partition = PartitionId(operation.partition());
   if (operation.has_op()) request.op = to_op(operation.op());
+  if (!operation.request_id().empty()) request.op = TRY(op_of_request_id(operation.request_id(), request));
   if (operation.has_seen()) request.seen = to_version(operation.seen());
   request.mints_token = operation.mints_token();
   return request;

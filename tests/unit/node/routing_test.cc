@@ -17,7 +17,9 @@ struct Alone : NodeWorld {
     add(catalog, "bank", Mode::cp, {{n1}});
     add(catalog, "carts", Mode::ap, {{n1}});
     found(catalog);
+    map = catalog;
   }
+  topology::Catalog map;
 };
 
 // n1 with two keyspaces that only other nodes own, and a cp keyspace "all" on n1, n2 and n3. The
@@ -183,6 +185,8 @@ TEST(RoutingHere, ACursorIsOfApAndAnyToo) {
   scan.verb = Verb::scan;
   scan.operands.ensure().cursor = "k";
   EXPECT_EQ(world.call(in("carts", scan)).code, Code::ok);
+  EXPECT_EQ(world.call(in("bank", scan)).code, Code::ok) << "the node finds the partitions";
+  scan.partition = world.partition_of(world.map, "bank");
   const Response refused = world.call(in("bank", scan));
   EXPECT_EQ(refused.code, Code::invalid);
   EXPECT_NE(refused.why.find("goes on from a key"), std::string::npos) << refused.why;
@@ -455,8 +459,11 @@ TEST(Forwarding, AsksAnotherOwnerAfterThatOneOnlyIfItIsInReach) {
 TEST(Forwarding, FailsAsNotDoneWhenNothingWasSent) {
   WithOthers world;
   world.seat().network.refused = {n2, n3};
+  const Response of_dead_leader = world.call(in("bank", kit::put("a", "1")));
+  EXPECT_EQ(of_dead_leader.code, Code::no_leader) << describe(of_dead_leader);
+  EXPECT_EQ(of_dead_leader.outcome, Outcome::not_done);
   const Response response = world.call(in("carts", kit::put("a", "1")));
-  EXPECT_EQ(response.code, Code::wrong_node) << describe(response);
+  EXPECT_EQ(response.code, Code::level_unreachable) << describe(response);
   EXPECT_EQ(response.outcome, Outcome::not_done);
 }
 

@@ -114,20 +114,6 @@ TEST(NodeWatch, AnApKeyspaceHasNone) {
   EXPECT_EQ(world.call(watch_from("carts", 1)).code, Code::unsupported);
 }
 
-TEST(NodeWatch, WhoHasNoCopyNamesThoseWhoHaveAndForwardsNothing) {
-  NodeWorld world;
-  topology::Catalog map = world.first_catalog(3);
-  world.add(map, "bank", Mode::cp, {{n2, n3}});
-  world.play(n2);
-  world.play(n3);
-  world.found(map);
-  const Response refused = world.call(watch_from("bank", 1));
-  EXPECT_EQ(refused.code, Code::wrong_node);
-  EXPECT_NE(refused.hint.find("n2, n3"), std::string::npos) << refused.hint;
-  EXPECT_TRUE(world.forwards_to(n2).empty());
-  EXPECT_TRUE(world.forwards_to(n3).empty());
-}
-
 TEST(NodeWatch, ADroppedKeyspaceEndsIt) {
   Alone world;
   const RequestId id = world.submit(watch_from("bank", 1));

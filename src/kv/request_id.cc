@@ -1,0 +1,39 @@
+#include "kv/request_id.h"
+
+#include <fmt/core.h>
+
+#include "base/hash.h"
+
+namespace rift {
+namespace {
+
+// No client that counts its operations gets this far.
+constexpr std::uint64_t request_id_sequence = std::uint64_t{1} << 62;
+
+}  // namespace
+
+Result<OpId> op_of_request_id(ByteView id, const Request& request) {
+  if (id.size() > request_id_bytes_max) {
+    return fail(Code::too_large, fmt::format("a request id has at most {} bytes", request_id_bytes_max));
+  }
+  if (request.verb == Verb::resolve)
+    return fail(Code::invalid, "a request id needs no resolve: send the write again with the same id");
+  if (!is_write(request.verb)) return fail(Code::invalid, "only a write has a request id");
+  if (request.op) return fail(Code::invalid, "a write has an op id or a request id, not both");
+  const auto hash = [&](char half) {
+    return xxh3_64(fmt::format("{}{}:{}{}", half, id.size(), id, request.key.view()));
+  };
+  return OpId{.client = {.high = hash('h'), .low = hash('l')},
+              .sequence = request_id_sequence,
+              .floor = request_id_sequence,
+              .first = true};
+}
+
+bool is_of_request_id(const OpId& op) { return op.sequence == request_id_sequence; }
+
+Response refuse_request_id(RequestId id, const std::string& keyspace) {
+  return refuse(id, Code::unsupported, keyspace + " is an ap keyspace: it cannot tell a repeated write from a new one",
+                "leave the request id out, or use a cp keyspace");
+}
+
+}  // namespace rift

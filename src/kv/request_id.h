@@ -1,0 +1,20 @@
+// Request ids of the caller's choice. A cp write that is repeated with the same id and key takes
+// effect once. Each id becomes a client of its own with a single operation, so the dedup window
+// needs to know nothing about them.
+#pragma once
+
+#include "kv/request.h"
+
+namespace rift {
+
+constexpr std::size_t request_id_bytes_max = 256;
+
+// The operation id for `request`, which must have its verb and key. All releases and all nodes must
+// derive the same one. Errors: invalid, too_large.
+Result<OpId> op_of_request_id(ByteView id, const Request& request);
+bool is_of_request_id(const OpId& op);
+
+// The answer to a write with a request id in an ap keyspace.
+Response refuse_request_id(RequestId id, const std::string& keyspace);
+
+}  // namespace rift

@@ -1,0 +1,16 @@
+// The key by which a txn or a multi-get is routed.
+#pragma once
+
+#include "kv/request.h"
+
+namespace rift {
+
+// Any key will do, because all belong to one partition. But a request id is tied to the key, so
+// nodes and SDKs must choose the same. Empty if there is no comparison and no step.
+inline Bytes first_key(const Operands& operands) {
+  if (!operands.compares.empty()) return operands.compares.front().key;
+  if (!operands.then_steps.empty()) return operands.then_steps.front().key;
+  return operands.else_steps.empty() ? Bytes() : operands.else_steps.front().key;
+}
+
+}  // namespace rift
