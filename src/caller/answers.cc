@@ -58,6 +58,7 @@ void Caller::take(Response response, Time now) {
   if (is_newer || is_absent(response.code)) needs_map_ = true;
 
   router_.learn(open.partition, node, response);
+  wake(back_off_.hear(open.partition, response), now);
   if (is_absent(response.code)) {
     // For a forwarded request, this is not the node that was asked.
     const NodeId absent = response.receipt.served_by;
@@ -76,7 +77,10 @@ void Caller::take(Response response, Time now) {
   }
   read_own_.note(open.partition, open, open.mode, response);
 
-  const Next next = options_.retry ? judge(open.nature, response) : Next::finish;
+  const Next next = may_send_again(open) ? judge(open.nature, response) : Next::finish;
+  // The last copy is used up, but an earlier one may still tell more.
+  const bool awaits_earlier = !may_send_again(open) && !open.attempts.empty() && !is_conclusive(open.nature, response);
+  if (awaits_earlier) return;
   // Only ap has other nodes to choose from. In cp, ask_another() ends what the leader cannot serve.
   if (open.mode == Mode::ap) note_unable(open, node, next == Next::elsewhere || is_absent(response.code));
   const bool is_temporary = next != Next::finish && response.outcome == Outcome::not_done;
@@ -140,13 +144,37 @@ void Caller::resend_later(Open& open, Time now) {
     return finish(open, last_refusal(open), now);
   open.redirects = 0;
   open.state = State::backing_off;
-  set_wake(open, std::min(open.deadline, now + back_off(open.sent)));
+  const BackOff::Refused refused{.partition = open.partition, .operation = open.arrival, .sent = open.sent};
+  set_wake(open, std::min(open.deadline, back_off_.wait(refused, open.retry, now, rng_)));
 }
 
-Duration Caller::back_off(std::uint32_t sent) {
-  const std::uint32_t doublings = std::min<std::uint32_t>(sent > 0 ? sent - 1 : 0, 8);
-  const Duration ceiling = std::min<Duration>(options_.back_off_min * (1 << doublings), options_.back_off_max);
-  return rng_.between(ceiling / 2, ceiling);
+void Caller::wake(const BackOff::Woken& woken, Time now) {
+  for (const auto& [arrival, at] : woken) {
+    Open& open = operations_.at(arrival);
+    if (open.state == State::backing_off) set_wake(open, std::min(open.wake, std::max(at, now)));
+  }
+}
+
+bool Caller::may_send_again(const Open& open) {
+  return open.is_resolving || open.retry.attempts_max == 0 || open.sent < open.retry.attempts_max;
+}
+
+// A write that must be sure does not end as unknown while there is time to ask for its outcome. It
+// stays open meanwhile, so that the session does not give its sequence number up.
+bool Caller::begin_resolving(Open& open, const Response& response, Time now) {
+  const bool is_unknown = !is_conclusive(open.nature, response) && may_have_taken_effect(open);
+  if (open.nature != Nature::deduplicated || !is_unknown || open.is_resolving || now >= open.sure_until) return false;
+  open.is_resolving = true;
+  open.deadline = open.sure_until;
+  open.state = State::backing_off;
+  set_wake(open, now);
+  return true;
+}
+
+// Names the node that has the last unanswered copy, if the map knows it.
+std::string Caller::awaited(const Open& open) const {
+  const topology::Member* member = open.attempts.empty() ? nullptr : catalog()->member(open.attempts.back().node);
+  return member == nullptr ? "" : fmt::format(" from {} at {}", to_string(member->node), member->client_address);
 }
 
 void Caller::expire(Open& open, Time now) {
@@ -163,7 +191,7 @@ void Caller::expire(Open& open, Time now) {
   const bool sent = open.sent > 0;
   // refuse() takes the outcome from the code: unknown for a timeout, not done for not_ready.
   Response response = refuse(open.id, sent ? Code::timeout : Code::not_ready,
-                             sent ? fmt::format("no answer in time ({} sent)", open.sent)
+                             sent ? fmt::format("no answer{} in time ({} sent)", awaited(open), open.sent)
                                   : "the operation was never sent: no map yet, or too many before it");
   if (open.refusal) response.why += "; last refusal: " + open.refusal->why;
   finish(open, std::move(response), now);
@@ -171,6 +199,7 @@ void Caller::expire(Open& open, Time now) {
 
 // Every operation ends here, and only here is its outcome decided.
 void Caller::finish(Open& open, Response response, Time now) {
+  if (begin_resolving(open, response, now)) return;
   const bool conclusive = is_conclusive(open.nature, response);
   switch (open.nature) {
     case Nature::read:
@@ -195,6 +224,7 @@ void Caller::finish(Open& open, Response response, Time now) {
   leave_session(open, completions_.back().response.outcome);
 
   outflow_.forget(open.arrival);
+  wake(back_off_.forget(open.partition, open.arrival), now);
   for (const Attempt& attempt : open.attempts) {
     attempts_.erase(attempt.id);
     release(open, attempt);

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/node_list.h"
 #include "base/slow_line.h"
+#include "kv/request_id.h"
 #include "topology/owners.h"
 
 namespace rift::caller {
@@ -45,6 +46,17 @@ Nature nature_of(const Request& request, Mode mode, bool deduplicate) {
   return mode == Mode::cp && deduplicate ? Nature::deduplicated : Nature::plain;
 }
 
+// Such a write needs no session.
+bool has_request_id(const Request& request) { return request.op && is_of_request_id(*request.op); }
+
+// Keeps the operation id and the key, and drops what the write would do.
+void turn_into_resolve(Request& request) {
+  request.verb = Verb::resolve;
+  request.value = {};
+  request.condition = {};
+  request.operands.reset();
+}
+
 // Finds the partition by the key. Operations on a range or on the history must name it, unless
 // there is only one; a resolve may name it. Returns null if there is no such partition.
 const topology::Partition* partition_of(const Request& request, const topology::Keyspace& keyspace) {
@@ -74,6 +86,7 @@ PartitionId partition_of(const ClientId& client, const std::map<PartitionId, Ses
 
 Caller::Caller(Options options, Rng rng) : options_(options), rng_(rng), read_own_(options.read_own) {
   options_.attempt_timeout = std::max(options_.attempt_timeout, attempt_timeout_min);
+  if (!options_.retry) options_.retry_policy.attempts_max = 1;
 }
 
 void Caller::submit(RequestId id, Operation operation, Time now) {
@@ -83,9 +96,18 @@ void Caller::submit(RequestId id, Operation operation, Time now) {
   };
   if (operation.verb == Verb::watch) return refuse_now(Code::unsupported, "a watch is no operation: it never ends");
   const Duration allowed = operation.deadline > Duration::zero() ? operation.deadline : options_.deadline;
+  const std::string request_id = std::move(operation.request_id);
   Open open;
+  open.retry = operation.retry.value_or(options_.retry_policy);
+  if (operation.sure_within > Duration::zero() && is_write(operation.verb))
+    open.sure_until = now + std::min(operation.sure_within, limits::request_budget_max);
   static_cast<Call&>(open) = to_call(std::move(operation));
   Request& request = open.request;
+  if (!request_id.empty()) {
+    const auto op = op_of_request_id(request_id, request);
+    if (!op) return refuse_now(op.error().code, op.error().detail);
+    request.op = *op;
+  }
   if (request.verb == Verb::resolve && request.op && request.partition == PartitionId())
     request.partition = partition_of(request.op->client, sessions_);
   open.bytes = footprint(request);
@@ -109,6 +131,7 @@ void Caller::submit(RequestId id, Operation operation, Time now) {
 void Caller::observe(std::shared_ptr<const topology::Catalog> catalog, Time now, Duration map_age, Time fetch_begun) {
   ASSERT(catalog != nullptr);
   if (map_.is_of_another_cluster(*catalog)) leave_cluster(now);
+  if (map_.get() != nullptr && catalog->epoch > map_.get()->epoch) wake(back_off_.wake_all(), now);
   map_.observe(std::move(catalog), now, map_age);
   std::vector<std::uint64_t> waiting;
   for (const auto& [arrival, open] : operations_) {
@@ -134,6 +157,7 @@ void Caller::leave_cluster(Time now) {
   sessions_.clear();
   read_own_ = ReadOwn(options_.read_own);
   router_ = Router();
+  back_off_ = BackOff();
   lines_.clear();
 }
 
@@ -198,22 +222,34 @@ void Caller::assign_partition(Open& open, const topology::Keyspace& keyspace, Ti
                          fmt::format("name one of the {} partitions of {}", keyspace.partitions.size(), keyspace.name)),
                   now);
   }
+  if (keyspace.mode == Mode::ap && has_request_id(open.request))
+    return finish(open, refuse_request_id(open.id, keyspace.name), now);
+  if (keyspace.mode == Mode::ap && open.sure_until != Time()) {
+    return finish(open,
+                  refuse(open.id, Code::unsupported,
+                         keyspace.name + " is an ap keyspace: no node can tell that a write will never take effect",
+                         "repeat a write whose outcome is unknown, or use a cp keyspace"),
+                  now);
+  }
   const PartitionId partition = placed->id;
-  if (open.op && open.partition != partition) {
+  const bool has_id = open.op || (has_request_id(open.request) && open.sent > 0);
+  if (has_id && open.partition != partition) {
     // A keyspace of the same name was created again. The operation id is meaningless there.
     if (may_have_taken_effect(open)) {
       return finish(open, refuse(open.id, Code::unknown_keyspace, "the keyspace was dropped and created again"), now);
     }
     leave_session(open, Outcome::not_done);
   }
+  if (open.partition != partition) wake(back_off_.forget(open.partition, open.arrival), now);
   open.partition = partition;
   open.mode = keyspace.mode;
-  open.nature = nature_of(open.request, keyspace.mode, options_.deduplicate);
+  const bool needs_id = has_request_id(open.request) || open.sure_until != Time();
+  open.nature = nature_of(open.request, keyspace.mode, options_.deduplicate || needs_id);
   dispatch(open, now);
 }
 
 void Caller::dispatch(Open& open, Time now) {
-  if (open.nature == Nature::deduplicated && !open.op) {
+  if (open.nature == Nature::deduplicated && !open.op && !has_request_id(open.request)) {
     Session& mine = session(open.partition);
     if (!mine.has_room()) {
       queues_[open.partition].push_back(open.arrival);
@@ -248,7 +284,7 @@ void Caller::send(Open& open, Time now) {
   open.attempts.push_back({.id = request.id.value(), .node = node, .bytes = bytes, .sent_at = now, .late_at = late_at});
   if (open.sent++ > 0) ++resends_;
   open.state = State::in_flight;
-  const bool is_repeatable = options_.retry && open.nature != Nature::plain;
+  const bool is_repeatable = may_send_again(open) && open.nature != Nature::plain;
   set_wake(open, is_repeatable ? std::min(open.deadline, now + options_.attempt_timeout) : open.deadline);
   sends_.push_back({.node = node, .request = std::move(request)});
 }
@@ -265,6 +301,8 @@ Request Caller::request_of(const Open& open, const topology::Keyspace& keyspace,
     // A sequence number is only valid with its own client id.
     ASSERT(mine.client() == open.op->client);
     request.op = mine.stamp(open.op->sequence, may_have_taken_effect(open));
+    // Without an open window, a resolve could tell nothing. Another copy of the write can.
+    if (open.is_resolving && mine.opened()) turn_into_resolve(request);
   }
   return request;
 }

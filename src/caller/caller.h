@@ -18,6 +18,7 @@
 
 #include "base/limits.h"
 #include "base/rng.h"
+#include "caller/back_off.h"
 #include "caller/known_map.h"
 #include "caller/line.h"
 #include "caller/operation.h"
@@ -39,11 +40,10 @@ struct Options {
   // If an operation gets nothing but refusals for this long, it ends with the last of them, even
   // before its deadline.
   Duration refusal_patience = Duration::max();
-  Duration back_off_min = std::chrono::milliseconds(10);
-  Duration back_off_max = std::chrono::milliseconds(100);
   bool pinned = false;      // everything goes to node 0, the pinned endpoint
   bool deduplicate = true;  // cp writes carry operation ids
   bool retry = true;        // if false, every operation is sent only once
+  RetryPolicy retry_policy{};
   // cp: reads on any replica see at least what this caller has read and written before. ap: so do
   // gets of the tokens_max keys used last, and writes supersede that version. If no
   // reachable node has it, the read ends with `token_not_met`.
@@ -112,7 +112,10 @@ class Caller {
     RequestId id;
     Time begun;
     Time deadline;
-    Time wake;  // the key of its entry in wakes_
+    RetryPolicy retry;
+    Time sure_until{};          // see Operation::sure_within
+    bool is_resolving = false;  // the deadline of the write has passed: only its outcome is wanted
+    Time wake;                  // the key of its entry in wakes_
     State state = State::wants_map;
     Mode mode = Mode::cp;
     Nature nature = Nature::plain;  // of a write: final when the partition is known
@@ -171,7 +174,10 @@ class Caller {
   void ask_another(Open& open, Response response, Time now);
   void renew(Open& open, Time now);
   void resend_later(Open& open, Time now);
-  Duration back_off(std::uint32_t sent);
+  void wake(const BackOff::Woken& woken, Time now);
+  static bool may_send_again(const Open& open);
+  bool begin_resolving(Open& open, const Response& response, Time now);
+  std::string awaited(const Open& open) const;
   void expire(Open& open, Time now);
   void finish(Open& open, Response response, Time now);
   static void make_unknown(const Open& open, Response& response);
@@ -185,6 +191,7 @@ class Caller {
   Rng rng_;
   KnownMap map_;
   Router router_;
+  BackOff back_off_;
   Outflow outflow_;
   std::map<NodeId, Line> lines_;
   std::map<std::uint64_t, Open> operations_;                   // by arrival

@@ -9,6 +9,14 @@
 
 namespace rift::caller {
 
+// How an operation is sent again. Whatever this says, no operation takes effect twice.
+struct RetryPolicy {
+  std::uint32_t attempts_max = 0;  // copies, the first one included; 0: until the deadline
+  // The wait before the second copy. It doubles with each one, and a random part is taken off.
+  Duration back_off_min = std::chrono::milliseconds(10);
+  Duration back_off_max = std::chrono::seconds(1);
+};
+
 struct Operation {
   std::string keyspace{};
   Verb verb = Verb::get;
@@ -35,6 +43,11 @@ struct Operation {
   std::optional<OpId> about{};
   // From submit(), capped at limits::request_budget_max. 0: Options::deadline.
   Duration deadline{};
+  std::optional<RetryPolicy> retry{};  // instead of that of the caller
+  // cp writes: if the outcome is unknown at `deadline`, go on asking for it until this time, which
+  // also counts from submit() and has the same cap. 0: do not.
+  Duration sure_within{};
+  std::string request_id{};  // cp writes, see kv/request_id.h; empty: none
 };
 
 // A request to be sent to a node at once. `request.id` identifies the attempt; the answer carries

@@ -205,6 +205,7 @@ void Watch::deliver(PartitionId partition, Stream& stream, Response response, Ti
   if (moves || !results.events.empty())
     batches_.push_back({.partition = partition, .events = std::move(results.events), .revision = *stream.delivered});
   if (!is_last) return;
+  needs_map_ = needs_map_ || !options_.pinned;  // the node has forwarded it, so it is no owner
   stream.id = RequestId();
   resume_later(stream, now);
 }

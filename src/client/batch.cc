@@ -1,236 +1,279 @@
-// The calls of the SDK that combine several operations, one or more for each partition, into one
-// answer.
-#include <deque>
-#include <future>
+#include "client/batch.h"
+
+#include <algorithm>
 #include <map>
 
 #include <fmt/format.h>
 
 #include "base/limits.h"
 #include "base/steady.h"
-#include "client/client.h"
-#include "client/operations.h"
-#include "client/runner.h"
 #include "client/time_limit.h"
 #include "kv/map_age.h"
 
-namespace rift {
-
-using client::make;
-
+namespace rift::client {
 namespace {
 
-// Returns the index of the answer that decides the outcome of the whole: the first unknown one,
-// else the first that is not done. If any outcome is unknown, something may have happened. Relies
-// on the order of the values of Outcome.
-std::size_t worst_of(const std::vector<Answer>& answers) {
-  std::size_t worst = 0;
-  for (std::size_t i = 0; i < answers.size(); ++i) {
-    if (answers[i].outcome > answers[worst].outcome) worst = i;
-  }
-  return worst;
-}
+// At least 1 ms, because a deadline of 0 means the default.
+Duration left_until(Time until) { return std::max<Duration>(until - steady_now(), std::chrono::milliseconds(1)); }
 
-// The time at which a call that begins now must end. Each operation of the call gets the rest as
-// its deadline, but at least 1 ms, because 0 means the default.
-Time end_of_call(const client::Runner& runner, const CallOptions& options) {
-  return steady_now() + client::bounded(options.deadline > Duration::zero() ? options.deadline : runner.deadline());
-}
-
-Answer refused(const Error& error) {
-  Answer answer;
-  static_cast<Response&>(answer) = refuse({}, error.code, error.detail);
-  answer.outcome = Outcome::not_done;  // nothing was sent
-  return answer;
+// Returns the answer that decides the outcome of the whole: the first unknown one, else the first
+// that is not done. Relies on the order of the values of Outcome.
+Answer& worst_of(std::vector<Answer>& answers) {
+  return *std::max_element(answers.begin(), answers.end(),
+                           [](const Answer& a, const Answer& b) { return a.outcome < b.outcome; });
 }
 
 // A token is a log index of one partition; another partition might never reach it.
-Answer refused_token(std::size_t partitions) {
-  Answer answer;
-  static_cast<Response&>(answer) =
-      refuse({}, Code::invalid, fmt::format("a token is of one partition, and this reads {}", partitions),
-             "with ClientOptions::read_own the client keeps a token for each partition by itself");
-  return answer;
-}
-
-// Fetches a fresh map if the known one lacks the keyspace: another client may have created it.
-Result<std::shared_ptr<const topology::Catalog>> map_that_knows(client::Runner& runner, const std::string& keyspace,
-                                                                Time until) {
-  auto map = runner.catalog();
-  if (map->find(keyspace) == nullptr) map = TRY(runner.refresh_map(until));
-  if (map->find(keyspace) == nullptr)
-    return fail(Code::unknown_keyspace, refuse_unknown_keyspace({}, keyspace, runner.map_age()).why);
-  return map;
+Response refuse_token(std::size_t partitions) {
+  return refuse({}, Code::invalid, fmt::format("a token is of one partition, and this reads {}", partitions),
+                "with ClientOptions::read_own the client keeps a token for each partition by itself");
 }
 
 // For each partition, the positions of its keys in the request.
 using KeysByPartition = std::map<PartitionId, std::vector<std::size_t>>;
 
-KeysByPartition group_by_partition(const topology::Catalog& map, const std::string& keyspace,
-                                   const std::vector<std::string>& keys) {
-  const topology::Keyspace* known = map.find(keyspace);
-  KeysByPartition groups;
-  for (std::size_t i = 0; i < keys.size(); ++i) {
-    const bool is_placed = known != nullptr && !known->partitions.empty();
-    groups[is_placed ? topology::place(*known, keys[i]).id : PartitionId()].push_back(i);
+struct MultiGet : std::enable_shared_from_this<MultiGet> {
+  MultiGet(Batch common, std::vector<std::string> asked, Client::Callback then)
+      : batch(std::move(common)), keys(std::move(asked)), done(std::move(then)) {}
+
+  KeysByPartition group(const topology::Keyspace* keyspace) const {
+    KeysByPartition made;
+    const bool is_placed = keyspace != nullptr && !keyspace->partitions.empty();
+    for (std::size_t i = 0; i < keys.size(); ++i)
+      made[is_placed ? topology::place(*keyspace, keys[i]).id : PartitionId()].push_back(i);
+    return made;
   }
-  return groups;
+
+  void read(KeysByPartition planned) {
+    groups = std::move(planned);
+    if (batch.pattern.token != 0 && groups.size() > 1) return batch.runner.answer(refuse_token(groups.size()), done);
+    std::vector<caller::Operation> operations;
+    for (const auto& [partition, positions] : groups) {
+      Operands& operands =
+          operations.emplace_back(batch.next(Verb::multi_get, keys[positions.front()])).operands.ensure();
+      for (const std::size_t position : positions) operands.then_steps.push_back(Step{.key = Bytes(keys[position])});
+    }
+    execute_all(batch.runner, std::move(operations),
+                [self = shared_from_this()](std::vector<Answer> answers) { self->take(std::move(answers)); });
+  }
+
+  void take(std::vector<Answer> answers) {
+    Answer& worst = worst_of(answers);
+    if (worst.is_done()) return done(join(std::move(answers)));
+    if (worst.code != Code::invalid || std::exchange(has_planned_again, true)) return done(std::move(worst));
+    // The nodes refused the partitions of this map. If the keyspace was dropped and created again,
+    // plan once more with a fresh map.
+    batch.runner.refresh_map(batch.until, [self = shared_from_this(), refusal = std::move(worst)](const Answer&) {
+      KeysByPartition fresh = self->group(self->batch.runner.catalog()->find(self->batch.pattern.keyspace));
+      if (fresh == self->groups) return self->done(refusal);
+      self->read(std::move(fresh));
+    });
+  }
+
+  Answer join(std::vector<Answer> answers) const {
+    std::vector<Item> items(keys.size());
+    std::size_t answer = 0;
+    for (const auto& [partition, positions] : groups) {
+      std::vector<Item>& found = answers[answer++].results.ensure().items;
+      for (std::size_t i = 0; i < std::min(positions.size(), found.size()); ++i)
+        items[positions[i]] = std::move(found[i]);
+    }
+    Answer whole = std::move(answers.front());
+    whole.results->items = std::move(items);
+    if (answers.size() > 1) whole.results->revision = Revision();  // each partition has its own
+    return whole;
+  }
+
+  const Batch batch;
+  const std::vector<std::string> keys;
+  const Client::Callback done;
+  KeysByPartition groups;
+  bool has_planned_again = false;
+};
+
+// `last` is the last answer of a node, for its receipt.
+void read_on(const Batch& batch, caller::Scan& scan, Answer last, const Client::Callback& done) {
+  // A page may contain deleted keys only. Then ask for the next one, within the same deadline.
+  last.results.emplace().items = scan.page();
+  if (!last.results->items.empty() || scan.is_over()) {
+    const auto revisions = scan.revisions();
+    if (revisions.size() == 1) last.results->revision = revisions.begin()->second;
+    return done(std::move(last));
+  }
+  next_page(batch, scan, done);
 }
 
-Answer read_partitions(Client& client, const std::string& keyspace, const std::vector<std::string>& keys,
-                       const KeysByPartition& groups, Time until, const CallOptions& options) {
-  if (options.token != 0 && groups.size() > 1) return refused_token(groups.size());
-  std::vector<caller::Operation> operations;
-  for (const auto& [partition, positions] : groups) {
-    auto operation = make(keyspace, Verb::multi_get, keys[positions.front()], options);
-    for (const std::size_t position : positions) {
-      operation.operands.ensure().then_steps.push_back(
-          Step{.verb = Verb::get, .key = Bytes(keys[position]), .value = {}});
+struct RangeDelete : std::enable_shared_from_this<RangeDelete> {
+  RangeDelete(Batch common, Bytes from, Bytes to, Client::Callback then)
+      : batch(std::move(common)), first(std::move(from)), end(std::move(to)), done(std::move(then)) {}
+
+  void erase_from(const Bytes& key) {
+    caller::Operation operation = batch.next(Verb::del_range, key);
+    operation.operands.ensure().range_end = end;
+    operation.partition = partitions[finished];
+    batch.runner.submit(std::move(operation),
+                        [self = shared_from_this(), key](Answer answer) { self->take(key, std::move(answer)); });
+  }
+
+  void take(const Bytes& key, Answer answer) {
+    Results& results = answer.results.ensure();
+    deleted += results.deleted;
+    results.deleted = deleted;
+    // Keys were already deleted, so "not done" would be wrong. So would the code of a refusal: it
+    // promises that nothing happened.
+    if (!answer.is_done() && deleted > 0) {
+      answer.why = fmt::format("not all of the range: {}: {}", to_string(answer.code), answer.why);
+      if (took_no_effect(answer.code)) answer.code = Code::timeout;
+      answer.outcome = Outcome::unknown;
     }
-    operation.deadline = std::max<Duration>(until - steady_now(), std::chrono::milliseconds(1));
-    operations.push_back(std::move(operation));
+    if (!answer.is_done()) return done(std::move(answer));
+    if (!results.next_key.empty()) return erase_from(results.next_key);
+    // A deduplicated answer may lack next_key, so an empty one does not mean the end of the range.
+    // Repeat the step as a new operation.
+    if (answer.receipt.duplicate) return erase_from(key);
+    if (++finished < partitions.size()) return erase_from(first);
+    done(std::move(answer));
   }
-  Answer none;
-  if (operations.empty()) static_cast<Response&>(none) = refuse({}, Code::invalid, "no keys to read");
-  if (operations.empty()) return none;
-  std::vector<Answer> answers = client.execute_all(std::move(operations));
-  const std::size_t worst = worst_of(answers);
-  if (!answers[worst].is_done()) return std::move(answers[worst]);
-  std::vector<Item> items(keys.size());
-  std::size_t answer = 0;
-  for (const auto& [partition, positions] : groups) {
-    Boxed<Results>& results = answers[answer++].results;
-    for (std::size_t i = 0; results && i < std::min(positions.size(), results->items.size()); ++i)
-      items[positions[i]] = std::move(results->items[i]);
+
+  const Batch batch;
+  const Bytes first;
+  const Bytes end;
+  const Client::Callback done;
+  std::vector<PartitionId> partitions;
+  std::size_t finished = 0;  // partitions
+  std::uint64_t deleted = 0;
+};
+
+struct Load : std::enable_shared_from_this<Load> {
+  Load(Runner& owner, caller::Operation common, const Pairs& all)
+      : runner(owner), pattern(std::move(common)), pairs(all) {}
+
+  void go_on() {
+    if (ended == pairs.size()) return done(Answer());
+    for (; started < pairs.size() && started - ended < Client::put_all_in_flight; ++started) {
+      const std::size_t bytes = pairs[started].first.size() + pairs[started].second.size();
+      if (started > ended && open_bytes + bytes > Client::put_all_bytes_in_flight) return;
+      open_bytes += bytes;
+      caller::Operation operation = pattern;
+      operation.key = pairs[started].first;
+      operation.value = pairs[started].second;
+      runner.submit(std::move(operation), [self = shared_from_this(), index = started, bytes](Answer answer) {
+        self->open_bytes -= bytes;
+        self->take(index, std::move(answer));
+      });
+    }
   }
-  Answer whole = std::move(answers.front());
-  whole.results.ensure().items = std::move(items);
-  if (answers.size() > 1) whole.results->revision = Revision();  // each partition has its own
-  return whole;
-}
+
+  void take(std::size_t index, Answer answer) {
+    ++ended;
+    each(index, std::move(answer));
+    // A client that closes would drop the callbacks of further puts.
+    for (; runner.is_stopping() && started < pairs.size(); ++ended) each(started++, answer_of(Runner::closing()));
+    go_on();
+  }
+
+  Runner& runner;
+  const caller::Operation pattern;
+  const Pairs& pairs;
+  std::function<void(std::size_t, Answer)> each;
+  Client::Callback done;
+  std::size_t started = 0;
+  std::size_t ended = 0;
+  std::size_t open_bytes = 0;
+};
 
 }  // namespace
 
-Answer Client::multi_get(const std::string& keyspace, const std::vector<std::string>& keys,
-                         const CallOptions& options) {
-  const Time until = end_of_call(*impl_, options);
-  const auto map = map_that_knows(*impl_, keyspace, until);
-  if (!map) return refused(map.error());
-  const KeysByPartition groups = group_by_partition(**map, keyspace, keys);
-  Answer answer = read_partitions(*this, keyspace, keys, groups, until, options);
-  // The nodes refused the partitions of this map. If the keyspace was dropped and created again,
-  // plan once more with a fresh map.
-  if (answer.is_done() || answer.code != Code::invalid || keys.empty()) return answer;
-  const auto fresh = impl_->refresh_map(until);
-  if (!fresh) return answer;
-  const KeysByPartition fresh_groups = group_by_partition(**fresh, keyspace, keys);
-  return fresh_groups == groups ? answer : read_partitions(*this, keyspace, keys, fresh_groups, until, options);
+Batch::Batch(Runner& owner, caller::Operation common)
+    : runner(owner),
+      pattern(std::move(common)),
+      until(steady_now() + bounded(pattern.deadline > Duration::zero() ? pattern.deadline : owner.deadline())) {}
+
+caller::Operation Batch::next(Verb verb, Bytes key) const {
+  caller::Operation operation = pattern;
+  operation.verb = verb;
+  operation.key = std::move(key);
+  operation.deadline = left_until(until);
+  return operation;
 }
 
-std::vector<Answer> Client::put_all(const std::string& keyspace,
-                                    const std::vector<std::pair<std::string, std::string>>& pairs,
-                                    const CallOptions& options, const std::function<void(std::size_t)>& ended) {
-  impl_->check_may_wait();
-  struct Started {
-    std::size_t bytes;
-    std::future<Answer> answer;
+void with_keyspace(const Batch& batch, std::function<void(const topology::Keyspace&)> then, Client::Callback refused) {
+  const auto is_known = [&runner = batch.runner, name = batch.pattern.keyspace, then = std::move(then)] {
+    const auto map = runner.catalog();
+    const topology::Keyspace* keyspace = map->find(name);
+    if (keyspace == nullptr || keyspace->partitions.empty()) return false;
+    then(*keyspace);
+    return true;
   };
-  std::deque<Started> started;  // in the order of `pairs`
-  std::size_t started_bytes = 0;
-  std::vector<Answer> answers;
-  answers.reserve(pairs.size());
-  while (answers.size() < pairs.size()) {
-    // Start others as soon as the oldest put has ended, while those behind it are still under way.
-    for (std::size_t i = answers.size() + started.size(); i < pairs.size() && started.size() < put_all_in_flight; ++i) {
-      const std::size_t bytes = pairs[i].first.size() + pairs[i].second.size();
-      if (!started.empty() && started_bytes + bytes > put_all_bytes_in_flight) break;
-      auto operation = make(keyspace, Verb::put, pairs[i].first, options);
-      operation.value = Bytes(pairs[i].second);
-      started_bytes += bytes;
-      const auto done = std::make_shared<std::promise<Answer>>();
-      started.push_back({.bytes = bytes, .answer = done->get_future()});
-      submit(std::move(operation), [done](Answer answer) { done->set_value(std::move(answer)); });
-    }
-    do {
-      answers.push_back(started.front().answer.get());
-      started_bytes -= started.front().bytes;
-      started.pop_front();
-    } while (!started.empty() && started.front().answer.wait_for(Duration::zero()) == std::future_status::ready);
-    if (ended) ended(answers.size());
+  if (is_known()) return;
+  batch.runner.refresh_map(batch.until, [batch, is_known, refused = std::move(refused)](Answer fetched) {
+    if (!fetched.is_done()) return refused(std::move(fetched));
+    if (!is_known()) refused(answer_of(refuse_unknown_keyspace({}, batch.pattern.keyspace, batch.runner.map_age())));
+  });
+}
+
+void execute_all(Runner& runner, std::vector<caller::Operation> operations,
+                 std::function<void(std::vector<Answer>)> done) {
+  if (operations.empty()) return runner.answer({}, [done = std::move(done)](const Answer&) { done({}); });
+  struct All {
+    std::vector<Answer> answers;
+    std::size_t missing;
+    std::function<void(std::vector<Answer>)> done;
+  };
+  const auto all =
+      std::make_shared<All>(All{std::vector<Answer>(operations.size()), operations.size(), std::move(done)});
+  for (std::size_t i = 0; i < operations.size(); ++i) {
+    runner.submit(std::move(operations[i]), [all, i](Answer answer) {
+      all->answers[i] = std::move(answer);
+      if (--all->missing == 0) all->done(std::move(all->answers));
+    });
   }
-  return answers;
 }
 
-Result<caller::Scan> Client::scan(caller::ScanRange range) const {
-  const auto map = TRY(map_that_knows(*impl_, range.keyspace, steady_now() + impl_->deadline()));
-  const topology::Keyspace* keyspace = map->find(range.keyspace);
-  if (range.keys_max == 0 || range.keys_max > limits::scan_page_keys_max)
-    range.keys_max = static_cast<std::uint32_t>(limits::scan_page_keys_max);
-  return caller::Scan::create(std::move(range), *keyspace);
+void multi_get(const Batch& batch, std::vector<std::string> keys, Client::Callback done) {
+  if (keys.empty()) return batch.runner.answer(refuse({}, Code::invalid, "no keys to read"), std::move(done));
+  const auto read = std::make_shared<MultiGet>(batch, std::move(keys), done);
+  with_keyspace(
+      batch, [read](const topology::Keyspace& keyspace) { read->read(read->group(&keyspace)); }, std::move(done));
 }
 
-// A page may contain deleted keys only. Then ask for the next one, within the same deadline.
-Answer Client::next_page(caller::Scan& scan, const CallOptions& options) {
-  const Time deadline = end_of_call(*impl_, options);
-  if (options.token != 0 && scan.revisions().size() > 1) return refused_token(scan.revisions().size());
-  Answer whole;
-  while (!scan.is_over()) {
-    auto operations = scan.wanted();
-    for (caller::Operation& operation : operations) {
-      operation.deadline = std::max<Duration>(deadline - steady_now(), std::chrono::milliseconds(1));
-      operation.token = options.token;
-    }
-    std::vector<PartitionId> partitions;
-    for (const caller::Operation& operation : operations) partitions.push_back(operation.partition);
-    std::vector<Answer> answers = execute_all(std::move(operations));
-    if (!answers.empty()) {
-      const std::size_t worst = worst_of(answers);
-      if (!answers[worst].is_done()) return std::move(answers[worst]);
-      for (std::size_t i = 0; i < answers.size(); ++i)
-        scan.take(partitions[i], answers[i].results ? std::move(*answers[i].results) : Results{});
-      whole = std::move(answers.front());
-    }
-    whole.results.emplace().items = scan.page();
-    if (!whole.results->items.empty()) break;
+void next_page(const Batch& batch, caller::Scan& scan, Client::Callback done) {
+  const std::size_t partition_count = scan.revisions().size();
+  if (batch.pattern.token != 0 && partition_count > 1)
+    return batch.runner.answer(refuse_token(partition_count), std::move(done));
+  std::vector<caller::Operation> operations = scan.wanted();
+  std::vector<PartitionId> partitions;
+  for (caller::Operation& operation : operations) {
+    operation.deadline = left_until(batch.until);
+    operation.token = batch.pattern.token;
+    operation.retry = batch.pattern.retry;
+    partitions.push_back(operation.partition);
   }
-  whole.results.ensure();
-  const auto revisions = scan.revisions();
-  if (revisions.size() == 1) whole.results->revision = revisions.begin()->second;
-  return whole;
+  execute_all(batch.runner, std::move(operations),
+              [batch, &scan, partitions, done = std::move(done)](std::vector<Answer> answers) {
+                if (answers.empty()) return read_on(batch, scan, {}, done);
+                if (Answer& worst = worst_of(answers); !worst.is_done()) return done(std::move(worst));
+                for (std::size_t i = 0; i < answers.size(); ++i)
+                  scan.take(partitions[i], std::move(answers[i].results.ensure()));
+                read_on(batch, scan, std::move(answers.front()), done);
+              });
 }
 
-Answer Client::del_range(const std::string& keyspace, ByteView first, ByteView end, const CallOptions& options) {
-  const Time deadline = end_of_call(*impl_, options);
-  const auto map = map_that_knows(*impl_, keyspace, deadline);
-  if (!map) return refused(map.error());
-  const topology::Keyspace* known = (*map)->find(keyspace);
-  std::uint64_t deleted = 0;
-  Answer last;
-  for (const topology::Partition& partition : known->partitions) {
-    for (Bytes next(first); true;) {
-      auto operation = make(keyspace, Verb::del_range, next.view(), options);
-      operation.operands.ensure().range_end = Bytes(end);
-      operation.partition = partition.id;
-      operation.deadline = std::max<Duration>(deadline - steady_now(), std::chrono::milliseconds(1));
-      last = execute(std::move(operation));
-      deleted += last.results ? last.results->deleted : 0;
-      last.results.ensure().deleted = deleted;
-      // Keys were already deleted, so "not done" would be wrong. So would the code of a refusal: it
-      // promises that nothing happened.
-      if (!last.is_done() && deleted > 0) {
-        last.why = fmt::format("not all of the range: {}: {}", to_string(last.code), last.why);
-        if (took_no_effect(last.code)) last.code = Code::timeout;
-        last.outcome = Outcome::unknown;
-      }
-      if (!last.is_done()) return last;
-      // A deduplicated answer may lack next_key, so an empty one does not mean the end of the
-      // range. Repeat the step from here as a new operation.
-      if (last.receipt.duplicate && last.results->next_key.empty()) continue;
-      next = std::exchange(last.results->next_key, {});
-      if (next.empty()) break;
-    }
-  }
-  return last;
+void del_range(const Batch& batch, Bytes first, Bytes end, Client::Callback done) {
+  const auto erasing = std::make_shared<RangeDelete>(batch, std::move(first), std::move(end), done);
+  const auto begin = [erasing](const topology::Keyspace& keyspace) {
+    for (const topology::Partition& partition : keyspace.partitions) erasing->partitions.push_back(partition.id);
+    erasing->erase_from(erasing->first);
+  };
+  with_keyspace(batch, begin, std::move(done));
 }
 
-}  // namespace rift
+void put_all(Runner& runner, caller::Operation pattern, const Pairs& pairs,
+             std::function<void(std::size_t, Answer)> each, Client::Callback done) {
+  const auto load = std::make_shared<Load>(runner, std::move(pattern), pairs);
+  load->each = std::move(each);
+  load->done = std::move(done);
+  runner.answer({}, [load](const Answer&) { load->go_on(); });  // its state belongs to that thread
+}
+
+}  // namespace rift::client

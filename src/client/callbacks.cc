@@ -39,11 +39,14 @@ void Callbacks::run_next() {
   done(std::move(reply));
 }
 
-void Callbacks::close() {
+void Callbacks::run_last() {
   // The first round answers all open operations, each later one what callbacks have submitted.
   for (std::size_t round = 0; round < 1 + closing_refusals_max; ++round) {
     for (std::size_t left = ended_.size(); left > 0; --left) run_next();
   }
+}
+
+void Callbacks::close() {
   is_closed_ = true;  // also drops what the destructors of callbacks submit
   ended_.clear();
   std::exchange(callbacks_, {}).clear();

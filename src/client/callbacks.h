@@ -21,7 +21,9 @@ class Callbacks {
   // Calls some of the callbacks that are due. Returns false if there were none.
   bool run_due();
   // Calls all callbacks that are due, and those of the operations that they submit meanwhile, up to
-  // a limit. Destroys the others.
+  // a limit.
+  void run_last();
+  // Destroys the callbacks that are left.
   void close();
   bool is_closed() const { return is_closed_; }
 

@@ -1,10 +1,11 @@
-// The C++ SDK: a key-value client. Every call has a deadline and returns an Answer, whose outcome
-// is done, not done or unknown, and whose receipt is the evidence for it. The client retries, but
-// never in a way that could make an operation take effect twice.
+// The client beneath the C++ SDK (riftkv/client.h), and the SDK of earlier releases: all its names
+// stay. Every call has a deadline and returns an Answer, whose outcome is done, not done or
+// unknown, and whose receipt is the evidence for it. The client retries, but never in a way that
+// could make an operation take effect twice.
 //
 // Any number of threads may share one Client. Callbacks run on the client's own thread and must not
-// block: of this class, they may call only submit(), watch(), catalog() and resends(). This header
-// needs neither gRPC, protobuf nor Asio.
+// block: a call that would wait there is refused as `invalid`. This header needs neither gRPC,
+// protobuf nor Asio.
 #pragma once
 
 #include <functional>
@@ -23,6 +24,10 @@
 #include "topology/catalog.h"
 
 namespace rift {
+
+namespace client {
+class Runner;
+}
 
 struct ClientOptions {
   // Any nodes of the cluster, as "host:port". The client learns the others from the cluster map.
@@ -47,6 +52,7 @@ struct ClientOptions {
   // * ap: applies to get(), for the 4,096 keys that get(), put() and del() used last. put() and
   //   del() also supersede the remembered version. multi_get() and scans take no part.
   bool read_own = false;
+  caller::RetryPolicy retry_policy{};
 };
 
 struct CallOptions {
@@ -96,13 +102,14 @@ class Client {
   // not_ready (the cluster is not founded).
   static Result<std::unique_ptr<Client>> connect(ClientOptions options);
   // Ends all open operations, as not done or unknown; takes about a second at most. No other thread
-  // may be inside a call of this client.
+  // may be inside a call of this client. A callback may destroy it.
   ~Client();
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
   Answer get(const std::string& keyspace, ByteView key, const CallOptions& options = {});
   Answer put(const std::string& keyspace, ByteView key, ByteView value, const CallOptions& options = {});
+  // cp: the answer's `found` tells whether the key had a value.
   Answer del(const std::string& keyspace, ByteView key, const CallOptions& options = {});
   Answer cas(const std::string& keyspace, ByteView key, Condition condition, ByteView value,
              const CallOptions& options = {});
@@ -125,7 +132,8 @@ class Client {
                               const CallOptions& options = {}, const std::function<void(std::size_t)>& ended = {});
   // Returns results->items in the order of `keys`. cp: the values of one partition are from one
   // revision, but each partition has its own. ap: every key is read separately, at the requested
-  // level. Must not be called from a callback.
+  // level. This answer, and those of txn(), next_page() and del_range(), have `results` even if
+  // they are not done, without items then. Must not be called from a callback.
   Answer multi_get(const std::string& keyspace, const std::vector<std::string>& keys, const CallOptions& options = {});
   // Returns the next page of `scan` in results->items. cp: keys come in order across all
   // partitions. ap (level ONE): keys come in the order of their hashes, and scan.cursor() tells
@@ -167,6 +175,7 @@ class Client {
   std::shared_ptr<const topology::Catalog> catalog() const;
   // Counts the copies that were sent in addition to the first one of each operation.
   std::uint64_t resends() const;
+  client::Runner& runner() const;  // for the code of this project
 
  private:
   class Impl;

@@ -149,11 +149,17 @@ Client::Callback Diary::follow(const Writer& writer, const caller::Operation& op
   }
   const std::size_t then_steps = operation.operands ? operation.operands->then_steps.size() : 0;
   begin(*records);
-  return [this, records, then_steps, verb = operation.verb, done = std::move(done)](Answer answer) {
+  const bool has_request_id = !operation.request_id.empty();
+  return [this, records, then_steps, has_request_id, verb = operation.verb, done = std::move(done)](Answer answer) {
     if (verb == Verb::txn || verb == Verb::multi_get) {
       note_steps(*records, answer, then_steps, verb == Verb::txn);
     } else {
       history::note_answer(records->front(), answer);
+    }
+    // The answer may be that of an earlier call with this id, which is recorded by itself.
+    for (Operation& record : *records) {
+      if (has_request_id && answer.receipt.duplicate)
+        history::note_answer(record, refuse({}, Code::timeout, "repeated"));
     }
     end(*records);
     done(std::move(answer));

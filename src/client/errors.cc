@@ -14,8 +14,10 @@ Error to_error(const grpc::Status& status) {
   }
   if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED) return {Code::timeout, "no answer in time"};
   if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED)
-    return {Code::unsupported, "the server does not know this call"};
+    return {Code::unsupported, "the server does not know this call: is this the port for clients of a node?"};
   if (status.error_code() == grpc::StatusCode::UNAVAILABLE) {  // before anything could be sent
+    if (text.find("Connection refused") != std::string::npos && text.find("failed to connect") != std::string::npos)
+      return {Code::unreachable, "no connection: nothing listens on this port"};
     if (text.find("failed to connect") != std::string::npos) return {Code::unreachable, "no connection"};
     if (text.find("DNS resolution failed") != std::string::npos) return {Code::unreachable, "no such host"};
   }

@@ -7,6 +7,7 @@
 
 #include "base/mutex.h"
 #include "base/steady.h"
+#include "client/runner.h"
 #include "client/time_limit.h"
 
 namespace rift {
@@ -37,11 +38,16 @@ class HeldLock::Impl {
         thread_([state = state_] { state->keep_alive(); }),
         thread_id_(thread_.get_id()) {}
   ~Impl() {
-    release();
-    // Still joinable if on_lost destroys its own lock. The thread keeps the state alive.
+    if (is_in_callback()) {
+      if (state_->end()) state_->unlock_later();
+    } else {
+      release();
+    }
+    // Still joinable if on_lost or a callback destroys the lock. The thread keeps the state alive.
     if (thread_.joinable()) thread_.detach();
   }
 
+  bool is_in_callback() const { return state_->client.runner().is_in_callback(); }
   Revision fence() const { return state_->fence; }
   bool is_lost() const { return state_->is_lost(); }
   Duration left() const { return state_->left(); }
@@ -87,6 +93,9 @@ class HeldLock::Impl {
         if (unlock_answer) return unlock_answer;
       }
       return unlock();
+    }
+    void unlock_later() {
+      client.submit(operation_of(Verb::unlock, keyspace, key, options), [](const Answer&) {});
     }
     Answer unlock() { return client.execute(operation_of(Verb::unlock, keyspace, key, options)); }
 
@@ -214,6 +223,7 @@ bool HeldLock::is_lost() const { return impl_->is_lost(); }
 Duration HeldLock::left() const { return impl_->left(); }
 
 Answer HeldLock::release() {
+  if (impl_->is_in_callback()) return client::answer_of(client::Runner::refuse_to_wait());
   auto answer = impl_->release();
   if (answer) return std::move(*answer);
   Answer lost;

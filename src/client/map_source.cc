@@ -46,7 +46,7 @@ Result<topology::Catalog> MapSource::reject_other_cluster(Result<topology::Catal
   // Do not count a timeout before the longest deadline was tried: the node may be far away.
   if (map || map.error().code != Code::timeout || deadline_ == deadline_max) home_.miss(asked_, now);
   if (!map || home_.is_gone(addresses(own), now)) return map;
-  return fail(Code::not_ready, "a node of another cluster answers at " + asked_);
+  return fail(Code::not_ready, "a node of another cluster answers at this address");
 }
 
 std::vector<std::string> MapSource::addresses(const topology::Catalog* own) const {

@@ -93,7 +93,7 @@ Peers::Peer& Peers::peer(const std::string& address) {
   if (it != peers_.end()) return it->second;
   Peer made;
   made.channel = dial(address, Traffic::small);
-  made.stream = std::make_unique<Stream>(loop_, dial(address, Traffic::any), patience_, listener_.stream);
+  made.stream = std::make_unique<Stream>(loop_, address, dial(address, Traffic::any), patience_, listener_.stream);
   return peers_.emplace(address, std::move(made)).first->second;
 }
 

@@ -1,6 +1,5 @@
 #include "client/runner.h"
 
-#include <deque>
 #include <random>
 
 #include <grpcpp/channel.h>
@@ -45,6 +44,12 @@ Response no_address(const caller::Send& one) {
 
 }  // namespace
 
+Answer answer_of(Response response) {
+  Answer answer;
+  static_cast<Response&>(answer) = std::move(response);
+  return answer;
+}
+
 Runner::Runner(ClientOptions options)
     : options_(std::move(options)),
       loop_(std::make_unique<grpc::CompletionQueue>(), [this] { pump(); }),
@@ -54,6 +59,7 @@ Runner::Runner(ClientOptions options)
                .pinned = !options_.pin.empty(),
                .deduplicate = options_.exactly_once,
                .retry = options_.retry,
+               .retry_policy = options_.retry_policy,
                .read_own = options_.read_own},
               Rng(random_seed())),
       map_fetch_(loop_, [this](Result<topology::Catalog> map, Duration age) { map_fetched(std::move(map), age); }),
@@ -83,55 +89,80 @@ Runner::~Runner() {
 Result<void> Runner::connect() {
   diary_ = TRY(Diary::of_process());
   if (diary_) writer_ = diary_->new_writer(!options_.pin.empty());
-  const std::uint64_t first = map_.next_fetch();
-  loop_.mailbox()->post([this] { fetch_map(); });
-  if (map_.wait_for(first, steady_now() + options_.connect_deadline)) {
-    if (diary_) diary_->note("cluster " + to_string(catalog()->cluster));
-    return {};
-  }
-  return tl::unexpected<Error>(map_.last_error());
+  const Time until = steady_now() + options_.connect_deadline;
+  const Answer fetched = wait([&](Client::Callback done) { refresh_map(until, std::move(done)); });
+  if (!fetched.is_done()) return fail(fetched.code, fetched.why);
+  if (diary_) diary_->note("cluster " + to_string(catalog()->cluster));
+  return {};
 }
 
-void Runner::submit(caller::Operation operation, Client::Callback done) {
-  if (diary_) done = diary_->follow(writer_, operation, std::move(done));
-  start(std::move(operation), std::move(done));
-}
-
-void Runner::start(caller::Operation operation, Client::Callback done) {
+template <class Begin>
+void Runner::start(Client::Callback done, Verb verb, Begin begin) {
   if (!loop_.is_inside()) {
-    loop_.mailbox()->post([this, operation = std::move(operation), done = std::move(done)]() mutable {
-      start(std::move(operation), std::move(done));
+    loop_.mailbox()->post([this, done = std::move(done), verb, begin = std::move(begin)]() mutable {
+      start(std::move(done), verb, std::move(begin));
     });
     return;
   }
   if (callbacks_.is_closed()) return;
   const RequestId id = callbacks_.add(std::move(done));
-  if (is_stopping_) {
-    Response refusal = caller::refuse_unasked(id, operation.verb, Code::not_ready, "the client is closing");
-    callbacks_.end({.id = id, .response = std::move(refusal), .op = {}, .attempts = 0});
-    return;
-  }
-  const Time now = steady_now();
-  peers_.check_nodes(now);  // finds nodes that went silent while nothing was asked
-  caller_.submit(id, std::move(operation), now);
+  if (!is_stopping_) return begin(id);
+  end({caller::refuse_unasked(id, verb, closing().code, closing().why)});
 }
 
-Answer Runner::execute(caller::Operation operation) {
-  check_may_wait();
+void Runner::end(std::vector<Response> responses) {
+  for (Response& response : responses) {
+    const RequestId id = response.id;
+    callbacks_.end({.id = id, .response = std::move(response), .op = {}, .attempts = 0});
+  }
+}
+
+void Runner::submit(caller::Operation operation, Client::Callback done) {
+  if (diary_) done = diary_->follow(writer_, operation, std::move(done));
+  const Verb verb = operation.verb;
+  start(std::move(done), verb, [this, operation = std::move(operation)](RequestId id) mutable {
+    const Time now = steady_now();
+    peers_.check_nodes(now);  // finds nodes that went silent while nothing was asked
+    caller_.submit(id, std::move(operation), now);
+  });
+}
+
+// The answer comes with the next run of pump(), so a callback cannot keep the thread busy by it.
+void Runner::answer(Response response, Client::Callback done) {
+  const auto deliver = [response = std::move(response), done = std::move(done)](const Answer&) {
+    done(answer_of(response));
+  };
+  start(deliver, Verb::get, [this](RequestId id) { waits_.add_sleep(id, Time()); });
+}
+
+void Runner::refresh_map(Time until, Client::Callback done) {
+  start(std::move(done), Verb::get, [this, until](RequestId id) {
+    waits_.add_for_map(id, steady_now(), until);
+    fetch_map();
+  });
+}
+
+RequestId Runner::sleep(Time until, Client::Callback done) {
+  RequestId sleeper;
+  start(std::move(done), Verb::get, [this, until, &sleeper](RequestId id) { waits_.add_sleep(sleeper = id, until); });
+  return sleeper;
+}
+
+void Runner::wake(RequestId sleeper) { waits_.cut_short(sleeper, Time()); }
+
+Answer Runner::wait(const std::function<void(Client::Callback)>& start) {
+  if (is_in_callback()) return answer_of(refuse_to_wait());
   Waiter waiter;
-  submit(std::move(operation), [&waiter](Answer reply) { waiter.set(std::move(reply)); });
+  start([&waiter](Answer reply) { waiter.set(std::move(reply)); });
   return waiter.wait();
 }
 
-std::vector<Answer> Runner::execute_all(std::vector<caller::Operation> operations) {
-  check_may_wait();
-  std::deque<Waiter> waiters(operations.size());
-  for (std::size_t i = 0; i < operations.size(); ++i)
-    submit(std::move(operations[i]), [&waiters, i](Answer reply) { waiters[i].set(std::move(reply)); });
-  std::vector<Answer> answers;
-  for (Waiter& waiter : waiters) answers.push_back(waiter.wait());
-  return answers;
+Response Runner::refuse_to_wait() {
+  return refuse({}, Code::invalid, "in_callback: a callback must not wait for its own client, whose thread it runs on",
+                "start the call with a callback of its own, or make it on another thread");
 }
+
+Response Runner::closing() { return refuse({}, Code::not_ready, "the client is closing"); }
 
 std::uint64_t Runner::open_watch(caller::WatchRange range, WatchCallbacks callbacks) {
   const std::uint64_t number = next_watch_++ & 0x7fff'ffffU;  // 31 bits, see WatchRuns::add()
@@ -144,23 +175,7 @@ std::uint64_t Runner::open_watch(caller::WatchRange range, WatchCallbacks callba
 }
 
 void Runner::close_watch(std::uint64_t number) {
-  check_may_wait();
-  Waiter closed;
-  loop_.mailbox()->post([this, number, &closed] {
-    watches_.remove(number);
-    closed.set({});
-  });
-  closed.wait();
-}
-
-Result<std::shared_ptr<const topology::Catalog>> Runner::refresh_map(Time until) {
-  check_may_wait();
-  const std::uint64_t wanted = map_.next_fetch();
-  do {
-    if (steady_now() >= until) return tl::unexpected<Error>(map_.last_error());
-    loop_.mailbox()->post([this] { fetch_map(); });  // does nothing while a fetch is running
-  } while (!map_.wait_for(wanted, std::min(until, steady_now() + connect_retry)));
-  return map_.get();
+  loop_.mailbox()->post([this, number] { watches_.remove(number); });
 }
 
 // Runs after each drain of the queue, until the caller and the watches have nothing left to do.
@@ -177,6 +192,7 @@ void Runner::pump() {
   }
   if (const auto wake = watches_.wake_at(); wake && *wake <= now) watches_.tick(now);
   end_completed();
+  end(waits_.expire(now));
   while (pass_on_sends(now) || callbacks_.run_due() || run_watches(now)) peers_.flush();
   const bool watch_wants_map = watches_.take_map_request();
   if (caller_.take_map_request() || watch_wants_map || (next_fetch_ && *next_fetch_ <= now)) fetch_map();
@@ -234,7 +250,7 @@ bool Runner::run_watches(Time now) {
 
 std::optional<Time> Runner::wake_at() const {
   auto wake = caller_.wake_at();
-  for (const auto& other : {next_fetch_, watches_.wake_at(), peers_.next_check()}) {
+  for (const auto& other : {next_fetch_, waits_.wake_at(), watches_.wake_at(), peers_.next_check()}) {
     if (other && (!wake || *other < *wake)) wake = other;
   }
   return wake;
@@ -243,9 +259,9 @@ std::optional<Time> Runner::wake_at() const {
 void Runner::fetch_map() {
   next_fetch_.reset();
   if (map_fetch_.is_running() || is_stopping_) return;
-  map_.fetching();
   fetch_begun_ = steady_now();
   const auto [address, deadline] = map_source_.next(caller_.catalog().get());
+  waits_.asking(address);
   map_fetch_.start(peers_.channel(address), deadline);
 }
 
@@ -253,14 +269,16 @@ void Runner::map_fetched(Result<topology::Catalog> map, Duration map_age) {
   const Time now = steady_now();
   map = map_source_.check(std::move(map), caller_.catalog().get(), now);
   if (!map) {
-    map_.failed(map.error());
-    if (caller_.catalog() == nullptr) next_fetch_ = now + connect_retry;
+    waits_.failed(map.error());
+    if (waits_.wants_map()) next_fetch_ = now + connect_retry;
     return;
   }
   peers_.set_cluster(map->cluster);
   caller_.observe(std::make_shared<const topology::Catalog>(std::move(*map)), now, map_age, fetch_begun_);
   watches_.observe(caller_.catalog(), now, caller_.map_age(now), fetch_begun_);
-  map_.arrived(caller_.catalog(), caller_.map_age(now));
+  map_.set(caller_.catalog(), caller_.map_age(now));
+  end(waits_.arrived(fetch_begun_));
+  if (waits_.wants_map()) next_fetch_ = now;
 }
 
 std::string Runner::address_of(NodeId node) const {
@@ -269,11 +287,18 @@ std::string Runner::address_of(NodeId node) const {
   return member != nullptr ? member->client_address : std::string();
 }
 
-void Runner::stop() {
+void Runner::end_operations() {
   is_stopping_ = true;
+  watches_.mute();
   caller_.stop(steady_now());
-  watches_.stop();
   end_completed();
+  end(waits_.close(closing().why));
+  callbacks_.run_last();
+}
+
+void Runner::stop() {
+  end_operations();
+  watches_.stop();
   callbacks_.close();
   peers_.close();
   map_fetch_.cancel();

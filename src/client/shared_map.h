@@ -1,12 +1,9 @@
-// The cluster map as last fetched, and what became of the fetches. The polling thread reports each
-// fetch here; the user's threads read the map, or wait for a newer one.
+// The cluster map as last fetched. The polling thread sets it, and all threads read it.
 #pragma once
 
-#include <cstdint>
 #include <memory>
 
 #include "base/mutex.h"
-#include "base/result.h"
 #include "base/time.h"
 #include "topology/catalog.h"
 
@@ -14,31 +11,26 @@ namespace rift::client {
 
 class SharedMap {
  public:
-  // For the polling thread. At most one fetch runs at a time.
-  void fetching();
-  void arrived(std::shared_ptr<const topology::Catalog> map, Duration age);
-  void failed(const Error& error);
-
-  // For all threads. The map is null until one has arrived; its age is that when it was fetched.
-  std::shared_ptr<const topology::Catalog> get() const;
-  Duration age() const;
-  Error last_error() const;
-  // The number of the next fetch to begin.
-  std::uint64_t next_fetch() const;
-  // Waits until this fetch or a later one has returned a map. Returns false if that takes too long.
-  bool wait_for(std::uint64_t fetch, Time until) const;
+  void set(std::shared_ptr<const topology::Catalog> map, Duration age) {
+    const Lock lock(mutex_);
+    map_ = std::move(map);
+    age_ = age;
+  }
+  // Null until a map has arrived.
+  std::shared_ptr<const topology::Catalog> get() const {
+    const Lock lock(mutex_);
+    return map_;
+  }
+  // The age that the map had when it was fetched.
+  Duration age() const {
+    const Lock lock(mutex_);
+    return age_;
+  }
 
  private:
-  inline static const Error no_connection{Code::unreachable, "no connection"};
-
-  mutable Mutex mutex_;  // the user's threads wait for the polling thread
-  mutable CondVar arrived_;
+  mutable Mutex mutex_;  // the user's threads read what the polling thread has fetched
   std::shared_ptr<const topology::Catalog> map_ GUARDED_BY(mutex_);
   Duration age_ GUARDED_BY(mutex_){};
-  // The most telling error since the last map: an answer counts more than silence.
-  Error last_error_ GUARDED_BY(mutex_) = no_connection;
-  std::uint64_t begun_ GUARDED_BY(mutex_) = 0;
-  std::uint64_t fetched_ GUARDED_BY(mutex_) = 0;  // the last fetch that returned a map
 };
 
 }  // namespace rift::client

@@ -40,8 +40,13 @@ struct Stream::Call {
   bool is_broken = false;
 };
 
-Stream::Stream(Loop& loop, std::shared_ptr<grpc::Channel> channel, Duration patience, const Listener& listener)
-    : loop_(loop), channel_(std::move(channel)), patience_(patience), listener_(listener) {}
+Stream::Stream(Loop& loop, std::string address, std::shared_ptr<grpc::Channel> channel, Duration patience,
+               const Listener& listener)
+    : loop_(loop),
+      address_(std::move(address)),
+      channel_(std::move(channel)),
+      patience_(patience),
+      listener_(listener) {}
 
 Stream::~Stream() { ASSERT(call_ == nullptr || call_->pending == 0); }
 
@@ -74,7 +79,7 @@ void Stream::expire(Time now) {
   for (const Waiting& waiting : waiting_) {
     if (!is_over(waiting)) continue;
     expired.push_back(
-        refuse(waiting.send.request.id, Code::unreachable, "not sent in time: no connection, or too much in flight"));
+        refusal(waiting.send.request.id, Code::unreachable, "not sent in time: no connection, or too much in flight"));
   }
   if (expired.empty()) return;
   std::erase_if(waiting_, is_over);
@@ -240,8 +245,8 @@ void Stream::break_off() {
   for (const auto& [id, sent] : sent_) {
     const bool was_taken = !call_->taken || sent.batch <= *call_->taken;
     answers.push_back(
-        was_taken ? refuse(RequestId(id), Code::disconnected, "the connection broke before the answer came")
-                  : refuse(RequestId(id), Code::not_ready, "the node is stopping, and has not taken this request"));
+        was_taken ? refusal(RequestId(id), Code::disconnected, "the connection broke before the answer came")
+                  : refusal(RequestId(id), Code::not_ready, "the node is stopping, and has not taken this request"));
   }
   sent_.clear();
   sent_bytes_ = 0;
@@ -254,8 +259,12 @@ void Stream::break_off() {
 void Stream::refuse_waiting(const std::string& why) {
   std::vector<Response> answers;
   for (const Waiting& waiting : std::exchange(waiting_, {}))
-    answers.push_back(refuse(waiting.send.request.id, Code::unreachable, why));
+    answers.push_back(refusal(waiting.send.request.id, Code::unreachable, why));
   if (!answers.empty()) listener_.deliver(std::move(answers));
+}
+
+Response Stream::refusal(RequestId id, Code code, const std::string& why) const {
+  return refuse(id, code, address_ + ": " + why);
 }
 
 // Destroys a broken call once its last tag has returned. Requests queued since open a new stream.

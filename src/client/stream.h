@@ -48,7 +48,8 @@ class Stream {
   };
   // If the node does not accept the stream within `patience`, waiting requests are answered with
   // `unreachable`: another node may be faster. `listener` must outlive the stream.
-  Stream(Loop& loop, std::shared_ptr<grpc::Channel> channel, Duration patience, const Listener& listener);
+  Stream(Loop& loop, std::string address, std::shared_ptr<grpc::Channel> channel, Duration patience,
+         const Listener& listener);
   ~Stream();
 
   // From the next connection on, a node of another cluster is not accepted: it may have taken over
@@ -93,6 +94,7 @@ class Stream {
   void read();
   void break_off();
   void refuse_waiting(const std::string& why);
+  Response refusal(RequestId id, Code code, const std::string& why) const;
   void destroy_if_ended();
   void started(bool ok);
   void accepted(bool ok);
@@ -101,6 +103,7 @@ class Stream {
   void received(bool ok);
 
   Loop& loop_;
+  const std::string address_;  // for messages
   std::shared_ptr<grpc::Channel> channel_;
   const Duration patience_;
   const Listener& listener_;

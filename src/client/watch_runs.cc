@@ -69,11 +69,11 @@ bool WatchRuns::advance_one(Run& run, const Output& output) {
   }
   for (caller::WatchBatch& batch : run.watch.take_batches()) {
     did_something = true;
-    if (!run.is_end_reported && run.callbacks.on_batch) run.callbacks.on_batch(std::move(batch));
+    if (!is_muted_ && !run.is_end_reported && run.callbacks.on_batch) run.callbacks.on_batch(std::move(batch));
   }
   if (run.is_end_reported || !run.watch.ended()) return did_something;
   run.is_end_reported = true;
-  if (run.callbacks.on_end) run.callbacks.on_end(*run.watch.ended());
+  if (!is_muted_ && run.callbacks.on_end) run.callbacks.on_end(*run.watch.ended());
   return true;
 }
 

@@ -28,6 +28,8 @@ class WatchRuns {
   void receive(Response response, Time now);
   void expect(NodeId from, std::size_t bytes, Time now);
   void tick(Time now);
+  // No callback is called after this. Unlike stop(), a callback may call it.
+  void mute() { is_muted_ = true; }
   void stop();
   struct Output {
     std::function<void(caller::Send)> send;
@@ -50,6 +52,7 @@ class WatchRuns {
 
   std::map<std::uint64_t, Run> runs_;         // by number
   std::vector<caller::WatchCancel> cancels_;  // of removed watches
+  bool is_muted_ = false;
 };
 
 }  // namespace rift::client

@@ -19,8 +19,8 @@ struct WatchCallbacks {
   std::function<void(Response)> on_end;
 };
 
-// Destroy it to end the watch. No callback runs after the destructor has returned. It must not be
-// destroyed in a callback of the same client.
+// Destroy it to end the watch. No callback begins after the destructor has returned. A callback
+// may destroy it too.
 class WatchHandle {
  public:
   virtual ~WatchHandle() = default;
