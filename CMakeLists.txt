@@ -1,6 +1,12 @@
 cmake_minimum_required(VERSION 3.25)
 project(riftkv VERSION 0.1.0 LANGUAGES C CXX)
 
+# Inside another project (FetchContent, add_subdirectory) there is only the SDK: riftkv::client.
+if(NOT PROJECT_IS_TOP_LEVEL)
+  include("${CMAKE_CURRENT_LIST_DIR}/cmake/sdk.cmake")
+  return()
+endif()
+
 set(RIFT_SANITIZE "" CACHE STRING "address, thread or empty")
 option(RIFT_TESTS "Build the tests" ON)
 
@@ -32,6 +38,8 @@ rift_room(transport  DEPS env rpc PRIVATE rift_proto_stubs)
 rift_room(rpc        DEPS topology kv PRIVATE rift_proto_stubs)
 rift_room(api        DEPS topology kv rpc PRIVATE rift_proto_stubs)
 rift_room(client     DEPS topology kv caller rpc history PRIVATE rift_proto_stubs)
+rift_room(sdk        DEPS topology kv caller client)
+target_include_directories(rift_sdk PUBLIC include)
 rift_room(server     DEPS env kv rpc node engine reactor transport api
                      PRIVATE tomlplusplus::tomlplusplus prometheus-cpp::core rift_asio)
 
@@ -65,7 +73,14 @@ if(NOT RIFT_SANITIZE)  # the sanitizers bring an allocator of their own
   target_link_libraries(rift PRIVATE "${RIFT_JEMALLOC_LIBRARY}")
 endif()
 
-add_executable(example_outcomes examples/outcomes.cc)
+if(NOT RIFT_SANITIZE)
+  include(sdk)      # libriftkv, as other projects get it
+  include(install)  # cmake --install, cpack
+  add_subdirectory(examples)
+endif()
+
+# A program against client/client.h, the SDK of earlier releases.
+add_executable(example_outcomes tests/compat/outcomes.cc)
 target_link_libraries(example_outcomes PRIVATE rift_client rift_flags)
 
 if(RIFT_TESTS)

@@ -39,7 +39,7 @@ if(TARGET rpc_test)
 endif()
 
 # The public server and the SDK against each other, over loopback, with a map behind them.
-rift_test(api_client_test THREADS LABEL unit DEPS api client PRIVATE rift_proto_stubs
+rift_test(api_client_test THREADS LABEL unit DEPS api client sdk PRIVATE rift_proto_stubs rift_asio
           SOURCES "${CMAKE_CURRENT_SOURCE_DIR}/unit/api_client/*_test.cc")
 
 # A dropped Result must not compile.
@@ -47,7 +47,7 @@ add_test(NAME unit.nodiscard COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -fsyntax-o
          "${CMAKE_CURRENT_SOURCE_DIR}/unit/base/nodiscard_refused.cc")
 set_tests_properties(unit.nodiscard PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION "ignoring return")
 
-foreach(kind contract sim integration e2e compat nightly)
+foreach(kind contract sim integration e2e compat clients nightly)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${kind}/CMakeLists.txt")
     add_subdirectory(${kind})
   endif()

@@ -117,6 +117,7 @@ void add_verbs(CLI::App& app, Context& context) {
   add_bench(app, context);
   add_serve(app, context);
   add_version(app, context);
+  add_manual(app);
   check_shared_options(app);
   explain_dashes(app);
 }

@@ -42,6 +42,7 @@ void add_check(CLI::App& app, Context& context);
 void add_sim(CLI::App& app, Context& context);
 void add_bench(CLI::App& app, Context& context);
 void add_version(CLI::App& app, Context& context);
+void add_manual(CLI::App& app);  // manual, completion
 
 // Adds `-o text|json`, and `raw` for verbs that have it.
 void add_format(CLI::App& app, Context& context, bool has_raw = false);

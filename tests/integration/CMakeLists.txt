@@ -14,7 +14,7 @@ if(TARGET rift)
   endforeach()
   # Nodes without proxies, seen from their ports and their disks.
   set(without_proxies members snapshot stop kill node_faults pause exactly_once refusal outside_bytes damage limit face lock_job
-      lock_terminal)
+      lock_terminal sdk)
   if(NOT RIFT_SANITIZE)  # most of these measure memory, disk space, open files or times
     list(APPEND without_proxies lost_store folders crowd address moved burst full_disk)
   endif()
@@ -26,6 +26,7 @@ if(TARGET rift)
       set_tests_properties(integration.${name}_integration_test PROPERTIES RUN_SERIAL ON)
     endif()
   endforeach()
+  target_link_libraries(sdk_integration_test PRIVATE rift_sdk)
   if(TARGET address_integration_test)
     add_library(two_networks MODULE "${CMAKE_CURRENT_SOURCE_DIR}/two_networks.cc")
     set_target_properties(two_networks PROPERTIES LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")

@@ -1,5 +1,5 @@
-// The C++ SDK in one page: a write whose outcome is never guessed, a compare-and-set, and a read
-// with its receipt.
+// A program against client/client.h, the SDK of earlier releases: a write whose outcome is never
+// guessed, a compare-and-set, and a read with its receipt.
 //
 //   rift cluster up && rift keyspace create bank --mode cp
 //   build/release/example_outcomes 127.0.0.1:PORT        (`rift cluster status` prints the ports)

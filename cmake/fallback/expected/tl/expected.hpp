@@ -1,0 +1,9 @@
+// Lets the SDK be built without the package tl-expected: C++23 has the same types.
+#pragma once
+
+#include <expected>
+
+namespace tl {
+using std::expected;
+using std::unexpected;
+}  // namespace tl

@@ -1,0 +1,16 @@
+# What libriftkv links. Its build and its installed package both run this.
+find_package(Threads REQUIRED)
+if(NOT TARGET protobuf::libprotobuf)
+  find_package(Protobuf MODULE REQUIRED)  # before gRPC, whose config would look for another one
+endif()
+if(NOT TARGET gRPC::grpc++)
+  find_package(gRPC CONFIG REQUIRED)
+endif()
+if(NOT TARGET fmt::fmt)
+  find_package(fmt CONFIG REQUIRED)
+endif()
+if(NOT TARGET riftkv::xxhash)
+  find_library(RIFT_XXHASH_LIBRARY NAMES xxhash libxxhash.so.0 REQUIRED)
+  add_library(riftkv::xxhash UNKNOWN IMPORTED)
+  set_target_properties(riftkv::xxhash PROPERTIES IMPORTED_LOCATION "${RIFT_XXHASH_LIBRARY}")
+endif()

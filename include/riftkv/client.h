@@ -1,0 +1,41 @@
+// The C++ SDK of RiftKV. docs/clients.md is its guide.
+//
+//   auto bank = riftkv::Client::connect("127.0.0.1:7001")->keyspace("bank");
+//   bank.put("a", "1").or_throw();
+//   for (const riftkv::Item& item : bank.scan("acct:")) std::cout << item.value() << '\n';
+//
+// Every call has a deadline, and ends as done, not done or unknown. The client retries, but never
+// in a way that could make a write take effect twice.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "riftkv/keyspace.h"
+
+namespace riftkv {
+
+// Cheap to copy, and any number of threads may share one. The connections close when the last
+// client, keyspace, scan, watch or lock goes away. That may happen in a callback too.
+class Client {
+ public:
+  // Done when a node has answered. Else the error says what was wrong with each endpoint.
+  static Answer<Client> connect(const ClientOptions& options);
+  // `endpoints` is "host:port", or several of them with commas between.
+  static Answer<Client> connect(std::string_view endpoints);
+  // In a coroutine, keep the options in a variable: GCC 12 corrupts them inside a co_await.
+  static Call<Client> async_connect(const ClientOptions& options);
+  static Call<Client> async_connect(std::string_view endpoints);
+
+  // Asks no node. If there is no such keyspace, its calls end with unknown_keyspace.
+  Keyspace keyspace(std::string name) const { return {core_, std::move(name)}; }
+  // Counts the copies that were sent in addition to the first one of each request.
+  std::uint64_t resends() const;
+
+ private:
+  explicit Client(std::shared_ptr<detail::Core> core) : core_(std::move(core)) {}
+  std::shared_ptr<detail::Core> core_;
+};
+
+}  // namespace riftkv

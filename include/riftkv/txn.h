@@ -1,0 +1,81 @@
+// Transactions and locks, both of cp keyspaces.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "riftkv/answer.h"
+#include "riftkv/options.h"
+
+namespace riftkv {
+
+namespace detail {
+struct Held;
+}
+
+struct Released {};
+
+// A lock that this program has taken. A thread renews its lease until it is released or lost, or
+// until the last copy of this object goes away. A paused program may have lost it without knowing:
+// write what it guards with Txn::if_held().
+class Lock {
+ public:
+  std::uint64_t fence() const;  // grows from holder to holder
+  bool is_lost() const;         // true as soon as it is not certain to be held
+  Answer<Released> release() const { return async_release().wait(); }
+  Call<Released> async_release() const;
+
+ private:
+  friend struct detail::Access;
+  explicit Lock(std::shared_ptr<detail::Held> held) : held_(std::move(held)) {}
+  std::shared_ptr<detail::Held> held_;
+};
+
+class Committed {
+ public:
+  // The key of a step as that step has left it; they count from 0, without the conditions. Throws
+  // Failure if there is no such step, or if a repeated answer was too large to keep what was read.
+  const Item& step(std::size_t index) const;
+
+ private:
+  friend struct detail::Access;
+  std::vector<Item> steps_;
+};
+
+// If all conditions hold, all steps run as one change. If not, nothing happens, and the answer is
+// that of a failed cas(): not done, condition_failed. All keys must belong to one partition; keys
+// with the same {tag} do. At most 128 conditions and steps.
+class [[nodiscard]] Txn {
+ public:
+  // The key has not been written since `seen` was read. If it was absent, it still is.
+  Txn& if_unchanged(const Item& seen);
+  Txn& if_version(std::string_view key, const Version& version);
+  Txn& if_equals(std::string_view key, std::string_view value);
+  Txn& if_absent(std::string_view key);
+  Txn& if_exists(std::string_view key);
+  Txn& if_held(const Lock& lock);
+
+  Txn& get(std::string_view key);
+  Txn& put(std::string_view key, std::string_view value, Duration ttl = {});
+  Txn& add(std::string_view key, std::int64_t amount, Duration ttl = {});
+  Txn& del(std::string_view key);
+
+  Answer<Committed> commit(const WriteOptions& options = {}) const { return async_commit(options).wait(); }
+  Call<Committed> async_commit(const WriteOptions& options = {}) const;
+
+  Txn(const Txn& other);
+  Txn& operator=(const Txn& other);
+  ~Txn();
+
+ private:
+  friend class Keyspace;
+  struct Draft;
+  Txn(std::shared_ptr<detail::Core> core, std::string keyspace);
+
+  std::unique_ptr<Draft> draft_;  // never null
+};
+
+}  // namespace riftkv

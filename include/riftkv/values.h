@@ -1,0 +1,156 @@
+// The values that calls return: outcomes, codes, items, versions, receipts and errors.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace riftkv {
+
+namespace detail {
+struct Access;  // lets the library make the values that programs can only read
+struct Core;    // the connections of one client
+}  // namespace detail
+
+using Duration = std::chrono::nanoseconds;
+
+enum class Outcome : std::uint8_t {
+  done,      // it took effect
+  not_done,  // it had no effect, and never will
+  unknown,   // it may have taken effect, now or later. Only a write ends so
+};
+
+// How many copies must confirm a read or write.
+enum class Level : std::uint8_t {
+  unspecified,  // as the keyspace says
+  one,
+  majority,
+  all,
+  any,  // writes in ap keyspaces: one durable copy, even on a node that does not own the key
+};
+
+// Why a call was not done, or is unknown. docs/reference/README.md explains each.
+enum class Code : std::uint8_t {
+  ok = 0,
+  invalid = 1,
+  too_large = 2,
+  unknown_keyspace = 3,
+  unsupported = 4,
+  condition_failed = 5,
+  not_leader = 6,
+  no_leader = 7,
+  level_unreachable = 8,
+  overloaded = 9,
+  disk_full = 10,
+  wrong_node = 11,
+  not_ready = 12,
+  already_exists = 13,
+  refused = 14,
+  superseded_entry = 15,
+  compacted = 16,
+  clock_skewed = 17,
+  token_not_met = 18,
+  dedup_expired = 20,
+  timeout = 30,
+  leadership_lost = 31,
+  level_missed = 32,
+  disconnected = 33,
+  corruption = 40,
+  io = 41,
+  unreachable = 50,
+  in_callback = 60,  // a callback has made a call that would wait for its own thread
+  no_value = 61,     // the program has asked an item for a value that it does not have
+};
+
+std::string_view to_string(Outcome outcome);
+std::string_view to_string(Level level);
+std::string_view to_string(Code code);
+
+// Names the write that a value comes from. Pass it on as it is.
+class Version {
+ public:
+  // cp: grows with every change of the key. For people; conditions take the whole version.
+  std::uint64_t revision() const { return parts_[0]; }
+  friend bool operator==(const Version&, const Version&) = default;
+
+ private:
+  friend struct detail::Access;
+  std::array<std::uint64_t, 5> parts_{};
+};
+
+// A key as a read has found it.
+class Item {
+ public:
+  const std::string& key() const { return key_; }
+  bool found() const { return found_; }
+  // Throws Failure if the key was absent, or if only keys were read.
+  const std::string& value() const;
+  // Returns `absent` if the key was absent.
+  std::string value_or(std::string_view absent) const;
+  // The value as add() reads it: a decimal number, and 0 if absent. Throws Failure if it is none.
+  std::int64_t number() const;
+  const Version& version() const { return version_; }
+
+ private:
+  friend struct detail::Access;
+  std::string key_;
+  bool found_ = false;
+  std::optional<std::string> value_;
+  Version version_;
+};
+
+// The evidence for an answer. Nodes are named by their numbers: 3 is n3, and 0 is none.
+struct Receipt {
+  Level asked = Level::unspecified;
+  Level reached = Level::unspecified;
+  std::vector<std::uint32_t> acknowledged_by{};
+  std::uint32_t served_by = 0;
+  std::uint32_t leader = 0;
+  std::optional<Duration> staleness_bound{};  // of a read, where it is proved
+  std::uint32_t hints_left = 0;               // ap: owners that have yet to get the write
+  bool superseded = false;                    // ap: a newer write had won already
+  bool duplicate = false;                     // cp: the answer to an earlier copy of the write
+  bool degraded = false;                      // less stands behind it than was asked for
+  std::uint32_t attempts = 0;                 // copies that the client has sent
+};
+
+struct Error {
+  Outcome outcome = Outcome::not_done;
+  Code code = Code::invalid;
+  std::string why{};
+  std::string hint{};  // what to try; may be empty
+  // condition_failed: the compared keys as they were found; empty if too many or too large.
+  std::vector<Item> current{};
+  struct Pair {
+    std::size_t index = 0;
+    Outcome outcome = Outcome::not_done;
+    Code code = Code::invalid;
+  };
+  std::vector<Pair> unwritten{};  // put_all: the pairs that are not known to be written, in order
+
+  // One line for people: "not_done (no_leader): why; hint".
+  std::string message() const;
+};
+
+// Thrown when a program asks an answer or an item for what it does not have. The calls themselves
+// throw nothing, so a program that looks at is_done() and found() first never sees it.
+class Failure : public std::runtime_error {
+ public:
+  explicit Failure(Error error) : std::runtime_error(error.message()), error_(std::move(error)) {}
+  const Error& error() const { return error_; }
+
+ private:
+  Error error_;
+};
+
+namespace detail {
+[[noreturn]] void raise(Error error);
+}
+
+}  // namespace riftkv

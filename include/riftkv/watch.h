@@ -1,0 +1,48 @@
+// A watch tells the changes of a range of a cp keyspace, without a gap or a repetition, whichever
+// nodes fail. The changes of one key are in order; those of different partitions have none.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "riftkv/answer.h"
+
+namespace riftkv {
+
+namespace detail {
+struct Watching;
+}
+
+struct Change {
+  enum class Kind : std::uint8_t { put, deleted, expired };
+  Kind kind = Kind::put;
+  Item item{};  // the key after the change
+};
+
+struct Changes {
+  std::vector<Change> events{};
+  // Where the watch stands after these events. Keep it together with what the program has made of
+  // them, and pass it as WatchOptions::position after a restart.
+  std::string position{};
+};
+
+// Ends when its last copy goes away. One call of next() at a time.
+class Watch {
+ public:
+  // Returns what has changed, as soon as there is something. If nothing changes within `wait`, the
+  // answer is done, without events. If it is not done, the watch is over: `compacted` means that
+  // the history is gone, so read the state again and watch from now.
+  Answer<Changes> next(Duration wait = Duration::max()) const { return async_next(wait).wait(); }
+  Call<Changes> async_next(Duration wait = Duration::max()) const;
+  // That of the last answer of next(), or of the beginning.
+  std::string position() const;
+
+ private:
+  friend struct detail::Access;
+  explicit Watch(std::shared_ptr<detail::Watching> state) : state_(std::move(state)) {}
+  std::shared_ptr<detail::Watching> state_;
+};
+
+}  // namespace riftkv

@@ -1,0 +1,100 @@
+// `rift manual` and `rift completion`: the help of all verbs as a man page, and their words for a
+// shell. Both are made from the parser, so they cannot fall behind it.
+#include <sstream>
+
+#include <fmt/format.h>
+#include <CLI/CLI.hpp>
+
+#include "cli/printed.h"
+#include "cli/verbs.h"
+
+namespace rift::cli {
+namespace {
+
+// An empty group hides a verb or an option from the help.
+std::vector<const CLI::App*> verbs_of(const CLI::App& app) {
+  return app.get_subcommands([](const CLI::App* verb) { return !verb->get_group().empty(); });
+}
+std::vector<const CLI::Option*> options_of(const CLI::App& app) {
+  return app.get_options([](const CLI::Option* option) { return !option->get_group().empty(); });
+}
+
+// Calls `visit` with each verb and its whole command, such as "rift cluster up".
+template <class Visit>
+void walk(const CLI::App& app, const std::string& command, const Visit& visit) {
+  visit(app, command);
+  for (const CLI::App* verb : verbs_of(app)) walk(*verb, command + " " + verb->get_name(), visit);
+}
+
+// Text stays text: no line is taken as a request to roff.
+std::string roff(const std::string& text) {
+  std::string out = "\\&";
+  for (const char c : text) {
+    out += c == '\\' ? "\\e" : c == '-' ? "\\-" : c == '\'' ? "\\(aq" : c == '\n' ? "\n\\&" : std::string(1, c);
+  }
+  return out + "\n";
+}
+
+std::string manual_of(const CLI::App& verb, const std::string& command) {
+  std::string page = verb.get_parent() == nullptr ? ".SH DESCRIPTION\n" : fmt::format(".SS \"{}\"\n", command);
+  page += roff(verb.get_description());
+  for (const CLI::Option* option : options_of(verb)) {
+    const bool is_help = option == verb.get_help_ptr() || option == verb.get_help_all_ptr();
+    if (is_help && verb.get_parent() != nullptr) continue;
+    const std::string preset = option->get_default_str().empty() ? "" : " (default: " + option->get_default_str() + ")";
+    page += ".TP\n.B\n" + roff(option->get_name(true, true)) + roff(option->get_description() + preset);
+  }
+  if (!verb.get_footer().empty()) page += ".PP\n.nf\n" + roff(verb.get_footer()) + ".fi\n";
+  return verb.get_parent() == nullptr ? page + ".SH VERBS\n" : page;
+}
+
+std::string manual(const CLI::App& app) {
+  std::string page = ".TH RIFT 1 \"\" \"RiftKV " RIFT_VERSION
+                     "\"\n.SH NAME\nrift \\- a replicated key\\-value store whose network you can cut\n"
+                     ".SH SYNOPSIS\n.B rift\n.I verb\n.RI [ options ]\n";
+  walk(app, "rift", [&page](const CLI::App& verb, const std::string& command) { page += manual_of(verb, command); });
+  return page;
+}
+
+std::string completion(const CLI::App& app) {
+  std::string cases;
+  walk(app, "rift", [&cases](const CLI::App& verb, const std::string& command) {
+    std::vector<std::string> verbs;
+    std::vector<std::string> flags;
+    for (const CLI::App* below : verbs_of(verb)) verbs.push_back(below->get_name());
+    for (const CLI::Option* option : options_of(verb)) {
+      for (const std::string& name : option->get_lnames()) flags.push_back("--" + name);
+    }
+    cases += fmt::format("    '{}') verbs='{}' flags='{}' ;;\n", command, fmt::join(verbs, " "), fmt::join(flags, " "));
+  });
+  return fmt::format(R"sh(# Completes the verbs and options of rift in bash.
+_rift_words() {{
+  case "$1" in
+{}  esac
+}}
+_rift() {{
+  local command=rift verbs flags word current=${{COMP_WORDS[COMP_CWORD]}}
+  _rift_words rift
+  for word in "${{COMP_WORDS[@]:1:COMP_CWORD-1}}"; do
+    [[ -n $word && " $verbs " == *" $word "* ]] && command="$command $word" && _rift_words "$command"
+  done
+  [[ $current == -* ]] && verbs=$flags
+  mapfile -t COMPREPLY < <(compgen -W "$verbs" -- "$current")
+}}
+complete -o default -F _rift rift
+)sh",
+                     cases);
+}
+
+}  // namespace
+
+void add_manual(CLI::App& app) {
+  app.add_subcommand("manual", "Print the help of all verbs as a man page")
+      ->footer("Example:  rift manual | man -l -")
+      ->callback([&app] { write_out("{}", manual(app)); });
+  app.add_subcommand("completion", "Print the script that lets bash complete verbs and options")
+      ->footer("Example:  source <(rift completion)")
+      ->callback([&app] { write_out("{}", completion(app)); });
+}
+
+}  // namespace rift::cli

@@ -1,0 +1,187 @@
+// The functions of the public values, and their conversions.
+#include <charconv>
+
+#include <fmt/core.h>
+
+#include "base/limits.h"
+#include "sdk/access.h"
+
+namespace riftkv {
+namespace {
+
+// The public enumerations have the numbers of the inner ones.
+template <class To, class From>
+constexpr To same(From value) {
+  return static_cast<To>(value);
+}
+static_assert(same<Outcome>(rift::Outcome::unknown) == Outcome::unknown);
+static_assert(same<Level>(rift::Level::any) == Level::any);
+static_assert(same<Code>(rift::Code::unreachable) == Code::unreachable);
+
+static_assert(std::is_trivially_copyable_v<WriteOptions> && std::is_trivially_copyable_v<WatchOptions> &&
+              std::is_trivially_copyable_v<LockOptions> && std::is_trivially_copyable_v<ScanOptions>);
+
+[[noreturn]] void raise_no_value(std::string why, std::string hint) {
+  detail::raise({.code = Code::no_value, .why = std::move(why), .hint = std::move(hint)});
+}
+
+}  // namespace
+
+std::string_view to_string(Outcome outcome) { return rift::to_string(same<rift::Outcome>(outcome)); }
+std::string_view to_string(Level level) { return rift::to_string(same<rift::Level>(level)); }
+std::string_view to_string(Code code) {
+  if (code == Code::in_callback) return "in_callback";
+  return code == Code::no_value ? "no_value" : rift::to_string(same<rift::Code>(code));
+}
+
+std::string Error::message() const {
+  if (outcome == Outcome::done) return std::string(to_string(outcome));
+  return fmt::format("{} ({}): {}{}{}", to_string(outcome), to_string(code), why, hint.empty() ? "" : "; ", hint);
+}
+
+const std::string& Item::value() const {
+  if (!found_) raise_no_value(fmt::format("the key '{}' is absent", key_), "ask found() first, or use value_or()");
+  if (!value_) raise_no_value(fmt::format("the value of '{}' was not read", key_), "get the key");
+  return *value_;
+}
+
+std::string Item::value_or(std::string_view absent) const { return found_ ? value() : std::string(absent); }
+
+std::int64_t Item::number() const {
+  if (!found_) return 0;
+  const std::string& text = value();
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error != std::errc() || end != text.data() + text.size())
+    raise_no_value(fmt::format("the key '{}' holds no decimal number of 64 bits", key_), "use value()");
+  return number;
+}
+
+bool Deleted::existed() const {
+  if (!existed_) raise_no_value("an ap keyspace does not tell whether a deleted key had a value", "get it before");
+  return *existed_;
+}
+
+const Item& Committed::step(std::size_t index) const {
+  if (steps_.empty()) raise_no_value("the transaction is done, but its answer has no steps", "get the keys");
+  if (index >= steps_.size())
+    raise_no_value(fmt::format("no step {} in {} steps", index, steps_.size()), "they count from 0");
+  return steps_[index];
+}
+
+Range Range::all() { return {Kind::all, "", ""}; }
+Range Range::from(std::string_view first) { return {Kind::part, std::string(first), ""}; }
+Range Range::key(std::string_view key) { return {Kind::key, std::string(key), std::string(key) + '\0'}; }
+
+// An empty end would mean the end of the keyspace. No key lies before "\0".
+Range Range::between(std::string_view first, std::string_view end) {
+  return {Kind::part, std::string(first), end.empty() ? std::string(1, '\0') : std::string(end)};
+}
+
+Range Range::prefix(std::string_view prefix) {
+  std::string end(prefix);
+  while (!end.empty() && end.back() == '\xff') end.pop_back();
+  if (!end.empty()) end.back() = static_cast<char>(static_cast<unsigned char>(end.back()) + 1);
+  return {Kind::part, std::string(prefix), std::move(end)};
+}
+
+namespace detail {
+
+void raise(Error error) { throw Failure(std::move(error)); }
+
+std::optional<Error> refusal_to_wait(const Core* core) {
+  if (core == nullptr || !core->runner().is_in_callback()) return std::nullopt;
+  return Error{.code = Code::in_callback,
+               .why = "a callback must not wait for its own client, whose thread it runs on",
+               .hint = "use the async_ form of the call, or make it on another thread"};
+}
+
+Error error_of(const rift::Response& response) {
+  return {.outcome = same<Outcome>(response.outcome),
+          .code = same<Code>(response.code),
+          .why = response.why,
+          .hint = response.hint};
+}
+
+Receipt receipt_of(const rift::Answer& answer) {
+  const rift::Receipt& from = answer.receipt;
+  Receipt receipt{.asked = same<Level>(from.asked),
+                  .reached = same<Level>(from.reached),
+                  .served_by = from.served_by.value(),
+                  .leader = from.leader.value(),
+                  .staleness_bound = from.staleness_bound,
+                  .hints_left = from.hints_left,
+                  .superseded = from.superseded,
+                  .duplicate = from.duplicate,
+                  .degraded = from.degraded,
+                  .attempts = answer.attempts};
+  for (const rift::NodeId node : from.acknowledged_by) receipt.acknowledged_by.push_back(node.value());
+  return receipt;
+}
+
+rift::caller::RetryPolicy policy_of(const Retry& retry) {
+  return {.attempts_max = retry.attempts_max, .back_off_min = retry.back_off_min, .back_off_max = retry.back_off_max};
+}
+
+Version Access::version(const rift::Version& from) {
+  Version version;
+  version.parts_ = {from.modify_revision.value(), from.hlc, from.dot_node.value(), from.dot_incarnation,
+                    from.dot_sequence};
+  return version;
+}
+
+Item Access::item(const rift::Item& from, bool has_value) {
+  Item item;
+  item.key_ = from.key.to_string();
+  item.found_ = from.found;
+  if (from.found && has_value) item.value_ = from.value.to_string();
+  item.version_ = version(from.version);
+  return item;
+}
+
+Deleted Access::deleted(std::optional<bool> existed) {
+  Deleted deleted;
+  deleted.existed_ = existed;
+  return deleted;
+}
+
+Committed Access::committed(std::vector<Item> steps) {
+  Committed committed;
+  committed.steps_ = std::move(steps);
+  return committed;
+}
+
+Access::Keys Access::keys(const Range& range) {
+  return {.first = range.first_,
+          .end = range.end_,
+          .is_single = range.kind_ == Range::Kind::key,
+          .is_all_by_mistake = range.kind_ == Range::Kind::part && range.first_.empty() && range.end_.empty()};
+}
+
+rift::Condition unchanged(const Item& seen) {
+  using Kind = rift::Condition::Kind;
+  if (!seen.found()) return {.kind = Kind::absent, .version = 0, .value = {}};
+  return {.kind = Kind::version, .version = seen.version().revision(), .value = {}};
+}
+
+rift::caller::Operation read_of(const std::string& keyspace, const ReadOptions& options) {
+  rift::caller::Operation operation{.keyspace = keyspace, .level = same<rift::Level>(options.level)};
+  // A deadline that has passed must not become the default.
+  operation.deadline = options.deadline < Duration::zero() ? Duration(1) : options.deadline;
+  if (options.retry) operation.retry = policy_of(*options.retry);
+  return operation;
+}
+
+rift::caller::Operation write_of(const Core& core, const std::string& keyspace, const WriteOptions& options) {
+  auto operation = read_of(keyspace, {.level = options.level, .deadline = options.deadline, .retry = options.retry});
+  if (options.ttl != Duration::zero()) operation.operands.ensure().ttl = options.ttl;
+  operation.request_id = options.request_id.view();
+  if (!options.sure) return operation;
+  const Duration most = rift::limits::request_budget_max;
+  operation.sure_within = operation.deadline > Duration::zero() ? std::min(operation.deadline, most) : most;
+  operation.deadline = std::clamp(core.runner().deadline(), Duration(1), operation.sure_within / 2 + Duration(1));
+  return operation;
+}
+
+}  // namespace detail
+}  // namespace riftkv
