@@ -1,0 +1,58 @@
+"""How long a call waits before it is sent again."""
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import random
+import time
+
+from riftkv._values import Retry
+
+SCOUT_WAIT_MAX = 0.1
+SCOUT_HURRIES_FOR = 3.0  # the time of a few elections; then its wait grows by a fifth of the further time
+
+
+class BackOff:
+    """The calls to one keyspace that wait.
+
+    The wait doubles with each copy, up to a second. Then nobody would notice a new leader soon, so one
+    call is the scout and keeps asking often. When the keyspace serves again, the others are woken.
+    """
+
+    def __init__(self) -> None:
+        self._scout: object | None = None
+        self._since = 0.0  # the first refusal of this outage
+        self._last = 0.0
+        self._woken = asyncio.Event()
+
+    async def wait(self, call: object, sent: int, retry: Retry, until: float) -> None:
+        now = time.monotonic()
+        if now - self._last > 2 * retry.back_off_max:
+            self._since = now
+        self._last = now
+        self._scout = self._scout or call
+        ceiling = min(max(retry.back_off_min, 0.001) * 2 ** min(sent - 1, 16), max(retry.back_off_max, 0.001))
+        pace = max(SCOUT_WAIT_MAX, retry.back_off_min)
+        if self._scout is call:
+            ceiling = min(ceiling, pace + max(now - self._since - SCOUT_HURRIES_FOR, 0) / 5)
+        jitter = random.uniform(0.5, 1)
+        woken = self._woken
+        # Nobody is woken before the scout's pace, or served calls would make a storm of refused ones.
+        await asyncio.sleep(min(jitter * min(ceiling, pace), until - now))
+        with contextlib.suppress(asyncio.TimeoutError):
+            await asyncio.wait_for(woken.wait(), min(now + jitter * ceiling, until) - time.monotonic())
+
+    def served(self) -> None:
+        if self._last:
+            self._last = 0.0
+            self._wake()
+
+    def leave(self, call: object) -> None:
+        """The call has ended. If it was the scout, the next one that waits takes its place."""
+        if self._scout is call:
+            self._scout = None
+            self._wake()
+
+    def _wake(self) -> None:
+        self._woken.set()
+        self._woken = asyncio.Event()

@@ -1,0 +1,250 @@
+"""The blocking client: that of riftkv.aio, on an event loop in a thread of its own.
+
+Any number of threads may share one client. A process that is forked must connect again.
+"""
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import contextlib
+import functools
+import os
+import threading
+import weakref
+from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Coroutine, Iterable, Iterator, Mapping, Sequence, TypeVar
+
+from riftkv import _txn, aio
+from riftkv._errors import Failure, NotDone, Unknown
+from riftkv._nodes import closing
+from riftkv._values import Changes, Data, Item, Level, Range, Retry
+
+if TYPE_CHECKING:
+    from typing_extensions import Concatenate, ParamSpec
+    P = ParamSpec("P")
+
+T = TypeVar("T")
+CLOSE_PATIENCE = 1.0  # for open calls to get their outcome
+
+
+class _Loop:
+    def __init__(self) -> None:
+        self._loop = asyncio.new_event_loop()
+        self._process = os.getpid()
+        self._lock = threading.Lock()
+        self._is_closed = False
+        self._thread = threading.Thread(target=self._serve, name="riftkv", daemon=True)
+        self._thread.start()
+
+    def _serve(self) -> None:
+        self._loop.run_forever()
+        for patience in (CLOSE_PATIENCE, None):
+            if tasks := asyncio.all_tasks(self._loop):
+                self._loop.run_until_complete(asyncio.wait(tasks, timeout=patience))
+            for task in tasks:
+                task.cancel()
+        self._loop.close()
+
+    def run(self, work: Coroutine[Any, Any, T]) -> T:
+        with self._lock:
+            if refusal := self._refusal():
+                work.close()
+                raise refusal
+            future = asyncio.run_coroutine_threadsafe(work, self._loop)
+        try:
+            return future.result()
+        except concurrent.futures.CancelledError:
+            raise Unknown("disconnected", "the client was closed during the call") from None
+        finally:
+            with contextlib.suppress(RuntimeError):  # the loop has ended
+                future.cancel()  # after Ctrl-C
+
+    def _refusal(self) -> NotDone | None:
+        if self._is_closed:
+            return closing()
+        if os.getpid() != self._process:
+            return NotDone("invalid", "this client belongs to the process before the fork", "connect again")
+        if threading.current_thread() is self._thread:
+            return NotDone("in_callback", "a callback must not wait for its own client, whose thread it runs on")
+        return None
+
+    def post(self, work: Callable[[], object]) -> None:
+        with contextlib.suppress(RuntimeError):  # the loop has ended
+            self._loop.call_soon_threadsafe(work)
+
+    def close(self, first: Callable[[], object] = lambda: None) -> None:
+        if os.getpid() != self._process:
+            return
+        with self._lock:
+            was_closed, self._is_closed = self._is_closed, True
+        if not was_closed:
+            self.post(first)
+            self.post(self._loop.stop)
+
+
+def _blocking(method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]) -> Callable[Concatenate[Any, P], T]:
+    """The method of riftkv.aio, with its parameters and its text, for a class that has `_client` and `_aio`."""
+    @functools.wraps(method)
+    def wait(self: Any, /, *arguments: P.args, **options: P.kwargs) -> T:
+        result: T = self._client._loop.run(method(self._aio, *arguments, **options))
+        return result
+    return wait
+
+
+def connect(endpoints: str | Sequence[str], *, pinned: bool = False, deadline: float = 5.0, retry: Retry = Retry(),
+            read_own: bool = False) -> Client:
+    loop = _Loop()
+    try:
+        return Client(loop, loop.run(aio.connect(endpoints, pinned=pinned, deadline=deadline, retry=retry, read_own=read_own)))
+    except BaseException:
+        loop.close()
+        raise
+
+
+connect.__doc__ = aio.connect.__doc__
+
+
+class Client:
+    """Its connections close with close(), or when it and all that was made from it have gone away."""
+
+    def __init__(self, loop: _Loop, client: aio.Client) -> None:
+        self._loop = loop
+        self._aio = client
+        self._close = weakref.finalize(self, loop.close, client.close)
+        self._close.atexit = False  # its thread is a daemon
+
+    def keyspace(self, name: str) -> Keyspace:
+        """Asks no node. If there is no such keyspace, its calls raise NotDone."""
+        return Keyspace(self, self._aio.keyspace(name))
+
+    @property
+    def resends(self) -> int:
+        """Counts the copies that were sent in addition to the first one of each request."""
+        return self._aio.resends
+
+    def close(self) -> None:
+        """Open calls end as not done or unknown."""
+        self._close()
+
+    def __enter__(self) -> Client:
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self.close()
+
+
+class Keyspace:
+    """Keys have at most 4 KiB, values 1 MiB. help(riftkv.aio) explains the options of the calls."""
+
+    def __init__(self, client: Client, keyspace: aio.Keyspace) -> None:
+        self._client = client
+        self._aio = keyspace
+        self.name = keyspace.name
+
+    get = _blocking(aio.Keyspace.get)
+    multi_get = _blocking(aio.Keyspace.multi_get)
+    put = _blocking(aio.Keyspace.put)
+    delete = _blocking(aio.Keyspace.delete)
+    cas = _blocking(aio.Keyspace.cas)
+    put_if_absent = _blocking(aio.Keyspace.put_if_absent)
+    add = _blocking(aio.Keyspace.add)
+    delete_range = _blocking(aio.Keyspace.delete_range)
+    resolve = _blocking(aio.Keyspace.resolve)
+
+    @functools.wraps(aio.Keyspace.scan, assigned=["__doc__"])
+    def scan(self, keys: Data | Range, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
+             retry: Retry | None = None, keys_only: bool = False, page_keys: int = aio.PAGE_KEYS_MAX) -> Iterator[Item]:
+        pages = self._aio.scan_pages(keys, level=level, deadline=deadline, retry=retry, keys_only=keys_only,
+                                     page_keys=page_keys)
+        while page := self._client._loop.run(_next_page(pages)):
+            yield from page
+
+    @functools.wraps(aio.Keyspace.put_all, assigned=["__doc__"])
+    def put_all(self, pairs: Mapping[Any, Any] | Iterable[tuple[Data, Data]], *, ttl: float | None = None,
+                level: Level = Level.UNSPECIFIED, deadline: float | None = None, retry: Retry | None = None,
+                sure: bool = False, progress: Callable[[int], None] | None = None) -> int:
+        listed = aio.pairs_of(pairs)  # on this thread: they may come from a scan
+        return self._client._loop.run(self._aio.put_all(listed, ttl=ttl, level=level, deadline=deadline, retry=retry,
+                                                        sure=sure, progress=progress))
+
+    def txn(self) -> Txn:
+        """cp: begins to build a transaction. Nothing is sent before its commit()."""
+        return Txn(self._client, self._aio.txn())
+
+    @functools.wraps(aio.Keyspace.watch, assigned=["__doc__"])
+    def watch(self, keys: Data | Range, *, position: str = "", deadline: float | None = None) -> Watch:
+        return Watch(self._client, self._client._loop.run(self._aio.watch(keys, position=position, deadline=deadline)))
+
+    @functools.wraps(aio.Keyspace.lock, assigned=["__doc__"])
+    def lock(self, key: Data, *, holder: str | None = None, lease: float = 10.0, wait: float = 0.0) -> Lock:
+        return Lock(self._client, self._client._loop.run(self._aio.lock(key, holder=holder, lease=lease, wait=wait)))
+
+
+async def _next_page(pages: AsyncIterator[list[Item]]) -> list[Item]:
+    async for page in pages:
+        return page
+    return []
+
+
+class Txn(_txn.Builder):
+    def __init__(self, client: Client, txn: aio.Txn) -> None:
+        super().__init__(txn._keyspace)
+        self._draft = txn._draft
+        self._client = client
+        self._aio = txn
+
+    commit = _blocking(aio.Txn.commit)
+
+
+class Watch:
+    __doc__ = aio.Watch.__doc__
+
+    def __init__(self, client: Client, watch: aio.Watch) -> None:
+        self._client = client
+        self._aio = watch
+        self._close = weakref.finalize(self, client._loop.post, watch.close)
+
+    next = _blocking(aio.Watch.next)
+
+    @property
+    def position(self) -> str:
+        """That of the last Changes, or of the beginning."""
+        return self._aio.position
+
+    def close(self) -> None:
+        self._close()
+
+    def __iter__(self) -> Iterator[Changes]:
+        while True:
+            yield self.next()
+
+    def __enter__(self) -> Watch:
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self.close()
+
+
+class Lock:
+    __doc__ = aio.Lock.__doc__
+
+    def __init__(self, client: Client, lock: aio.Lock) -> None:
+        self._client = client
+        self._aio = lock
+        self.keyspace = lock.keyspace
+        self.key = lock.key
+        #: Grows from holder to holder.
+        self.fence = lock.fence
+
+    release = _blocking(aio.Lock.release)
+
+    @property
+    def is_lost(self) -> bool:
+        """True as soon as the lock is not certain to be held."""
+        return self._aio.is_lost
+
+    def __enter__(self) -> Lock:
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        with contextlib.suppress(Failure):  # then its lease ends it
+            self.release()

@@ -1,0 +1,253 @@
+"""Sends an operation until it has an outcome, and never so that it could take effect twice."""
+from __future__ import annotations
+
+import asyncio
+import collections
+import secrets
+import time
+from dataclasses import dataclass
+from typing import Callable, TypeVar
+
+from riftkv._back_off import BackOff
+from riftkv._errors import ConditionFailed, Failure, NotDone, Unknown
+from riftkv._history import History
+from riftkv._nodes import MESSAGE_BYTES_MAX, Nodes, closing, refusal
+from riftkv._read_own import ReadOwn
+from riftkv._values import Item, Receipt, Retry
+from riftkv.v1 import admin_pb2 as admin
+from riftkv.v1 import kv_pb2 as kv
+
+T = TypeVar("T")
+
+# The longest that a request may take. Nodes keep the answer to a write for twice as long at least,
+# so within this time it is safe to send it again.
+BUDGET_MAX = 60.0
+ATTEMPT_TIMEOUT = 1.0  # then an operation that is safe to repeat is sent to another node too
+SLOW_LINE_BYTES_PER_SECOND = 125_000
+REFUSAL_TIME = 0.05  # with less time left, one more copy would only make a known outcome unknown
+READS = {"get", "multi_get", "scan"}
+FINAL = {"invalid", "too_large", "unsupported", "unknown_keyspace", "compacted", "dedup_expired"}
+ELSEWHERE = {"level_unreachable", "disk_full", "clock_skewed", "token_not_met"}  # another ap owner may serve
+ABSENT = {"unreachable", "disconnected", "not_ready", "timeout"}
+
+
+@dataclass
+class _Lane:
+    """A client id with one write at a time. So the client needs to know no key's partition."""
+
+    high: int
+    low: int
+    sequence: int = 0
+
+    def next(self) -> kv.OpId:
+        self.sequence += 1
+        return kv.OpId(client_high=self.high, client_low=self.low, sequence=self.sequence, floor=self.sequence, first=True)
+
+
+def _is_conclusive(reply: kv.Reply) -> bool:
+    """Whether the reply settles the outcome of a write, whatever has become of its other copies."""
+    was_applied = reply.receipt.index > 0 and reply.code in ("invalid", "too_large")
+    is_recorded = reply.receipt.duplicate or reply.code in ("condition_failed", "refused") or was_applied
+    return reply.outcome == kv.OUTCOME_DONE or (reply.outcome == kv.OUTCOME_NOT_DONE and is_recorded)
+
+
+def failure_of(reply: kv.Reply, key: bytes = b"") -> Failure:
+    if reply.outcome != kv.OUTCOME_NOT_DONE:
+        return Unknown(reply.code, reply.why, reply.hint)
+    if reply.code != "condition_failed":
+        return NotDone(reply.code, reply.why, reply.hint)
+    failure = ConditionFailed(reply.code, reply.why, reply.hint)
+    # A repeated answer may lack the value, if that was too large to be kept.
+    has_value = not reply.receipt.duplicate or bool(reply.value)
+    failure.current = [Item._of(key, reply, Receipt._of(reply.receipt), has_value)] if key else []
+    return failure
+
+
+class _Attempts:
+    """The copies of one operation, and what their answers prove."""
+
+    def __init__(self, caller: Caller, keyspace: admin.Keyspace, operation: kv.Operation, retry: Retry) -> None:
+        self._caller = caller
+        self._nodes = caller.nodes
+        self._keyspace = keyspace
+        self._operation = operation
+        self._retry = retry
+        self._is_read = operation.WhichOneof("verb") in READS
+        self._is_repeatable = self._is_read or keyspace.mode == admin.MODE_CP
+        self._open: dict[asyncio.Task[kv.Reply], str] = {}  # unanswered copies, and their addresses
+        self._sent = 0
+        self._unable: set[str] = set()
+        self._doubt: kv.Reply | None = None  # the last answer that left the outcome open
+        self._refusal: kv.Reply | None = None
+
+    async def run(self, until: float) -> kv.Reply:
+        back_off = self._caller.back_offs[self._keyspace.name]
+        address = self._nodes.favourite(self._keyspace.name)
+        try:
+            while self._may_send(until):
+                self._send(address, until)
+                if (last := await self._take(address, min(until, time.monotonic() + self._patience()))) is not None:
+                    return last
+                if not self._unable and not self._open and self._may_send(until):
+                    await back_off.wait(self, self._sent, self._retry, until - 2 * REFUSAL_TIME)
+                address = self._next_after(address)
+            while self._open:
+                if (last := await self._take(None, None)) is not None:
+                    return last
+            return self._verdict(refusal("not_ready", "the deadline had passed before anything was sent"))
+        finally:
+            back_off.leave(self)
+            for task in self._open:
+                task.cancel()
+
+    def _may_send(self, until: float) -> bool:
+        is_used_up = 0 < self._retry.attempts_max <= self._sent or (self._open and not self._is_repeatable)
+        needed = REFUSAL_TIME if self._sent else 0
+        return not is_used_up and not self._nodes.is_closed and until - time.monotonic() > needed
+
+    def _patience(self) -> float:
+        rounds = (self._sent - 1) // len(self._nodes.addresses()) if len(self._open) > 1 else 0
+        return ATTEMPT_TIMEOUT * (1 + min(rounds, 3)) + self._operation.ByteSize() / SLOW_LINE_BYTES_PER_SECOND
+
+    def _next_after(self, address: str) -> str:
+        """The next node that has no copy yet and has not said that it cannot serve; else just the next."""
+        passed = self._unable.union(self._open.values())
+        candidate = address
+        for _ in self._nodes.addresses():
+            candidate = self._nodes.after(candidate)
+            if candidate not in passed:
+                return candidate
+        return self._nodes.after(address)
+
+    def _send(self, address: str, until: float) -> None:
+        self._caller.resends += self._sent > 0
+        self._sent += 1
+        self._operation.map_epoch = self._nodes.map.epoch
+        sending = self._nodes.send(address, self._operation, until - time.monotonic())
+        self._open[asyncio.ensure_future(sending)] = address
+
+    async def _take(self, asked: str | None, until: float | None) -> kv.Reply | None:
+        """Waits for the next answer. Returns the result of the operation, if that ends it."""
+        timeout = None if until is None else until - time.monotonic()
+        ended, _ = await asyncio.wait(self._open, timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
+        if not ended:
+            self._nodes.avoid(self._keyspace.name, asked or "")
+            return None
+        task = ended.pop()
+        last = self._judge(self._open.pop(task), task.result())
+        if last is None and self._open and asked is not None:
+            await asyncio.wait(self._open, timeout=self._retry.back_off_min + REFUSAL_TIME)
+            return await self._take(None, time.monotonic()) if any(task.done() for task in self._open) else None
+        return last
+
+    def _judge(self, address: str, reply: kv.Reply) -> kv.Reply | None:
+        self._nodes.learn(self._keyspace, address, reply)
+        if _is_conclusive(reply):
+            if reply.receipt.read_path != kv.READ_PATH_LOCAL:
+                self._caller.back_offs[self._keyspace.name].served()
+            return reply
+        if reply.code in ABSENT:
+            self._nodes.avoid(self._keyspace.name, address)
+        if reply.outcome != kv.OUTCOME_NOT_DONE:
+            self._doubt = reply
+        elif reply.code != "unreachable" or self._refusal is None or self._refusal.code == "unreachable":
+            self._refusal = reply  # an answer of a node says more than a closed port
+        if reply.code in FINAL or (self._doubt and not self._is_repeatable):
+            return self._verdict(reply)
+        if reply.code in ELSEWHERE or (reply.code == "unreachable" and self._unable):
+            self._unable.add(address)
+            if self._keyspace.mode == admin.MODE_CP or self._unable.issuperset(self._nodes.addresses()):
+                return self._verdict(reply)
+        else:
+            self._unable.clear()
+        return None
+
+    def _verdict(self, otherwise: kv.Reply) -> kv.Reply:
+        """The refusal of one copy says nothing about the others."""
+        if self._is_read:
+            reply = self._refusal or self._doubt or otherwise
+            reply.outcome = kv.OUTCOME_NOT_DONE
+            return reply
+        if self._doubt is None and not self._open:
+            return self._refusal or otherwise
+        reply = self._doubt or refusal("timeout", "a copy is unanswered", kv.OUTCOME_UNKNOWN)
+        if self._refusal:
+            reply.why += f"; last refusal: {self._refusal.code}: {self._refusal.why}"
+        return reply
+
+
+class Caller:
+    def __init__(self, nodes: Nodes, deadline: float, retry: Retry, read_own: bool) -> None:
+        self.nodes = nodes
+        self.deadline = deadline
+        self.retry = retry
+        self.resends = 0
+        self.back_offs: dict[str, BackOff] = collections.defaultdict(BackOff)
+        self._idle_lanes: list[_Lane] = []
+        self._read_own = ReadOwn() if read_own else None
+        self._history = History(nodes)
+
+    def until(self, deadline: float | None) -> float:
+        return time.monotonic() + min(self.deadline if deadline is None else deadline, BUDGET_MAX)
+
+    async def call(self, operation: kv.Operation, make: Callable[[kv.Reply], T], deadline: float | None = None,
+                   retry: Retry | None = None, sure: bool = False) -> T:
+        """Returns what `make` takes from the reply. It raises the Failure of one that is not done."""
+        if self.nodes.is_closed:
+            raise closing()
+        if operation.ByteSize() > MESSAGE_BYTES_MAX // 2:
+            raise NotDone("too_large", f"the request has {operation.ByteSize()} bytes", "a value has at most 1 MiB")
+        begun = time.monotonic()
+        end = self.until(BUDGET_MAX if sure and deadline is None else deadline)
+        until = min(self.until(None), (begun + end) / 2) if sure else end
+        keyspace = await self.nodes.keyspace(operation.keyspace, until)
+        if sure and keyspace.mode != admin.MODE_CP:
+            raise NotDone("unsupported", f"{keyspace.name} is an ap keyspace: no node can tell that a write will never "
+                          "take effect", "repeat a write whose outcome is unknown, or use a cp keyspace")
+        has_id = keyspace.mode == admin.MODE_CP and operation.WhichOneof("verb") not in READS
+        lane = self._take_lane(operation) if has_id and not operation.request_id else None
+        if self._read_own:
+            self._read_own.demand(keyspace, operation)
+        with self._history.follow(operation) as record:
+            reply = await _Attempts(self, keyspace, operation, retry or self.retry).run(until)
+            if sure and reply.outcome == kv.OUTCOME_UNKNOWN:
+                reply = await self._settle(keyspace, operation, begun, end)
+            record(reply)
+        # A lane whose write is in doubt is not used again, so the nodes keep that answer.
+        if lane and reply.outcome in (kv.OUTCOME_DONE, kv.OUTCOME_NOT_DONE):
+            self._idle_lanes.append(lane)
+
+        def finish(last: kv.Reply) -> T:
+            if self._read_own:
+                self._read_own.note(keyspace, operation, last)
+            try:
+                return make(last)
+            except Unknown as unknown:
+                unknown._resolve = resolve if has_id else None
+                raise
+
+        async def resolve(within: float | None) -> T:
+            return finish(await self._settle(keyspace, operation, begun, self.until(within)))
+
+        return finish(reply)
+
+    def _take_lane(self, operation: kv.Operation) -> _Lane:
+        lane = self._idle_lanes.pop() if self._idle_lanes else _Lane(secrets.randbits(64) | 1, secrets.randbits(64))
+        operation.op.CopyFrom(lane.next())
+        return lane
+
+    async def _settle(self, keyspace: admin.Keyspace, write: kv.Operation, begun: float, until: float) -> kv.Reply:
+        """Asks what has become of a write that ended unknown."""
+        reply = refusal("dedup_expired", "the write is too old to be sent again without a risk")
+        if not write.request_id:
+            question = kv.Operation(keyspace=write.keyspace, key=write.key, partition=write.partition, op=write.op,
+                                    resolve=kv.ResolveOperation())
+            question.op.first = False
+            reply = await _Attempts(self, keyspace, question, Retry()).run(until)
+        # The partition has never heard of this lane, so it cannot tell. Another copy of the write can.
+        safe_until = min(until, begun + BUDGET_MAX)
+        if reply.code == "dedup_expired" and time.monotonic() < safe_until:
+            reply = await _Attempts(self, keyspace, write, Retry()).run(safe_until)
+        if not _is_conclusive(reply):
+            reply.outcome = kv.OUTCOME_UNKNOWN
+        return reply

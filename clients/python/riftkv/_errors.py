@@ -1,0 +1,53 @@
+"""The two outcomes beside done, as exceptions."""
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Awaitable, Callable
+
+if TYPE_CHECKING:
+    from riftkv._values import Item
+
+
+class Failure(Exception):
+    """A call was not done, or its outcome is unknown. docs/reference/README.md explains each code."""
+
+    outcome: str
+
+    def __init__(self, code: str, why: str, hint: str = "") -> None:
+        super().__init__(code, why, hint)
+        self.code = code
+        self.why = why
+        self.hint = hint
+        #: put_all: by their index, the pairs that are not known to be written.
+        self.unwritten: dict[int, Failure] = {}
+
+    def __str__(self) -> str:
+        return f"{self.outcome} ({self.code}): {self.why}" + (f"; {self.hint}" if self.hint else "")
+
+
+class NotDone(Failure):
+    """The call had no effect, and never will."""
+
+    outcome = "not_done"
+
+
+class ConditionFailed(NotDone):
+    """A comparison of cas(), of a transaction or of a lock did not hold. Nothing was written."""
+
+    def __init__(self, code: str, why: str, hint: str = "") -> None:
+        super().__init__(code, why, hint)
+        #: The compared keys as they were found. Empty if they were too many or too large.
+        self.current: list[Item] = []
+
+
+class Unknown(Failure):
+    """The write may have taken effect, now or later. In a cp keyspace, Keyspace.resolve() can tell."""
+
+    outcome = "unknown"
+    _resolve: Callable[[float | None], Awaitable[Any]] | None = None
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), self.args  # only its own client can resolve it
+
+
+class NoValue(LookupError):
+    """The program has asked a result for something that it does not have."""

@@ -1,0 +1,234 @@
+"""The connections of one client, its cluster map, and the choice of a node.
+
+Any node serves any request, so the choice only saves a hop. This module uses gRPC's threads and not
+grpc.aio, which allows one event loop in a process.
+"""
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import re
+import threading
+import time
+from typing import Any, Callable, Sequence
+
+import grpc
+
+from riftkv._errors import NotDone
+from riftkv.v1 import admin_pb2 as admin
+from riftkv.v1 import kv_pb2 as kv
+
+MESSAGE_BYTES_MAX = 6 * 2**20
+CHANNEL_OPTIONS = [
+    ("grpc.max_receive_message_length", MESSAGE_BYTES_MAX),
+    ("grpc.initial_reconnect_backoff_ms", 100),
+    ("grpc.min_reconnect_backoff_ms", 3000),  # despite its name, the time limit of one attempt
+    ("grpc.max_reconnect_backoff_ms", 500),
+    ("grpc.dns_min_time_between_resolutions_ms", 500),
+    ("grpc.keepalive_time_ms", 10_000),
+    ("grpc.use_local_subchannel_pool", 1),
+    ("grpc.enable_http_proxy", 0),
+]
+MAP_PATIENCE = 0.7  # for one node; then the next is asked
+MAP_RETRY = 0.05
+AVOIDED_FOR = 30.0  # as a shortcut to the leader, after it has failed
+ADDRESS = re.compile(r"(\[[0-9A-Fa-f:.]+(%\w+)?\]|[^\s:/\[\]]+):(?P<port>[0-9]{1,5})|(dns|ipv4|ipv6|unix):.+")
+
+
+def check_endpoint(text: str) -> None:
+    match = ADDRESS.fullmatch(text)
+    if not match or int(match["port"] or 0) > 65535:
+        raise NotDone("invalid", f"'{text}' is no address of a node",
+                      "write host:port, such as 127.0.0.1:7001 or [::1]:7001")
+
+
+def refusal(code: str, why: str, outcome: kv.Outcome = kv.OUTCOME_NOT_DONE) -> kv.Reply:
+    return kv.Reply(code=code, outcome=outcome, why=why)
+
+
+def closing() -> NotDone:
+    return NotDone("not_ready", "the client is closed")
+
+
+def reply_of(address: str, error: Any) -> kv.Reply:
+    """What an error of gRPC says about a request. Only one proves that nothing was sent."""
+    status, details = error.code(), error.details() or ""
+    if status == grpc.StatusCode.UNAVAILABLE and re.match("failed to connect|DNS resolution failed|errors resolving", details):
+        cause = ("no such host" if not details.startswith("failed") else
+                 "no connection: nothing listens on this port" if "refused" in details else "no connection")
+        return refusal("unreachable", f"{address}: {cause}")
+    if status == grpc.StatusCode.UNIMPLEMENTED:
+        return refusal("not_ready", f"{address}: this is not the port for clients of a node")
+    if status == grpc.StatusCode.DEADLINE_EXCEEDED:
+        return refusal("timeout", f"{address}: no answer in time", kv.OUTCOME_UNKNOWN)
+    return refusal("disconnected", f"{address}: {details}", kv.OUTCOME_UNKNOWN)
+
+
+def _tell(loop: asyncio.AbstractEventLoop, callback: Callable[..., object], *arguments: object) -> None:
+    with contextlib.suppress(RuntimeError):  # the loop is closed, so nobody waits
+        loop.call_soon_threadsafe(callback, *arguments)
+
+
+class Stream:
+    """The answers of one watch at one node. Its thread reads one answer ahead, and no further."""
+
+    def __init__(self, address: str, call: Any) -> None:
+        self.address = address
+        self._call = call
+        self._replies: asyncio.Queue[kv.Reply] = asyncio.Queue()
+        self._room = threading.Semaphore(1)
+        threading.Thread(target=self._read, args=(asyncio.get_running_loop(),), name="riftkv-watch", daemon=True).start()
+
+    def _read(self, loop: asyncio.AbstractEventLoop) -> None:
+        try:
+            for response in self._call:
+                _tell(loop, self._replies.put_nowait, response.reply)
+                self._room.acquire()
+            last = refusal("disconnected", f"{self.address}: the watch has ended")
+        except grpc.RpcError as error:
+            last = reply_of(self.address, error)
+        _tell(loop, self._replies.put_nowait, last)
+
+    async def next(self) -> kv.Reply:
+        reply = await self._replies.get()
+        self._room.release()
+        return reply
+
+    def close(self) -> None:
+        self._call.cancel()
+        self._room.release(2)
+
+
+class Nodes:
+    def __init__(self, endpoints: Sequence[str], pinned: bool) -> None:
+        self._endpoints = list(endpoints)
+        self.is_pinned = pinned
+        self._channels: dict[str, Any] = {}
+        self._favourites: dict[str, str] = {}  # by keyspace
+        self._avoided_until: dict[str, float] = {}  # by address
+        self._last_heard = endpoints[0]
+        self._refresh: asyncio.Task[None] | None = None
+        self.map = admin.Catalog()
+        self.is_closed = False
+
+    def addresses(self) -> list[str]:
+        members = [] if self.is_pinned else [member.client_address for member in self.map.members]
+        return list(dict.fromkeys(self._endpoints + [address for address in members if address]))
+
+    def favourite(self, keyspace: str) -> str:
+        return self._favourites.get(keyspace, self._last_heard)
+
+    def after(self, address: str) -> str:
+        known = self.addresses()
+        return known[(known.index(address) + 1) % len(known)] if address in known else known[0]
+
+    def avoid(self, keyspace: str, address: str) -> None:
+        self._avoided_until[address] = time.monotonic() + AVOIDED_FOR
+        if self.favourite(keyspace) == address:
+            self._favourites[keyspace] = self.after(address)
+
+    def learn(self, keyspace: admin.Keyspace, address: str, reply: kv.Reply) -> None:
+        """Prefers the node that has served a request, or the leader if there is only one."""
+        if reply.outcome == kv.OUTCOME_DONE:
+            self._last_heard = address
+            self._favourites[keyspace.name] = self._leader(keyspace, reply.receipt) or address
+        if reply.receipt.map_epoch > self.map.epoch and (self._refresh is None or self._refresh.done()):
+            self._refresh = asyncio.ensure_future(self._try_fetch_map())
+
+    def _leader(self, keyspace: admin.Keyspace, receipt: kv.Receipt) -> str | None:
+        if self.is_pinned or len(keyspace.partitions) > 1 or receipt.served_by != receipt.leader:
+            return None
+        address = next((member.client_address for member in self.map.members if member.node == receipt.leader), "")
+        # Other nodes may reach a leader that this client does not.
+        return address if self._avoided_until.get(address, 0) < time.monotonic() else None
+
+    async def _try_fetch_map(self) -> None:
+        with contextlib.suppress(NotDone):
+            await self.fetch_map(time.monotonic() + 2 * MAP_PATIENCE)
+
+    async def keyspace(self, name: str, until: float) -> admin.Keyspace:
+        """Fetches a fresh map if the known one lacks the keyspace: another client may have created it."""
+        for is_fresh in (False, True):
+            if is_fresh:
+                await self.fetch_map(until)
+            for keyspace in self.map.keyspaces:
+                if keyspace.name == name:
+                    return keyspace
+        raise NotDone("unknown_keyspace", f"there is no keyspace '{name}'", "`rift keyspace list` shows them")
+
+    async def fetch_map(self, until: float) -> None:
+        errors: dict[str, kv.Reply] = {}
+        address, patience = self._last_heard, MAP_PATIENCE
+        while (left := until - time.monotonic()) > 0:
+            if address in errors:
+                await asyncio.sleep(min(MAP_RETRY, left))
+            try:
+                call = self._channel(address).unary_unary("/riftkv.v1.AdminService/Catalog", *_coders(admin.CatalogResponse))
+                fetched = (await _ended(call.future(admin.CatalogRequest(), timeout=min(patience, left)))).catalog
+                why_not = self._why_not(fetched)
+                if not why_not:
+                    self.map = fetched if fetched.epoch >= self.map.epoch else self.map
+                    self._last_heard = address
+                    return
+                errors[address] = refusal("not_ready", f"{address}: {why_not}")
+            except grpc.RpcError as error:
+                reply = reply_of(address, error)
+                if reply.code == "timeout":
+                    patience *= 2 ** (1 / len(self.addresses()))  # the nodes may be far away
+                if reply.code != "timeout" or address not in errors:
+                    errors[address] = reply
+            address = self.after(address)
+        has_answered = any(reply.code == "not_ready" or ": not_ready: " in reply.why for reply in errors.values())
+        why = "; ".join(reply.why for reply in errors.values()) or "no node was asked in time"
+        raise NotDone("not_ready" if has_answered else "unreachable", why)
+
+    def _why_not(self, fetched: admin.Catalog) -> str:
+        if not fetched.members:
+            return "the cluster is not founded yet"
+        is_other = self.map.members and fetched.cluster != self.map.cluster
+        return "a node of another cluster answers at this address" if is_other else ""
+
+    async def send(self, address: str, operation: kv.Operation, timeout: float) -> kv.Reply:
+        """One copy of a request. An error of gRPC is returned as a reply too."""
+        if self.is_closed:
+            return refusal(closing().code, closing().why)
+        call = self._channel(address).unary_unary("/riftkv.v1.KvService/Execute", *_coders(kv.ExecuteResponse))
+        try:
+            reply: kv.Reply = (await _ended(call.future(kv.ExecuteRequest(operation=operation), timeout=timeout))).reply
+        except grpc.RpcError as error:
+            return reply_of(address, error)
+        return reply
+
+    def watch(self, address: str, operation: kv.Operation) -> Stream:
+        call = self._channel(address).unary_stream("/riftkv.v1.KvService/Watch", *_coders(kv.ExecuteResponse))
+        return Stream(address, call(kv.ExecuteRequest(operation=operation)))
+
+    def _channel(self, address: str) -> Any:
+        if self.is_closed:
+            raise closing()
+        if address not in self._channels:
+            self._channels[address] = grpc.insecure_channel(address, CHANNEL_OPTIONS)
+        return self._channels[address]
+
+    def close(self) -> None:
+        self.is_closed = True
+        if self._refresh:
+            self._refresh.cancel()
+        for channel in self._channels.values():
+            channel.close()
+
+
+def _coders(response: Any) -> tuple[Callable[[Any], bytes], Callable[[bytes], Any]]:
+    return lambda request: request.SerializeToString(), response.FromString
+
+
+async def _ended(call: Any) -> Any:
+    """Waits for a future of gRPC. If the waiting task is cancelled, so is the call."""
+    has_ended = asyncio.Event()
+    loop = asyncio.get_running_loop()
+    call.add_done_callback(lambda _: _tell(loop, has_ended.set))
+    try:
+        await has_ended.wait()
+        return call.result()
+    finally:
+        call.cancel()

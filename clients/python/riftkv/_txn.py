@@ -1,0 +1,117 @@
+"""Builds transactions, and reads their answers. The blocking client and that for asyncio share it."""
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Protocol, TypeVar
+
+from riftkv._caller import failure_of
+from riftkv._errors import ConditionFailed, NotDone
+from riftkv._values import Committed, Data, Item, Receipt, Version, to_bytes, to_ms
+from riftkv.v1 import kv_pb2 as kv
+
+if TYPE_CHECKING:
+    Self = TypeVar("Self", bound="Builder")
+
+OPERATIONS_MAX = 128
+BYTES_MAX = 2**20
+STEP_OVERHEAD_BYTES = 64  # as nodes count them
+
+
+class Fence(Protocol):
+    @property
+    def keyspace(self) -> str: ...
+
+    @property
+    def key(self) -> bytes: ...
+
+    @property
+    def fence(self) -> int: ...
+
+
+def unchanged(seen: Item) -> kv.Condition:
+    if not isinstance(seen, Item):
+        raise TypeError(f"pass the Item that a read has returned, not a {type(seen).__name__}")
+    return kv.Condition(version=seen.version.revision) if seen.found else kv.Condition(absent=kv.Absent())
+
+
+class Builder:
+    """If all conditions hold, all steps run as one change. If not, commit() raises ConditionFailed.
+
+    All keys must belong to one partition; keys with the same {tag} do. At most 128 conditions and steps.
+    """
+
+    def __init__(self, keyspace: str) -> None:
+        self._keyspace = keyspace
+        self._draft = kv.TxnOperation()
+
+    def _compare(self: Self, key: Data, condition: kv.Condition) -> Self:
+        self._draft.compares.append(kv.Compare(key=to_bytes(key), condition=condition))
+        return self
+
+    def _step(self: Self, step: kv.Step) -> Self:
+        self._draft.then_steps.append(step)
+        return self
+
+    def if_unchanged(self: Self, seen: Item) -> Self:
+        """The key has not been written since `seen` was read. If it was absent, it still is."""
+        condition = unchanged(seen)
+        return self._compare(seen.key, condition)
+
+    def if_version(self: Self, key: Data, version: Version) -> Self:
+        if not isinstance(version, Version):
+            raise TypeError(f"pass the Version of an item or a write, not a {type(version).__name__}")
+        return self._compare(key, kv.Condition(version=version.revision))
+
+    def if_equals(self: Self, key: Data, value: Data) -> Self:
+        return self._compare(key, kv.Condition(value=to_bytes(value)))
+
+    def if_absent(self: Self, key: Data) -> Self:
+        return self._compare(key, kv.Condition(absent=kv.Absent()))
+
+    def if_exists(self: Self, key: Data) -> Self:
+        return self._compare(key, kv.Condition(exists=kv.Exists()))
+
+    def if_held(self: Self, lock: Fence) -> Self:
+        if lock.keyspace != self._keyspace:
+            raise NotDone("invalid", f"the lock is of another keyspace: {lock.keyspace}")
+        return self._compare(lock.key, kv.Condition(created=lock.fence))
+
+    def get(self: Self, key: Data) -> Self:
+        return self._step(kv.Step(key=to_bytes(key), get=kv.GetOperation()))
+
+    def put(self: Self, key: Data, value: Data, *, ttl: float | None = None) -> Self:
+        return self._step(kv.Step(key=to_bytes(key), put=kv.PutOperation(value=to_bytes(value), ttl_ms=to_ms(ttl))))
+
+    def add(self: Self, key: Data, amount: int, *, ttl: float | None = None) -> Self:
+        return self._step(kv.Step(key=to_bytes(key), increment=kv.IncrementOperation(delta=amount, ttl_ms=to_ms(ttl))))
+
+    def delete(self: Self, key: Data) -> Self:
+        return self._step(kv.Step(key=to_bytes(key), delete=kv.DeleteOperation()))
+
+
+def operation_of(draft: kv.TxnOperation) -> kv.Operation:
+    """Asks for the compared keys in case a condition fails, if the transaction has room for that."""
+    keys = [compare.key for compare in draft.compares]
+    operation = kv.Operation(key=next(iter(keys + [step.key for step in draft.then_steps]), b""), txn=draft)
+    count = 2 * len(keys) + len(draft.then_steps)
+    if count <= OPERATIONS_MAX and draft.ByteSize() + sum(map(len, keys)) + count * STEP_OVERHEAD_BYTES <= BYTES_MAX:
+        operation.txn.else_steps.extend(kv.Step(key=key, get=kv.GetOperation()) for key in keys)
+    return operation
+
+
+def committed(txn: kv.TxnOperation, reply: kv.Reply) -> Committed:
+    # Without a get of its own, only the gets of the compared keys can have read too much. They run
+    # when a condition has failed.
+    reads = any(step.HasField("get") for step in txn.then_steps)
+    read_too_much = reply.code == "too_large" and reply.receipt.index > 0 and not reads
+    if reply.outcome != kv.OUTCOME_DONE and not read_too_much:
+        raise failure_of(reply)
+    receipt = Receipt._of(reply.receipt)
+    if not reply.results.succeeded:
+        failure = ConditionFailed("condition_failed", "the condition did not hold")
+        failure.current = [Item._of(item.key, item, receipt) for item in reply.results.items]
+        raise failure
+    # The answer to a put does not repeat its value, and that to a delete says whether the key had one.
+    for step, item in zip(txn.then_steps, reply.results.items):
+        item.found = item.found and not step.HasField("delete")
+        item.value = step.put.value if step.HasField("put") else item.value
+    return Committed(tuple(Item._of(item.key, item, receipt) for item in reply.results.items), receipt)

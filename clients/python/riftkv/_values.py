@@ -1,0 +1,201 @@
+"""The values that calls take and return."""
+from __future__ import annotations
+
+import enum
+import math
+import re
+from dataclasses import dataclass, field
+from typing import Literal, TypeVar, Union
+
+from riftkv._errors import NoValue
+from riftkv.v1 import kv_pb2 as kv
+
+Data = Union[str, bytes]  # text is stored as UTF-8
+T = TypeVar("T")
+
+
+def to_bytes(data: Data) -> bytes:
+    if isinstance(data, str):
+        return data.encode()
+    if isinstance(data, (bytes, bytearray, memoryview)):
+        return bytes(data)
+    raise TypeError(f"keys and values are str or bytes, not {type(data).__name__}")
+
+
+def to_ms(ttl: float | None) -> int:
+    """A time to live as the nodes take it, where 0 means for ever."""
+    if ttl is None:
+        return 0
+    if not 0 < ttl < math.inf:
+        raise ValueError(f"a time to live is a number of seconds above 0, or None, not {ttl}")
+    return min(math.ceil(ttl * 1000), 2**63)
+
+
+class Level(enum.IntEnum):
+    """How many copies must confirm a read or write."""
+
+    UNSPECIFIED = 0  # as the keyspace says
+    ONE = 1
+    MAJORITY = 2
+    ALL = 3
+    ANY = 4  # writes in ap keyspaces: one durable copy, even on a node that does not own the key
+
+
+@dataclass(frozen=True)
+class Retry:
+    """How a call is sent again. Whatever this says, a write takes effect at most once."""
+
+    attempts_max: int = 0  # the first one included; 0: until the deadline
+    back_off_min: float = 0.01  # doubles up to the maximum, and is shortened at random
+    back_off_max: float = 1.0
+
+
+@dataclass(frozen=True)
+class Version:
+    """Names the write that a value comes from. Pass it on as it is."""
+
+    revision: int = 0  # cp: grows with every change of the key
+    _stamp: tuple[int, ...] = field(default=(), repr=False)  # ap
+
+    @staticmethod
+    def _of(message: kv.Version) -> Version:
+        stamp = message.hlc, message.dot_node, message.dot_incarnation, message.dot_sequence
+        return Version(message.modify_revision, stamp if message.hlc else ())
+
+
+@dataclass(frozen=True)
+class Receipt:
+    """The evidence for an answer. Nodes are named by their numbers: 3 is n3, and 0 is none."""
+
+    asked: Level
+    reached: Level
+    acknowledged_by: tuple[int, ...]
+    served_by: int
+    leader: int
+    staleness_bound: float | None  # of a read, where it is proved
+    hints_left: int  # ap: owners that have yet to get the write
+    superseded: bool  # ap: a newer write had won already
+    duplicate: bool  # cp: the answer to an earlier copy of the write
+    degraded: bool  # less stands behind it than was asked for
+
+    @staticmethod
+    def _of(message: kv.Receipt) -> Receipt:
+        bound = message.staleness_bound_ns / 1e9 if message.HasField("staleness_bound_ns") else None
+        return Receipt(Level(message.asked), Level(message.reached), tuple(message.acknowledged_by), message.served_by,
+                       message.leader, bound, message.hints_left, message.superseded, message.duplicate,
+                       message.degraded)
+
+
+@dataclass(frozen=True)
+class Item:
+    """A key as a read has found it. It is true if the key was found."""
+
+    key: bytes
+    found: bool
+    _value: bytes | None
+    version: Version
+    receipt: Receipt = field(repr=False, compare=False)
+
+    @staticmethod
+    def _of(key: bytes, message: kv.Item | kv.Reply, receipt: Receipt, has_value: bool = True) -> Item:
+        value = message.value if message.found and has_value else None
+        return Item(key, message.found, value, Version._of(message.version), receipt)
+
+    def __bool__(self) -> bool:
+        return self.found
+
+    @property
+    def value(self) -> bytes:
+        """Raises NoValue if the key was absent, or if only keys were read."""
+        if not self.found:
+            raise NoValue(f"the key {self.key!r} is absent; ask `found` first, or use value_or()")
+        if self._value is None:
+            raise NoValue(f"the value of {self.key!r} was not read; get the key")
+        return self._value
+
+    def value_or(self, absent: T) -> bytes | T:
+        return self.value if self.found else absent
+
+    @property
+    def text(self) -> str:
+        return self.value.decode()
+
+    @property
+    def number(self) -> int:
+        """The value as add() reads it: a decimal number, and 0 if the key is absent."""
+        digits = self.value_or(b"0")
+        if not re.fullmatch(rb"-?[0-9]+", digits):
+            raise NoValue(f"the key {self.key!r} holds no decimal number; use `value`")
+        return int(digits)
+
+
+@dataclass(frozen=True)
+class Written:
+    version: Version
+    receipt: Receipt
+
+
+@dataclass(frozen=True)
+class Deleted:
+    _existed: bool | None
+    receipt: Receipt
+
+    @property
+    def existed(self) -> bool:
+        """cp: whether the key had a value. An ap keyspace cannot tell: there this raises NoValue."""
+        if self._existed is None:
+            raise NoValue("an ap keyspace does not tell whether a deleted key had a value; get it before")
+        return self._existed
+
+
+@dataclass(frozen=True)
+class Committed:
+    _steps: tuple[Item, ...]
+    receipt: Receipt
+
+    def step(self, index: int) -> Item:
+        """The key of a step as that step has left it; they count from 0, without the conditions."""
+        if not self._steps:
+            raise NoValue("the transaction is done, but its answer has no steps; get the keys")
+        return self._steps[index]
+
+
+@dataclass(frozen=True)
+class Change:
+    kind: Literal["put", "deleted", "expired"]
+    item: Item  # the key after the change
+
+
+@dataclass(frozen=True)
+class Changes:
+    """Keep `position` with what the program has made of the events, and watch from it after a restart."""
+
+    events: list[Change]
+    position: str
+
+
+@dataclass(frozen=True)
+class Range:
+    """Keys in the order of their bytes. Make one with the functions below."""
+
+    _first: bytes
+    _end: bytes  # empty: the end of the keyspace
+    _kind: Literal["all", "part", "key"] = "part"
+
+    @staticmethod
+    def all() -> Range:
+        return Range(b"", b"", "all")
+
+    @staticmethod
+    def prefix(prefix: Data) -> Range:
+        stem = to_bytes(prefix).rstrip(b"\xff")
+        return Range(to_bytes(prefix), stem and stem[:-1] + bytes([stem[-1] + 1]))
+
+    @staticmethod
+    def between(first: Data, end: Data | None) -> Range:
+        """`end` is not included. None is the end of the keyspace."""
+        return Range(to_bytes(first), b"" if end is None else to_bytes(end) or b"\0")
+
+    @staticmethod
+    def key(key: Data) -> Range:
+        return Range(to_bytes(key), to_bytes(key) + b"\0", "key")

@@ -1,0 +1,139 @@
+"""A watch for asyncio. A node joins the partitions; this side moves on to another node if that one fails."""
+from __future__ import annotations
+
+import asyncio
+import math
+import random
+import time
+from typing import AsyncIterator, Literal
+
+from riftkv._errors import NotDone
+from riftkv._nodes import Nodes, Stream, closing, refusal
+from riftkv._values import Change, Changes, Item, Range, Receipt, Version
+from riftkv.v1 import kv_pb2 as kv
+
+SILENCE_MAX = 5.0  # nodes report progress every two seconds
+BACK_OFF_MIN = 0.02
+BACK_OFF_MAX = 0.5
+FINAL = {"invalid", "too_large", "unsupported", "compacted", "unknown_keyspace"}
+KINDS: dict[int, Literal["put", "deleted", "expired"]] = {
+    kv.EVENT_KIND_PUT: "put", kv.EVENT_KIND_DELETE: "deleted", kv.EVENT_KIND_EXPIRED: "expired"}
+
+
+def _changes(reply: kv.Reply) -> list[Change]:
+    receipt = Receipt._of(reply.receipt)
+
+    def item(event: kv.Event) -> Item:
+        is_put = event.kind == kv.EVENT_KIND_PUT
+        return Item(event.key, is_put, event.value if is_put else None, Version._of(event.version), receipt)
+
+    return [Change(KINDS[event.kind], item(event)) for event in reply.results.events if event.kind in KINDS]
+
+
+class Watch:
+    """The changes of a range, without a gap or a repetition, whichever nodes fail.
+
+    The changes of one key are in order; those of different partitions have none. A loop over the watch
+    gives Changes. One call of next() at a time.
+    """
+
+    def __init__(self, nodes: Nodes, keyspace: str, keys: Range, position: str) -> None:
+        self._nodes = nodes
+        self._keyspace = keyspace
+        self._keys = keys
+        self._address = nodes.favourite(keyspace)
+        self._stream: Stream | None = None
+        self._reading: asyncio.Task[kv.Reply] | None = None  # outlives a next() whose wait has ended
+        self._failures = 0  # in a row
+        self._last_failure = "no answer"
+        self._ended: NotDone | None = None
+        #: That of the last Changes, or of the beginning.
+        self.position = position
+
+    async def _begin(self, until: float) -> None:
+        try:
+            while not self.position:
+                if await self._reply(until) is None:
+                    raise NotDone("timeout", f"the watch has not begun in time: {self._last_failure}")
+        except BaseException:
+            self.close()
+            raise
+
+    async def next(self, wait: float = math.inf) -> Changes:
+        """Returns what has changed, as soon as there is something; without events after `wait`.
+
+        NotDone ends the watch. `compacted` means that the history is gone: read the state again, and
+        watch from now.
+        """
+        until = time.monotonic() + wait
+        while (reply := await self._reply(until)) is not None:
+            if reply.results.events:
+                return Changes(_changes(reply), self.position)
+        return Changes([], self.position)
+
+    async def _reply(self, until: float) -> kv.Reply | None:
+        if self._ended:
+            raise self._ended
+        self._reading = reading = self._reading or asyncio.ensure_future(self._read())
+        await asyncio.wait([reading], timeout=None if until == math.inf else until - time.monotonic())
+        if self._ended:
+            raise self._ended
+        if not reading.done():
+            return None
+        if self._reading is not reading:
+            raise NotDone("invalid", "another call of next() waits for this watch")
+        self._reading = None
+        reply = reading.result()
+        if reply.outcome != kv.OUTCOME_DONE:
+            self._end(NotDone(reply.code, reply.why, reply.hint))
+            return await self._reply(until)
+        self.position = reply.results.next_key.decode()
+        return reply
+
+    async def _read(self) -> kv.Reply:
+        """Returns the next answer, or the refusal that ends the watch."""
+        while not self._nodes.is_closed:
+            self._stream = self._stream or self._nodes.watch(self._address, self._operation())
+            try:
+                # A large answer on a slow line looks like silence, so the patience grows.
+                rounds = self._failures // len(self._nodes.addresses())
+                reply = await asyncio.wait_for(self._stream.next(), SILENCE_MAX * (1 + min(rounds, 3)))
+            except asyncio.TimeoutError:
+                reply = refusal("timeout", f"{self._address}: no answer in time")
+            if reply.outcome == kv.OUTCOME_DONE and not reply.results.next_key:
+                return refusal("unsupported", f"{self._address}: this node is too old to tell the position of a watch")
+            if reply.outcome == kv.OUTCOME_DONE or reply.code in FINAL:
+                self._failures = 0
+                return reply
+            self._stream.close()
+            self._stream = None
+            self._address = self._nodes.after(self._address)
+            self._failures += 1
+            self._last_failure = reply.why
+            await asyncio.sleep(random.uniform(0.5, 1) * min(BACK_OFF_MIN * 2 ** min(self._failures, 8), BACK_OFF_MAX))
+        return refusal(closing().code, closing().why)
+
+    def _operation(self) -> kv.Operation:
+        is_range = self._keys._kind != "key"
+        watch = kv.WatchOperation(range=is_range, end=self._keys._end if is_range else b"", cursor=self.position.encode())
+        return kv.Operation(keyspace=self._keyspace, key=self._keys._first, map_epoch=self._nodes.map.epoch, watch=watch)
+
+    def _end(self, why: NotDone) -> None:
+        self._ended = self._ended or why
+        if self._reading:
+            self._reading.cancel()
+        if self._stream:
+            self._stream.close()
+
+    def close(self) -> None:
+        self._end(NotDone("not_ready", "the watch was closed"))
+
+    async def __aiter__(self) -> AsyncIterator[Changes]:
+        while True:
+            yield await self.next()
+
+    async def __aenter__(self) -> Watch:
+        return self
+
+    async def __aexit__(self, *error: object) -> None:
+        self.close()

@@ -1,0 +1,291 @@
+"""The client for asyncio. A client belongs to the event loop that has connected it.
+
+    async with await riftkv.aio.connect("127.0.0.1:7001") as client:
+        await client.keyspace("bank").put("acct:1", "100")
+
+The options of the calls:
+    level       how many copies must confirm it
+    deadline    in seconds, a minute at most; None: that of the client
+    retry       None: that of the client
+    ttl         the key is deleted after so many seconds
+    sure        cp: if the outcome is unknown after the client's deadline, or after half of this call's,
+                ask the cluster for it until the call's deadline. That is a minute unless it is set
+    request_id  cp: writes with the same id and key take effect once, even from another process, and all
+                get the answer of the first. An id is remembered for an hour, and two minutes at least
+
+If a task is cancelled while it writes, the outcome of that write is unknown.
+"""
+from __future__ import annotations
+
+import re
+import time
+from typing import Any, AsyncIterator, Callable, Iterable, Mapping, Sequence, TypeVar
+
+from riftkv import _txn
+from riftkv._caller import Caller, failure_of
+from riftkv._errors import Failure, NotDone, Unknown
+from riftkv._load import load
+from riftkv._lock import Lock
+from riftkv._nodes import Nodes, check_endpoint
+from riftkv._values import Committed, Data, Deleted, Item, Level, Range, Receipt, Retry, Version, Written, to_bytes, to_ms
+from riftkv._watch import Watch
+from riftkv.v1 import kv_pb2 as kv
+
+__all__ = ["Client", "Keyspace", "Lock", "Txn", "Watch", "connect"]
+
+T = TypeVar("T")
+PAGE_KEYS_MAX = 1000
+
+
+async def connect(endpoints: str | Sequence[str], *, pinned: bool = False, deadline: float = 5.0,
+                  retry: Retry = Retry(), read_own: bool = False) -> Client:
+    """Returns when a node has answered. Else NotDone says what was wrong with each endpoint.
+
+    endpoints  any nodes as "host:port", in a list or with commas between; the client finds the others
+    pinned     talk to the only endpoint, whichever node leads or owns a key; for experiments with a split
+    deadline   of connecting, and of calls that set none
+    read_own   get() returns nothing older than this client has seen of the key, for the 4,096 used last
+    """
+    addresses = re.findall(r"[^\s,]+", endpoints) if isinstance(endpoints, str) else list(endpoints)
+    for address in addresses:
+        check_endpoint(address)
+    if not addresses or (pinned and len(addresses) > 1):
+        raise NotDone("invalid", "a pinned client has exactly one endpoint" if addresses else "no endpoint to connect to")
+    nodes = Nodes(addresses, pinned)
+    try:
+        await nodes.fetch_map(time.monotonic() + deadline)
+        return Client(Caller(nodes, deadline, retry, read_own))
+    except BaseException:
+        nodes.close()
+        raise
+
+
+class Client:
+    def __init__(self, caller: Caller) -> None:
+        self._caller = caller
+
+    def keyspace(self, name: str) -> Keyspace:
+        """Asks no node. If there is no such keyspace, its calls raise NotDone."""
+        return Keyspace(self._caller, name)
+
+    @property
+    def resends(self) -> int:
+        """Counts the copies that were sent in addition to the first one of each request."""
+        return self._caller.resends
+
+    def close(self) -> None:
+        """Open calls end as not done or unknown."""
+        self._caller.nodes.close()
+
+    async def __aenter__(self) -> Client:
+        return self
+
+    async def __aexit__(self, *error: object) -> None:
+        self.close()
+
+
+def _if_done(key: bytes, make: Callable[[kv.Reply, Receipt], T]) -> Callable[[kv.Reply], T]:
+    def checked(reply: kv.Reply) -> T:
+        if reply.outcome != kv.OUTCOME_DONE:
+            raise failure_of(reply, key)
+        return make(reply, Receipt._of(reply.receipt))
+    return checked
+
+
+def _written(reply: kv.Reply, receipt: Receipt) -> Written:
+    return Written(Version._of(reply.version), receipt)
+
+
+def _to_range(keys: Data | Range) -> Range:
+    return keys if isinstance(keys, Range) else Range.prefix(keys)
+
+
+def pairs_of(pairs: Mapping[Any, Any] | Iterable[tuple[Data, Data]]) -> list[tuple[bytes, bytes]]:
+    return [(to_bytes(key), to_bytes(value)) for key, value in (pairs.items() if isinstance(pairs, Mapping) else pairs)]
+
+
+class Keyspace:
+    """Keys have at most 4 KiB, values 1 MiB. Both are bytes, or text that is stored as UTF-8."""
+
+    def __init__(self, caller: Caller, name: str) -> None:
+        self._caller = caller
+        self.name = name
+
+    def _operation(self, key: Data, level: Level, request_id: str = "", **verb: Any) -> kv.Operation:
+        if not isinstance(level, Level):
+            raise TypeError(f"a level is one of riftkv.Level, such as Level.MAJORITY, not {level!r}")
+        return kv.Operation(keyspace=self.name, key=to_bytes(key), level="LEVEL_" + level.name, request_id=request_id, **verb)
+
+    async def get(self, key: Data, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
+                  retry: Retry | None = None) -> Item:
+        """A read of an absent key is done too: its item is not `found`."""
+        operation = self._operation(key, level, get=kv.GetOperation())
+        make = _if_done(b"", lambda reply, receipt: Item._of(operation.key, reply, receipt))
+        return await self._caller.call(operation, make, deadline, retry)
+
+    async def multi_get(self, keys: Iterable[Data], *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
+                        retry: Retry | None = None) -> list[Item]:
+        """One item for each key, in their order; 1,024 keys and 1 MiB at most.
+
+        cp: the keys of a partition are read at one moment.
+        """
+        if isinstance(keys, (str, bytes)):
+            raise TypeError("pass a list of keys")
+        asked = [to_bytes(key) for key in keys]
+        if not asked:
+            return []
+        operation = self._operation(asked[0], level, multi_get=kv.MultiGetOperation(keys=asked))
+        make = _if_done(b"", lambda reply, receipt: [Item._of(item.key, item, receipt) for item in reply.results.items])
+        return await self._caller.call(operation, make, deadline, retry)
+
+    async def scan_pages(self, keys: Data | Range, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
+                         retry: Retry | None = None, keys_only: bool = False,
+                         page_keys: int = PAGE_KEYS_MAX) -> AsyncIterator[list[Item]]:
+        """As scan(), a page at a time. No page is empty."""
+        wanted = _to_range(keys)
+        scan = kv.ScanOperation(end=wanted._end, keys_max=min(page_keys, PAGE_KEYS_MAX), keys_only=keys_only)
+        while True:
+            operation = self._operation(wanted._first, level, scan=scan)
+            page, receipt = await self._caller.call(
+                operation, _if_done(b"", lambda reply, receipt: (reply.results, receipt)), deadline, retry)
+            if page.items:
+                yield [Item._of(item.key, item, receipt, not keys_only) for item in page.items]
+            if not page.next_key:
+                return
+            scan.cursor = page.next_key
+
+    async def scan(self, keys: Data | Range, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
+                   retry: Retry | None = None, keys_only: bool = False,
+                   page_keys: int = PAGE_KEYS_MAX) -> AsyncIterator[Item]:
+        """The keys of a range, or those with a prefix. cp: in their order. ap: in that of their hashes.
+
+        The deadline is for each page. The pages together are no snapshot.
+        """
+        async for page in self.scan_pages(keys, level=level, deadline=deadline, retry=retry, keys_only=keys_only,
+                                          page_keys=page_keys):
+            for item in page:
+                yield item
+
+    async def put(self, key: Data, value: Data, *, ttl: float | None = None, level: Level = Level.UNSPECIFIED,
+                  deadline: float | None = None, retry: Retry | None = None, sure: bool = False,
+                  request_id: str = "") -> Written:
+        """Sets the value of a key."""
+        operation = self._operation(key, level, request_id, put=kv.PutOperation(value=to_bytes(value), ttl_ms=to_ms(ttl)))
+        return await self._caller.call(operation, _if_done(operation.key, _written), deadline, retry, sure)
+
+    async def delete(self, key: Data, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
+                     retry: Retry | None = None, sure: bool = False, request_id: str = "") -> Deleted:
+        """Deletes a key. That is done for an absent one too."""
+        operation = self._operation(key, level, request_id, delete=kv.DeleteOperation())
+        make = _if_done(operation.key, lambda reply, receipt: Deleted(reply.found if reply.receipt.index else None, receipt))
+        return await self._caller.call(operation, make, deadline, retry, sure)
+
+    async def put_all(self, pairs: Mapping[Any, Any] | Iterable[tuple[Data, Data]], *, ttl: float | None = None,
+                      level: Level = Level.UNSPECIFIED, deadline: float | None = None, retry: Retry | None = None,
+                      sure: bool = False, progress: Callable[[int], None] | None = None) -> int:
+        """Puts each pair by itself, in no order and with the deadline for each. Returns their number.
+
+        Raises NotDone if none was written, and Unknown if some may be; `unwritten` lists the others.
+        `progress` gets the number of pairs that have an answer. Without it, a terminal shows that number.
+        """
+        listed = pairs_of(pairs)
+        await self._caller.nodes.keyspace(self.name, self._caller.until(deadline))
+        return await load(listed, lambda key, value: self.put(
+            key, value, ttl=ttl, level=level, deadline=deadline, retry=retry, sure=sure), progress)
+
+    async def cas(self, seen: Item, value: Data, *, ttl: float | None = None, level: Level = Level.UNSPECIFIED,
+                  deadline: float | None = None, retry: Retry | None = None, sure: bool = False,
+                  request_id: str = "") -> Written:
+        """cp: writes the key of `seen`. Raises ConditionFailed if it has changed since that was read."""
+        cas = kv.CompareAndSetOperation(condition=_txn.unchanged(seen), value=to_bytes(value), ttl_ms=to_ms(ttl))
+        operation = self._operation(seen.key, level, request_id, compare_and_set=cas)
+        return await self._caller.call(operation, _if_done(operation.key, _written), deadline, retry, sure)
+
+    async def put_if_absent(self, key: Data, value: Data, *, ttl: float | None = None, level: Level = Level.UNSPECIFIED,
+                            deadline: float | None = None, retry: Retry | None = None, sure: bool = False,
+                            request_id: str = "") -> Written:
+        """cp: raises ConditionFailed if the key has a value."""
+        absent = Item._of(to_bytes(key), kv.Item(), Receipt._of(kv.Receipt()))
+        return await self.cas(absent, value, ttl=ttl, level=level, deadline=deadline, retry=retry, sure=sure,
+                              request_id=request_id)
+
+    async def add(self, key: Data, amount: int, *, ttl: float | None = None, level: Level = Level.UNSPECIFIED,
+                  deadline: float | None = None, retry: Retry | None = None, sure: bool = False,
+                  request_id: str = "") -> int:
+        """cp: adds to a decimal number, and returns the sum. An absent key counts as 0."""
+        operation = self._operation(key, level, request_id, increment=kv.IncrementOperation(delta=amount, ttl_ms=to_ms(ttl)))
+        return await self._caller.call(operation, _if_done(operation.key, lambda reply, _: int(reply.value)), deadline,
+                                       retry, sure)
+
+    def txn(self) -> Txn:
+        """cp: begins to build a transaction. Nothing is sent before its commit()."""
+        return Txn(self)
+
+    async def delete_range(self, keys: Range, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
+                           retry: Retry | None = None) -> int:
+        """cp: returns how many keys were deleted.
+
+        It is not atomic: if it ends halfway, it raises Unknown, and can be repeated. Only Range.all()
+        deletes everything, not an empty prefix.
+        """
+        if not isinstance(keys, Range):
+            raise TypeError("pass a Range, such as Range.prefix('cart:')")
+        if keys == Range.prefix(""):
+            raise NotDone("invalid", "an empty prefix would delete every key", "say Range.all() if that is meant")
+        end = time.monotonic() + (self._caller.deadline if deadline is None else deadline)
+        deleted = 0
+        try:
+            for partition in (await self._caller.nodes.keyspace(self.name, end)).partitions:
+                first: bytes | None = keys._first
+                while first is not None:
+                    operation = self._operation(first, level, delete_range=kv.DeleteRangeOperation(end=keys._end))
+                    operation.partition = partition.id
+                    reply = await self._caller.call(operation, _if_done(b"", lambda reply, _: reply),
+                                                    end - time.monotonic(), retry)
+                    deleted += reply.results.deleted
+                    # A repeated answer may lack next_key. Then the step is done once more.
+                    first = reply.results.next_key or (first if reply.receipt.duplicate else None)
+        except Failure as failure:
+            if isinstance(failure, NotDone) and not deleted:
+                raise
+            raise Unknown("timeout", f"not all of the range: {failure.code}: {failure.why}", "repeat it") from None
+        return deleted
+
+    async def watch(self, keys: Data | Range, *, position: str = "", deadline: float | None = None) -> Watch:
+        """cp: watches a range, or the keys with a prefix, from now or from the position of an earlier watch.
+
+        When this returns, the watch has begun: it tells every later change.
+        """
+        until = self._caller.until(deadline)
+        await self._caller.nodes.keyspace(self.name, until)
+        watch = Watch(self._caller.nodes, self.name, _to_range(keys), position.strip())
+        await watch._begin(until)
+        return watch
+
+    async def lock(self, key: Data, *, holder: str | None = None, lease: float = 10.0, wait: float = 0.0) -> Lock:
+        """cp: takes a lock. If another holder still has it after `wait`, ConditionFailed names that one."""
+        lock = Lock(self._caller, self.name, to_bytes(key), holder, lease)
+        await lock._take(wait)
+        return lock
+
+    async def resolve(self, unknown: Unknown, *, deadline: float | None = None) -> Any:
+        """cp: asks what has become of a write. Returns or raises what the write would have.
+
+        After NotDone, no late copy can take effect. It raises Unknown again while no leader answers.
+        """
+        if unknown._resolve is None:
+            raise Unknown(unknown.code, unknown.why, "only a single write to a cp keyspace can be resolved")
+        return await unknown._resolve(deadline)
+
+
+class Txn(_txn.Builder):
+    def __init__(self, keyspace: Keyspace) -> None:
+        super().__init__(keyspace.name)
+        self._owner = keyspace
+
+    async def commit(self, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None, retry: Retry | None = None,
+                     sure: bool = False, request_id: str = "") -> Committed:
+        """Raises ConditionFailed, as cas() does, if a condition does not hold."""
+        built = _txn.operation_of(self._draft)
+        operation = self._owner._operation(built.key, level, request_id, txn=built.txn)
+        return await self._owner._caller.call(operation, lambda reply: _txn.committed(built.txn, reply), deadline, retry, sure)

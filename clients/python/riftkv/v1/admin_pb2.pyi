@@ -1,0 +1,568 @@
+from riftkv.v1 import kv_pb2 as _kv_pb2
+from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
+from google.protobuf import descriptor as _descriptor
+from google.protobuf import message as _message
+from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+
+DESCRIPTOR: _descriptor.FileDescriptor
+DURABILITY_FSYNC: Durability
+DURABILITY_NONE: Durability
+DURABILITY_UNSPECIFIED: Durability
+DURABILITY_WAL: Durability
+MEMBER_STATE_ACTIVE: MemberState
+MEMBER_STATE_LEAVING: MemberState
+MEMBER_STATE_LOST: MemberState
+MODE_AP: Mode
+MODE_CP: Mode
+MODE_UNSPECIFIED: Mode
+
+class AlterKeyspaceRequest(_message.Message):
+    __slots__ = ["copies", "name", "read", "write"]
+    COPIES_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    READ_FIELD_NUMBER: _ClassVar[int]
+    WRITE_FIELD_NUMBER: _ClassVar[int]
+    copies: int
+    name: str
+    read: _kv_pb2.Level
+    write: _kv_pb2.Level
+    def __init__(self, name: _Optional[str] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., copies: _Optional[int] = ...) -> None: ...
+
+class AlterKeyspaceResponse(_message.Message):
+    __slots__ = ["catalog"]
+    CATALOG_FIELD_NUMBER: _ClassVar[int]
+    catalog: Catalog
+    def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ...) -> None: ...
+
+class Catalog(_message.Message):
+    __slots__ = ["allow_teaching", "cluster", "epoch", "keyspaces", "members", "next_era", "next_keyspace", "next_partition"]
+    ALLOW_TEACHING_FIELD_NUMBER: _ClassVar[int]
+    CLUSTER_FIELD_NUMBER: _ClassVar[int]
+    EPOCH_FIELD_NUMBER: _ClassVar[int]
+    KEYSPACES_FIELD_NUMBER: _ClassVar[int]
+    MEMBERS_FIELD_NUMBER: _ClassVar[int]
+    NEXT_ERA_FIELD_NUMBER: _ClassVar[int]
+    NEXT_KEYSPACE_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PARTITION_FIELD_NUMBER: _ClassVar[int]
+    allow_teaching: bool
+    cluster: Uuid
+    epoch: int
+    keyspaces: _containers.RepeatedCompositeFieldContainer[Keyspace]
+    members: _containers.RepeatedCompositeFieldContainer[Member]
+    next_era: int
+    next_keyspace: int
+    next_partition: int
+    def __init__(self, cluster: _Optional[_Union[Uuid, _Mapping]] = ..., epoch: _Optional[int] = ..., members: _Optional[_Iterable[_Union[Member, _Mapping]]] = ..., keyspaces: _Optional[_Iterable[_Union[Keyspace, _Mapping]]] = ..., next_keyspace: _Optional[int] = ..., next_partition: _Optional[int] = ..., allow_teaching: bool = ..., next_era: _Optional[int] = ...) -> None: ...
+
+class CatalogRequest(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class CatalogResponse(_message.Message):
+    __slots__ = ["catalog", "map_age_ms"]
+    CATALOG_FIELD_NUMBER: _ClassVar[int]
+    MAP_AGE_MS_FIELD_NUMBER: _ClassVar[int]
+    catalog: Catalog
+    map_age_ms: int
+    def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ..., map_age_ms: _Optional[int] = ...) -> None: ...
+
+class ChangeMembersRequest(_message.Message):
+    __slots__ = ["change"]
+    CHANGE_FIELD_NUMBER: _ClassVar[int]
+    change: MemberChange
+    def __init__(self, change: _Optional[_Union[MemberChange, _Mapping]] = ...) -> None: ...
+
+class ChangeMembersResponse(_message.Message):
+    __slots__ = ["catalog"]
+    CATALOG_FIELD_NUMBER: _ClassVar[int]
+    catalog: Catalog
+    def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ...) -> None: ...
+
+class ClockSkew(_message.Message):
+    __slots__ = ["ahead_ms", "of"]
+    AHEAD_MS_FIELD_NUMBER: _ClassVar[int]
+    OF_FIELD_NUMBER: _ClassVar[int]
+    ahead_ms: int
+    of: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, ahead_ms: _Optional[int] = ..., of: _Optional[_Iterable[int]] = ...) -> None: ...
+
+class ConcurrentLoss(_message.Message):
+    __slots__ = ["key", "loser", "partition", "seen_at_ms", "seen_by", "winner"]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    LOSER_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    SEEN_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    SEEN_BY_FIELD_NUMBER: _ClassVar[int]
+    WINNER_FIELD_NUMBER: _ClassVar[int]
+    key: bytes
+    loser: KeptVersion
+    partition: int
+    seen_at_ms: int
+    seen_by: int
+    winner: KeptVersion
+    def __init__(self, partition: _Optional[int] = ..., key: _Optional[bytes] = ..., seen_at_ms: _Optional[int] = ..., seen_by: _Optional[int] = ..., loser: _Optional[_Union[KeptVersion, _Mapping]] = ..., winner: _Optional[_Union[KeptVersion, _Mapping]] = ...) -> None: ...
+
+class ConflictsRequest(_message.Message):
+    __slots__ = ["cursor", "keyspace", "losses_max"]
+    CURSOR_FIELD_NUMBER: _ClassVar[int]
+    KEYSPACE_FIELD_NUMBER: _ClassVar[int]
+    LOSSES_MAX_FIELD_NUMBER: _ClassVar[int]
+    cursor: bytes
+    keyspace: str
+    losses_max: int
+    def __init__(self, keyspace: _Optional[str] = ..., cursor: _Optional[bytes] = ..., losses_max: _Optional[int] = ...) -> None: ...
+
+class ConflictsResponse(_message.Message):
+    __slots__ = ["losses", "next"]
+    LOSSES_FIELD_NUMBER: _ClassVar[int]
+    NEXT_FIELD_NUMBER: _ClassVar[int]
+    losses: _containers.RepeatedCompositeFieldContainer[ConcurrentLoss]
+    next: bytes
+    def __init__(self, losses: _Optional[_Iterable[_Union[ConcurrentLoss, _Mapping]]] = ..., next: _Optional[bytes] = ...) -> None: ...
+
+class CreateKeyspaceRequest(_message.Message):
+    __slots__ = ["atomic", "copies", "durability", "mode", "name", "partitions", "read", "sloppy", "wall_clock", "write"]
+    ATOMIC_FIELD_NUMBER: _ClassVar[int]
+    COPIES_FIELD_NUMBER: _ClassVar[int]
+    DURABILITY_FIELD_NUMBER: _ClassVar[int]
+    MODE_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    READ_FIELD_NUMBER: _ClassVar[int]
+    SLOPPY_FIELD_NUMBER: _ClassVar[int]
+    WALL_CLOCK_FIELD_NUMBER: _ClassVar[int]
+    WRITE_FIELD_NUMBER: _ClassVar[int]
+    atomic: bool
+    copies: int
+    durability: Durability
+    mode: Mode
+    name: str
+    partitions: int
+    read: _kv_pb2.Level
+    sloppy: bool
+    wall_clock: bool
+    write: _kv_pb2.Level
+    def __init__(self, name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., partitions: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ...) -> None: ...
+
+class CreateKeyspaceResponse(_message.Message):
+    __slots__ = ["catalog"]
+    CATALOG_FIELD_NUMBER: _ClassVar[int]
+    catalog: Catalog
+    def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ...) -> None: ...
+
+class Disk(_message.Message):
+    __slots__ = ["free_bytes", "reserve_bytes"]
+    FREE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    RESERVE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    free_bytes: int
+    reserve_bytes: int
+    def __init__(self, free_bytes: _Optional[int] = ..., reserve_bytes: _Optional[int] = ...) -> None: ...
+
+class DropKeyspaceRequest(_message.Message):
+    __slots__ = ["name"]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    def __init__(self, name: _Optional[str] = ...) -> None: ...
+
+class DropKeyspaceResponse(_message.Message):
+    __slots__ = ["catalog"]
+    CATALOG_FIELD_NUMBER: _ClassVar[int]
+    catalog: Catalog
+    def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ...) -> None: ...
+
+class FoundRequest(_message.Message):
+    __slots__ = ["allow_teaching", "cluster", "members"]
+    ALLOW_TEACHING_FIELD_NUMBER: _ClassVar[int]
+    CLUSTER_FIELD_NUMBER: _ClassVar[int]
+    MEMBERS_FIELD_NUMBER: _ClassVar[int]
+    allow_teaching: bool
+    cluster: Uuid
+    members: _containers.RepeatedCompositeFieldContainer[Member]
+    def __init__(self, cluster: _Optional[_Union[Uuid, _Mapping]] = ..., members: _Optional[_Iterable[_Union[Member, _Mapping]]] = ..., allow_teaching: bool = ...) -> None: ...
+
+class FoundResponse(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class HintDebt(_message.Message):
+    __slots__ = ["bytes", "dirty_since_ms", "keys", "oldest_ms", "target"]
+    BYTES_FIELD_NUMBER: _ClassVar[int]
+    DIRTY_SINCE_MS_FIELD_NUMBER: _ClassVar[int]
+    KEYS_FIELD_NUMBER: _ClassVar[int]
+    OLDEST_MS_FIELD_NUMBER: _ClassVar[int]
+    TARGET_FIELD_NUMBER: _ClassVar[int]
+    bytes: int
+    dirty_since_ms: int
+    keys: int
+    oldest_ms: int
+    target: int
+    def __init__(self, target: _Optional[int] = ..., keys: _Optional[int] = ..., bytes: _Optional[int] = ..., oldest_ms: _Optional[int] = ..., dirty_since_ms: _Optional[int] = ...) -> None: ...
+
+class IdentityRequest(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class IdentityResponse(_message.Message):
+    __slots__ = ["client_address", "cluster", "disk", "incarnation", "node", "peer_address"]
+    CLIENT_ADDRESS_FIELD_NUMBER: _ClassVar[int]
+    CLUSTER_FIELD_NUMBER: _ClassVar[int]
+    DISK_FIELD_NUMBER: _ClassVar[int]
+    INCARNATION_FIELD_NUMBER: _ClassVar[int]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    PEER_ADDRESS_FIELD_NUMBER: _ClassVar[int]
+    client_address: str
+    cluster: Uuid
+    disk: Uuid
+    incarnation: int
+    node: int
+    peer_address: str
+    def __init__(self, node: _Optional[int] = ..., cluster: _Optional[_Union[Uuid, _Mapping]] = ..., disk: _Optional[_Union[Uuid, _Mapping]] = ..., incarnation: _Optional[int] = ..., client_address: _Optional[str] = ..., peer_address: _Optional[str] = ...) -> None: ...
+
+class InspectKeyRequest(_message.Message):
+    __slots__ = ["key", "keyspace"]
+    KEYSPACE_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    key: bytes
+    keyspace: str
+    def __init__(self, keyspace: _Optional[str] = ..., key: _Optional[bytes] = ...) -> None: ...
+
+class InspectKeyResponse(_message.Message):
+    __slots__ = ["applied", "deleted", "dirty", "expiry_ms", "found", "hinted", "leader", "owners", "partition", "pending", "role", "seen", "value_bytes", "value_hash", "version"]
+    APPLIED_FIELD_NUMBER: _ClassVar[int]
+    DELETED_FIELD_NUMBER: _ClassVar[int]
+    DIRTY_FIELD_NUMBER: _ClassVar[int]
+    EXPIRY_MS_FIELD_NUMBER: _ClassVar[int]
+    FOUND_FIELD_NUMBER: _ClassVar[int]
+    HINTED_FIELD_NUMBER: _ClassVar[int]
+    LEADER_FIELD_NUMBER: _ClassVar[int]
+    OWNERS_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    PENDING_FIELD_NUMBER: _ClassVar[int]
+    ROLE_FIELD_NUMBER: _ClassVar[int]
+    SEEN_FIELD_NUMBER: _ClassVar[int]
+    VALUE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    VALUE_HASH_FIELD_NUMBER: _ClassVar[int]
+    VERSION_FIELD_NUMBER: _ClassVar[int]
+    applied: int
+    deleted: bool
+    dirty: _containers.RepeatedScalarFieldContainer[int]
+    expiry_ms: int
+    found: bool
+    hinted: _containers.RepeatedScalarFieldContainer[int]
+    leader: int
+    owners: _containers.RepeatedScalarFieldContainer[int]
+    partition: int
+    pending: int
+    role: str
+    seen: _containers.RepeatedCompositeFieldContainer[Seen]
+    value_bytes: int
+    value_hash: int
+    version: _kv_pb2.Version
+    def __init__(self, partition: _Optional[int] = ..., owners: _Optional[_Iterable[int]] = ..., role: _Optional[str] = ..., leader: _Optional[int] = ..., applied: _Optional[int] = ..., pending: _Optional[int] = ..., found: bool = ..., version: _Optional[_Union[_kv_pb2.Version, _Mapping]] = ..., deleted: bool = ..., value_bytes: _Optional[int] = ..., value_hash: _Optional[int] = ..., expiry_ms: _Optional[int] = ..., seen: _Optional[_Iterable[_Union[Seen, _Mapping]]] = ..., hinted: _Optional[_Iterable[int]] = ..., dirty: _Optional[_Iterable[int]] = ...) -> None: ...
+
+class InspectRequest(_message.Message):
+    __slots__ = ["cursor", "keys_max", "keyspace"]
+    CURSOR_FIELD_NUMBER: _ClassVar[int]
+    KEYSPACE_FIELD_NUMBER: _ClassVar[int]
+    KEYS_MAX_FIELD_NUMBER: _ClassVar[int]
+    cursor: bytes
+    keys_max: int
+    keyspace: str
+    def __init__(self, keyspace: _Optional[str] = ..., cursor: _Optional[bytes] = ..., keys_max: _Optional[int] = ...) -> None: ...
+
+class InspectResponse(_message.Message):
+    __slots__ = ["keys", "next"]
+    KEYS_FIELD_NUMBER: _ClassVar[int]
+    NEXT_FIELD_NUMBER: _ClassVar[int]
+    keys: _containers.RepeatedCompositeFieldContainer[InspectedKey]
+    next: bytes
+    def __init__(self, keys: _Optional[_Iterable[_Union[InspectedKey, _Mapping]]] = ..., next: _Optional[bytes] = ...) -> None: ...
+
+class InspectedKey(_message.Message):
+    __slots__ = ["deleted", "key", "partition", "value_hash", "version"]
+    DELETED_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    VALUE_HASH_FIELD_NUMBER: _ClassVar[int]
+    VERSION_FIELD_NUMBER: _ClassVar[int]
+    deleted: bool
+    key: bytes
+    partition: int
+    value_hash: int
+    version: _kv_pb2.Version
+    def __init__(self, partition: _Optional[int] = ..., key: _Optional[bytes] = ..., version: _Optional[_Union[_kv_pb2.Version, _Mapping]] = ..., deleted: bool = ..., value_hash: _Optional[int] = ...) -> None: ...
+
+class JoinRequest(_message.Message):
+    __slots__ = ["catalog"]
+    CATALOG_FIELD_NUMBER: _ClassVar[int]
+    catalog: Catalog
+    def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ...) -> None: ...
+
+class JoinResponse(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class KeptVersion(_message.Message):
+    __slots__ = ["deleted", "omitted", "value", "version"]
+    DELETED_FIELD_NUMBER: _ClassVar[int]
+    OMITTED_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    VERSION_FIELD_NUMBER: _ClassVar[int]
+    deleted: bool
+    omitted: bool
+    value: bytes
+    version: _kv_pb2.Version
+    def __init__(self, version: _Optional[_Union[_kv_pb2.Version, _Mapping]] = ..., deleted: bool = ..., omitted: bool = ..., value: _Optional[bytes] = ...) -> None: ...
+
+class Keyspace(_message.Message):
+    __slots__ = ["atomic", "copies", "durability", "id", "mode", "name", "partitions", "read", "sloppy", "wall_clock", "write"]
+    ATOMIC_FIELD_NUMBER: _ClassVar[int]
+    COPIES_FIELD_NUMBER: _ClassVar[int]
+    DURABILITY_FIELD_NUMBER: _ClassVar[int]
+    ID_FIELD_NUMBER: _ClassVar[int]
+    MODE_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    READ_FIELD_NUMBER: _ClassVar[int]
+    SLOPPY_FIELD_NUMBER: _ClassVar[int]
+    WALL_CLOCK_FIELD_NUMBER: _ClassVar[int]
+    WRITE_FIELD_NUMBER: _ClassVar[int]
+    atomic: bool
+    copies: int
+    durability: Durability
+    id: int
+    mode: Mode
+    name: str
+    partitions: _containers.RepeatedCompositeFieldContainer[Partition]
+    read: _kv_pb2.Level
+    sloppy: bool
+    wall_clock: bool
+    write: _kv_pb2.Level
+    def __init__(self, id: _Optional[int] = ..., name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., partitions: _Optional[_Iterable[_Union[Partition, _Mapping]]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ...) -> None: ...
+
+class Member(_message.Message):
+    __slots__ = ["client_address", "disk", "first_partition", "node", "peer_address", "state"]
+    CLIENT_ADDRESS_FIELD_NUMBER: _ClassVar[int]
+    DISK_FIELD_NUMBER: _ClassVar[int]
+    FIRST_PARTITION_FIELD_NUMBER: _ClassVar[int]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    PEER_ADDRESS_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    client_address: str
+    disk: Uuid
+    first_partition: int
+    node: int
+    peer_address: str
+    state: MemberState
+    def __init__(self, node: _Optional[int] = ..., client_address: _Optional[str] = ..., peer_address: _Optional[str] = ..., disk: _Optional[_Union[Uuid, _Mapping]] = ..., state: _Optional[_Union[MemberState, str]] = ..., first_partition: _Optional[int] = ...) -> None: ...
+
+class MemberChange(_message.Message):
+    __slots__ = ["instead_of", "kind", "member", "node"]
+    class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    ADD: MemberChange.Kind
+    FORGET: MemberChange.Kind
+    INSTEAD_OF_FIELD_NUMBER: _ClassVar[int]
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    KIND_UNSPECIFIED: MemberChange.Kind
+    MEMBER_FIELD_NUMBER: _ClassVar[int]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    PROMOTE: MemberChange.Kind
+    REMOVE: MemberChange.Kind
+    REPLACE: MemberChange.Kind
+    instead_of: int
+    kind: MemberChange.Kind
+    member: Member
+    node: int
+    def __init__(self, kind: _Optional[_Union[MemberChange.Kind, str]] = ..., member: _Optional[_Union[Member, _Mapping]] = ..., node: _Optional[int] = ..., instead_of: _Optional[int] = ...) -> None: ...
+
+class Partition(_message.Message):
+    __slots__ = ["era", "evicted", "founders", "id", "owners", "refounded", "survivor"]
+    ERA_FIELD_NUMBER: _ClassVar[int]
+    EVICTED_FIELD_NUMBER: _ClassVar[int]
+    FOUNDERS_FIELD_NUMBER: _ClassVar[int]
+    ID_FIELD_NUMBER: _ClassVar[int]
+    OWNERS_FIELD_NUMBER: _ClassVar[int]
+    REFOUNDED_FIELD_NUMBER: _ClassVar[int]
+    SURVIVOR_FIELD_NUMBER: _ClassVar[int]
+    era: int
+    evicted: _containers.RepeatedScalarFieldContainer[int]
+    founders: _containers.RepeatedScalarFieldContainer[int]
+    id: int
+    owners: _containers.RepeatedScalarFieldContainer[int]
+    refounded: int
+    survivor: int
+    def __init__(self, id: _Optional[int] = ..., owners: _Optional[_Iterable[int]] = ..., founders: _Optional[_Iterable[int]] = ..., evicted: _Optional[_Iterable[int]] = ..., refounded: _Optional[int] = ..., survivor: _Optional[int] = ..., era: _Optional[int] = ...) -> None: ...
+
+class PeerProgress(_message.Message):
+    __slots__ = ["lives", "match", "node"]
+    LIVES_FIELD_NUMBER: _ClassVar[int]
+    MATCH_FIELD_NUMBER: _ClassVar[int]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    lives: bool
+    match: int
+    node: int
+    def __init__(self, node: _Optional[int] = ..., match: _Optional[int] = ..., lives: bool = ...) -> None: ...
+
+class RecoverRequest(_message.Message):
+    __slots__ = ["epoch", "lost", "survivors"]
+    class SurvivorsEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: int
+        value: int
+        def __init__(self, key: _Optional[int] = ..., value: _Optional[int] = ...) -> None: ...
+    EPOCH_FIELD_NUMBER: _ClassVar[int]
+    LOST_FIELD_NUMBER: _ClassVar[int]
+    SURVIVORS_FIELD_NUMBER: _ClassVar[int]
+    epoch: int
+    lost: _containers.RepeatedScalarFieldContainer[int]
+    survivors: _containers.ScalarMap[int, int]
+    def __init__(self, epoch: _Optional[int] = ..., lost: _Optional[_Iterable[int]] = ..., survivors: _Optional[_Mapping[int, int]] = ...) -> None: ...
+
+class RecoverResponse(_message.Message):
+    __slots__ = ["catalog"]
+    CATALOG_FIELD_NUMBER: _ClassVar[int]
+    catalog: Catalog
+    def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ...) -> None: ...
+
+class ReplicaStatus(_message.Message):
+    __slots__ = ["applied", "commit", "counters", "debts", "hints", "history", "last", "last_change", "leader", "learners", "mode", "name", "partition", "peers", "pending", "role", "settled", "term", "voters"]
+    class CountersEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: int
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[int] = ...) -> None: ...
+    APPLIED_FIELD_NUMBER: _ClassVar[int]
+    COMMIT_FIELD_NUMBER: _ClassVar[int]
+    COUNTERS_FIELD_NUMBER: _ClassVar[int]
+    DEBTS_FIELD_NUMBER: _ClassVar[int]
+    HINTS_FIELD_NUMBER: _ClassVar[int]
+    HISTORY_FIELD_NUMBER: _ClassVar[int]
+    LAST_CHANGE_FIELD_NUMBER: _ClassVar[int]
+    LAST_FIELD_NUMBER: _ClassVar[int]
+    LEADER_FIELD_NUMBER: _ClassVar[int]
+    LEARNERS_FIELD_NUMBER: _ClassVar[int]
+    MODE_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    PEERS_FIELD_NUMBER: _ClassVar[int]
+    PENDING_FIELD_NUMBER: _ClassVar[int]
+    ROLE_FIELD_NUMBER: _ClassVar[int]
+    SETTLED_FIELD_NUMBER: _ClassVar[int]
+    TERM_FIELD_NUMBER: _ClassVar[int]
+    VOTERS_FIELD_NUMBER: _ClassVar[int]
+    applied: int
+    commit: int
+    counters: _containers.ScalarMap[str, int]
+    debts: _containers.RepeatedCompositeFieldContainer[HintDebt]
+    hints: int
+    history: _containers.RepeatedCompositeFieldContainer[RoleEvent]
+    last: int
+    last_change: str
+    leader: int
+    learners: _containers.RepeatedScalarFieldContainer[int]
+    mode: Mode
+    name: str
+    partition: int
+    peers: _containers.RepeatedCompositeFieldContainer[PeerProgress]
+    pending: int
+    role: str
+    settled: bool
+    term: int
+    voters: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, partition: _Optional[int] = ..., mode: _Optional[_Union[Mode, str]] = ..., role: _Optional[str] = ..., leader: _Optional[int] = ..., term: _Optional[int] = ..., commit: _Optional[int] = ..., applied: _Optional[int] = ..., last: _Optional[int] = ..., pending: _Optional[int] = ..., hints: _Optional[int] = ..., last_change: _Optional[str] = ..., counters: _Optional[_Mapping[str, int]] = ..., name: _Optional[str] = ..., voters: _Optional[_Iterable[int]] = ..., learners: _Optional[_Iterable[int]] = ..., settled: bool = ..., peers: _Optional[_Iterable[_Union[PeerProgress, _Mapping]]] = ..., history: _Optional[_Iterable[_Union[RoleEvent, _Mapping]]] = ..., debts: _Optional[_Iterable[_Union[HintDebt, _Mapping]]] = ...) -> None: ...
+
+class RoleEvent(_message.Message):
+    __slots__ = ["leader", "reason", "role", "term", "wall_ms"]
+    LEADER_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    ROLE_FIELD_NUMBER: _ClassVar[int]
+    TERM_FIELD_NUMBER: _ClassVar[int]
+    WALL_MS_FIELD_NUMBER: _ClassVar[int]
+    leader: int
+    reason: str
+    role: str
+    term: int
+    wall_ms: int
+    def __init__(self, wall_ms: _Optional[int] = ..., role: _Optional[str] = ..., term: _Optional[int] = ..., leader: _Optional[int] = ..., reason: _Optional[str] = ...) -> None: ...
+
+class Seen(_message.Message):
+    __slots__ = ["incarnation", "node", "sequence"]
+    INCARNATION_FIELD_NUMBER: _ClassVar[int]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    SEQUENCE_FIELD_NUMBER: _ClassVar[int]
+    incarnation: int
+    node: int
+    sequence: int
+    def __init__(self, node: _Optional[int] = ..., incarnation: _Optional[int] = ..., sequence: _Optional[int] = ...) -> None: ...
+
+class StatusRequest(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class StatusResponse(_message.Message):
+    __slots__ = ["clock_skew", "counters", "disk", "epoch", "identity", "map_age_ms", "not_ready_because", "reachable", "reachable_age_ms", "ready", "replicas"]
+    class CountersEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: int
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[int] = ...) -> None: ...
+    CLOCK_SKEW_FIELD_NUMBER: _ClassVar[int]
+    COUNTERS_FIELD_NUMBER: _ClassVar[int]
+    DISK_FIELD_NUMBER: _ClassVar[int]
+    EPOCH_FIELD_NUMBER: _ClassVar[int]
+    IDENTITY_FIELD_NUMBER: _ClassVar[int]
+    MAP_AGE_MS_FIELD_NUMBER: _ClassVar[int]
+    NOT_READY_BECAUSE_FIELD_NUMBER: _ClassVar[int]
+    REACHABLE_AGE_MS_FIELD_NUMBER: _ClassVar[int]
+    REACHABLE_FIELD_NUMBER: _ClassVar[int]
+    READY_FIELD_NUMBER: _ClassVar[int]
+    REPLICAS_FIELD_NUMBER: _ClassVar[int]
+    clock_skew: ClockSkew
+    counters: _containers.ScalarMap[str, int]
+    disk: Disk
+    epoch: int
+    identity: IdentityResponse
+    map_age_ms: int
+    not_ready_because: str
+    reachable: _containers.RepeatedScalarFieldContainer[int]
+    reachable_age_ms: int
+    ready: bool
+    replicas: _containers.RepeatedCompositeFieldContainer[ReplicaStatus]
+    def __init__(self, identity: _Optional[_Union[IdentityResponse, _Mapping]] = ..., ready: bool = ..., not_ready_because: _Optional[str] = ..., epoch: _Optional[int] = ..., reachable: _Optional[_Iterable[int]] = ..., replicas: _Optional[_Iterable[_Union[ReplicaStatus, _Mapping]]] = ..., counters: _Optional[_Mapping[str, int]] = ..., clock_skew: _Optional[_Union[ClockSkew, _Mapping]] = ..., disk: _Optional[_Union[Disk, _Mapping]] = ..., map_age_ms: _Optional[int] = ..., reachable_age_ms: _Optional[int] = ...) -> None: ...
+
+class TransferRequest(_message.Message):
+    __slots__ = ["partition", "to"]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    TO_FIELD_NUMBER: _ClassVar[int]
+    partition: int
+    to: int
+    def __init__(self, partition: _Optional[int] = ..., to: _Optional[int] = ...) -> None: ...
+
+class TransferResponse(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class Uuid(_message.Message):
+    __slots__ = ["high", "low"]
+    HIGH_FIELD_NUMBER: _ClassVar[int]
+    LOW_FIELD_NUMBER: _ClassVar[int]
+    high: int
+    low: int
+    def __init__(self, high: _Optional[int] = ..., low: _Optional[int] = ...) -> None: ...
+
+class Mode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class Durability(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class MemberState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
