@@ -38,6 +38,7 @@ Model model_of(std::span<const Operation* const> operations) {
       case Kind::append:
         return Model::list;
       case Kind::increment:
+        if (op->outcome == Outcome::not_done && op->code == Code::invalid) break;  // no number
         return Model::counter;
       case Kind::buy:
         return Model::stock;

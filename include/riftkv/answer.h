@@ -26,7 +26,8 @@ class [[nodiscard]] Answer {
   const Error& error() const { return error_; }  // of an answer that is done: done, ok
   const Receipt& receipt() const { return receipt_; }
 
-  // The result. These throw Failure unless the answer is done.
+  // The result. These throw Failure unless the answer is done. Loop over `*call()`, which is a
+  // value, and not over a part of a temporary answer, which is gone by then.
   T& or_throw() & { return check(), *value_; }
   const T& or_throw() const& { return check(), *value_; }
   T or_throw() && { return check(), std::move(*value_); }
@@ -36,14 +37,16 @@ class [[nodiscard]] Answer {
   T* operator->() { return &or_throw(); }
   const T* operator->() const { return &or_throw(); }
 
-  // Asks the cluster what has become of a write to a cp keyspace whose outcome is unknown, and
-  // returns its answer. After `not_done`, no late copy can take effect. It stays unknown while no
-  // leader answers, and for good once the client has made 64 more writes to that partition. Any
-  // other answer is returned as it is. A deadline of 0 is that of the client.
+  // Asks the cluster what has become of a single write to a cp keyspace whose outcome is unknown,
+  // and returns its answer. After `not_done`, no late copy can take effect. Any other answer is
+  // returned as it is, at once. It may stay unknown for good (docs/clients.md), so do not ask in an
+  // endless loop. A deadline of 0 is that of the client.
   Answer resolve(Duration deadline = {}) const { return async_resolve(deadline).wait(); }
   Call<T> async_resolve(Duration deadline = {}) const {
-    if (std::optional<Call<T>> call = resolver_ ? resolver_(deadline) : std::nullopt) return std::move(*call);
-    return Call<T>(nullptr, [same = *this](typename Call<T>::Callback done) { done(same); });
+    std::optional<Call<T>> call = resolver_ ? resolver_(deadline) : std::nullopt;
+    if (!call) return Call<T>(nullptr, [same = *this](typename Call<T>::Callback done) { done(same); });
+    call->unresolved_ = std::make_shared<Answer>(*this);
+    return std::move(*call);
   }
 
  private:
@@ -73,13 +76,18 @@ class [[nodiscard]] Call {
 
   // Blocks until the call has ended.
   Answer<T> wait() && {
-    if (std::optional<Error> refusal = detail::refusal_to_wait(core_.get())) return Answer<T>(std::move(*refusal));
-    const std::shared_ptr<detail::Core> core = core_;
-    return std::move(*this).future().get();
+    std::optional<Error> refusal = detail::refusal_to_wait(core_.get());
+    if (!refusal) return std::move(*this).future().get();
+    Answer<T> answer = unresolved_ ? *unresolved_ : Answer<T>(*refusal);
+    refusal->outcome = answer.outcome();
+    answer.error_ = std::move(*refusal);
+    return answer;
   }
   // Calls `done` once, on a thread of the client. It must not block or throw. If the last object of
   // the client goes away first, the call ends as not done or unknown.
-  void then(Callback done) && { std::exchange(start_, {})(std::move(done)); }
+  void then(Callback done) && {
+    std::exchange(start_, {})(done ? std::move(done) : [](const Answer<T>&) {});
+  }
   std::future<Answer<T>> future() && {
     const auto promise = std::make_shared<std::promise<Answer<T>>>();
     std::future<Answer<T>> answer = promise->get_future();
@@ -98,6 +106,7 @@ class [[nodiscard]] Call {
 
   std::shared_ptr<detail::Core> core_;
   std::function<void(Callback)> start_;
+  std::shared_ptr<Answer<T>> unresolved_;  // a resolve that is refused leaves the write unknown
 };
 
 }  // namespace riftkv

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "riftkv/answer.h"
@@ -21,11 +22,16 @@ struct Change {
   Item item{};  // the key after the change
 };
 
+std::string_view to_string(Change::Kind kind);
+
 struct Changes {
   std::vector<Change> events{};
   // Where the watch stands after these events. Keep it together with what the program has made of
   // them, and pass it as WatchOptions::position after a restart.
   std::string position{};
+
+  auto begin() const { return events.begin(); }
+  auto end() const { return events.end(); }
 };
 
 // Ends when its last copy goes away. One call of next() at a time.

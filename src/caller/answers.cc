@@ -77,7 +77,10 @@ void Caller::take(Response response, Time now) {
   }
   read_own_.note(open.partition, open, open.mode, response);
 
-  const Next next = may_send_again(open) ? judge(open.nature, response) : Next::finish;
+  Next next = judge(open.nature, response);
+  if (next == Next::renew) renew_session(open);  // for later writes too, if this one ends here
+  if (next == Next::elsewhere && open.is_resolving) next = Next::back_off;
+  if (!may_send_again(open)) next = Next::finish;
   // The last copy is used up, but an earlier one may still tell more.
   const bool awaits_earlier = !may_send_again(open) && !open.attempts.empty() && !is_conclusive(open.nature, response);
   if (awaits_earlier) return;
@@ -130,10 +133,13 @@ void Caller::ask_another(Open& open, Response response, Time now) {
 void Caller::renew(Open& open, Time now) {
   // An earlier copy may still be executed under the old client id. `refusal` is the latest answer.
   if (may_have_taken_effect(open)) return finish(open, *open.refusal, now);
-  Session& mine = session(open.partition);
-  if (open.op && mine.client() == open.op->client) mine.renew(rng_.uuid());
   open.op.reset();
   resend_later(open, now);
+}
+
+void Caller::renew_session(const Open& open) {
+  Session& mine = session(open.partition);
+  if (open.op && mine.client() == open.op->client && !may_have_taken_effect(open)) mine.renew(rng_.uuid());
 }
 
 // Gives up if the operation has got nothing but refusals for refusal_patience.

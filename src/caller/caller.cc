@@ -52,6 +52,7 @@ bool has_request_id(const Request& request) { return request.op && is_of_request
 // Keeps the operation id and the key, and drops what the write would do.
 void turn_into_resolve(Request& request) {
   request.verb = Verb::resolve;
+  request.level = Level::majority;  // can tell, whatever the level of the write
   request.value = {};
   request.condition = {};
   request.operands.reset();

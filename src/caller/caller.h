@@ -173,6 +173,7 @@ class Caller {
   void redirect(Open& open, NodeId from, Time now);
   void ask_another(Open& open, Response response, Time now);
   void renew(Open& open, Time now);
+  void renew_session(const Open& open);
   void resend_later(Open& open, Time now);
   void wake(const BackOff::Woken& woken, Time now);
   static bool may_send_again(const Open& open);

@@ -128,9 +128,8 @@ struct RangeDelete : std::enable_shared_from_this<RangeDelete> {
     }
     if (!answer.is_done()) return done(std::move(answer));
     if (!results.next_key.empty()) return erase_from(results.next_key);
-    // A deduplicated answer may lack next_key, so an empty one does not mean the end of the range.
-    // Repeat the step as a new operation.
-    if (answer.receipt.duplicate) return erase_from(key);
+    // A deduplicated answer may lack next_key, and then says so. Repeat it as a new operation.
+    if (answer.receipt.duplicate && !answer.why.empty()) return erase_from(key);
     if (++finished < partitions.size()) return erase_from(first);
     done(std::move(answer));
   }
@@ -149,7 +148,8 @@ struct Load : std::enable_shared_from_this<Load> {
       : runner(owner), pattern(std::move(common)), pairs(all) {}
 
   void go_on() {
-    if (ended == pairs.size()) return done(Answer());
+    // If `each` has ended the client, the last answers were taken inside that call.
+    if (ended == pairs.size() && done) return std::exchange(done, {})(Answer());
     for (; started < pairs.size() && started - ended < Client::put_all_in_flight; ++started) {
       const std::size_t bytes = pairs[started].first.size() + pairs[started].second.size();
       if (started > ended && open_bytes + bytes > Client::put_all_bytes_in_flight) return;

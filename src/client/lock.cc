@@ -1,6 +1,7 @@
 #include "client/lock.h"
 
 #include <algorithm>
+#include <future>
 #include <memory>
 #include <optional>
 #include <thread>
@@ -99,6 +100,18 @@ class HeldLock::Impl {
     }
     Answer unlock() { return client.execute(operation_of(Verb::unlock, keyspace, key, options)); }
 
+    // For the lock's own thread. Once the lock is released, the client may be gone.
+    std::optional<Answer> execute_unless_released(caller::Operation operation) {
+      const auto answer = std::make_shared<std::promise<Answer>>();
+      std::future<Answer> future = answer->get_future();
+      {
+        Lock lock(mutex);
+        if (is_released) return std::nullopt;
+        client.submit(std::move(operation), [answer](Answer ended) { answer->set_value(std::move(ended)); });
+      }
+      return future.get();
+    }
+
     // The lease counts from the moment at which the answered request was sent, not from its answer.
     void keep_alive() {
       while (!sleep_unless_released()) {
@@ -109,7 +122,9 @@ class HeldLock::Impl {
         operation.condition.kind = Condition::Kind::created;
         operation.condition.version = fence.value();
         operation.deadline = std::max<Duration>(left(), retry_interval);
-        Answer answer = client.execute(std::move(operation));
+        auto asking = execute_unless_released(std::move(operation));
+        if (!asking) return;
+        Answer& answer = *asking;
         const bool is_mine = answer.is_done() && answer.version.create_revision == fence;
         if (is_mine) extend(asked + held_for(options));
         // If the refusal may be temporary, try again for as long as the lease is certain.
@@ -146,6 +161,7 @@ class HeldLock::Impl {
         Lock lock(mutex);
         has_lost = true;
         is_proven_free = why.code == Code::condition_failed;
+        if (is_released) return;  // what on_lost uses may be gone
       }
       if (options.on_lost) options.on_lost(std::move(why));
       unlock_lost_lock();
@@ -157,9 +173,9 @@ class HeldLock::Impl {
     void unlock_lost_lock() {
       {
         Lock lock(mutex);
-        if (is_released || is_proven_free) return;
+        if (is_proven_free) return;
       }
-      Answer answer = unlock();
+      auto answer = execute_unless_released(operation_of(Verb::unlock, keyspace, key, options));
       Lock lock(mutex);
       unlock_answer = std::move(answer);
     }

@@ -112,8 +112,8 @@ Text recorded_value(std::string_view value) {
 }
 
 Text recorded_key(std::string_view key) {
-  if (is_text(key)) return key;
-  std::string hex = "hex:";
+  if (is_text(key) && !key.starts_with(hex_prefix)) return key;
+  std::string hex(hex_prefix);
   for (const char byte : key) hex += fmt::format("{:02x}", static_cast<unsigned char>(byte));
   return hex;
 }

@@ -11,6 +11,8 @@ namespace rift::history {
 
 // The name of an operation that deletes a range of keys: from `key` to `expected`.
 constexpr const char* deleted_range = "delete of a range";
+// Begins the name of a key that is recorded in hexadecimal.
+constexpr std::string_view hex_prefix = "hex:";
 // The name of a FaultRecord which says that its keyspace is ap.
 constexpr const char* ap_keyspace = "ap_keyspace";
 

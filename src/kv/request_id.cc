@@ -1,5 +1,7 @@
 #include "kv/request_id.h"
 
+#include <algorithm>
+
 #include <fmt/core.h>
 
 #include "base/hash.h"
@@ -7,8 +9,18 @@
 namespace rift {
 namespace {
 
-// No client that counts its operations gets this far.
+// No client that counts its operations from 1 gets this far.
 constexpr std::uint64_t request_id_sequence = std::uint64_t{1} << 62;
+
+// The order of the steps of a txn may differ from one process to the next.
+ByteView least_key(const Request& request) {
+  ByteView least = request.key;
+  if (!request.operands) return least;
+  for (const Compare& compare : request.operands->compares) least = std::min(least, compare.key.view());
+  for (const Step& step : request.operands->then_steps) least = std::min(least, step.key.view());
+  for (const Step& step : request.operands->else_steps) least = std::min(least, step.key.view());
+  return least;
+}
 
 }  // namespace
 
@@ -21,7 +33,7 @@ Result<OpId> op_of_request_id(ByteView id, const Request& request) {
   if (!is_write(request.verb)) return fail(Code::invalid, "only a write has a request id");
   if (request.op) return fail(Code::invalid, "a write has an op id or a request id, not both");
   const auto hash = [&](char half) {
-    return xxh3_64(fmt::format("{}{}:{}{}", half, id.size(), id, request.key.view()));
+    return xxh3_64(fmt::format("{}{}:{}{}", half, id.size(), id, least_key(request)));
   };
   return OpId{.client = {.high = hash('h'), .low = hash('l')},
               .sequence = request_id_sequence,
@@ -29,7 +41,7 @@ Result<OpId> op_of_request_id(ByteView id, const Request& request) {
               .first = true};
 }
 
-bool is_of_request_id(const OpId& op) { return op.sequence == request_id_sequence; }
+bool is_of_request_id(const OpId& op) { return op.sequence >= request_id_sequence; }
 
 Response refuse_request_id(RequestId id, const std::string& keyspace) {
   return refuse(id, Code::unsupported, keyspace + " is an ap keyspace: it cannot tell a repeated write from a new one",

@@ -9,9 +9,10 @@ namespace rift {
 
 constexpr std::size_t request_id_bytes_max = 256;
 
-// The operation id for `request`, which must have its verb and key. All releases and all nodes must
+// The operation id for `request`, which must have its keys. All releases and all nodes must
 // derive the same one. Errors: invalid, too_large.
 Result<OpId> op_of_request_id(ByteView id, const Request& request);
+// Also true if a client numbers its operations from 2^62 on, so that ap keyspaces refuse them.
 bool is_of_request_id(const OpId& op);
 
 // The answer to a write with a request id in an ap keyspace.

@@ -5,8 +5,7 @@
 
 namespace rift {
 
-// Any key will do, because all belong to one partition. But a request id is tied to the key, so
-// nodes and SDKs must choose the same. Empty if there is no comparison and no step.
+// Any key will do, because all belong to one partition. Empty if there is none.
 inline Bytes first_key(const Operands& operands) {
   if (!operands.compares.empty()) return operands.compares.front().key;
   if (!operands.then_steps.empty()) return operands.then_steps.front().key;

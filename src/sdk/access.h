@@ -86,31 +86,42 @@ rift::caller::Operation write_of(const Core& core, const std::string& keyspace, 
 template <class T>
 using Convert = std::function<Answer<T>(const rift::Answer&)>;
 
-// The call of one operation. If its outcome is unknown, its answer can be resolved.
+// A write whose outcome is unknown.
+struct Doubt {
+  rift::caller::Operation question;  // a resolve; with a request id, the write itself
+  rift::Time ask_until;              // later, its request id may have been forgotten
+
+  // What is needed to ask about `write`, if it begins now.
+  static Doubt about(const rift::caller::Operation& write);
+  // Takes the answer of the write. Returns false if nobody can be asked about it.
+  bool is_open(const rift::Answer& answer);
+  // Calls `done` with an answer that is that of the write, or unknown.
+  void ask(rift::client::Runner& runner, Duration deadline, rift::Client::Callback done) const;
+};
+
+// Converts the answer of an operation. If its outcome is unknown, the result can be resolved.
+template <class T>
+Answer<T> answer_of(const rift::Answer& from, const std::weak_ptr<Core>& weak, Doubt doubt, const Convert<T>& convert) {
+  Answer<T> answer = convert(from);
+  if (!answer.is_unknown() || !doubt.is_open(from)) return answer;
+  Access::set_resolver<T>(answer, [weak, doubt, convert](Duration deadline) -> std::optional<Call<T>> {
+    const std::shared_ptr<Core> core = weak.lock();
+    if (core == nullptr) return std::nullopt;
+    return Access::call<T>(core, [=, &runner = core->runner()](typename Call<T>::Callback done) {
+      doubt.ask(runner, deadline, [=](const rift::Answer& told) { done(answer_of<T>(told, weak, doubt, convert)); });
+    });
+  });
+  return answer;
+}
+
+// The call of one operation.
 template <class T>
 Call<T> call_of(const std::shared_ptr<Core>& core, rift::caller::Operation operation, Convert<T> convert) {
-  rift::caller::Operation question{
-      .keyspace = operation.keyspace, .verb = rift::Verb::resolve, .key = operation.key, .about = operation.about};
-  const auto finish = [weak = std::weak_ptr(core), question = std::move(question),
-                       convert = std::move(convert)](const rift::Answer& from) {
-    Answer<T> answer = convert(from);
-    const std::optional<rift::OpId> op = question.about ? question.about : from.op;
-    if (!answer.is_unknown() || !op) return answer;
-    Access::set_resolver<T>(answer, [weak, question, op, convert](Duration deadline) -> std::optional<Call<T>> {
-      const std::shared_ptr<Core> alive = weak.lock();
-      if (alive == nullptr) return std::nullopt;
-      rift::caller::Operation resolve = question;
-      resolve.about = op;
-      resolve.deadline = deadline;
-      resolve.retry.emplace();  // it is safe to repeat, whatever the client's policy for writes
-      return call_of<T>(alive, std::move(resolve), convert);
-    });
-    return answer;
-  };
-  return Access::call<T>(
-      core, [&runner = core->runner(), operation = std::move(operation), finish](typename Call<T>::Callback done) {
-        runner.submit(operation, [finish, done = std::move(done)](const rift::Answer& from) { done(finish(from)); });
-      });
+  return Access::call<T>(core, [&runner = core->runner(), weak = std::weak_ptr(core), operation = std::move(operation),
+                                convert = std::move(convert)](typename Call<T>::Callback done) {
+    runner.submit(operation, [weak, doubt = Doubt::about(operation), convert, done = std::move(done)](
+                                 const rift::Answer& from) { done(answer_of<T>(from, weak, doubt, convert)); });
+  });
 }
 
 }  // namespace riftkv::detail

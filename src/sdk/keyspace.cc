@@ -26,16 +26,20 @@ rift::Item item_in(const rift::Answer& answer, const rift::Bytes& key) {
   return {.key = key, .found = answer.found, .value = answer.value, .version = answer.version};
 }
 
+template <class T>
+Answer<T> write_failure(const rift::Answer& from, const rift::Bytes& key) {
+  Error error = detail::error_of(from);
+  // A repeated answer may lack the value, if that was too large to be kept.
+  const bool has_value = !from.receipt.duplicate || !from.value.empty();
+  if (from.code == rift::Code::condition_failed) error.current = {Access::item(item_in(from, key), has_value)};
+  return Access::failed<T>(std::move(error), from);
+}
+
 // A write of one key, whose result `make` takes from an answer that is done.
 template <class T, class Make>
 Call<T> write_call(const std::shared_ptr<detail::Core>& core, Operation operation, Make make) {
   const auto convert = [key = operation.key, make](const rift::Answer& from) {
-    if (from.is_done()) return Access::done<T>(make(from), from);
-    Error error = detail::error_of(from);
-    // A repeated answer may lack the value, if that was too large to be kept.
-    const bool has_value = !from.receipt.duplicate || !from.value.empty();
-    if (from.code == rift::Code::condition_failed) error.current = {Access::item(item_in(from, key), has_value)};
-    return Access::failed<T>(std::move(error), from);
+    return from.is_done() ? Access::done<T>(make(from), from) : write_failure<T>(from, key);
   };
   return detail::call_of<T>(core, std::move(operation), convert);
 }
@@ -166,8 +170,11 @@ Call<Version> Keyspace::async_put_if_absent(std::string_view key, std::string_vi
 Call<std::int64_t> Keyspace::async_add(std::string_view key, std::int64_t amount, const WriteOptions& options) const {
   Operation operation = on_key(write_of(*core_, name_, options), Verb::increment, key);
   operation.operands.ensure().delta = amount;
-  return write_call<std::int64_t>(core_, std::move(operation), [](const rift::Answer& from) {
-    return std::int64_t{std::strtoll(from.value.to_string().c_str(), nullptr, 10)};
+  return detail::call_of<std::int64_t>(core_, std::move(operation), [key = rift::Bytes(key)](const rift::Answer& from) {
+    if (!from.is_done()) return write_failure<std::int64_t>(from, key);
+    if (from.value.empty())
+      return Access::failed<std::int64_t>({.why = "this request id was used for another write"}, from);
+    return Access::done(std::int64_t{std::strtoll(from.value.to_string().c_str(), nullptr, 10)}, from);
   });
 }
 

@@ -146,6 +146,11 @@ struct detail::Watching {
   }
 };
 
+std::string_view to_string(Change::Kind kind) {
+  if (kind == Change::Kind::put) return "put";
+  return kind == Change::Kind::deleted ? "deleted" : "expired";
+}
+
 Call<Watch> Keyspace::async_watch(const Range& range, const WatchOptions& options) const {
   const auto position = rift::parse_watch_position(options.position.is_too_long() ? "?" : options.position.view());
   if (!position) return Access::refused<Watch>(core_, {.why = position.error().detail});

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from conftest import BUILD, Cluster, guide, run
+from conftest import BUILD, GUIDE_PRINTS, Cluster, guide, run
 
 
 @pytest.fixture(scope="module")
@@ -18,9 +18,9 @@ def prefix(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return first.rename(first.with_name("moved"))
 
 
-@pytest.mark.parametrize("tool", ["cmake", "pkg-config"])
-def test_the_program_of_the_guide_builds_and_runs(prefix: Path, fresh: Cluster, tmp_path: Path, tool: str) -> None:
-    (tmp_path / "hello.cc").write_text(guide("cpp"))
+@pytest.mark.parametrize("program, tool", enumerate(["cmake", "pkg-config"]))
+def test_the_programs_of_the_guide_run(prefix: Path, fresh: Cluster, tmp_path: Path, program: int, tool: str) -> None:
+    (tmp_path / "hello.cc").write_text(guide("cpp", program))
     (tmp_path / "CMakeLists.txt").write_text(guide("cmake"))
     if tool == "cmake":
         run("cmake", "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={prefix}", ".", cwd=tmp_path)
@@ -29,7 +29,7 @@ def test_the_program_of_the_guide_builds_and_runs(prefix: Path, fresh: Cluster, 
         folder = next(prefix.rglob("riftkv.pc")).parent
         flags = run("pkg-config", "--cflags", "--libs", "riftkv", env={**os.environ, "PKG_CONFIG_PATH": str(folder)})
         run("g++", "-std=c++20", "hello.cc", *flags.split(), "-o", "hello", cwd=tmp_path)
-    assert run(tmp_path / "hello", fresh.addresses[0]) == "acct:ann 70\nacct:bob 30\n"
+    assert run(tmp_path / "hello", fresh.addresses[0]) == GUIDE_PRINTS[program]
 
 
 def test_the_headers_show_nothing_of_the_inside(prefix: Path) -> None:

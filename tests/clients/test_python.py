@@ -16,7 +16,7 @@ from typing import Iterator
 import pytest
 
 import riftkv
-from conftest import BUILD, PATIENCE, Cluster, guide, run, running
+from conftest import BUILD, GUIDE_PRINTS, PATIENCE, Cluster, guide, run, running
 from riftkv import ConditionFailed, Level, NotDone, NoValue, Range, Unknown
 
 
@@ -45,8 +45,8 @@ def changed(watch: riftkv.Watch, count: int) -> list[bytes]:
     return sorted(keys)
 
 
-def test_the_program_of_the_guide_runs(cluster: Cluster) -> None:
-    assert run(sys.executable, "-c", guide("python"), cluster.addresses[0]) == "acct:ann 70\nacct:bob 30\n"
+def test_the_programs_of_the_guide_run(cluster: Cluster) -> None:
+    assert [run(sys.executable, "-c", guide("python", i), cluster.addresses[0]) for i in range(2)] == GUIDE_PRINTS
 
 
 def test_what_a_result_does_not_have_cannot_be_read(client: riftkv.Client) -> None:
@@ -73,6 +73,7 @@ def test_misuse_is_refused_by_name(client: riftkv.Client) -> None:
                        ("unsupported", lambda: carts.put("k", "v", sure=True)),
                        ("unsupported", lambda: carts.put("k", "v", request_id="1")),
                        ("unsupported", lambda: carts.watch("")),
+                       ("invalid", lambda: (bank.put("i", "v", request_id="z"), bank.add("i", 1, request_id="z"))),
                        ("in_callback", lambda: bank.put_all({"k": "v"}, progress=lambda _: print(bank.get("k"))))]:
         with pytest.raises(NotDone) as refused:
             call()
@@ -164,6 +165,49 @@ def test_a_lock_is_renewed_and_fences_its_earlier_holder(client: riftkv.Client) 
         bank.txn().if_held(first).put("guarded", "2").commit()
 
 
+def test_a_second_release_frees_nothing(client: riftkv.Client) -> None:
+    bank = client.keyspace("bank")
+    with bank.lock("twice", holder="worker") as first:
+        first.release()
+        bank.lock("twice", holder="worker")
+    assert bank.get("twice").found
+
+
+def test_an_interrupted_watch_has_no_gap(client: riftkv.Client) -> None:
+    bank = client.keyspace("bank")
+    watch = bank.watch("gap")
+    bank.put("gap", "1")
+    client._loop.run(watch._aio.next())  # as if Ctrl-C had come before the caller got this
+    assert changed(watch, 1) == [b"gap"]
+
+
+def test_an_exit_in_a_callback_reaches_the_caller(client: riftkv.Client) -> None:
+    bank = client.keyspace("bank")
+    with pytest.raises(SystemExit):
+        bank.put_all({"exit": "1"}, progress=sys.exit)
+    assert bank.get("exit").found
+
+
+def test_a_keyspace_that_has_become_ap_gets_no_id(cluster: Cluster, client: riftkv.Client) -> None:
+    cluster.rift("keyspace create again --mode cp")
+    again = client.keyspace("again")
+    again.put("a", "1")
+    cluster.rift("keyspace drop again")
+    cluster.rift("keyspace create again --mode ap")
+    with pytest.raises(NotDone, match="unsupported"):
+        again.put("a", "2", sure=True)
+    again.put("a", "3")
+
+
+def test_reading_own_writes_survives_a_deleted_range(cluster: Cluster) -> None:
+    wide = riftkv.connect(cluster.addresses, read_own=True).keyspace("wide")
+    for _ in range(100):
+        wide.add("busy", 1)
+    for key in "abcd":
+        wide.delete_range(Range.key(key))
+        assert not wide.get(key, level=Level.ONE)
+
+
 def test_threads_share_a_client(client: riftkv.Client) -> None:
     bank = client.keyspace("bank")
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
@@ -211,6 +255,12 @@ def test_its_history_is_judged(cluster: Cluster, tmp_path: Path, monkeypatch: py
         bank.delete("h:a")
         bank.delete_range(Range.prefix("h:x"))
         bank.lock("h:lock").release()
+        for key in (b"h:x\xff", b"\xfe", b"hex:fe", b"h:text"):
+            bank.put(key, b"v" + key.hex().encode())
+        with pytest.raises(NotDone):
+            bank.add("h:text", 1)
+        bank.delete_range(Range.prefix("h:x"))
+        bank.multi_get([b"h:x\xff", b"\xfe", b"h:text"])
     monkeypatch.delenv("RIFT_HISTORY")
     run(BUILD / "rift", "check", history)
     lines = [json.loads(line) for line in history.read_text().splitlines()]
@@ -259,7 +309,9 @@ def test_a_watch_moves_on_when_its_node_fails(fresh: Cluster) -> None:
     watch = riftkv.connect(fresh.addresses, deadline=PATIENCE).keyspace("bank").watch("")
     bank = riftkv.connect(fresh.addresses[2], pinned=True, deadline=PATIENCE).keyspace("bank")
     for fault, mend in (("kill n1", "restart n1"), ("pause n2", "resume n2")):
+        idle = riftkv.connect(fresh.addresses[int(fault[-1]) - 1]).keyspace("bank")
         fresh.rift(f"cluster {fault}")
+        idle.watch("").close()
         bank.put_all(pairs(fault, 10))
         assert changed(watch, 10) == list(pairs(fault, 10))
         fresh.rift(f"cluster {mend}")

@@ -97,6 +97,12 @@ TEST_F(Sdk, ADeleteSaysWhetherThereWasSomethingWhereThatIsKnown) {
 
 TEST_F(Sdk, ARequestIdHoldsAcrossClients) {
   for (int i = 0; i < 3; ++i) EXPECT_EQ(*open("wide").add("once", 5, {.request_id = "order-1"}), 5);
+  const auto bank = open("bank");
+  bank.txn().add("r:a", -5).add("r:b", 5).commit({.request_id = "pay"}).or_throw();
+  bank.txn().add("r:b", 5).add("r:a", -5).commit({.request_id = "pay"}).or_throw();
+  EXPECT_EQ(bank.get("r:a")->number(), -5) << "whatever the order of the steps";
+  bank.put("r:c", "text", {.request_id = "reused"}).or_throw();
+  EXPECT_EQ(bank.add("r:c", 1, {.request_id = "reused"}).code(), riftkv::Code::invalid);
 }
 
 TEST_F(Sdk, LoadsScansReadsAndDeletesOverAllPartitions) {

@@ -8,6 +8,7 @@ import asyncio
 import concurrent.futures
 import contextlib
 import functools
+import math
 import os
 import threading
 import weakref
@@ -30,13 +31,17 @@ class _Loop:
     def __init__(self) -> None:
         self._loop = asyncio.new_event_loop()
         self._process = os.getpid()
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()  # a signal handler may call while its thread is in run()
         self._is_closed = False
+        self._is_stopped = False
         self._thread = threading.Thread(target=self._serve, name="riftkv", daemon=True)
         self._thread.start()
 
     def _serve(self) -> None:
-        self._loop.run_forever()
+        while not self._is_stopped:
+            # A callback has raised it, and the call that it belongs to raises it too.
+            with contextlib.suppress(SystemExit, KeyboardInterrupt):
+                self._loop.run_forever()
         for patience in (CLOSE_PATIENCE, None):
             if tasks := asyncio.all_tasks(self._loop):
                 self._loop.run_until_complete(asyncio.wait(tasks, timeout=patience))
@@ -49,8 +54,14 @@ class _Loop:
             if refusal := self._refusal():
                 work.close()
                 raise refusal
-            future = asyncio.run_coroutine_threadsafe(work, self._loop)
+            try:
+                future = asyncio.run_coroutine_threadsafe(work, self._loop)
+            except RuntimeError:  # a signal handler has closed the client just now
+                raise closing() from None
+            is_too_late = self._is_closed
         try:
+            if is_too_late:
+                raise concurrent.futures.CancelledError()
             return future.result()
         except concurrent.futures.CancelledError:
             raise Unknown("disconnected", "the client was closed during the call") from None
@@ -78,7 +89,11 @@ class _Loop:
             was_closed, self._is_closed = self._is_closed, True
         if not was_closed:
             self.post(first)
-            self.post(self._loop.stop)
+            self.post(self._stop)
+
+    def _stop(self) -> None:
+        self._is_stopped = True
+        self._loop.stop()
 
 
 def _blocking(method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]) -> Callable[Concatenate[Any, P], T]:
@@ -202,13 +217,14 @@ class Watch:
         self._client = client
         self._aio = watch
         self._close = weakref.finalize(self, client._loop.post, watch.close)
+        #: That of the last Changes, or of the beginning.
+        self.position = watch.position
 
-    next = _blocking(aio.Watch.next)
-
-    @property
-    def position(self) -> str:
-        """That of the last Changes, or of the beginning."""
-        return self._aio.position
+    @functools.wraps(aio.Watch.next, assigned=["__doc__"])
+    def next(self, wait: float = math.inf) -> Changes:
+        changes = self._client._loop.run(self._aio._next_from(self.position, wait))
+        self.position = changes.position
+        return changes
 
     def close(self) -> None:
         self._close()

@@ -22,6 +22,7 @@ T = TypeVar("T")
 # The longest that a request may take. Nodes keep the answer to a write for twice as long at least,
 # so within this time it is safe to send it again.
 BUDGET_MAX = 60.0
+REMEMBERED_FOR = 110.0  # those two minutes, less what the clocks may differ
 ATTEMPT_TIMEOUT = 1.0  # then an operation that is safe to repeat is sent to another node too
 SLOW_LINE_BYTES_PER_SECOND = 125_000
 REFUSAL_TIME = 0.05  # with less time left, one more copy would only make a known outcome unknown
@@ -31,13 +32,18 @@ ELSEWHERE = {"level_unreachable", "disk_full", "clock_skewed", "token_not_met"} 
 ABSENT = {"unreachable", "disconnected", "not_ready", "timeout"}
 
 
+def boot_time() -> float:
+    """Counts the time for which the machine was suspended too, where the system can tell."""
+    return time.clock_gettime(time.CLOCK_BOOTTIME) if hasattr(time, "CLOCK_BOOTTIME") else time.monotonic()
+
+
 @dataclass
 class _Lane:
     """A client id with one write at a time. So the client needs to know no key's partition."""
 
     high: int
     low: int
-    sequence: int = 0
+    sequence: int = 2**62  # an ap keyspace refuses such ids; it would ignore lower ones
 
     def next(self) -> kv.OpId:
         self.sequence += 1
@@ -66,7 +72,9 @@ def failure_of(reply: kv.Reply, key: bytes = b"") -> Failure:
 class _Attempts:
     """The copies of one operation, and what their answers prove."""
 
-    def __init__(self, caller: Caller, keyspace: admin.Keyspace, operation: kv.Operation, retry: Retry) -> None:
+    def __init__(self, caller: Caller, keyspace: admin.Keyspace, operation: kv.Operation, retry: Retry,
+                 insists: bool = False) -> None:
+        self._insists = insists  # also where a refusal is unlikely to pass soon
         self._caller = caller
         self._nodes = caller.nodes
         self._keyspace = keyspace
@@ -154,7 +162,7 @@ class _Attempts:
             self._refusal = reply  # an answer of a node says more than a closed port
         if reply.code in FINAL or (self._doubt and not self._is_repeatable):
             return self._verdict(reply)
-        if reply.code in ELSEWHERE or (reply.code == "unreachable" and self._unable):
+        if (reply.code in ELSEWHERE and not self._insists) or (reply.code == "unreachable" and self._unable):
             self._unable.add(address)
             if self._keyspace.mode == admin.MODE_CP or self._unable.issuperset(self._nodes.addresses()):
                 return self._verdict(reply)
@@ -197,7 +205,7 @@ class Caller:
             raise closing()
         if operation.ByteSize() > MESSAGE_BYTES_MAX // 2:
             raise NotDone("too_large", f"the request has {operation.ByteSize()} bytes", "a value has at most 1 MiB")
-        begun = time.monotonic()
+        begun, born = time.monotonic(), boot_time()
         end = self.until(BUDGET_MAX if sure and deadline is None else deadline)
         until = min(self.until(None), (begun + end) / 2) if sure else end
         keyspace = await self.nodes.keyspace(operation.keyspace, until)
@@ -211,8 +219,11 @@ class Caller:
         with self._history.follow(operation) as record:
             reply = await _Attempts(self, keyspace, operation, retry or self.retry).run(until)
             if sure and reply.outcome == kv.OUTCOME_UNKNOWN:
-                reply = await self._settle(keyspace, operation, begun, end)
+                reply = await self._settle(keyspace, operation, born, end)
             record(reply)
+        if lane and reply.code == "unsupported" and await self._is_replaced(keyspace, until):
+            operation.ClearField("op")
+            return await self.call(operation, make, end - time.monotonic(), retry, sure)
         # A lane whose write is in doubt is not used again, so the nodes keep that answer.
         if lane and reply.outcome in (kv.OUTCOME_DONE, kv.OUTCOME_NOT_DONE):
             self._idle_lanes.append(lane)
@@ -227,7 +238,7 @@ class Caller:
                 raise
 
         async def resolve(within: float | None) -> T:
-            return finish(await self._settle(keyspace, operation, begun, self.until(within)))
+            return finish(await self._settle(keyspace, operation, born, self.until(within)))
 
         return finish(reply)
 
@@ -236,18 +247,27 @@ class Caller:
         operation.op.CopyFrom(lane.next())
         return lane
 
-    async def _settle(self, keyspace: admin.Keyspace, write: kv.Operation, begun: float, until: float) -> kv.Reply:
-        """Asks what has become of a write that ended unknown."""
-        reply = refusal("dedup_expired", "the write is too old to be sent again without a risk")
-        if not write.request_id:
+    async def _is_replaced(self, keyspace: admin.Keyspace, until: float) -> bool:
+        """Whether the keyspace was dropped and created again, perhaps in the other mode."""
+        await self.nodes.fetch_map(until)
+        return (await self.nodes.keyspace(keyspace.name, until)).id != keyspace.id
+
+    async def _settle(self, keyspace: admin.Keyspace, write: kv.Operation, born: float, until: float) -> kv.Reply:
+        """Asks what has become of a write that ended unknown. It began at `born`, by boot_time()."""
+        if write.request_id:
+            # Only another copy of the write can tell.
+            left = born + BUDGET_MAX - boot_time()
+            reply = refusal("dedup_expired", "the write is too old to be sent again without a risk")
+            if left > 0:
+                reply = await _Attempts(self, keyspace, write, Retry(), True).run(min(until, time.monotonic() + left))
+        else:
             question = kv.Operation(keyspace=write.keyspace, key=write.key, partition=write.partition, op=write.op,
-                                    resolve=kv.ResolveOperation())
-            question.op.first = False
-            reply = await _Attempts(self, keyspace, question, Retry()).run(until)
-        # The partition has never heard of this lane, so it cannot tell. Another copy of the write can.
-        safe_until = min(until, begun + BUDGET_MAX)
-        if reply.code == "dedup_expired" and time.monotonic() < safe_until:
-            reply = await _Attempts(self, keyspace, write, Retry()).run(safe_until)
+                                    level=kv.LEVEL_MAJORITY, resolve=kv.ResolveOperation())
+            reply = await _Attempts(self, keyspace, question, Retry(), True).run(until)
+            # The partition has not heard of this lane, and refuses the write from now on. It cannot have
+            # forgotten the lane so soon.
+            if reply.code == "dedup_expired" and boot_time() - born < REMEMBERED_FOR:
+                reply = refusal("refused", "this operation never happened, and a late copy of it will be refused")
         if not _is_conclusive(reply):
             reply.outcome = kv.OUTCOME_UNKNOWN
         return reply

@@ -39,7 +39,8 @@ def _text(data: bytes) -> str | None:
 
 
 def _key(key: bytes) -> str:
-    return _text(key) or (key and "hex:" + key.hex()) or ""
+    text = _text(key)
+    return "hex:" + key.hex() if text is None or text.startswith("hex:") else text
 
 
 def _value(value: bytes) -> str:
@@ -62,7 +63,7 @@ def _asked(step: kv.Operation | kv.Step) -> Line:
         line["value"][1] = message.delta
     elif verb == "delete_range":
         # Keys that are no text are recorded in another order. Then it is a delete of the whole keyspace.
-        is_ordered = _text(step.key) is not None and _text(message.end) is not None
+        is_ordered = all(_key(bound) == _text(bound) for bound in (step.key, message.end))
         if is_ordered:
             line["base"] = _key(message.end)
         else:

@@ -7,17 +7,12 @@ import os
 import secrets
 import time
 
-from riftkv._caller import Caller, failure_of
+from riftkv._caller import Caller, boot_time, failure_of
 from riftkv._errors import ConditionFailed, Failure
 from riftkv._values import to_ms
 from riftkv.v1 import kv_pb2 as kv
 
 RETRY_INTERVAL = 0.1  # the holder may be another process, so nothing reports its release
-
-
-def _now() -> float:
-    """Counts the time for which the machine was suspended too, where the system can tell."""
-    return time.clock_gettime(time.CLOCK_BOOTTIME) if hasattr(time, "CLOCK_BOOTTIME") else time.monotonic()
 
 
 class Lock:
@@ -50,7 +45,7 @@ class Lock:
 
     async def _ask(self, deadline: float | None) -> float:
         """Takes or renews the lock. Returns the end of the lease, which counts from the request."""
-        asked = _now()
+        asked = boot_time()
         lock = kv.LockOperation(holder=self._holder, ttl_ms=to_ms(self._lease), fence=self.fence)
         operation = kv.Operation(keyspace=self.keyspace, key=self.key, lock=lock)
         self.fence = (await self._caller.call(operation, self._checked, deadline)).version.create_revision
@@ -63,9 +58,9 @@ class Lock:
 
     async def _renew(self) -> None:
         while not self.is_lost and not self._caller.nodes.is_closed:
-            await asyncio.sleep(max(min(self._lease / 3, (self._held_until - _now()) / 2), RETRY_INTERVAL / 10))
+            await asyncio.sleep(max(min(self._lease / 3, (self._held_until - boot_time()) / 2), RETRY_INTERVAL / 10))
             try:
-                renewed = await self._ask(self._held_until - _now())
+                renewed = await self._ask(self._held_until - boot_time())
                 if not self.is_lost:  # once lost, it stays lost
                     self._held_until = renewed
             except ConditionFailed:
@@ -76,13 +71,15 @@ class Lock:
     @property
     def is_lost(self) -> bool:
         """True as soon as the lock is not certain to be held."""
-        return _now() >= self._held_until
+        return boot_time() >= self._held_until
 
     async def release(self) -> None:
         """Raises ConditionFailed if the lock was not held any more."""
         self._held_until = 0.0
-        if self._renewing:
-            self._renewing.cancel()
+        if self._renewing is None:  # by now, another lock may have the same holder
+            raise ConditionFailed("condition_failed", "the lock was released before")
+        self._renewing.cancel()
+        self._renewing = None
         unlock = kv.UnlockOperation(holder=self._holder)
         await self._caller.call(kv.Operation(keyspace=self.keyspace, key=self.key, unlock=unlock), self._checked)
 

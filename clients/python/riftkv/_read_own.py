@@ -31,7 +31,8 @@ class ReadOwn:
         is_cp = keyspace.mode == admin.MODE_CP
         seen = (reply.receipt.index,) if is_cp else (version.hlc, version.dot_node, version.dot_incarnation,
                                                      version.dot_sequence)
-        if reply.outcome != kv.OUTCOME_DONE or not seen[0] or operation.WhichOneof("verb") in ("scan", "multi_get"):
+        is_spanning = operation.WhichOneof("verb") in ("scan", "multi_get", "delete_range")  # not the key's partition
+        if reply.outcome != kv.OUTCOME_DONE or not seen[0] or is_spanning:
             return
         for key in {operation.key, *(step.key for step in operation.txn.then_steps)}:
             self._newest[keyspace.id, key] = max(self._newest.pop((keyspace.id, key), seen), seen)

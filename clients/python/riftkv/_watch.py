@@ -13,6 +13,7 @@ from riftkv._values import Change, Changes, Item, Range, Receipt, Version
 from riftkv.v1 import kv_pb2 as kv
 
 SILENCE_MAX = 5.0  # nodes report progress every two seconds
+GREETING_PATIENCE = 1.0  # they answer a watch from now at once
 BACK_OFF_MIN = 0.02
 BACK_OFF_MAX = 0.5
 FINAL = {"invalid", "too_large", "unsupported", "compacted", "unknown_keyspace"}
@@ -71,6 +72,13 @@ class Watch:
                 return Changes(_changes(reply), self.position)
         return Changes([], self.position)
 
+    async def _next_from(self, position: str, wait: float) -> Changes:
+        """For the blocking client, whose caller may have been interrupted before it got the last changes."""
+        if position != self.position:
+            self._hang_up()
+            self.position = position
+        return await self.next(wait)
+
     async def _reply(self, until: float) -> kv.Reply | None:
         if self._ended:
             raise self._ended
@@ -97,7 +105,8 @@ class Watch:
             try:
                 # A large answer on a slow line looks like silence, so the patience grows.
                 rounds = self._failures // len(self._nodes.addresses())
-                reply = await asyncio.wait_for(self._stream.next(), SILENCE_MAX * (1 + min(rounds, 3)))
+                patience = (SILENCE_MAX if self.position else GREETING_PATIENCE) * (1 + min(rounds, 3))
+                reply = await asyncio.wait_for(self._stream.next(), patience)
             except asyncio.TimeoutError:
                 reply = refusal("timeout", f"{self._address}: no answer in time")
             if reply.outcome == kv.OUTCOME_DONE and not reply.results.next_key:
@@ -107,6 +116,7 @@ class Watch:
                 return reply
             self._stream.close()
             self._stream = None
+            self._nodes.avoid(self._keyspace, self._address)
             self._address = self._nodes.after(self._address)
             self._failures += 1
             self._last_failure = reply.why
@@ -120,10 +130,14 @@ class Watch:
 
     def _end(self, why: NotDone) -> None:
         self._ended = self._ended or why
+        self._hang_up()
+
+    def _hang_up(self) -> None:
         if self._reading:
             self._reading.cancel()
         if self._stream:
             self._stream.close()
+        self._reading = self._stream = None
 
     def close(self) -> None:
         self._end(NotDone("not_ready", "the watch was closed"))

@@ -96,6 +96,12 @@ def _written(reply: kv.Reply, receipt: Receipt) -> Written:
     return Written(Version._of(reply.version), receipt)
 
 
+def _sum(reply: kv.Reply, _: Receipt) -> int:
+    if not reply.value:
+        raise NotDone("invalid", "this request id was used for another write")
+    return int(reply.value)
+
+
 def _to_range(keys: Data | Range) -> Range:
     return keys if isinstance(keys, Range) else Range.prefix(keys)
 
@@ -214,8 +220,7 @@ class Keyspace:
                   request_id: str = "") -> int:
         """cp: adds to a decimal number, and returns the sum. An absent key counts as 0."""
         operation = self._operation(key, level, request_id, increment=kv.IncrementOperation(delta=amount, ttl_ms=to_ms(ttl)))
-        return await self._caller.call(operation, _if_done(operation.key, lambda reply, _: int(reply.value)), deadline,
-                                       retry, sure)
+        return await self._caller.call(operation, _if_done(operation.key, _sum), deadline, retry, sure)
 
     def txn(self) -> Txn:
         """cp: begins to build a transaction. Nothing is sent before its commit()."""
@@ -243,8 +248,8 @@ class Keyspace:
                     reply = await self._caller.call(operation, _if_done(b"", lambda reply, _: reply),
                                                     end - time.monotonic(), retry)
                     deleted += reply.results.deleted
-                    # A repeated answer may lack next_key. Then the step is done once more.
-                    first = reply.results.next_key or (first if reply.receipt.duplicate else None)
+                    # A repeated answer may lack next_key, and then says so. The step is done once more.
+                    first = reply.results.next_key or (first if reply.receipt.duplicate and reply.why else None)
         except Failure as failure:
             if isinstance(failure, NotDone) and not deleted:
                 raise
@@ -263,7 +268,10 @@ class Keyspace:
         return watch
 
     async def lock(self, key: Data, *, holder: str | None = None, lease: float = 10.0, wait: float = 0.0) -> Lock:
-        """cp: takes a lock. If another holder still has it after `wait`, ConditionFailed names that one."""
+        """cp: takes a lock. If another holder still has it after `wait`, ConditionFailed names that one.
+
+        `holder` must be unique among all that take the lock; by default it is a random name.
+        """
         lock = Lock(self._caller, self.name, to_bytes(key), holder, lease)
         await lock._take(wait)
         return lock

@@ -321,7 +321,7 @@ TEST(Client, MultiGetIsPlannedAnewWhenTheKeyspaceHasOtherPartitions) {
 
 // With large keys, a page that is limited by bytes holds few keys. So the number of deleted keys
 // does not tell whether the range is finished.
-TEST(Client, ARepeatedAnswerIsNeverTheEndOfADeletedRange) {
+TEST(Client, ARepeatedAnswerThatWasCutIsNotTheEndOfADeletedRange) {
   FakeCluster cluster;
   const auto client = cluster.connect();
   std::vector<std::string> begun;
@@ -334,7 +334,8 @@ TEST(Client, ARepeatedAnswerIsNeverTheEndOfADeletedRange) {
     Results& results = response.results.emplace();
     results.deleted = page == 4 ? 0 : 3;
     if (page == 1) results.next_key = "d";
-    response.receipt.duplicate = page == 2;  // a repeated answer has no next_key
+    response.receipt.duplicate = page == 2 || page == 4;  // the last is whole, and is not repeated
+    if (page == 2) response.why = "it was done before; what it read was too large to be kept";
     if (page == 3) results.next_key = "g";
     if (page == 4) all.set_value(begun);
     return response;

@@ -134,6 +134,46 @@ TEST_F(Sdk, ALoadGetsItsAnswerWhenTheClientGoesAway) {
   EXPECT_EQ(answer.error().unwritten.back().index, pairs.size() - 1);
 }
 
+TEST_F(Sdk, ALoadEndsOnceIfItsProgressEndsTheClient) {
+  const auto last = std::make_shared<std::optional<riftkv::Keyspace>>(keyspace("bank"));
+  std::promise<void> may_end;
+  const std::shared_future<void> is_begun = may_end.get_future();
+  const auto end_client = [last, is_begun](std::size_t ended) {
+    is_begun.wait();
+    if (ended == 1) last->reset();
+  };
+  auto future = (*last)->async_put_all(riftkv::Pairs(1000, {"k", "v"}), {}, end_client).future();
+  may_end.set_value();
+  EXPECT_FALSE(future.get().is_done());
+  for (int i = 0; i < 6000 && cluster_.front().sinks() > 1; ++i) std::this_thread::sleep_for(milliseconds(10));
+}
+
+TEST_F(Sdk, AWriteStaysUnknownIfItsResolveIsRefused) {
+  const auto bank = keyspace("bank");
+  for (const char* id : {"", "order-1"}) {
+    cluster_.front().set_script([](const Request& request) { return refuse(request.id, Code::timeout, "lost"); });
+    const auto unknown = bank.put("a", "1", {.retry = riftkv::Retry{.attempts_max = 1}, .request_id = id});
+    std::promise<riftkv::Answer<riftkv::Version>> in_callback;
+    bank.async_del_range(riftkv::Range::prefix("")).then([&](const auto&) {
+      in_callback.set_value(unknown.resolve());
+    });
+    const auto refused = within_a_minute(in_callback);
+    EXPECT_EQ(refused.code(), riftkv::Code::in_callback);
+    EXPECT_TRUE(refused.is_unknown());
+    cluster_.front().set_script([](const Request& request) { return refuse(request.id, Code::no_leader, "none"); });
+    const auto unanswered = refused.resolve(milliseconds(100));
+    EXPECT_TRUE(unanswered.is_unknown());
+    cluster_.front().set_script([](const Request& request) { return refuse(request.id, Code::ok, ""); });
+    EXPECT_TRUE(unanswered.resolve().is_done()) << id;
+  }
+}
+
+TEST_F(Sdk, ACallNeedsNoCallback) {
+  const auto bank = keyspace("bank");
+  bank.async_put("a", "1").then(nullptr);
+  EXPECT_TRUE(bank.put("b", "1").is_done());
+}
+
 asio::awaitable<void> copy(std::string address, std::thread::id own, std::string& copied) {
   const auto client = co_await riftkv::Client::async_connect(address).with(asio::use_awaitable);
   const riftkv::Keyspace bank = client->keyspace("bank");

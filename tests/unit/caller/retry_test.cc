@@ -103,6 +103,16 @@ TEST(RetryPolicy, TheRefusalOfTheLastCopyWaitsForAnEarlierOne) {
   EXPECT_EQ(w.ended().response.outcome, Outcome::done);
 }
 
+TEST(RetryPolicy, OfOneAttemptStillOpensANewWindowForTheNextWrite) {
+  World w({.retry_policy = {.attempts_max = 1}});
+  w.open_window();
+  w.put(1, "bank");
+  w.answer(w.sent(), Code::dedup_expired, Outcome::not_done);
+  EXPECT_EQ(w.ended().response.outcome, Outcome::not_done);
+  w.put(2, "bank");
+  EXPECT_TRUE(w.sent().request.op->first);
+}
+
 Operation sure_put() {
   Operation operation = put_with(milliseconds(500));
   operation.sure_within = seconds(30);
@@ -125,6 +135,22 @@ TEST(SureWrite, AsksForItsOutcomeAfterItsDeadline) {
     w.answer(w.sent(), code);
     EXPECT_EQ(w.ended().response.outcome, outcome_of(code));
   }
+}
+
+TEST(SureWrite, AtLevelAllAsksAMajorityAndOutlastsRefusals) {
+  World w;
+  w.open_window();
+  Operation operation = sure_put();
+  operation.level = Level::all;
+  w.caller.submit(RequestId(1), operation, w.now);
+  w.answer(w.sent(), Code::leadership_lost);
+  for (int i = 0; i < 3; ++i) {
+    w.wait();
+    const Send send = w.sent();
+    EXPECT_EQ(send.request.level, i == 0 ? Level::all : Level::majority);
+    w.answer(send, Code::level_unreachable);
+  }
+  EXPECT_TRUE(w.nothing_ended());
 }
 
 TEST(SureWrite, IsNotGivenUpWhileOtherWritesPass) {
