@@ -93,10 +93,9 @@ void FanOut::take(Response part) {
   const auto it = open_.find(id.value() / parts_max);
   if (it == open_.end()) return;
   Open& open = it->second;
-  if (held_bytes_ > fan_out_bytes_max && open.held_bytes > 0)
+  const std::size_t bytes = part.results && !part.results->items.empty() ? weight(part) : 0;
+  if (held_bytes_ + bytes > fan_out_bytes_max)
     part = refuse(id, Code::overloaded, "too many large reads over several partitions are open in this node");
-  const bool is_held = part.results && !part.results->items.empty();
-  const std::size_t bytes = is_held ? weight(part) : 0;
   open.held_bytes += bytes;
   held_bytes_ += bytes;
   part.id = RequestId(id.value() % parts_max);

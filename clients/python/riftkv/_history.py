@@ -109,7 +109,7 @@ def _completion(asked: Line, reply: kv.Reply) -> Line:
     is_done = reply.outcome == kv.OUTCOME_DONE
     is_refused = reply.outcome == kv.OUTCOME_NOT_DONE and reply.code not in MAY_HAVE_EFFECT
     kind, outcome = ("ok", "done") if is_done else ("fail", "not_done") if is_refused else ("info", "unknown")
-    line = {name: asked[name] for name in ("process", "f", "value", "ks", "node", "base") if name in asked}
+    line: Line = {name: asked[name] for name in ("process", "f", "value", "ks", "node", "base") if name in asked}
     line.update(time=time.monotonic_ns(), type=kind, outcome=outcome, code=reply.code)
     found = _value(reply.value) if reply.found else None
     has_failed = reply.code == "condition_failed"

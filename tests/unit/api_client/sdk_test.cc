@@ -174,6 +174,7 @@ TEST_F(Sdk, ACallNeedsNoCallback) {
   EXPECT_TRUE(bank.put("b", "1").is_done());
 }
 
+#ifdef ASIO_HAS_CO_AWAIT  // Asio 1.22 has no coroutines with clang 14
 asio::awaitable<void> copy(std::string address, std::thread::id own, std::string& copied) {
   const auto client = co_await riftkv::Client::async_connect(address).with(asio::use_awaitable);
   const riftkv::Keyspace bank = client->keyspace("bank");
@@ -190,6 +191,7 @@ TEST_F(Sdk, ACoroutineGoesOnOnItsOwnExecutor) {
   io.run();
   EXPECT_EQ(copied, "1");
 }
+#endif
 
 TEST_F(Sdk, GivesFuturesWithAndWithoutAsio) {
   const auto bank = keyspace("bank");

@@ -133,6 +133,22 @@ TEST(FanOut, AScanThatMissesAPartitionIsRefusedAndNotShort) {
   EXPECT_EQ(world.call(asking("bank", Verb::scan)).outcome, Outcome::not_done);
 }
 
+TEST(FanOut, KeepsOnlySoManyAnswersWhileOtherPartsAreLate) {
+  Spread world;
+  world.fill("bank", 0, 12, std::string(limits::mebi, 'v'));
+  world.cut(1, 2);
+  world.cut(1, 3);
+  const std::size_t kept_max = fan_out_bytes_max / limits::mebi;
+  std::size_t refused = 0;
+  for (std::size_t i = 0; i < kept_max + 10; ++i) {
+    const RequestId id = world.submit(asking("bank", Verb::scan));
+    world.settle();
+    const auto reply = world.take_reply(id);
+    if (reply && reply->code == Code::overloaded) ++refused;
+  }
+  EXPECT_EQ(refused, 11U);
+}
+
 TEST(FanOut, WatchesAllPartitionsAndGoesOnFromItsPosition) {
   Spread world;
   world.fill("bank", 0, 8);
