@@ -16,6 +16,7 @@ def needs(tool: str) -> pytest.MarkDecorator:
 
 @needs("grpcurl")
 def test_grpcurl(fresh: Cluster) -> None:
+    fresh.lead("bank", "n1")  # these lines do not wait for the first election
     printed = run("bash", "-e", "-c", guide("bash"), "guide", fresh.addresses[0])
     assert (printed.count("OUTCOME_DONE"), printed.count('"value": "MQ=="')) == (3, 3)
 

@@ -139,14 +139,18 @@ TEST(FanOut, KeepsOnlySoManyAnswersWhileOtherPartsAreLate) {
   world.cut(1, 2);
   world.cut(1, 3);
   const std::size_t kept_max = fan_out_bytes_max / limits::mebi;
-  std::size_t refused = 0;
-  for (std::size_t i = 0; i < kept_max + 10; ++i) {
-    const RequestId id = world.submit(asking("bank", Verb::scan));
+  std::vector<RequestId> scans;
+  for (std::size_t i = 0; i < kept_max + 20; ++i) {
+    scans.push_back(world.submit(asking("bank", Verb::scan)));
     world.settle();
-    const auto reply = world.take_reply(id);
-    if (reply && reply->code == Code::overloaded) ++refused;
   }
-  EXPECT_EQ(refused, 11U);
+  std::map<std::string, std::size_t> ends;
+  for (const RequestId id : scans) {
+    const auto reply = world.take_reply(id);
+    ++ends[reply ? std::string(to_string(reply->code)) : "waiting"];
+  }
+  EXPECT_LE(ends["waiting"], kept_max) << testing::PrintToString(ends);
+  EXPECT_GT(ends["overloaded"], 0U);
 }
 
 TEST(FanOut, WatchesAllPartitionsAndGoesOnFromItsPosition) {

@@ -6,7 +6,7 @@
 namespace rift::node {
 namespace {
 
-const NodeId n1{1}, n2{2}, n3{3};
+const NodeId n1{1};
 
 Request watch_from(const std::string& keyspace, std::uint64_t revision) {
   Request request = in(keyspace, kit::get(""));
