@@ -9,7 +9,8 @@ import time
 from riftkv._values import Retry
 
 SCOUT_WAIT_MAX = 0.1
-SCOUT_HURRIES_FOR = 3.0  # the time of a few elections; then its wait grows by a fifth of the further time
+# The time of a few elections. Then the scout's wait grows by a fifth of the further time.
+SCOUT_HURRIES_FOR = 3.0
 
 
 class BackOff:
@@ -37,7 +38,7 @@ class BackOff:
             ceiling = min(ceiling, pace + max(now - self._since - SCOUT_HURRIES_FOR, 0) / 5)
         jitter = random.uniform(0.5, 1)
         woken = self._woken
-        # Nobody is woken before the scout's pace, or served calls would make a storm of refused ones.
+        # No call is woken sooner than the scout asks, so waking causes no storm of copies.
         await asyncio.sleep(min(jitter * min(ceiling, pace), until - now))
         with contextlib.suppress(asyncio.TimeoutError):
             await asyncio.wait_for(woken.wait(), min(now + jitter * ceiling, until) - time.monotonic())

@@ -28,7 +28,8 @@ SLOW_LINE_BYTES_PER_SECOND = 125_000
 REFUSAL_TIME = 0.05  # with less time left, one more copy would only make a known outcome unknown
 READS = {"get", "multi_get", "scan"}
 FINAL = {"invalid", "too_large", "unsupported", "unknown_keyspace", "compacted", "dedup_expired"}
-ELSEWHERE = {"level_unreachable", "disk_full", "clock_skewed", "token_not_met"}  # another ap owner may serve
+# Another ap owner may serve after these.
+ELSEWHERE = {"level_unreachable", "disk_full", "clock_skewed", "token_not_met"}
 ABSENT = {"unreachable", "disconnected", "not_ready", "timeout"}
 
 
@@ -264,8 +265,8 @@ class Caller:
             question = kv.Operation(keyspace=write.keyspace, key=write.key, partition=write.partition, op=write.op,
                                     level=kv.LEVEL_MAJORITY, resolve=kv.ResolveOperation())
             reply = await _Attempts(self, keyspace, question, Retry(), True).run(until)
-            # The partition has not heard of this lane, and refuses the write from now on. It cannot have
-            # forgotten the lane so soon.
+            # The partition has not heard of this lane, and refuses the write from now on.
+            # It cannot have forgotten the lane so soon.
             if reply.code == "dedup_expired" and boot_time() - born < REMEMBERED_FOR:
                 reply = refusal("refused", "this operation never happened, and a late copy of it will be refused")
         if not _is_conclusive(reply):

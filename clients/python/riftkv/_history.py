@@ -62,7 +62,7 @@ def _asked(step: kv.Operation | kv.Step) -> Line:
     elif verb == "increment":
         line["value"][1] = message.delta
     elif verb == "delete_range":
-        # Keys that are no text are recorded in another order. Then it is a delete of the whole keyspace.
+        # Keys that are no text are recorded in another order. Then the whole keyspace counts.
         is_ordered = all(_key(bound) == _text(bound) for bound in (step.key, message.end))
         if is_ordered:
             line["base"] = _key(message.end)
@@ -83,7 +83,8 @@ def _steps(operation: kv.Operation) -> list[kv.Operation | kv.Step]:
 
 
 def _reply_to_step(operation: kv.Operation, index: int, reply: kv.Reply) -> kv.Reply:
-    if operation.request_id and reply.receipt.duplicate:  # an earlier call with this id is recorded by itself
+    # An earlier call with this id is recorded by itself.
+    if operation.request_id and reply.receipt.duplicate:
         return refusal("timeout", "repeated", kv.OUTCOME_UNKNOWN)
     if reply.outcome != kv.OUTCOME_DONE or operation.WhichOneof("verb") not in ("txn", "multi_get"):
         return reply
