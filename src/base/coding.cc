@@ -37,4 +37,11 @@ Result<ByteView> KeyReader::take(std::size_t size) {
 Result<std::uint32_t> KeyReader::u32() { return get_big_endian<std::uint32_t>(TRY(take(4))); }
 Result<std::uint64_t> KeyReader::u64() { return get_big_endian<std::uint64_t>(TRY(take(8))); }
 
+std::string end_of_prefix(ByteView prefix) {
+  std::string end(prefix);
+  while (!end.empty() && end.back() == '\xff') end.pop_back();
+  if (!end.empty()) end.back() = static_cast<char>(static_cast<unsigned char>(end.back()) + 1);
+  return end;
+}
+
 }  // namespace rift

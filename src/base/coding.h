@@ -13,6 +13,9 @@ namespace rift {
 void put_u32(std::string& out, std::uint32_t value);
 void put_u64(std::string& out, std::uint64_t value);
 
+// Returns the first key after all keys that begin with `prefix`, or "" if no key follows them.
+std::string end_of_prefix(ByteView prefix);
+
 // Reads values from the front of a view. Reading past the end is Code::corruption.
 class KeyReader {
  public:

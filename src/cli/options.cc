@@ -122,10 +122,4 @@ Result<Level> level_of(const std::string& text) {
       "unknown level '" + text + "'; levels are one, majority and all, and any for single writes to ap keyspaces");
 }
 
-std::string end_of_prefix(std::string prefix) {
-  while (!prefix.empty() && static_cast<unsigned char>(prefix.back()) == 0xff) prefix.pop_back();
-  if (!prefix.empty()) prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
-  return prefix;
-}
-
 }  // namespace rift::cli

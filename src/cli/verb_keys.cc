@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
 
+#include "base/coding.h"
 #include "base/limits.h"
 #include "cli/data_hints.h"
 #include "cli/target.h"

@@ -12,6 +12,7 @@
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
 
+#include "base/coding.h"
 #include "cli/data_hints.h"
 #include "cli/printed.h"
 #include "cli/supervise.h"

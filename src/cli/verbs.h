@@ -77,8 +77,6 @@ Result<Duration> parse_lifetime(const std::string& text);
 
 // The level for a value of --level; empty means the keyspace's default.
 Result<Level> level_of(const std::string& text);
-// Returns the first key after all keys that begin with `prefix`, or "" if no key follows them.
-std::string end_of_prefix(std::string prefix);
 
 // Runs the whole program. Returns its exit code.
 int run(int argc, char** argv);

@@ -3,6 +3,7 @@
 
 #include <fmt/core.h>
 
+#include "base/coding.h"
 #include "base/limits.h"
 #include "sdk/access.h"
 
@@ -78,12 +79,7 @@ Range Range::between(std::string_view first, std::string_view end) {
   return {Kind::part, std::string(first), end.empty() ? std::string(1, '\0') : std::string(end)};
 }
 
-Range Range::prefix(std::string_view prefix) {
-  std::string end(prefix);
-  while (!end.empty() && end.back() == '\xff') end.pop_back();
-  if (!end.empty()) end.back() = static_cast<char>(static_cast<unsigned char>(end.back()) + 1);
-  return {Kind::part, std::string(prefix), std::move(end)};
-}
+Range Range::prefix(std::string_view prefix) { return {Kind::part, std::string(prefix), rift::end_of_prefix(prefix)}; }
 
 namespace detail {
 

@@ -34,9 +34,7 @@ std::string state_prefix(PartitionId partition, Generation generation, char tag,
 
 // All keys that begin with `prefix`, which must have a byte other than 0xff.
 env::Range range_of(std::string prefix) {
-  std::string last = prefix;
-  while (!last.empty() && last.back() == '\xff') last.pop_back();
-  if (!last.empty()) last.back() = static_cast<char>(static_cast<unsigned char>(last.back()) + 1);
+  std::string last = end_of_prefix(prefix);
   return env::Range{.first = std::move(prefix), .last = std::move(last)};
 }
 

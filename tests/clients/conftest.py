@@ -13,6 +13,9 @@ from typing import Any, Iterator
 
 import pytest
 
+# The tests start programs while clients are open: see "fork" in docs/clients.md.
+os.environ.setdefault("GRPC_ENABLE_FORK_SUPPORT", "0")
+
 TOP = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("RIFT_BUILD", TOP / "build/release"))
 PATIENCE = 60.0  # for what must happen, on a busy machine

@@ -1,4 +1,4 @@
-"""What `cmake --install` gives. scripts/bare_install tries the packages and FetchContent on a bare system."""
+"""What `cmake --install` gives. scripts/bare_install tries the packages and FetchContent."""
 from __future__ import annotations
 
 import os

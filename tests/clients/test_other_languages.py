@@ -1,4 +1,4 @@
-"""The programs of the guide for grpcurl, Node and Go. They need those tools and their registries."""
+"""The guide's programs for grpcurl, Node and Go. They need those tools and their registries."""
 from __future__ import annotations
 
 import os

@@ -6,12 +6,13 @@ import concurrent.futures
 import gc
 import json
 import pickle
+import signal
 import socket
 import sys
 import threading
 import time
 from pathlib import Path
-from typing import Iterator
+from typing import Callable, Iterator
 
 import pytest
 
@@ -36,6 +37,14 @@ def client(cluster: Cluster) -> Iterator[riftkv.Client]:
 
 def pairs(prefix: str, count: int) -> dict[bytes, bytes]:
     return {f"{prefix}{i:04}".encode(): b"v" for i in range(count)}
+
+
+def code_of(call: Callable[[], object]) -> str:
+    try:
+        call()
+    except (NotDone, Unknown) as failure:
+        return failure.code
+    return "ok"
 
 
 def changed(watch: riftkv.Watch, count: int) -> list[bytes]:
@@ -74,6 +83,7 @@ def test_misuse_is_refused_by_name(client: riftkv.Client) -> None:
                        ("unsupported", lambda: carts.put("k", "v", request_id="1")),
                        ("unsupported", lambda: carts.watch("")),
                        ("invalid", lambda: (bank.put("i", "v", request_id="z"), bank.add("i", 1, request_id="z"))),
+                       ("too_large", lambda: bank.put("i", "v", request_id="z" * 257)),
                        ("in_callback", lambda: bank.put_all({"k": "v"}, progress=lambda _: print(bank.get("k"))))]:
         with pytest.raises(NotDone) as refused:
             call()
@@ -188,6 +198,30 @@ def test_an_exit_in_a_callback_reaches_the_caller(client: riftkv.Client) -> None
     assert bank.get("exit").found
 
 
+def test_a_signal_handler_may_close_the_client_during_a_call(client: riftkv.Client) -> None:
+    bank = client.keyspace("bank")
+    before = signal.signal(signal.SIGUSR1, lambda *_: client.close())
+    try:
+        with client._loop._lock:  # as if the signal had come while a call begins
+            signal.raise_signal(signal.SIGUSR1)
+    finally:
+        signal.signal(signal.SIGUSR1, before)
+    assert code_of(lambda: bank.get("k")) == "not_ready"
+
+
+def test_a_new_map_wakes_the_calls_that_back_off(cluster: Cluster) -> None:
+    async def main() -> None:
+        async with await riftkv.aio.connect(cluster.addresses) as client:
+            back_off, patient = client._caller.back_offs["bank"], riftkv.Retry(back_off_max=3600)
+            waits = [asyncio.ensure_future(back_off.wait(call, 20, patient, time.monotonic() + 3600))
+                     for call in ("scout", "other")]
+            await waits[0]
+            cluster.rift("keyspace create later --mode cp")
+            await client.keyspace("later").get("k")
+            await asyncio.wait_for(waits[1], PATIENCE)
+    asyncio.run(main())
+
+
 def test_a_keyspace_that_has_become_ap_gets_no_id(cluster: Cluster, client: riftkv.Client) -> None:
     cluster.rift("keyspace create again --mode cp")
     again = client.keyspace("again")
@@ -298,11 +332,15 @@ def test_writes_without_a_majority_are_not_done_and_back_off(fresh: Cluster) -> 
     client = riftkv.connect(fresh.addresses, deadline=4)
     fresh.rift("cluster kill n2")
     fresh.rift("cluster kill n3")
-    time.sleep(1.5)  # until n1 has noticed: before that, it may forward a write, whose outcome is then unknown
+    # Until n1 has noticed, it may forward a write, whose outcome is then unknown.
+    give_up = time.monotonic() + PATIENCE
+    while code_of(lambda: client.keyspace("bank").get("k", retry=riftkv.Retry(attempts_max=3))) != "no_leader":
+        assert time.monotonic() < give_up
+    resends = client.resends
     with pytest.raises(NotDone) as refused:
         client.keyspace("bank").put_all(pairs("k", 50))
     assert {one.code for one in refused.value.unwritten.values()} == {"no_leader"}
-    assert client.resends < 50 * 16
+    assert client.resends - resends < 50 * 16
 
 
 def test_a_watch_moves_on_when_its_node_fails(fresh: Cluster) -> None:

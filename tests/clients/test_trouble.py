@@ -1,4 +1,4 @@
-"""Both SDKs while the leader is killed, paused and cut off, and all nodes restart: nothing is misreported.
+"""Neither SDK misreports while the leader is killed, paused and cut off, and all nodes restart.
 
 With `pytest -s` it prints the figures: writes, resolved outcomes, and the longest gap in each fault.
 """

@@ -16,8 +16,8 @@ SCOUT_HURRIES_FOR = 3.0
 class BackOff:
     """The calls to one keyspace that wait.
 
-    The wait doubles with each copy, up to a second. Then nobody would notice a new leader soon, so one
-    call is the scout and keeps asking often. When the keyspace serves again, the others are woken.
+    The wait doubles with each copy, up to a second. So that a new leader is noticed soon, one call
+    is the scout and keeps asking often. Its success wakes the others, and so does a new map.
     """
 
     def __init__(self) -> None:
@@ -46,14 +46,14 @@ class BackOff:
     def served(self) -> None:
         if self._last:
             self._last = 0.0
-            self._wake()
+            self.wake()
 
     def leave(self, call: object) -> None:
         """The call has ended. If it was the scout, the next one that waits takes its place."""
         if self._scout is call:
             self._scout = None
-            self._wake()
+            self.wake()
 
-    def _wake(self) -> None:
+    def wake(self) -> None:
         self._woken.set()
         self._woken = asyncio.Event()

@@ -97,7 +97,7 @@ class _Loop:
 
 
 def _blocking(method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]) -> Callable[Concatenate[Any, P], T]:
-    """The method of riftkv.aio, with its parameters and its text, for a class that has `_client` and `_aio`."""
+    """Wraps a method of riftkv.aio for a class that has `_client` and `_aio`."""
     @functools.wraps(method)
     def wait(self: Any, /, *arguments: P.args, **options: P.kwargs) -> T:
         result: T = self._client._loop.run(method(self._aio, *arguments, **options))
@@ -119,7 +119,7 @@ connect.__doc__ = aio.connect.__doc__
 
 
 class Client:
-    """Its connections close with close(), or when it and all that was made from it have gone away."""
+    """close() ends its connections. So does the end of its last keyspace, watch or lock."""
 
     def __init__(self, loop: _Loop, client: aio.Client) -> None:
         self._loop = loop

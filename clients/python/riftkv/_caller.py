@@ -119,7 +119,7 @@ class _Attempts:
         return ATTEMPT_TIMEOUT * (1 + min(rounds, 3)) + self._operation.ByteSize() / SLOW_LINE_BYTES_PER_SECOND
 
     def _next_after(self, address: str) -> str:
-        """The next node that has no copy yet and has not said that it cannot serve; else just the next."""
+        """Prefers a node that has no copy yet and has not said that it cannot serve."""
         passed = self._unable.union(self._open.values())
         candidate = address
         for _ in self._nodes.addresses():
@@ -195,13 +195,18 @@ class Caller:
         self._idle_lanes: list[_Lane] = []
         self._read_own = ReadOwn() if read_own else None
         self._history = History(nodes)
+        nodes.on_new_map = self._wake_all
+
+    def _wake_all(self) -> None:
+        for back_off in self.back_offs.values():
+            back_off.wake()
 
     def until(self, deadline: float | None) -> float:
         return time.monotonic() + min(self.deadline if deadline is None else deadline, BUDGET_MAX)
 
     async def call(self, operation: kv.Operation, make: Callable[[kv.Reply], T], deadline: float | None = None,
                    retry: Retry | None = None, sure: bool = False) -> T:
-        """Returns what `make` takes from the reply. It raises the Failure of one that is not done."""
+        """Returns `make(reply)`, which raises the Failure of a reply that is not done."""
         if self.nodes.is_closed:
             raise closing()
         if operation.ByteSize() > MESSAGE_BYTES_MAX // 2:
@@ -254,7 +259,7 @@ class Caller:
         return (await self.nodes.keyspace(keyspace.name, until)).id != keyspace.id
 
     async def _settle(self, keyspace: admin.Keyspace, write: kv.Operation, born: float, until: float) -> kv.Reply:
-        """Asks what has become of a write that ended unknown. It began at `born`, by boot_time()."""
+        """Asks for the outcome of an unknown write, which began at `born` by boot_time()."""
         if write.request_id:
             # Only another copy of the write can tell.
             left = born + BUDGET_MAX - boot_time()

@@ -8,7 +8,7 @@ if TYPE_CHECKING:
 
 
 class Failure(Exception):
-    """A call was not done, or its outcome is unknown. docs/reference/README.md explains each code."""
+    """A call was not done, or is unknown. docs/reference/README.md explains each code."""
 
     outcome: str
 
@@ -40,7 +40,7 @@ class ConditionFailed(NotDone):
 
 
 class Unknown(Failure):
-    """The write may have taken effect, now or later. In a cp keyspace, Keyspace.resolve() can tell."""
+    """The write may take effect, or may have. In a cp keyspace, Keyspace.resolve() can tell."""
 
     outcome = "unknown"
     _resolve: Callable[[float | None], Awaitable[Any]] | None = None

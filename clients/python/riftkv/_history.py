@@ -129,7 +129,7 @@ def _completion(asked: Line, reply: kv.Reply) -> Line:
 
 
 class _File:
-    """One for each process, shared by its clients and their threads. Several processes may append."""
+    """All clients and threads of a process share one. Several processes may append."""
 
     def __init__(self, path: str) -> None:
         try:
@@ -176,7 +176,7 @@ class History:
 
     @contextlib.contextmanager
     def follow(self, operation: kv.Operation) -> Iterator[Callable[[kv.Reply], None]]:
-        """Writes the beginning. Call what it yields with the reply; without that, the outcome is unknown."""
+        """Records the call. Pass the reply to what this yields, or the outcome is unknown."""
         replies = [refusal("timeout", "the call was cancelled", kv.OUTCOME_UNKNOWN)] if self._file else []
         if not self._file:
             yield replies.append

@@ -109,6 +109,7 @@ class Nodes:
         self._last_heard = endpoints[0]
         self._refresh: asyncio.Task[None] | None = None
         self.map = admin.Catalog()
+        self.on_new_map: Callable[[], None] = lambda: None
         self.is_closed = False
 
     def addresses(self) -> list[str]:
@@ -147,14 +148,14 @@ class Nodes:
             await self.fetch_map(time.monotonic() + 2 * MAP_PATIENCE)
 
     async def keyspace(self, name: str, until: float) -> admin.Keyspace:
-        """Fetches a fresh map if the known one lacks the keyspace: another client may have created it."""
+        """Fetches the map again if it lacks the keyspace, which may be new."""
         for is_fresh in (False, True):
             if is_fresh:
                 await self.fetch_map(until)
             for keyspace in self.map.keyspaces:
                 if keyspace.name == name:
                     return keyspace
-        raise NotDone("unknown_keyspace", f"there is no keyspace '{name}'", "`rift keyspace list` shows them")
+        raise NotDone("unknown_keyspace", f"there is no keyspace '{name}'", "`rift keyspace ls` shows them")
 
     async def fetch_map(self, until: float) -> None:
         errors: dict[str, kv.Reply] = {}
@@ -167,6 +168,8 @@ class Nodes:
                 fetched = (await _ended(call.future(admin.CatalogRequest(), timeout=min(patience, left)))).catalog
                 why_not = self._why_not(fetched)
                 if not why_not:
+                    if fetched.epoch > self.map.epoch:
+                        self.on_new_map()
                     self.map = fetched if fetched.epoch >= self.map.epoch else self.map
                     self._last_heard = address
                     return

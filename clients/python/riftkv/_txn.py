@@ -1,4 +1,4 @@
-"""Builds transactions, and reads their answers. The blocking client and that for asyncio share it."""
+"""Builds transactions and reads their answers, for both kinds of client."""
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Protocol, TypeVar
@@ -89,7 +89,7 @@ class Builder:
 
 
 def operation_of(draft: kv.TxnOperation) -> kv.Operation:
-    """Asks for the compared keys in case a condition fails, if the transaction has room for that."""
+    """If there is room, the transaction reads the compared keys when a condition fails."""
     keys = [compare.key for compare in draft.compares]
     operation = kv.Operation(key=next(iter(keys + [step.key for step in draft.then_steps]), b""), txn=draft)
     count = 2 * len(keys) + len(draft.then_steps)
@@ -110,7 +110,7 @@ def committed(txn: kv.TxnOperation, reply: kv.Reply) -> Committed:
         failure = ConditionFailed("condition_failed", "the condition did not hold")
         failure.current = [Item._of(item.key, item, receipt) for item in reply.results.items]
         raise failure
-    # The answer to a put does not repeat its value, and that to a delete says whether the key had one.
+    # A put is answered without its value. A delete says whether the key had one.
     for step, item in zip(txn.then_steps, reply.results.items):
         item.found = item.found and not step.HasField("delete")
         item.value = step.put.value if step.HasField("put") else item.value

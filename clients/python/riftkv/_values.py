@@ -142,7 +142,7 @@ class Deleted:
 
     @property
     def existed(self) -> bool:
-        """cp: whether the key had a value. An ap keyspace cannot tell: there this raises NoValue."""
+        """cp: whether the key had a value. ap cannot tell, and raises NoValue."""
         if self._existed is None:
             raise NoValue("an ap keyspace does not tell whether a deleted key had a value; get it before")
         return self._existed
@@ -168,7 +168,7 @@ class Change:
 
 @dataclass(frozen=True)
 class Changes:
-    """Keep `position` with what the program has made of the events, and watch from it after a restart."""
+    """Store `position` with the effects of the events, and watch from it after a restart."""
 
     events: list[Change]
     position: str

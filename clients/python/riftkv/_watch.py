@@ -1,4 +1,4 @@
-"""A watch for asyncio. A node joins the partitions; this side moves on to another node if that one fails."""
+"""A watch for asyncio. A node joins the partitions. If it fails, the watch moves to another."""
 from __future__ import annotations
 
 import asyncio
@@ -73,7 +73,7 @@ class Watch:
         return Changes([], self.position)
 
     async def _next_from(self, position: str, wait: float) -> Changes:
-        """For the blocking client, whose caller may have been interrupted before it got the last changes."""
+        """For the blocking client: an interrupted caller may have missed the last changes."""
         if position != self.position:
             self._hang_up()
             self.position = position

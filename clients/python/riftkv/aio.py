@@ -163,7 +163,7 @@ class Keyspace:
     async def scan(self, keys: Data | Range, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
                    retry: Retry | None = None, keys_only: bool = False,
                    page_keys: int = PAGE_KEYS_MAX) -> AsyncIterator[Item]:
-        """The keys of a range, or those with a prefix. cp: in their order. ap: in that of their hashes.
+        """The keys of a range or with a prefix. cp: in key order. ap: in hash order.
 
         The deadline is for each page. The pages together are no snapshot.
         """
@@ -189,7 +189,7 @@ class Keyspace:
     async def put_all(self, pairs: Mapping[Any, Any] | Iterable[tuple[Data, Data]], *, ttl: float | None = None,
                       level: Level = Level.UNSPECIFIED, deadline: float | None = None, retry: Retry | None = None,
                       sure: bool = False, progress: Callable[[int], None] | None = None) -> int:
-        """Puts each pair by itself, in no order and with the deadline for each. Returns their number.
+        """Puts the pairs in any order, each with its own deadline. Returns their number.
 
         Raises NotDone if none was written, and Unknown if some may be; `unwritten` lists the others.
         `progress` gets the number of pairs that have an answer. Without it, a terminal shows that number.
@@ -202,7 +202,7 @@ class Keyspace:
     async def cas(self, seen: Item, value: Data, *, ttl: float | None = None, level: Level = Level.UNSPECIFIED,
                   deadline: float | None = None, retry: Retry | None = None, sure: bool = False,
                   request_id: str = "") -> Written:
-        """cp: writes the key of `seen`. Raises ConditionFailed if it has changed since that was read."""
+        """cp: writes the key of `seen`. Raises ConditionFailed if it has changed since."""
         cas = kv.CompareAndSetOperation(condition=_txn.unchanged(seen), value=to_bytes(value), ttl_ms=to_ms(ttl))
         operation = self._operation(seen.key, level, request_id, compare_and_set=cas)
         return await self._caller.call(operation, _if_done(operation.key, _written), deadline, retry, sure)
@@ -248,7 +248,7 @@ class Keyspace:
                     reply = await self._caller.call(operation, _if_done(b"", lambda reply, _: reply),
                                                     end - time.monotonic(), retry)
                     deleted += reply.results.deleted
-                    # A repeated answer may lack next_key, and then says so. The step is done once more.
+                    # A repeated answer may say that it lacks next_key. Repeat the step.
                     first = reply.results.next_key or (first if reply.receipt.duplicate and reply.why else None)
         except Failure as failure:
             if isinstance(failure, NotDone) and not deleted:
@@ -257,7 +257,7 @@ class Keyspace:
         return deleted
 
     async def watch(self, keys: Data | Range, *, position: str = "", deadline: float | None = None) -> Watch:
-        """cp: watches a range, or the keys with a prefix, from now or from the position of an earlier watch.
+        """cp: watches a range or a prefix, from now or from an earlier position.
 
         When this returns, the watch has begun: it tells every later change.
         """
@@ -268,7 +268,7 @@ class Keyspace:
         return watch
 
     async def lock(self, key: Data, *, holder: str | None = None, lease: float = 10.0, wait: float = 0.0) -> Lock:
-        """cp: takes a lock. If another holder still has it after `wait`, ConditionFailed names that one.
+        """cp: takes a lock. If it is still held after `wait`, ConditionFailed names the holder.
 
         `holder` must be unique among all that take the lock; by default it is a random name.
         """

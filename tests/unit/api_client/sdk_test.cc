@@ -146,6 +146,7 @@ TEST_F(Sdk, ALoadEndsOnceIfItsProgressEndsTheClient) {
   may_end.set_value();
   EXPECT_FALSE(future.get().is_done());
   for (int i = 0; i < 6000 && cluster_.front().sinks() > 1; ++i) std::this_thread::sleep_for(milliseconds(10));
+  EXPECT_EQ(cluster_.front().sinks(), 1U) << "the stream has ended";
 }
 
 TEST_F(Sdk, AWriteStaysUnknownIfItsResolveIsRefused) {

@@ -3,11 +3,13 @@
 #include <grpcpp/create_channel.h>
 
 #include <atomic>
+#include <future>
 #include <thread>
 
 #include "api/backlog.h"
 #include "client/client.h"
 #include "client/lock.h"
+#include "client/runner.h"
 #include "fake_node.h"
 #include "riftkv/v1/kv.grpc.pb.h"
 
@@ -465,6 +467,30 @@ TEST_F(UnrenewedLock, MayBeReleasedOrDestroyedWhenItIsLost) {
     is_held.set_value();
     EXPECT_EQ(released.get_future().get(), Outcome::not_done);
   }
+}
+
+TEST_F(UnrenewedLock, IsNotReportedLostOnceACallbackHasDestroyedIt) {
+  const auto client = cluster_.connect();
+  std::promise<void> has_ended;  // the lock's thread, which keeps on_lost
+  std::atomic<bool> is_destroyed = false;
+  std::atomic<bool> is_reported_late = false;
+  std::shared_ptr<void> kept(nullptr, [&](void*) { has_ended.set_value(); });
+  auto taken =
+      HeldLock::take(*client, "bank", "job", {.holder = "me", .lease = seconds(2), .on_lost = [&, kept](Response) {
+                                                is_reported_late = is_destroyed.load();
+                                              }});
+  kept.reset();
+  ASSERT_NE(taken.lock, nullptr);
+  while (locks_ < 2) std::this_thread::yield();  // until a renewal is under way
+  client->runner().answer({}, [&](const Answer&) {
+    taken.lock.reset();
+    is_destroyed = true;
+  });
+  has_ended.get_future().wait();
+  std::promise<void> has_returned;
+  client->runner().answer({}, [&](const Answer&) { has_returned.set_value(); });
+  has_returned.get_future().wait();
+  EXPECT_FALSE(is_reported_late);
 }
 
 TEST_F(UnrenewedLock, IsNotHeldWhenTheAnswerComesAfterTheLease) {

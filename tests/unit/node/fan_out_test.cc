@@ -149,8 +149,8 @@ TEST(FanOut, KeepsOnlySoManyAnswersWhileOtherPartsAreLate) {
     const auto reply = world.take_reply(id);
     ++ends[reply ? std::string(to_string(reply->code)) : "waiting"];
   }
-  EXPECT_LE(ends["waiting"], kept_max) << testing::PrintToString(ends);
-  EXPECT_GT(ends["overloaded"], 0U);
+  // Each answer weighs a little more than its value.
+  EXPECT_EQ(ends, (std::map<std::string, std::size_t>{{"waiting", kept_max - 1}, {"overloaded", 21}}));
 }
 
 TEST(FanOut, WatchesAllPartitionsAndGoesOnFromItsPosition) {
@@ -215,6 +215,12 @@ TEST(RequestIdOfAClient, MakesAWriteTakeEffectOnceThroughAnyNode) {
   }
   EXPECT_EQ(world.call(with_id(add, "second")).value, Bytes("10"));
   EXPECT_EQ(world.call(with_id(in("carts", kit::put("a", "1")), "first")).code, Code::unsupported);
+}
+
+TEST(RequestIdOfAClient, HasALimit) {
+  EXPECT_TRUE(op_of_request_id(std::string(request_id_bytes_max, 'i'), kit::put("k", "v")));
+  EXPECT_EQ(op_of_request_id(std::string(request_id_bytes_max + 1, 'i'), kit::put("k", "v")).error().code,
+            Code::too_large);
 }
 
 // Nodes of different releases must derive the same operation.
