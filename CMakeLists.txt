@@ -71,6 +71,7 @@ target_compile_definitions(rift_cli PRIVATE RIFT_VERSION="${PROJECT_VERSION}")
 rift_program(rift cli)
 if(NOT RIFT_SANITIZE)  # the sanitizers bring an allocator of their own
   target_link_libraries(rift PRIVATE "${RIFT_JEMALLOC_LIBRARY}")
+  set_property(TARGET rift PROPERTY RIFT_STATIC_RPC ON)
 endif()
 
 if(NOT RIFT_SANITIZE)

@@ -14,6 +14,23 @@ if(RIFT_TESTS)
   find_package(rapidcheck CONFIG REQUIRED)
 endif()
 
+# A program with the property RIFT_STATIC_RPC links gRPC, protobuf and absl statically. In their shared libraries, each
+# call and each thread-local variable goes through a table: that is a quarter of the CPU of a gRPC call. OpenSSL and the
+# other libraries beneath gRPC stay shared, so that the system's updates reach them.
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(RIFT_RPC REQUIRED QUIET grpc++ protobuf)
+set(static_rpc grpc++_reflection ${RIFT_RPC_STATIC_LIBRARIES})
+list(REMOVE_DUPLICATES static_rpc)
+list(TRANSFORM static_rpc REPLACE "^((grpc|gpr|upb|absl|address_sorting|protobuf).*)" ":lib\\1.a")
+list(TRANSFORM static_rpc PREPEND "-l")
+list(JOIN static_rpc " " static_rpc)
+set(is_static "$<BOOL:$<TARGET_PROPERTY:RIFT_STATIC_RPC>>")
+add_library(rift_protobuf INTERFACE)
+target_link_libraries(rift_protobuf INTERFACE "$<$<NOT:${is_static}>:protobuf::libprotobuf>"
+                      "$<${is_static}:-Wl,--start-group ${static_rpc} -Wl,--end-group>")
+add_library(rift_grpc INTERFACE)
+target_link_libraries(rift_grpc INTERFACE rift_protobuf "$<$<NOT:${is_static}>:gRPC::grpc++;gRPC::grpc++_reflection>")
+
 find_path(RIFT_ASIO_INCLUDE asio.hpp REQUIRED)
 add_library(rift_asio INTERFACE)
 target_include_directories(rift_asio SYSTEM INTERFACE "${RIFT_ASIO_INCLUDE}")

@@ -24,9 +24,9 @@ endforeach()
 
 add_library(rift_proto_messages STATIC ${message_sources})
 target_include_directories(rift_proto_messages SYSTEM PUBLIC "${out}")
-target_link_libraries(rift_proto_messages PUBLIC protobuf::libprotobuf Threads::Threads)
+target_link_libraries(rift_proto_messages PUBLIC rift_protobuf Threads::Threads)
 add_library(rift_proto_stubs STATIC ${stub_sources})
-target_link_libraries(rift_proto_stubs PUBLIC rift_proto_messages gRPC::grpc++ gRPC::grpc++_reflection)
+target_link_libraries(rift_proto_stubs PUBLIC rift_proto_messages rift_grpc)
 # Under tsan protobuf's map fields would have a member more in our objects than in Debian's libprotobuf. libstdc++ still knows.
 if(RIFT_SANITIZE STREQUAL "thread")
   target_compile_options(rift_proto_messages INTERFACE -U__SANITIZE_THREAD__ -D_GLIBCXX_TSAN=1)
