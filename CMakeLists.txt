@@ -33,6 +33,8 @@ rift_room(ap         DEPS topology kv replica causal wire)
 rift_room(caller     DEPS topology kv)
 rift_room(node       DEPS env topology causal kv replica wire cp ap)
 rift_room(engine     DEPS env PRIVATE RocksDB::rocksdb)
+set(rocksdb_crc _ZN7rocksdb6crc32c6ExtendEjPKcm)  # see src/engine/checksum.cc
+target_link_options(rift_engine INTERFACE "LINKER:--wrap=${rocksdb_crc},--undefined=__wrap_${rocksdb_crc}")
 rift_room(reactor    DEPS env PRIVATE rift_asio)
 rift_room(transport  DEPS env rpc PRIVATE rift_proto_stubs)
 rift_room(rpc        DEPS topology kv PRIVATE rift_proto_stubs)
