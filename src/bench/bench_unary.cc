@@ -2,6 +2,7 @@
 // thread. The same code measures RiftKV and etcd.
 #include <memory>
 
+#include <absl/synchronization/mutex.h>
 #include <grpcpp/grpcpp.h>
 
 #include "base/limits.h"
@@ -129,6 +130,10 @@ class UnaryLoad {
     grpc::ChannelArguments arguments;
     arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);  // one connection per client
     arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+    // The servers may share their cores with this client, so it turns off what it does not need.
+    arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
+    arguments.SetInt(GRPC_ARG_ENABLE_CHANNELZ, 0);
+    absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
     arguments.SetMaxReceiveMessageSize(static_cast<int>(limits::grpc_message_bytes_max));
     const auto channel = grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
     rift_.push_back(v1::KvService::NewStub(channel));
@@ -136,7 +141,7 @@ class UnaryLoad {
   }
 
   std::unique_ptr<Slot> make_slot(std::uint32_t client) {
-    if (plan_.options->target == BenchTarget::rift) {
+    if (plan_.options->target != BenchTarget::etcd) {
       using T = TypedSlot<v1::KvService::Stub, v1::ExecuteRequest, v1::ExecuteResponse>;
       return std::make_unique<T>(*rift_[client], &v1::KvService::Stub::AsyncExecute, fill_rift, judge_rift, plan_);
     }

@@ -43,6 +43,7 @@ std::shared_ptr<grpc::Channel> make_channel(const std::string& address, Traffic 
   // Do not share connections between the clients of a process: each may simulate a separate client.
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  arguments.SetInt(GRPC_ARG_ENABLE_CHANNELZ, 0);
   return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
 }
 

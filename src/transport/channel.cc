@@ -32,6 +32,7 @@ std::shared_ptr<grpc::Channel> make_channel(const std::string& address) {
   rpc::set_keepalive(arguments);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);  // gRPC would keep a copy of what it has sent
+  arguments.SetInt(GRPC_ARG_ENABLE_CHANNELZ, 0);
   // A proxy set in the environment is not for peers.
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);
@@ -44,6 +45,7 @@ void configure(grpc::ServerBuilder& builder) {
   // Has no effect: rpc::Acceptor opens the port, and lets no second node listen on it.
   builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   rpc::set_keepalive(builder);
+  builder.AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
   builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, 5000);
   builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, streams_per_connection_max);
   builder.SetMaxReceiveMessageSize(message_bytes_max);
