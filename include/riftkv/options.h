@@ -49,6 +49,9 @@ struct ClientOptions {
   // A read returns nothing older than what this client has read or written, whichever node answers.
   // In ap that holds for get() of the 4,096 keys used last, and may end with token_not_met.
   bool read_own = false;
+  // ap: the client picks one node, and asks it for every key that it owns. That saves most of the
+  // nodes' work. If false, all such clients ask the same owner of a key while that one answers.
+  bool prefers_one_node = true;
 };
 
 // Here and below, a deadline of 0 is that of the client. A request gets a minute at most.

@@ -400,6 +400,7 @@ bool Caller::may_have_taken_effect(const Open& open) const { return open.unknown
 std::vector<NodeId> Caller::nodes_for(const Open& open, const topology::Keyspace& keyspace,
                                       const topology::Partition& placed) const {
   std::vector<NodeId> nodes = placed.owners;
+  if (open.mode == Mode::ap) rank_owners(nodes, options_.preference);
   const Request& asked = open.request;
   if (open.mode != Mode::ap || !may_use_fallback(asked.verb, asked.level, keyspace.sloppy)) return nodes;
   for (const NodeId node : topology::active_members(*catalog())) {

@@ -48,6 +48,8 @@ struct Options {
   // gets of the tokens_max keys used last, and writes supersede that version. If no
   // reachable node has it, the read ends with `token_not_met`.
   bool read_own = false;
+  // ap: ranks the nodes (rank_owners()). Each client should draw its own. 0: as in the cluster map.
+  std::uint64_t preference = 0;
   // Operations beyond either limit end with `overloaded`, not done.
   std::size_t open_max = 64 * limits::kibi;  // operations
   std::size_t open_bytes_max = 256 * limits::mebi;

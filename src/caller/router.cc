@@ -1,6 +1,16 @@
 #include "caller/router.h"
 
+#include <algorithm>
+
+#include "base/rng.h"
+
 namespace rift::caller {
+
+void rank_owners(std::vector<NodeId>& owners, std::uint64_t preference) {
+  if (preference == 0) return;
+  const auto rank = [preference](NodeId node) { return Rng(preference + node.value()).next(); };
+  std::sort(owners.begin(), owners.end(), [&](NodeId a, NodeId b) { return rank(a) < rank(b); });
+}
 
 NodeId Router::choose(Mode mode, PartitionId partition, const std::vector<NodeId>& nodes, Time now) const {
   if (nodes.empty()) return NodeId();

@@ -16,6 +16,11 @@ namespace rift::caller {
 // How long a node that did not answer is avoided, if there are others.
 constexpr Duration suspicion = std::chrono::milliseconds(500);
 
+// Sorts the owners of an ap partition into an order that is the same for all partitions. So a
+// client stays with one coordinator where it can, and its requests share messages and syncs. Each
+// `preference` gives another order, so that clients spread over the nodes. 0 changes nothing.
+void rank_owners(std::vector<NodeId>& owners, std::uint64_t preference);
+
 class Router {
  public:
   // Returns the node for the next copy of a request to this partition. cp: the known leader,

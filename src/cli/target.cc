@@ -113,6 +113,7 @@ Result<std::unique_ptr<Client>> connect(const Target& target) {
   // The time that deadline_for() adds is for the transfer of large values, not for waiting while
   // nodes refuse.
   if (!is_deadline_set) options.refusal_patience = options.pin.empty() ? deadline : pinned_patience;
+  options.prefers_one_node = false;  // the next command should ask the same owner
   return Client::connect(std::move(options));
 }
 

@@ -53,6 +53,9 @@ struct ClientOptions {
   //   del() also supersede the remembered version. multi_get() and scans take no part.
   bool read_own = false;
   caller::RetryPolicy retry_policy{};
+  // ap: this client draws an order of the nodes, and asks the first one that owns the key. So its
+  // requests travel together. If false, it asks the first owner in the cluster map.
+  bool prefers_one_node = true;
 };
 
 struct CallOptions {

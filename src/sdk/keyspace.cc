@@ -103,7 +103,8 @@ Answer<Client> Client::connect(const ClientOptions& options) {
                                           .deadline = options.deadline,
                                           .connect_deadline = options.deadline,
                                           .read_own = options.read_own,
-                                          .retry_policy = detail::policy_of(options.retry)});
+                                          .retry_policy = detail::policy_of(options.retry),
+                                          .prefers_one_node = options.prefers_one_node});
   if (!connected) return refused(connected.error());
   return Access::done(Client(std::make_shared<detail::Core>(detail::Core{std::move(*connected)})));
 }

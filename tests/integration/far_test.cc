@@ -95,8 +95,9 @@ class Far {
     return client ? std::move(*client) : nullptr;
   }
   // A client that may ask any node, over lines that nothing slows down.
+  // Its ap writes use the lines of all nodes.
   std::unique_ptr<Client> client() const {
-    return MUST(Client::connect({.endpoints = endpoints(), .deadline = seconds(60)}));
+    return MUST(Client::connect({.endpoints = endpoints(), .deadline = seconds(60), .prefers_one_node = false}));
   }
   // The node's own report on its replica of the keyspace's first partition.
   std::optional<ReplicaStatus> replica(const std::string& keyspace, NodeId node) const {

@@ -552,7 +552,8 @@ TEST(Client, AnOrderlyStopLeavesNoWriteInDoubt) {
 
 TEST(Client, AnApWriteGoesRoundADeadNode) {
   FakeCluster cluster(3);
-  const auto client = cluster.connect({.endpoints = {cluster.address(1), cluster.address(2), cluster.address(3)}});
+  const auto client = cluster.connect(
+      {.endpoints = {cluster.address(1), cluster.address(2), cluster.address(3)}, .prefers_one_node = false});
   const NodeId dead = client->catalog()->find("carts")->partitions[0].owners[0];
   cluster.stop(dead.value());
   const Answer reply = client->put("carts", "k", "v");

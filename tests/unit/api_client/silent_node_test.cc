@@ -21,7 +21,9 @@ class SilentNode : public testing::Test {
   }
   test::Router& line(NodeId node) { return *lines_[node.value() - 1]; }
   // A client that knows all nodes from the cluster map, and is connected to the last owner only.
-  std::unique_ptr<Client> connect() { return cluster_.connect({.endpoints = {line(owners_.back()).address()}}); }
+  std::unique_ptr<Client> connect() {
+    return cluster_.connect({.endpoints = {line(owners_.back()).address()}, .prefers_one_node = false});
+  }
 
   FakeCluster cluster_{3};
   std::vector<std::unique_ptr<test::Router>> lines_;

@@ -926,5 +926,46 @@ TEST(Caller, PatienceIsForRefusalsOnly) {
   EXPECT_GE(w.now, begun + milliseconds(5000));
 }
 
+// The nodes that a caller asks for keys of all partitions.
+std::set<NodeId> coordinators_of(World& world) {
+  const auto wide =
+      MUST(topology::create_keyspace(*three_nodes(), {.name = "wide", .mode = Mode::ap, .partitions = 16}));
+  world.caller.observe(std::make_shared<const topology::Catalog>(wide), world.now);
+  std::set<NodeId> asked;
+  for (std::uint64_t id = 1; id <= 100; ++id) {
+    world.caller.submit(RequestId(id), {.keyspace = "wide", .verb = Verb::get, .key = std::to_string(id)}, world.now);
+    const Send send = world.sent();
+    asked.insert(send.node);
+    world.answer(send, Code::ok);
+  }
+  return asked;
+}
+
+TEST(CallerPreference, EachClientStaysWithOneCoordinatorAndClientsSpread) {
+  std::map<NodeId, int> clients;
+  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+    World world({.preference = Rng(seed).next()});
+    const std::set<NodeId> asked = coordinators_of(world);
+    ASSERT_EQ(asked.size(), 1U);
+    ++clients[*asked.begin()];
+  }
+  for (const std::uint32_t node : {1U, 2U, 3U}) EXPECT_GT(clients[NodeId(node)], 10) << node;
+  World without;
+  EXPECT_EQ(coordinators_of(without).size(), 3U);
+}
+
+TEST(CallerPreference, RetriesStillGoRoundTheOwners) {
+  World world({.preference = 5});
+  world.put(1, "carts");
+  std::set<NodeId> asked;
+  for (int copy = 0; copy < 3; ++copy) {
+    const Send send = world.sent();
+    asked.insert(send.node);
+    world.answer(send, Code::overloaded);
+    world.wait();
+  }
+  EXPECT_EQ(asked.size(), 3U);
+}
+
 }  // namespace
 }  // namespace rift::caller
