@@ -132,6 +132,7 @@ Result<void> Reads::start(std::vector<PendingRead> reads, bool needs_all, Round&
     return {};
   }
   ++core_.counters.read_rounds;
+  if (needs_all) core_.raft.hurry();
   queue_.add(ReadBatch{.reads = std::move(reads), .read_round = *read_round, .needs_all = needs_all});
   return {};
 }

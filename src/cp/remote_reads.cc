@@ -21,6 +21,7 @@ Result<void> RemoteReads::on_query(NodeId from, const wire::ReadIndexRequest& qu
   if (core_.raft.is_leader() && !hash_check_.is_disputed() && open_.size() < queries_max) {
     const auto read_round = core_.raft.read(round.context);
     if (read_round) {
+      core_.raft.hurry(from);  // it must apply the committed entries before it answers
       open_.push_back({.read_round = *read_round, .from = from, .call_id = query.token});
       return {};
     }

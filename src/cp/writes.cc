@@ -127,6 +127,8 @@ Result<void> Writes::propose(std::vector<Request> writes, Round& round) {
     refuse_all(ids, Code::overloaded, "too many writes wait for a majority", "try again later", round.turn);
     return {};
   }
+  const bool needs_all =
+      std::any_of(writes.begin(), writes.end(), [](const Request& it) { return it.level == Level::all; });
   auto packed = pack(writes, round.context.now);
   std::vector<raft::Proposal> entries;
   for (const PackedEntry& entry : packed) {
@@ -139,6 +141,7 @@ Result<void> Writes::propose(std::vector<Request> writes, Round& round) {
     if (!took_no_effect(error.code)) return fail(error.code, error.detail);
     return {};
   }
+  if (needs_all) core_.raft.hurry();
   LogIndex index = proposed->first;
   for (PackedEntry& entry : packed) {
     proposals_.add(proposed->term, index, std::move(entry.waiters));

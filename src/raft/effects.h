@@ -43,6 +43,8 @@ struct Options {
   // Above this size, entries that are committed and durable leave the memory and are read back
   // from the store.
   std::size_t log_memory_bytes_max = 16 * limits::mebi;
+  // How long entries may be delayed for a voter that no majority needs (standby.cc). 0: never.
+  Duration standby_interval{};
   bool check_invariants = false;  // after every verb; the simulator sets it
 };
 

@@ -34,6 +34,7 @@ class Progress {
   Time last_contact() const { return last_contact_; }
   // The newest read round (ReadIndex) that the peer has confirmed.
   std::uint64_t read_position() const { return read_position_; }
+  std::uint64_t read_sent() const { return read_sent_; }  // the newest one that it was sent
   LogIndex commit_sent() const { return commit_sent_; }
   Time commit_sent_at() const { return commit_sent_at_; }
   std::size_t in_flight_messages() const { return in_flight_.size(); }
@@ -47,6 +48,14 @@ class Progress {
   bool has_room(std::size_t bytes, std::size_t bytes_max) const;
   void sent(LogIndex last, std::size_t bytes, Time now);  // an append that ends at `last`
   void commit_sent(LogIndex commit, Time now);
+  void read_sent(std::uint64_t position) { read_sent_ = position; }
+
+  // If the peer is a standby, it gets no entries and read rounds before this time (standby.cc).
+  Time rests_until() const { return rests_until_; }
+  void rest(Time until) { rests_until_ = until; }
+  // The peer is no standby until it was sent this entry and this read round.
+  void hurry(LogIndex index, std::uint64_t read_position) { hurried_to_ = {index, read_position}; }
+  bool is_hurried() const { return next_ <= hurried_to_.index || read_sent_ < hurried_to_.read_position; }
 
   void contacted(Time now) {
     last_contact_ = now;
@@ -81,6 +90,10 @@ class Progress {
     std::size_t bytes = 0;
     Time at{};
   };
+  struct Goal {
+    LogIndex index{};
+    std::uint64_t read_position = 0;
+  };
   State state_ = State::probe;
   LogIndex match_;
   LogIndex next_;
@@ -91,6 +104,9 @@ class Progress {
   Time commit_sent_at_{};
   bool probe_sent_ = false;
   std::uint64_t read_position_ = 0;
+  std::uint64_t read_sent_ = 0;
+  Time rests_until_ = Time::min();
+  Goal hurried_to_;
   // Before the first answer: the time from which the peer's silence is measured.
   Time last_contact_;
   bool has_answered_ = false;

@@ -209,7 +209,7 @@ Result<std::vector<Entry>> Raft::entries(LogIndex from, LogIndex to, std::size_t
 
 Time Raft::next_wake() const {
   if (const auto* leader = std::get_if<Leader>(&state_)) {
-    Time wake = leader->next_heartbeat;
+    Time wake = std::min(leader->next_heartbeat, leader->standby_due);
     for (const auto& [node, progress] : leader->peers) wake = std::min(wake, commit_notice_due(progress));
     return wake;
   }

@@ -65,6 +65,9 @@ class Raft {
   Result<Proposed> propose(std::span<const Proposal> proposals, const Context& context);
   // Joins the open ReadIndex round, or starts one. All calls between two take() get the same round.
   Result<ReadRound> read(const Context& context);
+  // Somebody waits for this peer (0: for every peer), not only for a quorum. So it gets the entries
+  // and the read round so far without a standby's delay.
+  void hurry(NodeId peer = NodeId(0));
   Result<void> tick(const Context& context);  // due at next_wake(); earlier calls do no harm
   bool is_credible(Term term) const;          // whether a peer of this group can be in that term
   Result<void> log_durable(const SelfAck& ack, const Context& context);
@@ -107,8 +110,8 @@ class Raft {
   // that index unknown.
   Result<SnapshotMeta> snapshot_meta(LogReader& log) const;
 
-  // When to call tick() and then take(), which also sends commit notices that are due. Time::max():
-  // nothing is due.
+  // When to call tick() and then take(), which sends delayed entries and commit notices.
+  // Time::max(): nothing is due.
   Time next_wake() const;
   Role role() const;
   bool is_leader() const { return role() == Role::leader; }
@@ -175,6 +178,11 @@ class Raft {
     bool transfer_ever_sent = false;  // TimeoutNow was sent at least once
     Reason transfer_why = Reason::transferred;
     std::map<NodeId, Leaving> leaving{};
+    // When the delayed messages of a standby must be sent.
+    Time standby_due = Time::max();
+
+    // The newest read round that no further read can join.
+    std::uint64_t sent_position() const { return read_position - (read_open ? 1 : 0); }
   };
   // Proposals of this replica in a term that it led, whose outcome is still open.
   struct OwnRange {
@@ -240,6 +248,11 @@ class Raft {
   // Time::max(): the peer knows of everything committed that it holds.
   Time commit_notice_due(const Progress& progress) const;
   LogIndex durable_at(const Leader& leader, NodeId voter) const;
+
+  // standby.cc
+  bool is_standby(NodeId node, const Progress& progress) const;
+  bool is_owed_round(const Progress& progress) const;
+  void let_rest(Progress& progress, Time now) const;
 
   // handover.cc
   void start_transfer(NodeId to, Reason why, Time now);

@@ -50,12 +50,19 @@ Result<void> Raft::send_to_peers(const Context& context) {
   // While enough read rounds are in flight, new reads wait and share the next one. Otherwise each
   // would cost a heartbeat to every peer. `reads` includes the open round, which is not in flight.
   const bool sends_round = leader.read_open && leader.reads.size() <= read_rounds_in_flight_max;
-  const bool heartbeat = leader.heartbeat_due || sends_round;
-  if (heartbeat) leader.read_open = false;
+  if (leader.heartbeat_due || sends_round) leader.read_open = false;
+  leader.standby_due = Time::max();
   for (auto& [node, progress] : leader.peers) {
-    const bool sent = TRY(send_appends(node, progress, context));
+    const bool rests = context.now < progress.rests_until() && is_standby(node, progress);
+    const bool sent = !rests && TRY(send_appends(node, progress, context));
+    const bool asks = !rests && is_owed_round(progress);
     const bool notify = !sent && context.now >= commit_notice_due(progress);
-    if (heartbeat || notify) send_heartbeat(node, progress, context.now);
+    if (leader.heartbeat_due || asks || notify) send_heartbeat(node, progress, context.now);
+    if (sent || asks) let_rest(progress, context.now);
+    if (rests && (progress.next() <= log_.last_index() || is_owed_round(progress))) {
+      MARK(context.recorder, "raft.standby_waits");
+      leader.standby_due = std::min(leader.standby_due, progress.rests_until());
+    }
   }
   leader.heartbeat_due = false;
   // A leader that is its own quorum waits for no echo.
@@ -77,10 +84,11 @@ void Raft::send_heartbeat(NodeId to, Progress& progress, Time now) {
   const LogIndex commit = std::min(commit_, progress.match());
   // Do not send the number of an open round. Reads may still join it, and an echo of this
   // heartbeat would confirm them although it was sent before they arrived.
-  const std::uint64_t position = leader.read_position - (leader.read_open ? 1 : 0);
+  const std::uint64_t position = leader.sent_position();
   pending_.send_now.push_back(
       {.to = to, .message = Heartbeat{.term = hard_state_.term, .commit = commit, .read_position = position}});
   progress.commit_sent(commit, now);
+  progress.read_sent(position);
 }
 
 Result<bool> Raft::send_appends(NodeId to, Progress& progress, const Context& context) {

@@ -22,6 +22,7 @@ void make_small(Options& options) {
   options.peer_in_flight_messages_max = 3;
   options.peer_in_flight_bytes_max = 64;
   options.log_memory_bytes_max = 200;
+  options.standby_interval = 12ms;  // a few steps of the clock
 }
 
 class Schedule {
@@ -194,6 +195,7 @@ constexpr const char* rare[] = {
     "raft.append_rejected",
     "raft.conflicting_suffix_truncated",
     "raft.stale_rejection",
+    "raft.standby_waits",
     "raft.lost_append_probed",
     "raft.heartbeat_commit_clamped",
     "raft.pre_vote_refused_leader_lives",

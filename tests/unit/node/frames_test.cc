@@ -1,0 +1,65 @@
+// How many frames requests cost, and that no request waits for a standby (raft/standby.cc).
+// Messages and syncs take no time here.
+#include <gtest/gtest.h>
+
+#include "tests/unit/node/node_world.h"
+
+namespace rift::node {
+namespace {
+
+const NodeId n1{1}, n2{2}, n3{3};
+
+struct Three : NodeWorld {
+  Three() : NodeWorld(3) {
+    topology::Catalog catalog = first_catalog(3);
+    add(catalog, "bank", Mode::cp, {{n1, n2, n3}});
+    add(catalog, "carts", Mode::ap, std::vector<std::vector<NodeId>>(16, {n1, n2, n3}));
+    found(catalog);
+    for (const std::uint32_t n : {1U, 2U, 3U}) await_leaders(n);
+    pass(std::chrono::seconds(3));
+  }
+  // No time passes.
+  bool is_done_at_once(Request request, std::uint32_t n) {
+    const RequestId id = submit(std::move(request), n);
+    settle();
+    const auto reply = take_reply(id, n);
+    return reply && reply->outcome == Outcome::done;
+  }
+  std::uint64_t frames() { return counter("frames_sent", 1) + counter("frames_sent", 2) + counter("frames_sent", 3); }
+};
+
+TEST(Frames, ThePutsOfARoundShareOneToEachPeerWhateverTheirPartitions) {
+  Three world;
+  world.call(in("carts", kit::put("first", "raises the ceiling of the clock")));
+  const std::uint64_t before = world.frames();
+  std::vector<RequestId> puts;
+  for (int i = 0; i < 100; ++i) puts.push_back(world.submit(in("carts", kit::put(std::to_string(i), "v"))));
+  world.settle();
+  for (const RequestId id : puts) EXPECT_EQ(world.take_reply(id).value().outcome, Outcome::done);
+  EXPECT_EQ(world.frames() - before, 4U) << "to each of two owners, and back";
+}
+
+TEST(Frames, AStandbyGetsFewOfThem) {
+  Three world;
+  const std::uint32_t leader = world.call(in("bank", kit::put("k", "v"))).receipt.leader.value();
+  const std::uint64_t before = world.frames();
+  for (int i = 0; i < 50; ++i) ASSERT_TRUE(world.is_done_at_once(in("bank", kit::put("k", "v")), leader));
+  EXPECT_LE(world.frames() - before, 2 * 50 + 6U);
+}
+
+TEST(Frames, NoLinearizableRequestWaitsForAStandby) {
+  Three world;
+  const std::uint32_t leader = world.call(in("bank", kit::put("k", "v"))).receipt.leader.value();
+  for (const Request& request : {kit::put("k", "v"), kit::get("k")}) {
+    for (const Level level : {Level::majority, Level::all}) {
+      for (const std::uint32_t n : {1U, 2U, 3U, 1U, 2U, 3U}) {
+        ASSERT_TRUE(world.is_done_at_once(in("bank", kit::put("k", "v")), leader));
+        EXPECT_TRUE(world.is_done_at_once(in("bank", kit::with_level(request, level)), n))
+            << (request.verb == Verb::put ? "put at " : "get at ") << to_string(level) << " through n" << n;
+      }
+    }
+  }
+}
+
+}  // namespace
+}  // namespace rift::node
