@@ -1,18 +1,22 @@
 #include "node/record_cache.h"
 
+#include <utility>
+
+#include "base/hash.h"
 #include "wire/keys.h"
 
 namespace rift::node {
 namespace {
 
-constexpr std::size_t record_overhead_bytes = 96;
+constexpr std::size_t record_overhead_bytes = 96;  // of its three blocks of memory
 // Larger records would displace many small ones.
 constexpr std::size_t cached_value_bytes_max = 64 * 1024;
+// The hand jumps, so that evictions spread over the table: otherwise one end of it would fill up,
+// and look-ups there would be slow. The step is odd, so the hand reaches every slot.
+constexpr std::size_t hand_step = 0x9e3779b1;
 
-void make_key(std::string& out, env::Table table, ByteView key) {
-  out.clear();
-  out.push_back(static_cast<char>(table));
-  out.append(key);
+std::uint64_t hash_of(env::Table table, ByteView key) {
+  return (xxh3_64(key) + static_cast<std::uint64_t>(table)) | std::uint64_t{1} << 63;
 }
 
 bool is_state(env::Table table) { return table == env::Table::state_cp || table == env::Table::state_ap; }
@@ -28,29 +32,18 @@ bool may_hold_cached(env::Table table, ByteView first, ByteView last) {
   return is_state(table) && !(table == env::Table::state_cp && wire::are_cp_expiry_keys(first, last));
 }
 
-std::size_t cost(const std::string& key, const std::optional<Bytes>& value) {
-  return key.size() + (value ? value->size() : 0) + record_overhead_bytes;
-}
-
 }  // namespace
 
 Result<std::optional<Bytes>> RecordCache::get(env::Table table, ByteView key) {
   if (!is_cached(table, key)) return store_.get(table, key);
-  make_key(scratch_, table, key);
-  if (const auto it = young_.find(scratch_); it != young_.end()) {
+  if (Slot& slot = find(hash_of(table, key), table, key); slot.hash != 0) {
     ++hits_;
-    return it->second;
-  }
-  if (const auto it = old_.find(scratch_); it != old_.end()) {
-    ++hits_;
-    auto value = std::move(it->second);
-    old_.erase(it);
-    remember(scratch_, value);
-    return value;
+    slot.is_used = true;
+    return slot.value;
   }
   ++misses_;
   auto value = TRY(store_.get(table, key));
-  remember(scratch_, value);
+  remember(table, key, value);
   return value;
 }
 
@@ -65,53 +58,79 @@ void RecordCache::applied(const env::WriteBatch& batch) {
     if (entry.kind != env::WriteBatch::Kind::erase_range && !is_cached(entry.table, entry.key)) continue;
     switch (entry.kind) {
       case env::WriteBatch::Kind::put:
-        make_key(scratch_, entry.table, entry.key);
-        remember(scratch_, batch.value_at(i));
+        remember(entry.table, entry.key, batch.value_at(i));
         break;
       case env::WriteBatch::Kind::erase:
-        make_key(scratch_, entry.table, entry.key);
-        remember(scratch_, std::nullopt);
+        remember(entry.table, entry.key, std::nullopt);
         break;
       case env::WriteBatch::Kind::erase_range:
-        if (may_hold_cached(entry.table, entry.key, entry.value)) forget_everything();
+        if (!may_hold_cached(entry.table, entry.key, entry.value)) break;
+        slots_ = std::vector<Slot>(2);
+        records_ = 0;
+        bytes_ = 0;
         break;
     }
   }
 }
 
-void RecordCache::remember(const std::string& key, std::optional<Bytes> value) {
+std::size_t RecordCache::Slot::cost() const { return key.size() + (value ? value->size() : 0) + record_overhead_bytes; }
+
+RecordCache::Slot& RecordCache::find(std::uint64_t hash, env::Table table, ByteView key) {
+  for (std::size_t at = hash;; ++at) {
+    Slot& slot = slots_[at & (slots_.size() - 1)];
+    if (slot.hash == 0 || (slot.hash == hash && slot.table == table && slot.key == key)) return slot;
+  }
+}
+
+void RecordCache::remember(env::Table table, ByteView key, std::optional<Bytes> value) {
+  if (2 * records_ >= slots_.size()) {
+    const bool may_grow = bytes_ + 2 * slots_.size() * sizeof(Slot) <= bytes_max_;
+    may_grow ? grow() : evict_one();
+  }
+  const std::uint64_t hash = hash_of(table, key);
+  Slot& slot = find(hash, table, key);
   if (value && value->size() > cached_value_bytes_max) {
-    forget(key);
+    if (slot.hash != 0) forget(slot);
     return;
   }
-  // A slice would keep its whole buffer in memory.
-  if (value && !value->is_whole()) value = Bytes(value->view());
-  const auto [held, is_new] = young_.try_emplace(key);
-  if (is_new) {
-    if (!old_.empty()) old_.erase(key);
+  if (slot.hash == 0) {
+    slot = {.hash = hash, .key = std::string(key), .table = table};
+    ++records_;
   } else {
-    young_bytes_ -= cost(key, held->second);
+    bytes_ -= slot.cost();
+    slot.is_used = true;
   }
-  young_bytes_ += cost(key, value);
-  held->second = std::move(value);
-  if (young_bytes_ * 2 <= bytes_max_) return;
-  old_ = std::move(young_);
-  young_ = Records();
-  young_bytes_ = 0;
+  // A slice would keep its whole buffer in memory.
+  slot.value = value && !value->is_whole() ? Bytes(value->view()) : std::move(value);
+  bytes_ += slot.cost();
+  while (records_ > 0 && bytes_ + slots_.size() * sizeof(Slot) > bytes_max_) evict_one();
 }
 
-void RecordCache::forget(const std::string& key) {
-  old_.erase(key);
-  const auto held = young_.find(key);
-  if (held == young_.end()) return;
-  young_bytes_ -= cost(held->first, held->second);
-  young_.erase(held);
+// Closes the gap with later records that a probe would no longer reach (Knuth, algorithm 6.4 R).
+void RecordCache::forget(Slot& slot) {
+  bytes_ -= slot.cost();
+  --records_;
+  const std::size_t mask = slots_.size() - 1;
+  auto gap = static_cast<std::size_t>(&slot - slots_.data());
+  for (std::size_t at = (gap + 1) & mask; slots_[at].hash != 0; at = (at + 1) & mask) {
+    const bool is_probed_through_gap = ((at - slots_[at].hash) & mask) >= ((at - gap) & mask);
+    if (is_probed_through_gap) slots_[std::exchange(gap, at)] = std::move(slots_[at]);
+  }
+  const Slot freed = std::exchange(slots_[gap], {});  // an assignment would keep the key's memory
 }
 
-void RecordCache::forget_everything() {
-  young_.clear();
-  old_.clear();
-  young_bytes_ = 0;
+void RecordCache::evict_one() {
+  while (true) {
+    hand_ = (hand_ + hand_step) & (slots_.size() - 1);
+    Slot& slot = slots_[hand_];
+    if (slot.hash != 0 && !std::exchange(slot.is_used, false)) return forget(slot);
+  }
+}
+
+void RecordCache::grow() {
+  for (Slot& slot : std::exchange(slots_, std::vector<Slot>(2 * slots_.size()))) {
+    if (slot.hash != 0) find(slot.hash, slot.table, slot.key) = std::move(slot);
+  }
 }
 
 }  // namespace rift::node

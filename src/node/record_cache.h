@@ -1,11 +1,12 @@
 // A bounded write-through cache of state records in front of the store, mainly for the old record
-// that each put reads. It has two generations: a record that is used moves to the young one, and
-// when that is full, the old one is dropped. A miss reads the store. Used by the shard loop only.
+// that each put reads. A miss reads the store. When the cache is full, a hand goes round and evicts
+// the records that were not used since it last came by (the CLOCK algorithm). Used by the shard
+// loop only.
 #pragma once
 
 #include <optional>
 #include <string>
-#include <unordered_map>
+#include <vector>
 
 #include "env/storage.h"
 
@@ -25,19 +26,31 @@ class RecordCache final : public env::Reader {
   std::uint64_t misses() const { return misses_; }
 
  private:
-  // Nothing as value: the store has no such key. Never iterated, because the order is not fixed.
-  using Records = std::unordered_map<std::string, std::optional<Bytes>>;
+  // Open addressing with linear probing. std::unordered_map follows two more pointers for each
+  // look-up, and most of them miss the processor's cache.
+  struct Slot {
+    std::uint64_t hash = 0;  // of table and key; 0: the slot is free
+    std::string key{};
+    std::optional<Bytes> value{};  // nothing: the store has no such key
+    env::Table table{};
+    bool is_used = false;
 
-  void remember(const std::string& key, std::optional<Bytes> value);
-  void forget(const std::string& key);
-  void forget_everything();
+    std::size_t cost() const;
+  };
+
+  // The slot of this record, or the free one where it belongs.
+  Slot& find(std::uint64_t hash, env::Table table, ByteView key);
+  void remember(env::Table table, ByteView key, std::optional<Bytes> value);
+  void forget(Slot& slot);
+  void evict_one();
+  void grow();
 
   env::Reader& store_;
   std::size_t bytes_max_;
-  Records young_;
-  Records old_;
-  std::size_t young_bytes_ = 0;
-  std::string scratch_;
+  std::vector<Slot> slots_ = std::vector<Slot>(2);  // a power of two, at most half of them taken
+  std::size_t records_ = 0;
+  std::size_t bytes_ = 0;  // of the records; the slots count towards bytes_max_ too
+  std::size_t hand_ = 0;
   std::uint64_t hits_ = 0;
   std::uint64_t misses_ = 0;
 };

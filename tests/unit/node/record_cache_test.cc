@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/rng.h"
 #include "tests/kit/map_store.h"
 #include "wire/keys.h"
 
@@ -116,6 +117,20 @@ TEST(RecordCache, IsBoundedAndNeverWrong) {
   }
   for (int i = 0; i < 2000; ++i) EXPECT_EQ(f.get("k" + std::to_string(i)), std::to_string(2 * i));
   EXPECT_GT(f.cache.misses(), 1000u);
+}
+
+// Evictions and large values leave gaps in the table, which must hide no record that has changed.
+TEST(RecordCache, AgreesWithTheStoreUnderRandomChanges) {
+  for (const std::size_t bytes : {0U, 1000U, 20'000U}) {
+    Fixture f(bytes);
+    Rng rng(bytes);
+    for (int step = 0; step < 20'000; ++step) {
+      const std::string key = std::to_string(rng.below(100));
+      const Table table = rng.chance(0.5) ? Table::state_cp : Table::state_ap;
+      if (rng.chance(0.5)) f.put(key, rng.chance(0.02) ? std::string(70'000, 'x') : std::to_string(step), table);
+      ASSERT_EQ(MUST(f.cache.get(table, key)), MUST(f.store.get(table, key))) << step;
+    }
+  }
 }
 
 // A record in constant use must survive any number of others.
