@@ -1,0 +1,10 @@
+// The settings of jemalloc, which reads them when it starts. Include this in the file of main().
+// Huge pages reduce TLB misses in large memtables; on a kernel without them this has no effect.
+// Each arena holds huge pages even when the node is idle, and the default is four arenas per core.
+// To compare other settings with `rift bench`, set MALLOC_CONF.
+#pragma once
+
+extern "C" {
+extern const char* malloc_conf;
+const char* malloc_conf = "thp:always,metadata_thp:auto,narenas:3";
+}
