@@ -7,6 +7,11 @@ namespace {
 
 // After so many callbacks, what they have submitted is sent.
 constexpr std::size_t run_at_once_max = 32;
+// After so many, the thread polls gRPC. A stream can write its next message only after that, and
+// the node would idle until all callbacks have run.
+constexpr std::size_t run_in_pass_max = 4 * run_at_once_max;
+// With more callbacks due, the pass goes on: polling would bring answers faster than they are used.
+constexpr std::size_t left_for_later_max = 1024;
 // How often a callback may submit again from its answer while the client closes. Client::submit()
 // promises this number.
 constexpr std::size_t closing_refusals_max = 8;
@@ -20,8 +25,10 @@ RequestId Callbacks::add(Client::Callback done) {
 }
 
 bool Callbacks::run_due() {
+  if (run_in_pass_ >= run_in_pass_max && ended_.size() <= left_for_later_max) return false;
   std::size_t count = 0;
   for (; !ended_.empty() && count < run_at_once_max; ++count) run_next();
+  run_in_pass_ += count;
   return count > 0;
 }
 

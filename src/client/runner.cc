@@ -194,13 +194,15 @@ void Runner::pump() {
   if (const auto wake = watches_.wake_at(); wake && *wake <= now) watches_.tick(now);
   end_completed();
   end(waits_.expire(now));
+  callbacks_.begin_pass();
   while (pass_on_sends(now) || callbacks_.run_due() || run_watches(now)) peers_.flush();
   const bool watch_wants_map = watches_.take_map_request();
   if (caller_.take_map_request() || watch_wants_map || (next_fetch_ && *next_fetch_ <= now)) fetch_map();
   peers_.flush();
   if (const auto wake = wake_at()) timer_.ring_at(*wake, now);
   resends_ = caller_.resends();
-  if (end_completed()) loop_.mailbox()->post([] {});  // wakes the loop for the next run
+  // Wakes the loop for the next pass.
+  if (end_completed() || callbacks_.has_due()) loop_.mailbox()->post([] {});
 }
 
 bool Runner::pass_on_sends(Time now) {
