@@ -88,4 +88,7 @@ target_link_libraries(example_outcomes PRIVATE rift_client rift_flags)
 
 if(RIFT_TESTS)
   add_subdirectory(tests)
+  if(NOT RIFT_SANITIZE)
+    add_subdirectory(benchmarks)
+  endif()
 endif()

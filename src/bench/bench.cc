@@ -1,5 +1,9 @@
 #include "bench/bench.h"
 
+#include <unistd.h>
+
+#include <ctime>
+
 #include <fmt/format.h>
 
 #include "base/limits.h"
@@ -20,7 +24,21 @@ std::string value_of(std::uint32_t size) {
 }
 
 Result<ClusterState> read_state(const BenchOptions& options) {
+  if (options.target == BenchTarget::empty) return ClusterState{.leader = options.endpoints.front(), .counters = {}};
   return options.target == BenchTarget::rift ? read_rift_state(options) : read_etcd_state(options);
+}
+
+// The CPU time that these processes have used so far, in all their threads and in the kernel.
+Result<Duration> cpu_time_of(const std::vector<int>& pids) {
+  Duration sum{};
+  for (const int pid : pids) {
+    clockid_t clock{};
+    timespec used{};
+    if (::clock_getcpuclockid(pid, &clock) != 0 || ::clock_gettime(clock, &used) != 0)
+      return fail(Code::invalid, fmt::format("no process {} runs on this machine", pid));
+    sum += std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
+  }
+  return sum;
 }
 
 std::string how_far(const LoadPlan& plan, Duration took) {
@@ -35,6 +53,11 @@ Result<LoadResult> run_load(const LoadPlan& plan, const std::string& leader) {
 
 }  // namespace
 
+std::string_view to_string(BenchTarget target) {
+  if (target == BenchTarget::empty) return "empty";
+  return target == BenchTarget::rift ? "rift" : "etcd";
+}
+
 Result<void> check(const BenchOptions& options) {
   if (options.endpoints.empty()) return fail(Code::invalid, "no endpoints");
   if (options.verb != Verb::get && options.verb != Verb::put) return fail(Code::invalid, "the benchmark puts or gets");
@@ -48,9 +71,10 @@ Result<void> check(const BenchOptions& options) {
   if (options.keys == 0) return fail(Code::invalid, "at least one key");
   if (options.duration <= Duration::zero() || options.warmup < Duration::zero())
     return fail(Code::invalid, "a run takes some time");
-  if (options.target == BenchTarget::etcd && options.shape == BenchShape::pipe) {
-    return fail(Code::unsupported, "etcd has no pipe; use the unary shape");
+  if (options.target != BenchTarget::rift && options.shape == BenchShape::pipe) {
+    return fail(Code::unsupported, fmt::format("{} has no pipe; use the unary shape", to_string(options.target)));
   }
+  TRY(cpu_time_of(options.server_pids));
   return {};
 }
 
@@ -74,10 +98,14 @@ Result<BenchResult> run_bench(const BenchOptions& options, const ShowPhase& show
   }
   const ClusterState before = TRY(steps.read_state(options));  // the leader may have changed
   BenchResult run;
+  const Duration client_before = TRY(cpu_time_of({::getpid()}));
+  const Duration servers_before = TRY(cpu_time_of(options.server_pids));
   run.load = TRY(load(before));
+  const std::uint64_t operations = std::max<std::uint64_t>(run.load.done_in_all, 1);
+  run.client_cpu = (TRY(cpu_time_of({::getpid()})) - client_before) / operations;
+  run.servers_cpu = (TRY(cpu_time_of(options.server_pids)) - servers_before) / operations;
   const ClusterState after = TRY(steps.read_state(options));
   run.elections = after.term - before.term;
-  const std::uint64_t operations = std::max<std::uint64_t>(run.load.done_in_all, 1);
   for (const auto& [name, count] : after.counters) {
     const auto it = before.counters.find(name);
     const std::uint64_t then = it == before.counters.end() ? 0 : it->second;

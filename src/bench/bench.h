@@ -19,7 +19,9 @@ namespace rift::bench {
 
 // unary: one gRPC call per operation. pipe: the SDK, which sends operations in batches.
 enum class BenchShape : std::uint8_t { unary, pipe };
-enum class BenchTarget : std::uint8_t { rift, etcd };
+// empty: a server that answers KvService.Execute at once, without a store (benchmarks/floors.cc).
+enum class BenchTarget : std::uint8_t { rift, etcd, empty };
+std::string_view to_string(BenchTarget target);
 
 struct BenchOptions {
   std::vector<std::string> endpoints;  // all nodes, "host:port"
@@ -35,6 +37,7 @@ struct BenchOptions {
   std::uint32_t keys = 10'000;
   Duration duration = std::chrono::seconds(10);
   Duration warmup = std::chrono::seconds(1);
+  std::vector<int> server_pids{};  // processes of this machine whose CPU time is measured
 };
 
 struct BenchResult {
@@ -42,6 +45,9 @@ struct BenchResult {
   std::uint64_t elections = 0;
   // Growth of each node counter from the start of the warm-up, per operation done since then.
   std::map<std::string, double> per_operation;
+  // CPU time in the same span, per operation: of this process, and of all in `server_pids`.
+  Duration client_cpu{};
+  Duration servers_cpu{};
 };
 
 // Called when a phase begins. `line` returns its progress as text; any thread may call it until the

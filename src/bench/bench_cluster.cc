@@ -1,9 +1,11 @@
 #include "bench/bench_cluster.h"
 
 #include <algorithm>
+#include <thread>
 
 #include <grpcpp/grpcpp.h>
 
+#include "base/steady.h"
 #include "client/admin.h"
 #include "client/client.h"
 #include "etcd/rpc.grpc.pb.h"
@@ -15,6 +17,19 @@ constexpr Duration settle_limit = std::chrono::seconds(15);
 
 bool is_of(const topology::Keyspace& keyspace, PartitionId id) {
   return std::any_of(keyspace.partitions.begin(), keyspace.partitions.end(), [&](const auto& p) { return p.id == id; });
+}
+
+// Unary calls are not repeated, so a node with an older map would refuse them.
+Result<void> await_map_everywhere(const topology::Catalog& catalog) {
+  const Time give_up = steady_now() + settle_limit;
+  for (const auto& [node, member] : catalog.members) {
+    AdminClient admin(member.client_address);
+    while (TRY(admin.status()).status.epoch < catalog.epoch) {
+      if (steady_now() > give_up) return fail(Code::not_ready, to_string(node) + " has not heard of the keyspace");
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    }
+  }
+  return {};
 }
 
 }  // namespace
@@ -30,6 +45,7 @@ Result<void> prepare_keyspace(const BenchOptions& options) {
     return fail(Code::invalid,
                 "keyspace " + options.keyspace + " exists and is " + std::string(to_string(keyspace->mode)));
   }
+  TRY(await_map_everywhere(*catalog));
   const auto client = TRY(Client::connect({.endpoints = options.endpoints, .deadline = settle_limit}));
   const Answer first = client->put(options.keyspace, "bench/start", "x");
   if (!first.is_done()) return fail(first.code, "the keyspace takes no writes: " + first.why);

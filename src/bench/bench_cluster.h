@@ -17,7 +17,8 @@ struct ClusterState {
   std::map<std::string, std::uint64_t> counters;  // summed over all nodes
 };
 
-// Creates the keyspace if it does not exist, and waits until a put of `bench/start` is done.
+// Creates the keyspace if it does not exist, and waits until every node knows it and a put of
+// `bench/start` is done.
 Result<void> prepare_keyspace(const BenchOptions& options);
 Result<ClusterState> read_rift_state(const BenchOptions& options);
 Result<ClusterState> read_etcd_state(const BenchOptions& options);

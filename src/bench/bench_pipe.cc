@@ -68,12 +68,15 @@ class PipeLoad {
 
 Result<LoadResult> run_pipe_load(const LoadPlan& plan) {
   const BenchOptions& options = *plan.options;
+  // Connect all clients first, because each load starts its clock in its constructor.
+  std::vector<std::unique_ptr<Client>> clients;
+  for (std::uint32_t c = 0; c < options.clients; ++c)
+    clients.push_back(TRY(Client::connect({.endpoints = options.endpoints})));
   std::vector<std::unique_ptr<PipeLoad>> loads;
   for (std::uint32_t c = 0; c < options.clients; ++c) {
     // At least 1, by check(): wait() would never return for a client without operations.
     const std::uint32_t share = options.in_flight / options.clients + (c < options.in_flight % options.clients ? 1 : 0);
-    auto client = TRY(Client::connect({.endpoints = options.endpoints}));
-    loads.push_back(std::make_unique<PipeLoad>(plan, std::move(client), c, share));
+    loads.push_back(std::make_unique<PipeLoad>(plan, std::move(clients[c]), c, share));
   }
   for (const auto& load : loads) load->start();
   LoadResult all;

@@ -16,7 +16,7 @@ double rate(const bench::LoadResult& load) {
 void print_json(const bench::BenchOptions& options, const bench::BenchResult& run) {
   const bench::LoadResult& load = run.load;
   json value = {{"schema", "rift.bench/1"},
-                {"target", options.target == bench::BenchTarget::rift ? "rift" : "etcd"},
+                {"target", to_string(options.target)},
                 {"verb", std::string(options.verb == Verb::get ? "get" : "put")},
                 {"mode", std::string(to_string(options.mode))},
                 {"level", std::string(to_string(options.level))},
@@ -36,16 +36,17 @@ void print_json(const bench::BenchOptions& options, const bench::BenchResult& ru
                   {"unknown", std::to_string(load.unknown)},
                   {"first", load.first_error}}},
                 {"elections", std::to_string(run.elections)},
+                {"client_cpu_us", microseconds(run.client_cpu)},
                 {"counters_per_operation", json::object()}};
+  if (!options.server_pids.empty()) value["servers_cpu_us"] = microseconds(run.servers_cpu);
   for (const auto& [name, share] : run.per_operation) value["counters_per_operation"][name] = share;
   write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
 }
 
 void print_text(const bench::BenchOptions& options, const bench::BenchResult& run) {
   const bench::LoadResult& load = run.load;
-  write_out("{} {} {} {}   {} in flight, {} clients, {}-byte values, {:.1f} s\n",
-            options.target == bench::BenchTarget::rift ? "rift" : "etcd",
-            options.target == bench::BenchTarget::rift ? to_string(options.mode) : "raft",
+  write_out("{} {} {} {}   {} in flight, {} clients, {}-byte values, {:.1f} s\n", to_string(options.target),
+            options.target == bench::BenchTarget::etcd ? "raft" : to_string(options.mode),
             options.verb == Verb::get ? "get" : "put", options.shape == bench::BenchShape::pipe ? "pipe" : "unary",
             options.in_flight, options.clients, options.value_size, to_seconds(load.measured));
   write_out("  {:.0f} ops/s   p50 {:.0f} us   p99 {:.0f} us   max {:.0f} us\n", rate(load),
@@ -53,6 +54,9 @@ void print_text(const bench::BenchOptions& options, const bench::BenchResult& ru
             microseconds(load.latency.max()));
   write_out("  {} done, {} not done, {} unknown, {} elections\n", load.done, load.not_done, load.unknown,
             run.elections);
+  write_out(
+      "  CPU per operation: {:.1f} us in this client{}\n", microseconds(run.client_cpu),
+      options.server_pids.empty() ? "" : fmt::format(", {:.1f} us in the servers", microseconds(run.servers_cpu)));
   if (!load.first_error.empty()) write_out("  first error: {}\n", load.first_error);
   for (const auto& [name, share] : run.per_operation) write_out("  {:<24} {:.3f} per operation\n", name, share);
 }

@@ -30,7 +30,9 @@ struct Flags {
 Result<bench::BenchOptions> options_of(const Flags& flags) {
   bench::BenchOptions options = flags.bench;
   options.endpoints = TRY(endpoints_of(flags.target));
-  options.target = flags.system == "etcd" ? bench::BenchTarget::etcd : bench::BenchTarget::rift;
+  for (const auto target : {bench::BenchTarget::etcd, bench::BenchTarget::empty}) {
+    if (flags.system == to_string(target)) options.target = target;
+  }
   options.shape = flags.shape == "unary" ? bench::BenchShape::unary : bench::BenchShape::pipe;
   options.verb = flags.verb == "get" ? Verb::get : Verb::put;
   options.mode = flags.mode == "ap" ? Mode::ap : Mode::cp;
@@ -160,8 +162,8 @@ void add_bench(CLI::App& app, Context& context) {
                                ->envname("RIFT_ENDPOINTS");
   refuse_empty(endpoints, "the local cluster");
   add_cluster_choice(*verb, flags->target.cluster);
-  verb->add_option("--target", flags->system, "rift or etcd")
-      ->check(CLI::IsMember({"rift", "etcd"}))
+  verb->add_option("--target", flags->system, "rift, etcd, or empty: a gRPC server that answers at once")
+      ->check(CLI::IsMember({"rift", "etcd", "empty"}))
       ->capture_default_str();
   verb->add_option("--shape", flags->shape, "unary calls, or pipe: the SDK's stream of batches")
       ->check(CLI::IsMember({"unary", "pipe"}))
@@ -178,6 +180,9 @@ void add_bench(CLI::App& app, Context& context) {
   verb->add_option("--keys", bench_options.keys, "Different keys")->capture_default_str();
   verb->add_option("--duration", flags->duration, "Time measured")->capture_default_str();
   verb->add_option("--warmup", flags->warmup, "Time before that")->capture_default_str();
+  verb->add_option("--pids", bench_options.server_pids, "Servers on this machine: also report their CPU per operation")
+      ->delimiter(',')
+      ->check(CLI::PositiveNumber);
   verb->footer("Example:  rift bench --shape pipe --mode cp --in-flight 256 --duration 10s");
   add_format(*verb, context);
   CLI::App* chosen = verb;

@@ -1,0 +1,90 @@
+"""One measured run against each kind of system. All return the same figures."""
+from __future__ import annotations
+
+import csv
+import json
+import resource
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Dict
+
+from programs import Failed, run, say
+from servers import Servers, create_keyspace, port_of
+
+#: At least ops_per_s, p50_us, p99_us, and cpu_us: per operation, of client and servers together.
+Figures = Dict[str, Any]
+
+
+@dataclass(frozen=True)
+class Load:
+    verb: str = "put"
+    shape: str = "unary"  # one call for each operation; pipe: batches on a stream
+    in_flight: int = 64
+    mode: str = "cp"  # ap runs at level ONE
+    partitions: int = 1
+    clients: int = 1
+    value_size: int = 100
+    keys: int = 10_000
+
+    @property
+    def name(self) -> str:
+        """Such as put_unary, put_pipe@1024 or ap16_put_pipe."""
+        keyspace = "" if self.keyspace == "cp1" else f"{self.keyspace}_"
+        return f"{keyspace}{self.verb}_{self.shape}" + ("" if self.in_flight == 64 else f"@{self.in_flight}")
+
+    @property
+    def keyspace(self) -> str:
+        return f"{self.mode}{self.partitions}"
+
+
+def told(system: str, load: Load, figures: Figures) -> Figures:
+    say(f"  {system:<8} {load.name:<22} {figures['ops_per_s']:>8.0f} ops/s  p50 {figures['p50_us']:>7.0f} us  "
+        f"p99 {figures['p99_us']:>7.0f} us  CPU {figures['cpu_us']:>6.1f} us/op")
+    return figures
+
+
+def by_grpc(servers: Servers, rift: Path, target: str, load: Load, seconds: float) -> Figures:
+    """`rift bench` against RiftKV, etcd or the empty service."""
+    at = ["--endpoints", ",".join(servers.endpoints)]
+    if target == "rift" and f'"{load.keyspace}"' not in run(rift, "keyspace", "ls", "-o", "json", *at):
+        create_keyspace(servers, rift, load.keyspace, load.mode, load.partitions)
+    flags = {"target": target, "verb": load.verb, "shape": load.shape, "mode": load.mode, "ks": load.keyspace,
+             "level": "one" if load.mode == "ap" else "majority", "in-flight": load.in_flight, "clients": load.clients,
+             "value-size": load.value_size, "keys": load.keys, "duration": f"{round(seconds * 1000)}ms",
+             "warmup": f"{round(seconds * 250)}ms", "pids": ",".join(str(process.pid) for process in servers.processes)}
+    figures: Figures = json.loads(run(rift, "bench", "-o", "json", *at, *(f"--{k}={v}" for k, v in flags.items())))
+    servers.check_alive()
+    if int(figures["errors"]["not_done"]) + int(figures["errors"]["unknown"]) > 0:
+        raise Failed(f"{target} {load.name} has no speed to compare: {figures['errors']}")
+    if int(figures["elections"]) > 0:
+        say(f"  {target} {load.name}: {figures['elections']} elections came in between")
+    return {**figures, "cpu_us": figures["client_cpu_us"] + figures["servers_cpu_us"]}
+
+
+def _children_cpu_seconds() -> float:
+    used = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return used.ru_utime + used.ru_stime
+
+
+def by_redis(servers: Servers, load: Load, seconds: float) -> Figures:
+    """unary: one connection for each operation in flight. pipe: one connection that pipelines."""
+    connections, depth = (load.in_flight, 1) if load.shape == "unary" else (1, load.in_flight)
+
+    def run_for(count: int) -> Figures:
+        before = servers.cpu_seconds() + _children_cpu_seconds()
+        out = run("redis-benchmark", "-p", port_of(servers.endpoints[0]), "-t", "set" if load.verb == "put" else "get",
+                  "-c", connections, "-P", depth, "-n", count, "-d", load.value_size, "-r", load.keys, "--csv")
+        row = next(csv.DictReader(out.splitlines()))
+        return {"ops_per_s": float(row["rps"]), "p50_us": 1000 * float(row["p50_latency_ms"]),
+                "p99_us": 1000 * float(row["p99_latency_ms"]),
+                "cpu_us": 1e6 * (servers.cpu_seconds() + _children_cpu_seconds() - before) / count}
+
+    run("redis-benchmark", "-p", port_of(servers.endpoints[0]), "-t", "set", "-P", 64, "-n", 10 * load.keys,
+        "-d", load.value_size, "-r", load.keys)
+    warm_up = run_for(500 * load.in_flight)  # redis-benchmark takes a count, not a time
+    return run_for(round(warm_up["ops_per_s"] * seconds))
+
+
+def by_rocksdb(servers: Servers, floors: Path, load: Load, seconds: float) -> Figures:
+    figures: Figures = json.loads(run(floors, "rocksdb", servers.folder / load.name, load.in_flight, seconds))
+    return figures
