@@ -25,8 +25,8 @@ USUAL = Load(shape="pipe")
 SERIES: dict[str, tuple[list[int], Callable[[int], Load]]] = {
     "keys": ([10**4, 10**5, 10**6, 10**7], lambda n: replace(USUAL, keys=n, in_flight=1024)),
     "value_size": ([16, 100, 4096, 65536, 2**20], lambda n: replace(USUAL, value_size=n, keys=min(10_000, 2**27 // n))),
-    "partitions": ([1, 4, 16, 64, 256], lambda n: replace(USUAL, partitions=n)),
-    "ap_partitions": ([1, 16, 256], lambda n: replace(USUAL, mode="ap", partitions=n)),
+    "partitions": ([1, 4, 16, 64], lambda n: replace(USUAL, partitions=n)),
+    "ap_partitions": ([1, 16, 64], lambda n: replace(USUAL, mode="ap", partitions=n)),
     "clients": ([1, 16, 256, 1024], lambda n: replace(USUAL, shape="unary", clients=n, in_flight=max(n, 64))),
     "nodes": ([3, 5, 7], lambda n: USUAL),
 }
