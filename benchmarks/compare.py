@@ -129,7 +129,7 @@ def print_tables(rounds: Rounds, ratios: dict[str, Figures]) -> None:
 def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser("scripts/bench_compare", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--quick", action="store_true", help="only RiftKV and etcd at 64 in flight: 2 minutes, not 12")
+    parser.add_argument("--quick", action="store_true", help="only RiftKV and etcd at 64 in flight: 2 minutes, not 15")
     parser.add_argument("--only", default="", metavar="REGEX", help="only the runs that match, such as 'rift put_'")
     parser.add_argument("--against", type=Path, metavar="RIFT", help="print ratios to an earlier build that has `bench --pids`")
     parser.add_argument("--rift", type=Path, help="the program (default: build/release/rift, built if missing)")
