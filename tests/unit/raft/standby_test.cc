@@ -33,7 +33,7 @@ struct Resting : Cluster {
     }
     return found;
   }
-  std::size_t echoes() {
+  std::ptrdiff_t echoes() {
     const auto peers = raft(1).peers();
     const std::uint64_t newest = node(1).reads_ready.back().position.number;
     return std::count_if(peers.begin(), peers.end(), [&](const auto& peer) { return peer.read_position == newest; });
@@ -80,7 +80,7 @@ TEST(RaftStandby, TheSameHoldsForReads) {
   cluster.write();
   const std::uint32_t needed = cluster.holders().front();
   cluster.confirm_read();
-  EXPECT_EQ(cluster.echoes(), 1U);
+  EXPECT_EQ(cluster.echoes(), 1);
   cluster.isolate(needed);
   cluster.confirm_read();
   EXPECT_EQ(cluster.node(1).reads_ready.size(), 1U);
@@ -99,7 +99,7 @@ TEST(RaftStandby, AHurriedRoundReachesAllAlsoIfItWaitsForEarlierOnes) {
   }
   cluster.settle();
   EXPECT_EQ(cluster.node(1).reads_ready.size(), read_rounds_in_flight_max + 1);
-  EXPECT_EQ(cluster.echoes(), 2U);
+  EXPECT_EQ(cluster.echoes(), 2);
 }
 
 TEST(RaftStandby, LeadershipMovesToOneWithoutDelay) {
