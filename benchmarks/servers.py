@@ -57,7 +57,8 @@ class Servers:
 
     def _spawn(self, index: int) -> subprocess.Popen[bytes]:
         with open(self.folder / f"{index}.log", "ab") as log:
-            command = ["setpriv", "--pdeathsig", "KILL", *self._commands[index]]  # it ends with this process
+            # The server ends with this process, whatever ends that.
+            command = ["setpriv", "--pdeathsig", "KILL", *self._commands[index]]
             return subprocess.Popen(command, stdout=log, stderr=log, stdin=subprocess.DEVNULL)
 
     def check_alive(self) -> None:
