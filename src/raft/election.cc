@@ -141,6 +141,10 @@ Result<void> Raft::on(NodeId from, const PreVote& message, const Context& contex
   pending_.send_now.push_back(
       {.to = from, .message = PreVoteReply{.term = hard_state_.term, .campaign = message.term, .granted = granted}});
   if (granted && gives_way_) give_way_to(from, message, context.now);
+  // The sender misses the leader too, but cannot win: as a standby, it may lack the last entries.
+  // A replica that has given way keeps its full timeout, or it would spoil the other's election.
+  if (!live && !fresh && gives_way_ && leader() != NodeId(0) && options_.standby_interval > Duration::zero())
+    election_timer_.hasten(context.now);
   return {};
 }
 

@@ -1,12 +1,14 @@
 #include "raft/election_timer.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace rift::raft {
 
 // Votes must be written before they count, so an election takes at least as long as the disk.
 // Pre-votes and heartbeats do not wait for it.
 void ElectionTimer::restart(Role role, NodeId leader, Time now) {
+  is_hastened_ = false;
   deadline_ = now + rng_.between(timeout_min_, timeout_max_);
   if (leader == NodeId(0) && role != Role::pre_candidate) deadline_ += disk_time_;
   if (role == Role::candidate) {
@@ -16,6 +18,12 @@ void ElectionTimer::restart(Role role, NodeId leader, Time now) {
     // spoils both.
     deadline_ += rng_.between(Duration(0), vote_delay_);
   }
+}
+
+// The timers must stay further apart than a round trip, or two replicas split the votes.
+void ElectionTimer::hasten(Time now) {
+  constexpr int speed_up = 4;
+  if (!std::exchange(is_hastened_, true) && deadline_ > now) deadline_ = now + (deadline_ - now) / speed_up;
 }
 
 void ElectionTimer::begin_write(const SelfAck& ack, Time now) {

@@ -20,6 +20,9 @@ class ElectionTimer {
 
   // `leader` is the known leader of the term, or 0.
   void restart(Role role, NodeId leader, Time now);
+  // Lets most of the remaining time pass at once. Timers of several replicas keep their order.
+  // It has an effect only once after each restart().
+  void hasten(Time now);
   bool is_due(Time now) const { return now >= deadline_; }
   Time deadline() const { return deadline_; }
 
@@ -45,6 +48,7 @@ class ElectionTimer {
   Duration timeout_max_;
   Rng rng_;
   Time deadline_{};
+  bool is_hastened_ = false;
   std::optional<Write> write_;
   Duration disk_time_{};
   Duration vote_delay_{};

@@ -8,8 +8,8 @@ constexpr Duration interval = 5ms;
 
 // n1 leads. An interval has just begun, and every follower has had its one message of it.
 struct Resting : Cluster {
-  explicit Resting(std::uint32_t size = 3)
-      : Cluster(size, 1, [](Options& options) { options.standby_interval = interval; }) {
+  explicit Resting(std::uint32_t size = 3, std::uint64_t seed = 1)
+      : Cluster(size, seed, [](Options& options) { options.standby_interval = interval; }) {
     campaign(1);
     advance(limits::heartbeat_interval - now.time_since_epoch() % limits::heartbeat_interval + interval);
     write();
@@ -110,6 +110,27 @@ TEST(RaftStandby, LeadershipMovesToOneWithoutDelay) {
   cluster.flush(1);
   cluster.settle();
   EXPECT_TRUE(cluster.raft(standby).is_leader());
+}
+
+// Without standbys, the first of four timeouts ends a failover. With them, two voters cannot win.
+TEST(RaftStandby, AFailoverDoesNotWaitForTheTimeoutOfAVoterThatHasAllEntries) {
+  std::vector<Duration> times;
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    Resting cluster(5, seed);
+    cluster.write();
+    ASSERT_EQ(cluster.holders().size(), 2U);
+    const std::vector<std::uint32_t> holders = cluster.holders();
+    cluster.isolate(1);
+    const Time begin = cluster.now;
+    while (!cluster.raft(holders[0]).is_leader() && !cluster.raft(holders[1]).is_leader()) {
+      cluster.advance(1ms);
+      ASSERT_LT(cluster.now - begin, 2 * limits::election_timeout_max);
+    }
+    times.push_back(cluster.now - begin);
+  }
+  std::sort(times.begin(), times.end());
+  // The 95th percentile is 763 ms for the first of four timeouts, and 888 ms for the first of two.
+  EXPECT_LT(times[times.size() * 95 / 100], 810ms);
 }
 
 }  // namespace
