@@ -32,7 +32,8 @@ FailureDetector::Ticked FailureDetector::tick(Time now) {
   if (last_round_ && now < next_tick_) return result;
   forgive_own_pause(now);
   last_round_ = now;
-  next_tick_ = now + options_.interval;
+  // At multiples of the interval, as heartbeats are, so that both share a frame.
+  next_tick_ = now + options_.interval - now.time_since_epoch() % options_.interval;
   ++sequence_;
   for (auto& [node, peer] : peers_) {
     if (peer.reachable && now - peer.heard >= options_.down_after) {

@@ -131,8 +131,12 @@ class StreamLink final : public Link {
   // up. There it watches the peer for all lanes.
   void arm_watch_timer() {
     if (watch_timer_.is_armed() || closing_ || (up_ && !is_control())) return;
-    patience_.pause(steady_now());
-    watch_timer_.arm(options_.loop, Patience::check_interval);
+    const Time now = steady_now();
+    // All links of a node ask for their echoes together, so that an idle thread wakes only once.
+    const Duration wait =
+        up_ ? Patience::echo_interval - now.time_since_epoch() % Patience::echo_interval : Patience::check_interval;
+    patience_.pause(now, wait);
+    watch_timer_.arm(options_.loop, wait);
   }
 
   void on_watch_due() {

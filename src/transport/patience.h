@@ -13,7 +13,8 @@ namespace rift::transport {
 
 class Patience {
  public:
-  static constexpr Duration check_interval = std::chrono::milliseconds(150);
+  static constexpr Duration check_interval = std::chrono::milliseconds(150);  // while dialling
+  static constexpr Duration echo_interval = std::chrono::milliseconds(300);   // while connected
 
   void dialled(Time now) { dialled_ = now; }
   // Call heard() for every message of the peer, and before connected() for the first one: the
@@ -21,11 +22,11 @@ class Patience {
   void connected() { attempt_ = 0; }
   void heard(Time now) { heard_ = now; }
 
-  // Link waits for the next check.
-  void pause(Time now) { paused_ = now; }
+  // Link waits this long for the next check.
+  void pause(Time now, Duration wait = check_interval) { resumes_ = now + wait; }
   // The wait is over. If this process was stopped meanwhile, that time does not count.
   void resume(Time now) {
-    const Duration overslept = std::max(Duration::zero(), now - paused_ - check_interval);
+    const Duration overslept = std::max(Duration::zero(), now - resumes_);
     heard_ = std::min(now, heard_ + overslept);
     dialled_ = std::min(now, dialled_ + overslept);
   }
@@ -47,7 +48,7 @@ class Patience {
 
   Time dialled_{};
   Time heard_{};
-  Time paused_{};
+  Time resumes_{};
   std::size_t attempt_ = 0;  // attempts since the link was last up
 };
 

@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/limits.h"
+
 namespace rift::node {
 namespace {
 
@@ -60,7 +62,12 @@ TEST_F(Detector, SilenceForTheBoundMakesItUnreachableAndOneAnswerReachableAgain)
 TEST_F(Detector, PingsEveryPeerOncePerIntervalAndNeverItself) {
   EXPECT_EQ(detector.tick(now()).pings.size(), 2U);
   EXPECT_TRUE(detector.tick(now()).pings.empty());
-  EXPECT_EQ(detector.next_tick(), start + milliseconds(300));
+  // Heartbeats are sent at multiples of their interval, and pings share their frames.
+  const Time second = detector.next_tick();
+  EXPECT_LE(second, start + milliseconds(300));
+  EXPECT_EQ(second.time_since_epoch() % limits::heartbeat_interval, Duration::zero());
+  EXPECT_EQ(detector.tick(second + milliseconds(2)).pings.size(), 2U);
+  EXPECT_EQ(detector.next_tick(), second + milliseconds(300));
 }
 
 TEST_F(Detector, T46ItsOwnPauseIsNotBlamedOnThePeers) {

@@ -68,8 +68,9 @@ TEST(RoutingHere, CpAnswersEveryVerb) {
   EXPECT_EQ(read.receipt.epoch, MapEpoch(3));
   // Reads twice, because a ping may confirm the map at the very moment of one read.
   world.pass(std::chrono::milliseconds(1005));
-  const Duration age =
-      world.call(in("bank", kit::get("a"))).receipt.map_age + world.call(in("bank", kit::get("a"))).receipt.map_age;
+  Duration age = world.call(in("bank", kit::get("a"))).receipt.map_age;
+  world.pass(std::chrono::milliseconds(1));
+  age += world.call(in("bank", kit::get("a"))).receipt.map_age;
   EXPECT_GT(age, Duration::zero()) << "the replica has filled in the epoch, and knows no age";
   EXPECT_LT(age, std::chrono::seconds(2));
   EXPECT_EQ(world.call(in("bank", kit::cas_value("a", "1", "2"))).code, Code::ok);

@@ -11,15 +11,15 @@ using std::chrono::seconds;
 struct Watched {
   // Lets one check after the other pass, until `is_over` holds. Returns how long that took.
   template <class Question>
-  Duration wait(Question is_over) {
+  Duration wait(Question is_over, Duration interval = Patience::check_interval) {
     const Time start = now;
     do {
-      check(Patience::check_interval);
+      check(interval, interval);
     } while (!is_over());
     return now - start;
   }
-  void check(Duration after) {
-    patience.pause(now);
+  void check(Duration after, Duration wanted = Patience::check_interval) {
+    patience.pause(now, wanted);
     now += after;
     patience.resume(now);
   }
@@ -47,9 +47,9 @@ TEST(Patience, EveryThirdAttemptToConnectMayTakeLong) {
 TEST(Patience, APeerWithoutEchoesIsSilent) {
   Watched w;
   w.patience.heard(w.now);
-  const Duration silence = w.wait([&] { return w.patience.is_peer_silent(w.now); });
+  const Duration silence = w.wait([&] { return w.patience.is_peer_silent(w.now); }, Patience::echo_interval);
   EXPECT_GE(silence, milliseconds(1700));
-  EXPECT_LT(silence, milliseconds(1700) + Patience::check_interval);
+  EXPECT_LT(silence, milliseconds(1700) + Patience::echo_interval);
   w.patience.heard(w.now);
   EXPECT_FALSE(w.patience.is_peer_silent(w.now));
 }
