@@ -8,6 +8,7 @@
 #include <string>
 
 #include "base/rng.h"
+#include "base/steady.h"
 #include "bench/bench.h"
 #include "bench/bench_cluster.h"
 
@@ -18,8 +19,6 @@ struct LoadPlan {
   bool fill = false;  // put every key once, as fast as possible, then stop
   std::string value;
 };
-
-Time bench_now();
 
 // Paces one closed loop: chooses the next key, says when the load is over, and counts the results.
 // Belongs to one thread. `plan` must outlive it.

@@ -14,7 +14,7 @@ class PipeLoad {
   PipeLoad(const LoadPlan& plan, std::unique_ptr<Client> client, std::uint32_t number, std::uint32_t in_flight)
       : plan_(plan),
         client_(std::move(client)),
-        pacer_(plan, number, plan.options->clients, bench_now()),
+        pacer_(plan, number, plan.options->clients, steady_now()),
         value_(plan.value),
         open_(in_flight) {}
 
@@ -43,7 +43,7 @@ class PipeLoad {
   }
 
   void launch() {
-    const Time started = bench_now();
+    const Time started = steady_now();
     auto key = pacer_.next(started);
     if (!key) {
       if (--open_ == 0) over_.set_value();
@@ -51,7 +51,7 @@ class PipeLoad {
     }
     client_->submit(operation(std::move(*key), plan_.fill ? Verb::put : plan_.options->verb),
                     [this, started](const Answer& answer) {
-                      pacer_.ended(started, bench_now(), answer.outcome, answer.why);
+                      pacer_.ended(started, steady_now(), answer.outcome, answer.why);
                       launch();
                     });
   }

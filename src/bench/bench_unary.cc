@@ -103,7 +103,7 @@ CallResult judge_etcd(const Answer&) {
 
 class UnaryLoad {
  public:
-  UnaryLoad(const LoadPlan& plan, const std::string& address) : plan_(plan), pacer_(plan, 0, 1, bench_now()) {
+  UnaryLoad(const LoadPlan& plan, const std::string& address) : plan_(plan), pacer_(plan, 0, 1, steady_now()) {
     for (std::uint32_t c = 0; c < plan.options->clients; ++c) connect(address);
     for (std::uint32_t i = 0; i < plan.options->in_flight; ++i) slots_.push_back(make_slot(i % plan.options->clients));
   }
@@ -116,7 +116,7 @@ class UnaryLoad {
     while (open > 0 && queue_.Next(&tag, &ok)) {
       Slot& slot = *static_cast<Slot*>(tag);
       const CallResult result = slot.judge();
-      pacer_.ended(slot.started, bench_now(), result.outcome, result.why);
+      pacer_.ended(slot.started, steady_now(), result.outcome, result.why);
       if (!launch(slot)) --open;
     }
     queue_.Shutdown();
@@ -158,7 +158,7 @@ class UnaryLoad {
 
   // Returns false if the load is over.
   bool launch(Slot& slot) {
-    slot.started = bench_now();
+    slot.started = steady_now();
     const auto key = pacer_.next(slot.started);
     if (key) slot.start(*key, queue_);
     return key.has_value();

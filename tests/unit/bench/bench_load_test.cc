@@ -1,6 +1,7 @@
 #include "bench/bench_load.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <set>
 
@@ -99,6 +100,14 @@ TEST(Bench, SendsTheMeasuredLoadToTheLeaderFromWhichItCountsElections) {
   const auto show = [](const std::function<std::string()>&) { return std::shared_ptr<void>(); };
   EXPECT_TRUE(run_bench(options, show, steps).has_value());
   EXPECT_EQ(asked, (std::vector<std::string>{"n1", "n2"}));
+}
+
+TEST(BenchOptions, AProcessThatDoesNotRunIsRefusedByItsNumber) {
+  constexpr int above_all_pids = 1 << 23;
+  EXPECT_TRUE(check(BenchOptions{.endpoints = {"127.0.0.1:1"}, .server_pids = {::getpid()}}));
+  const auto checked = check(BenchOptions{.endpoints = {"127.0.0.1:1"}, .server_pids = {::getpid(), above_all_pids}});
+  ASSERT_FALSE(checked);
+  EXPECT_EQ(checked.error().detail, "no process 8388608 runs on this machine");
 }
 
 }  // namespace
