@@ -4,7 +4,8 @@ from __future__ import annotations
 import csv
 import json
 import resource
-from dataclasses import dataclass
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Dict
 
@@ -13,6 +14,7 @@ from servers import Servers, create_keyspace, port_of
 
 #: At least ops_per_s, p50_us, p99_us, and cpu_us: per operation, of client and servers together.
 Figures = Dict[str, Any]
+PARTITIONS_MAX = 64  # of one keyspace
 
 
 @dataclass(frozen=True)
@@ -25,6 +27,7 @@ class Load:
     clients: int = 1
     value_size: int = 100
     keys: int = 10_000
+    suffix: str = ""  # tells keyspaces of the same mode and size apart
 
     @property
     def name(self) -> str:
@@ -34,7 +37,7 @@ class Load:
 
     @property
     def keyspace(self) -> str:
-        return f"{self.mode}{self.partitions}"
+        return f"{self.mode}{self.partitions}{self.suffix}"
 
 
 def told(system: str, load: Load, figures: Figures) -> Figures:
@@ -43,11 +46,16 @@ def told(system: str, load: Load, figures: Figures) -> Figures:
     return figures
 
 
+def ensure_keyspace(servers: Servers, rift: Path, load: Load) -> None:
+    if f'"{load.keyspace}"' not in run(rift, "keyspace", "ls", "-o", "json", "--endpoints", ",".join(servers.endpoints)):
+        create_keyspace(servers, rift, load.keyspace, load.mode, load.partitions)
+
+
 def by_grpc(servers: Servers, rift: Path, target: str, load: Load, seconds: float) -> Figures:
     """`rift bench` against RiftKV, etcd or the empty service."""
     at = ["--endpoints", ",".join(servers.endpoints)]
-    if target == "rift" and f'"{load.keyspace}"' not in run(rift, "keyspace", "ls", "-o", "json", *at):
-        create_keyspace(servers, rift, load.keyspace, load.mode, load.partitions)
+    if target == "rift":
+        ensure_keyspace(servers, rift, load)
     flags = {"target": target, "verb": load.verb, "shape": load.shape, "mode": load.mode, "ks": load.keyspace,
              "level": "one" if load.mode == "ap" else "majority", "in-flight": load.in_flight, "clients": load.clients,
              "value-size": load.value_size, "keys": load.keys, "duration": f"{round(seconds * 1000)}ms",
@@ -59,6 +67,25 @@ def by_grpc(servers: Servers, rift: Path, target: str, load: Load, seconds: floa
     if int(figures["elections"]) > 0:
         say(f"  {target} {load.name}: {figures['elections']} elections came in between")
     return {**figures, "cpu_us": figures["client_cpu_us"] + figures["servers_cpu_us"]}
+
+
+def by_several_keyspaces(servers: Servers, rift: Path, load: Load, seconds: float) -> Figures:
+    """For more partitions than a keyspace can have. Each keyspace has a client, and its share of the load.
+
+    The clients measure at nearly the same time, but not exactly: the figures may be a tenth too good.
+    """
+    count = load.partitions // PARTITIONS_MAX
+    share = replace(load, partitions=PARTITIONS_MAX, in_flight=load.in_flight // count, keys=load.keys // count)
+    shares = [replace(share, suffix=f"_{n}") for n in range(count)]
+    for share in shares:
+        ensure_keyspace(servers, rift, share)
+    with ThreadPoolExecutor(count) as pool:
+        runs = list(pool.map(lambda share: by_grpc(servers, rift, "rift", share, seconds), shares))
+    # Each client has divided the servers' whole CPU time by its own operations.
+    servers_cpu_us = 1 / sum(1 / one["servers_cpu_us"] for one in runs)
+    return {"ops_per_s": sum(one["ops_per_s"] for one in runs),
+            **{name: max(one[name] for one in runs) for name in ("p50_us", "p99_us")},
+            "cpu_us": servers_cpu_us + sum(one["client_cpu_us"] for one in runs) / count}
 
 
 def _children_cpu_seconds() -> float:

@@ -9,6 +9,7 @@ import socket
 import subprocess
 import tempfile
 import time
+from collections import Counter
 from pathlib import Path
 from typing import Callable, Iterator
 
@@ -87,6 +88,14 @@ class Servers:
         fields = [Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split() for process in self.processes]
         return sum(int(of_one[11]) + int(of_one[12]) for of_one in fields) / os.sysconf("SC_CLK_TCK")
 
+    def thread_nanoseconds(self, index: int) -> Counter[str]:
+        """The CPU time of one process so far, by the names of its threads."""
+        used: Counter[str] = Counter()
+        for thread in Path(f"/proc/{self.processes[index].pid}/task").iterdir():
+            with contextlib.suppress(OSError):  # the thread has ended
+                used[(thread / "comm").read_text().strip()] += int((thread / "schedstat").read_text().split()[0])
+        return used
+
     def memory_mb(self) -> float:
         """The resident memory of the largest process."""
         pages = max(int(Path(f"/proc/{process.pid}/statm").read_text().split()[1]) for process in self.processes)
@@ -108,10 +117,12 @@ def running(bring_up: Callable[[Servers], None]) -> Iterator[Servers]:
                 process.wait()
 
 
-def start_rift(servers: Servers, rift: Path, nodes: int = 3) -> None:
+def start_rift(servers: Servers, rift: Path, nodes: int = 3, shards: int | None = None) -> None:
     addresses = free_addresses(2 * nodes)
     for n, (listen, peer) in enumerate(zip(addresses[:nodes], addresses[nodes:]), 1):
         settings = {"id": n, "data": servers.folder / f"n{n}", "listen": listen, "peer_listen": peer, "log_level": "warn"}
+        if shards:
+            settings["shards"] = shards
         servers.start(listen, rift, "serve", *(f"--set=node.{key}={value}" for key, value in settings.items()))
     servers.await_ports()
     run(rift, "cluster", "init", ",".join(servers.endpoints))
