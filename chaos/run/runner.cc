@@ -43,6 +43,7 @@ Shape draw_shape(World& world, const RunOptions& options, std::optional<Extra> e
   Shape shape;
   const bool is_large = extra && needs_five_nodes(*extra);
   shape.cluster.nodes = random.chance(0.5) && !is_large ? 3 : 5;
+  shape.cluster.shards = options.seed % 2 == 0 ? 3 : 1;
   // Small limits, so that logs are compacted and snapshots are sent within seconds.
   shape.cluster.cp.compaction.entries_max = random.between(std::uint64_t{20}, std::uint64_t{120});
   // Sometimes logs are never compacted and travel in many small messages, so that a replica is

@@ -22,6 +22,7 @@ class Cluster {
     SimNetwork::Options network;
     SimDisk::Options disk;
     cp::Tuning cp{};
+    std::size_t shards = 1;  // of each node
     double clock_rate_error_max = 0.001;
     std::chrono::milliseconds wall_offset_max{20};
   };

@@ -11,6 +11,7 @@
 #include "chaos/sim/sim_disk.h"
 #include "chaos/sim/sim_executor.h"
 #include "chaos/sim/sim_network.h"
+#include "chaos/sim/sim_shards.h"
 #include "node/node.h"
 
 namespace rift::chaos::sim {
@@ -22,6 +23,7 @@ class SimNode {
     SimExecutor::Options executor;
     SimDisk::Options disk;
     cp::Tuning cp{};
+    std::size_t shards = 1;
     bool check_invariants = true;
   };
   SimNode(World& world, SimNetwork& network, const Options& options);
@@ -76,6 +78,7 @@ class SimNode {
   // Destroyed in reverse order: the node first.
   std::unique_ptr<SimExecutor> executor_;
   std::unique_ptr<SimNetwork::Port> port_;
+  std::unique_ptr<SimShards> shards_;
   std::unique_ptr<node::Node> node_;
 };
 

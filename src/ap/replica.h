@@ -33,6 +33,7 @@ class ApReplica final : public Replica {
   void observe(const topology::ViewPtr& view, Turn& turn) override;
   void cancel(std::span<const RequestId> requests, Turn& turn) override;
   ReplicaStatus status() const override;
+  bool shares_state() const override { return true; }  // the hybrid clock, the ledger and more
 
   // Call before a clean stop. Adds a hint for every missing acknowledgement and writes the
   // low-water stamp. The node may set its clean-stop mark in a later Turn, once status().pending is

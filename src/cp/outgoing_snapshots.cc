@@ -54,7 +54,7 @@ LogIndex OutgoingSnapshots::needed_after_snapshots(const LogMeter& meter, Time n
 LogIndex OutgoingSnapshots::needed_by_newcomers(const LogMeter& meter, Turn& turn) {
   if (state_bytes_ == 0) {
     const auto state = wire::state_range(core_.space.partition, core_.space.generation);
-    if (const auto view = turn.pin(); view != nullptr) state_bytes_ = view->about_bytes(env::Table::state_cp, state);
+    state_bytes_ = turn.about_bytes(env::Table::state_cp, state);
   }
   return meter.excess_for_newcomer(state_bytes_);
 }

@@ -1,7 +1,7 @@
 // Implements env::Engine on RocksDB. All tables of a node share one database and one write-ahead
-// log, and one disk thread combines the syncs. The server creates and destroys the engine. Only the
-// shard's thread uses it, and before that one starts, the thread that creates the node. Snapshots
-// keep the store open: drop all of them before the directory is opened again.
+// log, and one disk thread combines the syncs. The server creates and destroys the engine. The port
+// (env/storage.h) says which threads may use it. Snapshots keep the store open: drop all of them
+// before the directory is opened again.
 //
 // create() detects lost data. Durable batches may be missing because a log file was deleted,
 // emptied or damaged, or because the log ends before the batch that the sync record names. The

@@ -25,6 +25,15 @@ void WriteBatch::erase_range(Table table, ByteView first, ByteView last) {
   add(table, Kind::erase_range, first, Bytes(last));
 }
 
+void WriteBatch::append(WriteBatch later) {
+  for (Operation& operation : later.operations_) {
+    operation.key_offset += static_cast<std::uint32_t>(keys_.size());
+    operations_.push_back(std::move(operation));
+  }
+  keys_.append(later.keys_);
+  bytes_ += later.bytes_;
+}
+
 WriteBatch::Entry WriteBatch::at(std::size_t i) const {
   ASSERT(i < operations_.size());
   const Operation& operation = operations_[i];

@@ -1,7 +1,8 @@
 // The durable storage of a node. apply() makes a batch visible at once; sync() makes everything
 // applied so far durable. After a crash, a prefix of the applied batches survives. Called from
-// the shard's thread; before that one starts, from the thread that creates the node. Implemented
-// by engine (RocksDB) and chaos/sim (SimDisk); tests/contract runs one suite against both.
+// the shard's thread; before that one starts, from the thread that creates the node. While that
+// thread waits for other shards, they may all call get(), scan() and pin() at once. Implemented by
+// engine (RocksDB) and chaos/sim (SimDisk); tests/contract runs one suite against both.
 //
 // An error of apply() or sync() ends the process, and nothing is retried. The only exception is
 // Code::overloaded.
@@ -49,6 +50,7 @@ class WriteBatch {
   // Deletes from `first` to before `last`. Unlike in a Range, an empty `last` means that nothing is
   // deleted.
   void erase_range(Table table, ByteView first, ByteView last);
+  void append(WriteBatch later);
 
   std::size_t size() const { return operations_.size(); }
   bool empty() const { return operations_.empty(); }

@@ -81,6 +81,8 @@ void Node::status(Done<NodeStatus> done) {
   status.counters.insert(router_.counters().begin(), router_.counters().end());
   const LoopCounters& loop = loop_.counters();
   status.counters["rounds"] = loop.rounds;
+  status.counters["parallel_rounds"] = loop.parallel_rounds;
+  status.counters["shards"] = env_.shards != nullptr ? env_.shards->count() : 1;
   status.counters["syncs"] = loop.syncs;
   status.counters["batches"] = loop.batches;
   status.counters["store_keys"] = loop.store_keys;

@@ -1,6 +1,6 @@
 // Everything outside a node, passed in by its owner: the simulator makes all of it from one seed,
 // the server uses the real machine. The references must outlive the node. All calls happen on the
-// shard's thread, or before it starts.
+// shard's thread, or before it starts. Other shards only read the store and write to the log.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +14,7 @@
 #include "env/clock.h"
 #include "env/executor.h"
 #include "env/network.h"
+#include "env/shards.h"
 #include "env/storage.h"
 #include "kv/admin.h"
 
@@ -32,6 +33,7 @@ struct Env {
   std::function<void(const Error&)> fatal;
   // Adds to each status() what only the process knows, such as the state of its ports.
   std::function<void(NodeStatus&)> complete_status{};
+  env::Shards* shards = nullptr;  // null: the node has one shard
 };
 
 struct Options {

@@ -11,6 +11,7 @@ namespace {
 constexpr std::size_t record_overhead_bytes = 96;  // of its three blocks of memory
 // Larger records would displace many small ones.
 constexpr std::size_t cached_value_bytes_max = 64 * 1024;
+constexpr std::size_t fetched_bytes_max = 4 * 1024 * 1024;  // that one Visitor keeps
 // The hand jumps, so that evictions spread over the table: otherwise one end of it would fill up,
 // and look-ups there would be slow. The step is odd, so the hand reaches every slot.
 constexpr std::size_t hand_step = 0x9e3779b1;
@@ -52,6 +53,36 @@ Result<std::vector<env::KeyValue>> RecordCache::scan(env::Table table, const env
   return store_.scan(table, range, keys_max, bytes_max);
 }
 
+Result<std::optional<Bytes>> RecordCache::Visitor::get(env::Table table, ByteView key) {
+  if (!is_cached(table, key)) return cache_.store_.get(table, key);
+  if (const std::size_t at = cache_.position(hash_of(table, key), table, key); cache_.slots_[at].hash != 0) {
+    used_slots_.push_back(at);
+    return cache_.slots_[at].value;
+  }
+  ++misses_;
+  auto value = TRY(cache_.store_.get(table, key));
+  const std::size_t value_bytes = value ? value->size() : 0;
+  if (value_bytes <= cached_value_bytes_max && fetched_bytes_ < fetched_bytes_max) {
+    fetched_bytes_ += key.size() + value_bytes + record_overhead_bytes;
+    fetched_.push_back({.table = table, .key = std::string(key), .value = value});
+  }
+  return value;
+}
+
+Result<std::vector<env::KeyValue>> RecordCache::Visitor::scan(env::Table table, const env::Range& range,
+                                                              std::size_t keys_max, std::size_t bytes_max) {
+  return cache_.store_.scan(table, range, keys_max, bytes_max);
+}
+
+// The records of an earlier visitor may have moved others to new slots. A wrong mark only changes
+// which record is evicted.
+void RecordCache::learn_from(Visitor& visitor) {
+  hits_ += visitor.used_slots_.size();
+  misses_ += visitor.misses_;
+  for (const std::size_t at : visitor.used_slots_) slots_[at].is_used = true;
+  for (Visitor::Fetched& record : visitor.fetched_) remember(record.table, record.key, std::move(record.value));
+}
+
 void RecordCache::applied(const env::WriteBatch& batch) {
   for (std::size_t i = 0; i < batch.size(); ++i) {
     const auto entry = batch.at(i);
@@ -75,10 +106,11 @@ void RecordCache::applied(const env::WriteBatch& batch) {
 
 std::size_t RecordCache::Slot::cost() const { return key.size() + (value ? value->size() : 0) + record_overhead_bytes; }
 
-RecordCache::Slot& RecordCache::find(std::uint64_t hash, env::Table table, ByteView key) {
-  for (std::size_t at = hash;; ++at) {
-    Slot& slot = slots_[at & (slots_.size() - 1)];
-    if (slot.hash == 0 || (slot.hash == hash && slot.table == table && slot.key == key)) return slot;
+std::size_t RecordCache::position(std::uint64_t hash, env::Table table, ByteView key) const {
+  const std::size_t mask = slots_.size() - 1;
+  for (std::size_t at = hash & mask;; at = (at + 1) & mask) {
+    const Slot& slot = slots_[at];
+    if (slot.hash == 0 || (slot.hash == hash && slot.table == table && slot.key == key)) return at;
   }
 }
 

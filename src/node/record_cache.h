@@ -14,6 +14,30 @@ namespace rift::node {
 
 class RecordCache final : public env::Reader {
  public:
+  // Reads through the cache without changing it, so that several threads can read at once. Nothing
+  // may change the cache or the store until learn_from() has taken what the visitor has found.
+  class Visitor final : public env::Reader {
+   public:
+    explicit Visitor(const RecordCache& cache) : cache_(cache) {}
+    Result<std::optional<Bytes>> get(env::Table table, ByteView key) override;
+    Result<std::vector<env::KeyValue>> scan(env::Table table, const env::Range& range, std::size_t keys_max,
+                                            std::size_t bytes_max) override;
+
+   private:
+    friend class RecordCache;
+    struct Fetched {
+      env::Table table{};
+      std::string key;
+      std::optional<Bytes> value;
+    };
+
+    const RecordCache& cache_;
+    std::vector<std::size_t> used_slots_;
+    std::vector<Fetched> fetched_;  // from the store; the first ones only, if they are many
+    std::size_t fetched_bytes_ = 0;
+    std::uint64_t misses_ = 0;
+  };
+
   RecordCache(env::Reader& store, std::size_t bytes_max) : store_(store), bytes_max_(bytes_max) {}
 
   Result<std::optional<Bytes>> get(env::Table table, ByteView key) override;
@@ -21,6 +45,7 @@ class RecordCache final : public env::Reader {
                                           std::size_t bytes_max) override;
   // Must be called with every batch that the store has applied.
   void applied(const env::WriteBatch& batch);
+  void learn_from(Visitor& visitor);
 
   std::uint64_t hits() const { return hits_; }
   std::uint64_t misses() const { return misses_; }
@@ -39,7 +64,8 @@ class RecordCache final : public env::Reader {
   };
 
   // The slot of this record, or the free one where it belongs.
-  Slot& find(std::uint64_t hash, env::Table table, ByteView key);
+  std::size_t position(std::uint64_t hash, env::Table table, ByteView key) const;
+  Slot& find(std::uint64_t hash, env::Table table, ByteView key) { return slots_[position(hash, table, key)]; }
   void remember(env::Table table, ByteView key, std::optional<Bytes> value);
   void forget(Slot& slot);
   void evict_one();

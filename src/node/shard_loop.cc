@@ -6,53 +6,14 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
-#include "kv/weight.h"
+#include "node/parallel_round.h"
 
 namespace rift::node {
 namespace {
 
 constexpr Duration slow_round = std::chrono::milliseconds(100);
-
-// Reads at level ONE may be answered in the same round. The loop hands over this many of them
-// before it looks at the size of the answers. Once the answers exceed this many bytes, the other
-// requests wait for the next round.
-constexpr std::size_t answered_at_once_max = 128;
-constexpr std::size_t round_answer_bytes_max = 16 * limits::mebi;
-
-std::size_t bytes_of(const std::vector<Reply>& replies) {
-  std::size_t bytes = 0;
-  for (const Reply& reply : replies) bytes += weight(reply.response);
-  return bytes;
-}
-
-bool may_be_answered_at_once(const Request& request) {
-  const bool is_read = request.verb == Verb::get || request.verb == Verb::multi_get || request.verb == Verb::scan;
-  return is_read && request.level == Level::one;
-}
-
-// The first requests, with at most answered_at_once_max reads among them that may be answered at
-// once.
-std::span<Request> next_chunk(std::span<Request> requests) {
-  std::size_t answered = 0;
-  std::size_t count = 0;
-  for (; count < requests.size() && answered < answered_at_once_max; ++count) {
-    if (may_be_answered_at_once(requests[count])) ++answered;
-  }
-  return requests.first(count);
-}
-
-// Hands the requests to the replica. Returns those that wait for the next round.
-std::span<Request> submit_chunks(std::span<Request> requests, Replica& replica, const TurnOutput& output, Turn& turn) {
-  while (!requests.empty()) {
-    const auto next = next_chunk(requests);
-    replica.submit(next, turn);
-    requests = requests.subspan(next.size());
-    if (requests.empty()) break;
-    const std::size_t answered = bytes_of(output.reply_now) + bytes_of(output.reply_when_stored);
-    if (answered + bytes_of(output.reply_when_durable) > round_answer_bytes_max) break;
-  }
-  return requests;
-}
+// Several times what the replicas of one shard apply in a round (cp/applying.cc).
+constexpr std::uint64_t free_bytes_per_shard_min = 32 * limits::mebi;
 
 }  // namespace
 
@@ -206,7 +167,7 @@ void ShardLoop::mark_due(Time now) {
   while (auto task = timers_.take_task(now)) (*task)();
 }
 
-// One round: everything that waits goes through one Turn. The Turn gets a new reading of the clock,
+// One round: everything that waits goes into one output. The Turns get a new reading of the clock,
 // because on_round() and the tasks of mark_due() take time.
 void ShardLoop::round() {
   if (store_failed_) return;
@@ -218,25 +179,23 @@ void ShardLoop::round() {
   const auto jobs = std::exchange(jobs_, {});
   auto active = std::exchange(active_, {});
   const Now now = env_.clock.now();
-  Turn turn({.now = now,
-             .reader = cache_,
-             .pressure = pending_.begin_round(),
-             .space = env_.storage.space(),
-             .random = random_,
-             .log = env_.log,
-             .recorder = env_.recorder,
-             .places = &transfer_slots_},
-            output_);
+  const Turn::Inputs inputs{.now = now,
+                            .reader = cache_,
+                            .pressure = pending_.begin_round(),
+                            .space = env_.storage.space(),
+                            .random = random_,
+                            .log = env_.log,
+                            .recorder = env_.recorder,
+                            .places = &transfer_slots_};
+  Turn turn(inputs, output_);
   ++counters_.rounds;
   for (const Job& job : jobs) {
     turn.begin(PartitionId());
     job(turn);
     turn.end();
   }
-  std::sort(active.begin(), active.end());
-  for (const PartitionId partition : active) {
-    const auto it = hosted_.find(partition);
-    if (it != hosted_.end()) run_replica(partition, it->second, turn);
+  if (auto works = take_works(std::move(active)); !run_on_shards(works, inputs)) {
+    for (ReplicaWork& work : works) run_here(work, turn);
   }
   stop_failed_replicas();
   carry_out();
@@ -250,12 +209,6 @@ void ShardLoop::round() {
   // While the store refuses the batch, tasks wait for the next attempt, at pending_.due().
   if (!jobs_.empty() || !active_.empty() || (syncs_.has_tasks() && !pending_.is_refused())) schedule_round();
   arm_timer();
-}
-
-// On a full disk, a peer's message that does not fit is dropped: its sender repeats what matters.
-// Votes and heartbeats, which use the control lane, always pass.
-bool ShardLoop::has_room_for(const PeerMessage& message) const {
-  return message.lane == env::Lane::control || pending_.has_room_for(message.message);
 }
 
 void ShardLoop::refuse_writes(std::vector<Request>& requests) {
@@ -287,52 +240,77 @@ void ShardLoop::drop_cancelled(Hosted& hosted, std::vector<RequestId>& cancels) 
   });
 }
 
-void ShardLoop::run_replica(PartitionId partition, Hosted& hosted, Turn& turn) {
-  hosted.listed = false;
-  auto cancels = std::exchange(hosted.cancels, {});
-  if (!cancels.empty()) drop_cancelled(hosted, cancels);
-  auto messages = hosted.messages.take();
-  auto requests = hosted.requests.take();
-  const auto view = std::exchange(hosted.new_view, nullptr);
-  const bool due = std::exchange(hosted.due, false);
-  if (!hosted.messages.empty() || !hosted.requests.empty()) activate(partition, hosted);
-  counters_.requests += requests.size();
-  counters_.messages += messages.size();
-  if (requests.size() > 1) MARK(env_.recorder, "node.round_with_several_requests");
-
-  if (hosted.stopped) {
-    for (const Request& request : requests) {
+// Takes out what the replicas have to do, once for each. A partition may be listed twice after a
+// job has replaced its replica.
+std::vector<ReplicaWork> ShardLoop::take_works(std::vector<PartitionId> active) {
+  std::sort(active.begin(), active.end());
+  active.erase(std::unique(active.begin(), active.end()), active.end());
+  std::vector<ReplicaWork> works;
+  works.reserve(active.size());
+  for (const PartitionId partition : active) {
+    const auto it = hosted_.find(partition);
+    if (it == hosted_.end()) continue;
+    ReplicaWork work = take_work(partition, it->second);
+    if (!it->second.stopped) {
+      works.push_back(std::move(work));
+      continue;
+    }
+    for (const Request& request : work.requests) {
       output_.reply_now.push_back(
           Reply{refuse(request.id, Code::not_ready, "this replica has stopped after a store error"), true});
     }
-    return;
   }
-  if (!pending_.has_room_for_requests()) refuse_writes(requests);
-  const std::size_t operations = output_.batch.size();
+  return works;
+}
+
+ReplicaWork ShardLoop::take_work(PartitionId partition, Hosted& hosted) {
+  hosted.listed = false;
+  if (!hosted.cancels.empty()) drop_cancelled(hosted, hosted.cancels);
+  ReplicaWork work{.partition = partition,
+                   .replica = hosted.replica.get(),
+                   .view = std::exchange(hosted.new_view, nullptr),
+                   .messages = hosted.messages.take(),
+                   .cancels = std::exchange(hosted.cancels, {}),
+                   .requests = hosted.requests.take(),
+                   .is_due = std::exchange(hosted.due, false)};
+  if (!hosted.messages.empty() || !hosted.requests.empty()) activate(partition, hosted);
+  counters_.requests += work.requests.size();
+  counters_.messages += work.messages.size();
+  if (work.requests.size() > 1) MARK(env_.recorder, "node.round_with_several_requests");
+  return work;
+}
+
+// Returns false if the replicas have to run here. That is so on a disk that is full or nearly so:
+// each replica must see what the others have added, or the batch may never fit.
+bool ShardLoop::run_on_shards(std::span<ReplicaWork> works, const Turn::Inputs& inputs) {
+  if (env_.shards == nullptr || env_.shards->count() == 1 || inputs.pressure == env::Pressure::disk_full) return false;
+  const std::uint64_t wanted = inputs.space.reserve_bytes + env_.shards->count() * free_bytes_per_shard_min;
+  if (inputs.space != env::Space{} && inputs.space.free_bytes < wanted) return false;
+  ParallelRound round{
+      .shards = *env_.shards, .inputs = inputs, .output = output_, .cache = cache_, .pending = pending_};
+  if (!round.run(works)) return false;
+  ++counters_.parallel_rounds;
+  for (ReplicaWork& work : works) finish(work);
+  return true;
+}
+
+void ShardLoop::run_here(ReplicaWork& work, Turn& turn) {
+  if (!pending_.has_room_for_requests()) refuse_writes(work.requests);
   const std::size_t answers = output_.reply_when_stored.size();
-  turn.begin(partition);
-  if (view) hosted.replica->observe(view, turn);
-  for (PeerMessage& message : messages) {
-    if (message.mark) {
-      hosted.replica->durable(*message.mark, turn);
-    } else if (has_room_for(message)) {
-      hosted.replica->receive(message.from, message.lane, message.message, turn);
-    } else {
-      MARK(env_.recorder, "node.message_without_room");
-      ++counters_.messages_dropped;
-    }
-  }
-  if (!cancels.empty()) hosted.replica->cancel(cancels, turn);
-  const auto left = submit_chunks(requests, *hosted.replica, output_, turn);
-  if (due) hosted.replica->tick(turn);
-  turn.end();
-  if (output_.batch.size() > operations) hosted.written_in = syncs_.stored() + 1;
-  release_independent_answers(hosted, answers);
-  if (left.empty()) return;
+  work.run(turn, {.output = output_, .pending = pending_});
+  finish(work);
+  release_independent_answers(hosted_.at(work.partition), answers);
+}
+
+void ShardLoop::finish(ReplicaWork& work) {
+  Hosted& hosted = hosted_.at(work.partition);
+  counters_.messages_dropped += work.messages_dropped;
+  if (work.has_written) hosted.written_in = syncs_.stored() + 1;
+  if (work.requests_left == 0) return;
   MARK(env_.recorder, "node.answers_fill_a_round");
-  counters_.requests -= left.size();
-  hosted.requests.put_back(left);
-  activate(partition, hosted);
+  counters_.requests -= work.requests_left;
+  hosted.requests.put_back(std::span(work.requests).last(work.requests_left));
+  activate(work.partition, hosted);
 }
 
 void ShardLoop::arm_timer() {

@@ -1,6 +1,7 @@
 // The shard loop makes all Turns and carries them out, for cp and ap, in the server and in the
-// simulator. It owns the replicas of its partitions. One round handles everything that arrived
-// while the last one ran.
+// simulator. It owns the replicas of the node. One round handles everything that arrived while the
+// last one ran. If the node has several shards, they run the replicas of a round side by side
+// (parallel_round.h); all else happens on the loop's own thread.
 //
 // The loop keeps the order that a Turn promises: send_now and reply_now leave before the store
 // gets the batch, reply_when_stored once the store has it, and the _when_durable forms once this
@@ -14,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,6 +25,7 @@
 #include "node/outbox.h"
 #include "node/pending_batch.h"
 #include "node/record_cache.h"
+#include "node/replica_work.h"
 #include "node/sync_queue.h"
 #include "node/timers.h"
 #include "replica/replica.h"
@@ -46,6 +49,7 @@ class LoopEvents {
 
 struct LoopCounters {
   std::uint64_t rounds = 0;
+  std::uint64_t parallel_rounds = 0;  // whose replicas were offered to several shards
   std::uint64_t syncs = 0;
   std::uint64_t batches = 0;
   std::uint64_t store_keys = 0;
@@ -133,8 +137,11 @@ class ShardLoop {
   void activate(PartitionId partition, Hosted& hosted);
   void round();
   void mark_due(Time now);
-  void run_replica(PartitionId partition, Hosted& hosted, Turn& turn);
-  bool has_room_for(const PeerMessage& message) const;
+  std::vector<ReplicaWork> take_works(std::vector<PartitionId> active);
+  ReplicaWork take_work(PartitionId partition, Hosted& hosted);
+  bool run_on_shards(std::span<ReplicaWork> works, const Turn::Inputs& inputs);
+  void run_here(ReplicaWork& work, Turn& turn);
+  void finish(ReplicaWork& work);
   void refuse_writes(std::vector<Request>& requests);
   void release_independent_answers(const Hosted& hosted, std::size_t first);
   void drop_cancelled(Hosted& hosted, std::vector<RequestId>& cancels);

@@ -1,6 +1,6 @@
 // A replica of one partition, of either mode. It is a deterministic object: the shard loop (node)
 // calls its six verbs, and it writes everything that it wants done into a Turn. It holds no
-// clock, thread, lock or I/O. Used on the shard's thread only.
+// clock, thread, lock or I/O. One thread uses it at a time, but not the same in each round.
 #pragma once
 
 #include <span>
@@ -33,6 +33,9 @@ class Replica {
   virtual void cancel(std::span<const RequestId> requests, Turn& turn) = 0;
 
   virtual ReplicaStatus status() const = 0;
+  // True if it uses objects or records together with other replicas. All such replicas of a node
+  // run one after the other.
+  virtual bool shares_state() const { return false; }
 };
 
 }  // namespace rift

@@ -1,6 +1,7 @@
 #include "replica/turn.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 
 #include "base/assert.h"
@@ -13,7 +14,24 @@ constexpr std::size_t index_min = 64;
 
 std::uint64_t slot_hash(env::Table table, ByteView key) { return xxh3_64(key) ^ static_cast<std::uint64_t>(table); }
 
+template <class T>
+void move_to_end(std::vector<T>& from, std::vector<T>& to) {
+  to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
+}
+
 }  // namespace
+
+void TurnOutput::append(TurnOutput later) {
+  batch.append(std::move(later.batch));
+  move_to_end(later.send_now, send_now);
+  move_to_end(later.send_when_durable, send_when_durable);
+  move_to_end(later.reply_now, reply_now);
+  move_to_end(later.reply_when_stored, reply_when_stored);
+  move_to_end(later.reply_when_durable, reply_when_durable);
+  move_to_end(later.wakes, wakes);
+  move_to_end(later.failures, failures);
+  must_store = must_store || later.must_store;
+}
 
 void TurnOutput::clear_batch() {
   batch.clear();
@@ -111,15 +129,24 @@ void Turn::fail(std::string reason) {
 
 std::shared_ptr<env::Snapshot> Turn::pin() {
   TransferSlots* places = inputs_.places;
-  if (places == nullptr || places->store == nullptr || !places->view.expired()) return nullptr;
+  if (places == nullptr || places->store == nullptr) return nullptr;
+  const Lock lock(places->mutex);
+  if (!places->view.expired()) return nullptr;
   std::shared_ptr<env::Snapshot> snapshot = places->store->pin();
   places->view = snapshot;
   return snapshot;
 }
 
+std::uint64_t Turn::about_bytes(env::Table table, const env::Range& range) {
+  const TransferSlots* places = inputs_.places;
+  return places == nullptr || places->store == nullptr ? 0 : places->store->pin()->about_bytes(table, range);
+}
+
 std::shared_ptr<const void> Turn::take_receive_slot() {
   TransferSlots* places = inputs_.places;
-  if (places == nullptr || !places->incoming.expired()) return nullptr;
+  if (places == nullptr) return nullptr;
+  const Lock lock(places->mutex);
+  if (!places->incoming.expired()) return nullptr;
   const std::shared_ptr<const void> slot = std::make_shared<char>();
   places->incoming = slot;
   return slot;

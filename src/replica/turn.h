@@ -1,8 +1,8 @@
 // The Turn holds everything that a replica may read and everything that it wants done. One Turn
-// passes through all replicas of a shard round. The name of a verb says what it waits for: send()
-// and reply() leave at once; the _when_durable forms leave only after this Turn's batch and all
-// earlier ones are on disk. The shard loop (node) makes the Turn and carries it out. Used on the
-// shard's thread only.
+// passes through all replicas that a shard runs in a round. The name of a verb says what it waits
+// for: send() and reply() leave at once; the _when_durable forms leave only after this Turn's batch
+// and all earlier ones are on disk. The shard loop (node) makes the Turn and carries it out. Used
+// by one thread only.
 #pragma once
 
 #include <array>
@@ -15,6 +15,7 @@
 
 #include "base/log.h"
 #include "base/marks.h"
+#include "base/mutex.h"
 #include "base/rng.h"
 #include "base/time.h"
 #include "env/network.h"
@@ -60,6 +61,7 @@ struct TurnOutput {
   std::vector<std::pair<PartitionId, std::string>> failures;
   bool must_store = false;  // the batch holds writes that store_later() does not cover
 
+  void append(TurnOutput later);
   void clear_batch();
   void clear_immediate();  // all effects that do not wait for the store
   void clear_effects();    // all but the batch, which may stay for the next round
@@ -69,13 +71,14 @@ struct TurnOutput {
   }
 };
 
-// Resources that all replicas of a shard share: at most one snapshot of the store is pinned, and
+// Resources that all replicas of a node share: at most one snapshot of the store is pinned, and
 // one bulk transfer received, at a time. A slot is taken for as long as its pointer is held.
 struct TransferSlots {
-  env::Engine* store = nullptr;          // null: nothing can be pinned
-  std::weak_ptr<env::Snapshot> view{};   // the pinned snapshot
-  std::weak_ptr<const void> incoming{};  // the slot of the transfer
-  std::size_t replicas = 1;              // on this shard
+  env::Engine* store = nullptr;                            // null: nothing can be pinned
+  std::weak_ptr<env::Snapshot> view GUARDED_BY(mutex){};   // the pinned snapshot
+  std::weak_ptr<const void> incoming GUARDED_BY(mutex){};  // the slot of the transfer
+  std::size_t replicas = 1;                                // on this node
+  Mutex mutex{};                                           // shards may take slots at once
 };
 
 class Turn {
@@ -99,9 +102,10 @@ class Turn {
   Recorder* recorder() { return inputs_.recorder; }
   env::Pressure pressure() const { return inputs_.pressure; }
   env::Space space() const { return inputs_.space; }
-  // The size of the batch: writes of this Turn, and of earlier ones that are not stored yet.
+  // The size of the batch: writes of this Turn, and of earlier ones that are not stored yet. If the
+  // round runs on several shards, only those of this Turn; the disk then has room for all.
   std::size_t unstored_bytes() const { return output_.batch.bytes(); }
-  // The number of replicas on this shard, which share its memory limits.
+  // The number of replicas on this node, which share its memory limits.
   std::size_t replicas() const { return inputs_.places != nullptr ? inputs_.places->replicas : 1; }
   // Asks for a tick at `at`, or as soon after as possible. Only the earliest time is kept: after
   // its tick, the replica must ask again for later ones.
@@ -117,6 +121,8 @@ class Turn {
   // slightly behind. Null while the only snapshot allowed is held, by any replica of this node. The
   // holder must release it in bounded time.
   std::shared_ptr<env::Snapshot> pin();
+  // The approximate size of `range` in the store; 0: not known. It needs no slot.
+  std::uint64_t about_bytes(env::Table table, const env::Range& range);
   // Takes the slot for the one bulk transfer that this node receives at a time. Null if it is
   // taken.
   std::shared_ptr<const void> take_receive_slot();

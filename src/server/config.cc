@@ -18,10 +18,13 @@ namespace rift::server {
 namespace {
 
 constexpr std::array known_keys = {
-    "node.id",  "node.data",      "node.listen",    "node.peer_listen",    "node.http",
-    "node.log", "node.log_level", "node.advertise", "node.peer_advertise", "node.faults"};
+    "node.id",        "node.data",      "node.listen",         "node.peer_listen", "node.http",  "node.log",
+    "node.log_level", "node.advertise", "node.peer_advertise", "node.faults",      "node.shards"};
 
 constexpr std::size_t file_bytes_max = 1 * limits::mebi;
+constexpr std::size_t shards_max = 64;
+// More do not pay, because one thread still routes the requests and writes the batch.
+constexpr std::size_t default_shards_max = 8;
 
 using Settings = std::map<std::string, std::string>;  // dotted key to text
 
@@ -132,6 +135,14 @@ Result<LogLevel> parse_log_level(const std::string& text) {
   return fail(Code::invalid, fmt::format("node.log_level is '{}'; use debug, info, warn or error", text));
 }
 
+Result<std::size_t> parse_shards(const std::string& text) {
+  if (ascii_lower(text) == "auto") return std::size_t{0};
+  std::size_t shards = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), shards);
+  if (error == std::errc() && end == text.data() + text.size() && shards >= 1 && shards <= shards_max) return shards;
+  return fail(Code::invalid, fmt::format("node.shards is '{}'; use auto, or a number from 1 to {}", text, shards_max));
+}
+
 // Whether gRPC can dial this name, although nobody can listen on it: "dns:///kv-1:7001" or
 // "ipv6:[::1]:7001". It must end with a port.
 bool is_grpc_name(const std::string& text) {
@@ -166,6 +177,8 @@ Result<Config> interpret(const Settings& settings, const std::string& path) {
       config.log_path = value;
     } else if (key == "node.faults") {
       config.faults = value;
+    } else if (key == "node.shards") {
+      config.shards = TRY(parse_shards(value));
     } else if (key == "node.log_level") {
       config.log_level = TRY(parse_log_level(value));
     } else {
@@ -191,6 +204,11 @@ Result<Config> interpret(const Settings& settings, const std::string& path) {
 }
 
 }  // namespace
+
+// The other half of the cores is for clients, peers, syncs and RocksDB.
+std::size_t shards_of(const Config& config, std::size_t cores) {
+  return config.shards != 0 ? config.shards : std::clamp<std::size_t>(cores / 2, 1, default_shards_max);
+}
 
 std::vector<std::string> config_keys() { return {known_keys.begin(), known_keys.end()}; }
 

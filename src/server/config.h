@@ -22,7 +22,8 @@ struct Config {
   std::string http;                         // for metrics and health; empty: off
   std::string log_path;                     // empty: stderr
   LogLevel log_level = LogLevel::info;
-  std::string faults;  // the fault board of an experiment (env/fault_board.h); empty: none
+  std::string faults;      // the fault board of an experiment (env/fault_board.h); empty: none
+  std::size_t shards = 0;  // threads that run replicas; 0: chosen by the number of cores
   // The address that clients are told. If empty, it is `listen`. A wildcard, as in 0.0.0.0:9001,
   // sets only the port: the host is that of `listen`. If `listen` itself has a wildcard, the node
   // chooses an address of its machine as the host (advertise.h).
@@ -44,6 +45,9 @@ struct ConfigSource {
   std::vector<std::string> overrides;              // such as "node.listen=127.0.0.1:7001"
   std::map<std::string, std::string> environment;  // such as RIFT_NODE_LISTEN=...
 };
+
+// The number of shards on a machine with this many cores.
+std::size_t shards_of(const Config& config, std::size_t cores);
 
 Result<Config> load_config(const ConfigSource& source);
 // All keys except those of [dial], such as "node.listen". For tests.

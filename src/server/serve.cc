@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <future>
 #include <random>
+#include <thread>
 
 #include <fmt/format.h>
 
@@ -13,6 +14,7 @@
 #include "node/data_loss.h"
 #include "node/node.h"
 #include "reactor/reactor.h"
+#include "reactor/shard_pool.h"
 #include "rpc/open_files.h"
 #include "server/advertise.h"
 #include "server/config.h"
@@ -58,6 +60,7 @@ struct Process {
   std::unique_ptr<const env::FaultBoard> faults;  // null, except in experiments
   Advertised clients, peers;                      // used by the watch's thread once it runs
   PortReport ports;                               // used by the shard's thread only
+  std::unique_ptr<reactor::ShardPool> shards;
   std::unique_ptr<reactor::Reactor> reactor;
   std::unique_ptr<ShiftedClock> shifted_clock;  // null without `faults`
   std::unique_ptr<engine::RocksEngine> engine;
@@ -91,20 +94,21 @@ Result<void> make_node(const Config& config, Process& process) {
   // When the store fails, memory and disk differ. So `fatal` ends the process at once.
   process.node = TRY(node::Node::create(
       {.self = config.node, .dial = config.dial},
-      node::Env{.clock = process.shifted_clock ? *process.shifted_clock : process.reactor->clock(),
-                .executor = process.reactor->executor(),
-                .storage = *process.engine,
-                .network = *process.transport,
-                .log = *process.log,
-                .seed = random_seed(),
-                .recorder = nullptr,
-                .fatal =
-                    [&log = *process.log](const Error& error) {
-                      LOG_ERROR(log, "node.store_failed", "{}", error.detail);
-                      std::_Exit(1);
-                    },
-                .complete_status =
-                    [&process](NodeStatus& status) { status = with_ports(std::move(status), process.ports); }}));
+      node::Env{
+          .clock = process.shifted_clock ? *process.shifted_clock : process.reactor->clock(),
+          .executor = process.reactor->executor(),
+          .storage = *process.engine,
+          .network = *process.transport,
+          .log = *process.log,
+          .seed = random_seed(),
+          .recorder = nullptr,
+          .fatal =
+              [&log = *process.log](const Error& error) {
+                LOG_ERROR(log, "node.store_failed", "{}", error.detail);
+                std::_Exit(1);
+              },
+          .complete_status = [&process](NodeStatus& status) { status = with_ports(std::move(status), process.ports); },
+          .shards = process.shards.get()}));
   process.request_handler = std::make_unique<PostedRequestHandler>(process.reactor->executor(), *process.node);
   return {};
 }
@@ -258,6 +262,7 @@ Result<void> run(const Config& config, Process& process, const sigset_t& signals
       choose_address({.setting = "node.listen", .listen = config.listen, .advertise = config.advertise}, *process.log));
   process.peers = TRY(choose_address(
       {.setting = "node.peer_listen", .listen = config.peer_listen, .advertise = config.peer_advertise}, *process.log));
+  process.shards = TRY(reactor::ShardPool::create(shards_of(config, std::thread::hardware_concurrency())));
   process.reactor = TRY(reactor::Reactor::create("rift-shard-0"));
   TRY(accept_faults(config, process));
   TRY(make_store(config, process));

@@ -59,6 +59,7 @@ TEST(Sim, SeedsPassRepeatAndReachTheRareBranches) {
   if (seeds < seeds_for_every_branch) return;
   EXPECT_GT(with_snapshots * 2, seeds) << "a snapshot was installed in too few seeds";
   for (const char* mark : {"node.round_with_several_requests",
+                           "node.round_on_several_shards",
                            "node.forward_repeated",
                            "node.stands_in",
                            "node.store_refused",

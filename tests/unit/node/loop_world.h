@@ -155,7 +155,9 @@ class ObedientReplica final : public Replica {
     status.role = "owner";
     return status;
   }
+  bool shares_state() const override { return is_sharing; }
 
+  bool is_sharing = false;
   std::vector<std::size_t> batches;
   std::vector<std::pair<NodeId, std::string>> received;
   std::vector<Mark> marks;

@@ -49,6 +49,12 @@ TEST_F(Places, ThereIsOneViewAndOneTransferAtATime) {
   EXPECT_NE(later.take_receive_slot(), nullptr);
 }
 
+TEST_F(Places, ARangeIsMeasuredWhileAnotherReplicaHoldsTheView) {
+  store.poke(env::Table::state_cp, "k", Bytes(std::string(1000, 'v')));
+  const auto view = turn().pin();
+  EXPECT_GE(turn().about_bytes(env::Table::state_cp, {.first = "a", .last = "z"}), 1000U);
+}
+
 TEST_F(Places, WhatIsAbandonedLeavesItsAnswersAndWhatFollowsStays) {
   Turn round = turn();
   round.put(env::Table::meta, "before", Bytes("another replica's"));

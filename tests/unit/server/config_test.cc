@@ -40,6 +40,16 @@ ConfigSource with(std::vector<std::string> overrides) {
   return {.path = {}, .overrides = std::move(overrides), .environment = {}};
 }
 
+TEST(Config, ShardsFollowTheCoresUnlessTheyAreSet) {
+  const Config unset = MUST(load_config(with({})));
+  for (const auto& [cores, shards] : std::map<std::size_t, std::size_t>{{0, 1}, {2, 1}, {4, 2}, {8, 4}, {96, 8}})
+    EXPECT_EQ(shards_of(unset, cores), shards) << cores;
+  EXPECT_EQ(shards_of(MUST(load_config(with({"node.shards=Auto"}))), 8), 4U);
+  EXPECT_EQ(shards_of(MUST(load_config(with({"node.shards=64"}))), 2), 64U);
+  for (const std::string wrong : {"0", "65", "-1", "2x", ""})
+    EXPECT_THAT(refusal(with({"node.shards=" + wrong})), HasSubstr("use auto, or a number from 1 to 64")) << wrong;
+}
+
 TEST(Config, ReadsAFile) {
   const File file(
       "[node]\nid = 3\ndata = \"/var/lib/rift\"\nlisten = \"127.0.0.1:7001\"\nlog_level = \"warn\"\n[dial]\nn2 = "
