@@ -64,11 +64,16 @@ rift_room(chaos_live   DIR chaos/live
                        PRIVATE rift_asio nlohmann_json::nlohmann_json)
 
 rift_room(bench DEPS topology kv client cluster chaos_live PRIVATE rift_proto_stubs)
+rift_room(chaos_lab    DIR chaos/lab
+                       DEPS topology kv caller client history cluster chaos_load chaos_check chaos_fault chaos_experiment
+                            chaos_live chaos_report
+                       PRIVATE rift_civetweb nlohmann_json::nlohmann_json)
 rift_room(cli DEPS env topology kv caller client server cluster bench history
-                   chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run
+                   chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_lab
               PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json)
 
 include(experiments)  # the files of chaos/experiment, inside the program
+include(lab)          # and those of the lab's page
 target_compile_definitions(rift_cli PRIVATE RIFT_VERSION="${PROJECT_VERSION}")
 rift_program(rift cli)
 if(NOT RIFT_SANITIZE)  # the sanitizers bring an allocator of their own

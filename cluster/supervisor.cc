@@ -342,6 +342,7 @@ class Supervisor::Impl {
     std::vector<NodeReport> result;
     for (auto& [id, node] : nodes_) {
       NodeReport report{.node = id, .exit_text = {}};
+      if (node.faults) report.clock_offset = node.faults->clock_offset();
       if (node.child && node.child->is_running()) {
         report.state = node.paused ? NodeState::paused : NodeState::running;
         report.pid = node.child->pid();

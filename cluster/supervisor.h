@@ -31,6 +31,7 @@ struct NodeReport {
   NodeState state = NodeState::stopped;
   int pid = 0;
   std::string exit_text;  // how a stopped node ended, if it ever ran
+  std::chrono::milliseconds clock_offset{};
 };
 
 struct SupervisorOptions {

@@ -42,5 +42,11 @@ add_library(rift_xxhash INTERFACE)
 target_include_directories(rift_xxhash SYSTEM INTERFACE "${RIFT_XXHASH_INCLUDE}")
 target_link_libraries(rift_xxhash INTERFACE "${RIFT_XXHASH_LIBRARY}")
 
+find_path(RIFT_CIVETWEB_INCLUDE civetweb.h REQUIRED)
+find_library(RIFT_CIVETWEB_LIBRARY civetweb REQUIRED)
+add_library(rift_civetweb INTERFACE)
+target_include_directories(rift_civetweb SYSTEM INTERFACE "${RIFT_CIVETWEB_INCLUDE}")
+target_link_libraries(rift_civetweb INTERFACE "${RIFT_CIVETWEB_LIBRARY}")
+
 # The allocator of the program: RocksDB, gRPC and the shard allocate for every operation. Nothing includes its header.
 find_library(RIFT_JEMALLOC_LIBRARY jemalloc REQUIRED)

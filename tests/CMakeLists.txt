@@ -15,7 +15,7 @@ rift_room(kit DIR tests/kit DEPS env topology kv replica wire)
 # One unit-test binary per room, from tests/unit/<room>/*_test.cc; *_support.cc is shared between the tests of a room.
 get_property(rooms GLOBAL PROPERTY RIFT_ROOMS)
 set(with_kit kv replica cp ap node caller)
-set(with_threads reactor engine transport rpc api client server cluster chaos_live)
+set(with_threads reactor engine transport rpc api client server cluster chaos_live chaos_lab)
 foreach(room IN LISTS rooms)
   set(deps ${room})
   if(room IN_LIST with_kit)

@@ -61,12 +61,13 @@ std::uint32_t Experiment::joining() const {
 }
 
 double Experiment::operations() const {
-  double per_second = 0;
+  double sum = 0;
   for (const LoadPlan& load : loads) {
     const std::size_t clients = (load.clients * nodes + load.roaming) * keyspaces_of(load).size();
-    if (load.has_workload) per_second += static_cast<double>(clients) * load.rate;
+    const Duration runs = std::min(load.lasts.value_or(length), length - load.at);
+    if (load.has_workload) sum += static_cast<double>(clients) * load.rate * to_seconds(runs);
   }
-  return per_second * to_seconds(length);
+  return sum;
 }
 
 Duration Experiment::end_of(const Step& step) const {

@@ -21,11 +21,13 @@ struct LoadPlan {
   // programs runs the workload in its place, if the file names one.
   std::string command;
   bool has_workload = true;
-  std::string keyspace;       // empty: every keyspace that can do it
-  std::uint32_t clients = 2;  // pinned to each node
-  std::uint32_t roaming = 0;  // more clients, whose operations go to random nodes
-  double rate = 20;           // operations a second of each client
-  load::Clients shape;        // levels, keys, shares, timeout
+  std::string keyspace;           // empty: every keyspace that can do it
+  std::uint32_t clients = 2;      // pinned to each node
+  std::uint32_t roaming = 0;      // more clients, whose operations go to random nodes
+  double rate = 20;               // operations a second of each client
+  load::Clients shape;            // levels, keys, shares, timeout
+  Duration at{};                  // when it begins
+  std::optional<Duration> lasts;  // nothing: until the end
 };
 
 enum class Action : std::uint8_t {
@@ -67,9 +69,18 @@ struct Step {
 // service. A violation that a keyspace does not promise to avoid is shown, and held against nobody.
 std::map<std::string, check::Demands> default_demands(const std::vector<topology::KeyspaceSpec>& keyspaces);
 
+// What the lab asks before it plays the experiment. Without a question, all is empty.
+struct Lesson {
+  std::string question;
+  std::vector<std::string> choices;
+  std::size_t right = 0;  // among the choices
+  std::string answer;     // begins with that choice
+};
+
 struct Experiment {
   std::string name = "experiment";  // of the file, without its folder and ending
   std::string title;
+  Lesson lesson;
   std::string source;  // the text of the file
   std::uint32_t nodes = 5;
   std::uint32_t spares = 0;  // more members, without pinned clients

@@ -163,9 +163,12 @@ std::string tell(const LoadPlan& load, const Experiment& experiment) {
     return fmt::format(
         "one program for each node: {}{}", load.command,
         load.has_workload ? fmt::format("; in the simulator instead: {}", summary_of(load.workload)) : "");
-  return fmt::format("{}: {}, in {}; {} on each node{}, {:g} operations a second each", to_string(load.workload),
+  std::string span = load.at > Duration::zero() ? fmt::format(", from {:g} s on", to_seconds(load.at)) : "";
+  if (load.lasts) span += fmt::format(", for {:g} s", to_seconds(*load.lasts));
+  return fmt::format("{}: {}, in {}; {} on each node{}, {:g} operations a second each{}", to_string(load.workload),
                      summary_of(load.workload), where, load.clients,
-                     load.roaming == 0 ? "" : fmt::format(" and {} that go to any node", load.roaming), load.rate);
+                     load.roaming == 0 ? "" : fmt::format(" and {} that go to any node", load.roaming), load.rate,
+                     span);
 }
 
 std::string labelled(const std::string& first, const std::string& text) {

@@ -104,7 +104,37 @@ Result<void> read_load(Table& table, Experiment& experiment) {
   TRY(table.duration("new_key_every", shape.new_key_period));
   TRY(table.duration("timeout", shape.timeout));
   if (shape.timeout <= Duration::zero()) return table.wrong("a timeout of 0 is over at once");
+  TRY(table.duration("at", plan.at));
+  TRY(table.duration("for", plan.lasts));
+  if (plan.lasts == Duration::zero()) return table.wrong("this load would last no time: raise 'for'");
+  if (!plan.command.empty() && (plan.at > Duration::zero() || plan.lasts))
+    return table.wrong("a command runs all the time: 'at' and 'for' are for workloads");
   experiment.loads.push_back(std::move(plan));
+  return {};
+}
+
+Result<void> read_lesson(Table& table, Lesson& lesson) {
+  TRY(table.text("question", lesson.question));
+  TRY(table.text("answer", lesson.answer));
+  const Node* choices = table.find("choices");
+  if (lesson.question.empty() && lesson.answer.empty() && choices == nullptr) return {};
+  if (lesson.question.empty() || lesson.answer.empty() || choices == nullptr)
+    return table.wrong("a lesson needs all three of question, choices and answer");
+  const auto* list = std::get_if<Node::List>(&choices->value);
+  const auto is_text = [](const Node& it) {
+    return std::holds_alternative<std::string>(it.value) && !std::get<std::string>(it.value).empty();
+  };
+  if (list == nullptr || list->size() < 2 || !std::ranges::all_of(*list, is_text))
+    return table.wrong(*choices, "write two or more: choices = [\"yes\", \"no\"]");
+  std::size_t matched = 0;  // the longest choice counts: "no" also begins "nobody"
+  for (const Node& one : *list) {
+    const std::string& choice = lesson.choices.emplace_back(std::get<std::string>(one.value));
+    if (choice.size() <= matched || !ascii_lower(lesson.answer).starts_with(ascii_lower(choice))) continue;
+    matched = choice.size();
+    lesson.right = lesson.choices.size() - 1;
+  }
+  if (matched == 0)
+    return table.wrong(*table.find("answer"), "the answer must begin with the right one of the choices");
   return {};
 }
 
@@ -159,6 +189,8 @@ Result<void> check_whole(Table& table, const Experiment& experiment) {
     if (is_instant || experiment.end_of(step) > step.at) continue;
     return table.wrong(fmt::format("the step {} would last no time: say how long, as in: for = \"3s\"", step.text));
   }
+  if (std::ranges::any_of(experiment.loads, [&](const LoadPlan& load) { return load.at >= experiment.length; }))
+    return table.wrong("a load begins after the end of the run: lower its 'at', or raise 'length'");
   if (experiment.operations() <= operations_max) return {};
   return table.wrong(fmt::format(
       "the loads make {:.0f} million operations, and a run can judge {:.0f} million: lower 'rate', 'clients' or "
@@ -168,6 +200,7 @@ Result<void> check_whole(Table& table, const Experiment& experiment) {
 
 Result<void> read_all(Table& table, Experiment& experiment) {
   TRY(table.text("title", experiment.title));
+  TRY(read_lesson(table, experiment.lesson));
   TRY(table.number("nodes", experiment.nodes, 1, nodes_max));
   TRY(table.number("spares", experiment.spares, 0, nodes_max - experiment.nodes));
   TRY(table.duration("clocks_apart", experiment.clocks_apart));

@@ -99,7 +99,8 @@ class Runner {
       options.clients_per_node = plan.clients;
       options.roaming_clients = plan.roaming;
       options.period = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(1 / plan.rate));
-      options.length = experiment_.length;
+      options.begin = plan.at;
+      options.length = plan.lasts ? std::min(plan.at + *plan.lasts, experiment_.length) : experiment_.length;
       options.first_client = first_client;
       first_client += options.client_count();
       timeout_ = std::max(timeout_, plan.shape.timeout);

@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "base/overloaded.h"
+#include "chaos/experiment/faults_of.h"
 #include "chaos/fault/sides.h"
 
 namespace rift::chaos::experiment {
@@ -99,52 +100,10 @@ fault::Facts Strikes::facts(Action action) {
 }
 
 Result<std::vector<fault::Fault>> Strikes::resolve(const Step& step) {
-  const fault::Facts known = facts(step.action);
-  const auto nodes = [&]() -> Result<fault::Nodes> {
-    fault::Nodes all;
-    for (const fault::Nodes& group : TRY(fault::resolve(step.where, known, rng_)))
-      all.insert(all.end(), group.begin(), group.end());
-    return all;
-  };
-  using Faults = std::vector<fault::Fault>;
-  switch (step.action) {
-    case Action::cut: {
-      const auto cuts = TRY(fault::resolve_cuts(step.where, known, rng_));
-      return Faults(cuts.begin(), cuts.end());
-    }
-    case Action::delay:
-      return Faults{fault::Delay{TRY(fault::resolve_links(step.where, known, rng_)), step.by, step.jitter}};
-    case Action::loss:
-      return Faults{fault::Loss{TRY(fault::resolve_links(step.where, known, rng_)), step.share}};
-    case Action::limit:
-      return Faults{fault::Limit{TRY(fault::resolve_links(step.where, known, rng_)), step.bytes_per_second}};
-    case Action::garble:
-      return Faults{fault::Garble{.repeat = step.share, .reorder = step.reorder}};
-    case Action::reset:
-      return Faults{fault::Reset{TRY(fault::resolve_links(step.where, known, rng_))}};
-    case Action::kill:
-      return Faults{fault::Kill{TRY(nodes())}};
-    case Action::power_loss:
-      return Faults{fault::PowerLoss{TRY(nodes())}};
-    case Action::pause:
-      return Faults{fault::Pause{TRY(nodes())}};
-    case Action::restart:
-      return Faults{fault::Restart{TRY(nodes())}};
-    case Action::clock:
-      return Faults{fault::StepClock{TRY(nodes()), std::chrono::duration_cast<std::chrono::milliseconds>(step.by)}};
-    case Action::disk:
-      return Faults{fault::Disk{TRY(nodes()), step.trouble, step.by}};
-    case Action::members: {
-      if (step.move == fault::MemberMove::add) {
-        const NodeId joins(experiment_.founders() + ++joined_);
-        return Faults{fault::ChangeMembers{step.move, joins}};
-      }
-      return Faults{fault::ChangeMembers{step.move, TRY(nodes()).front()}};
-    }
-    case Action::heal:
-      return Faults{};
-  }
-  return Faults{};
+  auto faults = TRY(faults_of(step, facts(step.action), rng_));
+  if (step.action == Action::members && step.move == fault::MemberMove::add)
+    std::get<fault::ChangeMembers>(faults.front()).node = NodeId(experiment_.founders() + ++joined_);
+  return faults;
 }
 
 void Strikes::begin(std::size_t number) {

@@ -77,6 +77,7 @@ json status(const cluster::Supervisor& supervisor, const Network& network) {
                                {"state", std::string(to_string(report.state))},
                                {"pid", report.pid},
                                {"exit", report.exit_text},
+                               {"clock_ms", report.clock_offset.count()},
                                {"listen", node->listen},
                                {"peer_listen", node->peer_listen},
                                {"http", node->http},

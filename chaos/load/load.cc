@@ -54,7 +54,7 @@ Load::Load(const LoadOptions& options, Recorder& recorder, Store& store)
       auto worker = std::make_unique<Worker>(
           Worker{.keyspace = keyspace, .roams = roams, .client = {.id = id++, .node = node, .rng = streams.fork()}});
       const Duration phase = worker->client.rng.between(Duration::zero(), options_.period - Duration(1));
-      due_.push({Time(phase), workers_.size()});
+      due_.push({Time(options_.begin + phase), workers_.size()});
       workers_.push_back(std::move(worker));
     };
     for (const NodeId node : options_.nodes) {

@@ -98,6 +98,7 @@ Exit refuse_usage(const CLI::App& app, const CLI::ParseError& error, const std::
 // The help lists the verbs in this order. The last two calls change the verbs added before them.
 void add_verbs(CLI::App& app, Context& context) {
   add_demo(app, context);
+  add_lab(app, context);
   add_cluster(app, context);
   add_keyspace(app, context);
   add_data(app, context);

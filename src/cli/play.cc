@@ -12,6 +12,7 @@
 #include "base/utf8.h"
 #include "chaos/fault/where.h"
 #include "cli/output.h"
+#include "cli/supervise.h"
 
 namespace rift::cli {
 namespace {
@@ -68,6 +69,7 @@ Play::Play(const chaos::experiment::Experiment& experiment)
   say(stdout,
       "[c]ut off the leader   [h]eal   [k]ill the leader\n"
       "[p]ause a node         [q]uit, with the verdict\n"
+      "[l]ab: go on in a browser, with the mouse\n"
       "Percent: of what clients asked of that node in the last\n"
       "quarter second, how much was served. * leads bank.\n\n");
 }
@@ -87,6 +89,11 @@ std::string Play::act(const Controls& controls, char key) {
   if (key == 'h' || key == 'r') return controls.heal();
   if (key == 'k') return strike(step(Action::kill, "leader")) + "; h starts it again";
   if (key == 'p') return strike(step(Action::pause, "any"));
+  if (key == 'l') {
+    wants_lab_ = true;
+    StopSignal::request();
+    return "this cluster ends, and the lab starts a new one";
+  }
   if (key != 'q') return note_;
   is_finishing_ = true;
   controls.finish();

@@ -21,6 +21,8 @@ class Play {
   // Call these from the run (chaos::experiment::RunOptions).
   void interact(const chaos::experiment::Controls& controls);
   void show(const chaos::experiment::Progress& progress);
+  // The user has stopped the run to go on in the lab.
+  bool wants_lab() const { return wants_lab_; }
 
  private:
   class RawTerminal;
@@ -40,6 +42,7 @@ class Play {
   std::vector<std::string> told_;                             // the last costs
   std::string note_;
   bool is_finishing_ = false;
+  bool wants_lab_ = false;
   std::size_t lines_ = 0;  // of the last frame
 };
 

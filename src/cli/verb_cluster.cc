@@ -13,7 +13,7 @@
 #include "cli/cluster_faults.h"
 #include "cli/cluster_folders.h"
 #include "cli/supervise.h"
-#include "cli/verbs.h"
+#include "cli/verb_lab.h"
 #include "cluster/found.h"
 #include "cluster/ownership.h"
 
@@ -34,6 +34,7 @@ struct ClusterOptions {
   bool allow_teaching = false;
   bool new_ports = false;
   bool has_faults = false;
+  bool has_lab = false;
 };
 
 std::vector<std::string> listen_addresses(const cluster::Plan& plan) {
@@ -120,13 +121,14 @@ Exit run_foreground(const Context& context, const ClusterOptions& options) {
        .dir = options.cluster.dir,
        .nodes = options.nodes,
        .log_level = options.log_level,
-       .node_faults = options.has_faults,
+       .node_faults = options.has_faults || options.has_lab,
        .client_ports = options.new_ports ? cluster::ClientPorts::move : cluster::ClientPorts::stay,
        .on_listening = found_or_resume_cluster,
        .on_down = [] { StopSignal::request(); }});
   if (!up) return show_start_error(context, up.error(), options.cluster);
   print_ready(context, options.cluster, ready_line(**up, founded));
   std::fflush(stdout);
+  if (options.has_lab) return run_lab(context, {.cluster = options.cluster});
   StopSignal::wait();
   return Exit::done;
 }
@@ -155,7 +157,7 @@ Exit up(const Context& context, const ClusterOptions& options) {
                                     options.log_level};
   if (options.allow_teaching) words.emplace_back("--allow-teaching");
   if (options.new_ports) words.emplace_back("--new-ports");
-  if (options.has_faults) words.emplace_back("--faults");
+  if (options.has_faults || options.has_lab) words.emplace_back("--faults");
   const auto line = start_detached(words, log, up_limit);
   if (!line && cluster::why_foreign(dir)) return show_start_error(context, line.error(), options.cluster);
   if (!line) return show_cluster_error(context, line.error(), log);
@@ -165,8 +167,9 @@ Exit up(const Context& context, const ClusterOptions& options) {
     const Code code = value.is_object() ? code_named(value.value("code", "")) : Code::io;
     return show_start_error(context, {code, why}, options.cluster);
   }
+  if (options.has_lab) StopSignal::block();  // before the next line starts the threads of gRPC
   print_ready(context, options.cluster, value);
-  return Exit::done;
+  return options.has_lab ? run_lab(context, {.cluster = options.cluster}) : Exit::done;
 }
 
 Exit down(const Context& context, const ClusterOptions& options) {
@@ -279,6 +282,7 @@ void add_cluster(CLI::App& app, Context& context) {
                     "Where another program has taken the port at which a node served clients, serve them at another");
   up_verb->add_flag("--faults", up_options->has_faults,
                     "Let `rift cluster clock`, `disk` and `power-loss` disturb the nodes");
+  up_verb->add_flag("--lab", up_options->has_lab, "Then open the lab on it, until ctrl-c; includes --faults");
   up_verb->add_flag("--foreground", up_options->foreground, "Stay in the foreground; ctrl-c stops it");
   up_verb->add_option("--log-level", up_options->log_level, "debug, info, warn or error")->capture_default_str();
   add_local("down", "Stop a cluster; its data stays", down);

@@ -11,7 +11,7 @@
 #include "cli/play.h"
 #include "cli/progress.h"
 #include "cli/supervise.h"
-#include "cli/verbs.h"
+#include "cli/verb_lab.h"
 
 namespace rift::cli {
 namespace {
@@ -83,8 +83,11 @@ Result<Exit> demo(const Context& context, const DemoOptions& options, Stop& stop
     wanted.interact = [&play](const experiment::Controls& controls) { play->interact(controls); };
     wanted.watch = [&play](const experiment::Progress& progress) { play->show(progress); };
   }
-  const ExperimentRan ran = TRY(run(wanted, stop));
+  auto finished = run(wanted, stop);
+  const bool wants_lab = play && play->wants_lab();
   play.reset();
+  if (wants_lab) return run_lab(context, {.nodes = options.nodes});
+  const ExperimentRan ran = TRY(std::move(finished));
   if (context.format == Format::json) {
     write_out("{}", chaos::report::results_json(ran.story));
     if (!ran.kept.empty()) tell("the cluster's data and the nodes' logs stay in {}\n", ran.kept);
@@ -122,7 +125,7 @@ void add_demo(CLI::App& app, Context& context) {
   auto options = std::make_shared<DemoOptions>();
   options->out = "rift-demo";
   CLI::App* verb = app.add_subcommand("demo", "Split a throw-away cluster and see what it costs");
-  verb->footer("More experiments, and your own:  rift chaos --help");
+  verb->footer("The same in a browser:  rift lab\nMore experiments, and your own:  rift chaos --help");
   verb->add_option("--story", options->story, "The story to tell: split-brain")->capture_default_str();
   verb->add_flag("--auto", options->is_auto, "Tell it without keys, judge it, write the report");
   CLI::Option* out = verb->add_option("--out", options->out, "Folder for report.html, results.json and history.jsonl")

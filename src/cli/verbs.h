@@ -37,6 +37,7 @@ void add_txn(CLI::App& app, Context& context);
 void add_watch(CLI::App& app, Context& context);
 void add_lock(CLI::App& app, Context& context);  // lock, unlock
 void add_demo(CLI::App& app, Context& context);
+void add_lab(CLI::App& app, Context& context);
 void add_chaos(CLI::App& app, Context& context);
 void add_check(CLI::App& app, Context& context);
 void add_sim(CLI::App& app, Context& context);

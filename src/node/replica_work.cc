@@ -37,7 +37,8 @@ std::span<Request> next_chunk(std::span<Request> requests) {
 }
 
 // Hands the requests to the replica. Returns those that wait for the next round.
-std::span<Request> submit_chunks(std::span<Request> requests, Replica& replica, const ReplicaWork::Bounds& bounds, Turn& turn) {
+std::span<Request> submit_chunks(std::span<Request> requests, Replica& replica, const ReplicaWork::Bounds& bounds,
+                                 Turn& turn) {
   const TurnOutput& output = bounds.output;
   while (!requests.empty()) {
     const auto next = next_chunk(requests);

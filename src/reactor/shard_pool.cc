@@ -13,7 +13,8 @@ Result<std::unique_ptr<ShardPool>> ShardPool::create(std::size_t count) {
   ASSERT(count >= 1);
   std::unique_ptr<ShardPool> pool(new ShardPool());
   try {
-    for (std::size_t shard = 1; shard < count; ++shard) pool->threads_.emplace_back(&ShardPool::serve, pool.get(), shard);
+    for (std::size_t shard = 1; shard < count; ++shard)
+      pool->threads_.emplace_back(&ShardPool::serve, pool.get(), shard);
   } catch (const std::system_error& e) {
     return fail(Code::io, "cannot start the threads of " + std::to_string(count) + " shards: " + e.what());
   }

@@ -37,6 +37,18 @@ class DemoKeys : public testing::Test {
   std::string scratch_;
 };
 
+TEST_F(DemoKeys, TheLabTakesOverAndLeavesNothingEither) {
+  ASSERT_NO_FATAL_FAILURE(begin());
+  terminal_.press("l");
+  ASSERT_TRUE(terminal_.shows("/?token=")) << terminal_.said();
+  expect_nothing_left();
+  scratch_ = announced_folder(terminal_.said().substr(terminal_.said().rfind("starting 3 nodes")));
+  EXPECT_EQ(processes_of(scratch_).size(), 3U);
+  terminal_.press("\x03");  // Ctrl-C
+  EXPECT_TRUE(test::eventually([&] { return !std::filesystem::exists(scratch_); }));
+  expect_nothing_left();
+}
+
 TEST_F(DemoKeys, EveryKeyDoesWhatItSays) {
   ASSERT_NO_FATAL_FAILURE(begin());
   terminal_.press("x");  // no command

@@ -11,7 +11,8 @@ using test::Writer;
 TEST(Shards, NoAcknowledgedWriteIsMissingAfterAKill) {
   test::Planned nodes({.limits = "export RIFT_NODE_SHARDS=4"});
   const auto client = [&] {
-    return MUST(Client::connect({.endpoints = nodes.addresses(), .deadline = test::patience, .connect_deadline = test::patience}));
+    return MUST(Client::connect(
+        {.endpoints = nodes.addresses(), .deadline = test::patience, .connect_deadline = test::patience}));
   };
   AdminClient admin(nodes.node(1).listen, test::patience);
   MUST(admin.create_keyspace({.name = "wide", .mode = Mode::cp, .partitions = 8}));

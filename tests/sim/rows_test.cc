@@ -7,6 +7,7 @@
 #include <cstdlib>
 
 #include "chaos/experiment/built_in.h"
+#include "chaos/experiment/file.h"
 #include "chaos/experiment/run.h"
 #include "chaos/run/sim_stage.h"
 
@@ -66,6 +67,32 @@ std::string name_of(const ::testing::TestParamInfo<const experiment::BuiltIn*>& 
 }
 
 INSTANTIATE_TEST_SUITE_P(All, MatrixRows, ::testing::ValuesIn(all_rows()), &name_of);
+
+TEST(Loads, BeginAndEndWhenTheFileSays) {
+  SimStage stage(1);
+  const auto file = MUST(experiment::parse_experiment("length = \"6s\"\n[[load]]\nat = \"2s\"\nfor = \"1s\"", "part"));
+  const auto operations = MUST(experiment::run_experiment(file, stage, {})).history.operations;
+  ASSERT_EQ(operations.size(), static_cast<std::size_t>(file.operations()));
+  EXPECT_GE(operations.front().scheduled, Time(std::chrono::seconds(2)));
+  EXPECT_LT(operations.back().scheduled, Time(std::chrono::seconds(3)));
+}
+
+// The demands of a lesson state its answer.
+TEST(Lessons, TheirAnswersAreWhatHappens) {
+  std::size_t lessons = 0;
+  for (const experiment::BuiltIn& one : experiment::built_ins()) {
+    const experiment::Experiment lesson = experiment::parse(one);
+    if (lesson.lesson.question.empty()) continue;
+    ++lessons;
+    SimStage stage(1);
+    const experiment::Outcome outcome = MUST(experiment::run_experiment(lesson, stage, {}));
+    for (const check::Row& row : outcome.results.rows) {
+      EXPECT_TRUE(row.verdict == Verdict::pass || row.verdict == Verdict::expected)
+          << one.name << ", " << row.keyspace << ": " << ::testing::PrintToString(row.reasons);
+    }
+  }
+  EXPECT_GE(lessons, 8U);
+}
 
 TEST(MatrixRow, TheSameSeedGivesTheSameTrace) {
   for (const char* name : {"C3", "A2-sticky"}) {

@@ -27,6 +27,22 @@ std::string error_of_step(const std::string& keys) { return error_of("[[step]]\n
 std::string error_of_keyspace(const std::string& keys) { return error_of("[[keyspace]]\nname = \"ks\"\n" + keys); }
 std::string error_of_load(const std::string& keys) { return error_of("[[load]]\n" + keys); }
 
+TEST(ExperimentFile, ThreeLinesMakeALesson) {
+  const std::string asked = "question = \"Who?\"\nchoices = [\"no\", \"nobody\", \"all\"]\n";
+  EXPECT_EQ(parsed(asked + "answer = \"Nobody, because of the cut.\"").lesson.right, 1U);
+  EXPECT_THAT(error_of(asked), HasSubstr("all three of question, choices and answer"));
+  EXPECT_THAT(error_of(asked + "answer = \"Some.\""), StartsWith("tea.toml:3:10: the answer must begin with"));
+  for (const std::string choices : {"\"a\"", "[\"a\"]", "[\"a\", 2]", "[\"a\", \"\"]"})
+    EXPECT_THAT(error_of("question = \"?\"\nanswer = \"a\"\nchoices = " + choices), HasSubstr("write two or more"));
+}
+
+TEST(ExperimentFile, ALoadMayRunForAPartOfTheTime) {
+  EXPECT_EQ(parsed("[[load]]\nat = \"5s\"\nfor = \"2s\"").operations() * 10, parsed("[[load]]").operations());
+  EXPECT_THAT(error_of_load("at = \"20s\""), HasSubstr("after the end of the run"));
+  EXPECT_THAT(error_of_load("for = \"0s\""), HasSubstr("would last no time"));
+  EXPECT_THAT(error_of_load("command = \"true\"\nat = \"1s\""), HasSubstr("a command runs all the time"));
+}
+
 TEST(ExperimentFile, RunsWithATitleAlone) {
   const Experiment made = parsed("title = \"Nothing happens\"");
   EXPECT_EQ(made.name, "tea");

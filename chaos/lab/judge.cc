@@ -1,0 +1,123 @@
+#include "chaos/lab/judge.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "chaos/check/elements.h"
+#include "chaos/check/objects.h"
+
+namespace rift::chaos::lab {
+namespace {
+
+using history::Kind;
+using history::Operation;
+
+// Carts wait for their audit until the copies agree. Beyond this many keys, old ones go without it.
+constexpr std::size_t keys_max = 20'000;
+
+bool is_older(const Version& a, const Version& b) {
+  const auto rank = [](const Version& v) {
+    return std::tuple(v.modify_revision, v.hlc, v.dot_node, v.dot_incarnation, v.dot_sequence);
+  };
+  return rank(a) < rank(b);
+}
+
+}  // namespace
+
+Operation& Judge::begin(const Operation& asked, Mode mode) {
+  Key& key = keys_[{asked.keyspace.str(), asked.key.str()}];
+  key.mode = mode;
+  key.last_count = ++counts_[asked.keyspace.str()];
+  ++key.open;
+  Operation& op = key.operations.emplace_back(asked);
+  op.index = op.process = next_index_++;
+  op.complete = Time::max();
+  op.outcome = Outcome::unknown;
+  return op;
+}
+
+const Operation* Judge::end(const Operation& op, const Version& version) {
+  Key& key = keys_.at({op.keyspace.str(), op.key.str()});
+  --key.open;
+  key.is_checked = key.mode != Mode::cp;
+  if (op.outcome != Outcome::done) return nullptr;
+  if (key.mode == Mode::cp) ++checked_;
+  if (op.kind == Kind::read) {
+    const auto missed = std::ranges::find_if(key.writes, [&](const auto& write) {
+      return write.first->complete < op.invoke && is_older(version, write.second);
+    });
+    return missed != key.writes.end() ? missed->first : nullptr;
+  }
+  key.writes.emplace_back(&op, version);
+  if (op.kind == Kind::add) {
+    key.items.push_back(&op);
+    key.is_audited = false;
+  }
+  return nullptr;
+}
+
+void Judge::check() {
+  for (auto& [place, key] : keys_) {
+    if (!std::exchange(key.is_checked, true) && wrong_.empty()) check(place, key);
+  }
+}
+
+// Reads at level ONE may be stale in a cp keyspace too. Open operations count as unknown.
+void Judge::check(const Place& place, const Key& key) {
+  std::vector<Operation> promised;
+  std::ranges::copy_if(key.operations, std::back_inserter(promised),
+                       [](const Operation& op) { return op.kind != Kind::read || op.level != Level::one; });
+  auto findings = check::check_linearizable(promised, place.first).findings;
+  for (auto& object : check::check_objects(promised, place.first, nullptr).findings)
+    findings.push_back(std::move(object.finding));
+  for (const check::KeyFinding& finding : findings) {
+    if (finding.answer == check::Linearizable::no)
+      wrong_ = fmt::format("{} in {}: {}", place.second, place.first, finding.reason);
+  }
+}
+
+std::vector<Judge::Audit> Judge::due_audits(Time quiet_since, std::size_t audits_max) {
+  std::vector<Audit> due;
+  for (auto& [place, key] : keys_) {
+    if (due.size() == audits_max) break;
+    if (key.is_audited || key.open > 0 || key.operations.back().complete > quiet_since) continue;
+    ++key.open;
+    due.push_back({.place = place, .mode = key.mode, .operations = key.operations.size()});
+  }
+  return due;
+}
+
+std::vector<LostItem> Judge::end_audit(const Audit& audit, const std::optional<std::string>& cart) {
+  Key& key = keys_.at(audit.place);
+  --key.open;
+  if (!cart || key.operations.size() != audit.operations) return {};
+  key.is_audited = true;
+  const auto stays = [&](const Operation* added) { return check::has_element(*cart, *added->value); };
+  const auto gone = std::stable_partition(key.items.begin(), key.items.end(), stays);
+  std::vector<LostItem> lost;
+  for (auto item = gone; item != key.items.end(); ++item) {
+    const auto winner = std::find_if(key.items.begin(), gone,
+                                     [&](const Operation* other) { return other->complete >= (*item)->invoke; });
+    lost.push_back({.added = **item, .winner = winner != gone ? std::optional(**winner) : std::nullopt});
+  }
+  key.items.erase(gone, key.items.end());
+  if (!lost.empty() && key.mode == Mode::cp && wrong_.empty())
+    wrong_ = fmt::format("{} in {} has lost {}", audit.place.second, audit.place.first,
+                         check::item_name(*lost.front().added.value));
+  return lost;
+}
+
+void Judge::forget() {
+  std::size_t excess = keys_.size() - std::min(keys_.size(), keys_max);
+  std::erase_if(keys_, [&](const auto& entry) {
+    const auto& [place, key] = entry;
+    const bool is_over =
+        key.open == 0 && key.is_checked && counts_.at(place.first) - key.last_count > key_life_operations;
+    if (!is_over || (!key.is_audited && excess == 0)) return false;
+    excess -= std::min<std::size_t>(excess, 1);
+    return true;
+  });
+}
+
+}  // namespace rift::chaos::lab

@@ -1,0 +1,98 @@
+#include "chaos/lab/observer.h"
+
+namespace rift::chaos::lab {
+namespace {
+
+constexpr std::size_t listed_losses_max = 50;
+constexpr std::size_t bands_max = 120;
+constexpr std::size_t audits_per_look_max = 100;
+constexpr Duration audit_timeout = std::chrono::seconds(1);
+// A cart is audited once nobody has used it for this long, so that audits do not repair the copies
+// that clients are about to read.
+constexpr Duration cart_quiet = std::chrono::milliseconds(500);
+
+}  // namespace
+
+Observer::Observer(Options options, load::Store& store)
+    : store_(store),
+      map_(std::move(options.map)),
+      scene_{.keyspaces = options.keyspaces, .desk = options.desk},
+      traffic_({.nodes = options.desk.situation.nodes,
+                .keyspaces = options.keyspaces,
+                .key_prefix = options.key_prefix,
+                .on_end = [this](const Ended& ended) { on_end(ended); }},
+               store, judge_) {}
+
+void Observer::on_end(const Ended& ended) {
+  const topology::Keyspace& keyspace = *map_->find(ended.op.keyspace.str());
+  scene_.lanes.add({keyspace.name, ended.op.node}, ended.op.complete, mark_of(ended), [&] {
+    return explain(ended, {.mode = keyspace.mode,
+                           .owners = topology::place(keyspace, ended.op.key).owners,
+                           .situation = scene_.desk.situation});
+  });
+}
+
+void Observer::take(Desk desk, Time now) {
+  const Desk before = std::exchange(scene_.desk, std::move(desk));
+  const Situation& situation = scene_.desk.situation;
+  const bool is_fresh = scene_.desk.fresh_starts != before.fresh_starts;
+  if (situation != before.situation) {
+    // The faults of one experiment count together.
+    const bool was_calm =
+        before.situation.is_whole() && (!scene_.healed || (scene_.agreed_after && before.playing.empty()));
+    if (was_calm) begin_counting();
+    scene_.healed = situation.is_whole() ? std::optional(now) : std::nullopt;
+    scene_.agreed_after.reset();
+    if (!scene_.bands.empty() && !scene_.bands.back().to) scene_.bands.back().to = now;
+    if (!situation.is_whole()) scene_.bands.push_back({.from = now, .to = {}, .words = in_words(situation)});
+  }
+  if (is_fresh) begin_counting();
+}
+
+void Observer::begin_counting() {
+  scene_.lanes.reset_totals();
+  scene_.lost.clear();
+  scene_.healed.reset();
+  scene_.agreed_after.reset();
+  counting_since_ = scene_.now;
+}
+
+void Observer::look(std::map<NodeId, NodeStatus> statuses, Time now) {
+  scene_.now = now;
+  scene_.statuses = std::move(statuses);
+  std::erase_if(scene_.bands, [&](const Scene::Band& band) {
+    return band.to && second_of(*band.to) <= second_of(now) - lane_seconds;
+  });
+  while (scene_.bands.size() > bands_max) scene_.bands.pop_front();
+  if (scene_.do_copies_agree()) {
+    if (scene_.healed && !scene_.agreed_after) scene_.agreed_after = now - *scene_.healed;
+    audit_carts();
+  }
+  judge_.check();
+  judge_.forget();
+  scene_.checked = judge_.checked();
+  scene_.wrong = judge_.wrong();
+}
+
+// A read of an ap cart asks all owners: an item is lost only if the winning version lacks it.
+void Observer::audit_carts() {
+  for (const Judge::Audit& audit : judge_.due_audits(scene_.now - cart_quiet, audits_per_look_max)) {
+    const caller::Operation read{.keyspace = audit.place.first,
+                                 .level = audit.mode == Mode::ap ? Level::all : Level::majority,
+                                 .key = Bytes(audit.place.second),
+                                 .deadline = audit_timeout};
+    store_.submit({.node = scene_.desk.situation.nodes.front(), .request = read},
+                  [this, audit](const Response& response, Time) {
+                    const bool is_read = response.outcome == Outcome::done && !response.receipt.degraded;
+                    for (const LostItem& lost :
+                         judge_.end_audit(audit, is_read ? std::optional(response.value.to_string()) : std::nullopt)) {
+                      if (lost.added.complete < counting_since_) continue;  // it belongs to an earlier fault
+                      scene_.lanes.add({audit.place.first, lost.added.node}, lost.added.complete, Mark::lost,
+                                       [&] { return explain(lost); });
+                      if (scene_.lost.size() < listed_losses_max) scene_.lost.push_back(lost);
+                    }
+                  });
+  }
+}
+
+}  // namespace rift::chaos::lab

@@ -1,0 +1,179 @@
+#include "chaos/lab/operator.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/node_list.h"
+#include "chaos/experiment/faults_of.h"
+
+namespace rift::chaos::lab {
+
+using experiment::Action;
+
+Operator::Operator(Options options) : options_(std::move(options)), rerun_(options_.rerun) {
+  set(options_.settings, Time());
+}
+
+void Operator::tick(Time now) {
+  const auto seen = look(now);
+  if (!seen) desk_.error = "The cluster does not answer: " + seen.error().detail;
+  if (std::exchange(is_blind_, !seen) && seen) desk_.error.clear();
+  desk_.rerun = rerun_.state(now);
+  if (!play_) return;
+  const auto played = go_on(*play_, now);
+  if (!played) desk_.error = "The experiment broke off: " + played.error().detail;
+  if (played && desk_.played < desk_.length) return;
+  play_.reset();
+  desk_.playing.clear();
+}
+
+Result<void> Operator::look(Time now) {
+  desk_.situation = TRY(options_.remote.look());
+  journal_.note(desk_.situation, now);
+  desk_.steps_done = journal_.steps();
+  std::erase_if(own_troubles_,
+                [&](const auto& id) { return std::ranges::count(desk_.situation.troubles, id, &Trouble::id) == 0; });
+  return {};
+}
+
+fault::Facts Operator::facts() const {
+  const Situation& situation = desk_.situation;
+  fault::Facts facts{
+      .nodes = situation.nodes, .stopped = situation.stopped(), .cut_off = {}, .leader = {}, .owners = {}};
+  for (const fault::Nodes& side : situation.sides()) {
+    if (2 * side.size() <= situation.nodes.size()) std::ranges::copy(side, std::back_inserter(facts.cut_off));
+  }
+  facts.leader = [this](const std::string& keyspace) -> std::optional<NodeId> {
+    const auto found = keyspace.empty() ? leaders_.begin() : leaders_.find(keyspace);
+    if (found == leaders_.end() || holds(desk_.situation.stopped(), found->second)) return std::nullopt;
+    return found->second;
+  };
+  facts.owners = [this](const std::string& name, const std::string& key) {
+    const topology::Keyspace* keyspace = options_.map->find(name);
+    return keyspace != nullptr ? topology::place(*keyspace, key).owners : fault::Nodes();
+  };
+  return facts;
+}
+
+Result<Commands> Operator::strike(const experiment::Step& step, Time now) {
+  TRY(look(now));
+  const Situation before = desk_.situation;
+  Commands commands;
+  const auto struck = [&]() -> Result<void> {
+    for (const fault::Fault& fault : TRY(experiment::faults_of(step, facts(), random_))) {
+      std::ranges::copy(TRY(options_.remote.begin(fault)), std::back_inserter(commands));
+      if (step.action != Action::restart) continue;
+      for (const NodeId node : fault::nodes_of(fault)) {
+        if (!holds(before.stopped(), node)) journal_.note_restart(node, now);
+      }
+    }
+    return {};
+  }();
+  TRY(look(now));  // also after an error: a part may have been done
+  for (const Trouble& trouble : desk_.situation.troubles) {
+    if (std::ranges::count(before.troubles, trouble) == 0) own_troubles_.push_back(trouble.id);
+  }
+  TRY(struck);
+  return commands;
+}
+
+// A trouble that has ended already is no error: somebody else may have healed it.
+Result<Commands> Operator::heal(const std::vector<std::string>& troubles, Time now) {
+  TRY(look(now));
+  Commands commands;
+  for (const Trouble& trouble : desk_.situation.troubles) {
+    if (std::ranges::count(troubles, trouble.id) > 0)
+      std::ranges::copy(TRY(options_.remote.end(trouble)), std::back_inserter(commands));
+  }
+  TRY(look(now));
+  return commands;
+}
+
+Result<Commands> Operator::heal_all(Time now) {
+  play_.reset();
+  desk_.playing.clear();
+  desk_.error.clear();
+  TRY(look(now));
+  std::vector<std::string> all;
+  for (const Trouble& trouble : desk_.situation.troubles) all.push_back(trouble.id);
+  return heal(all, now);
+}
+
+Result<Commands> Operator::start_again(Time now) {
+  Commands commands = TRY(heal_all(now));
+  journal_.clear();
+  set(options_.settings, now);
+  ++desk_.fresh_starts;
+  return commands;
+}
+
+void Operator::clean_up(Time now) { (void)heal(std::vector(own_troubles_), now); }  // the cluster may be gone
+
+void Operator::set(Settings settings, Time now) {
+  desk_.settings = std::move(settings);
+  journal_.note(desk_.settings, now);
+}
+
+Result<Commands> Operator::play(experiment::Experiment experiment, Time now) {
+  const std::string why_not = why_not_playable(experiment, desk_.situation.nodes.size(), options_.keyspaces);
+  if (!why_not.empty()) return fail(Code::unsupported, why_not);
+  Commands commands = TRY(start_again(now));
+  desk_.playing = experiment.name;
+  desk_.played = {};
+  desk_.length = experiment.length;
+  play_ = Play{.experiment = std::move(experiment), .begin = now, .settings = {}};
+  return commands;
+}
+
+Result<void> Operator::go_on(Play& play, Time now) {
+  const Duration at = desk_.played = now - play.begin;
+  if (at < play.experiment.length) {
+    if (Settings wanted = settings_at(play.experiment, at); std::exchange(play.settings, wanted) != wanted) {
+      wanted.levels.insert(desk_.settings.levels.begin(), desk_.settings.levels.end());  // of other keyspaces
+      set(std::move(wanted), now);
+    }
+  }
+  std::vector<std::string> over;
+  while (!play.ends.empty() && play.ends.begin()->first <= at)
+    over.push_back(play.ends.extract(play.ends.begin()).mapped());
+  if (!over.empty()) TRY(heal(over, now));
+  const auto& steps = play.experiment.steps;
+  for (; play.next_step < steps.size() && steps[play.next_step].at <= at; ++play.next_step) {
+    const experiment::Step& step = steps[play.next_step];
+    const std::vector<std::string> before = own_troubles_;
+    const auto struck = strike(step, now);
+    if (!struck && struck.error().code == Code::not_ready) return {};  // nobody leads yet
+    TRY(struck);
+    for (const std::string& trouble : own_troubles_) {
+      if (std::ranges::count(before, trouble) == 0) play.ends.emplace(play.experiment.end_of(step), trouble);
+    }
+  }
+  return {};
+}
+
+Result<Commands> Operator::save(Time now) { return rerun_.save(journal_text(now)); }
+Result<Commands> Operator::run_again(Time now) { return rerun_.start(journal_text(now), now); }
+
+std::string why_not_playable(const experiment::Experiment& experiment, std::size_t nodes,
+                             const std::vector<topology::KeyspaceSpec>& keyspaces) {
+  if (experiment.founders() != nodes)
+    return fmt::format("it needs {} nodes, and this cluster has {}", experiment.founders(), nodes);
+  for (const topology::KeyspaceSpec& wanted : experiment.keyspaces) {
+    const auto found = std::ranges::find(keyspaces, wanted.name, &topology::KeyspaceSpec::name);
+    const auto promises = [](const auto& it) {
+      return std::tie(it.mode, it.copies, it.atomic, it.sloppy, it.wall_clock);
+    };
+    if (found == keyspaces.end() || promises(*found) != promises(wanted))
+      return fmt::format("it needs its own keyspace {}, which this cluster lacks or has with other settings",
+                         wanted.name);
+  }
+  for (const experiment::Step& step : experiment.steps) {
+    if (step.action == Action::garble || step.action == Action::power_loss || step.action == Action::disk ||
+        step.action == Action::members)
+      return fmt::format("the lab cannot play its step {}; `rift chaos run` can", step.text);
+  }
+  return {};
+}
+
+}  // namespace rift::chaos::lab

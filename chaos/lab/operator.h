@@ -1,0 +1,87 @@
+// Does what people and lessons ask of the cluster, keeps the journal, and runs a saved experiment
+// again. Its calls block while the supervisor starts a node, so it has a thread of its own, and the
+// load goes on meanwhile. Used by that thread only.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "base/rng.h"
+#include "chaos/lab/journal.h"
+#include "chaos/lab/remote.h"
+#include "chaos/lab/rerun.h"
+
+namespace rift::chaos::lab {
+
+// What the operator tells the rest of the lab.
+struct Desk {
+  Situation situation{};
+  Settings settings{};
+  std::uint64_t fresh_starts = 0;  // when it grows, the counts begin again
+  std::size_t steps_done = 0;      // in the journal
+  std::string playing{};           // the name of the experiment; empty: none
+  Duration played{};
+  Duration length{};
+  std::string error{};  // why the cluster is not seen, or why the last experiment broke off
+  Rerun::State rerun{};
+};
+
+class Operator {
+ public:
+  struct Options {
+    Remote remote;
+    std::vector<topology::KeyspaceSpec> keyspaces;
+    std::shared_ptr<const topology::Catalog> map;
+    Settings settings;
+    Rerun::Options rerun;
+  };
+  explicit Operator(Options options);
+
+  const Desk& desk() const { return desk_; }
+  // Call it several times a second: looks at the cluster, and plays what is due.
+  void tick(Time now);
+  // By keyspace. Steps may name a leader.
+  void set_leaders(std::map<std::string, NodeId> leaders) { leaders_ = std::move(leaders); }
+
+  // Each returns the commands that do the same.
+  Result<Commands> strike(const experiment::Step& step, Time now);
+  Result<Commands> heal(const std::vector<std::string>& troubles, Time now);
+  Result<Commands> heal_all(Time now);
+  Result<Commands> start_again(Time now);  // also forgets the counts, the journal and the settings
+  Result<Commands> play(experiment::Experiment experiment, Time now);
+  Result<Commands> save(Time now);
+  Result<Commands> run_again(Time now);
+  void set(Settings settings, Time now);
+  // Ends the faults that the lab has made, and no others.
+  void clean_up(Time now);
+
+  std::string journal_text(Time now) const { return journal_.as_experiment(options_.keyspaces, now); }
+
+ private:
+  struct Play {
+    experiment::Experiment experiment;
+    Time begin;
+    Settings settings;  // what it has asked for last
+    std::size_t next_step = 0;
+    std::multimap<Duration, std::string> ends{};  // of troubles
+  };
+  Result<void> look(Time now);
+  Result<void> go_on(Play& play, Time now);
+  fault::Facts facts() const;
+
+  Options options_;
+  Desk desk_;
+  Journal journal_;
+  Rerun rerun_;
+  Rng random_{1};
+  std::optional<Play> play_;
+  std::vector<std::string> own_troubles_;  // that last, and were begun here, in that order
+  std::map<std::string, NodeId> leaders_;
+  bool is_blind_ = false;  // the last look has failed
+};
+
+// Why the lab cannot play this experiment on such a cluster; empty if it can.
+std::string why_not_playable(const experiment::Experiment& experiment, std::size_t nodes,
+                             const std::vector<topology::KeyspaceSpec>& keyspaces);
+
+}  // namespace rift::chaos::lab

@@ -1,0 +1,96 @@
+// The buttons and keys: faults, load, and saving what was done.
+import { act, splitOff, strike, tell } from "./api.js";
+import { button, byId, fill, find, grouped, html, options, selectOf, set, setText } from "./dom.js";
+
+/** @typedef {import("./types.js").Scene} Scene */
+
+const rates = [0, 10, 50, 100, 200, 500, 1000];
+const shortcuts = new Map([["s", "split"], ["h", "heal"], ["k", "kill-leader"]]);
+
+/** @type {Scene} */
+let scene;
+
+/** @param {number | undefined} rate */
+async function setRate(rate) {
+  if (rate === undefined) return;
+  if (await act("settings", { rate })) tell(`Each keyspace now gets ${grouped(rate)} operations a second.`);
+}
+
+function splitChosen() {
+  const chosen = [...byId("group").querySelectorAll("input")].filter((box) => box.checked).map((box) => box.value);
+  if (chosen.length > 0 && chosen.length < scene.nodes.length) splitOff(chosen);
+  else tell("Tick some of the nodes, but not all.", [], true);
+}
+
+async function save() {
+  if (await act("save", {}, "Saved. This runs it again, and writes a report:"))
+    setText(byId("rerun-state"), `Saved: ${byId("commands").textContent}`);
+}
+
+/** @param {Scene} first */
+export function setUpControls(first) {
+  const names = first.nodes.map((node) => node.name);
+  const few = names.slice(0, Math.max(1, Math.floor((names.length - 1) / 2)));
+  const node = selectOf("node");
+  node.append(...options(names));
+  selectOf("other").append(...options([...names.slice(1), names[0]]));
+  byId("group").append(...names.map((name) => html("label", {}, html("input", { type: "checkbox", value: name }), name)));
+  setText(byId("split"), `Split ${few.join(", ")} off`);
+  byId("kill-leader").hidden = first.lanes[0].mode !== "cp";
+  /** @type {Record<string, () => unknown>} */
+  const actions = {
+    split: () => splitOff(few),
+    heal: () => act("heal"),
+    "kill-leader": () => strike("kill", "leader"),
+    "start-again": () => act("start-again"),
+    kill: () => strike("kill", node.value),
+    pause: () => strike("pause", node.value),
+    restart: () => strike("restart", node.value),
+    isolate: () => splitOff([node.value]),
+    clock: () => strike("clock", node.value, selectOf("clock-by").value),
+    delay: () => strike("delay", `${node.value} / ${selectOf("other").value}`, selectOf("delay-by").value),
+    "split-group": splitChosen,
+    slower: () => setRate(rates.filter((rate) => rate < scene.rate).pop()),
+    faster: () => setRate(rates.find((rate) => rate > scene.rate)),
+    save,
+    replay: () => act("play", { name: "" }),
+    rerun: () => act("run-again", {}),
+  };
+  for (const [id, action] of Object.entries(actions)) byId(id).onclick = action;
+  document.onkeydown = (event) => {
+    const isTyping = event.target instanceof HTMLSelectElement || (event.target instanceof HTMLInputElement && event.target.type === "text");
+    const isPlain = !event.ctrlKey && !event.metaKey && !event.altKey && !event.repeat;
+    const id = shortcuts.get(event.key);
+    if (id && isPlain && !isTyping && find("shortcuts", HTMLInputElement).checked) actions[id]();
+  };
+}
+
+/** @param {import("./types.js").Trouble} trouble */
+function makeTrouble({ id, words }) {
+  const heal = button("Heal", () => {
+    byId("heal").focus(); // this button is about to go
+    return act("heal", { troubles: [id] });
+  });
+  return html("li", {}, words, set(heal, { "aria-label": `Heal: ${words}` }));
+}
+
+function showRerun() {
+  const { running, at, length, report, error } = scene.rerun;
+  const progress = byId("rerun-progress");
+  if (running) setText(byId("rerun-state"), `A new cluster runs it. That takes a little over ${Math.ceil(length)} s.`);
+  else if (!progress.hidden) setText(byId("rerun-state"), error || "The run has ended.");
+  progress.hidden = !running;
+  set(progress, { value: at, max: length || 1 });
+  byId("report").hidden = !report;
+}
+
+/** @param {Scene} next */
+export function showControls(next) {
+  scene = next;
+  byId("split").classList.toggle("strong", scene.troubles.length === 0);
+  byId("heal").classList.toggle("strong", scene.troubles.length > 0);
+  fill(byId("troubles"), scene.troubles, () => scene.troubles.map(makeTrouble));
+  setText(byId("rate"), `${grouped(scene.rate)} operations a second in each keyspace`);
+  setText(byId("steps"), `Done so far: ${scene.steps} ${scene.steps === 1 ? "fault" : "faults"}`);
+  showRerun();
+}

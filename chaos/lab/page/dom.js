@@ -1,0 +1,98 @@
+// Small helpers for the document. Text from the cluster is only ever set as text, never as HTML.
+
+/**
+ * The element with this id, which index.html must have.
+ * @template {Element} T
+ * @param {string} id
+ * @param {new () => T} type
+ * @returns {T}
+ */
+export function find(id, type) {
+  const found = document.getElementById(id);
+  if (!(found instanceof type)) throw new Error(`the page lacks #${id}`);
+  return found;
+}
+
+/** @param {string} id */
+export const byId = (id) => find(id, HTMLElement);
+/** @param {string} id */
+export const selectOf = (id) => find(id, HTMLSelectElement);
+
+/**
+ * Changes only what differs, so that screen readers and selections are left alone.
+ * @template {Element} T
+ * @param {T} element
+ * @param {Record<string, string | number>} attributes
+ */
+export function set(element, attributes) {
+  for (const [name, value] of Object.entries(attributes)) {
+    if (element.getAttribute(name) !== String(value)) element.setAttribute(name, String(value));
+  }
+  return element;
+}
+
+/**
+ * @param {Element} element
+ * @param {string} text
+ */
+export function setText(element, text) {
+  if (element.textContent !== text) element.textContent = text;
+}
+
+/**
+ * @template {keyof HTMLElementTagNameMap} Tag
+ * @param {Tag} tag
+ * @param {Record<string, string | number>} attributes
+ * @param {(Node | string)[]} children
+ */
+export function html(tag, attributes = {}, ...children) {
+  const element = set(document.createElement(tag), attributes);
+  element.append(...children);
+  return element;
+}
+
+/**
+ * @template {keyof SVGElementTagNameMap} Tag
+ * @param {Tag} tag
+ * @param {Record<string, string | number>} attributes
+ * @param {(Node | string)[]} children
+ */
+export function svg(tag, attributes = {}, ...children) {
+  const element = set(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes);
+  element.append(...children);
+  return element;
+}
+
+/**
+ * @param {string} text
+ * @param {() => unknown} act
+ */
+export function button(text, act) {
+  const made = html("button", {}, text);
+  made.onclick = act;
+  return made;
+}
+
+/** @param {string[]} names */
+export const options = (names) => names.map((name) => new Option(name));
+export const levelOptions = () => ["one", "majority", "all"].map((name) => new Option(name.toUpperCase(), name));
+/** @param {string[]} cells */
+export const tableRow = (cells) => html("tr", {}, ...cells.map((cell) => html("td", {}, cell)));
+/** @param {number} count */
+export const grouped = (count) => count.toLocaleString("en-US");
+
+/** @type {WeakMap<Element, string>} */
+const shown = new WeakMap();
+
+/**
+ * Replaces the children only if `data` has changed, so that the focus stays.
+ * @param {Element} parent
+ * @param {unknown} data
+ * @param {() => (Node | string)[]} children
+ */
+export function fill(parent, data, children) {
+  const text = JSON.stringify(data);
+  if (shown.get(parent) === text) return;
+  shown.set(parent, text);
+  parent.replaceChildren(...children());
+}

@@ -1,0 +1,49 @@
+// Writes and reads one key by hand, and shows each copy of it.
+import { post, tell } from "./api.js";
+import { byId, find, levelOptions, options, selectOf, setText, tableRow } from "./dom.js";
+
+const keyName = find("key-name", HTMLInputElement);
+const place = () => ({ keyspace: selectOf("key-space").value, key: keyName.value });
+
+async function showCopies() {
+  /** @type {Awaited<ReturnType<typeof post<{copies: import("./types.js").Copy[]}>>>} */
+  const answer = await post("copies", place());
+  byId("copies").hidden = answer.refused !== undefined;
+  if (answer.refused !== undefined) return setText(byId("key-told"), `Not done: ${answer.refused}`);
+  const agree = answer.copies.every((copy) => copy.wins);
+  byId("copy-rows").replaceChildren(...answer.copies.map(({ node, holds, written, hints, wins }) =>
+    tableRow([node, holds, written, hints, agree ? "all agree" : wins ? "wins" : written ? "is replaced" : ""])));
+}
+
+/** @param {string} [value] nothing: read the key */
+async function ask(value) {
+  /** @type {Awaited<ReturnType<typeof post<{told: string, commands: string[]}>>>} */
+  const answer = await post("key", { ...place(), node: selectOf("key-node").value, level: selectOf("key-level").value, value });
+  if (answer.refused !== undefined) return setText(byId("key-told"), `Not done: ${answer.refused}`);
+  setText(byId("key-told"), answer.told);
+  tell("The same in a shell:", answer.commands);
+  await showCopies();
+}
+
+/**
+ * @param {string} keyspace
+ * @param {string} key
+ */
+export async function showKey(keyspace, key) {
+  selectOf("key-space").value = keyspace;
+  keyName.value = key;
+  setText(byId("key-told"), "");
+  await showCopies();
+  byId("look").focus();
+  byId("copies").scrollIntoView({ block: "nearest" });
+}
+
+/** @param {import("./types.js").Scene} scene */
+export function setUpKeys(scene) {
+  selectOf("key-space").append(...options(scene.lanes.map((lane) => lane.keyspace).reverse()));
+  selectOf("key-node").append(...options(scene.nodes.map((node) => node.name)));
+  selectOf("key-level").append(...levelOptions());
+  byId("write").onclick = () => ask(find("key-value", HTMLInputElement).value);
+  byId("read").onclick = () => ask();
+  byId("look").onclick = showCopies;
+}

@@ -1,0 +1,128 @@
+// One lane for each keyspace, and in it one row for each node: what its clients were told.
+import { act, tell } from "./api.js";
+import { byId, fill, grouped, html, levelOptions, set, setText, svg } from "./dom.js";
+import { askWhy } from "./why.js";
+
+/** @typedef {import("./types.js").Scene} Scene */
+/** @typedef {import("./types.js").Mark} Mark */
+
+const seconds = 60;
+const cellWidth = 10;
+/**
+ * `shape` begins at the top left of a cell, which is 20 high.
+ * @type {{mark: Mark, short: string, words: string, shape: string}[]}
+ */
+const marks = [
+  { mark: "answered", short: "", words: "answered", shape: "m1,1h8v18h-8z" },
+  { mark: "refused", short: "refused", words: "refused", shape: "m2,2h6v16h-6z" },
+  { mark: "unknown", short: "unclear", words: "no clear answer", shape: "m1,8h8v4h-8z" },
+  { mark: "stale", short: "old", words: "answered with an old value", shape: "m1,11h8v8h-8z" },
+  { mark: "lost", short: "lost", words: "confirmed, and lost later", shape: "m5,0l5,6l-5,6l-5,-6z" },
+];
+const promises = { cp: "CP: one truth, or no answer", ap: "AP: always an answer" };
+
+/** @type {(() => void)[]} */
+const painters = [];
+/** @type {Scene} */
+let scene;
+
+/** @param {import("./types.js").Totals} totals */
+function summaryOf(totals) {
+  const costs = marks.filter(({ mark, short }) => short !== "" && totals[mark] > 0);
+  return costs.map(({ mark, short }) => `${grouped(totals[mark])} ${short}`).join(", ") || "all current";
+}
+
+/**
+ * @param {number} lane
+ * @param {number} index
+ */
+function makeRow(lane, index) {
+  const { keyspace } = scene.lanes[lane];
+  const { node } = scene.lanes[lane].rows[index];
+  const paths = marks.map(({ mark }) => svg("path", { class: `mark ${mark}` }));
+  const strip = svg("svg", { viewBox: `0 0 ${seconds * cellWidth} 20`, preserveAspectRatio: "none", "aria-hidden": "true" }, ...paths);
+  strip.onclick = (event) => {
+    const box = strip.getBoundingClientRect();
+    const cell = Math.floor(((event.clientX - box.left) / box.width) * seconds);
+    askWhy({ keyspace, node, second: scene.second - (seconds - 1) + cell });
+  };
+  const summary = html("button", { id: `row-${keyspace}-${node}` });
+  summary.onclick = () => askWhy({ keyspace, node });
+  painters.push(() => {
+    const { cells, losses, totals } = scene.lanes[lane].rows[index];
+    marks.forEach(({ mark, shape }, i) => {
+      const letters = [...(mark === "lost" ? losses : cells)];
+      set(paths[i], { d: letters.map((letter, at) => (letter === mark[0] ? `M${at * cellWidth},0${shape}` : "")).join("") });
+    });
+    setText(set(summary, { "aria-label": `${keyspace} at ${node}: ${summaryOf(totals)}. Why?` }), summaryOf(totals));
+  });
+  return [html("span", { "aria-hidden": "true" }, node), strip, summary];
+}
+
+/**
+ * @param {number} lane
+ * @param {"read" | "write"} verb
+ */
+function makeLevel(lane, verb) {
+  const { keyspace } = scene.lanes[lane];
+  const select = html("select", { "aria-label": `${verb}s of ${keyspace}` }, ...levelOptions());
+  select.onchange = async () => {
+    const level = select.value;
+    if (!(await act("settings", { keyspace, [verb]: level }))) return;
+    const needs = { one: "one copy", majority: "more than half of the copies", all: "every copy" }[level];
+    const exception = scene.lanes[lane].mode === "cp" && verb === "write" && level === "one";
+    tell(exception ? `A write of ${keyspace} still needs a majority: CP has no weaker write.` : `Each ${verb} of ${keyspace} now needs ${needs}, as in:`,
+         [`rift ${verb === "read" ? "get" : "put"} --ks ${keyspace} KEY${verb === "read" ? "" : " VALUE"} --level ${level}`]);
+  };
+  let known = "";
+  painters.push(() => {
+    if (known !== scene.lanes[lane][verb]) select.value = known = scene.lanes[lane][verb];
+  });
+  return html("label", {}, `${verb}s `, select);
+}
+
+/** @param {Scene["bands"][number]} band */
+function makeBand({ from, to, words }) {
+  const first = Math.max(0, from - (scene.second - seconds + 1));
+  const band = html("span", { class: "band", title: words }, words);
+  band.style.left = `${(100 * first) / seconds}%`;
+  band.style.right = `${(100 * (scene.second - to)) / seconds}%`;
+  return band;
+}
+
+function makeAxis() {
+  const axis = html("div", { class: "axis", "aria-hidden": "true" });
+  painters.push(() => fill(axis, [scene.bands, scene.bands.length > 0 && scene.second],
+                           () => [html("span", {}, "60 s ago"), ...scene.bands.map(makeBand), html("span", {}, "now")]));
+  return axis;
+}
+
+/** @param {number} lane */
+function makeLane(lane) {
+  const { keyspace, mode, rows } = scene.lanes[lane];
+  const title = html("h3", {}, `${keyspace} `, html("span", {}, promises[mode]));
+  return html("div", { class: "lane" }, html("div", { class: "row" }, title, makeLevel(lane, "read"), makeLevel(lane, "write")),
+              ...rows.flatMap((_, index) => makeRow(lane, index)), makeAxis());
+}
+
+function showLamp() {
+  const names = scene.lanes.filter((lane) => lane.mode === "cp").map((lane) => lane.keyspace).join(" and ");
+  const lamp = byId("lamp");
+  lamp.hidden = names === "";
+  set(lamp, scene.wrong ? { class: "wrong", role: "alert" } : {});
+  setText(lamp, scene.wrong ? `✗ A CP answer was wrong. ${scene.wrong}`
+                            : `✓ ${names} has kept its promise: ${grouped(scene.checked)} answers checked, none wrong.`);
+}
+
+/** @param {Scene} next */
+export function showLanes(next) {
+  scene = next;
+  if (painters.length === 0) {
+    byId("lanes").append(...scene.lanes.map((_, lane) => makeLane(lane)));
+    byId("legend").append(...marks.map(({ mark, words, shape }) => html("li", {},
+      svg("svg", { viewBox: "0 0 10 20", preserveAspectRatio: "none", "aria-hidden": "true" },
+          svg("path", { class: `mark ${mark}`, d: `M0,0${shape}` })), words)));
+  }
+  for (const painter of painters) painter();
+  showLamp();
+}

@@ -1,0 +1,30 @@
+// Follows the lab's event stream, and gives each scene to the parts of the page.
+import { setUpControls, showControls } from "./controls.js";
+import { byId, setText } from "./dom.js";
+import { setUpKeys } from "./keys.js";
+import { showLanes } from "./lanes.js";
+import { setUpLessons, showLesson } from "./lessons.js";
+import { showMap } from "./map.js";
+import { showWhy } from "./why.js";
+
+let isSetUp = false;
+
+/** @param {import("./types.js").Scene} scene */
+function show(scene) {
+  if (!isSetUp) {
+    isSetUp = true;
+    setUpControls(scene);
+    setUpKeys(scene);
+    setUpLessons();
+  }
+  setText(byId("headline"), scene.headline);
+  setText(byId("error"), scene.error);
+  for (const part of [showControls, showMap, showLanes, showWhy, showLesson]) part(scene);
+}
+
+const events = new EventSource("events");
+events.addEventListener("scene", (event) => show(JSON.parse(event.data)));
+events.addEventListener("state", (event) => setText(byId("state"), event.data));
+events.onerror = () => setText(byId("error"), events.readyState === EventSource.CLOSED
+  ? "The lab has turned this page away. Close other pages of it, or open the address that `rift lab` has printed."
+  : "The lab does not answer, and this page shows the past. Is `rift lab` still running?");

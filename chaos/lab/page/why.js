@@ -1,0 +1,68 @@
+// Explains one request, and lists the lost items.
+import { post } from "./api.js";
+import { button, byId, fill, grouped, html, setText, tableRow } from "./dom.js";
+import { showKey } from "./keys.js";
+
+/** @typedef {import("./types.js").Why} Why */
+
+let hasExplained = false; // since the counts began again
+
+/** @param {Why} why */
+function drawingOf(why) {
+  const votes = why.owners.map((node) => {
+    const yes = why.answering.includes(node);
+    return html("span", { class: yes ? "vote yes" : "vote", role: "img", "aria-label": `${node}: ${yes ? "yes" : "no"}` }, `${node}\n${yes ? "✓" : "✗"}`);
+  });
+  return html("div", { class: "row" }, ...votes, html("span", {}, why.arithmetic));
+}
+
+/** @param {{keyspace: string, node: string, second?: number}} which */
+async function explain(which) {
+  /** @type {Awaited<ReturnType<typeof post<Why>>>} */
+  const why = await post("why", which);
+  if (why.refused !== undefined) return byId("explanation").replaceChildren(html("p", {}, why.refused));
+  byId("explanation").replaceChildren(
+    html("p", {}, why.sentence),
+    why.owners.length > 0 ? drawingOf(why) : "",
+    html("p", {}, why.moral),
+    why.reason ? html("p", { class: "quiet" }, `In the store's words: ${why.reason}`) : "",
+    button(`Show the copies of ${why.key}`, () => showKey(why.keyspace, why.key)),
+  );
+}
+
+/**
+ * Without a second, explains the worst that happened in this row.
+ * @param {{keyspace: string, node: string, second?: number}} which
+ */
+export async function askWhy(which) {
+  hasExplained = true;
+  await explain(which);
+  byId("why-title").focus({ preventScroll: true });
+  byId("explanation").scrollIntoView({ block: "nearest" });
+}
+
+/**
+ * The first refusal is explained without a click.
+ * @param {import("./types.js").Scene} scene
+ */
+export function showWhy(scene) {
+  const rows = scene.lanes.flatMap(({ keyspace, rows }) => rows.map((row) => ({ keyspace, ...row })));
+  const worst = rows.reduce((a, b) => (b.totals.refused > a.totals.refused ? b : a));
+  if (worst.totals.refused === 0) hasExplained = false;
+  // By then the first second's election is over, and the refusals that last are told apart.
+  if (!hasExplained && worst.cells.endsWith("rrr")) {
+    hasExplained = true;
+    explain({ keyspace: worst.keyspace, node: worst.node });
+  }
+  const lost = scene.lanes.reduce((sum, lane) => sum + lane.totals.lost, 0);
+  byId("losses").hidden = scene.lost.length === 0;
+  setText(byId("losses-title"), `Confirmed and lost: ${grouped(lost)}${lost > scene.lost.length ? `, the first ${scene.lost.length} here` : ""}`);
+  fill(byId("lost"), scene.lost, () => scene.lost.map(({ key, item, what }) => tableRow([key, item, what])));
+}
+
+byId("explanation").append(
+  html("p", {}, "A store keeps copies on several machines. When the network between them breaks, it must choose: " +
+                "refuse some clients (CP), or answer all of them and let the copies drift apart (AP)."),
+  html("p", {}, "Both lanes get the same requests: clients read and write values, and add items to shopping carts. " +
+                "Split the cluster, wait ten seconds, and heal it."),
+);

@@ -1,0 +1,52 @@
+// Everything that the page shows at one moment, and its words. Observer keeps it up to date.
+#pragma once
+
+#include <deque>
+#include <optional>
+
+#include "chaos/lab/lanes.h"
+#include "chaos/lab/operator.h"
+#include "kv/admin.h"
+
+namespace rift::chaos::lab {
+
+struct Scene {
+  // A time in which something was wrong.
+  struct Band {
+    Time from;
+    std::optional<Time> to;
+    std::string words;
+  };
+
+  Time now{};
+  std::vector<topology::KeyspaceSpec> keyspaces{};  // one lane each, cp first
+  Desk desk{};
+  std::map<NodeId, NodeStatus> statuses{};  // of the nodes that answer
+  Lanes lanes{};
+  std::deque<Band> bands{};  // of the last minute
+
+  // The totals of the lanes, and the next three, count from the first fault after a calm time.
+  std::optional<Time> healed{};  // when the last fault ended
+  std::optional<Duration> agreed_after{};
+  std::deque<LostItem> lost{};  // the first ones
+
+  std::uint64_t checked = 0;  // answers of cp keyspaces
+  std::string wrong{};        // the first that was wrong; empty: none
+
+  // The replica of the keyspace's first partition on this node; null if it is not known.
+  const ReplicaStatus* replica(const std::string& keyspace, NodeId node) const;
+  std::optional<NodeId> leader(const std::string& keyspace) const;
+  Totals totals(const std::string& keyspace) const;
+  // Nothing is wrong, every node hears the others, and none owes or lacks writes.
+  bool do_copies_agree() const;
+};
+
+// What has happened to the cluster. It changes seldom, so screen readers read it out.
+std::string state_in_words(const Scene& scene);
+// The same, with what it costs each keyspace.
+std::string headline(const Scene& scene);
+
+std::string to_json(const Scene& scene);
+std::string to_json(const Why& why);
+
+}  // namespace rift::chaos::lab

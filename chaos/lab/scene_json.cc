@@ -1,0 +1,136 @@
+// The scene as the page gets it. page/types.js describes the same fields.
+#include <nlohmann/json.hpp>
+
+#include "base/node_list.h"
+#include "base/utf8.h"
+#include "chaos/check/elements.h"
+#include "chaos/lab/scene.h"
+
+namespace rift::chaos::lab {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::array<const char*, mark_count> mark_names = {"answered", "stale", "unknown", "refused", "lost"};
+
+std::string text_of(const json& value) { return value.dump(-1, ' ', false, json::error_handler_t::replace); }
+
+json names(const fault::Nodes& nodes) {
+  json list = json::array();
+  for (const NodeId node : nodes) list.push_back(to_string(node));
+  return list;
+}
+
+json totals_json(const Totals& totals) {
+  json counts;
+  for (std::size_t i = 0; i < mark_count; ++i) counts[mark_names[i]] = totals.counts[i];
+  return counts;
+}
+
+json trouble_json(const Trouble& trouble) {
+  const fault::Links links = links_of(trouble.fault);
+  json ways = json::array();
+  for (const fault::Link& link : links) ways.push_back(to_string(link.from) + ">" + to_string(link.to));
+  return {{"id", trouble.id},
+          {"kind", fault::name_of(trouble.fault)},
+          {"words", in_words(trouble.fault)},
+          {"nodes", names(fault::nodes_of(trouble.fault))},
+          {"links", ways}};
+}
+
+// Roles are those in the first keyspace.
+json node_json(const Scene& scene, NodeId node) {
+  const ReplicaStatus* replica =
+      holds(scene.desk.situation.stopped(), node) ? nullptr : scene.replica(scene.keyspaces.front().name, node);
+  std::uint64_t hints = 0;
+  if (const auto status = scene.statuses.find(node); status != scene.statuses.end()) {
+    for (const ReplicaStatus& one : status->second.replicas) hints += one.hints;
+  }
+  return {{"name", to_string(node)},
+          {"role", replica != nullptr ? replica->role : ""},
+          {"term", replica != nullptr ? replica->term.value() : 0},
+          {"hints", hints}};
+}
+
+// A row has one letter for each second, the newest last: the first of its mark, or a space.
+json lane_json(const Scene& scene, const topology::KeyspaceSpec& keyspace) {
+  json rows = json::array();
+  for (const NodeId node : scene.desk.situation.nodes) {
+    std::string cells;
+    std::string losses;
+    for (std::int64_t ago = lane_seconds - 1; ago >= 0; --ago) {
+      const auto mark = scene.lanes.mark({keyspace.name, node}, second_of(scene.now) - ago);
+      cells += mark ? mark_names[static_cast<std::size_t>(*mark)][0] : ' ';
+      losses += scene.lanes.has_loss({keyspace.name, node}, second_of(scene.now) - ago) ? 'l' : ' ';
+    }
+    rows.push_back({{"node", to_string(node)},
+                    {"cells", cells},
+                    {"losses", losses},
+                    {"totals", totals_json(scene.lanes.totals({keyspace.name, node}))}});
+  }
+  const Levels& levels = scene.desk.settings.levels.at(keyspace.name);
+  return {{"keyspace", keyspace.name},
+          {"mode", to_string(keyspace.mode)},
+          {"rows", rows},
+          {"read", ascii_lower(to_string(levels.read))},
+          {"write", ascii_lower(to_string(levels.write))},
+          {"totals", totals_json(scene.totals(keyspace.name))}};
+}
+
+template <class Items, class Convert>
+json list_of(const Items& items, Convert convert) {
+  json list = json::array();
+  for (const auto& item : items) list.push_back(convert(item));
+  return list;
+}
+
+json lost_json(const LostItem& lost) {
+  return {{"keyspace", lost.added.keyspace.view()},
+          {"key", lost.added.key.view()},
+          {"item", check::item_name(*lost.added.value)},
+          {"what", explain(lost).sentence}};
+}
+
+}  // namespace
+
+std::string to_json(const Scene& scene) {
+  const Desk& desk = scene.desk;
+  const auto band_json = [&](const Scene::Band& band) {
+    return json{{"from", second_of(band.from)}, {"to", second_of(band.to.value_or(scene.now))}, {"words", band.words}};
+  };
+  return text_of(
+      {{"schema", "rift.lab/1"},
+       {"second", second_of(scene.now)},
+       {"headline", headline(scene)},
+       {"error", desk.error},
+       {"nodes", list_of(desk.situation.nodes, [&](NodeId node) { return node_json(scene, node); })},
+       {"sides", list_of(desk.situation.sides(), names)},
+       {"troubles", list_of(desk.situation.troubles, trouble_json)},
+       {"lanes", list_of(scene.keyspaces, [&](const auto& keyspace) { return lane_json(scene, keyspace); })},
+       {"bands", list_of(scene.bands, band_json)},
+       {"lost", list_of(scene.lost, lost_json)},
+       {"rate", desk.settings.rate},
+       {"checked", scene.checked},
+       {"wrong", scene.wrong},
+       {"steps", desk.steps_done},
+       {"playing", {{"name", desk.playing}, {"at", to_seconds(desk.played)}, {"length", to_seconds(desk.length)}}},
+       {"rerun",
+        {{"running", desk.rerun.is_running},
+         {"at", to_seconds(desk.rerun.elapsed)},
+         {"length", to_seconds(desk.rerun.length)},
+         {"report", desk.rerun.has_report},
+         {"error", desk.rerun.error}}}});
+}
+
+std::string to_json(const Why& why) {
+  return text_of({{"sentence", why.sentence},
+                  {"owners", names(why.owners)},
+                  {"answering", names(why.answering)},
+                  {"arithmetic", why.arithmetic},
+                  {"reason", why.reason},
+                  {"moral", why.moral},
+                  {"keyspace", why.keyspace},
+                  {"key", why.key}});
+}
+
+}  // namespace rift::chaos::lab

@@ -1,0 +1,150 @@
+#include "chaos/lab/situation.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/node_list.h"
+#include "chaos/report/words.h"
+
+namespace rift::chaos::lab {
+namespace {
+
+using report::listed;
+
+constexpr std::size_t named_troubles_max = 3;  // in one sentence
+
+// Null unless the fault slows links.
+const fault::Links* slowed_links(const fault::Fault& fault) {
+  if (const auto* delay = std::get_if<fault::Delay>(&fault)) return &delay->links;
+  if (const auto* loss = std::get_if<fault::Loss>(&fault)) return &loss->links;
+  const auto* limit = std::get_if<fault::Limit>(&fault);
+  return limit != nullptr ? &limit->links : nullptr;
+}
+
+std::string end_name(NodeId node) { return node == NodeId() ? "c" : to_string(node); }
+
+std::string group_words(const fault::Nodes& nodes) {
+  std::vector<std::string> names;
+  for (const NodeId node : nodes) names.push_back(node == NodeId() ? "the clients" : to_string(node));
+  return listed(names);
+}
+
+std::string cut_words(const fault::Cut& cut) {
+  fault::Nodes others;
+  for (std::size_t i = 1; i < cut.groups.size(); ++i)
+    others.insert(others.end(), cut.groups[i].begin(), cut.groups[i].end());
+  if (cut.groups.size() > 2) return fmt::format("the network is cut into {} parts", cut.groups.size());
+  return fmt::format("{} cannot {} {}", group_words(cut.groups.front()), cut.is_one_way ? "send to" : "reach",
+                     group_words(others));
+}
+
+std::string link_words(const fault::Fault& fault, const fault::Links& links) {
+  const std::string way = fmt::format(fmt::runtime(links.size() == 1 ? "from {} to {}" : "between {} and {}"),
+                                      group_words({links.front().from}), group_words({links.front().to}));
+  if (const auto* delay = std::get_if<fault::Delay>(&fault))
+    return fmt::format("messages {} take {} longer", way, report::in_seconds(delay->delay));
+  return fmt::format("the link {} {}", way, std::holds_alternative<fault::Loss>(fault) ? "loses packets" : "is narrow");
+}
+
+// Empty if the cuts split no node off.
+std::string split_words(const Situation& situation) {
+  const auto sides = situation.sides();
+  if (sides.size() == 1) return {};
+  fault::Nodes apart = situation.nodes;
+  for (const fault::Nodes& side : sides) {
+    if (2 * side.size() > situation.nodes.size()) std::erase_if(apart, [&](NodeId node) { return holds(side, node); });
+  }
+  if (apart == situation.nodes) return fmt::format("the network is in {} parts, and none has a majority", sides.size());
+  return fmt::format("{} {} cut off", listed(apart), apart.size() == 1 ? "is" : "are");
+}
+
+}  // namespace
+
+fault::Links Situation::cut_links() const {
+  fault::Links all;
+  for (const Trouble& trouble : troubles) {
+    if (const auto* cut = std::get_if<fault::Cut>(&trouble.fault))
+      std::ranges::copy(cut->links(), std::back_inserter(all));
+  }
+  return all;
+}
+
+fault::Nodes Situation::stopped() const {
+  fault::Nodes all;
+  for (const Trouble& trouble : troubles) std::ranges::copy(fault::stopped_by(trouble.fault), std::back_inserter(all));
+  return all;
+}
+
+fault::Nodes Situation::reached_by(NodeId node, const fault::Nodes& others) const {
+  const fault::Links cut = cut_links();
+  const fault::Nodes silent = stopped();
+  fault::Nodes reached = others;
+  std::erase_if(reached, [&](NodeId other) {
+    return holds(silent, node) || holds(silent, other) || std::ranges::count(cut, fault::Link{node, other}) > 0 ||
+           std::ranges::count(cut, fault::Link{other, node}) > 0;
+  });
+  return reached;
+}
+
+std::vector<fault::Nodes> Situation::sides() const {
+  Situation only_cuts = *this;
+  std::erase_if(only_cuts.troubles, [](const Trouble& it) { return !std::holds_alternative<fault::Cut>(it.fault); });
+  std::vector<fault::Nodes> found;
+  for (fault::Nodes left = nodes; !left.empty();) {
+    fault::Nodes& side = found.emplace_back(1, left.front());
+    left.erase(left.begin());
+    for (std::size_t i = 0; i < side.size(); ++i) {
+      std::ranges::copy(only_cuts.reached_by(side[i], left), std::back_inserter(side));
+      std::erase_if(left, [&](NodeId node) { return holds(side, node); });
+    }
+    std::sort(side.begin(), side.end());
+  }
+  return found;
+}
+
+fault::Links links_of(const fault::Fault& fault) {
+  if (const auto* cut = std::get_if<fault::Cut>(&fault)) return cut->links();
+  return slowed_links(fault) != nullptr ? *slowed_links(fault) : fault::Links();
+}
+
+std::string where_of(const fault::Fault& fault) {
+  if (const fault::Links* links = slowed_links(fault))
+    return end_name(links->front().from) + (links->size() == 1 ? " > " : " / ") + end_name(links->front().to);
+  const auto* cut = std::get_if<fault::Cut>(&fault);
+  if (cut == nullptr) return names_of(fault::nodes_of(fault));
+  std::string text;
+  for (std::size_t i = 0; i < cut->groups.size(); ++i) {
+    if (i > 0) text += !cut->is_one_way ? " / " : i == 1 ? " > " : ", ";
+    for (const NodeId node : cut->groups[i]) text += (node == cut->groups[i].front() ? "" : ", ") + end_name(node);
+  }
+  return text;
+}
+
+std::string in_words(const fault::Fault& fault) {
+  if (const auto* cut = std::get_if<fault::Cut>(&fault)) return cut_words(*cut);
+  if (const fault::Links* links = slowed_links(fault)) return link_words(fault, *links);
+  const std::string nodes = listed(fault::nodes_of(fault));
+  if (const auto* clock = std::get_if<fault::StepClock>(&fault)) {
+    return fmt::format("the clock of {} is {} {}", nodes, report::in_seconds(std::chrono::abs(clock->by)),
+                       clock->by.count() > 0 ? "ahead" : "behind");
+  }
+  return nodes + (std::holds_alternative<fault::Pause>(fault) ? " is paused" : " is dead");
+}
+
+std::string in_words(const Situation& situation) {
+  if (situation.is_whole()) return report::counted(situation.nodes.size(), "node", "nodes") + ", all connected";
+  std::vector<std::string> parts;
+  const std::string split = split_words(situation);
+  if (!split.empty()) parts.push_back(split);
+  for (const Trouble& trouble : situation.troubles) {
+    if (split.empty() || !std::holds_alternative<fault::Cut>(trouble.fault)) parts.push_back(in_words(trouble.fault));
+  }
+  if (parts.size() > named_troubles_max) {
+    parts[named_troubles_max - 1] = fmt::format("{} more things are wrong", parts.size() - named_troubles_max + 1);
+    parts.resize(named_troubles_max);
+  }
+  return fmt::format("{}", fmt::join(parts, ", "));
+}
+
+}  // namespace rift::chaos::lab

@@ -1,0 +1,56 @@
+// An HTTP server on loopback, on CivetWeb. Every connection serves one request, on one of a fixed
+// number of threads. Sizes and times are bounded (docs/reference/lab.md). It serves no files.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/result.h"
+
+struct mg_context;
+
+namespace rift::chaos::lab {
+
+constexpr std::size_t web_threads = 32;
+
+struct WebRequest {
+  std::string method;
+  std::string path;
+  std::string query{};
+  std::map<std::string, std::string> headers{};  // by their names in lower case
+  std::string body{};
+
+  std::string header(const std::string& name) const;  // empty if it is missing
+};
+
+struct WebAnswer {
+  int status = 200;
+  std::string type = "text/plain; charset=utf-8";
+  std::string body{};
+  std::map<std::string, std::string> headers{};
+  // If set, the body goes on with what this returns, until it returns nothing or the reader is gone.
+  std::function<std::optional<std::string>()> more{};
+};
+
+class Web {
+ public:
+  using Handler = std::function<WebAnswer(const WebRequest&)>;  // called on many threads
+  // Port 0 picks a free one.
+  static Result<std::unique_ptr<Web>> create(std::uint16_t port, Handler handler);
+  ~Web();  // waits for the calls of the handler and of `more`
+  Web(const Web&) = delete;
+  Web& operator=(const Web&) = delete;
+
+  std::uint16_t port() const;
+
+ private:
+  explicit Web(Handler handler) : handler_(std::move(handler)) {}
+
+  Handler handler_;
+  mg_context* context_ = nullptr;
+};
+
+}  // namespace rift::chaos::lab

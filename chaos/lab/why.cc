@@ -1,0 +1,102 @@
+#include "chaos/lab/why.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "base/node_list.h"
+#include "chaos/check/elements.h"
+#include "chaos/report/words.h"
+
+namespace rift::chaos::lab {
+namespace {
+
+using history::Kind;
+using history::Operation;
+
+std::string deed_of(const Operation& op) {
+  if (op.kind == Kind::add) return fmt::format("add {} to {}", check::item_name(*op.value), op.key.view());
+  return fmt::format("{} {}", op.kind == Kind::read ? "read" : "write", op.key.view());
+}
+
+// A cp write is committed by a majority, whatever its level.
+std::size_t needed_by(const caller::Operation& request, const Circumstances& around) {
+  if (request.level == Level::all) return around.owners.size();
+  const bool is_cp_write = around.mode == Mode::cp && is_write(request.verb);
+  return request.level == Level::majority || is_cp_write ? around.owners.size() / 2 + 1 : 1;
+}
+
+std::string moral_of_failure(const Ended& ended, const Circumstances& around, bool reaches_enough) {
+  const std::string node = to_string(ended.op.node);
+  if (holds(around.situation.stopped(), ended.op.node))
+    return "This client asks only " + node + ", which does not run. A real client would ask another node.";
+  if (ended.op.outcome == Outcome::unknown && ended.op.kind != Kind::read)
+    return "The write may have happened, or may still happen. That is not a refusal: the client has to find out.";
+  if (ended.response.code == Code::clock_skewed)
+    return "The newest write wins here, so a node with a wrong clock would overrule the others. It refuses instead.";
+  if (reaches_enough && around.mode == Mode::cp)
+    return "Enough copies are in reach, but all requests go through one leader, and " + node +
+           " had no quick way to one. Electing a new leader takes about a second.";
+  if (reaches_enough) return "Enough copies are in reach, but they did not answer in time.";
+  if (ended.request.level == Level::all) return "ALL needs every copy, so one missing node stops it on both sides.";
+  return "Had " + node +
+         " said yes, the other side could have said yes to something else. A refusal is the price of one truth.";
+}
+
+}  // namespace
+
+Mark mark_of(const Ended& ended) {
+  if (history::is_answered(ended.op)) return ended.missed != nullptr ? Mark::stale : Mark::answered;
+  const bool was_silent = ended.response.code == Code::timeout;
+  return ended.op.outcome == Outcome::unknown || was_silent ? Mark::unknown : Mark::refused;
+}
+
+Why explain(const Ended& ended, const Circumstances& around) {
+  const Operation& op = ended.op;
+  const Mark mark = mark_of(ended);
+  const std::size_t needed = needed_by(ended.request, around);
+  const bool is_served = mark == Mark::answered || mark == Mark::stale;
+  Why why{.sentence = fmt::format("A client asked {} to {} in {}", to_string(op.node), deed_of(op), op.keyspace.view()),
+          .owners = around.owners,
+          .answering =
+              is_served ? ended.response.receipt.acknowledged_by : around.situation.reached_by(op.node, around.owners),
+          .reason = report::printable(ended.response.why),
+          .keyspace = op.keyspace.str(),
+          .key = op.key.str()};
+  std::sort(why.owners.begin(), why.owners.end());
+  if (is_served && why.answering.empty()) why.answering = {ended.response.receipt.served_by};
+  why.arithmetic =
+      fmt::format("{} of {} copies {}. This {} at {} needs {}.", why.answering.size(), around.owners.size(),
+                  is_served ? "answered" : "can be reached from " + to_string(op.node),
+                  is_write(ended.request.verb) ? "write" : "read", to_string(ended.request.level), needed);
+  if (mark == Mark::answered) {
+    why.sentence += ", and was answered.";
+    if (ended.response.receipt.degraded)
+      why.moral = "It took effect, but at a lower level than was asked. The answer says so.";
+  } else if (mark == Mark::stale) {
+    why.sentence += fmt::format(", and got an old value: {} had confirmed a newer one {} before.",
+                                to_string(ended.missed->node), report::in_seconds(op.invoke - ended.missed->complete));
+    why.moral = "The copies that answered had not heard of that write. An old value is the price of always answering.";
+  } else {
+    why.sentence += mark == Mark::refused ? ", and was refused." : ", and got no clear answer.";
+    why.moral = moral_of_failure(ended, around, why.answering.size() >= needed);
+  }
+  return why;
+}
+
+Why explain(const LostItem& lost) {
+  const Operation& added = lost.added;
+  const std::string winner =
+      lost.winner ? fmt::format("A client of {}, who had not seen it, added {} and wrote the whole cart back.",
+                                to_string(lost.winner->node), check::item_name(*lost.winner->value))
+                  : "A client who had not seen it wrote the whole cart back.";
+  return {.sentence = fmt::format("{} confirmed {} in {}. {}", to_string(added.node), check::item_name(*added.value),
+                                  added.key.view(), winner),
+          .moral =
+              "Both writes were confirmed, and only the later one stays. That is the price of writing without asking "
+              "the others first.",
+          .keyspace = added.keyspace.str(),
+          .key = added.key.str()};
+}
+
+}  // namespace rift::chaos::lab

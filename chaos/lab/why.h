@@ -1,0 +1,34 @@
+// Explains one answer to somebody who does not know the store. Pure functions.
+#pragma once
+
+#include "chaos/lab/situation.h"
+#include "chaos/lab/traffic.h"
+
+namespace rift::chaos::lab {
+
+// What became of a request, from the best to the worst.
+enum class Mark : std::uint8_t { answered, stale, unknown, refused, lost };
+constexpr std::size_t mark_count = 5;
+Mark mark_of(const Ended& ended);
+
+struct Why {
+  std::string sentence;
+  // The drawing: the owners of the key, those that could answer or did, and what the level needed.
+  fault::Nodes owners{};
+  fault::Nodes answering{};
+  std::string arithmetic{};
+  std::string reason{};  // in the node's own words; may be empty
+  std::string moral{};
+  std::string keyspace{};
+  std::string key{};
+};
+
+struct Circumstances {
+  Mode mode = Mode::cp;
+  fault::Nodes owners;  // of the key
+  const Situation& situation;
+};
+Why explain(const Ended& ended, const Circumstances& around);
+Why explain(const LostItem& lost);
+
+}  // namespace rift::chaos::lab

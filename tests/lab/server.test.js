@@ -1,0 +1,58 @@
+// The bounds of the lab's web server, seen from its port.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect } from "node:net";
+import test from "node:test";
+import { startLab } from "./lab.js";
+
+test("the server refuses what is too large, too slow or not its own, and goes on", async (t) => {
+  const url = new URL((await startLab(t, ["lab", "--nodes", "3"])).url);
+  const own = `Host: ${url.host}\r\nCookie: rift_lab_${url.port}=${url.searchParams.get("token")}\r\n`;
+  /** @param {string} text */
+  function open(text) {
+    const socket = connect(Number(url.port), url.hostname).on("error", () => {});
+    socket.write(text);
+    t.after(() => socket.destroy());
+    return socket;
+  }
+  /**
+   * Returns all that comes back until the server closes the connection.
+   * @param {string} text
+   * @returns {Promise<string>}
+   */
+  const ask = (text) => new Promise((resolve) => {
+    let answer = "";
+    open(text).on("data", (bytes) => (answer += bytes)).on("close", () => resolve(answer));
+  });
+  /**
+   * @param {string} path
+   * @param {string} body
+   */
+  const post = (path, body, length = Buffer.byteLength(body)) =>
+    ask(`POST ${path} HTTP/1.1\r\n${own}Content-Type: application/json\r\nContent-Length: ${length}\r\n\r\n${body}`);
+
+  assert.match(await ask(`GET / HTTP/1.1\r\n${own}\r\n`), /^HTTP\/1.1 200.*default-src 'self'/s);
+  assert.match(await ask(`GET /events HTTP/1.1\r\nHost: ${url.host}\r\n\r\n`), /^HTTP\/1.1 403/);
+  assert.match(await ask(`GET /../CMakeLists.txt HTTP/1.1\r\n${own}\r\n`), /^HTTP\/1.1 404/);
+  assert.match(await ask(`DELETE / HTTP/1.1\r\n${own}\r\n`), /^HTTP\/1.1 405/);
+  assert.doesNotMatch(await ask(`GET / HTTP/1.1\r\n${own}X: ${"x".repeat(100_000)}\r\n\r\n`), /^HTTP\/1.1 200/);
+  assert.match(await post("/heal", "", 1e9), /^HTTP\/1.1 413/);
+  assert.match(await post("/heal", "[".repeat(16_000)), /^HTTP\/1.1 400/);
+  for (const [path, body] of [
+    ["/strike", {}], ["/strike", { action: "cut", where: 7 }], ["/strike", { action: "disk", where: "n1" }],
+    ["/strike", { action: "kill", where: "n9" }], ["/strike", { action: "kill", where: 'n1"\n[[step]]' }],
+    ["/strike", { action: "delay", where: "n1 / n1", by: "1s" }], ["/heal", { troubles: 1 }], ["/settings", { rate: 1e300 }],
+    ["/settings", { keyspace: "bank", read: "any" }], ["/why", { keyspace: "bank", node: "n1", second: -5 }],
+    ["/copies", { keyspace: "none", key: "k" }], ["/key", { keyspace: "bank", key: "k", node: "n7", level: "one" }],
+    ["/play", { name: "C1" }], ["/down", {}],
+  ]) assert.match(await post(String(path), JSON.stringify(body)), /\{"refused":"/, `${path} ${JSON.stringify(body)}`);
+
+  const [unfinished, withoutBody] = await Promise.all([ask("GET / HTTP/1.1\r\n"), post("/heal", "{", 2)]);
+  assert.doesNotMatch(unfinished, /^HTTP\/1.1 200/);
+  assert.match(withoutBody, /^HTTP\/1.1 408/);
+
+  const streams = Array.from({ length: 16 }, () => open(`GET /events HTTP/1.1\r\n${own}\r\n`));
+  await Promise.all(streams.map((stream) => once(stream, "readable"))); // and nobody reads them
+  assert.match(await ask(`GET /events HTTP/1.1\r\n${own}\r\n`), /^HTTP\/1.1 503/);
+  assert.match(await post("/strike", '{"action":"pause","where":"n2"}'), /rift cluster pause n2/);
+});

@@ -1,0 +1,211 @@
+// The load, the judge and the words together, on a store of maps in virtual time.
+#include "chaos/lab/observer.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "chaos/experiment/file.h"
+
+namespace rift::chaos::lab {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::HasSubstr;
+using testing::Not;
+
+const NodeId n1(1), n2(2), n3(3);
+
+// While `is_split`, n1 is alone: bank refuses it, and carts gives it a copy of its own.
+class TwoSides final : public load::Store {
+ public:
+  void submit(const load::Ask& ask, Done done) override {
+    const caller::Operation& request = ask.request;
+    const bool is_apart = is_split && ask.node == n1;
+    if (is_apart && request.keyspace == "bank" && !is_bank_careless)
+      return done(refuse({}, Code::no_leader, "no leader"), now + 1ms);
+    Response& held = (is_apart ? apart_ : main_)[{request.keyspace, request.key.to_string()}];
+    if (request.verb != Verb::get) {
+      held.found = true;
+      held.value = request.value;
+      request.keyspace == "bank" ? void(held.version.modify_revision = Revision(++writes_))
+                                 : void(held.version.hlc = ++writes_);
+    }
+    held.receipt.served_by = ask.node;
+    done(held, now + 1ms);
+  }
+  void split() {
+    is_split = true;
+    apart_ = main_;
+  }
+  void heal() {
+    is_split = false;
+    for (const auto& [place, held] : apart_) {
+      if (held.version.hlc > main_[place].version.hlc) main_[place] = held;
+    }
+  }
+
+  Time now{};
+  bool is_split = false;
+  bool is_bank_careless = false;
+
+ private:
+  std::map<Place, Response> main_, apart_;
+  std::uint64_t writes_ = 0;
+};
+
+class LabObserver : public testing::Test {
+ protected:
+  static Observer::Options options(const Desk& desk) {
+    std::vector<topology::Member> members;
+    for (const NodeId node : desk.situation.nodes)
+      members.push_back({.node = node, .client_address = to_string(node), .peer_address = to_string(node), .disk = {}});
+    auto map = MUST(topology::found({}, members));
+    const auto keyspaces = MUST(experiment::parse_experiment("nodes = 3", "twins")).keyspaces;
+    for (const auto& spec : keyspaces) map = MUST(topology::create_keyspace(map, spec));
+    return {.keyspaces = keyspaces, .map = std::make_shared<topology::Catalog>(map), .desk = desk, .key_prefix = ""};
+  }
+  void pass(Duration time) {
+    std::map<NodeId, NodeStatus> statuses;
+    for (const NodeId node : desk.situation.nodes) statuses[node].reachable = desk.situation.nodes;
+    for (const Time end = store.now + time; store.now < end; store.now += 10ms) {
+      observer.run_due(store.now);
+      if (store.now.time_since_epoch() % 250ms == 0ms) observer.look(statuses, store.now);
+    }
+  }
+  void split() {
+    store.split();
+    desk.situation.troubles = {{"cut-1", fault::Cut{{{n1}, {n2, n3}}}}};
+    observer.take(desk, store.now);
+  }
+  void heal() {
+    store.heal();
+    desk.situation.troubles.clear();
+    observer.take(desk, store.now);
+  }
+  const Scene& scene() const { return observer.scene(); }
+
+  Desk desk{.situation = {.nodes = {n1, n2, n3}},
+            .settings = {.levels = {{"bank", {}}, {"carts", {Level::one, Level::one}}}}};
+  TwoSides store;
+  Observer observer{options(desk), store};
+};
+
+TEST_F(LabObserver, ACalmClusterCostsNothing) {
+  pass(50s);
+  EXPECT_EQ(headline(scene()), "3 nodes, all connected. bank answers everybody. carts answers everybody.");
+  EXPECT_EQ(scene().wrong, "");
+  EXPECT_GT(scene().checked, 4900U);
+}
+
+TEST_F(LabObserver, ASplitShowsWhatEachKeyspaceGivesUp) {
+  pass(2s);
+  split();
+  pass(9s);
+  EXPECT_THAT(headline(scene()), testing::MatchesRegex("n1 is cut off. bank refuses the clients of n1 .300 so far.. "
+                                                       "carts answers everybody, but [0-9]+ reads were old."));
+  const Why& refused = *scene().lanes.example({"bank", n1}, 5);
+  EXPECT_THAT(refused.arithmetic, testing::MatchesRegex("1 of 3 copies can be reached from n1. This .* needs 2."));
+  EXPECT_THAT(scene().lanes.example({"carts", n1}, std::nullopt)->sentence, HasSubstr("and got an old value: n"));
+  EXPECT_TRUE(scene().lost.empty()) << "the other side may still have them";
+
+  heal();
+  pass(3s);
+  EXPECT_THAT(headline(scene()),
+              testing::MatchesRegex("All copies agreed .* bank refused 300 requests, but nothing was old or lost. "
+                                    "carts answered everybody, but .* confirmed items are lost."));
+  ASSERT_FALSE(scene().lost.empty());
+  for (const LostItem& lost : scene().lost) {
+    ASSERT_TRUE(lost.winner);
+    EXPECT_NE(lost.added.node == n1, lost.winner->node == n1) << "only the other side can have overwritten it";
+  }
+  EXPECT_EQ(scene().wrong, "");
+
+  split();
+  EXPECT_EQ(scene().totals("bank")[Mark::refused], 0U) << "a new fault begins the counts again";
+}
+
+TEST_F(LabObserver, AWrongAnswerOfCpTurnsTheLampRedWithinTwoSecondsAndForGood) {
+  pass(2s);
+  store.is_bank_careless = true;
+  split();
+  pass(2s);
+  EXPECT_THAT(scene().wrong, HasSubstr(" in bank: "));
+  heal();
+  pass(60s);
+  EXPECT_THAT(scene().wrong, HasSubstr(" in bank: "));
+}
+
+TEST_F(LabObserver, KeysAreNotForgottenWhileTheLoadRests) {
+  pass(3s);
+  for (const double rate : {0.0, 100.0}) {
+    desk.settings.rate = rate;
+    observer.take(desk, store.now);
+    pass(100s);
+  }
+  EXPECT_EQ(scene().wrong, "");
+}
+
+TEST(LabJudge, ItsMemoryDoesNotGrowWithTheTime) {
+  TwoSides store;
+  Judge judge;
+  Traffic traffic({.nodes = {n1, n2},
+                   .keyspaces = {{.name = "carts", .mode = Mode::ap}},
+                   .key_prefix = "",
+                   .on_end = [](const Ended&) {}},
+                  store, judge);
+  for (; store.now < Time(1h); store.now += 100ms) {
+    traffic.run_due({.rate = 100, .levels = {{"carts", {}}}}, store.now);
+    for (const Judge::Audit& audit : judge.due_audits(store.now, 100)) judge.end_audit(audit, "");
+    judge.forget();
+    ASSERT_LT(judge.keys(), 150U);
+  }
+}
+
+TEST(LabJudge, AnAuditIsVoidIfTheCartWasUsedMeanwhile) {
+  Judge judge;
+  const auto add = [&](const char* item) {
+    history::Operation asked;
+    asked.keyspace = "carts", asked.key = "cart:1", asked.kind = history::Kind::add, asked.value = history::Value(item);
+    history::Operation& op = judge.begin(asked, Mode::ap);
+    op.outcome = Outcome::done, op.complete = Time(1s);
+    judge.end(op, {});
+  };
+  add("milk.1.1");
+  const auto first = judge.due_audits(Time(2s), 1);
+  add("tea.2.1");
+  EXPECT_TRUE(judge.end_audit(first.at(0), "milk.1.1").empty());
+  const auto lost = judge.end_audit(judge.due_audits(Time(2s), 1).at(0), "tea.2.1");
+  ASSERT_EQ(lost.size(), 1U);
+  EXPECT_THAT(explain(lost[0]).sentence, testing::AllOf(HasSubstr("confirmed milk in cart:1"), HasSubstr("added tea")));
+  EXPECT_TRUE(judge.due_audits(Time(2s), 1).empty());
+}
+
+TEST(LabWords, ATimeoutIsNeverCalledARefusal) {
+  history::Operation op;
+  op.kind = history::Kind::write, op.node = n1, op.outcome = Outcome::unknown;
+  const caller::Operation request{.verb = Verb::put, .level = Level::one};
+  const Response response = refuse({}, Code::timeout, "no answer");
+  const Situation situation{.nodes = {n1, n2, n3}};
+  const Why why =
+      explain({op, request, response}, {.mode = Mode::cp, .owners = situation.nodes, .situation = situation});
+  EXPECT_THAT(why.sentence, Not(HasSubstr("refused")));
+  EXPECT_THAT(why.moral, HasSubstr("may have happened"));
+  EXPECT_THAT(why.arithmetic, HasSubstr("needs 2")) << "a cp write needs a majority at any level";
+}
+
+TEST(LabWords, SaysWhatIsWrong) {
+  const auto words = [](const std::vector<fault::Fault>& faults) {
+    Situation situation{.nodes = {n1, n2, n3}};
+    for (const fault::Fault& fault : faults) situation.troubles.push_back({"", fault});
+    return in_words(situation);
+  };
+  EXPECT_EQ(words({fault::Cut{{{n1}, {n2}}, true}}), "n1 cannot send to n2");
+  EXPECT_EQ(words({fault::Cut{{{n1}, {n2}}, true}, fault::Cut{{{n3}, {n1}}, true}}), "n1 is cut off");
+  EXPECT_EQ(words({fault::Cut{{{n1}, {n2}, {n3}}}}), "the network is in 3 parts, and none has a majority");
+  EXPECT_EQ(words({fault::Kill{{n2}}, fault::StepClock{{n3}, -2s}}), "n2 is dead, the clock of n3 is 2.0 s behind");
+  EXPECT_EQ(words({fault::Kill{{n1}}, fault::Pause{{n2}}, fault::Kill{{n3}}, fault::Loss{{{n1, n2}}, 0.1}}),
+            "n1 is dead, n2 is paused, 2 more things are wrong");
+}
+
+}  // namespace
+}  // namespace rift::chaos::lab
