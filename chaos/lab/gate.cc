@@ -39,7 +39,10 @@ std::optional<WebAnswer> pass_gate(const WebRequest& request, const std::string&
   if (!is_number || (name != "127.0.0.1" && name != "localhost" && name != "[::1]"))
     return refuse("The lab answers only as 127.0.0.1 or localhost.");
   const std::string origin = ascii_lower(request.header("origin"));
-  if (!origin.empty() && origin != "http://" + host) return refuse("The lab takes no requests from other pages.");
+  // A page on another port of this host is of the same site, and its GET has no Origin.
+  const bool is_embedded = request.header("sec-fetch-site").ends_with("-site") && request.path != "/";
+  if (is_embedded || (!origin.empty() && origin != "http://" + host))
+    return refuse("The lab takes no requests from other pages.");
 
   // Browsers share cookies between the ports of a host, so each lab needs a name of its own.
   const std::string cookie = fmt::format("rift_lab_{}={}", port, token);

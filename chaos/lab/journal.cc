@@ -22,9 +22,10 @@ std::string seconds(Duration duration) { return fmt::format("\"{:.1f}s\"", to_se
 std::string name_of(Level level) { return ascii_lower(to_string(level)); }
 
 std::string keyspace_text(const topology::KeyspaceSpec& spec) {
-  std::string text = fmt::format(
-      "\n[[keyspace]]\nname = \"{}\"\nmode = \"{}\"\ncopies = {}\npartitions = {}\nread = \"{}\"\nwrite = \"{}\"\n",
-      spec.name, to_string(spec.mode), spec.copies, spec.partitions, name_of(spec.read), name_of(spec.write));
+  std::string text = fmt::format("\n[[keyspace]]\nname = \"{}\"\nmode = \"{}\"\ncopies = {}\npartitions = {}\n",
+                                 spec.name, to_string(spec.mode), spec.copies, spec.partitions);
+  if (spec.read != Level::unspecified) text += fmt::format("read = \"{}\"\n", name_of(spec.read));
+  if (spec.write != Level::unspecified) text += fmt::format("write = \"{}\"\n", name_of(spec.write));
   if (spec.durability != topology::Durability::fsync)
     text += fmt::format("durability = \"{}\"\n", to_string(spec.durability));
   if (spec.atomic) text += "atomic = true\n";
@@ -71,7 +72,30 @@ void Journal::add(Step step) {
   steps_.push_back(std::move(step));
 }
 
+// Long times in which nothing was wrong become short ones.
+Journal Journal::without_long_calms(Time now) const {
+  Journal shorter = *this;
+  Time busy_until = steps_.empty() ? now : steps_.front().begin;
+  Duration cut{};  // so far
+  auto change = shorter.changes_.begin();
+  for (Step& step : shorter.steps_) {
+    const Time calm_ends = std::min(step.begin, busy_until + calm_after);
+    for (; change != shorter.changes_.end() && change->at <= step.begin; ++change)
+      change->at = std::min(change->at, calm_ends) - cut;
+    cut += step.begin - calm_ends;
+    busy_until = std::max(busy_until, step.end.value_or(now));
+    step.begin -= cut;
+    step.end = step.end.value_or(now) - cut;
+  }
+  for (; change != shorter.changes_.end(); ++change) change->at -= cut;
+  return shorter;
+}
+
 std::string Journal::as_experiment(const std::vector<topology::KeyspaceSpec>& keyspaces, Time now) const {
+  return without_long_calms(now).text(keyspaces, now);
+}
+
+std::string Journal::text(const std::vector<topology::KeyspaceSpec>& keyspaces, Time now) const {
   const Time zero = (steps_.empty() ? now : steps_.front().begin) - calm_before;
   Time last = zero + calm_before;
   std::string steps;

@@ -33,6 +33,8 @@ class Journal {
     Time at;
   };
   void add(Step step);
+  Journal without_long_calms(Time now) const;
+  std::string text(const std::vector<topology::KeyspaceSpec>& keyspaces, Time now) const;
   std::string loads_text(Time zero, Time end) const;
 
   std::size_t nodes_ = 0;

@@ -52,7 +52,7 @@ const Operation* Judge::end(const Operation& op, const Version& version) {
   key.writes.emplace_back(&op, version);
   if (op.kind == Kind::add) {
     key.items.push_back(&op);
-    key.is_audited = false;
+    key.unaudited = std::min(key.unaudited, op.complete);
   }
   return nullptr;
 }
@@ -81,7 +81,7 @@ std::vector<Judge::Audit> Judge::due_audits(Time quiet_since, std::size_t audits
   std::vector<Audit> due;
   for (auto& [place, key] : keys_) {
     if (due.size() == audits_max) break;
-    if (key.is_audited || key.open > 0 || key.operations.back().complete > quiet_since) continue;
+    if (key.is_audited() || key.open > 0 || key.operations.back().complete > quiet_since) continue;
     ++key.open;
     due.push_back({.place = place, .mode = key.mode, .operations = key.operations.size()});
   }
@@ -92,7 +92,7 @@ std::vector<LostItem> Judge::end_audit(const Audit& audit, const std::optional<s
   Key& key = keys_.at(audit.place);
   --key.open;
   if (!cart || key.operations.size() != audit.operations) return {};
-  key.is_audited = true;
+  key.unaudited = Time::max();
   const auto stays = [&](const Operation* added) { return check::has_element(*cart, *added->value); };
   const auto gone = std::stable_partition(key.items.begin(), key.items.end(), stays);
   std::vector<LostItem> lost;
@@ -108,16 +108,21 @@ std::vector<LostItem> Judge::end_audit(const Audit& audit, const std::optional<s
   return lost;
 }
 
-void Judge::forget() {
-  std::size_t excess = keys_.size() - std::min(keys_.size(), keys_max);
+bool Judge::is_audited_until(Time time) const {
+  return std::ranges::all_of(keys_, [time](const auto& entry) { return entry.second.unaudited > time; });
+}
+
+std::size_t Judge::forget() {
+  const std::size_t excess = keys_.size() - std::min(keys_.size(), keys_max);
+  std::size_t dropped = 0;
   std::erase_if(keys_, [&](const auto& entry) {
     const auto& [place, key] = entry;
-    const bool is_over =
-        key.open == 0 && key.is_checked && counts_.at(place.first) - key.last_count > key_life_operations;
-    if (!is_over || (!key.is_audited && excess == 0)) return false;
-    excess -= std::min<std::size_t>(excess, 1);
-    return true;
+    if (key.open > 0 || !key.is_checked || (!key.is_audited() && dropped == excess)) return false;
+    const bool is_over = counts_.at(place.first) - key.last_count > key_life_operations;
+    if (is_over && !key.is_audited()) ++dropped;
+    return is_over;
   });
+  return dropped;
 }
 
 }  // namespace rift::chaos::lab

@@ -51,7 +51,10 @@ class Judge {
   // failed. The audit is void if the cart was used meanwhile.
   std::vector<LostItem> end_audit(const Audit& audit, const std::optional<std::string>& cart);
 
-  void forget();
+  bool is_audited_until(Time time) const;
+
+  // Returns how many carts had to go without their audit.
+  std::size_t forget();
   std::size_t keys() const { return keys_.size(); }
 
  private:
@@ -63,7 +66,8 @@ class Judge {
     std::size_t open = 0;                                               // operations and audits
     std::uint64_t last_count = 0;  // of its keyspace's operations, at its own last one
     bool is_checked = true;
-    bool is_audited = true;
+    Time unaudited = Time::max();  // the end of the first addition that no audit has covered
+    bool is_audited() const { return unaudited == Time::max(); }
   };
   void check(const Place& place, const Key& key);
 

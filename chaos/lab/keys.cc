@@ -39,6 +39,7 @@ json to_json(const Copy& copy, const Copy& newest, Mode mode) {
                                     : "through " + to_string(view.version.dot_node);
   std::vector<NodeId> owed = view.hinted;
   std::ranges::copy_if(view.dirty, std::back_inserter(owed), [&](NodeId node) { return !holds(view.hinted, node); });
+  std::sort(owed.begin(), owed.end());
   row["hints"] = names_of(owed);
   row["wins"] = rank_of(copy) == rank_of(newest);
   return row;

@@ -51,12 +51,13 @@ class Lab::Impl {
     observer_.emplace(Observer::Options{.keyspaces = prepared.keyspaces,
                                         .map = prepared.map,
                                         .desk = {.situation = situation, .settings = prepared.settings},
-                                        .key_prefix = options_.is_guest ? "lab-" + random_hex(1) + "/" : ""},
+                                        .key_prefix = key_prefix_},
                       *store_);
     watch_.emplace(endpoints, live::NodeWatch::Samples());
     const Rerun::Options rerun{
         .binary = options_.binary, .out = options_.out, .out_word = options_.quote(options_.out)};
     const Operator::Options options{.remote = remote,
+                                    .situation = situation,
                                     .keyspaces = prepared.keyspaces,
                                     .map = prepared.map,
                                     .settings = prepared.settings,
@@ -90,12 +91,12 @@ class Lab::Impl {
         .keys = *keys_,
         .lessons = std::move(lessons),
         .report_path = std::move(report_path),
+        .key_prefix = key_prefix_,
         .flag = options_.flag,
         .quote = options_.quote});
-    web_ = TRY(Web::create(options_.port, [this](const WebRequest& request) {
-      auto refusal = pass_gate(request, token_);
-      return refusal ? std::move(*refusal) : routes_->answer(request);
-    }));
+    web_ = TRY(Web::create({.port = options_.port,
+                            .gate = [this](const WebRequest& request) { return pass_gate(request, token_); },
+                            .handler = [this](const WebRequest& request) { return routes_->answer(request); }}));
     return {};
   }
 
@@ -118,7 +119,8 @@ class Lab::Impl {
           [this, desk = operator_->desk()]() mutable { observer_->take(std::move(desk), clock_.now()); });
       for (Task& task : operator_mail_.take(scene_period)) task();
     }
-    if (options_.is_guest) operator_->clean_up(clock_.now());
+    if (const auto cleaned = options_.is_guest ? operator_->clean_up(clock_.now()) : Commands(); !cleaned)
+      std::fputs(fmt::format("a fault of the lab may remain: {}\n", cleaned.error().detail).c_str(), stderr);
     operator_.reset();
   }
 
@@ -136,6 +138,8 @@ class Lab::Impl {
 
   const LabOptions options_;
   const std::string token_ = random_hex(token_words);
+  // The judge must know every write of the load's keys, so no earlier lab may have used them.
+  const std::string key_prefix_ = options_.is_guest ? "lab-" + random_hex(1) + "/" : "lab/";
   const live::RunClock clock_;
   std::atomic<bool> is_stopping_ = false;
   // Keep the order: each is destroyed before those that its threads use.

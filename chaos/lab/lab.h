@@ -19,8 +19,7 @@ struct LabOptions {
   std::string flag;  // names that cluster in commands, as in " --name two"
   // Gives the keyspaces and the load, and becomes the first lesson. Without it: bank and carts.
   std::optional<experiment::Experiment> file{};
-  // Others have used the cluster, or will: the load keeps to keys with a prefix of its own, and
-  // the lab ends its faults when it ends.
+  // Others have used the cluster, or will. The lab then ends its faults when it ends.
   bool is_guest = false;
   std::string out;  // the folder for saved experiments
   std::string binary;

@@ -4,24 +4,21 @@ namespace rift::chaos::lab {
 
 // A loss is found later, and added at the time of its write. That second may have left the lane.
 void Lanes::add(const Row& row, Time at, Mark mark, const std::function<Why()>& explain) {
+  const auto kind = static_cast<std::size_t>(mark);
   Strip& strip = strips_[row];
-  ++strip.totals.counts[static_cast<std::size_t>(mark)];
+  ++strip.totals.counts[kind];
   const std::int64_t second = second_of(at);
   Cell& cell = strip.cells[static_cast<std::size_t>(second % lane_seconds)];
-  const bool is_example = cell.second < second || (cell.second == second && cell.mark < mark);
-  const bool is_worst = !strip.worst || strip.worst->mark < mark || (is_example && strip.worst->mark == mark);
-  if (cell.second < second) cell.told = Mark::answered;
-  if (cell.second <= second && mark != Mark::lost) cell.told = std::max(cell.told, mark);
-  if (!is_example && !is_worst) return;
-  const Cell made{.second = second, .mark = mark, .example = explain(), .told = cell.told};
-  if (is_example) cell = made;
-  if (is_worst) strip.worst = made;
+  if (cell.second < second) cell = {.second = second};
+  const bool is_first = cell.second == second && !cell.examples[kind];
+  if (is_first || !strip.newest[kind]) strip.newest[kind] = std::make_shared<Why>(explain());
+  if (is_first) cell.examples[kind] = strip.newest[kind];
 }
 
 void Lanes::reset_totals() {
   for (auto& [row, strip] : strips_) {
     strip.totals = {};
-    strip.worst.reset();
+    strip.newest = {};
   }
 }
 
@@ -30,27 +27,34 @@ Totals Lanes::totals(const Row& row) const {
   return strip != strips_.end() ? strip->second.totals : Totals{};
 }
 
-const Lanes::Cell* Lanes::find(const Row& row, std::int64_t second) const {
+const Lanes::Examples* Lanes::find(const Row& row, std::optional<std::int64_t> second) const {
   const auto strip = strips_.find(row);
-  if (strip == strips_.end() || second < 0) return nullptr;
-  const Cell& cell = strip->second.cells[static_cast<std::size_t>(second % lane_seconds)];
-  return cell.second == second ? &cell : nullptr;
+  if (strip == strips_.end() || second.value_or(0) < 0) return nullptr;
+  if (!second) return &strip->second.newest;
+  const Cell& cell = strip->second.cells[static_cast<std::size_t>(*second % lane_seconds)];
+  return cell.second == *second ? &cell.examples : nullptr;
 }
 
-std::optional<Mark> Lanes::mark(const Row& row, std::int64_t second) const {
-  const Cell* cell = find(row, second);
-  return cell != nullptr ? std::optional(cell->told) : std::nullopt;
+bool Lanes::has(const Row& row, std::int64_t second, Mark mark) const {
+  const Examples* examples = find(row, second);
+  return examples != nullptr && (*examples)[static_cast<std::size_t>(mark)] != nullptr;
 }
 
-bool Lanes::has_loss(const Row& row, std::int64_t second) const {
-  const Cell* cell = find(row, second);
-  return cell != nullptr && cell->mark == Mark::lost;
+std::optional<Mark> Lanes::worst(const Row& row, std::int64_t second) const {
+  for (const Mark mark : {Mark::refused, Mark::unknown, Mark::stale, Mark::answered}) {
+    if (has(row, second, mark)) return mark;
+  }
+  return std::nullopt;
 }
 
-const Why* Lanes::example(const Row& row, std::optional<std::int64_t> second) const {
-  if (second) return find(row, *second) != nullptr ? &find(row, *second)->example : nullptr;
-  const auto strip = strips_.find(row);
-  return strip != strips_.end() && strip->second.worst ? &strip->second.worst->example : nullptr;
+const Why* Lanes::example(const Row& row, std::optional<std::int64_t> second, std::size_t turn) const {
+  const Examples* examples = find(row, second);
+  if (examples == nullptr) return nullptr;
+  std::vector<const Why*> costs;
+  for (std::size_t kind = mark_count - 1; kind > 0; --kind) {
+    if ((*examples)[kind]) costs.push_back((*examples)[kind].get());
+  }
+  return costs.empty() ? examples->front().get() : costs[turn % costs.size()];
 }
 
 }  // namespace rift::chaos::lab

@@ -1,5 +1,5 @@
 // What the clients of each node were told in each keyspace: second by second over the last minute,
-// with one explained example for each second, and as totals. Has no clock. Single-threaded.
+// with an explained example of each mark, and as totals. Has no clock. Single-threaded.
 #pragma once
 
 #include <array>
@@ -23,30 +23,30 @@ struct Totals {
 class Lanes {
  public:
   using Row = std::pair<std::string, NodeId>;  // keyspace and node
-  // `explain` is called only if this becomes the example of its second.
+  // `explain` is called only for the first of a mark in each second.
   void add(const Row& row, Time at, Mark mark, const std::function<Why()>& explain);
   void reset_totals();
 
   Totals totals(const Row& row) const;
-  // The worst answer of that second; nothing if no request ended in it.
-  std::optional<Mark> mark(const Row& row, std::int64_t second) const;
-  bool has_loss(const Row& row, std::int64_t second) const;  // of a write that ended in it
-  // Null if there is none. Without a second: the newest example of the worst mark in the totals.
-  const Why* example(const Row& row, std::optional<std::int64_t> second) const;
+  bool has(const Row& row, std::int64_t second, Mark mark) const;
+  // The worst answer of that second, losses aside; nothing if no request ended in it.
+  std::optional<Mark> worst(const Row& row, std::int64_t second) const;
+  // Null if there is none. Without a second: the newest since the totals began. `turn` 0 gives that
+  // of the worst mark, and further turns go round the others; `answered` only if it is alone.
+  const Why* example(const Row& row, std::optional<std::int64_t> second, std::size_t turn = 0) const;
 
  private:
+  using Examples = std::array<std::shared_ptr<const Why>, mark_count>;
   struct Cell {
     std::int64_t second = -1;
-    Mark mark = Mark::answered;
-    Why example{};
-    Mark told = Mark::answered;  // the worst mark but `lost`
+    Examples examples{};
   };
   struct Strip {
     std::array<Cell, lane_seconds> cells{};  // by the second, round and round
     Totals totals;
-    std::optional<Cell> worst;
+    Examples newest;
   };
-  const Cell* find(const Row& row, std::int64_t second) const;
+  const Examples* find(const Row& row, std::optional<std::int64_t> second) const;
 
   std::map<Row, Strip> strips_;
 };

@@ -25,10 +25,12 @@ Observer::Observer(Options options, load::Store& store)
 
 void Observer::on_end(const Ended& ended) {
   const topology::Keyspace& keyspace = *map_->find(ended.op.keyspace.str());
+  // A request that began before the heal may end after it, for the earlier reason.
+  const bool is_older = scene_.healed && ended.op.invoke < *scene_.healed;
   scene_.lanes.add({keyspace.name, ended.op.node}, ended.op.complete, mark_of(ended), [&] {
     return explain(ended, {.mode = keyspace.mode,
                            .owners = topology::place(keyspace, ended.op.key).owners,
-                           .situation = scene_.desk.situation});
+                           .situation = is_older ? before_heal_ : scene_.desk.situation});
   });
 }
 
@@ -41,6 +43,7 @@ void Observer::take(Desk desk, Time now) {
     const bool was_calm =
         before.situation.is_whole() && (!scene_.healed || (scene_.agreed_after && before.playing.empty()));
     if (was_calm) begin_counting();
+    before_heal_ = before.situation;
     scene_.healed = situation.is_whole() ? std::optional(now) : std::nullopt;
     scene_.agreed_after.reset();
     if (!scene_.bands.empty() && !scene_.bands.back().to) scene_.bands.back().to = now;
@@ -54,12 +57,19 @@ void Observer::begin_counting() {
   scene_.lost.clear();
   scene_.healed.reset();
   scene_.agreed_after.reset();
+  scene_.has_dropped_carts = false;
   counting_since_ = scene_.now;
 }
 
 void Observer::look(std::map<NodeId, NodeStatus> statuses, Time now) {
   scene_.now = now;
-  scene_.statuses = std::move(statuses);
+  scene_.earlier_commits.clear();
+  for (const auto& [node, status] : std::exchange(scene_.statuses, std::move(statuses))) {
+    for (const ReplicaStatus& replica : status.replicas) {
+      LogIndex& commit = scene_.earlier_commits[replica.partition];
+      commit = std::max(commit, replica.commit);
+    }
+  }
   std::erase_if(scene_.bands, [&](const Scene::Band& band) {
     return band.to && second_of(*band.to) <= second_of(now) - lane_seconds;
   });
@@ -69,7 +79,8 @@ void Observer::look(std::map<NodeId, NodeStatus> statuses, Time now) {
     audit_carts();
   }
   judge_.check();
-  judge_.forget();
+  if (judge_.forget() > 0) scene_.has_dropped_carts = true;
+  scene_.are_losses_known = scene_.healed && !scene_.has_dropped_carts && judge_.is_audited_until(*scene_.healed);
   scene_.checked = judge_.checked();
   scene_.wrong = judge_.wrong();
 }

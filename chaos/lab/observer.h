@@ -35,6 +35,7 @@ class Observer {
   Judge judge_;
   Traffic traffic_;
   Time counting_since_{};
+  Situation before_heal_;
 };
 
 }  // namespace rift::chaos::lab

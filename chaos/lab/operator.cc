@@ -12,6 +12,7 @@ namespace rift::chaos::lab {
 using experiment::Action;
 
 Operator::Operator(Options options) : options_(std::move(options)), rerun_(options_.rerun) {
+  desk_.situation = options_.situation;
   set(options_.settings, Time());
 }
 
@@ -23,9 +24,15 @@ void Operator::tick(Time now) {
   if (!play_) return;
   const auto played = go_on(*play_, now);
   if (!played) desk_.error = "The experiment broke off: " + played.error().detail;
-  if (played && desk_.played < desk_.length) return;
+  if (!played || desk_.played >= desk_.length) end_play(now);
+}
+
+// The levels of a lesson must not puzzle whoever goes on by hand.
+void Operator::end_play(Time now) {
+  if (!play_) return;
   play_.reset();
   desk_.playing.clear();
+  set(options_.settings, now);
 }
 
 Result<void> Operator::look(Time now) {
@@ -45,7 +52,7 @@ fault::Facts Operator::facts() const {
     if (2 * side.size() <= situation.nodes.size()) std::ranges::copy(side, std::back_inserter(facts.cut_off));
   }
   facts.leader = [this](const std::string& keyspace) -> std::optional<NodeId> {
-    const auto found = keyspace.empty() ? leaders_.begin() : leaders_.find(keyspace);
+    const auto found = leaders_.find(keyspace.empty() ? options_.keyspaces.front().name : keyspace);
     if (found == leaders_.end() || holds(desk_.situation.stopped(), found->second)) return std::nullopt;
     return found->second;
   };
@@ -74,25 +81,32 @@ Result<Commands> Operator::strike(const experiment::Step& step, Time now) {
   for (const Trouble& trouble : desk_.situation.troubles) {
     if (std::ranges::count(before.troubles, trouble) == 0) own_troubles_.push_back(trouble.id);
   }
+  if (!struck && !commands.empty()) return fail(Code::disconnected, "only a part was done: " + struck.error().detail);
   TRY(struck);
   return commands;
 }
 
-// A trouble that has ended already is no error: somebody else may have healed it.
+// A trouble that has ended already is no error: somebody else may have healed it. One that cannot
+// be healed does not keep the others.
 Result<Commands> Operator::heal(const std::vector<std::string>& troubles, Time now) {
   TRY(look(now));
   Commands commands;
+  std::optional<Error> failure;
   for (const Trouble& trouble : desk_.situation.troubles) {
-    if (std::ranges::count(troubles, trouble.id) > 0)
-      std::ranges::copy(TRY(options_.remote.end(trouble)), std::back_inserter(commands));
+    if (std::ranges::count(troubles, trouble.id) == 0) continue;
+    const auto ended = options_.remote.end(trouble);
+    if (ended) std::ranges::copy(*ended, std::back_inserter(commands));
+    if (!ended)
+      failure = {ended.error().code,
+                 fmt::format("{}, and stays so: {}", in_words(trouble.fault), ended.error().detail)};
   }
   TRY(look(now));
+  if (failure) return tl::unexpected(*failure);
   return commands;
 }
 
 Result<Commands> Operator::heal_all(Time now) {
-  play_.reset();
-  desk_.playing.clear();
+  end_play(now);
   desk_.error.clear();
   TRY(look(now));
   std::vector<std::string> all;
@@ -108,7 +122,10 @@ Result<Commands> Operator::start_again(Time now) {
   return commands;
 }
 
-void Operator::clean_up(Time now) { (void)heal(std::vector(own_troubles_), now); }  // the cluster may be gone
+Result<Commands> Operator::clean_up(Time now) {
+  if (own_troubles_.empty()) return Commands();
+  return heal(std::vector(own_troubles_), now);
+}
 
 void Operator::set(Settings settings, Time now) {
   desk_.settings = std::move(settings);
@@ -122,12 +139,13 @@ Result<Commands> Operator::play(experiment::Experiment experiment, Time now) {
   desk_.playing = experiment.name;
   desk_.played = {};
   desk_.length = experiment.length;
-  play_ = Play{.experiment = std::move(experiment), .begin = now, .settings = {}};
+  play_ = Play{.experiment = std::move(experiment), .begin = {}, .settings = {}};
   return commands;
 }
 
 Result<void> Operator::go_on(Play& play, Time now) {
-  const Duration at = desk_.played = now - play.begin;
+  play.begin = play.begin.value_or(now);
+  const Duration at = desk_.played = now - *play.begin;
   if (at < play.experiment.length) {
     if (Settings wanted = settings_at(play.experiment, at); std::exchange(play.settings, wanted) != wanted) {
       wanted.levels.insert(desk_.settings.levels.begin(), desk_.settings.levels.end());  // of other keyspaces

@@ -30,6 +30,7 @@ class Operator {
  public:
   struct Options {
     Remote remote;
+    Situation situation;  // at the start
     std::vector<topology::KeyspaceSpec> keyspaces;
     std::shared_ptr<const topology::Catalog> map;
     Settings settings;
@@ -53,19 +54,20 @@ class Operator {
   Result<Commands> run_again(Time now);
   void set(Settings settings, Time now);
   // Ends the faults that the lab has made, and no others.
-  void clean_up(Time now);
+  Result<Commands> clean_up(Time now);
 
   std::string journal_text(Time now) const { return journal_.as_experiment(options_.keyspaces, now); }
 
  private:
   struct Play {
     experiment::Experiment experiment;
-    Time begin;
-    Settings settings;  // what it has asked for last
+    std::optional<Time> begin;  // at the next tick: the heal before it may have taken a while
+    Settings settings;          // what it has asked for last
     std::size_t next_step = 0;
     std::multimap<Duration, std::string> ends{};  // of troubles
   };
   Result<void> look(Time now);
+  void end_play(Time now);
   Result<void> go_on(Play& play, Time now);
   fault::Facts facts() const;
 

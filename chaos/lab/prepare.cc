@@ -9,6 +9,7 @@
 #include "chaos/lab/operator.h"
 #include "client/admin.h"
 #include "client/client.h"
+#include "cluster/members.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -51,6 +52,20 @@ Result<void> await_service(const std::string& endpoint, const std::vector<topolo
   return {};
 }
 
+// Leadership moves there by itself after ten calm seconds, and would refuse a request or two on a
+// page where nothing is wrong. So nothing is lost if this fails.
+void lead_from_first_owners(const std::map<NodeId, std::string>& endpoints, const Prepared& prepared) {
+  std::vector<std::string> addresses;
+  for (const auto& [node, address] : endpoints) addresses.push_back(address);
+  for (const topology::KeyspaceSpec& spec : prepared.keyspaces) {
+    const topology::Keyspace& keyspace = *prepared.map->find(spec.name);
+    for (const topology::Partition& partition : keyspace.partitions) {
+      if (spec.mode == Mode::cp)
+        (void)cluster::Members(addresses).transfer(partition_name(keyspace, partition), partition.owners.front());
+    }
+  }
+}
+
 }  // namespace
 
 Result<Prepared> prepare(const std::map<NodeId, std::string>& endpoints,
@@ -83,6 +98,8 @@ Result<Prepared> prepare(const std::map<NodeId, std::string>& endpoints,
     if (is_new && why_not_playable(lesson, nodes, prepared.keyspaces).empty())
       prepared.lessons.push_back(std::move(lesson));
   }
+  TRY(await_service(endpoints.begin()->second, prepared.keyspaces));
+  lead_from_first_owners(endpoints, prepared);
   for (const auto& [node, endpoint] : endpoints) TRY(await_service(endpoint, prepared.keyspaces));
   return prepared;
 }

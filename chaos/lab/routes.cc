@@ -70,7 +70,7 @@ Result<Level> level_named(const std::string& name) {
 
 Result<Settings> changed(Settings settings, const json& fields) {
   settings.rate = fields.value("rate", settings.rate);
-  if (settings.rate != 0 && !(settings.rate >= 1 && settings.rate <= rate_max))
+  if (fields.contains("rate") && settings.rate != 0 && !(settings.rate >= 1 && settings.rate <= rate_max))
     return fail(Code::invalid, fmt::format("the rate is 0, or from 1 to {}", rate_max));
   if (!fields.contains("keyspace")) return settings;
   const auto levels = settings.levels.find(fields.at("keyspace"));
@@ -78,6 +78,22 @@ Result<Settings> changed(Settings settings, const json& fields) {
   if (fields.contains("read")) levels->second.read = TRY(level_named(fields.at("read")));
   if (fields.contains("write")) levels->second.write = TRY(level_named(fields.at("write")));
   return settings;
+}
+
+// A request at the levels that changed() has accepted.
+Commands commands_for(const json& fields, const std::string& flag) {
+  Commands commands;
+  for (const auto& [field, words] : {std::pair("read", "get KEY"), std::pair("write", "put KEY VALUE")}) {
+    if (!fields.contains("keyspace") || !fields.contains(field)) continue;
+    commands.push_back(fmt::format("rift {} --ks {} --level {}{}", words, fields.value("keyspace", ""),
+                                   fields.value(field, ""), flag));
+  }
+  return commands;
+}
+
+// The supervisor may have carried out a request whose answer did not come.
+std::string failure_of(const Error& error) {
+  return (outcome_of(error.code) == Outcome::unknown ? "Unknown: " : "Not done: ") + report::printable(error.detail);
 }
 
 // Catches what the JSON library throws, on whichever thread a field is read.
@@ -100,8 +116,7 @@ WebAnswer Routes::answer(const WebRequest& request) {
   if (!body.fields.is_object()) return {.status = 400, .body = "the body is no JSON object\n"};
   // A refusal is an ordinary answer: the page shows it, and the browser logs no error.
   const auto done = guarded([&] { return post(request.path, body); });
-  return {.type = "application/json",
-          .body = done ? *done : text_of({{"refused", report::printable(done.error().detail)}})};
+  return {.type = "application/json", .body = done ? *done : text_of({{"failed", failure_of(done.error())}})};
 }
 
 WebAnswer Routes::get(const WebRequest& request) {
@@ -148,13 +163,14 @@ Result<std::string> Routes::post(const std::string& path, const Body& body) {
     const Lanes::Row row{body.text("keyspace"), TRY(live::parse_node(body.text("node")))};
     const auto second =
         body.fields.contains("second") ? std::optional(body.fields.at("second").get<std::int64_t>()) : std::nullopt;
-    return options_.with_scene([row, second](const Scene& scene) -> Result<std::string> {
-      const Why* why = scene.lanes.example(row, second);
-      if (why == nullptr) return fail(Code::invalid, "No request ended there.");
-      return to_json(*why);
-    });
+    return options_.with_scene(
+        [row, second, turn = body.fields.value("turn", std::size_t{0})](const Scene& scene) -> Result<std::string> {
+          const Why* why = scene.lanes.example(row, second, turn);
+          if (why == nullptr) return fail(Code::invalid, "no request ended there");
+          return to_json(*why);
+        });
   }
-  return options_.with_operator([path, fields = body.fields](Operator& it, Time now) {
+  return options_.with_operator([path, fields = body.fields, flag = options_.flag](Operator& it, Time now) {
     return guarded([&]() -> Result<std::string> {
       if (path == "/strike") return did(it.strike(TRY(step_of(fields, it.desk().situation.nodes.size())), now));
       if (path == "/heal")
@@ -164,7 +180,7 @@ Result<std::string> Routes::post(const std::string& path, const Body& body) {
       if (path == "/run-again") return did(it.run_again(now));
       if (path != "/settings") return fail(Code::invalid, "the lab has no such action");
       it.set(TRY(changed(it.desk().settings, fields)), now);
-      return did(Commands());
+      return did(commands_for(fields, flag));
     });
   });
 }
@@ -184,6 +200,10 @@ Result<std::string> Routes::use_key(const Body& body) const {
       .keyspace = body.text("keyspace"), .key = body.text("key"), .node = TRY(live::parse_node(body.text("node")))};
   wish.level = TRY(level_named(body.text("level")));
   if (body.fields.contains("value")) wish.value = body.text("value");
+  if (wish.value && wish.key.starts_with(options_.key_prefix))
+    return fail(
+        Code::invalid,
+        "this key belongs to the load, whose checker would take your value for a wrong answer: write another key");
   const Answer answer = TRY(options_.keys.ask(wish));
   std::string told =
       fmt::format("{}: {}", answer.outcome == Outcome::unknown ? "Unknown" : "Not done", report::printable(answer.why));

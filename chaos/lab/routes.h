@@ -23,6 +23,7 @@ class Routes {
     const Keys& keys;
     std::vector<experiment::Experiment> lessons;
     std::string report_path;
+    std::string key_prefix;                                // of the load
     std::string flag;                                      // names the cluster in commands
     std::function<std::string(const std::string&)> quote;  // makes one word for a shell
   };

@@ -11,13 +11,13 @@ namespace {
 
 using report::counted;
 
-// The nodes whose clients were turned away in the latest second that had requests.
-fault::Nodes unserved(const Scene& scene, const std::string& keyspace) {
+// The nodes with this mark as the worst, in the latest second that had requests.
+fault::Nodes marked(const Scene& scene, const std::string& keyspace, Mark mark) {
   fault::Nodes nodes = scene.desk.situation.nodes;
   std::erase_if(nodes, [&](NodeId node) {
+    if (scene.lanes.totals({keyspace, node})[mark] == 0) return true;
     for (std::int64_t second = second_of(scene.now); second > second_of(scene.now) - 3; --second) {
-      if (const auto mark = scene.lanes.mark({keyspace, node}, second))
-        return *mark != Mark::refused && *mark != Mark::unknown;
+      if (const auto worst = scene.lanes.worst({keyspace, node}, second)) return *worst != mark;
     }
     return true;
   });
@@ -35,15 +35,17 @@ std::string costs_of(const Totals& totals) {
 
 std::string service_now(const Scene& scene, const std::string& keyspace) {
   const Totals totals = scene.totals(keyspace);
-  const fault::Nodes nodes = unserved(scene, keyspace);
+  std::vector<std::string> failures;
+  for (const auto& [mark, verb] : {std::pair(Mark::refused, "refuses"), std::pair(Mark::unknown, "does not answer")}) {
+    const fault::Nodes nodes = marked(scene, keyspace, mark);
+    if (nodes.empty()) continue;
+    const std::string whom =
+        nodes == scene.desk.situation.nodes ? "all clients" : "the clients of " + report::listed(nodes);
+    failures.push_back(fmt::format("{} {} ({} so far)", verb, whom, report::grouped(totals[mark])));
+  }
   const std::string costs = costs_of(totals);
-  if (nodes.empty()) return keyspace + " answers everybody" + (costs.empty() ? "" : ", but " + costs) + ".";
-  const bool is_everybody = nodes.size() == scene.desk.situation.nodes.size();
-  const bool refuses = totals[Mark::refused] >= totals[Mark::unknown];
-  return fmt::format("{} {} {} ({} so far){}.", keyspace, refuses ? "refuses" : "does not answer",
-                     is_everybody ? "all clients" : "the clients of " + report::listed(nodes),
-                     report::grouped(totals[refuses ? Mark::refused : Mark::unknown]),
-                     costs.empty() ? "" : ", and " + costs);
+  if (failures.empty()) return keyspace + " answers everybody" + (costs.empty() ? "" : ", but " + costs) + ".";
+  return fmt::format("{} {}{}.", keyspace, report::listed(failures), costs.empty() ? "" : ", and " + costs);
 }
 
 std::string service_since(const Scene& scene, const std::string& keyspace) {
@@ -53,10 +55,10 @@ std::string service_since(const Scene& scene, const std::string& keyspace) {
   if (totals[Mark::unknown] > 0)
     failures.push_back(fmt::format("left {} without a clear answer", report::grouped(totals[Mark::unknown])));
   const std::string costs = costs_of(totals);
-  if (failures.empty())
-    return keyspace + " answered everybody" + (costs.empty() ? " and lost nothing." : ", but " + costs + ".");
-  return fmt::format("{} {}{}.", keyspace, report::listed(failures),
-                     costs.empty() ? ", but nothing was old or lost" : "; " + costs);
+  const std::string service = keyspace + " " + (failures.empty() ? "answered everybody" : report::listed(failures));
+  if (!costs.empty()) return service + (failures.empty() ? ", but " : "; ") + costs + ".";
+  if (!scene.are_losses_known) return service + ".";
+  return service + (failures.empty() ? " and lost nothing." : ", but nothing was old or lost.");
 }
 
 }  // namespace
@@ -89,8 +91,10 @@ Totals Scene::totals(const std::string& keyspace) const {
 
 bool Scene::do_copies_agree() const {
   const std::size_t nodes = desk.situation.nodes.size();
-  const auto is_level = [](const ReplicaStatus& replica) {
-    return replica.mode == Mode::cp ? replica.leader != NodeId() : replica.hints == 0 && replica.role == "owner";
+  const auto is_level = [this](const ReplicaStatus& replica) {
+    if (replica.mode == Mode::ap) return replica.hints == 0 && replica.role == "owner";
+    const auto committed = earlier_commits.find(replica.partition);
+    return replica.leader != NodeId() && (committed == earlier_commits.end() || replica.applied >= committed->second);
   };
   return desk.situation.is_whole() && statuses.size() == nodes && std::ranges::all_of(statuses, [&](const auto& entry) {
            return entry.second.reachable.size() >= nodes && std::ranges::all_of(entry.second.replicas, is_level);
@@ -110,7 +114,7 @@ std::string headline(const Scene& scene) {
   if (!is_over && scene.desk.settings.rate <= 0) return text + " No client asks anything: raise the load.";
   for (const topology::KeyspaceSpec& keyspace : scene.keyspaces)
     text += " " + (is_over ? service_since(scene, keyspace.name) : service_now(scene, keyspace.name));
-  return text;
+  return scene.has_dropped_carts ? text + " More may be lost: the fault lasted too long to follow every cart." : text;
 }
 
 }  // namespace rift::chaos::lab

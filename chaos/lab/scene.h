@@ -21,14 +21,17 @@ struct Scene {
   Time now{};
   std::vector<topology::KeyspaceSpec> keyspaces{};  // one lane each, cp first
   Desk desk{};
-  std::map<NodeId, NodeStatus> statuses{};  // of the nodes that answer
+  std::map<NodeId, NodeStatus> statuses{};            // of the nodes that answer
+  std::map<PartitionId, LogIndex> earlier_commits{};  // the highest, in the statuses before these
   Lanes lanes{};
   std::deque<Band> bands{};  // of the last minute
 
-  // The totals of the lanes, and the next three, count from the first fault after a calm time.
+  // The totals of the lanes, and the next five, count from the first fault after a calm time.
   std::optional<Time> healed{};  // when the last fault ended
   std::optional<Duration> agreed_after{};
-  std::deque<LostItem> lost{};  // the first ones
+  std::deque<LostItem> lost{};     // the first ones
+  bool are_losses_known = false;   // all carts from before the heal were audited
+  bool has_dropped_carts = false;  // without their audit
 
   std::uint64_t checked = 0;  // answers of cp keyspaces
   std::string wrong{};        // the first that was wrong; empty: none

@@ -52,21 +52,26 @@ json node_json(const Scene& scene, NodeId node) {
           {"hints", hints}};
 }
 
-// A row has one letter for each second, the newest last: the first of its mark, or a space.
+// For each second, the newest last: the first letters of its marks.
+json cells_json(const Scene& scene, const Lanes::Row& row) {
+  json cells = json::array();
+  for (std::int64_t second = second_of(scene.now) - lane_seconds + 1; second <= second_of(scene.now); ++second) {
+    std::string letters;
+    for (std::size_t kind = 0; kind < mark_count; ++kind) {
+      if (scene.lanes.has(row, second, static_cast<Mark>(kind))) letters += mark_names[kind][0];
+    }
+    cells.push_back(letters);
+  }
+  return cells;
+}
+
 json lane_json(const Scene& scene, const topology::KeyspaceSpec& keyspace) {
   json rows = json::array();
   for (const NodeId node : scene.desk.situation.nodes) {
-    std::string cells;
-    std::string losses;
-    for (std::int64_t ago = lane_seconds - 1; ago >= 0; --ago) {
-      const auto mark = scene.lanes.mark({keyspace.name, node}, second_of(scene.now) - ago);
-      cells += mark ? mark_names[static_cast<std::size_t>(*mark)][0] : ' ';
-      losses += scene.lanes.has_loss({keyspace.name, node}, second_of(scene.now) - ago) ? 'l' : ' ';
-    }
+    const Lanes::Row row{keyspace.name, node};
     rows.push_back({{"node", to_string(node)},
-                    {"cells", cells},
-                    {"losses", losses},
-                    {"totals", totals_json(scene.lanes.totals({keyspace.name, node}))}});
+                    {"cells", cells_json(scene, row)},
+                    {"totals", totals_json(scene.lanes.totals(row))}});
   }
   const Levels& levels = scene.desk.settings.levels.at(keyspace.name);
   return {{"keyspace", keyspace.name},

@@ -38,8 +38,14 @@ struct WebAnswer {
 class Web {
  public:
   using Handler = std::function<WebAnswer(const WebRequest&)>;  // called on many threads
-  // Port 0 picks a free one.
-  static Result<std::unique_ptr<Web>> create(std::uint16_t port, Handler handler);
+  // Sees each request before its body is read. If it answers, the handler is not called.
+  using Gate = std::function<std::optional<WebAnswer>(const WebRequest&)>;
+  struct Options {
+    std::uint16_t port = 0;  // 0 picks a free one
+    Gate gate;
+    Handler handler;
+  };
+  static Result<std::unique_ptr<Web>> create(Options options);
   ~Web();  // waits for the calls of the handler and of `more`
   Web(const Web&) = delete;
   Web& operator=(const Web&) = delete;
@@ -47,9 +53,9 @@ class Web {
   std::uint16_t port() const;
 
  private:
-  explicit Web(Handler handler) : handler_(std::move(handler)) {}
+  explicit Web(Options options) : options_(std::move(options)) {}
 
-  Handler handler_;
+  Options options_;
   mg_context* context_ = nullptr;
 };
 

@@ -19,6 +19,10 @@ std::string deed_of(const Operation& op) {
   return fmt::format("{} {}", op.kind == Kind::read ? "read" : "write", op.key.view());
 }
 
+const char* level_name(Level level) {
+  return level == Level::all ? "ALL" : level == Level::majority ? "MAJORITY" : "ONE";
+}
+
 // A cp write is committed by a majority, whatever its level.
 std::size_t needed_by(const caller::Operation& request, const Circumstances& around) {
   if (request.level == Level::all) return around.owners.size();
@@ -32,6 +36,7 @@ std::string moral_of_failure(const Ended& ended, const Circumstances& around, bo
     return "This client asks only " + node + ", which does not run. A real client would ask another node.";
   if (ended.op.outcome == Outcome::unknown && ended.op.kind != Kind::read)
     return "The write may have happened, or may still happen. That is not a refusal: the client has to find out.";
+  if (mark_of(ended) == Mark::unknown) return "The client waited for a second, and gave up. Nothing was changed.";
   if (ended.response.code == Code::clock_skewed)
     return "The newest write wins here, so a node with a wrong clock would overrule the others. It refuses instead.";
   if (reaches_enough && around.mode == Mode::cp)
@@ -68,10 +73,18 @@ Why explain(const Ended& ended, const Circumstances& around) {
   why.arithmetic =
       fmt::format("{} of {} copies {}. This {} at {} needs {}.", why.answering.size(), around.owners.size(),
                   is_served ? "answered" : "can be reached from " + to_string(op.node),
-                  is_write(ended.request.verb) ? "write" : "read", to_string(ended.request.level), needed);
+                  is_write(ended.request.verb) ? "write" : "read", level_name(ended.request.level), needed);
+  // The receipt of such a read does not name those who confirmed it.
+  if (is_served && around.mode == Mode::cp && ended.request.verb == Verb::get &&
+      ended.request.level == Level::majority) {
+    why.owners.clear();
+    why.moral =
+        "First the leader made sure that a majority of the copies still follows it. So no newer value can exist.";
+  }
   if (mark == Mark::answered) {
     why.sentence += ", and was answered.";
-    if (ended.response.receipt.degraded)
+    const bool has_missed_all = ended.request.level == Level::all && ended.response.receipt.reached != Level::all;
+    if (ended.response.receipt.degraded || has_missed_all)
       why.moral = "It took effect, but at a lower level than was asked. The answer says so.";
   } else if (mark == Mark::stale) {
     why.sentence += fmt::format(", and got an old value: {} had confirmed a newer one {} before.",

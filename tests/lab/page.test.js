@@ -61,7 +61,7 @@ test("a split by dragging, its reasons, its losses, and the same run again", asy
 
   await press(page, "Heal everything");
   await shows(page, "#headline", /^All copies agreed .* bank refused .* nothing was old or lost\. carts answered everybody, but .* items are lost/);
-  await shows(page, "#lost tr", /^cart:\d+([a-z]+)n\d confirmed \1 in cart:\d+\. A client of n\d, who had not seen it/);
+  await shows(page, "#lost tr", /^lab\/cart:\d+([a-z]+)n\d confirmed \1 in lab\/cart:\d+\. A client of n\d, who had not seen it/);
   await shows(page, "#lamp", /none wrong/);
   await press(page, "Save as an experiment");
   await shows(page, "#rerun-state", /rift chaos run rift-lab\/by-hand-1.toml/);
@@ -125,7 +125,7 @@ test("every fault by keyboard alone, with the command that does the same", async
 
   await tabTo("[aria-label='writes of carts']");
   await page.keyboard.press("End");
-  await shows(page, "#commands", /--level all/);
+  await shows(page, "#commands", /--level all --dir /);
   await tabTo("#faster");
   await page.keyboard.press("Enter");
   await shows(page, "#rate", /^200 /);

@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import test from "node:test";
 import { startLab } from "./lab.js";
 
-test("the server refuses what is too large, too slow or not its own, and goes on", async (t) => {
+test("the server refuses what is too large, too slow or not its own, and goes on", { timeout: 120_000 }, async (t) => {
   const url = new URL((await startLab(t, ["lab", "--nodes", "3"])).url);
   const own = `Host: ${url.host}\r\nCookie: rift_lab_${url.port}=${url.searchParams.get("token")}\r\n`;
   /** @param {string} text */
@@ -44,12 +44,20 @@ test("the server refuses what is too large, too slow or not its own, and goes on
     ["/strike", { action: "delay", where: "n1 / n1", by: "1s" }], ["/heal", { troubles: 1 }], ["/settings", { rate: 1e300 }],
     ["/settings", { keyspace: "bank", read: "any" }], ["/why", { keyspace: "bank", node: "n1", second: -5 }],
     ["/copies", { keyspace: "none", key: "k" }], ["/key", { keyspace: "bank", key: "k", node: "n7", level: "one" }],
+    ["/key", { keyspace: "bank", key: "lab/cart:1", node: "n1", level: "one", value: "of a stranger" }],
     ["/play", { name: "C1" }], ["/down", {}],
-  ]) assert.match(await post(String(path), JSON.stringify(body)), /\{"refused":"/, `${path} ${JSON.stringify(body)}`);
+  ]) assert.match(await post(String(path), JSON.stringify(body)), /\{"failed":"Not done: /, `${path} ${JSON.stringify(body)}`);
 
   const [unfinished, withoutBody] = await Promise.all([ask("GET / HTTP/1.1\r\n"), post("/heal", "{", 2)]);
   assert.doesNotMatch(unfinished, /^HTTP\/1.1 200/);
   assert.match(withoutBody, /^HTTP\/1.1 408/);
+
+  // A byte now and then must not keep a thread either.
+  await Promise.all(["GET / HTTP/1.1\r\nX: ", `POST /heal HTTP/1.1\r\n${own}Content-Type: application/json\r\nContent-Length: 999\r\n\r\n`].map((begin) => {
+    const socket = open(begin).resume();
+    const drip = setInterval(() => socket.write(" "), 500);
+    return new Promise((resolve) => socket.on("close", resolve)).then(() => clearInterval(drip));
+  }));
 
   const streams = Array.from({ length: 16 }, () => open(`GET /events HTTP/1.1\r\n${own}\r\n`));
   await Promise.all(streams.map((stream) => once(stream, "readable"))); // and nobody reads them

@@ -2,11 +2,11 @@
 import { byId, setText } from "./dom.js";
 
 /**
- * Never throws: a failure comes back as `refused`.
+ * Never throws: a failure comes back as `failed`, a sentence.
  * @template T
  * @param {string} path
  * @param {object} body
- * @returns {Promise<(T & {refused?: undefined}) | {refused: string}>}
+ * @returns {Promise<(T & {failed?: undefined}) | {failed: string}>}
  */
 export async function post(path, body = {}) {
   try {
@@ -15,9 +15,9 @@ export async function post(path, body = {}) {
       headers: { "Content-Type": "application/json" },
       body: JSON.stringify(body),
     });
-    return answer.ok ? await answer.json() : { refused: await answer.text() };
+    return answer.ok ? await answer.json() : { failed: await answer.text() };
   } catch {
-    return { refused: "The lab does not answer. Is `rift lab` still running?" };
+    return { failed: "Unknown: the lab does not answer. Is `rift lab` still running?" };
   }
 }
 
@@ -44,8 +44,8 @@ export function tell(text, commands = [], isRefusal = false) {
 export async function act(path, body = {}, text = "The same in a shell:") {
   /** @type {Awaited<ReturnType<typeof post<{commands: string[]}>>>} */
   const answer = await post(path, body);
-  if (answer.refused !== undefined) {
-    tell(`Not done: ${answer.refused}`, [], true);
+  if (answer.failed !== undefined) {
+    tell(answer.failed, [], true);
     byId("did").scrollIntoView({ block: "nearest" });
     return false;
   }

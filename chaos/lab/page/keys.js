@@ -8,8 +8,8 @@ const place = () => ({ keyspace: selectOf("key-space").value, key: keyName.value
 async function showCopies() {
   /** @type {Awaited<ReturnType<typeof post<{copies: import("./types.js").Copy[]}>>>} */
   const answer = await post("copies", place());
-  byId("copies").hidden = answer.refused !== undefined;
-  if (answer.refused !== undefined) return setText(byId("key-told"), `Not done: ${answer.refused}`);
+  byId("copies").hidden = answer.failed !== undefined;
+  if (answer.failed !== undefined) return setText(byId("key-told"), answer.failed);
   const agree = answer.copies.every((copy) => copy.wins);
   byId("copy-rows").replaceChildren(...answer.copies.map(({ node, holds, written, hints, wins }) =>
     tableRow([node, holds, written, hints, agree ? "all agree" : wins ? "wins" : written ? "is replaced" : ""])));
@@ -19,7 +19,7 @@ async function showCopies() {
 async function ask(value) {
   /** @type {Awaited<ReturnType<typeof post<{told: string, commands: string[]}>>>} */
   const answer = await post("key", { ...place(), node: selectOf("key-node").value, level: selectOf("key-level").value, value });
-  if (answer.refused !== undefined) return setText(byId("key-told"), `Not done: ${answer.refused}`);
+  if (answer.failed !== undefined) return setText(byId("key-told"), answer.failed);
   setText(byId("key-told"), answer.told);
   tell("The same in a shell:", answer.commands);
   await showCopies();

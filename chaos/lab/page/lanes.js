@@ -1,5 +1,5 @@
 // One lane for each keyspace, and in it one row for each node: what its clients were told.
-import { act, tell } from "./api.js";
+import { act } from "./api.js";
 import { byId, fill, grouped, html, levelOptions, set, setText, svg } from "./dom.js";
 import { askWhy } from "./why.js";
 
@@ -9,15 +9,15 @@ import { askWhy } from "./why.js";
 const seconds = 60;
 const cellWidth = 10;
 /**
- * `shape` begins at the top left of a cell, which is 20 high.
- * @type {{mark: Mark, short: string, words: string, shape: string}[]}
+ * `shape` begins at the top left of a cell, which is 20 high. `hiddenBy` has first letters of marks.
+ * @type {{mark: Mark, hiddenBy: string, short: string, words: string, shape: string}[]}
  */
 const marks = [
-  { mark: "answered", short: "", words: "answered", shape: "m1,1h8v18h-8z" },
-  { mark: "refused", short: "refused", words: "refused", shape: "m2,2h6v16h-6z" },
-  { mark: "unknown", short: "unclear", words: "no clear answer", shape: "m1,8h8v4h-8z" },
-  { mark: "stale", short: "old", words: "answered with an old value", shape: "m1,11h8v8h-8z" },
-  { mark: "lost", short: "lost", words: "confirmed, and lost later", shape: "m5,0l5,6l-5,6l-5,-6z" },
+  { mark: "answered", hiddenBy: "rus", short: "", words: "answered", shape: "m1,1h8v18h-8z" },
+  { mark: "refused", hiddenBy: "", short: "refused", words: "refused", shape: "m2,2h6v16h-6z" },
+  { mark: "unknown", hiddenBy: "r", short: "unclear", words: "no clear answer", shape: "m1,8h8v4h-8z" },
+  { mark: "stale", hiddenBy: "", short: "old", words: "answered with an old value", shape: "m1,11h8v8h-8z" },
+  { mark: "lost", hiddenBy: "", short: "lost", words: "confirmed, and lost later", shape: "m5,0l5,6l-5,6l-5,-6z" },
 ];
 const promises = { cp: "CP: one truth, or no answer", ap: "AP: always an answer" };
 
@@ -49,10 +49,10 @@ function makeRow(lane, index) {
   const summary = html("button", { id: `row-${keyspace}-${node}` });
   summary.onclick = () => askWhy({ keyspace, node });
   painters.push(() => {
-    const { cells, losses, totals } = scene.lanes[lane].rows[index];
-    marks.forEach(({ mark, shape }, i) => {
-      const letters = [...(mark === "lost" ? losses : cells)];
-      set(paths[i], { d: letters.map((letter, at) => (letter === mark[0] ? `M${at * cellWidth},0${shape}` : "")).join("") });
+    const { cells, totals } = scene.lanes[lane].rows[index];
+    marks.forEach(({ mark, shape, hiddenBy }, i) => {
+      const isShown = (/** @type {string} */ cell) => cell.includes(mark[0]) && ![...hiddenBy].some((it) => cell.includes(it));
+      set(paths[i], { d: cells.map((cell, at) => (isShown(cell) ? `M${at * cellWidth},0${shape}` : "")).join("") });
     });
     setText(set(summary, { "aria-label": `${keyspace} at ${node}: ${summaryOf(totals)}. Why?` }), summaryOf(totals));
   });
@@ -66,13 +66,12 @@ function makeRow(lane, index) {
 function makeLevel(lane, verb) {
   const { keyspace } = scene.lanes[lane];
   const select = html("select", { "aria-label": `${verb}s of ${keyspace}` }, ...levelOptions());
-  select.onchange = async () => {
+  select.onchange = () => {
     const level = select.value;
-    if (!(await act("settings", { keyspace, [verb]: level }))) return;
     const needs = { one: "one copy", majority: "more than half of the copies", all: "every copy" }[level];
-    const exception = scene.lanes[lane].mode === "cp" && verb === "write" && level === "one";
-    tell(exception ? `A write of ${keyspace} still needs a majority: CP has no weaker write.` : `Each ${verb} of ${keyspace} now needs ${needs}, as in:`,
-         [`rift ${verb === "read" ? "get" : "put"} --ks ${keyspace} KEY${verb === "read" ? "" : " VALUE"} --level ${level}`]);
+    const isTooWeak = scene.lanes[lane].mode === "cp" && verb === "write" && level === "one";
+    act("settings", { keyspace, [verb]: level }, isTooWeak ? `A write of ${keyspace} still needs a majority: CP has no weaker write.`
+                                                           : `Each ${verb} of ${keyspace} now needs ${needs}, as in:`);
   };
   let known = "";
   painters.push(() => {

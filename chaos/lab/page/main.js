@@ -22,9 +22,19 @@ function show(scene) {
   for (const part of [showControls, showMap, showLanes, showWhy, showLesson]) part(scene);
 }
 
-const events = new EventSource("events");
-events.addEventListener("scene", (event) => show(JSON.parse(event.data)));
-events.addEventListener("state", (event) => setText(byId("state"), event.data));
-events.onerror = () => setText(byId("error"), events.readyState === EventSource.CLOSED
-  ? "The lab has turned this page away. Close other pages of it, or open the address that `rift lab` has printed."
-  : "The lab does not answer, and this page shows the past. Is `rift lab` still running?");
+function listen() {
+  const events = new EventSource("events");
+  events.addEventListener("scene", (event) => show(JSON.parse(event.data)));
+  events.addEventListener("state", (event) => setText(byId("state"), event.data));
+  events.onerror = () => setText(byId("error"), events.readyState === EventSource.CLOSED
+    ? "The lab has turned this page away. Close other pages of it, or open the address that `rift lab` has printed."
+    : "The lab does not answer, and this page shows the past. Is `rift lab` still running?");
+  return events;
+}
+
+// A browser has only six connections to one host, so a hidden tab gives its stream up.
+let stream = document.hidden ? undefined : listen();
+document.addEventListener("visibilitychange", () => {
+  stream?.close();
+  stream = document.hidden ? undefined : listen();
+});

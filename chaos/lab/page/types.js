@@ -8,9 +8,8 @@
  * @typedef {{id: string, kind: string, words: string, nodes: string[], links: string[]}} Trouble
  */
 /**
- * `cells` has one letter for each second, the newest last: the first of its mark, or a space.
- * `losses` is the same for the mark "lost", which is drawn over the others.
- * @typedef {{node: string, cells: string, losses: string, totals: Totals}} Row
+ * `cells` has the first letters of the marks of each second, the newest second last.
+ * @typedef {{node: string, cells: string[], totals: Totals}} Row
  */
 /** @typedef {{keyspace: string, mode: "cp" | "ap", read: string, write: string, rows: Row[], totals: Totals}} Lane */
 /**

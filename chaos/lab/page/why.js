@@ -5,6 +5,7 @@ import { showKey } from "./keys.js";
 
 /** @typedef {import("./types.js").Why} Why */
 
+let lastAsked = { which: "", turn: 0 };
 let hasExplained = false; // since the counts began again
 
 /** @param {Why} why */
@@ -16,11 +17,11 @@ function drawingOf(why) {
   return html("div", { class: "row" }, ...votes, html("span", {}, why.arithmetic));
 }
 
-/** @param {{keyspace: string, node: string, second?: number}} which */
+/** @param {{keyspace: string, node: string, second?: number, turn?: number}} which */
 async function explain(which) {
   /** @type {Awaited<ReturnType<typeof post<Why>>>} */
   const why = await post("why", which);
-  if (why.refused !== undefined) return byId("explanation").replaceChildren(html("p", {}, why.refused));
+  if (why.failed !== undefined) return byId("explanation").replaceChildren(html("p", {}, why.failed));
   byId("explanation").replaceChildren(
     html("p", {}, why.sentence),
     why.owners.length > 0 ? drawingOf(why) : "",
@@ -31,12 +32,13 @@ async function explain(which) {
 }
 
 /**
- * Without a second, explains the worst that happened in this row.
+ * Without a second, explains the worst that happened in this row. Asked again, it explains the next.
  * @param {{keyspace: string, node: string, second?: number}} which
  */
 export async function askWhy(which) {
   hasExplained = true;
-  await explain(which);
+  lastAsked = { which: JSON.stringify(which), turn: lastAsked.which === JSON.stringify(which) ? lastAsked.turn + 1 : 0 };
+  await explain({ ...which, turn: lastAsked.turn });
   byId("why-title").focus({ preventScroll: true });
   byId("explanation").scrollIntoView({ block: "nearest" });
 }
@@ -50,7 +52,7 @@ export function showWhy(scene) {
   const worst = rows.reduce((a, b) => (b.totals.refused > a.totals.refused ? b : a));
   if (worst.totals.refused === 0) hasExplained = false;
   // By then the first second's election is over, and the refusals that last are told apart.
-  if (!hasExplained && worst.cells.endsWith("rrr")) {
+  if (!hasExplained && worst.cells.slice(-3).every((cell) => cell.includes("r"))) {
     hasExplained = true;
     explain({ keyspace: worst.keyspace, node: worst.node });
   }

@@ -38,6 +38,7 @@ TEST(LabGate, OtherNamesAndOtherPagesAreRefusedDespiteTheCookie) {
   for (const char* origin : {"null", "http://example.org", "http://127.0.0.1:8001", "https://127.0.0.1:8000"})
     EXPECT_EQ(status_of({{"origin", origin}}), 403) << origin;
   EXPECT_EQ(status_of({{"origin", "http://127.0.0.1:8000"}, {"content-type", "application/json"}}, "POST"), 0);
+  EXPECT_EQ(status_of({{"sec-fetch-site", "same-site"}}), 403);
   EXPECT_EQ(status_of({{"content-type", "text/plain"}}, "POST"), 415);
 }
 

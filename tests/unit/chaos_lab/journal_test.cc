@@ -18,7 +18,10 @@ const fault::Nodes all = {n1, n2, n3};
 struct Kept {
   Kept() { journal.note(settings, Time()); }
   experiment::Experiment saved(Duration now) const {
-    return MUST(experiment::parse_experiment(journal.as_experiment(keyspaces, Time(now)), "saved"));
+    const std::string text = journal.as_experiment(keyspaces, Time(now));
+    const auto parsed = experiment::parse_experiment(text, "saved");
+    EXPECT_TRUE(parsed) << parsed.error().detail << "\n" << text.substr(0, 2000);
+    return parsed.value_or(experiment::Experiment());
   }
   std::vector<topology::KeyspaceSpec> keyspaces = experiment::parse_experiment("nodes = 3", "twins")->keyspaces;
   Settings settings{.rate = 60, .levels = {{"bank", {}}, {"carts", {Level::one, Level::one}}}};
@@ -60,6 +63,19 @@ TEST(LabJournal, TheLoadChangesWhenItChangedByHand) {
   EXPECT_EQ(saved.steps.at(0).lasts, 10s) << "it still lasts";
   EXPECT_EQ(settings_at(saved, 8900ms), kept.settings);
   EXPECT_EQ(settings_at(saved, 9s), later);
+}
+
+TEST(LabJournal, ADayBetweenTwoFaultsBecomesTenSeconds) {
+  Kept kept;
+  kept.journal.note(Situation{all, {}}, Time());
+  kept.journal.note_restart(n1, Time(1min));
+  kept.journal.note(Settings{.rate = 600, .levels = kept.settings.levels}, Time(5h));
+  kept.journal.note(Situation{all, {{"kill", fault::Kill{{n2}}}}}, Time(25h));
+  const experiment::Experiment saved = kept.saved(25h + 4s);
+  EXPECT_EQ(saved.steps.at(1).at, 18s);
+  EXPECT_EQ(saved.steps.at(1).lasts, 4s);
+  EXPECT_EQ(settings_at(saved, 17s).rate, 60);
+  EXPECT_EQ(settings_at(saved, 18s).rate, 600);
 }
 
 TEST(LabJournal, AnyNumberOfFaultsGivesAFileThatCanBeRead) {

@@ -109,7 +109,8 @@ TEST_F(LabObserver, ASplitShowsWhatEachKeyspaceGivesUp) {
   EXPECT_TRUE(scene().lost.empty()) << "the other side may still have them";
 
   heal();
-  pass(3s);
+  EXPECT_THAT(headline(scene()), Not(HasSubstr("lost"))) << "no cart was audited yet";
+  pass(5s);
   EXPECT_THAT(headline(scene()),
               testing::MatchesRegex("All copies agreed .* bank refused 300 requests, but nothing was old or lost. "
                                     "carts answered everybody, but .* confirmed items are lost."));
@@ -191,6 +192,30 @@ TEST(LabWords, ATimeoutIsNeverCalledARefusal) {
   EXPECT_THAT(why.sentence, Not(HasSubstr("refused")));
   EXPECT_THAT(why.moral, HasSubstr("may have happened"));
   EXPECT_THAT(why.arithmetic, HasSubstr("needs 2")) << "a cp write needs a majority at any level";
+}
+
+TEST(LabWords, RefusalsAndSilenceAreToldApartNodeByNode) {
+  Scene scene{.now = Time(5s),
+              .keyspaces = {{.name = "carts"}},
+              .desk = {.situation = {{n1, n2, n3}, {{"", fault::Kill{{n1}}}}}}};
+  for (const auto& [node, mark] :
+       {std::pair(n1, Mark::refused), std::pair(n1, Mark::stale), std::pair(n2, Mark::unknown)})
+    scene.lanes.add({"carts", node}, Time(5s), mark,
+                    [mark = mark] { return Why{.sentence = mark == Mark::stale ? "old" : "other"}; });
+  EXPECT_EQ(headline(scene),
+            "n1 is dead. carts refuses the clients of n1 (1 so far) and does not answer the clients of n2 (1 so far), "
+            "and 1 read was old.");
+  EXPECT_EQ(scene.lanes.example({"carts", n1}, 5, 1)->sentence, "old") << "a refusal hides no other mark";
+}
+
+TEST(LabScene, CopiesDoNotAgreeWhileAFollowerLags) {
+  Scene scene{.desk = {.situation = {.nodes = {n1}}}, .earlier_commits = {{PartitionId(2), LogIndex(9)}}};
+  scene.statuses[n1].reachable = {n1};
+  ReplicaStatus& replica = scene.statuses[n1].replicas.emplace_back();
+  replica.partition = PartitionId(2), replica.leader = n2, replica.applied = LogIndex(8);
+  EXPECT_FALSE(scene.do_copies_agree());
+  replica.applied = LogIndex(9);
+  EXPECT_TRUE(scene.do_copies_agree());
 }
 
 TEST(LabWords, SaysWhatIsWrong) {
