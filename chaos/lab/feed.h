@@ -1,5 +1,5 @@
-// The event stream of the page (server-sent events): the newest scene, and the changes of state with
-// their ids. A reader that falls behind skips scenes, so it costs no memory. Any thread.
+// The event stream of the page (server-sent events): the newest scene, and the changes of state
+// with their ids. A reader that falls behind skips scenes, so it costs no memory. Any thread.
 #pragma once
 
 #include <deque>

@@ -62,7 +62,7 @@ class Judge {
     Mode mode = Mode::cp;
     std::deque<history::Operation> operations;
     std::vector<std::pair<const history::Operation*, Version>> writes;  // acknowledged
-    std::vector<const history::Operation*> items;                       // acknowledged, not known to be lost
+    std::vector<const history::Operation*> items;                       // not known to be lost
     std::size_t open = 0;                                               // operations and audits
     std::uint64_t last_count = 0;  // of its keyspace's operations, at its own last one
     bool is_checked = true;

@@ -80,7 +80,7 @@ Result<std::string> Keys::copies(const std::string& keyspace, const std::string&
     return Copy{
         .node = node, .view = std::move(*view), .value = is_own ? std::optional(read.value.to_string()) : std::nullopt};
   };
-  std::map<NodeId, std::future<Copy>> asked;  // at once, because a paused node takes the whole limit
+  std::map<NodeId, std::future<Copy>> asked;  // at once: a paused node takes the whole limit
   for (const NodeId node : topology::place(*found, key).owners) {
     if (endpoints_.contains(node)) asked[node] = std::async(std::launch::async, look_at, node);
   }

@@ -41,7 +41,7 @@ bool Lanes::has(const Row& row, std::int64_t second, Mark mark) const {
 }
 
 std::optional<Mark> Lanes::worst(const Row& row, std::int64_t second) const {
-  for (const Mark mark : {Mark::refused, Mark::unknown, Mark::stale, Mark::answered}) {
+  for (const Mark mark : {Mark::refused, Mark::unknown, Mark::stale, Mark::waited, Mark::down, Mark::answered}) {
     if (has(row, second, mark)) return mark;
   }
   return std::nullopt;

@@ -27,10 +27,11 @@ void Observer::on_end(const Ended& ended) {
   const topology::Keyspace& keyspace = *map_->find(ended.op.keyspace.str());
   // A request that began before the heal may end after it, for the earlier reason.
   const bool is_older = scene_.healed && ended.op.invoke < *scene_.healed;
-  scene_.lanes.add({keyspace.name, ended.op.node}, ended.op.complete, mark_of(ended), [&] {
-    return explain(ended, {.mode = keyspace.mode,
-                           .owners = topology::place(keyspace, ended.op.key).owners,
-                           .situation = is_older ? before_heal_ : scene_.desk.situation});
+  const Situation& situation = is_older ? before_heal_ : scene_.desk.situation;
+  scene_.lanes.add({keyspace.name, ended.op.node}, ended.op.complete, mark_of(ended, situation), [&] {
+    return explain(
+        ended,
+        {.mode = keyspace.mode, .owners = topology::place(keyspace, ended.op.key).owners, .situation = situation});
   });
 }
 
@@ -58,7 +59,7 @@ void Observer::begin_counting() {
   scene_.healed.reset();
   scene_.agreed_after.reset();
   scene_.has_dropped_carts = false;
-  counting_since_ = scene_.now;
+  scene_.counted_since = scene_.now;
 }
 
 void Observer::look(std::map<NodeId, NodeStatus> statuses, Time now) {
@@ -97,7 +98,8 @@ void Observer::audit_carts() {
                     const bool is_read = response.outcome == Outcome::done && !response.receipt.degraded;
                     for (const LostItem& lost :
                          judge_.end_audit(audit, is_read ? std::optional(response.value.to_string()) : std::nullopt)) {
-                      if (lost.added.complete < counting_since_) continue;  // it belongs to an earlier fault
+                      // It may belong to an earlier fault.
+                      if (lost.added.complete < scene_.counted_since) continue;
                       scene_.lanes.add({audit.place.first, lost.added.node}, lost.added.complete, Mark::lost,
                                        [&] { return explain(lost); });
                       if (scene_.lost.size() < listed_losses_max) scene_.lost.push_back(lost);

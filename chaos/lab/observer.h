@@ -34,7 +34,7 @@ class Observer {
   Scene scene_;
   Judge judge_;
   Traffic traffic_;
-  Time counting_since_{};
+
   Situation before_heal_;
 };
 

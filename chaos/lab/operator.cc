@@ -109,9 +109,12 @@ Result<Commands> Operator::heal_all(Time now) {
   end_play(now);
   desk_.error.clear();
   TRY(look(now));
+  Commands commands;
+  if (!desk_.situation.cut_links().empty()) commands = TRY(options_.remote.end({.id = "", .fault = fault::Cut{}}));
   std::vector<std::string> all;
   for (const Trouble& trouble : desk_.situation.troubles) all.push_back(trouble.id);
-  return heal(all, now);
+  std::ranges::copy(TRY(heal(all, now)), std::back_inserter(commands));
+  return commands;
 }
 
 Result<Commands> Operator::start_again(Time now) {
@@ -148,7 +151,8 @@ Result<void> Operator::go_on(Play& play, Time now) {
   const Duration at = desk_.played = now - *play.begin;
   if (at < play.experiment.length) {
     if (Settings wanted = settings_at(play.experiment, at); std::exchange(play.settings, wanted) != wanted) {
-      wanted.levels.insert(desk_.settings.levels.begin(), desk_.settings.levels.end());  // of other keyspaces
+      // Keyspaces that the experiment does not name keep their levels.
+      wanted.levels.insert(desk_.settings.levels.begin(), desk_.settings.levels.end());
       set(std::move(wanted), now);
     }
   }

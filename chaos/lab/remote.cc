@@ -115,7 +115,7 @@ Orders orders_against(const Trouble& trouble) {
   if (std::holds_alternative<fault::StepClock>(trouble.fault)) return orders_for(fault::StepClock{nodes});
   if (std::holds_alternative<fault::Kill>(trouble.fault)) return orders_for(fault::Restart{nodes});
   if (std::holds_alternative<fault::Pause>(trouble.fault)) return node_orders(nodes, {{"do", "resume"}});
-  return {{{{"do", "heal"}, {"cut", trouble.id}}, "net heal " + trouble.id}};
+  return {{{{"do", "heal"}, {"cut", trouble.id}}, trouble.id.empty() ? "net heal" : "net heal " + trouble.id}};
 }
 
 Result<Commands> carry_out(const Orders& orders, const std::string& dir, const std::string& flag) {

@@ -21,6 +21,7 @@ class Remote {
   Result<Situation> look() const;
   // Errors: unsupported, for a fault that the control socket does not offer.
   Result<Commands> begin(const fault::Fault& fault) const;
+  // A cut without an id stands for all cuts.
   Result<Commands> end(const Trouble& trouble) const;
 
  private:

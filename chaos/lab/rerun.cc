@@ -23,7 +23,7 @@ Rerun::~Rerun() {
 }
 
 Result<Commands> Rerun::save(const std::string& experiment) {
-  TRY(experiment::parse_experiment(experiment, "what was done"));  // a fault of hours may be too much
+  TRY(experiment::parse_experiment(experiment, "what was done"));  // it may be too long
   std::error_code error;
   fs::create_directories(options_.out, error);
   if (error)

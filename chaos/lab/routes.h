@@ -1,5 +1,6 @@
 // Answers the requests of the page (docs/reference/lab.md), after the gate has let them in. Called
-// on the threads of the web server. It reaches the operator and the scene only through their threads.
+// on the threads of the web server. It reaches the operator and the scene only through their
+// threads.
 #pragma once
 
 #include <atomic>

@@ -33,6 +33,12 @@ std::string costs_of(const Totals& totals) {
   return report::listed(costs);
 }
 
+// Who was answered, if no running node turned a client away.
+std::string everybody(const Totals& totals) {
+  const std::string who = totals[Mark::down] > 0 ? "everybody at running nodes" : "everybody";
+  return totals[Mark::waited] > 0 ? fmt::format("{} ({} slowly)", who, report::grouped(totals[Mark::waited])) : who;
+}
+
 std::string service_now(const Scene& scene, const std::string& keyspace) {
   const Totals totals = scene.totals(keyspace);
   std::vector<std::string> failures;
@@ -44,7 +50,8 @@ std::string service_now(const Scene& scene, const std::string& keyspace) {
     failures.push_back(fmt::format("{} {} ({} so far)", verb, whom, report::grouped(totals[mark])));
   }
   const std::string costs = costs_of(totals);
-  if (failures.empty()) return keyspace + " answers everybody" + (costs.empty() ? "" : ", but " + costs) + ".";
+  if (failures.empty())
+    return keyspace + " answers " + everybody(totals) + (costs.empty() ? "" : ", but " + costs) + ".";
   return fmt::format("{} {}{}.", keyspace, report::listed(failures), costs.empty() ? "" : ", and " + costs);
 }
 
@@ -55,7 +62,8 @@ std::string service_since(const Scene& scene, const std::string& keyspace) {
   if (totals[Mark::unknown] > 0)
     failures.push_back(fmt::format("left {} without a clear answer", report::grouped(totals[Mark::unknown])));
   const std::string costs = costs_of(totals);
-  const std::string service = keyspace + " " + (failures.empty() ? "answered everybody" : report::listed(failures));
+  const std::string service =
+      keyspace + " " + (failures.empty() ? "answered " + everybody(totals) : report::listed(failures));
   if (!costs.empty()) return service + (failures.empty() ? ", but " : "; ") + costs + ".";
   if (!scene.are_losses_known) return service + ".";
   return service + (failures.empty() ? " and lost nothing." : ", but nothing was old or lost.");
@@ -114,6 +122,9 @@ std::string headline(const Scene& scene) {
   if (!is_over && scene.desk.settings.rate <= 0) return text + " No client asks anything: raise the load.";
   for (const topology::KeyspaceSpec& keyspace : scene.keyspaces)
     text += " " + (is_over ? service_since(scene, keyspace.name) : service_now(scene, keyspace.name));
+  const auto has_lost = [&](const auto& keyspace) { return scene.totals(keyspace.name)[Mark::lost] > 0; };
+  if (scene.desk.situation.is_whole() && !is_over && std::ranges::any_of(scene.keyspaces, has_lost))
+    text += " Even without a fault, two clients can change one cart at once.";
   return scene.has_dropped_carts ? text + " More may be lost: the fault lasted too long to follow every cart." : text;
 }
 

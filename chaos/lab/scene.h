@@ -26,7 +26,8 @@ struct Scene {
   Lanes lanes{};
   std::deque<Band> bands{};  // of the last minute
 
-  // The totals of the lanes, and the next five, count from the first fault after a calm time.
+  // The totals of the lanes, and what follows, count from the first fault after a calm time.
+  Time counted_since{};
   std::optional<Time> healed{};  // when the last fault ended
   std::optional<Duration> agreed_after{};
   std::deque<LostItem> lost{};     // the first ones

@@ -11,7 +11,8 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::array<const char*, mark_count> mark_names = {"answered", "stale", "unknown", "refused", "lost"};
+constexpr std::array<const char*, mark_count> mark_names = {"answered", "down",    "waited", "stale",
+                                                            "unknown",  "refused", "lost"};
 
 std::string text_of(const json& value) { return value.dump(-1, ' ', false, json::error_handler_t::replace); }
 
@@ -106,6 +107,7 @@ std::string to_json(const Scene& scene) {
   return text_of(
       {{"schema", "rift.lab/1"},
        {"second", second_of(scene.now)},
+       {"counted_since", to_seconds(scene.counted_since.time_since_epoch())},
        {"headline", headline(scene)},
        {"error", desk.error},
        {"nodes", list_of(desk.situation.nodes, [&](NodeId node) { return node_json(scene, node); })},

@@ -47,6 +47,20 @@ std::string link_words(const fault::Fault& fault, const fault::Links& links) {
   return fmt::format("the link {} {}", way, std::holds_alternative<fault::Loss>(fault) ? "loses packets" : "is narrow");
 }
 
+// Empty unless several links are slow.
+std::string slow_words(const Situation& situation) {
+  fault::Links slow;
+  for (const Trouble& trouble : situation.troubles) {
+    if (const fault::Links* links = slowed_links(trouble.fault)) slow.push_back(links->front());
+  }
+  if (slow.size() < 2) return {};
+  for (const NodeId node : situation.nodes) {
+    if (std::ranges::all_of(slow, [node](const fault::Link& it) { return it.from == node || it.to == node; }))
+      return fmt::format("{} links of {} are slow", slow.size(), to_string(node));
+  }
+  return fmt::format("{} links are slow", slow.size());
+}
+
 // Empty if the cuts split no node off.
 std::string split_words(const Situation& situation) {
   const auto sides = situation.sides();
@@ -137,7 +151,10 @@ std::string in_words(const Situation& situation) {
   std::vector<std::string> parts;
   const std::string split = split_words(situation);
   if (!split.empty()) parts.push_back(split);
+  const std::string slow = slow_words(situation);
+  if (!slow.empty()) parts.push_back(slow);
   for (const Trouble& trouble : situation.troubles) {
+    if (!slow.empty() && slowed_links(trouble.fault) != nullptr) continue;
     if (split.empty() || !std::holds_alternative<fault::Cut>(trouble.fault)) parts.push_back(in_words(trouble.fault));
   }
   if (parts.size() > named_troubles_max) {

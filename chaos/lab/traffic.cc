@@ -8,6 +8,7 @@ namespace rift::chaos::lab {
 namespace {
 
 constexpr std::uint32_t shared_keys = 8;
+constexpr std::uint64_t operations_per_cart = 16;
 // If this process has stood still, the operations of that time are left out.
 constexpr Duration lag_max = std::chrono::milliseconds(100);
 
@@ -27,8 +28,8 @@ Traffic::Traffic(Options options, load::Store& store, Judge& judge)
   }
 }
 
-// Operations are evenly spaced. So clients seldom race while the network is quick, and what is lost
-// is lost to a fault.
+// Operations are evenly spaced, and so are those on one key. So clients seldom race while the
+// network is quick, and what is lost is lost to a fault.
 Time Traffic::run_due(const Settings& settings, Time now) {
   if (settings.rate <= 0) return Time::max();
   const auto period = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(1 / settings.rate));
@@ -44,13 +45,15 @@ void Traffic::start(std::size_t keyspace, const Levels& levels, Time now) {
   const topology::KeyspaceSpec& spec = options_.keyspaces[keyspace];
   const load::Clients shape{
       .keyspace = spec.name, .mode = spec.mode, .level = levels.write, .read_level = levels.read, .keys = shared_keys};
-  const bool is_cart = count_ / options_.nodes.size() % 2 == 1;
-  // The window of open carts moves with the time of a load that makes one operation a second.
-  const Time cart_time(std::chrono::seconds(count_ / 2));
+  const std::uint64_t nodes = options_.nodes.size();
+  const bool is_cart = count_ / nodes % 2 == 1;
   load::Action action = load::next_action(is_cart ? load::Workload::cart : load::Workload::reg, shape,
-                                          clients_[keyspace][count_ % options_.nodes.size()], cart_time, false);
-  const std::string suffix = is_cart ? "" : fmt::format(".{}", count_ / key_life_operations);
-  action.record.key = options_.key_prefix + action.record.key.str() + suffix;
+                                          clients_[keyspace][count_ % nodes], Time(), false);
+  // The keys take turns, and their window moves on.
+  const std::uint64_t of_kind = count_ / nodes / 2 * nodes + count_ % nodes;
+  const std::uint64_t first = is_cart ? of_kind / operations_per_cart : count_ / key_life_operations * shared_keys;
+  action.record.key =
+      fmt::format("{}{}:{}", options_.key_prefix, is_cart ? "cart" : "value", first + of_kind % shared_keys);
   action.record.scheduled = action.record.invoke = now;
   history::Operation& judged = judge_.begin(action.record, spec.mode);
   send(std::make_shared<Open>(Open{std::move(action), judged}));

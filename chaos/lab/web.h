@@ -31,7 +31,7 @@ struct WebAnswer {
   std::string type = "text/plain; charset=utf-8";
   std::string body{};
   std::map<std::string, std::string> headers{};
-  // If set, the body goes on with what this returns, until it returns nothing or the reader is gone.
+  // If set, the body goes on with what this returns, until that is nothing or the reader is gone.
   std::function<std::optional<std::string>()> more{};
 };
 

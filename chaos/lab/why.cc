@@ -14,6 +14,8 @@ namespace {
 using history::Kind;
 using history::Operation;
 
+constexpr Duration slow_answer = std::chrono::milliseconds(250);
+
 std::string deed_of(const Operation& op) {
   if (op.kind == Kind::add) return fmt::format("add {} to {}", check::item_name(*op.value), op.key.view());
   return fmt::format("{} {}", op.kind == Kind::read ? "read" : "write", op.key.view());
@@ -32,11 +34,12 @@ std::size_t needed_by(const caller::Operation& request, const Circumstances& aro
 
 std::string moral_of_failure(const Ended& ended, const Circumstances& around, bool reaches_enough) {
   const std::string node = to_string(ended.op.node);
-  if (holds(around.situation.stopped(), ended.op.node))
-    return "This client asks only " + node + ", which does not run. A real client would ask another node.";
+  const Mark mark = mark_of(ended, around.situation);
+  if (mark == Mark::down)
+    return "This client asks only " + node + ", which was down. A real client would ask another node.";
   if (ended.op.outcome == Outcome::unknown && ended.op.kind != Kind::read)
     return "The write may have happened, or may still happen. That is not a refusal: the client has to find out.";
-  if (mark_of(ended) == Mark::unknown) return "The client waited for a second, and gave up. Nothing was changed.";
+  if (mark == Mark::unknown) return "The client waited for a second, and gave up. Nothing was changed.";
   if (ended.response.code == Code::clock_skewed)
     return "The newest write wins here, so a node with a wrong clock would overrule the others. It refuses instead.";
   if (reaches_enough && around.mode == Mode::cp)
@@ -50,17 +53,20 @@ std::string moral_of_failure(const Ended& ended, const Circumstances& around, bo
 
 }  // namespace
 
-Mark mark_of(const Ended& ended) {
-  if (history::is_answered(ended.op)) return ended.missed != nullptr ? Mark::stale : Mark::answered;
+Mark mark_of(const Ended& ended, const Situation& situation) {
+  if (ended.missed != nullptr) return Mark::stale;
+  if (history::is_answered(ended.op))
+    return ended.op.complete - ended.op.invoke > slow_answer ? Mark::waited : Mark::answered;
+  if (holds(situation.stopped(), ended.op.node) || ended.response.code == Code::unreachable) return Mark::down;
   const bool was_silent = ended.response.code == Code::timeout;
   return ended.op.outcome == Outcome::unknown || was_silent ? Mark::unknown : Mark::refused;
 }
 
 Why explain(const Ended& ended, const Circumstances& around) {
   const Operation& op = ended.op;
-  const Mark mark = mark_of(ended);
+  const Mark mark = mark_of(ended, around.situation);
   const std::size_t needed = needed_by(ended.request, around);
-  const bool is_served = mark == Mark::answered || mark == Mark::stale;
+  const bool is_served = history::is_answered(op);
   Why why{.sentence = fmt::format("A client asked {} to {} in {}", to_string(op.node), deed_of(op), op.keyspace.view()),
           .owners = around.owners,
           .answering =
@@ -70,10 +76,12 @@ Why explain(const Ended& ended, const Circumstances& around) {
           .key = op.key.str()};
   std::sort(why.owners.begin(), why.owners.end());
   if (is_served && why.answering.empty()) why.answering = {ended.response.receipt.served_by};
-  why.arithmetic =
-      fmt::format("{} of {} copies {}. This {} at {} needs {}.", why.answering.size(), around.owners.size(),
-                  is_served ? "answered" : "can be reached from " + to_string(op.node),
-                  is_write(ended.request.verb) ? "write" : "read", level_name(ended.request.level), needed);
+  why.arithmetic = fmt::format("{} of {} copies {}. {} at {} needs {}.", why.answering.size(), around.owners.size(),
+                               is_served ? "answered" : "can be reached from " + to_string(op.node),
+                               is_write(ended.request.verb) ? "This write"
+                               : op.kind == Kind::add       ? "Reading the cart first"
+                                                            : "This read",
+                               level_name(ended.request.level), needed);
   // The receipt of such a read does not name those who confirmed it.
   if (is_served && around.mode == Mode::cp && ended.request.verb == Verb::get &&
       ended.request.level == Level::majority) {
@@ -81,8 +89,8 @@ Why explain(const Ended& ended, const Circumstances& around) {
     why.moral =
         "First the leader made sure that a majority of the copies still follows it. So no newer value can exist.";
   }
-  if (mark == Mark::answered) {
-    why.sentence += ", and was answered.";
+  if (mark == Mark::answered || mark == Mark::waited) {
+    why.sentence += fmt::format(", and was answered after {}.", report::in_seconds(op.complete - op.invoke));
     const bool has_missed_all = ended.request.level == Level::all && ended.response.receipt.reached != Level::all;
     if (ended.response.receipt.degraded || has_missed_all)
       why.moral = "It took effect, but at a lower level than was asked. The answer says so.";

@@ -6,10 +6,11 @@
 
 namespace rift::chaos::lab {
 
-// What became of a request, from the best to the worst.
-enum class Mark : std::uint8_t { answered, stale, unknown, refused, lost };
-constexpr std::size_t mark_count = 5;
-Mark mark_of(const Ended& ended);
+// What became of a request, from the best to the worst. down: its node did not run. waited: it was
+// answered slowly.
+enum class Mark : std::uint8_t { answered, down, waited, stale, unknown, refused, lost };
+constexpr std::size_t mark_count = 7;
+Mark mark_of(const Ended& ended, const Situation& situation);
 
 struct Why {
   std::string sentence;

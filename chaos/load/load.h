@@ -29,7 +29,7 @@ struct LoadOptions {
   std::uint32_t roaming_clients = 0;
   Duration period = std::chrono::milliseconds(50);  // of each client
   Duration begin{};
-  Duration length = std::chrono::seconds(35);  // from time 0, not from `begin`
+  Duration length = std::chrono::seconds(35);  // counted from time 0
   std::uint64_t first_client = 1;              // the number of the first one: unique among the loads of a run
   Result<void> validate() const;
   std::uint64_t client_count() const;  // in all keyspaces

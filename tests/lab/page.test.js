@@ -35,10 +35,11 @@ test("a split by dragging, its reasons, its losses, and the same run again", asy
   await inspect(page, "calm-1366");
   await drawAround(page, ["n1", "n2"]);
   await shows(page, "#headline", /^n1 and n2 are cut off\. bank refuses .* carts answers everybody/, 3000);
-  await shows(page, "#headline", /bank refuses the clients of n1 and n2 .* carts answers everybody, but \d+ reads were old/);
+  await shows(page, "#headline", /bank refuses the clients of n1 and n2 .* carts answers everybody.*, but \d+ reads were old/);
   assert.equal(await page.locator("#state").textContent(), "n1 and n2 are cut off.");
   assert.match(await commandsOf(page), /^rift net cut n1,n2 \/ n3,n4,n5 --dir /);
 
+  await shows(page, "#row-carts-n2", /old/);
   await page.locator("#row-carts-n2").click();
   await shows(page, "#explanation", /asked n2 to read .* in carts, and got an old value: n[345] had confirmed.*1 of 5 copies answered/s);
   await shows(page, "#row-bank-n1", /\d{3} refused/);
@@ -60,7 +61,7 @@ test("a split by dragging, its reasons, its losses, and the same run again", asy
   await inspect(page, "split-1366");
 
   await press(page, "Heal everything");
-  await shows(page, "#headline", /^All copies agreed .* bank refused .* nothing was old or lost\. carts answered everybody, but .* items are lost/);
+  await shows(page, "#headline", /^All copies agreed .* bank refused .* nothing was old or lost\. carts answered everybody.*, but .* items are lost/);
   await shows(page, "#lost tr", /^lab\/cart:\d+([a-z]+)n\d confirmed \1 in lab\/cart:\d+\. A client of n\d, who had not seen it/);
   await shows(page, "#lamp", /none wrong/);
   await press(page, "Save as an experiment");
@@ -162,7 +163,7 @@ test("a cluster that the lab has joined keeps its keys, and gets its network bac
   await first.stop();
   const lab = await startLab(t, ["lab", "--dir", `${cwd}/c`]);
   const { page, close } = await openPage(t, lab.url);
-  await shows(page, "#lamp", /\d{3} answers checked, none wrong/);
+  await shows(page, "#lamp", /\d{3} answers of bank checked, none wrong/);
   await press(page, "Split n1 off");
   await shows(page, "#headline", /^n1 is cut off/);
   shell(`rift net delay 'n2>n3' 5ms ${at}`, cwd);

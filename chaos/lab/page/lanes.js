@@ -13,13 +13,19 @@ const cellWidth = 10;
  * @type {{mark: Mark, hiddenBy: string, short: string, words: string, shape: string}[]}
  */
 const marks = [
-  { mark: "answered", hiddenBy: "rus", short: "", words: "answered", shape: "m1,1h8v18h-8z" },
+  { mark: "answered", hiddenBy: "rusdw", short: "", words: "answered", shape: "m1,1h8v18h-8z" },
+  { mark: "waited", hiddenBy: "rus", short: "slow", words: "answered slowly", shape: "m1,1h8l-8,18h8z" },
+  { mark: "down", hiddenBy: "rusw", short: "while down", words: "node is down", shape: "m4,8h2v4h-2z" },
   { mark: "refused", hiddenBy: "", short: "refused", words: "refused", shape: "m2,2h6v16h-6z" },
   { mark: "unknown", hiddenBy: "r", short: "unclear", words: "no clear answer", shape: "m1,8h8v4h-8z" },
   { mark: "stale", hiddenBy: "", short: "old", words: "answered with an old value", shape: "m1,11h8v8h-8z" },
   { mark: "lost", hiddenBy: "", short: "lost", words: "confirmed, and lost later", shape: "m5,0l5,6l-5,6l-5,-6z" },
 ];
-const promises = { cp: "CP: one truth, or no answer", ap: "AP: always an answer" };
+/** @param {import("./types.js").Lane} lane */
+function promiseOf({ mode, read, write }) {
+  if (mode === "cp") return read === "one" ? "CP, but reads at ONE may be old" : "CP: one truth, or no answer";
+  return read === "one" && write === "one" ? "AP: always an answer" : "AP, but these levels need other nodes";
+}
 
 /** @type {(() => void)[]} */
 const painters = [];
@@ -29,7 +35,7 @@ let scene;
 /** @param {import("./types.js").Totals} totals */
 function summaryOf(totals) {
   const costs = marks.filter(({ mark, short }) => short !== "" && totals[mark] > 0);
-  return costs.map(({ mark, short }) => `${grouped(totals[mark])} ${short}`).join(", ") || "all current";
+  return costs.map(({ mark, short }) => `${grouped(totals[mark])} ${short}`).join(", ") || "no problems";
 }
 
 /**
@@ -98,8 +104,10 @@ function makeAxis() {
 
 /** @param {number} lane */
 function makeLane(lane) {
-  const { keyspace, mode, rows } = scene.lanes[lane];
-  const title = html("h3", {}, `${keyspace} `, html("span", {}, promises[mode]));
+  const { keyspace, rows } = scene.lanes[lane];
+  const promise = html("span");
+  painters.push(() => setText(promise, promiseOf(scene.lanes[lane])));
+  const title = html("h3", {}, `${keyspace} `, promise);
   return html("div", { class: "lane" }, html("div", { class: "row" }, title, makeLevel(lane, "read"), makeLevel(lane, "write")),
               ...rows.flatMap((_, index) => makeRow(lane, index)), makeAxis());
 }
@@ -107,10 +115,12 @@ function makeLane(lane) {
 function showLamp() {
   const names = scene.lanes.filter((lane) => lane.mode === "cp").map((lane) => lane.keyspace).join(" and ");
   const lamp = byId("lamp");
+  const hasOld = scene.lanes.some((lane) => lane.mode === "cp" && lane.totals.stale > 0);
+  const aside = hasOld ? " Its old values are from reads at ONE, for which it promises nothing." : "";
   lamp.hidden = names === "";
   set(lamp, scene.wrong ? { class: "wrong", role: "alert" } : {});
   setText(lamp, scene.wrong ? `✗ A CP answer was wrong. ${scene.wrong}`
-                            : `✓ ${names} has kept its promise: ${grouped(scene.checked)} answers checked, none wrong.`);
+                            : `✓ ${grouped(scene.checked)} answers of ${names} checked, none wrong.${aside}`);
 }
 
 /** @param {Scene} next */

@@ -9,7 +9,7 @@ import { between, centre, isInside, pathOf, placesOf } from "./geometry.js";
 const circle = "M-22,0a22,22 0 1,0 44,0a22,22 0 1,0 -44,0";
 const hexagon = "M27,0L13.5,23.4H-13.5L-27,0L-13.5,-23.4H13.5Z";
 const diamond = "M28,0L0,28L-28,0L0,-28Z";
-const roleWords = new Map([["pre_candidate", "seeks votes"], ["candidate", "seeks votes"], ["follower", "follows"]]);
+const roleWords = new Map([["pre_candidate", "wants to lead"], ["candidate", "wants to lead"], ["follower", "follows"]]);
 const dragLengthMin = 8;
 const lassoPointsMax = 2000;
 
@@ -97,7 +97,7 @@ function notesOf(node) {
   if (kinds.includes("kill")) return ["dead"];
   if (kinds.includes("pause")) return ["paused"];
   const role = node.role === "leader" ? `leads ${scene.lanes[0].keyspace}` : roleWords.get(node.role) ?? node.role;
-  const more = [kinds.includes("clock") ? "wrong clock" : "", node.hints > 0 ? `${node.hints} hints` : ""];
+  const more = [kinds.includes("clock") ? "wrong clock" : "", node.hints > 0 ? `${node.hints} writes to pass on` : ""];
   return [role + (node.term > 0 ? `, term ${node.term}` : ""), more.filter(Boolean).join(", ")];
 }
 

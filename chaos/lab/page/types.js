@@ -1,6 +1,6 @@
 // What the lab sends (scene_json.cc, routes.cc). This file has only types.
 
-/** @typedef {"answered" | "stale" | "unknown" | "refused" | "lost"} Mark */
+/** @typedef {"answered" | "down" | "waited" | "stale" | "unknown" | "refused" | "lost"} Mark */
 /** @typedef {Record<Mark, number>} Totals */
 /** @typedef {{name: string, role: string, term: number, hints: number}} Node */
 /**
@@ -15,6 +15,7 @@
 /**
  * @typedef {object} Scene
  * @property {number} second since the lab began
+ * @property {number} counted_since the second at which the totals began
  * @property {string} headline
  * @property {string} error
  * @property {Node[]} nodes with their roles in the first lane's keyspace

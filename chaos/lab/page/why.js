@@ -5,6 +5,14 @@ import { showKey } from "./keys.js";
 
 /** @typedef {import("./types.js").Why} Why */
 
+const introduction = [
+  html("p", {}, "When the network between its copies breaks, a store must choose: refuse some clients, " +
+                "or answer all of them and let the copies drift apart."),
+  html("p", {}, "Clients read and write values, and add items to shopping carts. Split the cluster, wait ten seconds, " +
+                "and heal it. Or take a lesson under “Predict, then see”."),
+];
+
+let countedSince = -1;
 let lastAsked = { which: "", turn: 0 };
 let hasExplained = false; // since the counts began again
 
@@ -44,27 +52,25 @@ export async function askWhy(which) {
 }
 
 /**
- * The first refusal is explained without a click.
+ * The first cost that lasts is explained without a click.
  * @param {import("./types.js").Scene} scene
  */
 export function showWhy(scene) {
   const rows = scene.lanes.flatMap(({ keyspace, rows }) => rows.map((row) => ({ keyspace, ...row })));
-  const worst = rows.reduce((a, b) => (b.totals.refused > a.totals.refused ? b : a));
-  if (worst.totals.refused === 0) hasExplained = false;
-  // By then the first second's election is over, and the refusals that last are told apart.
-  if (!hasExplained && worst.cells.slice(-3).every((cell) => cell.includes("r"))) {
+  if (countedSince !== scene.counted_since) {
+    countedSince = scene.counted_since;
+    hasExplained = false;
+    byId("explanation").replaceChildren(...introduction);
+  }
+  // Three seconds in a row: that is more than the pause of an election.
+  for (const letter of "rsw") {
+    const row = rows.find(({ cells }) => cells.slice(-3).every((cell) => cell.includes(letter)));
+    if (!row || hasExplained || scene.second < countedSince + 3) continue;
     hasExplained = true;
-    explain({ keyspace: worst.keyspace, node: worst.node });
+    explain({ keyspace: row.keyspace, node: row.node });
   }
   const lost = scene.lanes.reduce((sum, lane) => sum + lane.totals.lost, 0);
   byId("losses").hidden = scene.lost.length === 0;
   setText(byId("losses-title"), `Confirmed and lost: ${grouped(lost)}${lost > scene.lost.length ? `, the first ${scene.lost.length} here` : ""}`);
   fill(byId("lost"), scene.lost, () => scene.lost.map(({ key, item, what }) => tableRow([key, item, what])));
 }
-
-byId("explanation").append(
-  html("p", {}, "A store keeps copies on several machines. When the network between them breaks, it must choose: " +
-                "refuse some clients (CP), or answer all of them and let the copies drift apart (AP)."),
-  html("p", {}, "Both lanes get the same requests: clients read and write values, and add items to shopping carts. " +
-                "Split the cluster, wait ten seconds, and heal it."),
-);

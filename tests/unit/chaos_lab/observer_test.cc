@@ -104,7 +104,7 @@ TEST_F(LabObserver, ASplitShowsWhatEachKeyspaceGivesUp) {
   EXPECT_THAT(headline(scene()), testing::MatchesRegex("n1 is cut off. bank refuses the clients of n1 .300 so far.. "
                                                        "carts answers everybody, but [0-9]+ reads were old."));
   const Why& refused = *scene().lanes.example({"bank", n1}, 5);
-  EXPECT_THAT(refused.arithmetic, testing::MatchesRegex("1 of 3 copies can be reached from n1. This .* needs 2."));
+  EXPECT_THAT(refused.arithmetic, testing::MatchesRegex("1 of 3 copies can be reached from n1. .* needs 2."));
   EXPECT_THAT(scene().lanes.example({"carts", n1}, std::nullopt)->sentence, HasSubstr("and got an old value: n"));
   EXPECT_TRUE(scene().lost.empty()) << "the other side may still have them";
 
@@ -194,6 +194,16 @@ TEST(LabWords, ATimeoutIsNeverCalledARefusal) {
   EXPECT_THAT(why.arithmetic, HasSubstr("needs 2")) << "a cp write needs a majority at any level";
 }
 
+TEST(LabWords, ADeadNodeRefusesNobodyAndASlowAnswerIsSeen) {
+  history::Operation op;
+  op.node = n1, op.outcome = Outcome::not_done, op.complete = Time(300ms);
+  const Response response = refuse({}, Code::unreachable, "connection refused");
+  const Situation whole{.nodes = {n1, n2}};
+  EXPECT_EQ(mark_of({op, {}, response}, whole), Mark::down);
+  op.outcome = Outcome::done;
+  EXPECT_EQ(mark_of({op, {}, {}}, whole), Mark::waited);
+}
+
 TEST(LabWords, RefusalsAndSilenceAreToldApartNodeByNode) {
   Scene scene{.now = Time(5s),
               .keyspaces = {{.name = "carts"}},
@@ -224,6 +234,7 @@ TEST(LabWords, SaysWhatIsWrong) {
     for (const fault::Fault& fault : faults) situation.troubles.push_back({"", fault});
     return in_words(situation);
   };
+  EXPECT_EQ(words({fault::Delay{{{n1, n3}}, 1s}, fault::Delay{{{n2, n3}}, 1s}}), "2 links of n3 are slow");
   EXPECT_EQ(words({fault::Cut{{{n1}, {n2}}, true}}), "n1 cannot send to n2");
   EXPECT_EQ(words({fault::Cut{{{n1}, {n2}}, true}, fault::Cut{{{n3}, {n1}}, true}}), "n1 is cut off");
   EXPECT_EQ(words({fault::Cut{{{n1}, {n2}, {n3}}}}), "the network is in 3 parts, and none has a majority");
