@@ -30,7 +30,7 @@ struct LoadOptions {
   Duration period = std::chrono::milliseconds(50);  // of each client
   Duration begin{};
   Duration length = std::chrono::seconds(35);  // counted from time 0
-  std::uint64_t first_client = 1;              // the number of the first one: unique among the loads of a run
+  std::uint64_t first_client = 1;              // unique among the loads of a run
   Result<void> validate() const;
   std::uint64_t client_count() const;  // in all keyspaces
 };
