@@ -72,10 +72,11 @@ def by_grpc(servers: Servers, rift: Path, target: str, load: Load, seconds: floa
 def by_several_keyspaces(servers: Servers, rift: Path, load: Load, seconds: float) -> Figures:
     """For more partitions than a keyspace can have. Each keyspace has a client, and its share of the load.
 
-    The clients measure at nearly the same time, but not exactly: the figures may be a tenth too good.
+    The clients measure at nearly the same time, but not exactly: the figures are a little too good.
     """
     count = load.partitions // PARTITIONS_MAX
-    share = replace(load, partitions=PARTITIONS_MAX, in_flight=load.in_flight // count, keys=load.keys // count)
+    share = replace(load, partitions=PARTITIONS_MAX, in_flight=load.in_flight // count,
+                    keys=load.keys // count)
     shares = [replace(share, suffix=f"_{n}") for n in range(count)]
     for share in shares:
         ensure_keyspace(servers, rift, share)

@@ -44,7 +44,8 @@ def measure_point(rift: Path, series: str, point: int, seconds: float) -> Figure
     cluster = {"nodes": {"nodes": point}, "shards": {"nodes": 1, "shards": point}}.get(series, {})
     with servers.running(functools.partial(servers.start_rift, rift=rift, **cluster)) as nodes:
         found: Figures = {}
-        for verb in ("get", "put"):  # the gets come first, because they write every key before they begin
+        # The gets come first, because they write every key before they begin.
+        for verb in ("get", "put"):
             if load.partitions > PARTITIONS_MAX:
                 found[verb] = by_several_keyspaces(nodes, rift, replace(load, verb=verb), seconds)
             else:

@@ -16,14 +16,14 @@ using history::Operation;
 // Carts wait for their audit until the copies agree. Beyond this many keys, old ones go without it.
 constexpr std::size_t keys_max = 20'000;
 
+}  // namespace
+
 bool is_older(const Version& a, const Version& b) {
   const auto rank = [](const Version& v) {
     return std::tuple(v.modify_revision, v.hlc, v.dot_node, v.dot_incarnation, v.dot_sequence);
   };
   return rank(a) < rank(b);
 }
-
-}  // namespace
 
 Operation& Judge::begin(const Operation& asked, Mode mode) {
   Key& key = keys_[{asked.keyspace.str(), asked.key.str()}];

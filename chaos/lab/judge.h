@@ -20,6 +20,9 @@ constexpr std::uint64_t key_life_operations = 2000;
 
 using Place = std::pair<std::string, std::string>;  // keyspace and key
 
+// Orders two versions of one key, in either mode. That of an absent key is the oldest.
+bool is_older(const Version& a, const Version& b);
+
 // An item that was acknowledged and is no longer in its cart.
 struct LostItem {
   history::Operation added;

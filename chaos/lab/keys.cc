@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/node_list.h"
+#include "chaos/lab/judge.h"
 #include "chaos/report/words.h"
 #include "client/admin.h"
 
@@ -21,10 +22,7 @@ struct Copy {
   std::optional<std::string> value{};
 };
 
-auto rank_of(const Copy& copy) {
-  const Version v = copy.view ? copy.view->version : Version{};
-  return std::tuple(v.modify_revision, v.hlc, v.dot_node, v.dot_incarnation, v.dot_sequence);
-}
+Version version_of(const Copy& copy) { return copy.view ? copy.view->version : Version{}; }
 
 json to_json(const Copy& copy, const Copy& newest, Mode mode) {
   json row = {
@@ -41,7 +39,7 @@ json to_json(const Copy& copy, const Copy& newest, Mode mode) {
   std::ranges::copy_if(view.dirty, std::back_inserter(owed), [&](NodeId node) { return !holds(view.hinted, node); });
   std::sort(owed.begin(), owed.end());
   row["hints"] = names_of(owed);
-  row["wins"] = rank_of(copy) == rank_of(newest);
+  row["wins"] = !is_older(version_of(copy), version_of(newest));
   return row;
 }
 
@@ -87,7 +85,8 @@ Result<std::string> Keys::copies(const std::string& keyspace, const std::string&
   std::vector<Copy> all;
   for (auto& [node, copy] : asked) all.push_back(copy.get());
   json rows = json::array();
-  for (const Copy& copy : all) rows.push_back(to_json(copy, *std::ranges::max_element(all, {}, rank_of), found->mode));
+  for (const Copy& copy : all)
+    rows.push_back(to_json(copy, *std::ranges::max_element(all, is_older, version_of), found->mode));
   return json{{"copies", rows}}.dump(-1, ' ', false, json::error_handler_t::replace);
 }
 

@@ -34,13 +34,11 @@ Result<json> ask(const std::string& dir, const json& request) {
   return answer;
 }
 
-std::string name_of(NodeId node) { return node == NodeId() ? "c" : to_string(node); }
-
 Order cut_order(const fault::Cut& cut) {
   std::string groups;
   for (const fault::Nodes& group : cut.groups) {
     if (!groups.empty()) groups += " / ";
-    for (const NodeId node : group) groups += (node == group.front() ? "" : ",") + name_of(node);
+    for (const NodeId node : group) groups += (node == group.front() ? "" : ",") + end_name(node);
   }
   return {{{"do", "cut"}, {"groups", groups}, {"one_way", cut.is_one_way}},
           fmt::format("net cut {}{}", groups, cut.is_one_way ? " --one-way" : "")};
@@ -50,9 +48,9 @@ Order cut_order(const fault::Cut& cut) {
 Orders link_orders(const fault::Links& links, json request, const std::string& amount) {
   Orders orders;
   for (const fault::Link& link : links) {
-    request.update({{"from", name_of(link.from)}, {"to", name_of(link.to)}});
-    orders.push_back({request, fmt::format("net {} '{}>{}'{}", request.at("do").get<std::string>(), name_of(link.from),
-                                           name_of(link.to), amount)});
+    request.update({{"from", end_name(link.from)}, {"to", end_name(link.to)}});
+    orders.push_back({request, fmt::format("net {} '{}>{}'{}", request.at("do").get<std::string>(), end_name(link.from),
+                                           end_name(link.to), amount)});
   }
   return orders;
 }

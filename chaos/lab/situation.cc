@@ -22,8 +22,6 @@ const fault::Links* slowed_links(const fault::Fault& fault) {
   return limit != nullptr ? &limit->links : nullptr;
 }
 
-std::string end_name(NodeId node) { return node == NodeId() ? "c" : to_string(node); }
-
 std::string group_words(const fault::Nodes& nodes) {
   std::vector<std::string> names;
   for (const NodeId node : nodes) names.push_back(node == NodeId() ? "the clients" : to_string(node));
@@ -116,6 +114,8 @@ std::vector<fault::Nodes> Situation::sides() const {
   }
   return found;
 }
+
+std::string end_name(NodeId node) { return node == NodeId() ? "c" : to_string(node); }
 
 fault::Links links_of(const fault::Fault& fault) {
   if (const auto* cut = std::get_if<fault::Cut>(&fault)) return cut->links();

@@ -30,6 +30,8 @@ struct Situation {
   friend bool operator==(const Situation&, const Situation&) = default;
 };
 
+// One end of a link: "n1", or "c" for the clients.
+std::string end_name(NodeId node);
 // The links that the fault cuts or slows.
 fault::Links links_of(const fault::Fault& fault);
 // The fault in the words of an experiment file: "n1, n2 / n3", "n1 > n2" or "n3".

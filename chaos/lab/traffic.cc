@@ -43,13 +43,12 @@ Time Traffic::run_due(const Settings& settings, Time now) {
 
 void Traffic::start(std::size_t keyspace, const Levels& levels, Time now) {
   const topology::KeyspaceSpec& spec = options_.keyspaces[keyspace];
-  const load::Clients shape{
-      .keyspace = spec.name, .mode = spec.mode, .level = levels.write, .read_level = levels.read, .keys = shared_keys};
+  const load::Clients shape{.keyspace = spec.name, .mode = spec.mode, .level = levels.write, .read_level = levels.read};
   const std::uint64_t nodes = options_.nodes.size();
   const bool is_cart = count_ / nodes % 2 == 1;
   load::Action action = load::next_action(is_cart ? load::Workload::cart : load::Workload::reg, shape,
                                           clients_[keyspace][count_ % nodes], Time(), false);
-  // The keys take turns, and their window moves on.
+  // Replaces the random key of the workload: here the keys take turns, and their window moves on.
   const std::uint64_t of_kind = count_ / nodes / 2 * nodes + count_ % nodes;
   const std::uint64_t first = is_cart ? of_kind / operations_per_cart : count_ / key_life_operations * shared_keys;
   action.record.key =

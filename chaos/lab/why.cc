@@ -35,9 +35,12 @@ std::size_t needed_by(const caller::Operation& request, const Circumstances& aro
 std::string moral_of_failure(const Ended& ended, const Circumstances& around, bool reaches_enough) {
   const std::string node = to_string(ended.op.node);
   const Mark mark = mark_of(ended, around.situation);
-  if (mark == Mark::down)
-    return "This client asks only " + node + ", which was down. A real client would ask another node.";
-  if (ended.op.outcome == Outcome::unknown && ended.op.kind != Kind::read)
+  const bool may_have_written = ended.op.outcome == Outcome::unknown && ended.op.kind != Kind::read;
+  if (mark == Mark::down) {
+    return "This client asks only " + node + ", which was down. " +
+           (may_have_written ? "The write may still have happened." : "A real client would ask another node.");
+  }
+  if (may_have_written)
     return "The write may have happened, or may still happen. That is not a refusal: the client has to find out.";
   if (mark == Mark::unknown) return "The client waited for a second, and gave up. Nothing was changed.";
   if (ended.response.code == Code::clock_skewed)

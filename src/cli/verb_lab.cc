@@ -24,7 +24,7 @@ Result<void> found(const cluster::Plan& plan) {
   for (const auto& node : plan.nodes) endpoints.push_back(node.listen);
   TRY(cluster::found_cluster(endpoints, {.allow_teaching = true}));
   TRY(cluster::wait_until_ready(endpoints));
-  (void)cluster::wait_until_connected(endpoints);  // the page shows it if they are not
+  (void)cluster::wait_until_connected(endpoints);  // the lab then checks that each node serves
   return {};
 }
 

@@ -192,6 +192,9 @@ TEST(LabWords, ATimeoutIsNeverCalledARefusal) {
   EXPECT_THAT(why.sentence, Not(HasSubstr("refused")));
   EXPECT_THAT(why.moral, HasSubstr("may have happened"));
   EXPECT_THAT(why.arithmetic, HasSubstr("needs 2")) << "a cp write needs a majority at any level";
+  const Situation paused{.nodes = situation.nodes, .troubles = {{"", fault::Pause{{n1}}}}};
+  EXPECT_THAT(explain({op, request, response}, {.owners = paused.nodes, .situation = paused}).moral,
+              HasSubstr("may still have happened"));
 }
 
 TEST(LabWords, ADeadNodeRefusesNobodyAndASlowAnswerIsSeen) {
