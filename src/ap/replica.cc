@@ -39,6 +39,8 @@ Response refuse_verb(const Request& request) {
     case Verb::scan:
     case Verb::watch:
     case Verb::compact:
+    case Verb::add:
+    case Verb::remove:
     case Verb::expire:
     case Verb::verify:
       break;
@@ -170,6 +172,8 @@ Result<void> ApReplica::submit_one(const Request& request, Turn& turn) {
     case Verb::unlock:
     case Verb::watch:
     case Verb::compact:
+    case Verb::add:
+    case Verb::remove:
     case Verb::expire:
     case Verb::verify:
       turn.reply(refuse_verb(request));

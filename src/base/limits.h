@@ -62,6 +62,14 @@ constexpr std::size_t expired_keys_per_entry_max = 1024;
 constexpr std::size_t partitions_per_keyspace_max = 64;
 constexpr std::size_t members_max = 64;
 constexpr std::size_t context_entries_max = 16;  // per version
+// ap keys with siblings, sets or counters. A write that makes the key larger than this is refused.
+// Merges go up to value_bytes_max, so that the writes of four sides of a split fit.
+constexpr std::size_t merged_bytes_max = value_bytes_max / 4;
+// What each sibling, element, request id and writer counts beside its own bytes.
+constexpr std::size_t merged_entry_bytes = 40;
+constexpr std::size_t merged_entries_max = value_bytes_max / merged_entry_bytes;
+constexpr std::size_t siblings_max = 64;
+constexpr std::size_t counter_ids_max = 4096;  // request ids that a counter remembers
 // Everything but the payload, with a full causal context.
 constexpr std::size_t envelope_overhead_bytes_max = 1 * kibi;
 constexpr std::size_t ledger_payload_bytes_max = value_bytes_max;  // both versions together
@@ -73,6 +81,8 @@ constexpr Duration election_timeout_max = milliseconds(1000);
 // ap: an owner that has not acknowledged a write after this time gets a hint.
 constexpr Duration hint_after_max = seconds(1);
 constexpr Duration ledger_age_max = std::chrono::hours(24);
+// ap: a counter remembers the request id of an increment at least this long.
+constexpr Duration counter_id_lifetime = std::chrono::minutes(2);
 // Hint delivery may send this much at once after a pause.
 constexpr Duration handoff_burst = milliseconds(50);
 // The time that a request may take.

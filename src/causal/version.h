@@ -67,6 +67,10 @@ struct Envelope {
   // limits::context_entries_max entries.
   std::vector<ContextEntry> context{};
   WallTime expiry{};  // the value is absent from this time on; zero: never
+  // The writer had also seen every write of the key up to this time, purged ones included.
+  Hlc horizon{};
+  // The payload is an encoded State (state.h), and the stamp is that of the newest write in it.
+  bool is_state = false;
   friend bool operator==(const Envelope&, const Envelope&) = default;
 };
 

@@ -74,6 +74,8 @@ bool is_executable(const wire::Command& command) {
     case Verb::compact:
     case Verb::expire:
       return true;
+    case Verb::add:
+    case Verb::remove:
     case Verb::get:
     case Verb::multi_get:
     case Verb::scan:

@@ -108,6 +108,8 @@ Result<Applied> execute(const wire::Command& command, State& state, Turn& turn) 
       return execute_compact(command, state);
     case Verb::expire:
       return execute_expire(state, turn);
+    case Verb::add:
+    case Verb::remove:
     case Verb::get:
     case Verb::resolve:
     case Verb::multi_get:

@@ -102,6 +102,8 @@ Result<std::optional<Applied>> run(const Step& step, Draft& draft, Item& item) {
     case Verb::scan:
     case Verb::watch:
     case Verb::compact:
+    case Verb::add:
+    case Verb::remove:
     case Verb::expire:
     case Verb::verify:
       return std::optional(refused(Code::invalid, Outcome::not_done));

@@ -31,6 +31,8 @@ Kind kind_of(Verb verb) {
     case Verb::scan:
     case Verb::watch:
     case Verb::compact:
+    case Verb::add:
+    case Verb::remove:
     case Verb::expire:
     case Verb::verify:
       break;

@@ -20,7 +20,8 @@ bool may_lack_key(Verb verb) { return is_ranged(verb) || verb == Verb::compact |
 std::size_t size_of(const Step& step) { return step.key.size() + step.value.size() + step_overhead_bytes; }
 
 std::size_t size_of(const Operands& operands) {
-  std::size_t bytes = operands.range_end.size() + operands.cursor.size();
+  std::size_t bytes = operands.range_end.size() + operands.cursor.size() + operands.context.size();
+  for (const Bytes& element : operands.elements) bytes += element.size() + step_overhead_bytes;
   for (const Compare& compare : operands.compares)
     bytes += compare.key.size() + compare.condition.value.size() + step_overhead_bytes;
   for (const Step& step : operands.then_steps) bytes += size_of(step);
@@ -69,6 +70,19 @@ Result<void> validate_steps(const std::vector<Step>& steps, Verb verb) {
       return fail(Code::invalid, "a step must be a get, put, delete or increment; of a multi-get, a get");
     TRY(validate_operands_of(step));
   }
+  return {};
+}
+
+Result<void> validate_merging(const Request& request) {
+  const bool changes_set = request.verb == Verb::add || request.verb == Verb::remove;
+  const std::size_t elements = request.operands ? request.operands->elements.size() : 0;
+  if (changes_set && elements == 0) return fail(Code::invalid, "nothing to do: no elements");
+  if (!changes_set && elements > 0) return fail(Code::invalid, "only add and remove have elements");
+  if (elements > limits::batch_ops_max)
+    return fail(Code::too_large, fmt::format("{} elements in one, the limit is {}", elements, limits::batch_ops_max));
+  const bool has_context = request.operands && !request.operands->context.empty();
+  if (has_context && request.verb != Verb::put && request.verb != Verb::del)
+    return fail(Code::invalid, "only a put or delete hands back a context");
   return {};
 }
 
@@ -135,10 +149,10 @@ Result<void> validate_sizes(const Request& request) {
 }
 
 Result<void> validate_enums(const Request& request) {
-  if (request.verb < Verb::get || request.verb > Verb::compact) return fail(Code::invalid, "unknown verb");
+  if (request.verb < Verb::get || request.verb > Verb::remove) return fail(Code::invalid, "unknown verb");
   if (request.level > Level::any)
     return fail(Code::invalid, "unknown level; use one, majority or all, or any for a single write of an ap keyspace");
-  if (request.level == Level::any && request.verb != Verb::put && request.verb != Verb::del)
+  if (request.level == Level::any && request.verb != Verb::put && request.verb != Verb::del && !is_update(request.verb))
     return fail(Code::invalid, "level any is for single writes: what stands in for an owner is not read");
   return validate_condition(request.condition);
 }
@@ -159,8 +173,8 @@ Result<void> validate_op(const Request& request) {
 Result<void> validate_seen(const Request& request) {
   const Version& seen = request.seen;
   if (seen == Version{}) return {};
-  if (!is_single(request.verb))
-    return fail(Code::invalid, "only a get, put or delete names the version that its client has seen");
+  if (!is_single(request.verb) && !is_update(request.verb))
+    return fail(Code::invalid, "only a read or write of one key names the version that its client has seen");
   const bool of_ap = seen.create_revision == Revision() && seen.modify_revision == Revision() && seen.version == 0;
   if (of_ap && seen.hlc != 0 && seen.dot_node != NodeId() && seen.dot_sequence != 0) return {};
   return fail(Code::invalid,
@@ -174,6 +188,7 @@ Result<void> validate(const Request& request) {
   TRY(validate_sizes(request));
   TRY(validate_op(request));
   TRY(validate_operands(request));
+  TRY(validate_merging(request));
   TRY(validate_seen(request));
   const bool conditional = request.condition.kind != Condition::Kind::none;
   if (request.verb == Verb::cas && !conditional)

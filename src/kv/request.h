@@ -32,6 +32,8 @@ enum class Verb : std::uint8_t {
   scan = 12,
   watch = 13,    // answers until it is cancelled
   compact = 14,  // deletes old revisions; current values stay
+  add = 15,      // elements to a set
+  remove = 16,   // elements from a set
   // Written into the log by a leader; never a request.
   expire = 32,  // deletes keys whose time to live has ended
   verify = 33,  // carries a hash of the state, for comparison
@@ -43,13 +45,15 @@ constexpr bool is_write(Verb verb) {
   return verb != Verb::get && verb != Verb::multi_get && verb != Verb::scan && verb != Verb::watch;
 }
 
-// Works on one key, without a condition. Only such a request can carry the version that its client
-// has seen (Request::seen).
+// Reads, replaces or deletes one key, without a condition.
 constexpr bool is_single(Verb verb) { return verb == Verb::get || verb == Verb::put || verb == Verb::del; }
+
+// Changes a set or a counter, instead of replacing a value.
+constexpr bool is_update(Verb verb) { return verb == Verb::add || verb == Verb::remove || verb == Verb::increment; }
 
 // ap: true if a fallback replica may take the request while no owner is reachable.
 constexpr bool may_use_fallback(Verb verb, Level level, bool sloppy) {
-  return is_single(verb) && (sloppy || level == Level::any);
+  return (is_single(verb) || is_update(verb)) && (sloppy || level == Level::any);
 }
 
 // The condition of a cas, of one comparison in a txn, or of a lock's keep-alive (its fence).
@@ -111,6 +115,9 @@ struct Operands {
   std::vector<Compare> compares{};  // txn
   std::vector<Step> then_steps{};   // txn: if all compares hold; multi_get: the keys
   std::vector<Step> else_steps{};   // txn: otherwise
+  std::vector<Bytes> elements{};    // add, remove
+  // put, del in a keyspace with siblings: Collection::context of the read whose values it replaces.
+  Bytes context{};
   friend bool operator==(const Operands&, const Operands&) = default;
 };
 
@@ -153,7 +160,8 @@ struct Request {
   // answer; 0: none.
   std::uint64_t token = 0;
   // ap: the newest version of the key (hlc and dot) that this client has read or written, on any
-  // node; zero: none. A read returns nothing older, and a write supersedes it.
+  // node; zero: none. A read returns nothing older, and a write supersedes it. Only for verbs that
+  // are is_single() or is_update().
   Version seen{};
   // ap reads: the client will send the version of the answer as `seen` later. So the read is
   // answered only once an owner has that version on disk: otherwise a power loss could take it,
@@ -172,6 +180,7 @@ struct Teaching {
   bool sloppy = false;         // levels count nodes that are not owners
   bool wall_clock = false;     // versions are ordered by bare wall clocks
   bool no_durability = false;  // levels count copies in memory
+  bool grace = false;          // tombstones are purged after a fixed time
   friend bool operator==(const Teaching&, const Teaching&) = default;
 };
 
@@ -208,12 +217,20 @@ struct Receipt {
   friend bool operator==(const Receipt&, const Receipt&) = default;
 };
 
+// What a read finds under a key with siblings, or in a set.
+struct Collection {
+  std::vector<Bytes> values{};  // siblings: the oldest first; elements: in the order of their bytes
+  Bytes context{};              // siblings: a write that hands it back replaces these values
+  friend bool operator==(const Collection&, const Collection&) = default;
+};
+
 // One key in an answer: a key of a scan, or the result of one step of a txn or multi_get.
 struct Item {
   Bytes key{};
   bool found = false;
   Bytes value{};
   Version version{};
+  Boxed<Collection> collection{};  // as in Response
   friend bool operator==(const Item&, const Item&) = default;
 };
 
@@ -258,6 +275,8 @@ struct Response {
   bool more = false;   // watch: further answers to the same request follow
   Boxed<Results> results;
   Receipt receipt;
+  // get in a keyspace with siblings or sets. `value` is then the newest sibling, or empty.
+  Boxed<Collection> collection{};
   friend bool operator==(const Response&, const Response&) = default;
 };
 

@@ -45,7 +45,7 @@ bool is_of_request_id(const OpId& op) { return op.sequence >= request_id_sequenc
 
 Response refuse_request_id(RequestId id, const std::string& keyspace) {
   return refuse(id, Code::unsupported, keyspace + " is an ap keyspace: it cannot tell a repeated write from a new one",
-                "leave the request id out, or use a cp keyspace");
+                "leave the request id out, or use a cp keyspace or an ap keyspace of counters");
 }
 
 }  // namespace rift

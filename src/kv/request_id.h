@@ -15,7 +15,7 @@ Result<OpId> op_of_request_id(ByteView id, const Request& request);
 // Also true if a client numbers its operations from 2^62 on, so that ap keyspaces refuse them.
 bool is_of_request_id(const OpId& op);
 
-// The answer to a write with a request id in an ap keyspace.
+// The answer to a write with a request id in an ap keyspace, unless that holds counters.
 Response refuse_request_id(RequestId id, const std::string& keyspace);
 
 }  // namespace rift

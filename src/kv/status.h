@@ -41,9 +41,53 @@ struct PendingHints {
   friend bool operator==(const PendingHints&, const PendingHints&) = default;
 };
 
+// The last finished comparison of an ap copy with another owner's.
+struct Comparison {
+  NodeId peer;
+  WallTime at{};
+  std::uint64_t keys_differed = 0;  // that this copy lacked, or held in an older version
+  std::uint64_t bytes = 0;          // sent and received for it
+  friend bool operator==(const Comparison&, const Comparison&) = default;
+};
+
+// A member because of which an owner of an ap partition cannot purge its tombstones yet.
+struct Holdup {
+  enum class Why : std::uint8_t {
+    silent = 1,        // it is out of reach, or runs a release that makes no promises
+    other_map = 2,     // it serves by another cluster map
+    keeps_writes = 3,  // as a fallback replica or a former owner
+    clock = 4,         // its clock is too far behind
+    comparing = 5,     // an owner that has yet to fetch what the others hold
+  };
+  NodeId node;
+  Why why = Why::silent;
+  friend bool operator==(const Holdup&, const Holdup&) = default;
+};
+
+// The role of a new owner of an ap partition while the partition moves.
+constexpr std::string_view joining_role = "joining";
+
 // The role of a fallback replica: ap, on a node that is no owner. Reported only while the replica
 // holds something.
 constexpr std::string_view stand_in_role = "stand-in";
+
+// Counters of an ap replica that say how stale its sampled reads at ONE were. A stale read counts
+// under the first bound that its age does not exceed, and under the first for the versions that it
+// had missed.
+struct StaleAge {
+  Duration most;
+  std::string_view counter;
+};
+constexpr StaleAge stale_ages[] = {
+    {std::chrono::milliseconds(1), "stale_1ms"},     {std::chrono::milliseconds(10), "stale_10ms"},
+    {std::chrono::milliseconds(100), "stale_100ms"}, {std::chrono::seconds(1), "stale_1s"},
+    {std::chrono::seconds(10), "stale_10s"},         {std::chrono::minutes(1), "stale_1m"},
+    {Duration::max(), "stale_longer"}};
+struct StaleVersions {
+  std::uint64_t most;
+  std::string_view counter;
+};
+constexpr StaleVersions stale_versions[] = {{1, "behind_1"}, {2, "behind_2"}, {10, "behind_10"}, {~0ULL, "behind_more"}};
 
 struct ReplicaStatus {
   PartitionId partition;
@@ -52,7 +96,7 @@ struct ReplicaStatus {
   // cp: leader, follower, pre_candidate, candidate, learner; repair: recovering; quarantined: its
   // state is not that of the majority; disputed: the voters' state hashes differ, and no majority
   // shows which is right; superseded: its group was founded again elsewhere. ap: owner, catching
-  // up, stand-in. Both: stopped.
+  // up, joining, stand-in. Both: stopped.
   std::string role;
   NodeId leader;  // 0: none is known, or this replica has stopped
   Term term;
@@ -70,6 +114,9 @@ struct ReplicaStatus {
   std::vector<PeerProgress> peers;  // leader only
   std::vector<RoleEvent> history;   // the latest role changes, oldest first
   std::map<std::string, std::uint64_t> counters;
+  // ap owners.
+  std::vector<Comparison> comparisons{};  // one for each other owner, once it has been compared
+  std::vector<Holdup> holdups{};
 };
 
 }  // namespace rift

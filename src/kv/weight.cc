@@ -9,6 +9,7 @@ namespace {
 
 constexpr std::size_t response_overhead_bytes = 256;
 constexpr std::size_t part_overhead_bytes = 64;  // per item or event
+constexpr std::size_t element_overhead_bytes = 8;
 
 bool has_get(const std::vector<Step>& steps) {
   return std::any_of(steps.begin(), steps.end(), [](const Step& step) { return step.verb == Verb::get; });
@@ -22,10 +23,17 @@ bool answers_page(const Request& request) {
 
 }  // namespace
 
+std::size_t weight(const Boxed<Collection>& collection) {
+  if (!collection) return 0;
+  std::size_t bytes = collection->context.size();
+  for (const Bytes& value : collection->values) bytes += value.size() + element_overhead_bytes;
+  return bytes;
+}
+
 std::size_t weight(const Response& response) {
-  std::size_t bytes = response.value.size() + response_overhead_bytes;
+  std::size_t bytes = response.value.size() + weight(response.collection) + response_overhead_bytes;
   if (!response.results) return bytes;
-  for (const Item& item : response.results->items) bytes += item.key.size() + item.value.size() + part_overhead_bytes;
+  for (const Item& item : response.results->items) bytes += item.key.size() + item.value.size() + weight(item.collection) + part_overhead_bytes;
   for (const Event& event : response.results->events)
     bytes += event.key.size() + event.value.size() + part_overhead_bytes;
   return bytes;

@@ -8,6 +8,7 @@
 namespace rift {
 
 std::size_t weight(const Response& response);
+std::size_t weight(const Boxed<Collection>& collection);
 // The bytes that this request takes on a connection while it is open: its own, and a full page if
 // several values may answer it. The single value of a get or cas is not counted. A watch weighs
 // nothing, because it stays open for as long as its client likes: watches are limited by number.

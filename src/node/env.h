@@ -8,6 +8,7 @@
 #include <map>
 #include <string>
 
+#include "ap/tuning.h"
 #include "base/log.h"
 #include "base/marks.h"
 #include "cp/tuning.h"
@@ -43,6 +44,7 @@ struct Options {
   std::size_t cache_bytes_max = 64 * 1024 * 1024;  // of the RecordCache
   cp::Tuning cp{};
   bool check_invariants = false;  // after every verb; tests and simulator
+  ap::Tuning ap{};
 };
 
 }  // namespace rift::node

@@ -21,6 +21,8 @@ void fill(const topology::KeyspaceSpec& spec, v1::CreateKeyspaceRequest& message
   message.set_atomic(spec.atomic);
   message.set_sloppy(spec.sloppy);
   message.set_wall_clock(spec.wall_clock);
+  message.set_merge(static_cast<v1::Merge>(spec.merge));
+  message.set_grace(spec.grace);
 }
 
 Result<topology::KeyspaceSpec> to_keyspace_spec(const v1::CreateKeyspaceRequest& message) {
@@ -35,6 +37,8 @@ Result<topology::KeyspaceSpec> to_keyspace_spec(const v1::CreateKeyspaceRequest&
   spec.atomic = message.atomic();
   spec.sloppy = message.sloppy();
   spec.wall_clock = message.wall_clock();
+  spec.merge = TRY(to_merge(message.merge()));
+  spec.grace = message.grace();
   return spec;
 }
 
@@ -43,6 +47,7 @@ void fill(const topology::KeyspaceAlteration& change, v1::AlterKeyspaceRequest& 
   message.set_read(static_cast<v1::Level>(change.read.value_or(Level::unspecified)));
   message.set_write(static_cast<v1::Level>(change.write.value_or(Level::unspecified)));
   message.set_copies(change.copies);
+  message.set_moves(static_cast<v1::AlterKeyspaceRequest::Moves>(change.moves));
 }
 
 Result<topology::KeyspaceAlteration> to_alteration(const v1::AlterKeyspaceRequest& message) {
@@ -51,6 +56,9 @@ Result<topology::KeyspaceAlteration> to_alteration(const v1::AlterKeyspaceReques
   topology::KeyspaceAlteration change{.name = message.name(), .read = {}, .write = {}, .copies = message.copies()};
   if (read != Level::unspecified) change.read = read;
   if (write != Level::unspecified) change.write = write;
+  if (!v1::AlterKeyspaceRequest::Moves_IsValid(message.moves()))
+    return fail(Code::invalid, fmt::format("unknown kind {} of moves", static_cast<int>(message.moves())));
+  change.moves = static_cast<topology::KeyspaceAlteration::Moves>(message.moves());
   return change;
 }
 
@@ -88,6 +96,35 @@ NodeIdentity to_identity(const v1::IdentityResponse& message) {
 }
 
 namespace {
+
+void fill_repair(const ReplicaStatus& status, v1::ReplicaStatus& message) {
+  for (const Comparison& comparison : status.comparisons) {
+    v1::Comparison& c = *message.add_comparisons();
+    c.set_peer(comparison.peer.value());
+    c.set_wall_ms(static_cast<std::uint64_t>(comparison.at.time_since_epoch().count()));
+    c.set_keys_differed(comparison.keys_differed);
+    c.set_bytes(comparison.bytes);
+  }
+  for (const Holdup& holdup : status.holdups) {
+    v1::Holdup& h = *message.add_holdups();
+    h.set_node(holdup.node.value());
+    h.set_why(static_cast<v1::Holdup::Why>(holdup.why));
+  }
+}
+
+void take_repair(const v1::ReplicaStatus& message, ReplicaStatus& status) {
+  for (const v1::Comparison& comparison : message.comparisons()) {
+    status.comparisons.push_back({.peer = NodeId(comparison.peer()),
+                                  .at = WallTime(std::chrono::milliseconds(comparison.wall_ms())),
+                                  .keys_differed = comparison.keys_differed(),
+                                  .bytes = comparison.bytes()});
+  }
+  for (const v1::Holdup& holdup : message.holdups()) {
+    // Leave out reasons that only newer nodes know.
+    if (!v1::Holdup::Why_IsValid(holdup.why()) || holdup.why() == v1::Holdup::WHY_UNSPECIFIED) continue;
+    status.holdups.push_back({.node = NodeId(holdup.node()), .why = static_cast<Holdup::Why>(holdup.why())});
+  }
+}
 
 void fill_replica(const ReplicaStatus& status, v1::ReplicaStatus& message) {
   message.set_partition(status.partition.value());
@@ -128,6 +165,7 @@ void fill_replica(const ReplicaStatus& status, v1::ReplicaStatus& message) {
     d.set_dirty_since_ms(static_cast<std::uint64_t>(debt.dirty_since.time_since_epoch().count()));
   }
   for (const auto& [name, count] : status.counters) (*message.mutable_counters())[name] = count;
+  fill_repair(status, message);
 }
 
 ReplicaStatus to_replica(const v1::ReplicaStatus& message) {
@@ -164,6 +202,7 @@ ReplicaStatus to_replica(const v1::ReplicaStatus& message) {
                             .dirty_since = WallTime(std::chrono::milliseconds(debt.dirty_since_ms()))});
   }
   for (const auto& [name, count] : message.counters()) status.counters[name] = count;
+  take_repair(message, status);
   return status;
 }
 

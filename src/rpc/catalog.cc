@@ -27,6 +27,11 @@ Result<topology::Durability> to_durability(v1::Durability durability) {
   return fail(Code::invalid, fmt::format("unknown durability {}", static_cast<int>(durability)));
 }
 
+Result<topology::Merge> to_merge(v1::Merge merge) {
+  if (v1::Merge_IsValid(merge)) return static_cast<topology::Merge>(merge);
+  return fail(Code::invalid, fmt::format("unknown merge policy {}", static_cast<int>(merge)));
+}
+
 Uuid to_uuid(const v1::Uuid& message) { return {message.high(), message.low()}; }
 
 namespace {
@@ -49,6 +54,8 @@ Result<topology::Keyspace> to_keyspace(const v1::Keyspace& message) {
   keyspace.atomic = message.atomic();
   keyspace.sloppy = message.sloppy();
   keyspace.wall_clock = message.wall_clock();
+  keyspace.merge = TRY(to_merge(message.merge()));
+  keyspace.grace = message.grace();
   if (message.partitions().empty()) return fail(Code::invalid, "keyspace " + message.name() + " has no partition");
   for (const v1::Partition& p : message.partitions()) {
     topology::Partition partition;
@@ -61,6 +68,9 @@ Result<topology::Keyspace> to_keyspace(const v1::Keyspace& message) {
     partition.refounded = p.refounded();
     partition.survivor = NodeId(p.survivor());
     partition.era = p.era();
+    partition.next_owners = to_nodes(p.next_owners());
+    partition.placement = p.placement();
+    partition.full_copies = p.full_copies();
     keyspace.partitions.push_back(std::move(partition));
   }
   return keyspace;
@@ -77,6 +87,8 @@ void fill_keyspace(const topology::Keyspace& keyspace, v1::Keyspace& message) {
   message.set_atomic(keyspace.atomic);
   message.set_sloppy(keyspace.sloppy);
   message.set_wall_clock(keyspace.wall_clock);
+  message.set_merge(static_cast<v1::Merge>(keyspace.merge));
+  message.set_grace(keyspace.grace);
   for (const topology::Partition& partition : keyspace.partitions) {
     v1::Partition& p = *message.add_partitions();
     p.set_id(partition.id.value());
@@ -86,6 +98,9 @@ void fill_keyspace(const topology::Keyspace& keyspace, v1::Keyspace& message) {
     p.set_refounded(partition.refounded);
     p.set_survivor(partition.survivor.value());
     p.set_era(partition.era);
+    for (const NodeId owner : partition.next_owners) p.add_next_owners(owner.value());
+    p.set_placement(partition.placement);
+    p.set_full_copies(partition.full_copies);
   }
 }
 

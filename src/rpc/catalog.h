@@ -12,6 +12,7 @@ class Member;
 class Uuid;
 enum Durability : int;
 enum Level : int;
+enum Merge : int;
 enum Mode : int;
 }  // namespace riftkv::v1
 
@@ -21,6 +22,7 @@ namespace rift::rpc {
 Result<Level> to_level(riftkv::v1::Level level);
 Result<Mode> to_mode(riftkv::v1::Mode mode);
 Result<topology::Durability> to_durability(riftkv::v1::Durability durability);
+Result<topology::Merge> to_merge(riftkv::v1::Merge merge);
 Uuid to_uuid(const riftkv::v1::Uuid& message);
 Result<topology::Member> to_member(const riftkv::v1::Member& message);
 // Also returns Code::invalid for a contradiction: a repeated name, a keyspace without partitions,

@@ -53,6 +53,13 @@ void fill(const KeyView& view, v1::InspectKeyResponse& message) {
   }
   for (const NodeId owner : view.hinted) message.add_hinted(owner.value());
   for (const NodeId owner : view.dirty) message.add_dirty(owner.value());
+  for (const KeyView::Part& part : view.parts) {
+    v1::KeyPart& p = *message.add_parts();
+    p.set_node(part.node.value());
+    p.set_hlc(part.hlc);
+    p.set_value(part.value);
+    p.set_delta(part.delta);
+  }
 }
 
 KeyView to_key_view(const v1::InspectKeyResponse& message) {
@@ -73,6 +80,8 @@ KeyView to_key_view(const v1::InspectKeyResponse& message) {
     view.seen.push_back({.node = NodeId(seen.node()), .incarnation = seen.incarnation(), .sequence = seen.sequence()});
   for (const std::uint32_t owner : message.hinted()) view.hinted.emplace_back(owner);
   for (const std::uint32_t owner : message.dirty()) view.dirty.emplace_back(owner);
+  for (const v1::KeyPart& part : message.parts())
+    view.parts.push_back({.node = NodeId(part.node()), .hlc = part.hlc(), .value = part.value(), .delta = part.delta()});
   return view;
 }
 

@@ -80,6 +80,7 @@ void fill_receipt(const Receipt& receipt, v1::Receipt& message) {
   teaching.set_sloppy(receipt.teaching.sloppy);
   teaching.set_wall_clock(receipt.teaching.wall_clock);
   teaching.set_no_durability(receipt.teaching.no_durability);
+  teaching.set_grace(receipt.teaching.grace);
 }
 
 Receipt to_receipt(const v1::Receipt& message) {
@@ -108,8 +109,20 @@ Receipt to_receipt(const v1::Receipt& message) {
   for (const std::uint32_t node : message.stand_ins()) receipt.stand_ins.emplace_back(node);
   receipt.teaching = Teaching{.sloppy = message.teaching().sloppy(),
                               .wall_clock = message.teaching().wall_clock(),
-                              .no_durability = message.teaching().no_durability()};
+                              .no_durability = message.teaching().no_durability(),
+ .grace = message.teaching().grace()};
   return receipt;
+}
+
+void fill_collection(const Collection& collection, v1::Collection& message) {
+  for (const Bytes& value : collection.values) message.add_values(value.data(), value.size());
+  message.set_context(collection.context.data(), collection.context.size());
+}
+
+Collection to_collection(v1::Collection& message) {
+  Collection collection{.values = {}, .context = Bytes(std::move(*message.mutable_context()))};
+  for (std::string& value : *message.mutable_values()) collection.values.emplace_back(std::move(value));
+  return collection;
 }
 
 void fill_results(const Results& results, v1::Results& message) {
@@ -120,6 +133,7 @@ void fill_results(const Results& results, v1::Results& message) {
     out.set_found(item.found);
     out.set_value(item.value.data(), item.value.size());
     if (item.version != Version{}) fill(item.version, *out.mutable_version());
+    if (item.collection) fill_collection(*item.collection, *out.mutable_collection());
   }
   message.set_next_key(results.next_key.data(), results.next_key.size());
   message.set_revision(results.revision.value());
@@ -144,6 +158,7 @@ Results to_results(v1::Results& message) {
                                  .found = item.found(),
                                  .value = Bytes(std::move(*item.mutable_value())),
                                  .version = to_version(item.version())});
+    if (item.has_collection()) results.items.back().collection = to_collection(*item.mutable_collection());
   }
   results.next_key = Bytes(std::move(*message.mutable_next_key()));
   results.revision = Revision(message.revision());
@@ -176,6 +191,7 @@ void fill(Response&& response, v1::Reply& reply) {
   fill_receipt(response.receipt, *reply.mutable_receipt());
   reply.set_more(response.more);
   if (response.results) fill_results(*response.results, *reply.mutable_results());
+  if (response.collection) fill_collection(*response.collection, *reply.mutable_collection());
 }
 
 Response to_response(RequestId id, v1::Reply& reply) {
@@ -191,6 +207,7 @@ Response to_response(RequestId id, v1::Reply& reply) {
   response.receipt = to_receipt(reply.receipt());
   response.more = reply.more();
   if (reply.has_results()) response.results = Boxed<Results>(to_results(*reply.mutable_results()));
+  if (reply.has_collection()) response.collection = to_collection(*reply.mutable_collection());
   return response;
 }
 

@@ -33,6 +33,21 @@ Result<void> take_multi_get(v1::MultiGetOperation& message, Request& request) {
   return {};
 }
 
+using Elements = google::protobuf::RepeatedPtrField<std::string>;
+
+Result<void> take_elements(Verb verb, Elements& elements, Request& request) {
+  if (static_cast<std::size_t>(elements.size()) > limits::batch_ops_max)
+    return fail(Code::too_large,
+                fmt::format("{} elements in one, the limit is {}", elements.size(), limits::batch_ops_max));
+  request.verb = verb;
+  for (std::string& element : elements) request.operands.ensure().elements.emplace_back(std::move(element));
+  return {};
+}
+
+void fill_elements(const Operands& operands, Elements& elements) {
+  for (const Bytes& element : operands.elements) elements.Add(element.to_string());
+}
+
 void take_range(std::string* end, Request& request) { request.operands.ensure().range_end = Bytes(std::move(*end)); }
 
 void fill_scan(const Operands& operands, v1::ScanOperation& message) {
@@ -122,6 +137,10 @@ void fill_verb(const Request& request, v1::Operation& operation) {
     case Verb::compact:
       operation.mutable_compact()->set_revision(operands.revision.value());
       return;
+    case Verb::add:
+      return fill_elements(operands, *operation.mutable_add()->mutable_elements());
+    case Verb::remove:
+      return fill_elements(operands, *operation.mutable_remove()->mutable_elements());
     case Verb::expire:
     case Verb::verify:
       return;  // never a request
@@ -184,6 +203,10 @@ Result<void> take_verb(v1::Operation& operation, Request& request) {
       request.verb = Verb::compact;
       request.operands.ensure().revision = Revision(operation.compact().revision());
       return {};
+    case v1::Operation::kAdd:
+      return take_elements(Verb::add, *operation.mutable_add()->mutable_elements(), request);
+    case v1::Operation::kRemove:
+      return take_elements(Verb::remove, *operation.mutable_remove()->mutable_elements(), request);
     case v1::Operation::VERB_NOT_SET:
       break;
   }
@@ -222,6 +245,8 @@ void fill(const Request& request, v1::Operation& operation) {
   if (request.op) fill_op(*request.op, *operation.mutable_op());
   if (request.seen != Version{}) fill(request.seen, *operation.mutable_seen());
   operation.set_mints_token(request.mints_token);
+  if (request.operands && !request.operands->context.empty())
+    operation.set_context(request.operands->context.to_string());
   fill_verb(request, operation);
 }
 
@@ -250,6 +275,7 @@ Result<Request> to_request(RequestId id, v1::Operation& operation) {
   if (!operation.request_id().empty()) request.op = TRY(op_of_request_id(operation.request_id(), request));
   if (operation.has_seen()) request.seen = to_version(operation.seen());
   request.mints_token = operation.mints_token();
+  if (!operation.context().empty()) request.operands.ensure().context = Bytes(std::move(*operation.mutable_context()));
   return request;
 }
 

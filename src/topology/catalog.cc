@@ -55,8 +55,19 @@ Result<void> check_atomic(const Keyspace& keyspace) {
   }
   if (keyspace.read != Level::majority || keyspace.write != Level::majority)
     return fail(Code::invalid, keyspace.name + " is atomic: it is read and written by majority, at no other level");
-  if (keyspace.sloppy || keyspace.wall_clock)
+  if (keyspace.sloppy || keyspace.wall_clock || keyspace.grace)
     return fail(Code::invalid, keyspace.name + " is atomic: its majorities are of owners, and no clock orders it");
+  return {};
+}
+
+Result<void> check_merge(const Keyspace& keyspace) {
+  if (keyspace.merge == Merge::lww) return {};
+  if (keyspace.mode != Mode::ap)
+    return fail(Code::invalid, keyspace.name + " is cp: its writes have one order, so there is nothing to merge");
+  if (keyspace.atomic)
+    return fail(Code::invalid, keyspace.name + " is atomic: its writes have one order, so there is nothing to merge");
+  if (keyspace.wall_clock || keyspace.grace)
+    return fail(Code::invalid, keyspace.name + ": `--clock wall` and `--purge grace` go with `--merge lww` only");
   return {};
 }
 
@@ -64,6 +75,7 @@ Result<void> check_teaching(const Catalog& catalog, const Keyspace& keyspace) {
   if (!is_teaching(keyspace)) return {};
   const std::string_view what = keyspace.sloppy       ? "sloppy quorums"
                                 : keyspace.wall_clock ? "versions by the bare wall clock"
+                                : keyspace.grace      ? "a purge after a grace period"
                                                       : "durability none";
   if (keyspace.mode != Mode::ap)
     return fail(Code::invalid, fmt::format("{} is cp; {} is a teaching variant of ap keyspaces", keyspace.name, what));
@@ -94,6 +106,15 @@ bool names_eras(const Catalog& catalog) {
   return catalog.next_era > 0 || std::any_of(catalog.keyspaces.begin(), catalog.keyspaces.end(), [&](const auto& it) {
            return std::any_of(it.second.partitions.begin(), it.second.partitions.end(), has_era);
          });
+}
+
+bool names_merges_or_moves(const Catalog& catalog) {
+  const auto has_moved = [](const Partition& partition) { return partition.placement > 0; };
+  return std::any_of(catalog.keyspaces.begin(), catalog.keyspaces.end(), [&](const auto& it) {
+    const Keyspace& keyspace = it.second;
+    return keyspace.merge != Merge::lww || keyspace.grace ||
+           std::any_of(keyspace.partitions.begin(), keyspace.partitions.end(), has_moved);
+  });
 }
 
 const Keyspace* Catalog::find(std::string_view name) const {
@@ -166,7 +187,9 @@ Result<Catalog> create_keyspace(const Catalog& catalog, const KeyspaceSpec& spec
                     .atomic = spec.atomic,
                     .sloppy = spec.sloppy,
                     .wall_clock = spec.wall_clock,
-                    .partitions = {}};
+                    .partitions = {},
+                    .merge = spec.merge,
+                    .grace = spec.grace};
   TRY(check_promises(catalog, keyspace));
   result.next_keyspace = KeyspaceId(keyspace.id.value() + 1);
   Keyspace& made = result.keyspaces.emplace(keyspace.name, std::move(keyspace)).first->second;
@@ -183,7 +206,7 @@ Result<Catalog> create_keyspace(const Catalog& catalog, const KeyspaceSpec& spec
 }
 
 bool is_teaching(const Keyspace& keyspace) {
-  return keyspace.sloppy || keyspace.wall_clock || keyspace.durability == Durability::none;
+  return keyspace.sloppy || keyspace.wall_clock || keyspace.grace || keyspace.durability == Durability::none;
 }
 
 bool may_be_fallback(const Catalog& catalog, const Keyspace& keyspace, NodeId node) {
@@ -195,6 +218,7 @@ Result<void> check_promises(const Catalog& catalog, const Keyspace& keyspace) {
   if (keyspace.read == Level::any || keyspace.write == Level::any)
     return fail(Code::invalid, "level any is asked for by a single write: a keyspace's level counts owners");
   TRY(check_atomic(keyspace));
+  TRY(check_merge(keyspace));
   return check_teaching(catalog, keyspace);
 }
 

@@ -28,6 +28,11 @@ constexpr std::string_view catalog_key = "catalog";
 // the memory of some node (a teaching variant).
 enum class Durability : std::uint8_t { fsync = 1, wal = 2, none = 3 };
 
+// What an ap keyspace does with writes of one key that have not seen each other. lww: the newest
+// wins. siblings: all stay until a write replaces them. set: an add wins over a remove that had not
+// seen it. counter: all increments count.
+enum class Merge : std::uint8_t { lww = 0, siblings = 1, set = 2, counter = 3 };
+
 // Fencing numbers and versions of a dropped keyspace must mean nothing in the next keyspace of
 // the same name. So the revisions of later groups begin in a later era. An era lasts twelve days
 // at a million revisions per second, longer than any group needs.
@@ -49,6 +54,13 @@ struct Partition {
   NodeId survivor{};  // from which the last quorum recovery started
   // cp: revisions begin at era * revisions_per_era, and one era later after each quorum recovery.
   std::uint32_t era = 0;
+  // ap: the owners to which the partition is moving (moves.h); empty: it is not moving.
+  std::vector<NodeId> next_owners{};
+  // ap: counts the moves that began, ended or were aborted. A coordinator does not count the answer
+  // of a node that knows a higher number.
+  std::uint32_t placement = 0;
+  // ap: the number of owners without those that were lost since; 0: Keyspace::copies.
+  std::uint32_t full_copies = 0;
   friend bool operator==(const Partition&, const Partition&) = default;
 };
 
@@ -56,7 +68,7 @@ struct Keyspace {
   KeyspaceId id;
   std::string name;
   Mode mode = Mode::cp;
-  // ap: after an accepted loss (loss.h), a partition may have fewer owners than this.
+  // ap: a partition has another number of owners while it moves, or after an accepted loss.
   std::uint32_t copies = 3;
   Level read = Level::majority;
   Level write = Level::majority;
@@ -69,6 +81,9 @@ struct Keyspace {
   // ap: versions are stamped by the wall clock alone, even if the key holds a later stamp.
   bool wall_clock = false;
   std::vector<Partition> partitions;
+  Merge merge = Merge::lww;  // ap
+  // ap, a teaching variant: tombstones are purged after a fixed time, whoever has missed them.
+  bool grace = false;
   friend bool operator==(const Keyspace&, const Keyspace&) = default;
 };
 
@@ -122,11 +137,13 @@ struct KeyspaceSpec {
   // A member runs an earlier release, which refuses a map that contains eras. So the revisions of
   // the new keyspace begin at 1, unless the map contains eras already.
   bool has_older_members = false;
+  Merge merge = Merge::lww;
+  bool grace = false;
 };
 using KeyspaceWish = KeyspaceSpec;  // an earlier name, for programs that use it
 
 // Checks the levels and variants of a keyspace. An atomic keyspace must be ap, with durability
-// fsync and level majority, and without teaching variants. Only an ap keyspace may have teaching
+// fsync, level majority and merge lww, and without teaching variants. Only an ap keyspace may have teaching
 // variants, and only in a cluster that allows them. No keyspace has level any, which only a
 // single request can ask for. Returns Code::invalid with the reason.
 Result<void> check_promises(const Catalog& catalog, const Keyspace& keyspace);
@@ -151,6 +168,9 @@ Result<Catalog> drop_keyspace(const Catalog& catalog, std::string_view name);
 
 // Whether the map contains eras. Members of earlier releases refuse such a map.
 bool names_eras(const Catalog& catalog);
+// Whether the map contains a merge policy, a grace period or a move of an ap partition. Members of
+// earlier releases refuse such a map too.
+bool names_merges_or_moves(const Catalog& catalog);
 
 // The partition of a key: its XXH3-64 hash modulo the number of partitions. If the key has a
 // non-empty `{tag}`, only the tag is hashed.

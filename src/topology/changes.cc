@@ -8,6 +8,7 @@
 #include "base/node_list.h"
 #include "topology/address.h"
 #include "topology/move.h"
+#include "topology/moves.h"
 #include "topology/owners.h"
 
 namespace rift::topology {
@@ -51,17 +52,6 @@ Result<const Member*> find_member(const Catalog& catalog, NodeId node) {
   return fail(Code::invalid, to_string(node) + " is not a member of this cluster");
 }
 
-// The copies of an ap keyspace cannot change. After an accepted loss fewer are left than its map
-// says. To ask for that number again is refused too.
-Result<void> check_ap_copies(const Keyspace& keyspace, std::uint32_t copies) {
-  const std::size_t kept = fewest_copies(keyspace);
-  if (kept == copies && keyspace.copies == copies) return {};
-  return fail(Code::invalid,
-              fmt::format("{0} keeps {1} {2} of each key, and partitions of an ap keyspace do not move: create another "
-                          "keyspace with {3}, write into it what `rift scan --ks {0}` lists, then drop {0}",
-                          keyspace.name, kept, kept == 1 ? "copy" : "copies", copies));
-}
-
 // Adds the members with the least load as owners, or drops the last owners. After an accepted loss
 // all owners in the map may be lost, while other nodes have the data. Other members replace them.
 Result<void> set_copies(Catalog& catalog, Keyspace& keyspace, std::uint32_t copies) {
@@ -78,26 +68,13 @@ Result<void> set_copies(Catalog& catalog, Keyspace& keyspace, std::uint32_t copi
   return {};
 }
 
-Result<void> check_owns_no_ap(const Catalog& catalog, NodeId leaver) {
-  for (const auto& [name, keyspace] : catalog.keyspaces) {
-    const bool owns = std::any_of(keyspace.partitions.begin(), keyspace.partitions.end(),
-                                  [&](const Partition& partition) { return holds(partition.owners, leaver); });
-    if (keyspace.mode == Mode::cp || !owns) continue;
-    return fail(Code::invalid,
-                fmt::format("{0} owns partitions of the ap keyspace {1}, which do not move. If its disk is gone, start "
-                            "an empty node at its address and say `rift members replace {0}`: the other owners fill "
-                            "it. To go without it, drop {1} first",
-                            to_string(leaver), name));
-  }
-  return {};
-}
-
 // Replaces the leaver by another owner at the same position. The first owner is the preferred
 // leader, so these stay spread.
 Result<void> find_substitutes(Catalog& catalog, Keyspace& keyspace, NodeId leaver) {
   for (Partition& partition : keyspace.partitions) {
-    const auto at = std::find(partition.owners.begin(), partition.owners.end(), leaver);
-    if (at == partition.owners.end()) continue;
+    Nodes owners = final_owners(partition);
+    const auto at = std::find(owners.begin(), owners.end(), leaver);
+    if (at == owners.end()) continue;
     const NodeId substitute = choose_another_owner(catalog, partition);
     if (substitute == NodeId()) {
       return fail(Code::invalid,
@@ -106,6 +83,7 @@ Result<void> find_substitutes(Catalog& catalog, Keyspace& keyspace, NodeId leave
                               to_string(leaver), keyspace.copies, keyspace.name, keyspace.name, keyspace.copies - 1));
     }
     *at = substitute;
+    move_to(keyspace, partition, std::move(owners));
   }
   return {};
 }
@@ -118,6 +96,14 @@ void evict(Catalog& catalog, NodeId node) {
     if (keyspace.mode == Mode::ap) continue;
     for (Partition& partition : keyspace.partitions) {
       if (!holds(partition.evicted, node)) partition.evicted.push_back(node);
+    }
+  }
+}
+
+void restart_moves_of(Catalog& catalog, NodeId node) {
+  for (auto& [name, keyspace] : catalog.keyspaces) {
+    for (Partition& partition : keyspace.partitions) {
+      if (holds(holders_of(partition), node)) restart_move(partition);
     }
   }
 }
@@ -151,6 +137,53 @@ Result<void> leave_system(Catalog& catalog, NodeId node) {
   return {};
 }
 
+// The node votes while `_system` has fewer voters than it may have.
+void enter_system(Catalog& catalog, NodeId node) {
+  Keyspace& system = system_of(catalog);
+  Nodes& owners = system.partitions.front().owners;
+  const bool votes = system.copies < system_voters_max;
+  owners.insert(owners.begin() + static_cast<std::ptrdiff_t>(votes ? system.copies : owners.size()), node);
+  if (votes) ++system.copies;
+}
+
+void stop_moves(Catalog& catalog, Keyspace& keyspace) {
+  abort_moves(keyspace);
+  for (const Partition& partition : keyspace.partitions) {
+    for (const NodeId owner : partition.owners) {
+      Member& member = catalog.members.at(owner);
+      if (member.state != MemberState::leaving) continue;
+      member.state = MemberState::active;
+      enter_system(catalog, owner);
+    }
+  }
+}
+
+// Nobody could fetch the data of a partition whose owners are all lost.
+Result<void> check_has_data(const Catalog& catalog, const Keyspace& keyspace) {
+  for (const Partition& partition : keyspace.partitions) {
+    if (keyspace.mode == Mode::cp || catalog.member(partition.owners.front())->state != MemberState::lost) continue;
+    return fail(Code::invalid, fmt::format("all owners of {} are lost, so it cannot move; drop {}",
+                                           partition_name(keyspace, partition), keyspace.name));
+  }
+  return {};
+}
+
+Result<void> alter_owners(Catalog& catalog, Keyspace& keyspace, const KeyspaceAlteration& change) {
+  using Moves = KeyspaceAlteration::Moves;
+  if (change.moves == Moves::abort) {
+    if (change.copies != 0) return fail(Code::invalid, "abort the moves first, then change the copies");
+    if (keyspace.mode == Mode::cp)
+      return fail(Code::invalid, keyspace.name + " is cp: its groups change their members step by step, without abort");
+    stop_moves(catalog, keyspace);
+    return {};
+  }
+  if (change.moves == Moves::none && change.copies == 0) return {};
+  if (change.moves == Moves::none && keyspace.mode == Mode::cp) return set_copies(catalog, keyspace, change.copies);
+  TRY(check_has_data(catalog, keyspace));
+  return place_copies(catalog, keyspace, change.copies != 0 ? change.copies : keyspace.copies,
+                      change.moves == Moves::rebalance ? Spread::even : Spread::as_it_is);
+}
+
 }  // namespace
 
 Result<Catalog> alter_keyspace(const Catalog& catalog, const KeyspaceAlteration& change) {
@@ -164,8 +197,7 @@ Result<Catalog> alter_keyspace(const Catalog& catalog, const KeyspaceAlteration&
   if (change.read) keyspace.read = *change.read;
   if (change.write) keyspace.write = *change.write;
   TRY(check_promises(result, keyspace));
-  if (change.copies != 0 && keyspace.mode == Mode::ap) TRY(check_ap_copies(keyspace, change.copies));
-  if (change.copies != 0 && keyspace.mode == Mode::cp) TRY(set_copies(result, keyspace, change.copies));
+  TRY(alter_owners(result, keyspace, change));
   if (result.keyspaces == catalog.keyspaces) return catalog;
   return result;
 }
@@ -196,11 +228,7 @@ Result<Catalog> add_member(const Catalog& catalog, Member member) {
   member.state = MemberState::active;
   // The disk is empty, so it cannot bootstrap groups that exist already.
   member.first_partition = result.next_partition;
-  Keyspace& system = system_of(result);
-  Nodes& owners = system.partitions.front().owners;
-  const bool votes = system.copies < system_voters_max;
-  owners.insert(owners.begin() + static_cast<std::ptrdiff_t>(votes ? system.copies : owners.size()), node);
-  if (votes) ++system.copies;
+  enter_system(result, node);
   result.members.emplace(node, std::move(member));
   return result;
 }
@@ -208,9 +236,6 @@ Result<Catalog> add_member(const Catalog& catalog, Member member) {
 Result<Catalog> remove_member(const Catalog& catalog, NodeId node) {
   const Member* member = TRY(find_member(catalog, node));
   if (member->state != MemberState::active) return catalog;
-  // Check this first. The refusals below advise the user to lower the copies of a keyspace, which
-  // would not help here.
-  TRY(check_owns_no_ap(catalog, node));
   Catalog result = with_next_epoch(catalog);
   result.members.at(node).state = MemberState::leaving;
   for (auto& [name, keyspace] : result.keyspaces) {
@@ -227,6 +252,10 @@ Result<Catalog> forget_member(const Catalog& catalog, NodeId node) {
   for (const auto& [name, keyspace] : catalog.keyspaces) {
     for (const Partition& partition : keyspace.partitions) {
       if (!holds(partition.owners, node)) continue;
+      if (!partition.next_owners.empty()) {
+        return fail(Code::invalid,
+                    fmt::format("{} is still moving away from {}", partition_name(keyspace, partition), to_string(node)));
+      }
       return fail(Code::invalid, fmt::format("{} held the last copy of {}; drop that keyspace first", to_string(node),
                                              partition_name(keyspace, partition)));
     }
@@ -274,6 +303,7 @@ Result<Catalog> replace_member(const Catalog& catalog, const Member& member) {
   renewed.state = MemberState::active;
   renewed.first_partition = result.next_partition;
   evict(result, member.node);
+  restart_moves_of(result, member.node);
   return result;
 }
 

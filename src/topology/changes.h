@@ -9,12 +9,17 @@
 
 namespace rift::topology {
 
-// The settings to change; the others stay. The copies of an ap keyspace cannot be changed.
+// The settings to change; the others stay.
 struct KeyspaceAlteration {
   std::string name;
   std::optional<Level> read;
   std::optional<Level> write;
   std::uint32_t copies = 0;  // 0: unchanged
+  // rebalance: spread the copies evenly over the active members, and replace those that were lost.
+  // abort: ap partitions that are moving stay with their owners. A member that was leaving stays
+  // too, if it is one of these.
+  enum class Moves : std::uint8_t { none = 0, rebalance = 1, abort = 2 };
+  Moves moves = Moves::none;
 };
 Result<Catalog> alter_keyspace(const Catalog& catalog, const KeyspaceAlteration& change);
 
@@ -23,9 +28,8 @@ Result<Catalog> alter_keyspace(const Catalog& catalog, const KeyspaceAlteration&
 // already_exists if they are the same.
 Result<Catalog> add_member(const Catalog& catalog, Member member);
 
-// Gives the member's cp partitions to other owners and marks it as `leaving` until
-// forget_member(). Refused if too few other members remain for the copies of a keyspace, or if
-// the member owns an ap partition, because those cannot move.
+// Gives the member's partitions to other owners and marks it as `leaving` until forget_member().
+// Refused if too few other members remain for the copies of a keyspace.
 Result<Catalog> remove_member(const Catalog& catalog, NodeId node);
 // Deletes a member that is leaving or lost. `rift members remove` first waits until no group's
 // configuration names it, but other callers need not. So each cp partition marks the node as

@@ -21,4 +21,25 @@ Result<Durability> parse_durability(const std::string& text) {
   return fail(Code::invalid, "unknown durability '" + text + "'; there are fsync, wal and none");
 }
 
+std::string_view to_string(Merge merge) {
+  switch (merge) {
+    case Merge::lww:
+      return "lww";
+    case Merge::siblings:
+      return "siblings";
+    case Merge::set:
+      return "set";
+    case Merge::counter:
+      return "counter";
+  }
+  return "";
+}
+
+Result<Merge> parse_merge(const std::string& text) {
+  for (const auto merge : {Merge::lww, Merge::siblings, Merge::set, Merge::counter}) {
+    if (text == to_string(merge)) return merge;
+  }
+  return fail(Code::invalid, "unknown merge policy '" + text + "'; there are lww, siblings, set and counter");
+}
+
 }  // namespace rift::topology

@@ -1,10 +1,12 @@
 #include "topology/loss.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "base/node_list.h"
+#include "topology/moves.h"
 #include "topology/owners.h"
 #include "topology/verify.h"
 
@@ -59,6 +61,19 @@ void keep_member(Catalog& catalog, NodeId survivor) {
   if (member.state == MemberState::active) return;
   member.state = MemberState::active;
   catalog.keyspaces.at(std::string(system_keyspace_name)).partitions.front().owners.push_back(survivor);
+}
+
+// A move goes on without the lost members, from its beginning. If all owners are lost, the next
+// owners take over with what they have fetched. If all next owners are lost, the move ends.
+void remove_lost_next_owners(Partition& partition, const AcceptedLoss& loss) {
+  const auto is_lost = [&](NodeId node) { return holds(loss.lost, node); };
+  const std::vector<NodeId> holders = holders_of(partition);
+  if (partition.next_owners.empty() || std::none_of(holders.begin(), holders.end(), is_lost)) return;
+  ++partition.placement;
+  std::vector<NodeId>& next = partition.next_owners;
+  const bool has_owner = !std::all_of(partition.owners.begin(), partition.owners.end(), is_lost);
+  std::erase_if(next, is_lost);
+  if (!has_owner && !next.empty()) partition.owners = std::exchange(next, {});
 }
 
 void remove_lost_owners(Partition& partition, const AcceptedLoss& loss) {
@@ -119,7 +134,10 @@ Result<Catalog> accept_loss(const Catalog& catalog, const AcceptedLoss& loss) {
   for (const NodeId node : loss.lost) result.members.at(node).state = MemberState::lost;
   for (const auto& [partition, survivor] : loss.survivors) keep_member(result, survivor);
   for (auto& [name, keyspace] : result.keyspaces) {
-    for (Partition& partition : keyspace.partitions) remove_lost_owners(partition, loss);
+    for (Partition& partition : keyspace.partitions) {
+      remove_lost_next_owners(partition, loss);
+      remove_lost_owners(partition, loss);
+    }
   }
   for (auto& [name, keyspace] : result.keyspaces) add_missing_owners(result, keyspace);
   if (result == catalog) return catalog;

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "base/node_list.h"
+#include "topology/moves.h"
 
 namespace rift::topology {
 namespace {
@@ -21,8 +22,8 @@ Load load_of(const Catalog& catalog, Mode mode) {
   for (const auto& [name, keyspace] : catalog.keyspaces) {
     if (keyspace.id == system_keyspace) continue;
     for (const Partition& partition : keyspace.partitions) {
-      if (keyspace.mode == mode) ++load.leads[partition.owners.front()];
-      for (const NodeId owner : partition.owners) ++load.owns[owner];
+      if (keyspace.mode == mode) ++load.leads[final_owners(partition).front()];
+      for (const NodeId owner : final_owners(partition)) ++load.owns[owner];
     }
   }
   return load;
@@ -71,7 +72,7 @@ NodeId choose_another_owner(const Catalog& catalog, const Partition& partition) 
   const Load load = load_of(catalog, Mode::cp);  // `owns` is the same for either mode
   NodeId best;
   for (const NodeId node : active_members(catalog)) {
-    if (holds(partition.owners, node)) continue;
+    if (holds(final_owners(partition), node)) continue;
     if (best == NodeId() || count(load.owns, node) < count(load.owns, best)) best = node;
   }
   return best;

@@ -19,8 +19,8 @@ std::vector<NodeId> choose_owners(const Catalog& catalog, Mode mode, PartitionId
 NodeId choose_another_owner(const Catalog& catalog, const Partition& partition);
 
 // The number of owners of the partition that has the fewest, to tell administrators. In an ap
-// keyspace it may be below Keyspace::copies after an accepted loss: only cp partitions get new
-// owners then.
+// keyspace it is below Keyspace::copies while copies are added, and after an accepted loss until
+// the keyspace is rebalanced.
 std::size_t fewest_copies(const Keyspace& keyspace);
 
 }  // namespace rift::topology

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/limits.h"
+#include "topology/moves.h"
 
 namespace rift::topology {
 namespace {
@@ -33,7 +34,9 @@ Result<void> verify_partition(const Partition& partition, const Catalog& catalog
   if (!is_set(partition.evicted)) return fail(Code::invalid, "a node evicted twice");
   if (names_node_zero(partition.founders)) return fail(Code::invalid, "founder 0");
   if (names_node_zero(partition.evicted)) return fail(Code::invalid, "node 0 evicted");
-  for (const NodeId owner : partition.owners) {
+  if (!is_set(partition.next_owners)) return fail(Code::invalid, "a next owner named twice");
+  if (partition.full_copies > limits::members_max) return fail(Code::invalid, "more copies than there can be members");
+  for (const NodeId owner : holders_of(partition)) {
     if (!catalog.members.contains(owner)) return fail(Code::invalid, "an owner that is no member");
   }
   return {};
@@ -66,6 +69,8 @@ Result<void> verify(const Catalog& catalog) {
     for (const Partition& partition : keyspace.partitions) {
       if (!partitions.insert(partition.id).second) return fail(Code::invalid, "two partitions with one id");
       TRY(verify_partition(partition, catalog));
+      if (!partition.next_owners.empty() && (keyspace.mode == Mode::cp || partition.placement == 0))
+        return fail(Code::invalid, "a move that nobody has begun");
     }
   }
   return {};

@@ -40,6 +40,9 @@ void fields(auto& io, Is<topology::Partition> auto& m) {
   io.scalar(5, m.refounded);
   io.scalar(6, m.survivor);
   io.scalar(7, m.era);
+  io.packed(8, m.next_owners);
+  io.scalar(9, m.placement);
+  io.scalar(10, m.full_copies);
 }
 
 void fields(auto& io, Is<topology::Keyspace> auto& m) {
@@ -54,6 +57,8 @@ void fields(auto& io, Is<topology::Keyspace> auto& m) {
   io.scalar(9, m.atomic);
   io.scalar(10, m.sloppy);
   io.scalar(11, m.wall_clock);
+  io.enumeration(12, m.merge);
+  io.scalar(13, m.grace);
 }
 
 void fields(auto& io, Is<StoredCatalog> auto& m) {

@@ -30,6 +30,8 @@ void fields(auto& io, Is<causal::Envelope> auto& m) {
   io.bytes(3, m.payload);
   io.messages(4, m.context, limits::context_entries_max);
   io.scalar(5, m.expiry);
+  io.fixed(6, m.horizon);
+  io.scalar(7, m.is_state);
 }
 
 }  // namespace rift::wire::proto

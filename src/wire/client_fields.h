@@ -42,6 +42,9 @@ void fields(auto& io, Is<Step> auto& m) {
   io.scalar(5, m.ttl);
 }
 
+// An element of a list.
+void fields(auto& io, Is<Bytes> auto& m) { io.bytes(1, m); }
+
 void fields(auto& io, Is<Operands> auto& m) {
   io.bytes(1, m.range_end);
   io.scalar(2, m.single_key);
@@ -54,6 +57,8 @@ void fields(auto& io, Is<Operands> auto& m) {
   io.messages(9, m.then_steps, limits::batch_ops_max);  // also the keys of a multi_get
   io.messages(10, m.else_steps, limits::txn_operations_max);
   io.bytes(11, m.cursor);
+  io.messages(12, m.elements, limits::batch_ops_max);
+  io.bytes(13, m.context);
 }
 
 // Do not use a new field of a command, or of a type in it, before all replicas know it. A node
@@ -102,6 +107,7 @@ void fields(auto& io, Is<Teaching> auto& m) {
   io.scalar(1, m.sloppy);
   io.scalar(2, m.wall_clock);
   io.scalar(3, m.no_durability);
+  io.scalar(4, m.grace);
 }
 
 void fields(auto& io, Is<Receipt> auto& m) {
@@ -128,11 +134,17 @@ void fields(auto& io, Is<Receipt> auto& m) {
   io.packed(21, m.stand_ins);
 }
 
+void fields(auto& io, Is<Collection> auto& m) {
+  io.messages(1, m.values, limits::merged_entries_max);
+  io.bytes(2, m.context);
+}
+
 void fields(auto& io, Is<Item> auto& m) {
   io.bytes(1, m.key);
   io.scalar(2, m.found);
   io.bytes(3, m.value);
   io.message(4, m.version);
+  io.maybe_message(5, m.collection);
 }
 
 void fields(auto& io, Is<Event> auto& m) {
@@ -165,6 +177,7 @@ void fields(auto& io, Is<Response> auto& m) {
   io.message(9, m.receipt);
   io.scalar(10, m.more);
   io.maybe_message(11, m.results);
+  io.maybe_message(12, m.collection);
 }
 
 }  // namespace rift::wire::proto

@@ -17,7 +17,7 @@ constexpr bool within(E value, E first, E last) {
   return value >= first && value <= last;
 }
 
-constexpr bool is_valid(Verb v) { return within(v, Verb::get, Verb::compact) || is_internal(v); }
+constexpr bool is_valid(Verb v) { return within(v, Verb::get, Verb::remove) || is_internal(v); }
 constexpr bool is_valid(Condition::Kind v) { return within(v, Condition::Kind::none, Condition::Kind::created); }
 constexpr bool is_valid(Event::Kind v) { return within(v, Event::Kind::put, Event::Kind::expired); }
 constexpr bool is_valid(Level v) { return within(v, Level::unspecified, Level::any); }
@@ -34,6 +34,7 @@ constexpr bool is_valid(causal::Kind v) { return within(v, causal::Kind::value, 
 constexpr bool is_valid(topology::Durability v) {
   return within(v, topology::Durability::fsync, topology::Durability::none);
 }
+constexpr bool is_valid(topology::Merge v) { return within(v, topology::Merge::lww, topology::Merge::counter); }
 constexpr bool is_valid(topology::MemberState v) {
   return within(v, topology::MemberState::active, topology::MemberState::lost);
 }

@@ -1,0 +1,44 @@
+// Moves of partitions between members. A cp group follows its owners in the map by itself. An ap
+// partition moves in two changes of the map. The first names Partition::next_owners: from then on a
+// level must be met on the old and on the next owners, and the next ones fetch the data. The second
+// makes them the owners. Pure; node writes the results into `_system`.
+#pragma once
+
+#include <vector>
+
+#include "topology/catalog.h"
+
+namespace rift::topology {
+
+// The owners that the partition has once its move, if any, is finished.
+const std::vector<NodeId>& final_owners(const Partition& partition);
+// The owners, and after them the next owners that are none yet.
+std::vector<NodeId> holders_of(const Partition& partition);
+// The number of owners of which a majority holds each write that was acknowledged at MAJORITY.
+std::uint32_t full_copies_of(const Keyspace& keyspace, const Partition& partition);
+
+// Gives the partition other owners. This replaces a move that is under way. `keyspace` must still
+// have the number of copies from before the change.
+void move_to(const Keyspace& keyspace, Partition& partition, std::vector<NodeId> owners);
+// Makes the next owners fetch the data again, because one of the nodes has lost its disk.
+void restart_move(Partition& partition);
+
+// Gives each partition `copies` active owners, with as few moves as it takes. With Spread::even,
+// also moves copies until no member has two more of the keyspace than another. `keyspace` is part
+// of `catalog`. Errors: invalid, if there are fewer active members than copies.
+enum class Spread : std::uint8_t { as_it_is, even };
+Result<void> place_copies(const Catalog& catalog, Keyspace& keyspace, std::uint32_t copies, Spread spread);
+// The partitions that are moving keep their owners. Those that have moved stay where they are.
+void abort_moves(Keyspace& keyspace);
+
+// Reports that every next owner of the partition has the data.
+struct Arrival {
+  PartitionId partition{};
+  std::uint32_t placement = 0;  // of the move
+  friend auto operator<=>(const Arrival&, const Arrival&) = default;
+};
+// Ends the moves. Skips one that was aborted or replaced since. Returns the same catalog if there
+// is nothing to change.
+Catalog finish_moves(const Catalog& catalog, const std::vector<Arrival>& arrivals);
+
+}  // namespace rift::topology
