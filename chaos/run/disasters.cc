@@ -41,6 +41,7 @@ bool Storm::strike_extra() {
       return random().chance(0.5) ? jump_by_a_day() : boot_in_1970();
     case Extra::expiries:
     case Extra::open_questions:
+    case Extra::mixed:
       return true;  // not faults: run_seed() starts their load or trial
   }
   return false;

@@ -21,8 +21,8 @@ std::string_view to_string(Extra extra) {
 
 std::optional<Extra> draw_extra(std::uint64_t seed) {
   Rng random(~seed);  // not the numbers that World draws from the seed
-  const std::size_t drawn = random.below(2 * std::size(extra_switches));
-  if (drawn >= std::size(extra_switches) || !extra_switches[drawn].is_drawn) return std::nullopt;
+  const std::size_t drawn = random.below(2 * drawn_extras);
+  if (drawn >= drawn_extras || !extra_switches[drawn].is_drawn) return std::nullopt;
   return extra_switches[drawn].extra;
 }
 

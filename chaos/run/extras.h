@@ -20,6 +20,8 @@ enum class Extra : std::uint8_t {
   expiries,        // thousands of keys expire
   far_clocks,      // a wall clock jumps by a day, or starts in 1970
   open_questions,  // clients leave an operation with an unknown outcome behind and go on
+  // Another kind of run (mixed_run.h): merges, deletes, moves, new disks and bit rot in ap.
+  mixed,
 };
 
 struct ExtraSwitch {
@@ -27,16 +29,25 @@ struct ExtraSwitch {
   std::string_view name;
   bool is_drawn;  // false: switched off
 };
-// One entry for each extra. Adding, removing or moving one changes the extras of all seeds.
+// One entry for each extra. Seeds draw among the first `drawn_extras`: adding, removing or moving one
+// of these changes the extras of all seeds.
+constexpr std::size_t drawn_extras = 8;
 constexpr ExtraSwitch extra_switches[] = {
-    {Extra::replaced_owners, "replaced-owners", true}, {Extra::stand_ins, "stand-ins", true},
-    {Extra::lost_owners, "lost-owners", true},         {Extra::rebirths, "rebirths", true},
-    {Extra::slow_syncs, "slow-syncs", true},           {Extra::expiries, "expiries", true},
-    {Extra::far_clocks, "far-clocks", true},           {Extra::open_questions, "open-questions", true},
+    {Extra::replaced_owners, "replaced-owners", true},
+    {Extra::stand_ins, "stand-ins", true},
+    {Extra::lost_owners, "lost-owners", true},
+    {Extra::rebirths, "rebirths", true},
+    {Extra::slow_syncs, "slow-syncs", true},
+    {Extra::expiries, "expiries", true},
+    {Extra::far_clocks, "far-clocks", true},
+    {Extra::open_questions, "open-questions", true},
+    {Extra::mixed, "mixed", false},
 };
 
 // Whether the storm starts with this extra, on a healthy cluster, before the everyday faults.
-constexpr bool opens_the_storm(Extra extra) { return extra != Extra::expiries && extra != Extra::open_questions; }
+constexpr bool opens_the_storm(Extra extra) {
+  return extra != Extra::expiries && extra != Extra::open_questions && extra != Extra::mixed;
+}
 // Whether this extra needs nodes that own nothing of the ap keyspace, or a majority of the nodes
 // that remains connected while most owners of one keyspace are cut off.
 constexpr bool needs_five_nodes(Extra extra) {

@@ -138,7 +138,8 @@ std::vector<SilentLoss> find_silent_losses(Cluster& cluster, const std::string& 
     const auto silent = std::find_if(owners.begin(), owners.end(), [&](NodeId owner) {
       return cluster.node(owner).disk().lineage().held().contains(dot) && !accounted.at(owner).contains(dot);
     });
-    if (silent != owners.end()) {
+    // An owner may have handed the write over before it lost, and got the partition back since.
+    if (silent != owners.end() && topology::place(*map, answer.key).placement == 0) {
       lost.push_back({.write = answer, .untold_by = *silent});
     } else if (std::none_of(accounted.begin(), accounted.end(), accounts) && !dead.contains(dot) &&
                (held.contains(dot) || !told_before.contains(dot))) {

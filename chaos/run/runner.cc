@@ -10,6 +10,7 @@
 #include "chaos/run/judge.h"
 #include "chaos/run/lease_load.h"
 #include "chaos/run/lives.h"
+#include "chaos/run/mixed_run.h"
 #include "chaos/run/object_load.h"
 #include "chaos/run/observer.h"
 #include "chaos/run/sim_store.h"
@@ -44,6 +45,8 @@ Shape draw_shape(World& world, const RunOptions& options, std::optional<Extra> e
   const bool is_large = extra && needs_five_nodes(*extra);
   shape.cluster.nodes = random.chance(0.5) && !is_large ? 3 : 5;
   shape.cluster.shards = options.seed % 2 == 0 ? 3 : 1;
+  // Comparisons would mend what a mistake in hints or resyncs has left. Mixed runs have them.
+  shape.cluster.ap = {.compare_every = {}, .scrub_every = {}};
   // Small limits, so that logs are compacted and snapshots are sent within seconds.
   shape.cluster.cp.compaction.entries_max = random.between(std::uint64_t{20}, std::uint64_t{120});
   // Sometimes logs are never compacted and travel in many small messages, so that a replica is
@@ -240,6 +243,7 @@ bool have_caught_up(const std::vector<std::unique_ptr<SimWatcher>>& watching, co
 }  // namespace
 
 RunResult run_seed(const RunOptions& options) {
+  if (options.extra == Extra::mixed) return run_mixed(options);
   RunResult result;
   result.seed = options.seed;
   const AssertNote note(fmt::format("seed {}", options.seed));

@@ -31,6 +31,7 @@ void Cluster::make_node(NodeId id) {
                                                                 .executor = executor,
                                                                 .disk = options_.disk,
                                                                 .cp = options_.cp,
+                                                                .ap = options_.ap,
                                                                 .shards = options_.shards,
                                                                 .check_invariants = true}));
 }

@@ -25,6 +25,7 @@ class Cluster {
     std::size_t shards = 1;  // of each node
     double clock_rate_error_max = 0.001;
     std::chrono::milliseconds wall_offset_max{20};
+    ap::Tuning ap{};
   };
   Cluster(World& world, const Options& options);
   Cluster(const Cluster&) = delete;

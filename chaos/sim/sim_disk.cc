@@ -52,6 +52,18 @@ void SimDisk::crash(Crash kind) {
   tombstones_.forget_existing(live_);
 }
 
+void SimDisk::rot(env::Table table, const std::string& key) {
+  for (Tables* tables : {&live_, &durable_}) {
+    const auto held = tables->get(table, key);
+    if (!held) continue;
+    std::string bytes = held->to_string();
+    bytes.back() = static_cast<char>(bytes.back() ^ 1);
+    env::WriteBatch batch;
+    batch.put(table, key, std::move(bytes));
+    tables->apply(batch);
+  }
+}
+
 void SimDisk::wipe() {
   ASSERT(executor_ == nullptr);
   live_ = {};

@@ -36,6 +36,8 @@ class SimDisk final : public env::Engine {
   void crash(Crash kind);
   // Replaces the disk of a node that is down by an empty one.
   void wipe();
+  // Flips one bit of a stored record, behind the node's back.
+  void rot(env::Table table, const std::string& key);
   // From now on a sync takes this much longer; zero ends it.
   void stall(Duration extra) { stall_ = extra; }
   // From now on, sync reports success too early: the data becomes durable only after this delay, as

@@ -67,17 +67,20 @@ Result<void> SimNode::start() {
   port_ = network_.open(options_.id, *executor_, &fuse_);
   const std::uint64_t seed = world_.random().next();
   shards_ = std::make_unique<SimShards>(options_.shards, Rng(~seed));
-  node_ = TRY(node::Node::create(
-      {.self = options_.id, .dial = {}, .cp = options_.cp, .check_invariants = options_.check_invariants},
-      node::Env{.clock = *executor_,
-                .executor = *executor_,
-                .storage = disk_,
-                .network = *port_,
-                .log = *log_,
-                .seed = seed,
-                .recorder = &world_.recorder(),
-                .fatal = [](const Error&) { ASSERT(false); },
-                .shards = shards_.get()}));
+  node_ = TRY(node::Node::create({.self = options_.id,
+                                  .dial = {},
+                                  .cp = options_.cp,
+                                  .check_invariants = options_.check_invariants,
+                                  .ap = options_.ap},
+                                 node::Env{.clock = *executor_,
+                                           .executor = *executor_,
+                                           .storage = disk_,
+                                           .network = *port_,
+                                           .log = *log_,
+                                           .seed = seed,
+                                           .recorder = &world_.recorder(),
+                                           .fatal = [](const Error&) { ASSERT(false); },
+                                           .shards = shards_.get()}));
   world_.trace("start", options_.id.value());
   world_.tell(fmt::format("{}  starts", to_string(options_.id)));
   return {};

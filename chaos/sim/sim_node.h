@@ -23,6 +23,7 @@ class SimNode {
     SimExecutor::Options executor;
     SimDisk::Options disk;
     cp::Tuning cp{};
+    ap::Tuning ap{};
     std::size_t shards = 1;
     bool check_invariants = true;
   };

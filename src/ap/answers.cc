@@ -1,11 +1,8 @@
 #include "ap/answers.h"
 
+#include "ap/states.h"
+
 namespace rift::ap {
-namespace {
-
-bool valid_key(ByteView key) { return !key.empty() && key.size() <= limits::key_bytes_max; }
-
-}  // namespace
 
 void Answers::answer(NodeId to, bool wait_for_disk, const wire::ApMessage& message, Turn& turn) {
   Bytes bytes = wire::encode_message(message);
@@ -34,11 +31,12 @@ std::optional<wire::StoreResult> Answers::obstacle(const wire::Store& store, con
 }
 
 Result<bool> Answers::on_store(NodeId from, const wire::Store& store, Turn& turn) {
-  if (!valid_key(store.key) || !plausible(store.envelope)) {
+  if (!is_valid_key(store.key) || !fits(store.envelope, core_.placement.keyspace().merge)) {
     ++core_.counters.messages_dropped;
     return false;
   }
   wire::StoreAck ack{.token = store.token, .result = wire::StoreResult::stored, .winner = {}};
+  ack.placement = core_.placement.number();
   auto slot = TRY(core_.records.load(turn, store.key));
   if (const auto refused = obstacle(store, slot, turn)) {
     ack.result = *refused;
@@ -51,13 +49,13 @@ Result<bool> Answers::on_store(NodeId from, const wire::Store& store, Turn& turn
   const bool stored = TRY(core_.take(turn, store.key, slot, store.envelope));
   if (stored) {
     ++core_.counters.copies_stored;
-  } else if (slot.stamp() == store.envelope.stamp) {
+  } else if (slot.stamp() <= store.envelope.stamp) {  // less: it was purged
     ack.result = wire::StoreResult::had_it;
   } else {
     ack.result = wire::StoreResult::superseded;
     ++core_.counters.copies_superseded;
   }
-  ack.winner = slot.stamp();
+  ack.winner = std::max(slot.stamp(), store.envelope.stamp);
   const bool frees_a_hint = store.reason == wire::StoreReason::hint || store.reason == wire::StoreReason::sync;
   // A copy that was already here may wait too: the batch that holds it may not be on disk yet.
   answer(from, !core_.synced(store.key) && (frees_a_hint || core_.placement.durable()), ack, turn);
@@ -65,7 +63,7 @@ Result<bool> Answers::on_store(NodeId from, const wire::Store& store, Turn& turn
 }
 
 Result<void> Answers::on_versions(NodeId from, const wire::Versions& versions, Turn& turn) {
-  if (!valid_key(versions.key)) {
+  if (!is_valid_key(versions.key)) {
     ++core_.counters.messages_dropped;
     return {};
   }
@@ -74,13 +72,16 @@ Result<void> Answers::on_versions(NodeId from, const wire::Versions& versions, T
                                   .found = slot.held.has_value(),
                                   .stamp = slot.stamp(),
                                   .tombstone = slot.held && slot.held->kind == causal::Kind::tombstone,
-                                  .catching_up = core_.catching_up};
+                                  .catching_up = core_.catching_up(),
+                                  .placement = core_.placement.number(),
+                                  .digest = slot.held ? digest_of(*slot.held) : 0,
+                                  .purged_to = slot.held ? causal::Hlc() : core_.horizon.settled()};
   answer(from, !core_.synced(versions.key), reply, turn);
   return {};
 }
 
 Result<void> Answers::on_fetch(NodeId from, const wire::Fetch& fetch, Turn& turn) {
-  if (!valid_key(fetch.key)) {
+  if (!is_valid_key(fetch.key)) {
     ++core_.counters.messages_dropped;
     return {};
   }
@@ -88,9 +89,17 @@ Result<void> Answers::on_fetch(NodeId from, const wire::Fetch& fetch, Turn& turn
   const wire::FetchReply reply{.token = fetch.token,
                                .found = slot.held.has_value(),
                                .envelope = slot.held ? std::move(*slot.held) : causal::Envelope(),
-                               .catching_up = core_.catching_up};
+                               .catching_up = core_.catching_up()};
   answer(from, !core_.synced(fetch.key), reply, turn);
   return {};
+}
+
+bool Answers::lacks(const Slot& slot, const wire::HintOffer::Item& item, const wire::HintOffer& offer) const {
+  if (!slot.held) return !core_.is_purged(slot, item.stamp);
+  if (slot.held->is_state) return digest_of(*slot.held) != item.digest;
+  const bool would_be_lost = offer.is_parting && !core_.placement.keyspace().atomic &&
+                             item.stamp.hlc > core_.horizon.settled() && !causal::covers(*slot.held, item.stamp);
+  return slot.stamp() < item.stamp || would_be_lost;
 }
 
 Result<void> Answers::on_offer(NodeId from, const wire::HintOffer& offer, Turn& turn) {
@@ -102,12 +111,12 @@ Result<void> Answers::on_offer(NodeId from, const wire::HintOffer& offer, Turn& 
   }
   for (std::uint32_t i = 0; i < offer.items.size(); ++i) {
     const auto& item = offer.items[i];
-    if (!valid_key(item.key) || !plausible(item.stamp)) {
+    if (!is_valid_key(item.key) || !plausible(item.stamp)) {
       ++core_.counters.messages_dropped;
       return {};
     }
     const auto slot = TRY(core_.records.load(turn, item.key));
-    if (slot.stamp() < item.stamp) {
+    if (lacks(slot, item, offer)) {
       want.wanted.push_back(i);
     } else {
       wait_for_disk = wait_for_disk || !core_.synced(item.key);

@@ -27,6 +27,7 @@ class Answers {
   // Returns the reason to refuse the copy, if there is one, before it is merged with the stored
   // record. Also moves this node's clock up to the copy's stamp, as Core::take() requires.
   std::optional<wire::StoreResult> obstacle(const wire::Store& store, const Slot& slot, Turn& turn);
+  bool lacks(const Slot& slot, const wire::HintOffer::Item& item, const wire::HintOffer& offer) const;
   void answer(NodeId to, bool wait_for_disk, const wire::ApMessage& message, Turn& turn);
 
   Core& core_;

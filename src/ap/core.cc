@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "ap/quorum.h"
+#include "ap/states.h"
 #include "kv/full_disk.h"
 
 namespace rift::ap {
@@ -16,17 +17,93 @@ constexpr std::size_t deletes_bytes_max = 256 * limits::kibi;
 
 // Whether a merge of the two discards a version that the winner's writer had not seen.
 bool would_lose_one(const causal::Envelope& a, const causal::Envelope& b) {
-  return causal::wins(a.stamp, b.stamp) ? !causal::covers(a, b.stamp.dot) : !causal::covers(b, a.stamp.dot);
+  return causal::wins(a.stamp, b.stamp) ? !causal::covers(a, b.stamp) : !causal::covers(b, a.stamp);
 }
 
 }  // namespace
+
+Core::Core(const Options& given)
+    : options(given),
+      placement(given.partition),
+      horizon(options, placement),
+      records(given.partition, given.generation,
+              [this](const Error& error, Turn& turn) { return on_damage(error, turn); }),
+      lives_end_at(given.stamper->last_sequence()) {}
+
+// A late tombstone is stored again. It does no harm, and a read can count this copy.
+Result<bool> Core::take(Turn& turn, ByteView key, Slot& slot, const causal::Envelope& envelope) {
+  if (is_purged(slot, envelope.stamp) && envelope.kind == causal::Kind::value) {
+    MARK(turn.recorder(), "ap.copy_below_horizon");
+    return false;
+  }
+  if (!envelope.is_state || slot.held) return merge(turn, key, slot, envelope);
+  return merge(turn, key, slot, TRY(without_purged(envelope, horizon.settled(), placement.keyspace().merge)));
+}
+
+Result<bool> Core::merge_state(Turn& turn, ByteView key, Slot& slot, const causal::Envelope& envelope) {
+  const MergedState merged = TRY(merge_states(*slot.held, envelope, placement.keyspace().merge));
+  for (const causal::State::Entry& entry : merged.dropped) {
+    ++counters.concurrent_losses;
+    rounds.wrote(xxh3_64(key));
+    // The ledger tells losses apart by their dots, and one write may have added many elements.
+    const causal::Dot dot{.node = entry.write.node,
+                          .incarnation = entry.write.life,
+                          .sequence = (xxh3_64(entry.value) ^ entry.write.hlc.bits()) | 1};
+    const bool is_counter = placement.keyspace().merge == topology::Merge::counter;
+    const causal::Envelope loser{.stamp = {.hlc = entry.write.hlc, .dot = dot},
+                                 .payload = is_counter ? Bytes(std::to_string(entry.delta)) : entry.value};
+    const causal::Envelope winner{.stamp = merged.envelope.stamp, .payload = {}};
+    TRY(options.ledger->keep(turn, moment_of_loss(entry.write.hlc, turn.now()),
+                             {.partition = options.partition, .key = key, .winner = winner, .loser = loser}));
+  }
+  if (merged.envelope == *slot.held) return false;
+  records.store(turn, slot, merged.envelope);
+  note_written(key);
+  return true;
+}
+
+bool Core::on_damage(const Error& error, Turn& turn) {
+  ++counters.damaged_records;
+  const bool has_others = placement.owner() && (placement.copies() > 1 || placement.joins(self()));
+  // A damaged record must not keep a former owner from handing the others over.
+  if (!placement.owner() && placement.number() > 0) {
+    LOG_ERROR(turn.log(), "ap.damaged", "partition={} {}: the record is not handed over", options.partition.value(),
+              error.detail);
+    lives_end_at = options.stamper->last_sequence();
+    return true;
+  }
+  LOG_ERROR(turn.log(), "ap.damaged", "partition={} {}: {}", options.partition.value(), error.detail,
+            has_others ? "this copy recovers from the other owners" : "no other owner can supply it");
+  if (!has_others) return false;
+  MARK(turn.recorder(), "ap.damage_found");
+  is_resyncing = has_new_damage = true;
+  lives_end_at = options.stamper->last_sequence();
+  horizon.lose_records(turn);
+  return true;
+}
+
+// A copy that has lost writes may have passed them on before. Until it has them back, others cannot
+// become complete by fetching from it.
+wire::Standing Core::standing() const {
+  wire::Standing standing = horizon.standing();
+  standing.catching_up = catching_up();
+  if (is_resyncing) standing.sealed = {};
+  return standing;
+}
+
+void Core::send_for_repair(NodeId to, const wire::ApMessage& message, Turn& turn) {
+  Bytes bytes = wire::encode_message(message);
+  counters.compare_bytes += bytes.size();
+  turn.send_when_durable(to, env::Lane::data, std::move(bytes));
+}
 
 // A delete frees space, unless it discards a value that its writer had not seen: then both versions
 // go to the ledger.
 bool Core::has_room_for(const Slot& slot, const causal::Envelope& envelope, const Turn& turn) const {
   if (turn.pressure() != env::Pressure::disk_full) return true;
   std::size_t bytes = envelope.payload.size();
-  if (slot.held && !placement.keyspace().atomic && would_lose_one(*slot.held, envelope))
+  if (slot.held && envelope.is_state) bytes += slot.held->payload.size();
+  if (slot.held && !placement.keyspace().atomic && !envelope.is_state && would_lose_one(*slot.held, envelope))
     bytes += slot.held->payload.size() + envelope.payload.size();
   const std::size_t room = room_for_peers(turn.space());
   return turn.unstored_bytes() + bytes <= (bytes == 0 ? std::max(room, deletes_bytes_max) : room);
@@ -54,7 +131,15 @@ std::optional<Response> Core::refuse_out_of_reach(const Request& request, Level 
   // An atomic write first asks the owners for their versions, so it needs as many as a read.
   const bool hears = !is_write(request.verb) || placement.keyspace().atomic;
   const std::size_t needed = hears ? owners_to_hear(level) : owners_needed(level, placement.copies());
-  if (reachable >= needed) return std::nullopt;
+  const auto is_reached = [this](NodeId node) { return placement.reaches(node); };
+  if (reachable >= needed && placement.owners_meet(level, is_reached)) return std::nullopt;
+  if (reachable >= needed) {
+    return refuse(request.id, Code::level_unreachable,
+                  fmt::format("{} is moving, so level {} needs its share of the present and of the next owners; {} "
+                              "reaches too few",
+                              options.name, to_string(level), to_string(self())),
+                  "a lower level, another node, or `rift keyspace rebalance --abort`");
+  }
   const bool may_ask_less = !placement.keyspace().atomic || level == Level::all;
   return refuse(request.id, Code::level_unreachable,
                 fmt::format("{} reaches {} of {} owners of {}, level {} needs {}", to_string(self()), reachable,

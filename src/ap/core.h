@@ -1,5 +1,5 @@
-// The state that all parts of one ap replica share: placement, records, the node's stamper, call
-// ids, timers and counters. ApReplica owns it; the parts hold a reference.
+// The state that all parts of one ap replica share: placement, records, the purge horizon, the
+// node's stamper, call ids, timers and counters. ApReplica owns it; the parts hold a reference.
 #pragma once
 
 #include <algorithm>
@@ -10,11 +10,13 @@
 
 #include "ap/deadlines.h"
 #include "ap/durable_rounds.h"
+#include "ap/horizon.h"
 #include "ap/options.h"
 #include "ap/placement.h"
 #include "ap/records.h"
 #include "base/hash.h"
 #include "causal/merge.h"
+#include "wire/ap_messages.h"
 
 namespace rift::ap {
 
@@ -38,6 +40,12 @@ struct Counters {
   std::uint64_t tokens_not_met = 0;
   // undecodable, implausible, or from a node without a role here
   std::uint64_t messages_dropped = 0;
+  std::uint64_t comparisons = 0;    // finished
+  std::uint64_t compare_bytes = 0;  // sent for them, records included
+  std::uint64_t keys_fetched = 0;   // by them
+  std::uint64_t purged = 0;
+  std::uint64_t scrubs = 0;  // finished
+  std::uint64_t damaged_records = 0;
 };
 
 // Counts writes per hash slot. If the count of a key's slot is unchanged, the key was not
@@ -59,8 +67,9 @@ inline bool is_among(Cancelled cancelled, RequestId request) {
 }
 
 struct Core {
-  explicit Core(const Options& given)
-      : options(given), placement(given.partition), records(given.partition, given.generation) {}
+  explicit Core(const Options& given);
+  Core(const Core&) = delete;  // its members refer to each other
+  Core& operator=(const Core&) = delete;
 
   // Returns the first of `count` new call ids in a row.
   std::uint64_t new_call_id(std::uint64_t count = 1) { return std::exchange(next_call_id, next_call_id + count); }
@@ -71,11 +80,20 @@ struct Core {
     write_counts.wrote(hash);
     changed_at = options.stamper->latest();
   }
-  // Merges a copy that has arrived. Returns true if it was stored. If the copy is from another
-  // node, first call Stamper::observe() with its stamp, and has_room_for(). If the merge discards a
-  // version that the winner's writer had not seen, the loss goes to the ledger in the same batch.
-  // In an atomic keyspace writes have one order, so the older version was overwritten, not lost.
-  Result<bool> take(Turn& turn, ByteView key, Slot& slot, const causal::Envelope& envelope) {
+  // Merges a copy that has arrived, unless it was deleted and purged since it was sent. Returns true
+  // if it was stored. If the copy is from another node, first call Stamper::observe() with its
+  // stamp, and has_room_for().
+  Result<bool> take(Turn& turn, ByteView key, Slot& slot, const causal::Envelope& envelope);
+  // Every owner has had this version. If the key is absent here, the version was deleted; or this
+  // copy is behind, and will fetch it.
+  bool is_purged(const Slot& slot, const causal::Stamp& stamp) const {
+    return !slot.held && stamp.hlc <= horizon.known() && placement.owner();
+  }
+  // take() without regard to the horizon. If the merge discards a version that the winner's writer
+  // had not seen, the loss goes to the ledger in the same batch. In an atomic keyspace writes have
+  // one order, so the older version was overwritten, not lost.
+  Result<bool> merge(Turn& turn, ByteView key, Slot& slot, const causal::Envelope& envelope) {
+    if (envelope.is_state && slot.held) return merge_state(turn, key, slot, envelope);
     const std::uint64_t hash = xxh3_64(key);
     const causal::ContextEntry life{.node = self(), .incarnation = options.stamper->key_life(hash), .sequence = 0};
     const bool had_seen_life = slot.held && causal::may_have_seen(*slot.held, life);
@@ -98,6 +116,15 @@ struct Core {
     }
     return merged.stored;
   }
+  Result<bool> merge_state(Turn& turn, ByteView key, Slot& slot, const causal::Envelope& envelope);
+  // A record is damaged or has vanished. Returns whether other owners can supply it.
+  bool on_damage(const Error& error, Turn& turn);
+  // This copy may lack writes that it has acknowledged, or hold deleted values. It still stores and
+  // reports versions, but does not count toward a level.
+  bool catching_up() const { return is_resyncing || horizon.is_behind(); }
+  wire::Standing standing() const;
+  // Sends a message of a comparison, once all that it describes is on disk.
+  void send_for_repair(NodeId to, const wire::ApMessage& message, Turn& turn);
   // Whether the disk has room for what take() would write.
   bool has_room_for(const Slot& slot, const causal::Envelope& envelope, const Turn& turn) const;
   // Whether every write of the key on this node is on disk. False also while a key with the same
@@ -128,6 +155,7 @@ struct Core {
 
   Options options;
   Placement placement;
+  Horizon horizon;
   Records records;
   DurableRounds rounds;
   WriteCounts write_counts;
@@ -138,9 +166,12 @@ struct Core {
   causal::Hlc changed_at;
   // The clock ceiling that the open round has written. The stamper must hear when it is durable.
   std::optional<causal::Hlc> ceiling_in_round;
-  // Set by Resync while this copy may lack writes that it has acknowledged. It still stores and
-  // reports versions, but does not count toward a level.
-  bool catching_up = false;
+  // Set by Resync while other owners have yet to deliver what this copy has lost.
+  bool is_resyncing = false;
+  bool has_new_damage = false;  // Resync has yet to ask the others
+  // The node's last write when this replica began, or last let a live record go. A merged state may
+  // lack writes of the lives that began up to here, so these must not go on (update.h).
+  std::uint64_t lives_end_at = 0;
   // Set by Resync: the number of owners of which a majority holds every acknowledged write. After
   // an accepted loss it exceeds the number of remaining owners, until these have exchanged what
   // they hold.

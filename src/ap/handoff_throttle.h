@@ -1,5 +1,6 @@
-// Limits the rate at which a node delivers hints, over all partitions and targets, to leave room
-// for clients. A leaky bucket. One per node; used by HintDelivery on the shard's thread.
+// Limits the rate of one kind of background work over all partitions of a node, to leave room for
+// clients. A leaky bucket. A node has one each for hints, comparisons and scrubs; used on the
+// shard's thread.
 #pragma once
 
 #include <algorithm>

@@ -1,6 +1,7 @@
 #include "ap/hint_book.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "wire/keys.h"
 
@@ -28,7 +29,9 @@ Result<void> HintBook::open(Turn& turn) {
     if (owner != core_.self()) TRY(open_target(turn, owner));
   }
   may_have_unhinted_ = !core_.placement.owner();
-  if (TRY(forget_non_owners(turn))) offer_records(turn);
+  is_owner_ = core_.placement.owner();
+  // After a move, records without hints may be those of a former owner.
+  if (TRY(forget_non_owners(turn)) || core_.placement.number() > 0) offer_records(turn);
   return drop_unhinted_records(turn);
 }
 
@@ -49,12 +52,14 @@ void HintBook::observe(Turn& turn) {
     forget(turn, current->first);
     entries_.erase(current);
   }
-  if (entries_.size() < before) offer_records(turn);
+  const bool was_owner = std::exchange(is_owner_, core_.placement.owner());
+  if (is_owner_) may_have_unhinted_ = false;
+  if (entries_.size() < before || was_owner) offer_records(turn);
 }
 
 // A fallback replica may have kept some records only for an owner that has been removed. The other
 // owners have received them, but may have lost them since, with a disk that was replaced. So all
-// records are offered once more before they are deleted.
+// records are offered once more before they are deleted. A former owner does the same.
 void HintBook::offer_records(Turn& turn) {
   if (core_.placement.owner()) return;
   const auto first = turn.scan(env::Table::state_ap, core_.records.range(), 1, 1);
@@ -156,7 +161,9 @@ Result<void> HintBook::drop_if_delivered(Turn& turn, ByteView key) {
   for (const NodeId owner : *core_.placement.owners()) {
     if (TRY(turn.get(env::Table::hint, row_key(owner, key)))) return {};
   }
-  core_.records.erase(turn, key);
+  auto slot = TRY(core_.records.load(turn, key));
+  core_.records.erase(turn, slot);
+  core_.lives_end_at = core_.options.stamper->last_sequence();
   MARK(turn.recorder(), "ap.stood_in");
   return {};
 }
@@ -164,9 +171,10 @@ Result<void> HintBook::drop_if_delivered(Turn& turn, ByteView key) {
 Result<void> HintBook::drop_unhinted_records(Turn& turn) {
   if (!may_have_unhinted_ || total() > 0) return {};
   may_have_unhinted_ = false;
-  const auto all = core_.records.range();
-  if (!TRY(turn.scan(env::Table::state_ap, all, 1, 1)).empty())
-    turn.erase_range(env::Table::state_ap, all.first, all.last);
+  if (TRY(turn.scan(env::Table::state_ap, core_.records.range(), 1, 1)).empty()) return {};
+  MARK(turn.recorder(), "ap.records_handed_over");
+  core_.records.erase_all(turn);
+  core_.lives_end_at = core_.options.stamper->last_sequence();
   return {};
 }
 

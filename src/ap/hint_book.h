@@ -8,7 +8,7 @@
 // yet. So no pending write is ever forgotten.
 //
 // A fallback replica keeps records only to deliver them, so it deletes a record with its last
-// hint.
+// hint. An owner whose partition has moved away becomes one, with a bulk hint for every owner.
 #pragma once
 
 #include <map>
@@ -110,6 +110,7 @@ class HintBook {
   std::uint64_t generation_ = 0;
   // Set on a fallback replica that may hold records without a hint row.
   bool may_have_unhinted_ = false;
+  bool is_owner_ = false;
 };
 
 }  // namespace rift::ap

@@ -129,8 +129,11 @@ Result<bool> HintDelivery::take_rows(NodeId target, OwnerDelivery& delivery, Tur
     }
     const bool takes_space = slot.held->kind == causal::Kind::value;
     if (takes_space && delivery.rows.is_refused) continue;
-    delivery.batch.push_back(
-        Item{.key = Bytes(std::move(key.user_key)), .row = row, .stamp = slot.held->stamp, .takes_space = takes_space});
+    delivery.batch.push_back(Item{.key = Bytes(std::move(key.user_key)),
+                                  .row = row,
+                                  .stamp = slot.held->stamp,
+                                  .digest = digest_of(*slot.held),
+                                  .takes_space = takes_space});
   }
   return true;
 }
@@ -148,13 +151,17 @@ Result<bool> HintDelivery::take_bulk(NodeId target, OwnerDelivery& delivery, Tur
   if (page.empty()) return false;
   delivery.page_end = page.back().key + '\0';
   delivery.page_bytes = bytes_of(page);
-  for (const auto& [disk_key, value] : page) {
-    const ByteView key = TRY(wire::parse_ap_data_key(disk_key));
-    const auto envelope = TRY(wire::decode_envelope(value));
+  for (const env::KeyValue& row : page) {
+    const Slot slot = TRY(core_.records.read(turn, row));
+    if (!slot.held) continue;
+    const causal::Envelope& envelope = *slot.held;
     const bool takes_space = envelope.kind == causal::Kind::value;
     if (envelope.stamp.hlc <= bulk_hint.since || (takes_space && delivery.bulk.is_refused)) continue;
-    delivery.batch.push_back(
-        Item{.key = Bytes(key), .row = std::nullopt, .stamp = envelope.stamp, .takes_space = takes_space});
+    delivery.batch.push_back(Item{.key = Bytes(slot.key()),
+                                  .row = std::nullopt,
+                                  .stamp = envelope.stamp,
+                                  .digest = digest_of(envelope),
+                                  .takes_space = takes_space});
   }
   return true;
 }
@@ -192,7 +199,8 @@ Result<void> HintDelivery::start_batch(NodeId target, OwnerDelivery& delivery, T
   delivery.next_wanted = 0;
   delivery.in_flight_bytes = 0;
   delivery.due = turn.now().steady + core_.options.timers.delivery_stall;
-  const bool offers = core_.placement.owner();
+  // The owners have nearly all that a former owner holds.
+  const bool offers = core_.placement.owner() || (delivery.is_bulk_page && core_.placement.number() > 0);
   for (Item& item : delivery.batch) item.state = offers ? State::offered : State::wanted;
   if (!offers) return send_wanted(target, delivery, turn);
   offer(target, delivery.call_id, delivery.batch, turn);
@@ -201,10 +209,11 @@ Result<void> HintDelivery::start_batch(NodeId target, OwnerDelivery& delivery, T
 
 void HintDelivery::offer(NodeId target, std::uint64_t call_id, std::span<const Item> items, Turn& turn) {
   wire::HintOffer message{.token = call_id, .items = {}};
+  message.is_parting = !core_.placement.owner() && core_.placement.number() > 0;
   message.items.reserve(items.size());
   bool unsynced = false;
   for (const Item& item : items) {
-    message.items.push_back({.key = item.key, .stamp = item.stamp});
+    message.items.push_back({.key = item.key, .stamp = item.stamp, .digest = item.digest});
     unsynced = unsynced || !core_.synced(item.key);
   }
   const Bytes bytes = wire::encode_message(message);
@@ -273,7 +282,7 @@ Result<void> HintDelivery::send_wanted(NodeId target, OwnerDelivery& delivery, T
 Result<void> HintDelivery::send_copy(NodeId target, OwnerDelivery& delivery, std::size_t index, Turn& turn) {
   Item& item = delivery.batch[index];
   auto slot = TRY(core_.records.load(turn, item.key));
-  if (!slot.held) return fail(Code::corruption, "a record that a hint refers to has gone");
+  if (!slot.held) return settle(target, delivery, item, turn);  // purged since, or damaged
   item.state = State::sent;
   item.stamp = slot.held->stamp;
   item.bytes = item.key.size() + slot.held->payload.size();

@@ -2,8 +2,9 @@
 //
 // An owner first offers versions (HintOffer), then sends the current state of the keys that the
 // target lacks. A fallback replica sends copies at once: it never hears of newer versions, so the
-// target must see each copy to record a lost write in its ledger. A row is removed only when the
-// target holds the version durably.
+// target must see each copy to record a lost write in its ledger. A former owner offers too, and
+// the target wants what it would have to record. A row is removed only when the target holds the
+// version durably.
 //
 // One batch per target is under way, limited in keys and bytes. A cursor keeps the position between
 // batches. If a target without disk space refuses a value, the rest of the pass sends it only
@@ -52,6 +53,7 @@ class HintDelivery {
     Bytes key;
     std::optional<wire::HintRecord> row;  // none: found through the bulk hint
     causal::Stamp stamp;                  // the version offered, then the one sent
+    std::uint64_t digest = 0;
     bool takes_space = true;
     State state = State::offered;
     std::size_t bytes = 0;

@@ -6,6 +6,7 @@
 
 #include "ap/core.h"
 #include "base/node_list.h"
+#include "kv/weight.h"
 
 namespace rift::ap {
 
@@ -39,10 +40,12 @@ void JointReads::gather(std::uint64_t joint, std::size_t position, Response resp
     Item& item = all.items[position];
     item.found = response.found;
     item.version = response.version;
-    all.bytes += item.key.size() + response.value.size();
+    const std::size_t bytes = response.value.size() + weight(response.collection);
+    all.bytes += item.key.size() + bytes;
     if (all.bytes <= bytes_max) {
       item.value = std::move(response.value);
-      all.memory.push_back(room_.hold(item.value.size()));
+      item.collection = std::move(response.collection);
+      all.memory.push_back(room_.hold(bytes));
     }
     weaken(all.receipt, response.receipt);
   } else if (!all.failed) {

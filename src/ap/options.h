@@ -7,6 +7,7 @@
 #include "ap/hedging.h"
 #include "ap/hint_targets.h"
 #include "ap/ledger.h"
+#include "ap/tuning.h"
 #include "base/limits.h"
 #include "causal/clock.h"
 #include "kv/answer_room.h"
@@ -54,6 +55,8 @@ struct Options {
   // Shared by all ap replicas of the node, and never null. They outlive the replica.
   causal::Stamper* stamper = nullptr;
   HandoffThrottle* handoff = nullptr;
+  HandoffThrottle* repair = nullptr;  // for comparisons, moves and purges
+  HandoffThrottle* scrub = nullptr;
   Ledger* ledger = nullptr;
   HintTargets* hint_targets = nullptr;
   Hedging* hedging = nullptr;
@@ -66,6 +69,7 @@ struct Options {
   bool recovering = false;
   Bounds bounds;
   Timers timers;
+  Tuning tuning{};
 };
 
 }  // namespace rift::ap

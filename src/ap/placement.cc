@@ -4,6 +4,7 @@
 
 #include "base/node_list.h"
 #include "causal/clock.h"
+#include "topology/moves.h"
 #include "topology/owners.h"
 
 namespace rift::ap {
@@ -38,19 +39,28 @@ void Placement::follow_map(const topology::ViewPtr& view) {
     view_ = view;
     return;
   }
-  const Found found = find(*view->catalog, partition_);
-  // A former owner does not become a fallback replica: its records have no hints, and a fallback
-  // replica deletes such records.
+  const Found found = find(*view->catalog, id_);
+  const auto holders = found.partition != nullptr ? topology::holders_of(*found.partition) : std::vector<NodeId>();
+  // An owner whose partition has moved away becomes a fallback replica, and hands its records over.
+  // Without a move it was given up for lost, and nobody takes them.
   was_owner_ = was_owner_ || owner_;
-  owner_ = found.partition != nullptr && holds(found.partition->owners, view->self);
-  is_fallback_ = !owner_ && !was_owner_ && found.partition != nullptr &&
-                 topology::may_be_fallback(*view->catalog, *found.keyspace, view->self);
+  owner_ = holds(holders, view->self);
+  is_fallback_ = !owner_ && found.partition != nullptr && (!was_owner_ || found.partition->placement > 0) &&
+                 topology::may_keep_copies(*view->catalog, *found.keyspace, *found.partition, view->self);
   if (!serves()) return;
   view_ = view;
   keyspace_ = found.keyspace;
-  if (!owners_ || *owners_ != found.partition->owners)
-    owners_ = std::make_shared<const std::vector<NodeId>>(found.partition->owners);
+  partition_ = found.partition;
+  if (!owners_ || *owners_ != holders) owners_ = std::make_shared<const std::vector<NodeId>>(holders);
+  other_speakers_.clear();
+  for (const auto& [node, member] : view->catalog->members) {
+    if (node != self() && may_speak(node)) other_speakers_.push_back(node);
+  }
 }
+
+std::size_t Placement::full_copies() const { return topology::full_copies_of(*keyspace_, *partition_); }
+
+bool Placement::joins(NodeId node) const { return holds(next_owners(), node) && !holds(partition_->owners, node); }
 
 Level Placement::level_of(Level asked, Level own) const {
   const Level level = asked == Level::unspecified ? own : asked;
@@ -61,7 +71,7 @@ Level Placement::level_of(Level asked, Level own) const {
 bool Placement::owns(NodeId node) const { return holds(*owners_, node); }
 
 bool Placement::may_speak(NodeId node) const {
-  return owns(node) || topology::may_be_fallback(*view_->catalog, *keyspace_, node);
+  return owns(node) || topology::may_keep_copies(*view_->catalog, *keyspace_, *partition_, node);
 }
 
 WallTime Placement::clock(const Now& now) const {
@@ -78,7 +88,7 @@ std::size_t Placement::reachable(const std::vector<NodeId>& nodes) const {
 }
 
 Owners Placement::counted_nodes() const {
-  if (owner_ && (!sloppy() || reachable(*owners_) == copies())) return owners_;
+  if (owner_ && (!sloppy() || reachable(*owners_) >= copies())) return owners_;
   auto nodes = std::make_shared<std::vector<NodeId>>(*owners_);
   if (!owner_) nodes->push_back(self());
   if (!sloppy()) return nodes;
@@ -92,7 +102,7 @@ std::vector<NodeId> Placement::fallbacks_beside(const std::vector<NodeId>& nodes
   const std::vector<NodeId> members = topology::active_members(*view_->catalog);
   std::vector<NodeId> chosen;
   for (std::size_t i = 0; i < members.size() && chosen.size() < most; ++i) {
-    const NodeId node = members[(partition_.value() + i) % members.size()];
+    const NodeId node = members[(id_.value() + i) % members.size()];
     if (reaches(node) && !holds(nodes, node)) chosen.push_back(node);
   }
   return chosen;

@@ -1,9 +1,11 @@
 // What the current View says about one partition: its owners, its keyspace's levels, which owners
 // can be reached, which members may be fallback replicas, and by which time to stamp.
-// Reachability decides where to send and who gets a hint, never who owns. The owners of an ap
-// partition never change, except that an accepted loss removes some (topology/loss.h): nothing here
-// would bring the data to a new owner. Used by the parts of one ap replica.
+// Reachability decides where to send and who gets a hint, never who owns. While the partition moves
+// (topology/moves.h), "owners" means the present and the next ones together: all of them get every
+// write. Used by the parts of one ap replica.
 #pragma once
+
+#include <algorithm>
 
 #include "ap/quorum.h"
 #include "causal/version.h"
@@ -13,7 +15,7 @@ namespace rift::ap {
 
 class Placement {
  public:
-  explicit Placement(PartitionId partition) : partition_(partition) {}
+  explicit Placement(PartitionId partition) : id_(partition) {}
 
   void observe(const topology::ViewPtr& view, const Now& now);
   // This node owns the partition in the newest view.
@@ -36,10 +38,32 @@ class Placement {
   // nor for the disk.
   bool durable() const { return keyspace_->durability != topology::Durability::none; }
   const Owners& owners() const { return owners_; }
-  std::size_t copies() const { return owners_->size(); }
+  std::size_t copies() const { return partition_->owners.size(); }  // without those that join
   bool owns(NodeId node) const;
   // `node` is an owner or may be a fallback replica. Messages from other nodes are dropped.
   bool may_speak(NodeId node) const;
+  const std::vector<NodeId>& other_speakers() const { return other_speakers_; }
+
+  // Rises when a move begins or ends.
+  std::uint32_t number() const { return partition_->placement; }
+  std::size_t full_copies() const;  // topology::full_copies_of()
+  bool is_moving() const { return !partition_->next_owners.empty(); }
+  const std::vector<NodeId>& next_owners() const { return partition_->next_owners; }
+  bool joins(NodeId node) const;  // it is a next owner only
+  std::size_t count_present(const auto& is_counted) const { return count(partition_->owners, is_counted); }
+  // During a move, a level above ONE needs its share of the next owners too.
+  bool next_owners_meet(Level level, const auto& is_counted) const {
+    if (!is_moving() || !needs_overlap(level)) return true;
+    return count(next_owners(), is_counted) >= owners_needed(level, next_owners().size());
+  }
+  bool owners_meet(Level level, const auto& is_counted) const {
+    if (!needs_overlap(level)) return true;
+    return count_present(is_counted) >= owners_needed(level, copies()) && next_owners_meet(level, is_counted);
+  }
+  // Whether the level promises that reads and writes meet on an owner. Then a coordinator must not
+  // rely on its map once a peer has named a higher number().
+  bool needs_overlap(Level level) const { return !sloppy() && (level == Level::majority || level == Level::all); }
+
   // The nodes whose acknowledgements a level counts, the owners first. A coordinator that is not
   // an owner (at ANY or in a sloppy keyspace) comes next. A sloppy keyspace then adds reachable
   // members, until as many nodes can be reached as there are copies.
@@ -63,11 +87,16 @@ class Placement {
  private:
   void follow_map(const topology::ViewPtr& view);
   Level level_of(Level asked, Level own) const;
+  static std::size_t count(const std::vector<NodeId>& nodes, const auto& is_counted) {
+    return static_cast<std::size_t>(std::count_if(nodes.begin(), nodes.end(), is_counted));
+  }
 
-  PartitionId partition_;
+  PartitionId id_;
   topology::ViewPtr view_;
-  const topology::Keyspace* keyspace_ = nullptr;  // inside view_'s catalog
+  const topology::Keyspace* keyspace_ = nullptr;    // inside view_'s catalog
+  const topology::Partition* partition_ = nullptr;  // likewise
   Owners owners_;
+  std::vector<NodeId> other_speakers_;
   bool owner_ = false;
   bool was_owner_ = false;
   bool is_fallback_ = false;

@@ -5,17 +5,35 @@
 
 #include "ap/quorum.h"
 #include "ap/reads.h"
+#include "ap/states.h"
 #include "base/node_list.h"
 #include "kv/token.h"
 
 namespace rift::ap {
 
-void Reads::fill_value(Response& response, const std::optional<causal::Envelope>& envelope, const Turn& turn) const {
+void Reads::fill_value(Response& response, ByteView key, const std::optional<causal::Envelope>& envelope,
+                       const Turn& turn) const {
   if (!envelope) return;
   // An absent key may have a version: that of its delete, or of the value that has expired.
   response.version = version_of(envelope->stamp);
-  response.found = envelope->kind == causal::Kind::value && !has_ended(*envelope, turn);
-  if (response.found) response.value = envelope->payload;
+  if (has_ended(*envelope, turn)) return;
+  Item item;
+  const auto filled =
+      fill_item(item, *envelope, core_.placement.keyspace().merge, {.partition = core_.options.partition, .key = key});
+  if (!filled) {
+    response = refuse(response.id, Code::not_ready, filled.error().detail, "ask another owner");
+    return;
+  }
+  response.found = item.found;
+  response.value = std::move(item.value);
+  response.collection = std::move(item.collection);
+}
+
+bool Reads::pass_write_on(const Pending& read, Turn& turn) {
+  if (!read.write) return false;
+  gathered_.push_back(*read.write);
+  gathered_.back().budget = std::max(read.deadline - turn.now().steady, Duration(1));
+  return true;
 }
 
 void Reads::answer(Part part, Response response, bool wait_for_disk, Turn& turn) {
@@ -68,7 +86,7 @@ void Reads::end_late(const Pending& read, Turn& turn) {
   const bool may_degrade = read.phase == Phase::repair && !core_.placement.keyspace().atomic && !is_late;
   if (read.phase == Phase::collect && meets_level(read) && newest_of(read) < read.seen) {
     refuse_token(read, turn);
-  } else if (read.level == Level::one && own >= read.seen && will_last) {
+  } else if (read.level == Level::one && includes(read.best, read.seen) && will_last) {
     reply(read, turn);
   } else if (read.level != Level::one && may_degrade) {
     reply_degraded(read, turn);
@@ -78,9 +96,10 @@ void Reads::end_late(const Pending& read, Turn& turn) {
 }
 
 void Reads::reply(const Pending& read, Turn& turn) {
+  if (pass_write_on(read, turn)) return;
   Response response;
   response.id = read.request;
-  fill_value(response, read.best, turn);
+  fill_value(response, read.key, read.best, turn);
   Receipt& receipt = response.receipt;
   receipt = core_.receipt(read.asked);
   receipt.reached = read.level;
@@ -89,7 +108,8 @@ void Reads::reply(const Pending& read, Turn& turn) {
   const bool is_stale = read.phase == Phase::fetch;
   if (is_stale) response.why = "another owner holds a newer version, and has not handed it over in time";
   for (const Answer& answer : read.answers) {
-    if (!is_stale && counts(read, answer)) core_.acknowledge(receipt, answer.node);
+    const bool is_joining = core_.placement.joins(answer.node) && read.level != Level::one && answer.answered;
+    if (!is_stale && (counts(read, answer) || is_joining)) core_.acknowledge(receipt, answer.node);
   }
   receipt.read_path = read.repaired && read.write_back ? ReadPath::quorum_repaired : ReadPath::quorum;
   // At ONE, the client gets what is known even if no owner's answer counts toward the level.
@@ -105,13 +125,15 @@ void Reads::reply_degraded(const Pending& read, Turn& turn) {
   ++core_.counters.reads_degraded;
   Response response;
   response.id = read.request;
-  fill_value(response, read.best, turn);
+  fill_value(response, read.key, read.best, turn);
   response.why =
       fmt::format("{} of the {} owners that level {} counts hold what was read; a later read may find an older version",
                   holders(read), read.needed, to_string(read.level));
   Receipt& receipt = response.receipt;
   receipt = core_.receipt(read.asked);
   receipt.reached = level_reached(holders(read), core_.placement.copies());
+  const auto holds_it = [&](NodeId node) { return is_true_of(read, node, &Reads::holds_winner); };
+  if (!core_.placement.next_owners_meet(receipt.reached, holds_it)) receipt.reached = Level::one;
   receipt.degraded = true;
   receipt.read_path = ReadPath::quorum;
   for (const Answer& answer : read.answers) {

@@ -7,6 +7,9 @@
 // gets the value marked as degraded, with the level that holds it. An atomic keyspace refuses,
 // because its keys are linearizable.
 //
+// Merged states have no order. The read fetches each one that differs from what it has, and returns
+// and writes back their merge.
+//
 // An owner that is catching up counts toward no level: its versions are used, its absences are not.
 // As coordinator at ONE, such an owner asks the others.
 //
@@ -25,15 +28,24 @@
 #include "ap/core.h"
 #include "ap/hint_book.h"
 #include "ap/joint_reads.h"
+#include "ap/staleness.h"
 #include "wire/ap_messages.h"
 
 namespace rift::ap {
 
 class Reads {
  public:
-  Reads(Core& core, HintBook& hints) : core_(core), hints_(hints), joints_(*core.options.waiting_reads) {}
+  Reads(Core& core, HintBook& hints, Staleness& staleness)
+      : core_(core), hints_(hints), staleness_(staleness), joints_(*core.options.waiting_reads) {}
 
   Result<void> submit(const Request& request, Turn& turn);  // get, multi_get
+  // Brings to this copy what the owners of the write's level hold, so that the write can remove it.
+  // take_gathered() then returns the write, with the time that is left. If the read fails, the
+  // client gets its refusal.
+  Result<void> gather(Request write, Turn& turn);
+  std::vector<Request> take_gathered() { return std::exchange(gathered_, {}); }
+  // Call after a step of a move: begins all reads again, because their answers were for other owners.
+  Result<void> restart(Turn& turn);
   bool waits(std::uint64_t call_id) const { return pending_.contains(call_id); }
   Result<void> on_versions(NodeId from, const wire::VersionsReply& reply, Turn& turn);
   Result<void> on_fetched(NodeId from, const wire::FetchReply& reply, Turn& turn);
@@ -57,6 +69,9 @@ class Reads {
     bool repair_sent = false;
     // Pending::questions when this node was last asked for the value, or sent it.
     std::uint64_t questions_before = 0;
+    // Merged states.
+    std::uint64_t digest = 0;
+    bool is_merged = false;  // into Pending::best
   };
   // collect: wait for versions; fetch: get a newer value from another owner; repair: wait until
   // enough owners hold the winner.
@@ -96,6 +111,9 @@ class Reads {
     Time retry_at{};                       // when silent owners are asked again
     std::uint64_t questions = 0;           // how often the versions were asked
     bool repaired = false;
+    std::uint64_t best_digest = 0;
+    causal::Hlc purged_to{};  // an owner that lacks the key has purged its versions up to here
+    Boxed<Request> write{};   // for gather()
   };
   using Entry = std::map<std::uint64_t, Pending>::iterator;
   // Question i of a read has the read's call id + i, so that a reply tells when it was asked. A
@@ -103,7 +121,8 @@ class Reads {
   static constexpr std::uint64_t questions_max = 1024;
   static_assert(limits::request_budget_max / Timers().read_retry < questions_max / 2);
 
-  void fill_value(Response& response, const std::optional<causal::Envelope>& envelope, const Turn& turn) const;
+  void fill_value(Response& response, ByteView key, const std::optional<causal::Envelope>& envelope,
+                  const Turn& turn) const;
   Result<void> submit_joint(const Request& request, Turn& turn);
   Result<void> read_key(const Request& request, Part part, Turn& turn);
   void answer_here(const Request& request, Part part, const Slot& slot, Turn& turn);
@@ -115,16 +134,27 @@ class Reads {
   Pending begin(const Request& request, Level level, Slot slot, Turn& turn) const;
   // Goes on as far as the answers allow. This may end the read: do not use `entry` afterwards.
   Result<void> advance(Entry entry, Turn& turn);
+  Result<void> restart_one(Entry entry, Turn& turn);
   // Removes a read that needs no further reply. Returns the next entry.
   Entry end(Entry entry);
   bool holds_durably(const Pending& read, const Answer& answer) const;
   bool counts(const Pending& read, const Answer& answer) const;
   std::size_t counted(const Pending& read) const;
   bool may_count(const Answer& answer) const;
+  using Test = bool (Reads::*)(const Pending&, const Answer&) const;
+  bool is_true_of(const Pending& read, NodeId node, Test test) const;
   bool has_collected(const Pending& read) const;
   bool meets_level(const Pending& read) const;
   static causal::Stamp newest_of(const Pending& read);  // the newest version reported
   causal::Stamp newest_on_disk(const Pending& read) const;
+  bool merges() const { return core_.placement.keyspace().merge != topology::Merge::lww; }
+  void forget_purged(Pending& read) const;
+  // Whether this node has something that the read has yet to fetch.
+  bool has_news(const Pending& read, const Answer& answer) const;
+  bool lacks_winner(const Pending& read, const Answer& answer) const;
+  Result<void> take_fetched(Pending& read, NodeId from, const causal::Envelope& fetched, Turn& turn);
+  // Hands the write of gather() on. Returns false if this is a client's read.
+  bool pass_write_on(const Pending& read, Turn& turn);
   bool seeks(const Pending& read) const;
   Result<void> look_again(std::uint64_t call_id, Pending& read, Turn& turn);
   // Call after this node's copy of the key was read: on_durable() continues the read once that
@@ -158,9 +188,11 @@ class Reads {
 
   Core& core_;
   HintBook& hints_;
+  Staleness& staleness_;
   std::map<std::uint64_t, Pending> pending_;
   DiskWaits own_disk_;
   JointReads joints_;
+  std::vector<Request> gathered_;
 };
 
 }  // namespace rift::ap

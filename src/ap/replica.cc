@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "ap/scan_page.h"
-#include "base/node_list.h"
+#include "ap/states.h"
 #include "base/overloaded.h"
 #include "kv/token.h"
 #include "wire/keys.h"
@@ -20,11 +20,10 @@ Response refuse_verb(const Request& request) {
   switch (request.verb) {
     case Verb::cas:
     case Verb::txn:
-    case Verb::increment:
     case Verb::lock:
     case Verb::unlock:
       return refuse(request.id, Code::unsupported,
-                    "an ap keyspace has no compare-and-set, transaction, increment or lock: its owners accept writes "
+                    "an ap keyspace has no compare-and-set, transaction or lock: its owners accept writes "
                     "independently, so none of them can decide a condition",
                     "use a cp keyspace");
     case Verb::resolve:
@@ -34,6 +33,7 @@ Response refuse_verb(const Request& request) {
     case Verb::get:
     case Verb::put:
     case Verb::del:
+    case Verb::increment:
     case Verb::del_range:
     case Verb::multi_get:
     case Verb::scan:
@@ -63,10 +63,11 @@ std::optional<Response> refuse_token(const Request& request, const causal::Stamp
 }
 
 // The messages that a fallback replica takes: copies for the owners, questions about what it
-// holds, and replies.
+// holds, and replies. A coordinator with another map may take it for an owner, and wait for it.
 bool is_for_fallbacks(const wire::ApMessage& message) {
   const auto* store = std::get_if<wire::Store>(&message);
-  if (store != nullptr) return store->reason == wire::StoreReason::stand_in;
+  if (store != nullptr) return store->reason != wire::StoreReason::hint && store->reason != wire::StoreReason::sync;
+  if (std::holds_alternative<wire::SumsQuery>(message)) return true;
   return std::holds_alternative<wire::StoreAck>(message) || std::holds_alternative<wire::HintWant>(message) ||
          std::holds_alternative<wire::Versions>(message) || std::holds_alternative<wire::VersionsReply>(message) ||
          std::holds_alternative<wire::Fetch>(message) || std::holds_alternative<wire::FetchReply>(message);
@@ -79,15 +80,19 @@ ApReplica::ApReplica(const Options& options)
       hints_(core_),
       writes_(core_, hints_),
       queries_(core_, writes_),
-      reads_(core_, hints_),
+      staleness_(core_),
+      reads_(core_, hints_, staleness_),
       delivery_(core_, hints_),
       resync_(core_, hints_),
-      answers_(core_) {}
+      answers_(core_),
+      anti_entropy_(core_, hints_),
+      sweeper_(core_) {}
 
 Result<std::unique_ptr<ApReplica>> ApReplica::create(const Options& options, const topology::ViewPtr& view,
                                                      Turn& turn) {
   ASSERT(options.stamper != nullptr && options.handoff != nullptr && options.ledger != nullptr &&
          options.hint_targets != nullptr && options.hedging != nullptr && options.waiting_reads != nullptr);
+  ASSERT(options.repair != nullptr && options.scrub != nullptr);
   auto replica = std::unique_ptr<ApReplica>(new ApReplica(options));
   replica->core_.placement.observe(view, turn.now());
   if (!replica->core_.placement.serves()) return fail(Code::wrong_node, "this node is no owner of the partition");
@@ -103,6 +108,9 @@ Result<void> ApReplica::open(Turn& turn) {
   // The low-water stamp may come from a peer's clock and exceed this node's clock ceiling. A write
   // stamped below it would get no hint after the next crash.
   core_.options.stamper->keep_above(low_water_);
+  TRY(core_.horizon.open(turn));
+  TRY(core_.records.sums().open(turn));
+  TRY(sweeper_.open(turn));
   TRY(hints_.open(turn));
   // A fallback replica needs neither of these: it writes hints in the same batch as the record,
   // and no owner relies on what its disk may have lost.
@@ -111,6 +119,7 @@ Result<void> ApReplica::open(Turn& turn) {
     TRY(resync_.open(since_low_water(), turn));
   }
   delivery_.observe(turn);
+  anti_entropy_.observe(turn);
   arm(turn);
   return {};
 }
@@ -159,21 +168,20 @@ Result<void> ApReplica::submit_one(const Request& request, Turn& turn) {
       return reads_.submit(request, turn);
     case Verb::put:
     case Verb::del:
-      if (core_.placement.keyspace().atomic) return queries_.submit(request, turn);
-      return writes_.submit(request, causal::Stamp(), turn);
+    case Verb::add:
+    case Verb::remove:
+    case Verb::increment:
+      return submit_write(request, turn);
     case Verb::scan:
       return scan_page(core_, reads_, request, turn);
     case Verb::cas:
     case Verb::resolve:
-    case Verb::increment:
     case Verb::del_range:
     case Verb::txn:
     case Verb::lock:
     case Verb::unlock:
     case Verb::watch:
     case Verb::compact:
-    case Verb::add:
-    case Verb::remove:
     case Verb::expire:
     case Verb::verify:
       turn.reply(refuse_verb(request));
@@ -182,9 +190,29 @@ Result<void> ApReplica::submit_one(const Request& request, Turn& turn) {
   return {};
 }
 
+// A remove takes away what this copy has seen. A client that has added at MAJORITY, or names its
+// add by a token, expects that to be among it.
+Result<void> ApReplica::submit_write(const Request& request, Turn& turn) {
+  if (auto refused = refuse_for_policy(request, core_)) {
+    turn.reply(std::move(*refused));
+    return {};
+  }
+  if (core_.placement.keyspace().atomic) return queries_.submit(request, turn);
+  const bool has_context = request.operands && !request.operands->context.empty();
+  const bool removes = request.verb == Verb::remove || (request.verb == Verb::del && !has_context);
+  const bool gathers =
+      removes && core_.placement.keyspace().merge != topology::Merge::lww && request.level != Level::any;
+  return gathers ? reads_.gather(request, turn) : writes_.submit(request, causal::Stamp(), turn);
+}
+
+Result<void> ApReplica::submit_gathered(Turn& turn) {
+  for (const Request& request : reads_.take_gathered()) TRY(writes_.submit(request, causal::Stamp(), turn));
+  return {};
+}
+
 std::optional<Response> ApReplica::refuse_as_fallback(const Request& request) const {
   const Placement& placement = core_.placement;
-  if (placement.owner()) return std::nullopt;
+  if (placement.owner() && !placement.joins(core_.self())) return std::nullopt;
   if (placement.serves() && may_use_fallback(request.verb, request.level, placement.sloppy())) return std::nullopt;
   return refuse(request.id, Code::wrong_node, "this node is no owner of the key", "ask again with the newest map");
 }
@@ -203,44 +231,58 @@ void ApReplica::receive(NodeId from, env::Lane, const Bytes& message, Turn& turn
     ++core_.counters.messages_dropped;
     return;
   }
-  finish(handle(from, *decoded, turn), turn);
+  finish(handle(from, *decoded, message.size(), turn), turn);
 }
 
-Result<void> ApReplica::handle(NodeId from, const wire::ApMessage& message, Turn& turn) {
+Result<void> ApReplica::handle(NodeId from, const wire::ApMessage& message, std::size_t bytes, Turn& turn) {
   const auto drop = [this]() -> Result<void> {
     ++core_.counters.messages_dropped;
     return {};
   };
   if (!core_.placement.owner() && !is_for_fallbacks(message)) return drop();
-  return std::visit(
-      overloaded{
-          [&](const wire::Store& store) { return on_store(from, store, turn); },
-          [&](const wire::StoreAck& ack) { return on_ack(from, ack, turn); },
-          [&](const wire::Versions& versions) { return answers_.on_versions(from, versions, turn); },
-          [&](const wire::VersionsReply& reply) {
-            return plausible(reply.stamp) || !reply.found ? on_versions_answer(from, reply, turn) : drop();
-          },
-          [&](const wire::Fetch& fetch) { return answers_.on_fetch(from, fetch, turn); },
-          [&](const wire::FetchReply& reply) {
-            return plausible(reply.envelope) || !reply.found ? reads_.on_fetched(from, reply, turn) : drop();
-          },
-          [&](const wire::HintOffer& offer) { return answers_.on_offer(from, offer, turn); },
-          [&](const wire::HintWant& want) { return delivery_.on_want(from, want, turn); },
-          [&](const wire::Resync& resync) -> Result<void> {
-            if (!core_.placement.owns(from)) return drop();
-            resync_.on_resync(from, resync, turn);
-            return {};
-          },
-          [&](const wire::ResyncAck& ack) -> Result<void> {
-            resync_.on_ack(from, ack, turn);
-            return {};
-          },
-          [&](const wire::ResyncDone& done) -> Result<void> {
-            resync_.on_done(from, done, turn);
-            return {};
-          },
-      },
-      message);
+  return std::visit(overloaded{
+                        [&](const wire::Store& store) { return on_store(from, store, turn); },
+                        [&](const wire::StoreAck& ack) { return on_ack(from, ack, turn); },
+                        [&](const wire::Versions& versions) { return answers_.on_versions(from, versions, turn); },
+                        [&](const wire::VersionsReply& reply) {
+                          const bool is_sound = reply.found ? plausible(reply.stamp)
+                                                            : has_room_above({.hlc = reply.purged_to, .dot = {}});
+                          return is_sound ? on_versions_answer(from, reply, turn) : drop();
+                        },
+                        [&](const wire::Fetch& fetch) { return answers_.on_fetch(from, fetch, turn); },
+                        [&](const wire::FetchReply& reply) {
+                          const bool is_sound = !reply.found || fits(reply.envelope, core_.placement.keyspace().merge);
+                          return is_sound ? reads_.on_fetched(from, reply, turn) : drop();
+                        },
+                        [&](const wire::HintOffer& offer) { return answers_.on_offer(from, offer, turn); },
+                        [&](const wire::HintWant& want) { return delivery_.on_want(from, want, turn); },
+                        [&](const wire::Resync& resync) -> Result<void> {
+                          if (!core_.placement.owns(from)) return drop();
+                          resync_.on_resync(from, resync, turn);
+                          return {};
+                        },
+                        [&](const wire::ResyncAck& ack) -> Result<void> {
+                          resync_.on_ack(from, ack, turn);
+                          return {};
+                        },
+                        [&](const wire::ResyncDone& done) -> Result<void> {
+                          resync_.on_done(from, done, turn);
+                          return {};
+                        },
+                        [&](const wire::SumsQuery& query) -> Result<void> {
+                          anti_entropy_.on_query(from, query, turn);
+                          return {};
+                        },
+                        [&](const wire::SumsReply& reply) { return anti_entropy_.on_sums(from, reply, bytes, turn); },
+                        [&](const wire::Pull& pull) { return answer_pull(core_, from, pull, turn); },
+                        [&](const wire::PullReply& reply) { return anti_entropy_.on_page(from, reply, bytes, turn); },
+                        [&](const wire::Probe& probe) { return staleness_.on_probe(from, probe, turn); },
+                        [&](const wire::ProbeReply& reply) -> Result<void> {
+                          staleness_.on_reply(from, reply);
+                          return {};
+                        },
+                    },
+                    message);
 }
 
 // The call id tells whether a write or a read has asked for the version.
@@ -290,22 +332,50 @@ Result<void> ApReplica::run_deadlines(Turn& turn) {
     if (reads_.waits(*call_id)) TRY(reads_.on_deadline(*call_id, turn));
   }
   resync_.tick(turn);
+  staleness_.tick(turn);
+  TRY(anti_entropy_.tick(turn));
+  TRY(sweeper_.tick(turn));
   return delivery_.tick(turn);
 }
 
 void ApReplica::observe(const topology::ViewPtr& view, Turn& turn) {
   if (stopped_) return;
   const bool was_serving = core_.placement.serves();
-  core_.placement.observe(view, turn.now());
-  if (!core_.placement.serves()) {
-    if (was_serving) finish(let_go(turn), turn);
-    return;
-  }
+  const auto result = follow_view(view, turn);
+  if (was_serving || core_.placement.serves()) finish(result, turn);
+}
+
+Result<void> ApReplica::follow_view(const topology::ViewPtr& view, Turn& turn) {
+  Placement& placement = core_.placement;
+  const auto is_present = [&] { return placement.owner() && !placement.joins(core_.self()); };
+  const bool was_serving = placement.serves();
+  const bool was_present = is_present();
+  const std::uint32_t number = placement.number();
+  placement.observe(view, turn.now());
+  if (!placement.serves()) return was_serving ? let_go(turn) : Result<void>();
+  core_.horizon.observe(turn);
   hints_.observe(turn);
   delivery_.observe(turn);
   resync_.observe(turn);
-  writes_.observe();
-  finish({}, turn);
+  anti_entropy_.observe(turn);
+  // Only a disk that has lost its tail can be an owner without having fetched the data, or one that
+  // has taken over from lost owners.
+  if (is_present() && !was_present && !core_.horizon.was_filled()) resync_.recover(turn);
+  TRY(writes_.observe(turn));
+  if (placement.number() == number) return {};
+  if (!is_present()) {
+    queries_.let_go(turn);
+    reads_.let_go(turn);
+    return {};
+  }
+  TRY(queries_.restart(turn));
+  return reads_.restart(turn);
+}
+
+bool ApReplica::may_finish_move() const {
+  const Placement& placement = core_.placement;
+  return !stopped_ && placement.owner() && placement.is_moving() && placement.next_owners().front() == core_.self() &&
+         core_.horizon.are_all_filled();
 }
 
 Result<void> ApReplica::let_go(Turn& turn) {
@@ -331,8 +401,9 @@ void ApReplica::drain(Turn& turn) {
   finish(result, turn);
 }
 
-void ApReplica::finish(const Result<void>& result, Turn& turn) {
+void ApReplica::finish(Result<void> result, Turn& turn) {
   if (stopped_) return;
+  if (result) result = submit_gathered(turn);
   if (!result) {
     stopped_ = result.error().detail;
     LOG_ERROR(turn.log(), "ap.stopped", "partition={} code={} reason={}", core_.options.partition.value(),
@@ -343,6 +414,7 @@ void ApReplica::finish(const Result<void>& result, Turn& turn) {
     turn.fail(*stopped_);
     return;
   }
+  if (std::exchange(core_.has_new_damage, false)) resync_.recover(turn);
   resync_.tell_done(turn);
   save_low_water(turn, false);
   mark_round(turn);
@@ -373,57 +445,13 @@ void ApReplica::arm(Turn& turn) {
   const auto alive = [this](std::uint64_t call_id) {
     return writes_.waits(call_id) || queries_.waits(call_id) || reads_.waits(call_id);
   };
-  Time first = std::min({core_.deadlines.next(alive), delivery_.next(turn.now().steady), resync_.next()});
+  Time first = std::min({core_.deadlines.next(alive), delivery_.next(turn.now().steady), resync_.next(),
+                         anti_entropy_.next(), sweeper_.next(turn.now()), staleness_.next()});
   if (core_.placement.owner() && core_.changed_at > low_water_)
     first = std::min(first, std::max(low_water_due_, turn.now().steady + Deadlines::grid));
   if (first >= armed_) return;
   armed_ = first;
   turn.wake_at(first);
-}
-
-ReplicaStatus ApReplica::status() const {
-  ReplicaStatus status;
-  status.partition = core_.options.partition;
-  status.name = core_.options.name;
-  status.mode = Mode::ap;
-  status.role = stopped_                   ? "stopped"
-                : !core_.placement.owner() ? stand_in_role
-                : core_.catching_up        ? "catching up"
-                                           : "owner";
-  status.pending = writes_.size() + queries_.size() + reads_.size();
-  status.hints = hints_.total();
-  status.debts = hints_.pending();
-  if (core_.catching_up) {
-    status.last_change = fmt::format("its disk lacks writes that it had acknowledged: it awaits what {} hold",
-                                     names_of({resync_.awaited().begin(), resync_.awaited().end()}));
-  }
-  if (const auto& awaited = resync_.awaited_after_loss(); !core_.catching_up && !awaited.empty()) {
-    status.last_change =
-        fmt::format("{} of its owners were lost: until {} have brought what they hold, level majority hears {} owners",
-                    core_.copies_relied_on - core_.placement.copies(), names_of({awaited.begin(), awaited.end()}),
-                    core_.owners_to_hear(Level::majority));
-  }
-  if (stopped_) status.last_change = *stopped_;
-  const Counters& counters = core_.counters;
-  status.counters = {{"writes", counters.writes},
-                     {"reads", counters.reads},
-                     {"scans", counters.scans},
-                     {"levels_missed", counters.levels_missed},
-                     {"copies_stored", counters.copies_stored},
-                     {"copies_superseded", counters.copies_superseded},
-                     {"concurrent_losses", counters.concurrent_losses},
-                     {"clock_skew_refused", counters.clock_skew_refused},
-                     {"beyond_drift", counters.beyond_drift},
-                     {"hints_made", counters.hints_made},
-                     {"hints_delivered", counters.hints_delivered},
-                     {"dirty_marks", counters.dirty_marks},
-                     {"repairs_sent", counters.repairs_sent},
-                     {"reads_degraded", counters.reads_degraded},
-                     {"reads_hedged", counters.reads_hedged},
-                     {"tokens_not_met", counters.tokens_not_met},
-                     {"awaited_after_loss", resync_.awaited_after_loss().size()},
-                     {"messages_dropped", counters.messages_dropped}};
-  return status;
 }
 
 }  // namespace rift::ap

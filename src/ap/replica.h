@@ -1,19 +1,23 @@
 // One partition of an ap keyspace on one node. On an owner it coordinates clients' requests,
 // answers the other owners, and keeps hints until every owner holds every write. On any other
 // member it is a fallback replica: it keeps the copies that it is given until all owners have
-// them. An atomic keyspace has no fallback replicas. There is no leader.
+// them. An atomic keyspace has no fallback replicas. There is no leader. When the partition moves,
+// the replica changes its role in place.
 //
-// The work is done by the parts (Writes, WriteQueries, Reads, HintDelivery, Resync, Answers);
-// this class passes each call to them. Made by node's replica factory; called by the shard loop.
+// The work is done by the parts (Writes, WriteQueries, Reads, HintDelivery, Resync, Answers,
+// AntiEntropy, Sweeper, Staleness); this class passes each call to them. Made by node's replica
+// factory; called by the shard loop.
 #pragma once
 
 #include <memory>
 #include <optional>
 
 #include "ap/answers.h"
+#include "ap/anti_entropy.h"
 #include "ap/hint_delivery.h"
 #include "ap/reads.h"
 #include "ap/resync.h"
+#include "ap/sweeper.h"
 #include "ap/write_queries.h"
 #include "ap/writes.h"
 #include "replica/replica.h"
@@ -40,12 +44,19 @@ class ApReplica final : public Replica {
   // 0: requests that came after this call have no hints yet. Without that mark the next start
   // counts as unclean.
   void drain(Turn& turn);
+  // True on the first of the next owners once all of them have the data: its node ends the move.
+  bool may_finish_move() const;
+  std::uint32_t placement() const { return core_.placement.number(); }
 
  private:
   explicit ApReplica(const Options& options);
   Result<void> open(Turn& turn);
   Result<void> submit_one(const Request& request, Turn& turn);
-  Result<void> handle(NodeId from, const wire::ApMessage& message, Turn& turn);
+  Result<void> submit_write(const Request& request, Turn& turn);
+  Result<void> submit_gathered(Turn& turn);
+  Result<void> follow_view(const topology::ViewPtr& view, Turn& turn);
+  // `bytes`: the size of the message.
+  Result<void> handle(NodeId from, const wire::ApMessage& message, std::size_t bytes, Turn& turn);
   Result<void> on_versions_answer(NodeId from, const wire::VersionsReply& reply, Turn& turn);
   // Refuses a request that this node, which is not an owner, may not take as a fallback replica.
   std::optional<Response> refuse_as_fallback(const Request& request) const;
@@ -59,7 +70,8 @@ class ApReplica final : public Replica {
   Result<void> run_deadlines(Turn& turn);
   // Ends every call of the shard loop: marks the round, writes the low-water stamp, and asks for
   // the next wake-up. An error stops the replica.
-  void finish(const Result<void>& result, Turn& turn);
+  void finish(Result<void> result, Turn& turn);
+  void report_repair(ReplicaStatus& status) const;
   void mark_round(Turn& turn);
   void save_low_water(Turn& turn, bool now);
   void arm(Turn& turn);
@@ -68,10 +80,13 @@ class ApReplica final : public Replica {
   HintBook hints_;
   Writes writes_;
   WriteQueries queries_;
+  Staleness staleness_;
   Reads reads_;
   HintDelivery delivery_;
   Resync resync_;
   Answers answers_;
+  AntiEntropy anti_entropy_;
+  Sweeper sweeper_;
   Time armed_ = Time::max();  // the next tick that was asked for
   // Writes::low_water(), as last written to disk: every write of this node up to here has reached
   // all owners or has hints.

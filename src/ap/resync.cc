@@ -14,7 +14,8 @@ namespace {
 constexpr std::string_view request_record = "refill";
 // The owners that have yet to deliver everything: Resync::awaited().
 constexpr std::string_view awaited_record = "catching_up";
-// The number of owners when this copy last had everything.
+// The number of owners when this copy last had everything. Its upper half is the placement: a move
+// brings every owner everything, so an earlier record means nothing after it.
 constexpr std::string_view copies_record = "copies";
 
 Bytes encode_nodes(const std::set<NodeId>& nodes) {
@@ -36,8 +37,7 @@ Result<void> Resync::open(causal::Hlc low_water, Turn& turn) {
   const std::string key = wire::partition_meta_key(options.partition, request_record);
   const auto request = TRY(turn.get(env::Table::meta, key));
   const auto awaited = TRY(turn.get(env::Table::meta, wire::partition_meta_key(options.partition, awaited_record)));
-  std::set<NodeId> others(core_.placement.owners()->begin(), core_.placement.owners()->end());
-  others.erase(core_.self());
+  std::set<NodeId> others = other_owners();
   if (awaited) {
     awaited_ = TRY(decode_nodes(awaited->view()));
     std::erase_if(awaited_, [&](NodeId node) { return !others.contains(node); });
@@ -45,7 +45,10 @@ Result<void> Resync::open(causal::Hlc low_water, Turn& turn) {
   if (options.recovering) awaited_ = others;
   if (awaited || options.recovering) save_awaited(turn);
   const auto copies = TRY(turn.get(env::Table::meta, wire::partition_meta_key(options.partition, copies_record)));
-  core_.copies_relied_on = copies ? TRY(wire::decode_u64(*copies)) : core_.placement.keyspace().copies;
+  const std::uint64_t saved = copies ? TRY(wire::decode_u64(*copies)) : 0;
+  placement_seen_ = core_.placement.number();
+  const bool is_current = copies && saved >> 32 == placement_seen_;
+  core_.copies_relied_on = is_current ? saved & 0xffff'ffff : core_.placement.full_copies();
   copies_seen_ = core_.copies_relied_on;
   call_id_ = core_.new_call_id();
   due_ = turn.now().steady;
@@ -60,6 +63,29 @@ Result<void> Resync::open(causal::Hlc low_water, Turn& turn) {
   return {};
 }
 
+std::set<NodeId> Resync::other_owners() const {
+  std::set<NodeId> others(core_.placement.owners()->begin(), core_.placement.owners()->end());
+  others.erase(core_.self());
+  return others;
+}
+
+// An owner that has answered an earlier request has not delivered what this copy has lost since. So
+// this needs a new call id.
+void Resync::recover(Turn& turn) {
+  awaited_ = other_owners();
+  save_awaited(turn);
+  call_id_ = core_.new_call_id();
+  due_ = turn.now().steady;
+}
+
+void Resync::follow_move(Turn& turn) {
+  if (std::exchange(placement_seen_, core_.placement.number()) == core_.placement.number()) return;
+  core_.copies_relied_on = copies_seen_ = core_.placement.full_copies();
+  awaited_after_loss_.clear();
+  // The new owners may hold writes that the old ones lack.
+  if (!awaited_.empty() && core_.placement.owner()) recover(turn);
+}
+
 bool Resync::can_ask() const {
   const auto reaches = [this](NodeId owner) { return core_.placement.reaches(owner); };
   const auto has_one = [&](const std::set<NodeId>& nodes) { return std::any_of(nodes.begin(), nodes.end(), reaches); };
@@ -72,14 +98,14 @@ void Resync::end_request(Turn& turn) {
 
 void Resync::save_awaited(Turn& turn) {
   const std::string key = wire::partition_meta_key(core_.options.partition, awaited_record);
-  const bool was = std::exchange(core_.catching_up, !awaited_.empty());
-  if (core_.catching_up) {
+  const bool was = std::exchange(core_.is_resyncing, !awaited_.empty());
+  if (core_.is_resyncing) {
     turn.put(env::Table::meta, key, encode_nodes(awaited_));
   } else {
     turn.erase(env::Table::meta, key);
   }
-  if (was == core_.catching_up) return;
-  LOG_INFO(turn.log(), core_.catching_up ? "ap.catching_up" : "ap.caught_up", "partition={}",
+  if (was == core_.is_resyncing) return;
+  LOG_INFO(turn.log(), core_.is_resyncing ? "ap.catching_up" : "ap.caught_up", "partition={}",
            core_.options.partition.value());
 }
 
@@ -87,11 +113,11 @@ void Resync::save_awaited(Turn& turn) {
 // an owner that has answered the previous request may have got more hints since.
 void Resync::follow_loss(Turn& turn) {
   const std::size_t copies = core_.placement.copies();
-  if (copies >= copies_seen_) return;
+  if (copies >= copies_seen_ || !core_.placement.owner()) return;
   copies_seen_ = copies;
   call_id_ = core_.new_call_id();
-  awaited_after_loss_ = {core_.placement.owners()->begin(), core_.placement.owners()->end()};
-  awaited_after_loss_.erase(core_.self());
+  awaited_after_loss_ = other_owners();
+  std::erase_if(awaited_after_loss_, [this](NodeId owner) { return core_.placement.joins(owner); });
   MARK(turn.recorder(), "ap.owners_lost");
   LOG_INFO(turn.log(), "ap.owners_lost", "partition={} owners={} of {}: asks the others for what those owed",
            core_.options.partition.value(), copies, core_.copies_relied_on);
@@ -102,11 +128,12 @@ void Resync::end_loss(Turn& turn) {
   if (!awaited_after_loss_.empty()) return;
   core_.copies_relied_on = copies_seen_;
   turn.put(env::Table::meta, wire::partition_meta_key(core_.options.partition, copies_record),
-           wire::encode_u64(core_.copies_relied_on));
+           wire::encode_u64(std::uint64_t{placement_seen_} << 32 | core_.copies_relied_on));
 }
 
 void Resync::observe(Turn& turn) {
-  const auto is_stranger = [this](NodeId node) { return !core_.placement.owns(node); };
+  const auto is_stranger = [this](NodeId node) { return !core_.placement.owner() || !core_.placement.owns(node); };
+  follow_move(turn);
   std::erase_if(peer_requests_, [&](const auto& known) { return is_stranger(known.first); });
   if (std::erase_if(silent_, is_stranger) > 0 && silent_.empty()) end_request(turn);
   if (std::erase_if(awaited_, is_stranger) > 0) save_awaited(turn);
@@ -144,6 +171,7 @@ void Resync::on_ack(NodeId from, const wire::ResyncAck& ack, Turn& turn) {
 // The sender has finished only because this node acknowledged everything as durable.
 void Resync::on_done(NodeId from, const wire::ResyncDone& done, Turn& turn) {
   if (done.token != call_id_) return;
+  core_.horizon.adopt(done.horizon, turn);
   acknowledged(from, turn);
   if (awaited_.erase(from) > 0) save_awaited(turn);
   if (awaited_after_loss_.erase(from) > 0) end_loss(turn);
@@ -157,7 +185,8 @@ void Resync::on_resync(NodeId from, const wire::Resync& request, Turn& turn) {
     known = PeerRequest{.call_id = request.token, .generation = book_.bulk_hint(from)->generation};
   }
   if (known.done) {
-    turn.send(from, env::Lane::data, wire::encode_message(wire::ResyncDone{.token = request.token}));
+    turn.send(from, env::Lane::data,
+              wire::encode_message(wire::ResyncDone{.token = request.token, .horizon = core_.horizon.known()}));
     return;
   }
   // The asking owner forgets its request on this reply, so the bulk hint must be durable first.
@@ -168,7 +197,8 @@ void Resync::tell_done(Turn& turn) {
   for (auto& [node, known] : peer_requests_) {
     if (known.done || book_.passed(node) < known.generation) continue;
     known.done = true;
-    turn.send(node, env::Lane::data, wire::encode_message(wire::ResyncDone{.token = known.call_id}));
+    turn.send(node, env::Lane::data,
+              wire::encode_message(wire::ResyncDone{.token = known.call_id, .horizon = core_.horizon.known()}));
   }
 }
 

@@ -5,9 +5,9 @@
 //   them and sent the copies, but its own disk never took them, so no hint names it. It asks each
 //   owner for a bulk hint above its last low-water stamp (Writes::low_water()), until each has
 //   written that hint to disk. Its earlier writes are safe: its disk took them before that stamp.
-// - A recovering disk (Options) has lost writes that it had acknowledged itself. This owner asks
-//   for everything, and is catching up until every other owner has delivered all it holds or has
-//   lost its ownership.
+// - A recovering disk (Options), or one with a damaged record, has lost writes that it had
+//   acknowledged itself. This owner asks for everything, and is catching up until every other owner
+//   has delivered all it holds or has lost its ownership.
 // - When owners were given up for lost (topology/loss.h), their hints are lost too. Each remaining
 //   owner asks for everything. Until it has that, its reads at MAJORITY must hear as many owners as
 //   before the loss, or all that remain.
@@ -31,6 +31,7 @@ class Resync {
   // after an unclean stop or on a recovering disk.
   Result<void> open(causal::Hlc low_water, Turn& turn);
   void observe(Turn& turn);  // call when ownership or reachability may have changed
+  void recover(Turn& turn);  // call when this copy has lost records
   void tick(Turn& turn);
   Time next() const;
   // The owners that have yet to deliver what they hold. While there are any, this copy is
@@ -54,6 +55,8 @@ class Resync {
     bool done = false;
   };
   bool can_ask() const;
+  std::set<NodeId> other_owners() const;
+  void follow_move(Turn& turn);
   void acknowledged(NodeId from, Turn& turn);
   void end_request(Turn& turn);
   void save_awaited(Turn& turn);
@@ -68,6 +71,7 @@ class Resync {
   std::set<NodeId> awaited_;  // have not delivered everything yet
   std::set<NodeId> awaited_after_loss_;
   std::size_t copies_seen_ = 0;  // number of owners when they were last asked
+  std::uint32_t placement_seen_ = 0;
   Time due_{};
   Duration pause_{};
   std::map<NodeId, PeerRequest> peer_requests_;  // a repeated request adds no bulk hint

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "ap/states.h"
 #include "replica/scan_page.h"
 #include "wire/keys.h"
-#include "wire/records.h"
 
 namespace rift::ap {
 namespace {
@@ -23,11 +23,16 @@ Result<void> fill(Core& core, const Reads& reads, const Request& request, Result
     const auto rows = TRY(turn.scan(env::Table::state_ap, range, page.rows_wanted(), limits::scan_page_bytes_max));
     if (rows.empty()) return {};
     for (const env::KeyValue& row : rows) {
-      const ByteView key = TRY(wire::parse_ap_data_key(row.key));
-      auto envelope = TRY(wire::decode_envelope(row.value));
+      const Slot slot = TRY(core.records.read(turn, row));
+      if (!slot.held) return {};  // damaged: the caller refuses the scan
+      const causal::Envelope& envelope = *slot.held;
       const bool is_wanted =
-          envelope.kind == causal::Kind::value && !reads.has_ended(envelope, turn) && is_in_range(key);
-      if (!page.take(key, version_of(envelope.stamp), std::move(envelope.payload), is_wanted)) return {};
+          envelope.kind == causal::Kind::value && !reads.has_ended(envelope, turn) && is_in_range(slot.key());
+      if (!page.take(slot.key(), version_of(envelope.stamp), envelope.payload, is_wanted)) return {};
+      if (!is_wanted || !envelope.is_state || asked.keys_only) continue;
+      results.items.back().value = {};
+      TRY(fill_item(results.items.back(), envelope, core.placement.keyspace().merge,
+                    {.partition = core.options.partition, .key = slot.key()}));
     }
     range.first = rows.back().key + '\0';
   }
@@ -47,7 +52,7 @@ std::optional<Response> refuse_scan(const Core& core, const Request& request) {
                     to_string(request.level)),
         "ONE, and read at a higher level the keys that matter");
   }
-  if (!core.catching_up) return std::nullopt;
+  if (!core.catching_up()) return std::nullopt;
   return refuse(
       request.id, Code::level_unreachable,
       fmt::format("{} lacks what its disk has lost until the others have brought it back", to_string(core.self())),
@@ -65,6 +70,10 @@ Result<void> scan_page(Core& core, const Reads& reads, const Request& request, T
   Response response;
   response.id = request.id;
   TRY(fill(core, reads, request, response.results.emplace(), turn));
+  if (auto refused = refuse_scan(core, request)) {
+    turn.reply(std::move(*refused));
+    return {};
+  }
   response.receipt = core.receipt(Level::one);
   response.receipt.reached = Level::one;
   response.receipt.acknowledged_by = {core.self()};

@@ -1,6 +1,7 @@
 #include "ap/write_queries.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -40,7 +41,7 @@ Result<void> WriteQueries::submit(const Request& request, Turn& turn) {
                                            Query{.request = request,
                                                  .deadline = turn.now().steady + budget_of(request),
                                                  .newest = slot.stamp(),
-                                                 .catching_up = {{core_.self(), core_.catching_up}}});
+                                                 .catching_up = {{core_.self(), core_.catching_up()}}});
   bytes_ += bytes_of(request);
   ask(call_id, entry->second, turn);
   core_.deadlines.add(std::min(entry->second.deadline, turn.now().steady + core_.options.timers.read_retry), call_id);
@@ -63,13 +64,13 @@ void WriteQueries::end(Entry entry) {
 // Counts the current owners: the map may have changed since they were asked.
 Result<void> WriteQueries::advance(Entry entry, Turn& turn) {
   Query& query = entry->second;
-  const auto& owners = *core_.placement.owners();
-  const auto counted = std::count_if(owners.begin(), owners.end(), [&](NodeId owner) {
+  const std::size_t counted = core_.placement.count_present([&](NodeId owner) {
     const auto answer = query.catching_up.find(owner);
     return answer != query.catching_up.end() && !answer->second;
   });
+  const auto has_answered = [&](NodeId owner) { return query.catching_up.contains(owner); };
   const std::size_t needed = core_.owners_to_hear(Level::majority);
-  if (static_cast<std::size_t>(counted) < needed) {
+  if (counted < needed || !core_.placement.next_owners_meet(Level::majority, has_answered)) {
     if (refuse_if_hopeless(query, needed, turn)) end(entry);
     return {};
   }
@@ -109,9 +110,10 @@ bool WriteQueries::refuse_if_hopeless(const Query& query, std::size_t needed, Tu
 
 Result<void> WriteQueries::on_versions(NodeId from, const wire::VersionsReply& reply, Turn& turn) {
   const auto entry = queries_.find(reply.token);
-  if (entry == queries_.end()) return {};
+  if (entry == queries_.end() || reply.placement > core_.placement.number()) return {};
   entry->second.catching_up[from] = reply.catching_up;
-  if (reply.found) entry->second.newest = std::max(entry->second.newest, reply.stamp);
+  const causal::Stamp reported = reply.found ? reply.stamp : causal::Stamp{.hlc = reply.purged_to, .dot = {}};
+  entry->second.newest = std::max(entry->second.newest, reported);
   return advance(entry, turn);
 }
 
@@ -133,6 +135,15 @@ Result<void> WriteQueries::on_deadline(std::uint64_t call_id, Turn& turn) {
   ask(call_id, query, turn);
   core_.deadlines.add(std::min(query.deadline, now + core_.options.timers.read_retry), call_id);
   return advance(entry, turn);
+}
+
+Result<void> WriteQueries::restart(Turn& turn) {
+  bytes_ = 0;
+  for (auto& [call_id, query] : std::exchange(queries_, {})) {
+    query.request.budget = std::max(query.deadline - turn.now().steady, Duration(1));
+    TRY(submit(query.request, turn));
+  }
+  return {};
 }
 
 void WriteQueries::cancel(Cancelled cancelled) {

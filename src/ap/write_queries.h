@@ -22,6 +22,8 @@ class WriteQueries {
   bool waits(std::uint64_t call_id) const { return queries_.contains(call_id); }
   Result<void> on_versions(NodeId from, const wire::VersionsReply& reply, Turn& turn);
   Result<void> on_deadline(std::uint64_t call_id, Turn& turn);
+  // Call after a step of a move: asks again, because the answers so far were for other owners.
+  Result<void> restart(Turn& turn);
   void cancel(Cancelled cancelled);
   // Call when this node has stopped being an owner: refuses all pending writes.
   void let_go(Turn& turn);

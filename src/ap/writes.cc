@@ -1,9 +1,11 @@
 #include "ap/writes.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
+#include "base/node_list.h"
 #include "causal/merge.h"
 #include "kv/full_disk.h"
 #include "kv/token.h"
@@ -19,10 +21,11 @@ constexpr std::size_t pending_overhead_bytes = 256;
 std::optional<Response> Writes::refusal(const Request& request, Turn& turn) const {
   const Placement& placement = core_.placement;
   // Accept deletes under pressure, because they free space.
-  if (turn.pressure() == env::Pressure::disk_full && request.verb == Verb::put) {
+  const bool takes_space = request.verb != Verb::del && request.verb != Verb::remove;
+  if (turn.pressure() == env::Pressure::disk_full && takes_space) {
     return refuse(request.id, Code::disk_full, describe_full_disk(core_.self(), turn.space()), full_disk_hint);
   }
-  if (turn.pressure() == env::Pressure::stalled && request.verb == Verb::put) {
+  if (turn.pressure() == env::Pressure::stalled && takes_space) {
     return refuse(request.id, Code::overloaded, fmt::format("the store of {} is catching up", to_string(core_.self())),
                   "retry");
   }
@@ -75,14 +78,43 @@ std::optional<Response> Writes::refuse_seen(const Request& request, const causal
       "write through a node that holds that version, or without the token");
 }
 
-Result<causal::Stamper::Issued> Writes::write_here(const Request& request, Slot& slot, causal::Hlc above,
-                                                   causal::Envelope& envelope, Turn& turn) {
-  const WallTime time = core_.placement.time(turn.now());
-  auto issued = core_.options.stamper->issue(time, above);
+// Like a token, a context must not drag this node's clock along.
+std::optional<Response> Writes::refuse_update(const Request& request, const Result<Update>& update, causal::Hlc known,
+                                              Turn& turn) const {
+  if (!update) return refuse(request.id, update.error().code, update.error().detail);
+  const auto ahead = update->above().wall() - core_.placement.time(turn.now());
+  const auto most = std::chrono::duration_cast<std::chrono::milliseconds>(limits::token_ahead_max);
+  if (update->above() <= std::max(known, core_.options.stamper->latest()) || ahead <= most) return std::nullopt;
+  ++core_.counters.clock_skew_refused;
+  return refuse(request.id, Code::clock_skewed,
+                fmt::format("the context names a write that was stamped {} ms ahead of the clock of {}", ahead.count(),
+                            to_string(core_.self())),
+                "write through the node that gave out the context");
+}
+
+causal::Stamper::Issued Writes::issue(causal::Hlc above, Turn& turn) {
+  const auto issued = core_.options.stamper->issue(core_.placement.time(turn.now()), above);
   if (issued.raise_ceiling) {
     turn.put(env::Table::meta, wire::node_meta_key("hlc_ceiling"), wire::encode_u64(issued.raise_ceiling->bits()));
     core_.ceiling_in_round = issued.raise_ceiling;
   }
+  return issued;
+}
+
+causal::Stamper::Issued Writes::update_here(Update& update, Slot& slot, causal::Hlc above, causal::Envelope& envelope,
+                                            Turn& turn) {
+  auto issued = issue(std::max(above, update.above()), turn);
+  envelope = update.apply(issued.stamp);
+  issued.stamp = envelope.stamp;
+  core_.records.store(turn, slot, envelope);
+  core_.note_written(slot.key());
+  return issued;
+}
+
+Result<causal::Stamper::Issued> Writes::write_here(const Request& request, Slot& slot, causal::Hlc above,
+                                                   causal::Envelope& envelope, Turn& turn) {
+  const WallTime time = core_.placement.time(turn.now());
+  auto issued = issue(above, turn);
   const bool by_wall = core_.placement.keyspace().wall_clock;
   if (by_wall) issued.stamp.hlc = causal::Hlc::from_wall(turn.now().wall);
   envelope.kind = request.verb == Verb::del ? causal::Kind::tombstone : causal::Kind::value;
@@ -101,6 +133,8 @@ Result<causal::Stamper::Issued> Writes::write_here(const Request& request, Slot&
     envelope.expiry = begin + std::chrono::ceil<WallTime::duration>(request.operands->ttl);
   }
   if (slot.held) envelope.context = causal::context_of_overwrite(*slot.held);
+  // Other owners may still hold a tombstone that this one has purged.
+  envelope.horizon = slot.held ? slot.held->horizon : core_.horizon.settled();
   if (request.seen != Version{})
     envelope.context = causal::context_with(std::move(envelope.context), stamp_of(request.seen).dot);
   if (by_wall) {  // the stored version may be from a fast clock and win
@@ -110,7 +144,6 @@ Result<causal::Stamper::Issued> Writes::write_here(const Request& request, Slot&
   ASSERT(envelope.stamp.hlc > slot.stamp().hlc);
   ASSERT(envelope.stamp.hlc > above);
   core_.records.store(turn, slot, envelope);
-  slot.held = envelope;
   core_.note_written(request.key);
   if (issued.beyond_drift) ++core_.counters.beyond_drift;
   return issued;
@@ -127,32 +160,55 @@ Result<void> Writes::submit(const Request& request, const causal::Stamp& newest_
     turn.reply(std::move(*refused));
     return {};
   }
-  const causal::Stamp above = std::max(known, stamp_of(request.seen));
+  const causal::Stamp above = std::max({known, stamp_of(request.seen), {.hlc = core_.horizon.known(), .dot = {}}});
   if (!has_room_above(above)) {
     turn.reply(refuse(request.id, Code::invalid,
                       "the key holds a version from the end of time, as no honest node writes it: none can stand above",
                       "use another key"));
     return {};
   }
+  std::optional<Update> update;
+  if (core_.placement.keyspace().merge != topology::Merge::lww) {
+    auto prepared = Update::prepare(core_, request, slot);
+    if (!prepared && !took_no_effect(prepared.error().code)) return tl::unexpected(prepared.error());
+    if (auto refused = refuse_update(request, prepared, above.hlc, turn)) {
+      turn.reply(std::move(*refused));
+      return {};
+    }
+    update = std::move(*prepared);
+  }
+  return begin(request, std::move(slot), above.hlc, std::move(update), turn);
+}
+
+PutQuorum Writes::new_quorum(Level level) const {
+  const Placement& placement = core_.placement;
+  return PutQuorum(placement.counted_nodes(), placement.owners()->size(), owners_needed(level, placement.copies()));
+}
+
+Result<void> Writes::begin(const Request& request, Slot slot, causal::Hlc above, std::optional<Update> update,
+                           Turn& turn) {
   ++core_.counters.writes;
   const causal::Hlc issued_after = core_.options.stamper->latest();
   causal::Envelope envelope;
-  const auto issued = TRY(write_here(request, slot, above.hlc, envelope, turn));
+  const auto issued = update ? update_here(*update, slot, above, envelope, turn)
+                             : TRY(write_here(request, slot, above, envelope, turn));
 
   const std::uint64_t call_id = core_.new_call_id();
   const Level level = core_.placement.write_level(request.level);
-  const std::size_t needed = owners_needed(level, core_.placement.copies());
   Pending pending{.request = request.id,
                   .key = request.key,
                   .stamp = issued.stamp,
                   .issued_after = issued_after,
-                  .quorum = PutQuorum(core_.placement.counted_nodes(), core_.placement.copies(), needed),
+                  .quorum = new_quorum(level),
                   .asked = request.level == Level::unspecified ? level : request.level,
                   .level = level,
                   .deadline = turn.now().steady + budget_of(request),
                   .client_waits = true,
                   .write_count = core_.write_counts.of(xxh3_64(request.key)),
-                  .hinted_owners = {}};
+                  .hinted_owners = {},
+                  .placement = core_.placement.number(),
+                  .value = update ? update->answer() : Bytes(),
+                  .is_repeated = update && update->is_repeated()};
   send_copies(call_id, pending, envelope, issued, turn);
   // Hint unreachable owners at once. A coordinator that is not an owner hints all of them.
   for (const NodeId owner : *core_.placement.owners()) {
@@ -260,6 +316,7 @@ Result<void> Writes::on_ack(NodeId from, const wire::StoreAck& ack, Turn& turn) 
       // one.
       if (!holds) return {};
       pending.newest = std::max(pending.newest, ack.winner);
+      pending.highest_placement = std::max(pending.highest_placement, ack.placement);
       pending.quorum.acknowledge(from);
       break;
     case wire::StoreResult::clock_skew:
@@ -308,9 +365,31 @@ Result<void> Writes::on_deadline(std::uint64_t call_id, Turn& turn) {
   return {};
 }
 
+// An owner that knows of a later move may have been left out of it. The write then waits for the
+// new map.
+bool Writes::meets_level(const Pending& pending) const {
+  const Placement& placement = core_.placement;
+  if (!pending.quorum.met()) return false;
+  if (pending.highest_placement > placement.number() && placement.needs_overlap(pending.level)) return false;
+  return placement.number() == 0 ||
+         placement.owners_meet(pending.level, [&](NodeId node) { return pending.quorum.has(node); });
+}
+
+Level Writes::level_reached_by(const Pending& pending) const {
+  const Placement& placement = core_.placement;
+  const Level plain = pending.quorum.reached(placement.sloppy());
+  const bool has_moved = placement.number() > 0 || pending.highest_placement > 0;
+  if (!has_moved || placement.sloppy() || plain == Level::any || plain == Level::unspecified) return plain;
+  for (const Level level : {Level::all, Level::majority}) {
+    const bool is_met = placement.owners_meet(level, [&](NodeId node) { return pending.quorum.has(node); });
+    if (is_met && pending.highest_placement <= placement.number()) return level;
+  }
+  return Level::one;
+}
+
 Result<void> Writes::answer_if_decided(Pending& pending, Turn& turn) {
   if (!pending.client_waits) return {};
-  if (pending.quorum.met()) return answer(pending, Code::ok, {}, turn);
+  if (meets_level(pending)) return answer(pending, Code::ok, {}, turn);
   if (!pending.quorum.impossible()) return {};
   return answer(
       pending, Code::level_missed,
@@ -337,15 +416,18 @@ Result<void> Writes::answer(Pending& pending, Code code, std::string why, Turn& 
     response.hint = "read it back before deciding; hints bring it to the other owners";
   }
   response.version = version_of(pending.stamp);
+  response.found = !pending.value.empty();
+  response.value = pending.value;
   Receipt& receipt = response.receipt;
   receipt = core_.receipt(pending.asked);
-  receipt.reached = pending.quorum.reached(core_.placement.sloppy());
+  receipt.reached = level_reached_by(pending);
+  receipt.duplicate = pending.is_repeated;
   receipt.acknowledged_by = pending.quorum.acknowledged();
   receipt.stand_ins = pending.quorum.stand_ins();
   std::copy_if(pending.hinted_owners.begin(), pending.hinted_owners.end(), std::back_inserter(receipt.hinted),
                [&](NodeId owner) { return !pending.quorum.has(owner); });
   receipt.hints_left = static_cast<std::uint32_t>(receipt.hinted.size());
-  receipt.superseded = pending.newest > pending.stamp;
+  receipt.superseded = pending.newest > pending.stamp && core_.placement.keyspace().merge == topology::Merge::lww;
   if (receipt.superseded) receipt.superseded_by = version_of(pending.newest);
   // With durability `none`, the reply does not even wait until the store has the batch.
   core_.placement.durable() ? turn.reply_when_stored(std::move(response)) : turn.reply(std::move(response));
@@ -366,11 +448,30 @@ Result<void> Writes::drain(Turn& turn) {
   return {};
 }
 
-void Writes::observe() {
+Result<void> Writes::observe(Turn& turn) {
   for (auto entry = pending_.begin(); entry != pending_.end();) {
     const auto current = entry++;
+    if (current->second.placement != core_.placement.number()) TRY(follow_move(current->first, current->second, turn));
     if (finished(current->second)) finish(current);
   }
+  return {};
+}
+
+Result<void> Writes::follow_move(std::uint64_t call_id, Pending& pending, Turn& turn) {
+  MARK(turn.recorder(), "ap.write_follows_move");
+  const PutQuorum before = std::exchange(pending.quorum, new_quorum(pending.level));
+  pending.placement = core_.placement.number();
+  for (const NodeId node : before.acknowledged()) pending.quorum.acknowledge(node);
+  const auto slot = TRY(core_.records.load(turn, pending.key));
+  for (const NodeId owner : *core_.placement.owners()) {
+    if (holds(before.nodes(), owner) || owner == core_.self()) continue;
+    TRY(hint(pending, owner, turn));  // the time for hints may have passed
+    if (!slot.held || !core_.placement.reaches(owner)) continue;
+    const wire::Store store{
+        .token = call_id, .reason = wire::StoreReason::repair, .key = pending.key, .envelope = *slot.held};
+    turn.send_when_durable(owner, env::Lane::data, wire::encode_message(store));
+  }
+  return answer_if_decided(pending, turn);
 }
 
 Result<void> Writes::let_go(Turn& turn) {

@@ -1,4 +1,4 @@
-// Coordinates puts and deletes: stamps the write above the stored version, stores it, sends
+// Coordinates writes: stamps the write above the stored version, stores it, sends
 // copies at once, and replies when enough owners have acknowledged. Part of ApReplica.
 //
 // A write stays in the pending table until every owner has acknowledged it durably or has a hint,
@@ -10,6 +10,7 @@
 
 #include "ap/hint_book.h"
 #include "ap/quorum.h"
+#include "ap/update.h"
 #include "wire/ap_messages.h"
 
 namespace rift::ap {
@@ -31,8 +32,9 @@ class Writes {
   // Runs when `hint_after` has passed, and again at the client's deadline.
   Result<void> on_deadline(std::uint64_t call_id, Turn& turn);
   void cancel(Cancelled cancelled);
-  // Call when the owners may have changed. Writes stop waiting for nodes that are not owners.
-  void observe();
+  // Call when the owners may have changed. Writes stop waiting for nodes that are not owners. After
+  // a step of a move, they go to the new owners too, and their level is counted again.
+  Result<void> observe(Turn& turn);
   // Call when this node no longer serves the partition. Replies to all waiting clients and adds
   // hints for what other owners lack.
   Result<void> let_go(Turn& turn);
@@ -61,15 +63,29 @@ class Writes {
     std::vector<NodeId> hinted_owners;
     // This node acknowledges the write once this round is durable; 0: it has done so.
     std::uint64_t own_round = 0;
+    std::uint32_t placement = 0;          // by which `quorum` was made
+    std::uint32_t highest_placement = 0;  // that an acknowledgement has named
+    Bytes value{};                        // for the answer: that of a counter
+    bool is_repeated = false;
   };
   using Entry = std::map<std::uint64_t, Pending>::iterator;
 
   std::optional<Response> refuse_seen(const Request& request, const causal::Stamp& known, Turn& turn) const;
+  std::optional<Response> refuse_update(const Request& request, const Result<Update>& update, causal::Hlc known,
+                                        Turn& turn) const;
+  Result<void> begin(const Request& request, Slot slot, causal::Hlc above, std::optional<Update> update, Turn& turn);
+  causal::Stamper::Issued issue(causal::Hlc above, Turn& turn);
   // Stamps the write and stores it here. The caller sends it to the other owners. The slot holds
   // the winner afterwards; in a keyspace ordered by wall clocks that may be the version that was
   // there before.
   Result<causal::Stamper::Issued> write_here(const Request& request, Slot& slot, causal::Hlc above,
                                              causal::Envelope& envelope, Turn& turn);
+  causal::Stamper::Issued update_here(Update& update, Slot& slot, causal::Hlc above, causal::Envelope& envelope,
+                                      Turn& turn);
+  PutQuorum new_quorum(Level level) const;
+  bool meets_level(const Pending& pending) const;
+  Level level_reached_by(const Pending& pending) const;
+  Result<void> follow_move(std::uint64_t call_id, Pending& pending, Turn& turn);
   void send_copies(std::uint64_t call_id, const Pending& pending, const causal::Envelope& envelope,
                    const causal::Stamper::Issued& issued, Turn& turn);
   Result<void> ask_fallbacks(std::uint64_t call_id, Pending& pending, Turn& turn);

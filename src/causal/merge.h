@@ -30,6 +30,11 @@ std::vector<ContextEntry> context_with(std::vector<ContextEntry> context, const 
 // that is no longer based on its earlier writes (Stamper::renew_key_life, life_without_copy).
 bool covers(const Envelope& winner, const Dot& loser);
 
+// The same, or the writer of `winner` had seen everything up to a horizon above `loser`.
+inline bool covers(const Envelope& winner, const Stamp& loser) {
+  return loser.hlc <= winner.horizon || covers(winner, loser.dot);
+}
+
 // Whether `version` is a write of this life, or its writer may have seen one: a full context may
 // have dropped the entry. Ignores `life.sequence`.
 //

@@ -78,16 +78,19 @@ struct StaleAge {
   Duration most;
   std::string_view counter;
 };
-constexpr StaleAge stale_ages[] = {
-    {std::chrono::milliseconds(1), "stale_1ms"},     {std::chrono::milliseconds(10), "stale_10ms"},
-    {std::chrono::milliseconds(100), "stale_100ms"}, {std::chrono::seconds(1), "stale_1s"},
-    {std::chrono::seconds(10), "stale_10s"},         {std::chrono::minutes(1), "stale_1m"},
-    {Duration::max(), "stale_longer"}};
+constexpr StaleAge stale_ages[] = {{std::chrono::milliseconds(1), "stale_1ms"},
+                                   {std::chrono::milliseconds(10), "stale_10ms"},
+                                   {std::chrono::milliseconds(100), "stale_100ms"},
+                                   {std::chrono::seconds(1), "stale_1s"},
+                                   {std::chrono::seconds(10), "stale_10s"},
+                                   {std::chrono::minutes(1), "stale_1m"},
+                                   {Duration::max(), "stale_longer"}};
 struct StaleVersions {
   std::uint64_t most;
   std::string_view counter;
 };
-constexpr StaleVersions stale_versions[] = {{1, "behind_1"}, {2, "behind_2"}, {10, "behind_10"}, {~0ULL, "behind_more"}};
+constexpr StaleVersions stale_versions[] = {
+    {1, "behind_1"}, {2, "behind_2"}, {10, "behind_10"}, {~0ULL, "behind_more"}};
 
 struct ReplicaStatus {
   PartitionId partition;

@@ -33,7 +33,8 @@ std::size_t weight(const Boxed<Collection>& collection) {
 std::size_t weight(const Response& response) {
   std::size_t bytes = response.value.size() + weight(response.collection) + response_overhead_bytes;
   if (!response.results) return bytes;
-  for (const Item& item : response.results->items) bytes += item.key.size() + item.value.size() + weight(item.collection) + part_overhead_bytes;
+  for (const Item& item : response.results->items)
+    bytes += item.key.size() + item.value.size() + weight(item.collection) + part_overhead_bytes;
   for (const Event& event : response.results->events)
     bytes += event.key.size() + event.value.size() + part_overhead_bytes;
   return bytes;

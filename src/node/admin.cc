@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/node_list.h"
 #include "kv/map_age.h"
 #include "node/node.h"
 #include "node/replica_factory.h"
@@ -163,6 +164,17 @@ void Node::change_catalog(CatalogChange change, Done<topology::Catalog> done) {
                                                              .deadline = loop_.now().steady + catalog_budget}));
 }
 
+// A member of an earlier release would refuse the whole map, and never hear of a change again.
+Result<topology::Catalog> Node::readable_by_all(Result<topology::Catalog> changed) const {
+  if (!changed || !topology::names_merges_or_moves(*changed) || topology::names_merges_or_moves(*map_.catalog()))
+    return changed;
+  const std::vector<NodeId> older = peers_.without_merges(*changed);
+  if (older.empty()) return changed;
+  return fail(Code::invalid, fmt::format("{} must be upgraded first: earlier releases know no merge policy but lww, "
+                                         "and cannot move partitions of ap keyspaces",
+                                         names_of(older)));
+}
+
 void Node::try_change(std::shared_ptr<CatalogAttempt> attempt) {
   if (!map_.catalog()) {
     attempt->done(fail(Code::not_ready, "this node is not part of a cluster yet; found one with `rift cluster init`"));
@@ -172,7 +184,7 @@ void Node::try_change(std::shared_ptr<CatalogAttempt> attempt) {
     retry_change(attempt, Error{Code::not_ready, "this node has not applied the cluster map yet"});
     return;
   }
-  auto changed = attempt->change(*map_.catalog());
+  auto changed = readable_by_all(attempt->change(*map_.catalog()));
   if (!changed || changed->epoch == map_.catalog()->epoch) return confirm(std::move(attempt), std::move(changed));
   Request request;
   request.keyspace = topology::system_keyspace_name;

@@ -72,7 +72,7 @@ void Node::inspect_key(std::string keyspace, Bytes key, Done<KeyView> done) {
   const topology::Keyspace* found = *known;
   if (key.empty() || key.size() > limits::key_bytes_max) return done(fail(Code::invalid, "a key has 1 to 4096 bytes"));
   const topology::Partition& partition = topology::place(*found, key.view());
-  auto view = read_key(found->mode, partition, key.view(), loop_.reader());
+  auto view = read_key(*found, partition, key.view(), loop_.reader());
   if (view) {
     for (const ReplicaStatus& replica : loop_.statuses()) {
       if (replica.partition != partition.id) continue;

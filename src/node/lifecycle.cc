@@ -108,7 +108,8 @@ bool Node::may_stop_clean() const {
   if (!map_.catalog()) return identity_.cluster.is_zero();
   for (const auto& [name, keyspace] : map_.catalog()->keyspaces) {
     for (const topology::Partition& partition : keyspace.partitions) {
-      const bool is_owner = holds(partition.owners, options_.self) && !holds(partition.evicted, options_.self);
+      const bool is_owner =
+          holds(topology::holders_of(partition), options_.self) && !holds(partition.evicted, options_.self);
       if (is_owner && !loop_.runs(partition.id)) return false;
     }
   }

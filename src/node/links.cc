@@ -154,6 +154,7 @@ void Node::ping() {
   store_stamp_time(now);
   remove_released_replicas();
   clear_finished_evictions();
+  finish_moves();
   pull_map();
   loop_.schedule_round();
   loop_.call_at(liveness_.next_ping(), [this] { ping(); });

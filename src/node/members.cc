@@ -202,4 +202,22 @@ void Node::clear_finished_evictions() {
                  });
 }
 
+// Ends the moves of ap partitions whose next owners all have the data, many in one change of the
+// map. If that fails, the next ping tries again.
+void Node::finish_moves() {
+  if (!map_.catalog() || stopping_ || under_way_.finishes_moves) return;
+  std::vector<topology::Arrival> arrivals;
+  for (const auto& [name, keyspace] : map_.catalog()->keyspaces) {
+    for (const topology::Partition& partition : keyspace.partitions) {
+      if (partition.next_owners.empty() || !loop_.runs(partition.id)) continue;
+      if (const auto found = arrival(partition, *loop_.replica(partition.id))) arrivals.push_back(*found);
+    }
+  }
+  if (arrivals.empty()) return;
+  MARK(env_.recorder, "node.finishes_moves");
+  under_way_.finishes_moves = true;
+  change_catalog([arrivals](const topology::Catalog& catalog) { return topology::finish_moves(catalog, arrivals); },
+                 [this](const Result<topology::Catalog>&) { under_way_.finishes_moves = false; });
+}
+
 }  // namespace rift::node

@@ -144,6 +144,7 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   std::optional<Bytes> map_with_own_address() const;
   void on_moved_member(env::ConnectionId connection, NodeId from, const topology::Catalog& report);
   void clear_finished_evictions();
+  void finish_moves();
   void listen_to_members_of(topology::Catalog catalog, Done<void> done);
   void finish_joins();
   void fail_late_joins();
@@ -155,6 +156,7 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   Result<void> write_founding(const topology::Catalog& first, const Bytes& record, Turn& turn);
   void change_catalog(CatalogChange change, Done<topology::Catalog> done);
   void try_change(std::shared_ptr<CatalogAttempt> attempt);
+  Result<topology::Catalog> readable_by_all(Result<topology::Catalog> changed) const;
   void confirm(std::shared_ptr<CatalogAttempt> attempt, Result<topology::Catalog> answer);
   void retry_change(std::shared_ptr<CatalogAttempt> attempt, Error error);
   Done<topology::Catalog> once_heard(Done<topology::Catalog> done);
@@ -207,6 +209,7 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   struct MapChanges {
     std::set<std::pair<PartitionId, NodeId>> cleared_evictions;
     std::set<NodeId> moved_members;  // their new addresses
+    bool finishes_moves = false;
   };
   MapChanges under_way_;
   struct OwnAddresses {

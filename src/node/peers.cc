@@ -13,6 +13,7 @@ namespace rift::node {
 namespace {
 
 constexpr std::uint32_t protocol_of_eras = 2;
+constexpr std::uint32_t protocol_of_merges = 4;
 constexpr Duration refusal_pause_min = std::chrono::minutes(1);
 constexpr Duration refusal_pause_max = std::chrono::hours(1);
 
@@ -114,6 +115,16 @@ bool Peers::has_older(const topology::Catalog& catalog) const {
     const topology::Member* member = catalog.member(announced.first);
     return member != nullptr && member->state != topology::MemberState::lost && announced.second < protocol_of_eras;
   });
+}
+
+std::vector<NodeId> Peers::without_merges(const topology::Catalog& catalog) const {
+  std::vector<NodeId> older;
+  for (const auto& [node, protocol] : protocols_) {
+    const topology::Member* member = catalog.member(node);
+    if (member != nullptr && member->state != topology::MemberState::lost && protocol < protocol_of_merges)
+      older.push_back(node);
+  }
+  return older;
 }
 
 std::optional<NodeId> Peers::peer_of(env::ConnectionId connection, const topology::Catalog* catalog) const {

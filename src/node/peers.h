@@ -21,7 +21,9 @@ namespace rift::node {
 // protocol_newest. A receiver drops a whole message if it has an unknown field, so a new field
 // needs a new version, and is left out for older nodes. Version 2 adds times and a full disk to
 // PingAck, and eras (topology::Partition::era) to the map. Version 3 adds PingAck::unreached.
-constexpr std::uint32_t protocol_newest = 3;
+// Version 4 adds merge policies and moves of ap partitions to the map, and the messages of
+// comparisons. Other new fields of ap stay zero until every member has taken part in those.
+constexpr std::uint32_t protocol_newest = 4;
 
 class Peers {
  public:
@@ -63,6 +65,8 @@ class Peers {
   // connected with protocol version 1. A member that has not connected since this node's start
   // counts as up to date: otherwise one that is down would keep eras out of the map.
   bool has_older(const topology::Catalog& catalog) const;
+  // The same for merge policies and moves: the members that last connected with version 3 or less.
+  std::vector<NodeId> without_merges(const topology::Catalog& catalog) const;
   // The peer at the other end, if `catalog` names it with the disk that it has shown. If a later
   // map names it again, it is heard again.
   std::optional<NodeId> peer_of(env::ConnectionId connection, const topology::Catalog* catalog) const;

@@ -69,6 +69,13 @@ Result<const topology::Partition*> partition_of(const topology::Keyspace& keyspa
                                            "stands in for them",
                                            keyspace.name));
   }
+  const bool merges = request.verb == Verb::add || request.verb == Verb::remove ||
+                      (request.operands && !request.operands->context.empty());
+  if (keyspace.mode == Mode::cp && merges) {
+    return fail(Code::unsupported, fmt::format("'{}' is a cp keyspace, which has no sets and no siblings: these need "
+                                               "`--mode ap` with `--merge set` or `--merge siblings`",
+                                               keyspace.name));
+  }
   if (names_partition(request)) return named_partition(keyspace, request.partition);
   const topology::Partition& partition = topology::place(keyspace, request.key);
   if (request.operands) TRY(check_one_partition(keyspace, partition, *request.operands));

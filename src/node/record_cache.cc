@@ -22,11 +22,11 @@ std::uint64_t hash_of(env::Table table, ByteView key) {
 
 bool is_state(env::Table table) { return table == env::Table::state_cp || table == env::Table::state_ap; }
 
-// History and the index of expiries are read in ranges. In the cache they would only displace
+// History, the index of expiries and sums are read in ranges. In the cache they would only displace
 // records that are read again.
 bool is_cached(env::Table table, ByteView key) {
   if (table == env::Table::state_cp) return !wire::is_cp_history_key(key) && !wire::is_cp_expiry_key(key);
-  return is_state(table);
+  return table == env::Table::state_ap && !wire::is_ap_merkle_key(key);
 }
 
 bool may_hold_cached(env::Table table, ByteView first, ByteView last) {

@@ -1,5 +1,6 @@
 #include "node/replica_factory.h"
 
+#include <algorithm>
 #include <array>
 
 #include "ap/replica.h"
@@ -79,6 +80,9 @@ Result<std::unique_ptr<Replica>> open_ap(const ReplicaSeed& seed, Turn& turn) {
   options.generation = first_generation;
   options.stamper = &seed.services.stamper;
   options.handoff = &seed.services.handoff;
+  options.repair = &seed.services.repair;
+  options.scrub = &seed.services.scrub;
+  options.tuning = seed.ap;
   options.ledger = &seed.services.ledger;
   options.hint_targets = &seed.services.hint_targets;
   options.hedging = &seed.services.hedging;
@@ -123,6 +127,25 @@ void describe_cp(const wire::CpValue& value, KeyView& view) {
   describe(inspect_cp({}, value), value.value.size(), view);
 }
 
+std::vector<KeyView::Part> parts_of(const causal::State& state, topology::Merge policy) {
+  constexpr std::size_t value_bytes_shown = 64;
+  std::vector<KeyView::Part> parts;
+  if (state.base != 0) parts.push_back({.node = {}, .hlc = 0, .value = {}, .delta = state.base});
+  for (const causal::State::Writer& writer : state.writers) {
+    if (writer.sum != 0)
+      parts.push_back({.node = writer.newest.node, .hlc = writer.newest.hlc.bits(), .value = {}, .delta = writer.sum});
+  }
+  for (const causal::State::Entry& entry : state.entries) {
+    const ByteView value = policy == topology::Merge::counter ? ByteView() : entry.value.view();
+    parts.push_back({.node = entry.write.node,
+                     .hlc = entry.write.hlc.bits(),
+                     .value = std::string(value.substr(0, value_bytes_shown)),
+                     .delta = entry.delta});
+  }
+  std::stable_sort(parts.begin(), parts.end(), [](const auto& a, const auto& b) { return a.hlc < b.hlc; });
+  return parts;
+}
+
 void describe_ap(const causal::Envelope& envelope, KeyView& view) {
   describe(inspect_ap({}, envelope), envelope.payload.size(), view);
   view.expiry = envelope.expiry;
@@ -131,10 +154,11 @@ void describe_ap(const causal::Envelope& envelope, KeyView& view) {
 }
 
 void remove_ap_replica(PartitionId partition, const std::set<NodeId>& hint_targets, Turn& turn) {
-  // The bootstrap record, and all that src/ap keeps in this table (replica.cc, resync.cc).
-  for (const std::string_view name : {"create", "all_acked", "refill", "catching_up", "copies"})
+  // The bootstrap record, and all that src/ap keeps in this table (wire/keys.h).
+  for (const std::string_view name :
+       {"create", "all_acked", "refill", "catching_up", "copies", "sums", "scrub", "horizon"})
     turn.erase(Table::meta, wire::partition_meta_key(partition, name));
-  const auto range = wire::ap_data_range(partition, first_generation);
+  const auto range = wire::state_range(partition, first_generation);
   turn.erase_range(Table::state_ap, range.first, range.last);
   for (const NodeId target : hint_targets) {
     const auto hints = wire::hint_range(target, partition);
@@ -270,11 +294,12 @@ Result<InspectedKey> inspect_record(Mode mode, PartitionId partition, const env:
 
 Version version_of(const causal::Stamp& stamp) { return ap::version_of(stamp); }
 
-Result<KeyView> read_key(Mode mode, const topology::Partition& partition, ByteView key, env::Reader& reader) {
+Result<KeyView> read_key(const topology::Keyspace& keyspace, const topology::Partition& partition, ByteView key,
+                         env::Reader& reader) {
   KeyView view;
   view.partition = partition.id;
   view.owners = partition.owners;
-  if (mode == Mode::cp) {
+  if (keyspace.mode == Mode::cp) {
     const auto space = TRY(cp::find_space(partition.id, reader));
     const auto bytes = TRY(reader.get(Table::state_cp, wire::cp_data_key(partition.id, space.generation, key)));
     if (bytes) describe_cp(TRY(wire::decode_cp_value(*bytes)), view);
@@ -284,7 +309,8 @@ Result<KeyView> read_key(Mode mode, const topology::Partition& partition, ByteVi
   if (!bytes) return view;
   const auto envelope = TRY(wire::decode_envelope(*bytes));
   describe_ap(envelope, view);
-  for (const NodeId owner : partition.owners) {
+  if (envelope.is_state) view.parts = parts_of(TRY(wire::decode_state(envelope.payload)), keyspace.merge);
+  for (const NodeId owner : topology::holders_of(partition)) {
     if (TRY(reader.get(Table::hint, wire::hint_key(owner, partition.id, key)))) view.hinted.push_back(owner);
     const auto mark = TRY(reader.get(Table::hint, wire::bulk_hint_key(owner, partition.id)));
     if (mark && TRY(wire::decode_hint(*mark)).first_hlc < envelope.stamp.hlc.bits()) view.dirty.push_back(owner);
@@ -325,6 +351,14 @@ bool was_removed(Mode mode, const Replica& replica) {
 std::vector<NodeId> departed(Mode mode, const Replica& replica, Time now) {
   if (mode != Mode::cp) return {};
   return static_cast<const cp::CpReplica&>(replica).departed(now);
+}
+
+// Only ap partitions have next owners. The replica may not have seen the newest map yet.
+std::optional<topology::Arrival> arrival(const topology::Partition& partition, const Replica& replica) {
+  if (partition.next_owners.empty()) return std::nullopt;
+  const auto& moving = static_cast<const ap::ApReplica&>(replica);
+  if (!moving.may_finish_move()) return std::nullopt;
+  return topology::Arrival{.partition = partition.id, .placement = moving.placement()};
 }
 
 Result<void> transfer(Mode mode, Replica& replica, NodeId to, Turn& turn) {

@@ -17,6 +17,7 @@
 #include "kv/answer_room.h"
 #include "node/env.h"
 #include "replica/replica.h"
+#include "topology/moves.h"
 #include "topology/view.h"
 
 namespace rift::node {
@@ -25,6 +26,8 @@ namespace rift::node {
 struct ApServices {
   causal::Stamper stamper;
   ap::HandoffThrottle handoff{};
+  ap::HandoffThrottle repair;
+  ap::HandoffThrottle scrub;
   ap::Ledger ledger;
   ap::HintTargets hint_targets{};
   ap::Hedging hedging{};
@@ -43,6 +46,7 @@ struct ReplicaSeed {
   bool check_invariants = false;
   topology::ViewPtr view;
   cp::Tuning cp{};
+  ap::Tuning ap{};
 };
 
 // True if this disk has a replica of the partition: its bootstrap record, as an initial replica or
@@ -70,7 +74,8 @@ Result<std::string> catalog_store_key(env::Reader& reader);
 Result<std::string> catalog_store_key(Turn& turn);
 Result<InspectedKey> inspect_record(Mode mode, PartitionId partition, const env::KeyValue& record);
 // All that this disk knows of a key: its version, and the owners for which a hint is pending.
-Result<KeyView> read_key(Mode mode, const topology::Partition& partition, ByteView key, env::Reader& reader);
+Result<KeyView> read_key(const topology::Keyspace& keyspace, const topology::Partition& partition, ByteView key,
+                         env::Reader& reader);
 Version version_of(const causal::Stamp& stamp);
 // The partitions with a bootstrap record on this disk, whether or not the map names them.
 Result<std::vector<PartitionId>> bootstrapped_here(Turn& turn);
@@ -105,6 +110,8 @@ void mark_recovering(PartitionId partition, Turn& turn);
 bool was_removed(Mode mode, const Replica& replica);
 // cp leader: the evicted nodes that the committed configuration no longer names.
 std::vector<NodeId> departed(Mode mode, const Replica& replica, Time now);
+// ap: the move that this node is to end, because all next owners have the data.
+std::optional<topology::Arrival> arrival(const topology::Partition& partition, const Replica& replica);
 // cp leader: starts a leadership transfer to `to`. Errors: not_leader, invalid (not a voter),
 // overloaded (a transfer is under way).
 Result<void> transfer(Mode mode, Replica& replica, NodeId to, Turn& turn);

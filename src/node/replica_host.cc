@@ -27,7 +27,10 @@ ReplicaHost::ReplicaHost(const Options& options, const MapFollower& map, const S
     : options_(options),
       map_(map),
       unclean_start_(start.unclean),
-      services_{.stamper = make_stamper(start), .ledger = ap::Ledger(options.self)} {}
+      services_{.stamper = make_stamper(start),
+                .repair = ap::HandoffThrottle(options.ap.repair_bytes_per_second),
+                .scrub = ap::HandoffThrottle(options.ap.scrub_bytes_per_second),
+                .ledger = ap::Ledger(options.self)} {}
 
 ReplicaSeed ReplicaHost::seed(const topology::Keyspace& keyspace, const topology::Partition& partition) {
   return {.keyspace = keyspace,
@@ -38,7 +41,8 @@ ReplicaSeed ReplicaHost::seed(const topology::Keyspace& keyspace, const topology
           .unclean_start = unclean_start_,
           .check_invariants = options_.check_invariants,
           .view = map_.view(),
-          .cp = options_.cp};
+          .cp = options_.cp,
+          .ap = options_.ap};
 }
 
 // True if this node should run a replica of the partition. Owners do, and in an ap keyspace also
@@ -51,7 +55,7 @@ Result<bool> ReplicaHost::belongs_here(const topology::Keyspace& keyspace, const
   const topology::Catalog& catalog = *map_.catalog();
   if (holds(partition.evicted, options_.self)) return false;
   if (holds(partition.owners, options_.self)) return true;
-  if (keyspace.mode != Mode::cp) return topology::may_be_fallback(catalog, keyspace, options_.self);
+  if (keyspace.mode != Mode::cp) return topology::may_keep_copies(catalog, keyspace, partition, options_.self);
   return TRY(has_replica(partition.id, turn)) || TRY(may_found(catalog, keyspace, partition, options_.self, turn));
 }
 
@@ -75,9 +79,10 @@ Result<ReplicaHost::Opened> ReplicaHost::open_in_turn(ReplicaSeed seed, Turn& tu
   const topology::Partition& partition = seed.partition;
   if (!TRY(belongs_here(seed.keyspace, partition, turn))) return Opened{};
   // If the partition is older than this disk, the replica asks the other owners for what the old
-  // disk held.
+  // disk held. A next owner fetches everything anyway.
   const topology::Member* self = map_.catalog()->member(options_.self);
-  const bool is_replaced = self != nullptr && partition.id < self->first_partition;
+  const bool is_replaced =
+      self != nullptr && partition.id < self->first_partition && holds(partition.owners, options_.self);
   seed.replaced = is_replaced && !TRY(has_replica(partition.id, turn));
   TRY(ensure_bootstrap(seed, turn));
   const std::uint64_t generation = TRY(group_generation(partition.id, turn));
@@ -142,7 +147,7 @@ std::vector<PartitionId> ReplicaHost::take_dropped(Turn& turn) {
     for (const auto& [name, keyspace] : catalog.keyspaces) {
       for (const topology::Partition& partition : keyspace.partitions) {
         seen_->insert(partition.id);
-        owners_seen_.insert(partition.owners.begin(), partition.owners.end());
+        for (const NodeId owner : topology::holders_of(partition)) owners_seen_.insert(owner);
       }
     }
     for (auto it = seen_->begin(); it != seen_->end();) {

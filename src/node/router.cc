@@ -19,7 +19,8 @@ constexpr Duration old_requests_come_for = std::chrono::seconds(1);
 Teaching teaching_of(const topology::Keyspace& keyspace) {
   return {.sloppy = keyspace.sloppy,
           .wall_clock = keyspace.wall_clock,
-          .no_durability = keyspace.durability == topology::Durability::none};
+          .no_durability = keyspace.durability == topology::Durability::none,
+          .grace = keyspace.grace};
 }
 
 }  // namespace
@@ -151,7 +152,8 @@ void Router::route(Origin origin, Request request) {
                        "slow down, or spread the load over more nodes"));
     return;
   }
-  if (keyspace.mode == Mode::ap && request.op && is_of_request_id(*request.op))
+  if (keyspace.mode == Mode::ap && keyspace.merge != topology::Merge::counter && request.op &&
+      is_of_request_id(*request.op))
     return requests_.answer(origin, refuse_request_id(request.id, keyspace.name));
   // A forwarded watch is answered when something has happened, or with its next progress report.
   if (request.verb == Verb::watch) request.budget = std::max(request.budget, limits::request_budget_default);

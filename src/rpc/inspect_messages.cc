@@ -81,7 +81,8 @@ KeyView to_key_view(const v1::InspectKeyResponse& message) {
   for (const std::uint32_t owner : message.hinted()) view.hinted.emplace_back(owner);
   for (const std::uint32_t owner : message.dirty()) view.dirty.emplace_back(owner);
   for (const v1::KeyPart& part : message.parts())
-    view.parts.push_back({.node = NodeId(part.node()), .hlc = part.hlc(), .value = part.value(), .delta = part.delta()});
+    view.parts.push_back(
+        {.node = NodeId(part.node()), .hlc = part.hlc(), .value = part.value(), .delta = part.delta()});
   return view;
 }
 

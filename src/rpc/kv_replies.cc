@@ -110,7 +110,7 @@ Receipt to_receipt(const v1::Receipt& message) {
   receipt.teaching = Teaching{.sloppy = message.teaching().sloppy(),
                               .wall_clock = message.teaching().wall_clock(),
                               .no_durability = message.teaching().no_durability(),
- .grace = message.teaching().grace()};
+                              .grace = message.teaching().grace()};
   return receipt;
 }
 

@@ -253,8 +253,8 @@ Result<Catalog> forget_member(const Catalog& catalog, NodeId node) {
     for (const Partition& partition : keyspace.partitions) {
       if (!holds(partition.owners, node)) continue;
       if (!partition.next_owners.empty()) {
-        return fail(Code::invalid,
-                    fmt::format("{} is still moving away from {}", partition_name(keyspace, partition), to_string(node)));
+        return fail(Code::invalid, fmt::format("{} is still moving away from {}", partition_name(keyspace, partition),
+                                               to_string(node)));
       }
       return fail(Code::invalid, fmt::format("{} held the last copy of {}; drop that keyspace first", to_string(node),
                                              partition_name(keyspace, partition)));

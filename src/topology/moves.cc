@@ -110,6 +110,12 @@ std::uint32_t full_copies_of(const Keyspace& keyspace, const Partition& partitio
   return partition.full_copies != 0 ? partition.full_copies : keyspace.copies;
 }
 
+bool may_keep_copies(const Catalog& catalog, const Keyspace& keyspace, const Partition& partition, NodeId node) {
+  const Member* member = catalog.member(node);
+  return may_be_fallback(catalog, keyspace, node) ||
+         (partition.placement > 0 && member != nullptr && member->state != MemberState::lost);
+}
+
 void move_to(const Keyspace& keyspace, Partition& partition, Nodes owners) {
   if (keyspace.mode == Mode::cp) {
     partition.owners = std::move(owners);

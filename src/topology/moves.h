@@ -17,6 +17,11 @@ std::vector<NodeId> holders_of(const Partition& partition);
 // The number of owners of which a majority holds each write that was acknowledged at MAJORITY.
 std::uint32_t full_copies_of(const Keyspace& keyspace, const Partition& partition);
 
+// Whether `node` hosts a replica of the ap partition even if it is no owner: as a fallback replica,
+// or because it may have been an owner. Then it has records to hand over, and tells coordinators
+// with an old map that the partition has moved.
+bool may_keep_copies(const Catalog& catalog, const Keyspace& keyspace, const Partition& partition, NodeId node);
+
 // Gives the partition other owners. This replaces a move that is under way. `keyspace` must still
 // have the number of copies from before the change.
 void move_to(const Keyspace& keyspace, Partition& partition, std::vector<NodeId> owners);

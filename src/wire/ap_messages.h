@@ -1,4 +1,6 @@
 // The messages between the replicas of an ap partition. A `token` pairs a reply with its request.
+// A `placement` is that of the sender's map (topology::Partition). A `digest` tells merged states
+// with equal stamps apart; it is 0 under last-writer-wins.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "causal/version.h"
+#include "wire/ap_repair_messages.h"
 #include "wire/codec.h"
 
 namespace rift::wire {
@@ -43,12 +46,14 @@ struct StoreAck {
   std::uint64_t token = 0;
   StoreResult result = StoreResult::stored;
   causal::Stamp winner;  // the version that the replica holds after this
+  std::uint32_t placement = 0;
   friend bool operator==(const StoreAck&, const StoreAck&) = default;
 };
 void fields(auto& io, Is<StoreAck> auto& m) {
   io.scalar(1, m.token);
   io.enumeration(2, m.result);
   io.message(3, m.winner);
+  io.scalar(4, m.placement);
 }
 
 // Asks which version of a key the receiver holds.
@@ -72,6 +77,9 @@ struct VersionsReply {
   // The replica may lack versions that it held before. So this proves neither that the key is
   // absent nor that the version is the newest.
   bool catching_up = false;
+  std::uint32_t placement = 0;
+  std::uint64_t digest = 0;
+  causal::Hlc purged_to{};  // if not found: every version up to here was deleted, or has expired
   friend bool operator==(const VersionsReply&, const VersionsReply&) = default;
 };
 void fields(auto& io, Is<VersionsReply> auto& m) {
@@ -80,6 +88,9 @@ void fields(auto& io, Is<VersionsReply> auto& m) {
   io.message(3, m.stamp);
   io.scalar(4, m.tombstone);
   io.scalar(5, m.catching_up);
+  io.scalar(6, m.placement);
+  io.fixed(7, m.digest);
+  io.fixed(8, m.purged_to);
 }
 
 // Asks for the version itself, with its value.
@@ -126,18 +137,24 @@ struct HintOffer {
   struct Item {
     Bytes key;
     causal::Stamp stamp;
+    std::uint64_t digest = 0;
     friend bool operator==(const Item&, const Item&) = default;
   };
   std::vector<Item> items;
+  // The sender will delete these versions. So the target also wants an older one that the writer of
+  // its own had not seen, to record the loss.
+  bool is_parting = false;
   friend bool operator==(const HintOffer&, const HintOffer&) = default;
 };
 void fields(auto& io, Is<HintOffer::Item> auto& m) {
   io.required(1, m.key);
   io.message(2, m.stamp);
+  io.fixed(3, m.digest);
 }
 void fields(auto& io, Is<HintOffer> auto& m) {
   io.scalar(1, m.token);
   io.messages(2, m.items, hint_offer_keys_max);
+  io.scalar(3, m.is_parting);
 }
 
 struct HintWant {
@@ -178,12 +195,16 @@ void fields(auto& io, Is<ResyncAck> auto& m) { io.scalar(1, m.token); }
 struct ResyncDone {
   static constexpr unsigned kind = 44;
   std::uint64_t token = 0;  // of the Resync
+  causal::Hlc horizon{};    // the asking owner may still hold values that were purged up to here
   friend bool operator==(const ResyncDone&, const ResyncDone&) = default;
 };
-void fields(auto& io, Is<ResyncDone> auto& m) { io.scalar(1, m.token); }
+void fields(auto& io, Is<ResyncDone> auto& m) {
+  io.scalar(1, m.token);
+  io.fixed(2, m.horizon);
+}
 
 using ApMessage = std::variant<Store, StoreAck, Versions, VersionsReply, Fetch, FetchReply, HintOffer, HintWant, Resync,
-                               ResyncAck, ResyncDone>;
+                               ResyncAck, ResyncDone, SumsQuery, SumsReply, Pull, PullReply, Probe, ProbeReply>;
 Bytes encode_message(const ApMessage& message);
 
 }  // namespace rift::wire

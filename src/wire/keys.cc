@@ -14,7 +14,6 @@ constexpr char expiry_tag = 'e';
 constexpr char dedup_tag = 'c';
 constexpr char applied_tag = 'a';
 constexpr char merkle_tag = 'm';
-constexpr char tombstone_tag = 't';
 constexpr char dirty_tag = 'x';                // bulk hints
 constexpr std::size_t state_prefix_bytes = 9;  // partition, generation, tag
 constexpr std::size_t hint_prefix_bytes = 12;  // target, partition, key hash
@@ -227,17 +226,31 @@ Result<ByteView> parse_ap_data_key(ByteView key) {
   return reader.rest();
 }
 
+bool is_ap_merkle_key(ByteView key) {
+  return key.size() == state_prefix_bytes + 4 && key[state_prefix_bytes - 1] == merkle_tag;
+}
+
+std::string ap_hash_key(PartitionId partition, Generation generation, std::uint32_t hash) {
+  std::string key = state_prefix(partition, generation, data_tag, 4);
+  put_u32(key, hash);
+  return key;
+}
+
 std::string ap_merkle_key(PartitionId partition, Generation generation, std::uint32_t leaf) {
   std::string key = state_prefix(partition, generation, merkle_tag, 4);
   put_u32(key, leaf);
   return key;
 }
 
-std::string ap_tombstone_key(PartitionId partition, Generation generation, std::uint64_t hlc, ByteView user_key) {
-  std::string key = state_prefix(partition, generation, tombstone_tag, 12);
-  put_u64(key, hlc);
-  put_u32(key, order_hash(user_key));
-  return key;
+env::Range ap_merkle_range(PartitionId partition, Generation generation) {
+  return range_of(state_prefix(partition, generation, merkle_tag, 0));
+}
+
+Result<std::uint32_t> parse_ap_merkle_key(ByteView key) {
+  KeyReader reader(TRY(after_state_prefix(key, merkle_tag)));
+  const std::uint32_t leaf = TRY(reader.u32());
+  if (!reader.rest().empty()) return fail(Code::corruption, "key of a sum is longer than its layout");
+  return leaf;
 }
 
 std::string hint_key(NodeId target, PartitionId partition, ByteView user_key) {

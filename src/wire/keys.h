@@ -22,7 +22,8 @@ namespace rift::wire {
 // founding, map, amnesia, forgot, and peer_start/NODE/DISK for each known peer.
 std::string node_meta_key(std::string_view name);
 // Table::meta, per replica. cp and ap: create, tombstone. cp: hard_state, config, generation,
-// group, floor, learner, repair, disputed, refounded. ap: all_acked, refill, catching_up, copies.
+// group, floor, learner, repair, disputed, refounded. ap: all_acked, refill, catching_up, copies,
+// sums, scrub, horizon.
 std::string partition_meta_key(PartitionId partition, std::string_view name);
 
 // All keys of one partition, of every generation, in meta, log, state_cp and state_ap.
@@ -65,9 +66,13 @@ std::string cp_applied_key(PartitionId partition, Generation generation);
 std::string ap_data_key(PartitionId partition, Generation generation, ByteView user_key);
 env::Range ap_data_range(PartitionId partition, Generation generation);
 Result<ByteView> parse_ap_data_key(ByteView key);
-// Only tests call these two: nothing writes such keys.
+// The first data key of those whose hash, in its upper 32 bits, is at least `hash`.
+std::string ap_hash_key(PartitionId partition, Generation generation, std::uint32_t hash);
+// The sum over one range of hashes (LeafRecord).
 std::string ap_merkle_key(PartitionId partition, Generation generation, std::uint32_t leaf);
-std::string ap_tombstone_key(PartitionId partition, Generation generation, std::uint64_t hlc, ByteView user_key);
+bool is_ap_merkle_key(ByteView key);  // of any partition, in state_ap
+env::Range ap_merkle_range(PartitionId partition, Generation generation);
+Result<std::uint32_t> parse_ap_merkle_key(ByteView key);
 
 // Table::hint: target node, partition, key hash, user key.
 std::string hint_key(NodeId target, PartitionId partition, ByteView user_key);

@@ -83,6 +83,42 @@ void fields(auto& io, Is<HintRecord> auto& m) {
   io.message(3, m.dot);
 }
 
+void fields(auto& io, Is<causal::State::Writer> auto& m) {
+  io.fixed(1, m.newest.hlc);
+  io.required(2, m.newest.node);
+  io.fixed(3, m.newest.life);
+  io.scalar(4, m.sum);
+}
+
+void fields(auto& io, Is<causal::State::Entry> auto& m) {
+  io.fixed(1, m.write.hlc);
+  io.required(2, m.write.node);
+  io.fixed(3, m.write.life);
+  io.bytes(4, m.value);
+  io.scalar(5, m.delta);
+}
+
+void fields(auto& io, Is<causal::State> auto& m) {
+  io.fixed(1, m.horizon);
+  io.scalar(2, m.base);
+  io.messages(3, m.writers, limits::merged_entries_max);
+  io.messages(4, m.entries, limits::merged_entries_max);
+}
+
+void fields(auto& io, Is<LeafRecord> auto& m) {
+  io.fixed(1, m.sum);
+  io.scalar(2, m.keys);
+  io.scalar(3, m.tombstones);
+  io.fixed(4, m.due);
+}
+
+void fields(auto& io, Is<HorizonRecord> auto& m) {
+  io.fixed(1, m.promised);
+  io.fixed(2, m.complete);
+  io.fixed(3, m.horizon);
+  io.scalar(4, m.filled_at);
+}
+
 void fields(auto& io, Is<LedgerRecord> auto& m) {
   io.required(1, m.key);
   io.message(2, m.winner);
@@ -191,6 +227,22 @@ Result<raft::Entry> decode_log_record(ByteView bytes, LogIndex expected) {
 Bytes encode(const causal::Envelope& envelope) { return proto::store_checked(envelope); }
 Result<causal::Envelope> decode_envelope(const Bytes& bytes) {
   return proto::load_checked<causal::Envelope>(bytes, &bytes, "envelope");
+}
+
+Bytes encode(const causal::State& state) { return proto::store(state); }
+
+Result<causal::State> decode_state(const Bytes& bytes) {
+  causal::State state = TRY(proto::load<causal::State>(bytes, &bytes, "state"));
+  if (!causal::is_well_formed(state)) return fail(Code::corruption, "state: out of order, or an entry is unseen");
+  return state;
+}
+
+Bytes encode(const LeafRecord& record) { return proto::store_checked(record); }
+Result<LeafRecord> decode_leaf(ByteView bytes) { return proto::load_checked<LeafRecord>(bytes, nullptr, "leaf"); }
+
+Bytes encode(const HorizonRecord& record) { return proto::store_checked(record); }
+Result<HorizonRecord> decode_horizon(ByteView bytes) {
+  return proto::load_checked<HorizonRecord>(bytes, nullptr, "horizon");
 }
 
 Bytes encode(LedgerRecord record) {

@@ -15,6 +15,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/time.h"
+#include "causal/state.h"
 #include "causal/version.h"
 #include "kv/request.h"
 #include "raft/types.h"
@@ -163,6 +164,31 @@ Result<AppliedRecord> decode_applied(ByteView bytes);
 
 Bytes encode(const causal::Envelope& envelope);  // with a checksum
 Result<causal::Envelope> decode_envelope(const Bytes& bytes);
+
+// The payload of an envelope with is_state, and the body of a client's context.
+Bytes encode(const causal::State& state);
+Result<causal::State> decode_state(const Bytes& bytes);  // the values are slices
+
+// state_ap, tag m: what the records in one range of key hashes add up to (ap/sums.h).
+struct LeafRecord {
+  std::uint64_t sum = 0;  // of their fingerprints
+  std::uint64_t keys = 0;
+  std::uint64_t tombstones = 0;
+  causal::Hlc due;  // no record can be purged before the horizon is here; 0: none ever
+  friend bool operator==(const LeafRecord&, const LeafRecord&) = default;
+};
+Bytes encode(const LeafRecord& record);  // with a checksum
+Result<LeafRecord> decode_leaf(ByteView bytes);
+
+struct HorizonRecord {  // meta horizon; ap/horizon.h explains the fields
+  causal::Hlc promised;
+  causal::Hlc complete;
+  causal::Hlc horizon;
+  std::uint32_t filled_at = 0;  // the placement of the last move whose data this copy has fetched
+  friend bool operator==(const HorizonRecord&, const HorizonRecord&) = default;
+};
+Bytes encode(const HorizonRecord& record);  // with a checksum
+Result<HorizonRecord> decode_horizon(ByteView bytes);
 
 struct HintRecord {  // a reference: delivery sends the key's current state
   // Of the oldest pending write. Under bulk_hint_key() (keys.h), everything above it is pending.

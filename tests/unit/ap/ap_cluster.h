@@ -127,11 +127,12 @@ class ApCluster : public kit::ReplicaCluster {
 
   static Factory factory(std::shared_ptr<Stampers> stampers, Tune tune) {
     auto budgets = std::make_shared<std::map<NodeId, HandoffThrottle>>();
+    auto repairs = std::make_shared<std::map<NodeId, HandoffThrottle>>();
     auto ledgers = std::make_shared<std::map<NodeId, std::unique_ptr<Ledger>>>();
     auto targets = std::make_shared<std::map<NodeId, std::unique_ptr<HintTargets>>>();
     auto hedgings = std::make_shared<std::map<NodeId, Hedging>>();
     auto rooms = std::make_shared<std::map<NodeId, AnswerRoom>>();
-    return [stampers, budgets, ledgers, targets, hedgings, rooms,
+    return [stampers, budgets, repairs, ledgers, targets, hedgings, rooms,
             tune = std::move(tune)](const Making& making) -> Result<std::unique_ptr<Replica>> {
       auto& stamper = (*stampers)[making.self];
       const std::uint64_t incarnation =
@@ -150,13 +151,17 @@ class ApCluster : public kit::ReplicaCluster {
                           .name = "k/0",
                           .stamper = stamper.get(),
                           .handoff = &(*budgets)[making.self],
+                          .repair = &repairs->try_emplace(making.self, Tuning().repair_bytes_per_second).first->second,
+                          .scrub = &(*budgets)[making.self],
                           .ledger = ledger.get(),
                           .hint_targets = hint_targets.get(),
                           .hedging = &(*hedgings)[making.self],
                           .waiting_reads = &(*rooms)[making.self],
                           .unclean_start = !first_start,
                           .bounds = {},
-                          .timers = {}};
+                          .timers = {},
+                          // Comparisons would mend what a mistake in another part has left.
+                          .tuning = {.compare_every = {}, .scrub_every = {}}};
       if (tune) tune(making.self, options);
       std::vector<NodeId> all;
       for (const auto& [node, member] : making.catalog.members) all.push_back(node);

@@ -29,7 +29,7 @@ void receive(ApCluster& c, NodeId from, const wire::ApMessage& message) {
   c.at(1).receive(from, env::Lane::data, wire::encode_message(message));
 }
 
-TEST(ApReplica, EveryFlippedBitOfARecordStopsTheReplicaCleanly) {
+TEST(ApReplica, EveryFlippedBitOfAnOnlyCopyStopsTheReplicaCleanly) {
   ApCluster written;
   written.call(NodeId(1), put("k", "value"));
   const auto stored = MUST(written.at(1).store().get(env::Table::state_ap, data_key(written, "k")))->to_string();
@@ -60,14 +60,16 @@ TEST(ApReplica, ATruncatedRecordStopsTheReplicaCleanly) {
   }
 }
 
-TEST(ApReplica, T37ACorruptCopyIsNeverRepairedOverNorSpread) {
+TEST(ApReplica, T37ACorruptCopyIsNeverSpreadAndComesBackFromTheOthers) {
   ApCluster c;
   c.call(NodeId(1), at_level(put("k", "good"), Level::all));
   c.at(1).store().poke(env::Table::state_ap, data_key(c, "k"), Bytes("rot"));
-  c.submit(NodeId(2), at_level(get("k"), Level::all));
-  c.run_for(milliseconds(20));
-  EXPECT_TRUE(c.at(1).failure());
-  EXPECT_EQ(c.call(NodeId(2), at_level(get("k"), Level::majority))->value, Bytes("good"));
+  EXPECT_EQ(c.call(NodeId(1), get("k"))->value, Bytes("good"));
+  EXPECT_EQ(c.ap(1).status().role, "catching up");
+  EXPECT_EQ(c.counter(1, "damaged_records"), 1U);
+  c.run_for(seconds(2));
+  EXPECT_EQ(c.ap(1).status().role, "owner");
+  EXPECT_TRUE(c.rested());
 }
 
 TEST(ApReplica, ACorruptHintOrLowWaterMarkStopsTheReplicaAtItsStart) {

@@ -125,8 +125,8 @@ TEST(AlterKeyspace, RefusesWhatCannotBe) {
                  "x");
   expect_refused(alter_keyspace(catalog, {.name = "bank", .read = {}, .write = {}, .copies = 4}), Code::invalid,
                  "4 nodes");
-  expect_refused(alter_keyspace(catalog, {.name = "cart", .read = {}, .write = {}, .copies = 2}), Code::invalid,
-                 "do not move");
+  expect_refused(alter_keyspace(catalog, {.name = "cart", .read = {}, .write = {}, .copies = 4}), Code::invalid,
+                 "4 nodes");
   expect_refused(alter_keyspace(catalog, {.name = "_system", .read = {}, .write = {}, .copies = 2}), Code::invalid,
                  "promote");
   expect_refused(alter_keyspace(catalog, {.name = "_system", .read = {}, .write = Level::all}), Code::invalid,
@@ -147,19 +147,17 @@ TEST(AlterKeyspace, ReplacesOwnersThatAreLost) {
   for (const NodeId owner : owners) EXPECT_TRUE(is_active(left, owner)) << to_string(owner);
 }
 
-// The partitions of an ap keyspace do not move, so a higher number of copies in the map would never
-// become true.
-TEST(AlterKeyspace, AnApKeyspaceDoesNotGetBackTheCopiesThatWereGivenUp) {
+TEST(AlterKeyspace, AnApKeyspaceGetsBackTheCopiesThatWereGivenUp) {
   const Catalog whole = with(cluster(5), "carts", Mode::ap, 3, 4);
   EXPECT_EQ(MUST(alter_keyspace(whole, {.name = "carts", .read = {}, .write = {}, .copies = 3})), whole);
   const NodeId lost = first(whole, "carts").owners[1];
   const Catalog left = MUST(accept_loss(whole, {.epoch = whole.epoch, .lost = {lost}, .survivors = {}}));
   EXPECT_EQ(fewest_copies(*left.find("carts")), 2U);
-  for (const std::uint32_t copies : {2U, 3U}) {
-    const KeyspaceAlteration change{.name = "carts", .read = {}, .write = {}, .copies = copies};
-    expect_refused(alter_keyspace(left, change), Code::invalid, "carts keeps 2 copies of each key");
-    expect_refused(alter_keyspace(left, change), Code::invalid, "create another keyspace");
-  }
+  const Catalog moving = MUST(alter_keyspace(left, {.name = "carts", .read = {}, .write = {}, .copies = 3}));
+  EXPECT_EQ(first(moving, "carts").owners.size(), 2U);
+  EXPECT_EQ(first(moving, "carts").next_owners.size(), 3U);
+  const Catalog fewer = MUST(alter_keyspace(left, {.name = "carts", .read = {}, .write = {}, .copies = 2}));
+  EXPECT_EQ(first(fewer, "carts").full_copies, 3U) << "its owners have yet to exchange what the lost one owed";
   EXPECT_TRUE(alter_keyspace(left, {.name = "carts", .read = Level::all, .write = {}}).has_value());
 }
 

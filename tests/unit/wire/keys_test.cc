@@ -42,7 +42,7 @@ TEST(Keys, CpStateKeysAreThese) {
 TEST(Keys, ApStateKeysAreThese) {
   EXPECT_EQ(to_hex(ap_data_key(p, g, "abc")), "010203040a0b0c0d6478af5f94616263");
   EXPECT_EQ(to_hex(ap_merkle_key(p, g, 0x31323334)), "010203040a0b0c0d6d31323334");
-  EXPECT_EQ(to_hex(ap_tombstone_key(p, g, 0x4142434445464748, "abc")), "010203040a0b0c0d74414243444546474878af5f94");
+  EXPECT_EQ(to_hex(ap_hash_key(p, g, 0x41424344)), "010203040a0b0c0d6441424344");
 }
 
 TEST(Keys, HintKeysAreThese) {
@@ -163,7 +163,7 @@ TEST(Keys, RangesHoldTheirOwnKeysOnly) {
       EXPECT_FALSE(holds(cp_expiry_range(partition, generation), cp_data_key(partition, generation, wide)));
       EXPECT_TRUE(holds(ap_data_range(partition, generation), ap_data_key(partition, generation, wide)));
       EXPECT_FALSE(holds(ap_data_range(partition, generation), ap_merkle_key(partition, generation, 0)));
-      EXPECT_TRUE(holds(state_range(partition, generation), ap_tombstone_key(partition, generation, UINT64_MAX, wide)));
+      EXPECT_TRUE(holds(state_range(partition, generation), ap_hash_key(partition, generation, UINT32_MAX)));
       EXPECT_TRUE(holds(state_range(partition, generation), log_key(partition, generation, LogIndex(UINT64_MAX))));
       EXPECT_FALSE(holds(state_range(partition, generation), cp_data_key(partition, Generation(7), "k")));
       EXPECT_TRUE(holds(partition_range(partition), partition_meta_key(partition, "tombstone")));

@@ -195,6 +195,15 @@ Response response() {
 }
 
 std::vector<std::pair<std::string, Message>> messages() {
+  const Standing standing{.placement = 1,
+                          .promised = causal::Hlc(5),
+                          .sealed = causal::Hlc(4),
+                          .complete = causal::Hlc(3),
+                          .horizon = causal::Hlc(2),
+                          .catching_up = true,
+                          .is_filled = true,
+                          .keeps_writes = true,
+                          .has_wrong_clock = true};
   const causal::Stamp stamp = envelope().stamp;
   const auto raft_message = [](auto message) { return Message(raft::Message(std::move(message))); };
   return {
@@ -262,7 +271,23 @@ std::vector<std::pair<std::string, Message>> messages() {
       {"hint_want", HintWant{.token = 1, .wanted = {0, 1, 128}}},
       {"refill", Resync{.token = 1, .since = stamp.hlc}},
       {"refill_ack", ResyncAck{.token = 1}},
-      {"refill_done", ResyncDone{.token = 1}},
+      {"refill_done", ResyncDone{.token = 1, .horizon = stamp.hlc}},
+      {"sums_query", SumsQuery{.token = 1, .standing = standing, .branches = {0, ~0ULL}}},
+      {"sums_reply", SumsReply{.token = 1,
+                               .standing = standing,
+                               .has_sums = true,
+                               .has_hints = true,
+                               .root = 2,
+                               .branches = {3},
+                               .leaves = {4, 5}}},
+      {"pull", Pull{.token = 1, .first = "a", .last = "b", .held = "c", .bytes_max = 2}},
+      {"pull_reply", PullReply{.token = 1,
+                               .standing = standing,
+                               .copies = {{.key = "k", .envelope = envelope()}},
+                               .next = "n",
+                               .absent = {0, 2}}},
+      {"probe", Probe{.token = 1, .key = "k", .returned = causal::Hlc(2), .read_at = stamp.hlc}},
+      {"probe_reply", ProbeReply{.token = 1, .missed = 2, .oldest = stamp.hlc, .has_forgotten = true}},
   };
 }
 

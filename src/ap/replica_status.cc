@@ -1,0 +1,77 @@
+// ApReplica: its state as people and tests see it.
+#include <fmt/format.h>
+
+#include "ap/replica.h"
+#include "base/node_list.h"
+
+namespace rift::ap {
+
+ReplicaStatus ApReplica::status() const {
+  ReplicaStatus status;
+  status.partition = core_.options.partition;
+  status.name = core_.options.name;
+  status.mode = Mode::ap;
+  status.role = stopped_                              ? "stopped"
+                : !core_.placement.owner()            ? stand_in_role
+                : core_.placement.joins(core_.self()) ? joining_role
+                : core_.catching_up()                 ? "catching up"
+                                                      : "owner";
+  status.pending = writes_.size() + queries_.size() + reads_.size();
+  status.hints = hints_.total();
+  status.debts = hints_.pending();
+  if (core_.horizon.is_behind()) status.last_change = "it has yet to compare with an owner that has all the data";
+  if (core_.is_resyncing) {
+    status.last_change = fmt::format("its disk lacks writes that it had acknowledged: it awaits what {} hold",
+                                     names_of({resync_.awaited().begin(), resync_.awaited().end()}));
+  }
+  if (const auto& awaited = resync_.awaited_after_loss(); !core_.catching_up() && !awaited.empty()) {
+    status.last_change =
+        fmt::format("{} of its owners were lost: until {} have brought what they hold, level majority hears {} owners",
+                    core_.copies_relied_on - core_.placement.copies(), names_of({awaited.begin(), awaited.end()}),
+                    core_.owners_to_hear(Level::majority));
+  }
+  if (stopped_) status.last_change = *stopped_;
+  const Counters& counters = core_.counters;
+  status.counters = {{"writes", counters.writes},
+                     {"reads", counters.reads},
+                     {"scans", counters.scans},
+                     {"levels_missed", counters.levels_missed},
+                     {"copies_stored", counters.copies_stored},
+                     {"copies_superseded", counters.copies_superseded},
+                     {"concurrent_losses", counters.concurrent_losses},
+                     {"clock_skew_refused", counters.clock_skew_refused},
+                     {"beyond_drift", counters.beyond_drift},
+                     {"hints_made", counters.hints_made},
+                     {"hints_delivered", counters.hints_delivered},
+                     {"dirty_marks", counters.dirty_marks},
+                     {"repairs_sent", counters.repairs_sent},
+                     {"reads_degraded", counters.reads_degraded},
+                     {"reads_hedged", counters.reads_hedged},
+                     {"tokens_not_met", counters.tokens_not_met},
+                     {"awaited_after_loss", resync_.awaited_after_loss().size()},
+                     {"messages_dropped", counters.messages_dropped}};
+  if (core_.placement.owner()) report_repair(status);
+  return status;
+}
+
+// What only an owner has.
+void ApReplica::report_repair(ReplicaStatus& status) const {
+  const Counters& counters = core_.counters;
+  const Sums::Leaf& root = core_.records.sums().root();
+  const auto horizon = core_.horizon.settled().wall().time_since_epoch();
+  status.comparisons = anti_entropy_.comparisons();
+  status.holdups = core_.horizon.holdups(root.due);
+  status.counters.insert({{"keys", root.keys - root.tombstones},
+                          {"tombstones", root.tombstones},
+                          {"purged", counters.purged},
+                          {"horizon_ms", static_cast<std::uint64_t>(horizon.count())},
+                          {"filled_percent", anti_entropy_.filled_percent()},
+                          {"comparisons", counters.comparisons},
+                          {"compare_bytes", counters.compare_bytes},
+                          {"keys_fetched", counters.keys_fetched},
+                          {"scrubs", counters.scrubs},
+                          {"damaged_records", counters.damaged_records}});
+  staleness_.report(status.counters);
+}
+
+}  // namespace rift::ap

@@ -1,0 +1,53 @@
+// Mixed runs (chaos/run/mixed_run.h). `rift sim --with mixed --seeds N` replays a failure.
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <set>
+
+#include "chaos/run/runner.h"
+
+namespace rift::chaos::sim {
+namespace {
+
+constexpr std::uint64_t seeds_for_every_branch = 500;
+
+TEST(Mixed, CopiesEndEqualWithoutLossOrZombie) {
+  const char* given = std::getenv("RIFT_SIM_SEEDS");
+  const std::uint64_t seeds = given == nullptr ? seeds_for_every_branch : std::strtoul(given, nullptr, 10);
+  std::set<std::string> reached;
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    const RunResult result = run_seed({.seed = seed, .extra = Extra::mixed});
+    EXPECT_TRUE(result.passed()) << "rift sim --with mixed --seeds " << seed << "\n  " << result.failures.front();
+    EXPECT_GT(result.operations, 100U) << seed;
+    for (const auto& [mark, count] : result.marks) reached.insert(mark);
+    for (const auto& [fault, count] : result.faults) reached.insert(fault);
+  }
+  if (seeds < seeds_for_every_branch) return;
+  for (const char* name : {"ap.purged",
+                           "ap.fetched_by_comparison",
+                           "ap.comparison_message_lost",
+                           "ap.comparison_throttled",
+                           "ap.copy_below_horizon",
+                           "ap.damage_found",
+                           "ap.filled",
+                           "ap.write_follows_move",
+                           "ap.read_restarted",
+                           "ap.answer_of_later_placement",
+                           "ap.records_handed_over",
+                           "node.stands_in",
+                           "power_loss",
+                           "power_loss_of_all",
+                           "copies_altered",
+                           "moves_aborted",
+                           "rebalanced",
+                           "owner_added",
+                           "owner_removed",
+                           "owner_stays",
+                           "disk_replaced",
+                           "record_rotten"}) {
+    EXPECT_TRUE(reached.contains(name)) << name << " was not reached in " << seeds << " seeds";
+  }
+}
+
+}  // namespace
+}  // namespace rift::chaos::sim

@@ -1,0 +1,199 @@
+// Keyspaces with siblings, sets and counters.
+#include <gtest/gtest.h>
+
+#include "tests/unit/ap/repairing_cluster.h"
+
+namespace rift::ap {
+namespace {
+
+using kit::del;
+using kit::get;
+using kit::nodes_of;
+using kit::put;
+using topology::Merge;
+using Texts = std::vector<std::string>;
+
+void split_off_n3(RepairingCluster& c) { c.split(nodes_of({1, 2}), nodes_of({3})); }
+
+void heal(RepairingCluster& c) {
+  c.heal_and_see();
+  ASSERT_TRUE(c.rest_within(seconds(10)));
+}
+
+TEST(ApSiblings, BothSidesOfASplitStayUntilAWriteHasSeenThem) {
+  RepairingCluster c(Merge::siblings);
+  split_off_n3(c);
+  c.must(1, put("k", "milk"));
+  c.must(3, put("k", "eggs"));
+  heal(c);
+  const Response both = c.must(2, get("k"));
+  EXPECT_EQ(c.values(2), (Texts{"milk", "eggs"}));
+  EXPECT_EQ(both.value, Bytes("eggs"));
+  c.must(1, put("k", "tea"));
+  c.must(3, replacing(put("k", "milk, eggs"), both), Level::all);
+  EXPECT_EQ(c.values(1), (Texts{"tea", "milk, eggs"}));
+  EXPECT_EQ(c.total("concurrent_losses"), 0U);
+}
+
+TEST(ApSiblings, T08WritersThatTakeTurnsLeaveOneSiblingEach) {
+  RepairingCluster c(Merge::siblings);
+  c.must(1, put("k", "first"), Level::all);
+  std::vector<Response> reads(2, c.must(1, get("k")));
+  for (std::uint32_t i = 0; i < 200; ++i) {
+    c.must(1 + i % 3, replacing(put("k", std::to_string(i)), reads[i % 2]), Level::all);
+    reads[i % 2] = c.must(1 + i % 3, get("k"));
+    ASSERT_LE(reads[i % 2].collection->values.size(), 2U);
+  }
+  EXPECT_LT(reads[0].collection->context.size(), 150U);
+}
+
+TEST(ApSiblings, T08BlindWritesStopAtTheCapAndWritesThatShrinkPassAboveIt) {
+  RepairingCluster c(Merge::siblings);
+  split_off_n3(c);
+  c.must(1, put("k", "first"));
+  const Response first = c.must(1, get("k"));
+  for (std::size_t i = 1; i < limits::siblings_max; ++i) c.must(1, put("k", "a")), c.must(3, put("k", "b"));
+  EXPECT_EQ(c.call(NodeId(1), put("k", "one too many"))->code, Code::too_large);
+  heal(c);
+  EXPECT_EQ(c.values(3).size(), 2 * limits::siblings_max - 1);
+  c.must(3, replacing(del("k"), first));
+  c.must(3, replacing(put("k", "all"), c.must(3, get("k"))));
+  EXPECT_EQ(c.values(3), Texts{"all"});
+}
+
+TEST(ApSiblings, AContextRemovesAValueThatArrivesAfterIt) {
+  RepairingCluster c(Merge::siblings);
+  split_off_n3(c);
+  c.must(1, put("k", "old"));
+  c.must(3, replacing(put("k", "new"), c.must(1, get("k"))));
+  heal(c);
+  EXPECT_EQ(c.values(1), Texts{"new"});
+}
+
+TEST(ApSiblings, AContextOfAnotherKeyOrADamagedOneIsRefused) {
+  RepairingCluster c(Merge::siblings);
+  c.must(1, put("other", "v"));
+  Response read = c.must(1, get("other"));
+  EXPECT_EQ(c.call(NodeId(1), replacing(put("k", "v"), read))->code, Code::invalid);
+  const std::string good = read.collection->context.to_string();
+  for (std::size_t size = 1; size < good.size(); ++size) {
+    read.collection->context = good.substr(0, size);
+    EXPECT_EQ(c.call(NodeId(1), replacing(put("other", "v"), read))->code, Code::invalid) << size;
+  }
+}
+
+TEST(ApSiblings, T09AWriteAfterALostRecordIsNotTakenForOneThatWasSeen) {
+  RepairingCluster c(Merge::siblings);
+  c.must(3, put("k", "before"), Level::all);
+  split_off_n3(c);
+  c.at(3).store().poke(env::Table::state_ap, c.disk_key("k"), Bytes("rot"));
+  c.must(3, put("k", "after the damage"));
+  c.crash(NodeId(3));
+  MUST(c.restart(NodeId(3)));
+  c.must(3, put("k", "after the crash"));
+  heal(c);
+  EXPECT_EQ(c.values(1), (Texts{"before", "after the damage", "after the crash"}));
+}
+
+TEST(ApSiblings, T10AnOldTombstoneDoesNotDeleteTheKeysNextLife) {
+  RepairingCluster c(Merge::siblings);
+  c.must(1, put("k", "first"), Level::all);
+  c.must(1, del("k"), Level::all);
+  const wire::Store late{.reason = wire::StoreReason::hint, .key = "k", .envelope = c.contents(1).at("k")};
+  c.run_for(purge_time);
+  ASSERT_TRUE(c.contents(1).empty());
+  c.must(1, put("k", "second"), Level::all);
+  c.at(1).receive(NodeId(2), env::Lane::data, wire::encode_message(late));
+  EXPECT_EQ(c.values(1, Level::all), Texts{"second"});
+}
+
+TEST(ApSiblings, WhatFitsIntoNoMessageGoesToTheLedger) {
+  RepairingCluster c(Merge::siblings, 6);
+  for (const NodeId node : c.nodes()) c.isolate(node), c.observe(node, {node});
+  for (const NodeId node : c.nodes()) c.must(node.value(), put("k", std::string(250'000, 'v')), Level::any);
+  c.heal_and_see();
+  c.run_for(seconds(5));
+  for (const std::uint32_t node : {1U, 2U, 3U}) EXPECT_EQ(c.values(node).size(), 4U);
+  EXPECT_GE(c.total("concurrent_losses"), 2U);
+}
+
+TEST(ApSet, T14AnAddWinsOverARemoveThatHadNotSeenIt) {
+  RepairingCluster c(Merge::set);
+  c.must(1, to_set(Verb::add, {"milk", "eggs", "tea"}), Level::all);
+  split_off_n3(c);
+  c.must(3, to_set(Verb::add, {"milk", "bread"}));
+  c.must(1, to_set(Verb::remove, {"milk", "eggs", "bread"}));
+  c.heal_and_see();
+  EXPECT_EQ(c.values(2, Level::all), (Texts{"bread", "milk", "tea"})) << "a read merges before any hint has come";
+  EXPECT_TRUE(c.converged());
+}
+
+TEST(ApSet, ARemoveAtMajorityOrWithATokenFindsWhatItsOwnerLacks) {
+  RepairingCluster c(Merge::set);
+  split_off_n3(c);
+  c.must(1, to_set(Verb::add, {"milk", "tea"}), Level::majority);
+  c.heal_and_see();
+  c.must(3, to_set(Verb::remove, {"milk"}), Level::majority);
+  EXPECT_EQ(c.values(3), Texts{"tea"});
+  Request remove = to_set(Verb::remove, {"eggs"});
+  remove.seen = write_alone(c, 1, to_set(Verb::add, {"eggs"})).version;
+  c.must(3, to_set(Verb::add, {"later"}));
+  c.must(3, remove);
+  EXPECT_EQ(c.values(3), (Texts{"later", "tea"}));
+}
+
+TEST(ApSet, AFullSetTakesRemovesAndAnEmptyOneIsAbsent) {
+  RepairingCluster c(Merge::set);
+  const std::string a(200'000, 'a'), b(200'000, 'b');
+  split_off_n3(c);
+  c.must(1, to_set(Verb::add, {a, "x"}));
+  c.must(3, to_set(Verb::add, {b}));
+  heal(c);
+  EXPECT_EQ(c.call(NodeId(1), to_set(Verb::add, {"y"}))->code, Code::too_large);
+  c.must(1, to_set(Verb::remove, {"x"}));
+  c.must(1, del("k"));
+  EXPECT_FALSE(c.must(1, get("k")).found);
+}
+
+TEST(ApCounter, T13AnIncrementCountsOnceWhicheverNodesItGoesThrough) {
+  RepairingCluster c(Merge::counter, 4);
+  for (const NodeId node : c.nodes()) c.isolate(node), c.observe(node, {node});
+  for (const NodeId node : c.nodes()) {
+    EXPECT_EQ(c.must(node.value(), increment(100, "order 7"), Level::any).value, Bytes("100"));
+    c.must(node.value(), increment(-1), Level::any);
+  }
+  c.heal_and_see();
+  c.run_for(seconds(5));
+  EXPECT_TRUE(c.must(2, increment(100, "order 7")).receipt.duplicate);
+  EXPECT_EQ(c.must(1, get("k"), Level::all).value, Bytes("96"));
+}
+
+TEST(ApCounter, StaysExactAndSmallOverHoursOfIdsAndRestarts) {
+  RepairingCluster c(Merge::counter, 3,
+                     [](NodeId, ap::Options& options) { options.tuning.compare_every = seconds(30); });
+  for (std::uint32_t i = 0; i < 300; ++i) {
+    const std::uint32_t node = 1 + i % 3;
+    c.must(node, increment(1, std::to_string(i)), Level::majority);
+    c.must(node, increment(1000));
+    c.run_for(std::chrono::minutes(1));
+    if (i % 10 != 0) continue;
+    c.crash(NodeId(node));
+    MUST(c.restart(NodeId(node)));
+  }
+  EXPECT_EQ(c.must(1, get("k"), Level::all).value, Bytes("300300"));
+  EXPECT_LT(c.contents(1).at("k").payload.size(), 600U);
+}
+
+TEST(ApMerges, WhatAPolicyLacksIsRefusedByName) {
+  const auto why = [](Merge merge, Request request) {
+    const auto reply = RepairingCluster(merge).call(NodeId(1), std::move(request));
+    return reply->code == Code::unsupported ? reply->why + "; " + reply->hint : "";
+  };
+  EXPECT_NE(why(Merge::lww, increment(1)).find("--merge counter"), std::string::npos);
+  EXPECT_NE(why(Merge::siblings, to_set(Verb::add, {"a"})).find("--merge set"), std::string::npos);
+  EXPECT_NE(why(Merge::set, put("k", "v")).find("add or remove"), std::string::npos);
+  EXPECT_NE(why(Merge::counter, del("k")).find("negative"), std::string::npos);
+}
+
+}  // namespace
+}  // namespace rift::ap
