@@ -29,7 +29,7 @@ struct ExtraSwitch {
   std::string_view name;
   bool is_drawn;  // false: switched off
 };
-// One entry for each extra. Seeds draw among the first `drawn_extras`: adding, removing or moving one
+// One entry for each extra. Seeds draw among the first `drawn_extras`. To add, remove or move one
 // of these changes the extras of all seeds.
 constexpr std::size_t drawn_extras = 8;
 constexpr ExtraSwitch extra_switches[] = {

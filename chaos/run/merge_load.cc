@@ -158,7 +158,7 @@ void MergeLoad::remove(const Keyspace& keyspace) {
   if (is_set) remove.operands.ensure().elements = {chosen.element};
   const bool gathers = is_set && (remove.level == Level::majority || remove.level == Level::all);
   const bool finds_it = gathers && judge_.is_on_a_majority(name_of(remove), chosen.element);
-  if (!finds_it && !(is_set && remove.level == Level::any)) remove.seen = chosen.version;
+  if (!finds_it) remove.seen = chosen.version;
   ElementJudge::Write& removal = judge_.remove(name_of(remove), chosen.element, now());
   removal.has_seen = finds_it || remove.seen != Version{};
   write(remove, {&removal});

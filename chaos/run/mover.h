@@ -1,7 +1,7 @@
 // What administrators and bad luck do to the ap keyspaces of a mixed run, beside the storm: copies
 // are added and taken away, moves are aborted or redirected, members join and leave, and a node is
-// cut off for longer than tombstones are kept. Once in a run, an owner loses its disk or some of its
-// records rot.
+// cut off for longer than tombstones are kept. Once in a run, an owner loses its disk or some of
+// its records rot.
 #pragma once
 
 #include <set>

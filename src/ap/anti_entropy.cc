@@ -11,8 +11,8 @@ namespace {
 // them, but not for ever.
 constexpr std::uint32_t postponed_max = 20;
 
-// Where the peer has nothing, there is nothing to fetch. Only a copy that is behind has to look, for
-// records that it must drop.
+// Where the peer has nothing, there is nothing to fetch. Only a copy that is behind has to look,
+// for records that it must drop.
 std::optional<Pull::Leaves> differing_leaves(const Core& core, const wire::SumsReply& reply) {
   if (reply.leaves.size() != reply.branches.size() * Sums::fan_out) return std::nullopt;
   Pull::Leaves leaves;
@@ -81,7 +81,8 @@ void AntiEntropy::begin_round(Turn& turn) {
   core_.horizon.promise_own(core_.records.sums().root().due, turn);
   if (!core_.catching_up()) core_.horizon.check_filled(turn);
   for (const NodeId member : in_reach_) {
-    if (core_.placement.owns(member) || core_.horizon.awaits_promise(member)) ask(member, 0, {}, turn);
+    const bool is_needed = core_.placement.owns(member) || core_.horizon.awaits_promise(member);
+    if (is_needed && core_.can_ask(member)) ask(member, 0, {}, turn);
   }
 }
 

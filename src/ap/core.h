@@ -80,8 +80,8 @@ struct Core {
     write_counts.wrote(hash);
     changed_at = options.stamper->latest();
   }
-  // Merges a copy that has arrived, unless it was deleted and purged since it was sent. Returns true
-  // if it was stored. If the copy is from another node, first call Stamper::observe() with its
+  // Merges a copy that has arrived, unless it was deleted and purged since it was sent. Returns
+  // true if it was stored. If the copy is from another node, first call Stamper::observe() with its
   // stamp, and has_room_for().
   Result<bool> take(Turn& turn, ByteView key, Slot& slot, const causal::Envelope& envelope);
   // Every owner has had this version. If the key is absent here, the version was deleted; or this
@@ -123,6 +123,10 @@ struct Core {
   // reports versions, but does not count toward a level.
   bool catching_up() const { return is_resyncing || horizon.is_behind(); }
   wire::Standing standing() const;
+  // Whether `node` is in reach, and understands the messages of comparisons and samples.
+  bool can_ask(NodeId node) const {
+    return placement.reaches(node) && (options.older_members == nullptr || !options.older_members->contains(node));
+  }
   // Sends a message of a comparison, once all that it describes is on disk.
   void send_for_repair(NodeId to, const wire::ApMessage& message, Turn& turn);
   // Whether the disk has room for what take() would write.

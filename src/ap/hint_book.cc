@@ -133,6 +133,8 @@ Result<void> HintBook::add(Turn& turn, NodeId target, ByteView key, const causal
     entry.names.add(disk_key);
     ++core_.counters.hints_made;
   }
+  // A merge may change a state without a newer stamp. settle() must see that, too.
+  if (core_.placement.keyspace().merge != topology::Merge::lww) record.dot.sequence = core_.new_call_id();
   turn.put(env::Table::hint, disk_key, wire::encode(record));
   return {};
 }

@@ -1,6 +1,7 @@
 // The construction options of one ap replica, with its bounds and timers. Plain values.
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "ap/handoff_throttle.h"
@@ -61,6 +62,8 @@ struct Options {
   HintTargets* hint_targets = nullptr;
   Hedging* hedging = nullptr;
   AnswerRoom* waiting_reads = nullptr;  // bounds the values that waiting reads hold
+  // The members whose release knows nothing of ap_repair_messages.h; null: none.
+  const std::set<NodeId>* older_members = nullptr;
   // The node was not stopped cleanly: writes that were still in the pending table have left no
   // hints. Also set it with `recovering`: that disk may have lost hints, too.
   bool unclean_start = false;

@@ -1,4 +1,5 @@
 // The replies of Reads to clients, refusals included.
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -31,6 +32,14 @@ void Reads::fill_value(Response& response, ByteView key, const std::optional<cau
 
 bool Reads::pass_write_on(const Pending& read, Turn& turn) {
   if (!read.write) return false;
+  const auto is_own_and_stale = [&](const Answer& a) { return a.node == core_.self() && lacks_winner(read, a); };
+  if (std::any_of(read.answers.begin(), read.answers.end(), is_own_and_stale)) {
+    turn.reply(refuse(read.request, Code::not_ready,
+                      fmt::format("{} is catching up or has no space, and cannot take in what is to be removed",
+                                  to_string(core_.self())),
+                      "ask another owner"));
+    return true;
+  }
   gathered_.push_back(*read.write);
   gathered_.back().budget = std::max(read.deadline - turn.now().steady, Duration(1));
   return true;

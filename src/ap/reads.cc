@@ -96,7 +96,7 @@ Result<void> Reads::submit_joint(const Request& request, Turn& turn) {
 Result<void> Reads::read_key(const Request& request, Part part, Turn& turn) {
   ++core_.counters.reads;
   const Placement& placement = core_.placement;
-  const Level level = placement.read_level(request.level);
+  const Level level = request.level == Level::any ? Level::one : placement.read_level(request.level);
   const bool at_one = level == Level::one || level == Level::unspecified;
   if (!at_one && refuse_if_full(request.id, part, turn)) return {};
   auto slot = TRY(core_.records.load(turn, request.key));
@@ -294,7 +294,8 @@ bool Reads::is_true_of(const Pending& read, NodeId node, Test test) const {
 
 // A read at ONE can always return what is known, once no answer is left to wait for.
 bool Reads::meets_level(const Pending& read) const {
-  // The present owners vouch for the writes from before the move, so a next owner need not have them.
+  // The present owners vouch for the writes from before the move, so a next owner need not have
+  // them.
   const auto has_answered = [&](NodeId node) { return is_true_of(read, node, &Reads::holds_durably); };
   if (counted(read) >= read.needed) return core_.placement.next_owners_meet(read.level, has_answered);
   if (read.level != Level::one) return false;
@@ -488,7 +489,8 @@ Result<void> Reads::take_fetched(Pending& read, NodeId from, const causal::Envel
   Answer* own = answer_of(read, core_.self());
   ASSERT(own != nullptr);
   own->stamp = slot.stamp();
-  if (has_room) {  // if take() has not stored it, it is below the horizon
+  // If take() has not stored it, it is below the horizon. That is enough, except to remove from it.
+  if (has_room && (slot.held || !read.write)) {
     own->stamp = std::max(own->stamp, read.winner);
     own->digest = read.best_digest;
   }

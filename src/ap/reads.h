@@ -44,7 +44,8 @@ class Reads {
   // client gets its refusal.
   Result<void> gather(Request write, Turn& turn);
   std::vector<Request> take_gathered() { return std::exchange(gathered_, {}); }
-  // Call after a step of a move: begins all reads again, because their answers were for other owners.
+  // Call after a step of a move: begins all reads again, because their answers were for other
+  // owners.
   Result<void> restart(Turn& turn);
   bool waits(std::uint64_t call_id) const { return pending_.contains(call_id); }
   Result<void> on_versions(NodeId from, const wire::VersionsReply& reply, Turn& turn);

@@ -200,8 +200,7 @@ Result<void> ApReplica::submit_write(const Request& request, Turn& turn) {
   if (core_.placement.keyspace().atomic) return queries_.submit(request, turn);
   const bool has_context = request.operands && !request.operands->context.empty();
   const bool removes = request.verb == Verb::remove || (request.verb == Verb::del && !has_context);
-  const bool gathers =
-      removes && core_.placement.keyspace().merge != topology::Merge::lww && request.level != Level::any;
+  const bool gathers = removes && core_.placement.keyspace().merge != topology::Merge::lww;
   return gathers ? reads_.gather(request, turn) : writes_.submit(request, causal::Stamp(), turn);
 }
 

@@ -38,7 +38,7 @@ void Staleness::on_read(const Bytes& key, const causal::Stamp& returned, Turn& t
 void Staleness::ask(const Sample& sample, Turn& turn) {
   const Bytes message = wire::encode_message(sample.probe);
   for (const NodeId owner : sample.silent) {
-    if (core_.placement.reaches(owner)) turn.send(owner, env::Lane::data, message);
+    if (core_.can_ask(owner)) turn.send(owner, env::Lane::data, message);
   }
 }
 

@@ -1,6 +1,6 @@
-// Versions of keyspaces with siblings, sets or counters: envelopes whose payload is a causal::State.
-// Their stamps do not order them. Two of them are merged, and the result has the larger stamp. Pure
-// functions, used by the parts of one ap replica.
+// Versions of keyspaces with siblings, sets or counters: envelopes whose payload is a
+// causal::State. Their stamps do not order them. Two of them are merged, and the result has the
+// larger stamp. Pure functions, used by the parts of one ap replica.
 #pragma once
 
 #include "causal/state.h"

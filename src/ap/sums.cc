@@ -12,8 +12,8 @@
 namespace rift::ap {
 namespace {
 
-// Present while the leaves on disk are right. remove_ap_replica() in node/replica_factory.cc deletes
-// this record by name.
+// Present while the leaves on disk are right. remove_ap_replica() in node/replica_factory.cc
+// deletes this record by name.
 constexpr std::string_view mark_name = "sums";
 
 causal::Hlc due_of(const causal::Envelope& envelope) {

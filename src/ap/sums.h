@@ -1,7 +1,7 @@
 // Sums over the records of one partition, by which two owners find the ranges of keys in which they
 // differ. The hashes of the keys fall into 1,024 leaves, 32 of which make a branch. A leaf adds up
-// the fingerprints of its records: unlike with XOR, equal ones do not cancel out. Each change writes
-// its leaf into the batch of the record, so no crash can separate them. Part of Records.
+// the fingerprints of its records: unlike with XOR, equal ones do not cancel out. Each change
+// writes its leaf into the batch of the record, so no crash can separate them. Part of Records.
 #pragma once
 
 #include <optional>

@@ -15,6 +15,11 @@ namespace {
 
 using topology::Merge;
 
+// What the contexts of clients may bring a key to. All members together must not be able to exceed
+// what a state can hold.
+constexpr std::size_t context_writers_max = 256;
+static_assert(context_writers_max * limits::members_max < limits::merged_entries_max * 3 / 4);
+
 bool has_verb(Merge policy, Verb verb) {
   switch (policy) {
     case Merge::lww:
@@ -66,7 +71,8 @@ Result<Update> Update::prepare(const Core& core, const Request& request, const S
   Update update(core);
   const Merge policy = core.placement.keyspace().merge;
   if (slot.held) update.state_ = TRY(wire::decode_state(slot.held->payload));
-  causal::raise_horizon(update.state_, core.horizon.settled());
+  // An absent counter has nothing to retire, and was never purged.
+  if (slot.held || policy != Merge::counter) causal::raise_horizon(update.state_, core.horizon.settled());
   if (policy == Merge::counter) causal::retire_request_ids(update.state_);
   const causal::State before = update.state_;
   if (policy == Merge::siblings) TRY(update.replace_siblings(request));
@@ -81,7 +87,16 @@ Result<Update> Update::prepare(const Core& core, const Request& request, const S
 Result<void> Update::replace_siblings(const Request& request) {
   if (request.operands && !request.operands->context.empty()) {
     const ContextOwner owner{.partition = core_->options.partition, .key = request.key};
-    state_ = causal::merge(state_, TRY(open_context(request.operands->context, owner)));
+    causal::State context = TRY(open_context(request.operands->context, owner));
+    // A horizon that nobody has proved would remove writes that are still to come.
+    context.horizon = std::min(context.horizon, std::max(state_.horizon, core_->horizon.known()));
+    const auto is_news = [this](const causal::State::Writer& writer) {
+      return !causal::has_seen(state_, writer.newest);
+    };
+    const bool brings_writers = std::any_of(context.writers.begin(), context.writers.end(), is_news);
+    state_ = causal::merge(state_, context);
+    if (brings_writers && state_.writers.size() > context_writers_max)
+      return fail(Code::invalid, "the context names too many writers; write through the node that gave it out");
   } else if (request.verb == Verb::del) {
     state_.entries.clear();
   }
@@ -132,9 +147,13 @@ Result<void> Update::check_size(const causal::State& before) const {
   }
   std::size_t bytes = entry_bytes(state_);
   for (const Bytes& value : added_) bytes += value.size() + limits::merged_entry_bytes;
-  const std::size_t writer_bytes = state_.writers.size() * limits::merged_entry_bytes;
-  if (state_.writers.size() > before.writers.size() && writer_bytes > limits::merged_bytes_max)
-    return fail(Code::invalid, "the context names more writers than a key can have");
+  const bool grows = adds_entries || policy == Merge::counter;
+  if (grows && state_.writers.size() * limits::merged_entry_bytes > limits::merged_bytes_max)
+    return fail(Code::overloaded, "the key remembers too many writers; it forgets them once all members answer");
+  const auto is_large = [](const Bytes& value) { return value.size() > limits::merged_bytes_max; };
+  if (std::any_of(added_.begin(), added_.end(), is_large))
+    return fail(Code::too_large,
+                fmt::format("a value of this keyspace has at most {} bytes", limits::merged_bytes_max));
   if (bytes <= limits::merged_bytes_max || bytes <= entry_bytes(before)) return {};
   return fail(Code::too_large,
               fmt::format("with this write the key would have {} bytes, the limit is {} (each value counts {} more)",
@@ -147,7 +166,10 @@ std::uint64_t Update::life_for(const causal::Stamp& stamp) const {
   for (const causal::State::Writer& writer : state_.writers) {
     if (writer.newest.node != stamp.dot.node) continue;
     const auto began = causal::beginning_of(writer.newest.life, stamp.dot.incarnation);
-    const bool is_whole = began && *began > core_->lives_end_at && *began < stamp.dot.sequence;
+    if (!began) continue;
+    // A life has only the lower 32 bits of its beginning.
+    const auto writes_since = static_cast<std::uint32_t>(stamp.dot.sequence - *began);
+    const bool is_whole = writes_since > 0 && writes_since < stamp.dot.sequence - core_->lives_end_at;
     if (is_whole && stamp.hlc.wall() - writer.newest.hlc.wall() < causal::life_idle_max) return writer.newest.life;
   }
   return causal::life_since(stamp.dot.incarnation, stamp.dot.sequence);

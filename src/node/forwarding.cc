@@ -26,6 +26,17 @@ bool is_final(Code refusal) {
 // after it. But other nodes may reach the leader.
 Code out_of_reach(Mode mode) { return mode == Mode::cp ? Code::no_leader : Code::level_unreachable; }
 
+// The answer to a read of siblings has the newest one twice. Between nodes it travels once, or the
+// answer might not fit into a frame.
+void for_each_with_siblings(Response& response, void (*change)(Bytes& value, const Collection& siblings)) {
+  const auto visit = [change](Bytes& value, const Boxed<Collection>& found) {
+    if (found && !found->context.empty() && !found->values.empty()) change(value, *found);
+  };
+  visit(response.value, response.collection);
+  if (!response.results) return;
+  for (Item& item : response.results->items) visit(item.value, item.collection);
+}
+
 }  // namespace
 
 // Returns the leader of a cp partition if it is known and in reach, else the first owner in reach;
@@ -158,6 +169,7 @@ void Router::take_forward(NodeId from, Request request) {
 void Router::take_forward_reply(NodeId from, Response response) {
   const OpenRequest* open = requests_.find(response.id);
   if (open == nullptr || open->forwarded_to != from) return;  // late, or never asked for
+  for_each_with_siblings(response, [](Bytes& value, const Collection& siblings) { value = siblings.values.back(); });
   on_reply(std::move(response), true);
   loop_.schedule_round();
 }
@@ -217,6 +229,7 @@ void Router::arm_forward_timer(Time deadline) {
 // Answers the node that forwarded the request. A large answer takes the bulk lane: many of them
 // would fill the data lane, which would then refuse the appends of Raft groups.
 void Router::answer_peer(NodeId peer, Response response) {
+  for_each_with_siblings(response, [](Bytes& value, const Collection&) { value = {}; });
   if (weight(response) >= bulk_answer_bytes_min) {
     const Bytes message = wire::encode_message(wire::ForwardReply{.response = response});
     if (loop_.outbox().send_alone(peer, env::Lane::bulk, map_.durable_epoch(), message)) return;

@@ -29,6 +29,7 @@ bool Node::accept(env::ConnectionId connection, env::Lane lane, ByteView hello) 
     return false;
   }
   if (peers_.bind(connection, lane, *decoded)) on_disconnect(*verdict.peer, lane);
+  replicas_.set_older_members(peers_.without_merges(*map_.catalog()));
   if (verdict.raised) {
     follow_members();  // the address known from its last start may be out of date
     loop_.run([name = Peers::start_name(*verdict.peer, decoded->disk), newest = decoded->starts.front()](Turn& turn) {

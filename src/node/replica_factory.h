@@ -32,6 +32,7 @@ struct ApServices {
   ap::HintTargets hint_targets{};
   ap::Hedging hedging{};
   AnswerRoom waiting_reads{waiting_read_bytes_max};
+  std::set<NodeId> older_members{};
 };
 
 struct ReplicaSeed {

@@ -142,10 +142,10 @@ struct KeyspaceSpec {
 };
 using KeyspaceWish = KeyspaceSpec;  // an earlier name, for programs that use it
 
-// Checks the levels and variants of a keyspace. An atomic keyspace must be ap, with durability
-// fsync, level majority and merge lww, and without teaching variants. Only an ap keyspace may have teaching
-// variants, and only in a cluster that allows them. No keyspace has level any, which only a
-// single request can ask for. Returns Code::invalid with the reason.
+// Checks the levels and variants of a keyspace. An atomic keyspace must be ap and lww, with
+// durability fsync and level majority, and without teaching variants. Only an ap keyspace may have
+// these, and only in a cluster that allows them. No keyspace has level any, which only a single
+// request can ask for. Returns Code::invalid with the reason.
 Result<void> check_promises(const Catalog& catalog, const Keyspace& keyspace);
 // Whether `node` may be a fallback replica for the keyspace, whether or not it owns anything
 // there. Every member may that is not lost. An atomic keyspace has no fallback replicas, because

@@ -1,6 +1,7 @@
 // Keyspaces with siblings, sets and counters.
 #include <gtest/gtest.h>
 
+#include "base/coding.h"
 #include "tests/unit/ap/repairing_cluster.h"
 
 namespace rift::ap {
@@ -82,6 +83,37 @@ TEST(ApSiblings, AContextOfAnotherKeyOrADamagedOneIsRefused) {
   }
 }
 
+Request with_forged(const causal::State& context, const RepairingCluster& c) {
+  const Bytes body = wire::encode(context);
+  std::string sealed;
+  put_u32(sealed, crc32c(body, crc32c("k", c.partition().value())));
+  Request request = put("k", "forged");
+  request.operands.ensure().context = sealed.append(body.view());
+  return request;
+}
+
+TEST(ApSiblings, AForgedContextNeitherBloatsTheKeyNorRemovesLaterWrites) {
+  RepairingCluster c(Merge::siblings);
+  const causal::Hlc now = causal::Hlc::from_wall(c.at(1).now().wall);
+  causal::State crowd;
+  for (std::uint64_t life = 1; life <= 1000; ++life) crowd.writers.push_back({.newest = {now, NodeId(9), life}});
+  EXPECT_EQ(c.call(NodeId(1), with_forged(crowd, c))->code, Code::invalid);
+  split_off_n3(c);
+  c.must(1, with_forged({.horizon = causal::Hlc::from_wall(now.wall() + milliseconds(200))}, c));
+  c.must(3, put("k", "later"));
+  heal(c);
+  EXPECT_EQ(c.values(1).size(), 2U);
+}
+
+TEST(ApSiblings, ALifeGoesOnAfterFourBillionWritesOfItsNode) {
+  causal::Stamper old({.node = NodeId(1), .incarnation = 7ULL << 32, .last_sequence = 5ULL << 32, .ceiling = {}});
+  RepairingCluster c(Merge::siblings, 3, [&](NodeId node, ap::Options& options) {
+    if (node == NodeId(1)) options.stamper = &old;
+  });
+  for (int i = 0; i < 10; ++i) c.must(1, put("k", "v"));
+  EXPECT_EQ(MUST(wire::decode_state(c.contents(1).at("k").payload)).writers.size(), 1U);
+}
+
 TEST(ApSiblings, T09AWriteAfterALostRecordIsNotTakenForOneThatWasSeen) {
   RepairingCluster c(Merge::siblings);
   c.must(3, put("k", "before"), Level::all);
@@ -140,6 +172,25 @@ TEST(ApSet, ARemoveAtMajorityOrWithATokenFindsWhatItsOwnerLacks) {
   c.must(3, to_set(Verb::add, {"later"}));
   c.must(3, remove);
   EXPECT_EQ(c.values(3), (Texts{"later", "tea"}));
+}
+
+TEST(ApSet, ARemoveAtAnyFindsWhatItsTokenNames) {
+  RepairingCluster c(Merge::set);
+  Request remove = to_set(Verb::remove, {"milk"});
+  remove.seen = write_alone(c, 1, to_set(Verb::add, {"milk"})).version;
+  c.must(2, remove, Level::any);
+  EXPECT_EQ(c.values(1, Level::all), Texts{});
+}
+
+TEST(ApSet, ACopyThatIsBehindAcknowledgesNoRemoveThatItCannotCarryOut) {
+  RepairingCluster c(Merge::set);
+  c.must(1, to_set(Verb::add, {"milk"}), Level::all);
+  c.run_for(purge_time);
+  c.at(3).store().poke(env::Table::state_ap, c.disk_key("k"), Bytes("rot"));
+  EXPECT_EQ(c.call(NodeId(3), at_level(to_set(Verb::remove, {"milk"}), Level::majority))->code, Code::not_ready);
+  c.run_for(purge_time);
+  c.must(3, to_set(Verb::remove, {"milk"}), Level::majority);
+  EXPECT_EQ(c.values(1, Level::all), Texts{});
 }
 
 TEST(ApSet, AFullSetTakesRemovesAndAnEmptyOneIsAbsent) {

@@ -1,5 +1,5 @@
-// An ApCluster whose owners compare, purge and scrub within seconds, with helpers for merge policies
-// and moves.
+// An ApCluster whose owners compare, purge and scrub within seconds, with helpers for merge
+// policies and moves.
 #pragma once
 
 #include "kv/request_id.h"

@@ -107,6 +107,28 @@ TEST(OlderMembers, KeepWhatTheyCouldNotReadTheMapWithout) {
   EXPECT_THAT(unknown_in(world.create("other")), IsEmpty());
 }
 
+TEST(OlderMembers, HoldUpMergePoliciesAndMovesUntilTheyAreUpgraded) {
+  Upgrade world;
+  std::optional<Result<topology::Catalog>> told;
+  const auto tell = [&](Result<topology::Catalog> result) { told = std::move(result); };
+  const auto refusal = [&] {
+    EXPECT_TRUE(world.pass_until([&] { return told.has_value(); }));
+    const auto result = *std::exchange(told, std::nullopt);
+    return result ? std::string() : result.error().detail;
+  };
+  const topology::KeyspaceSpec sets{.name = "sets", .mode = Mode::ap, .merge = topology::Merge::set};
+  world.node().create_keyspace(sets, tell);
+  EXPECT_THAT(refusal(), ::testing::StartsWith("n3 must be upgraded first"));
+  world.node().alter_keyspace({.name = "carts", .read = {}, .write = {}, .copies = 2}, tell);
+  EXPECT_THAT(refusal(), ::testing::StartsWith("n3 must be upgraded first"));
+
+  wire::Hello upgraded = world.hello_of(n3);
+  upgraded.protocol_max = protocol_newest;
+  ASSERT_TRUE(world.say_hello(n3, upgraded, env::ConnectionId(1000)));
+  world.node().create_keyspace(sets, tell);
+  EXPECT_EQ(refusal(), "");
+}
+
 TEST(OlderMembers, AreSentNothingThatTheyDoNotKnow) {
   Upgrade world;
   for (const std::string keyspace : {"bank", "carts"}) {
