@@ -42,13 +42,13 @@ rift_room(api        DEPS topology kv rpc PRIVATE rift_proto_stubs)
 rift_room(client     DEPS topology kv caller rpc history PRIVATE rift_proto_stubs)
 rift_room(sdk        DEPS topology kv caller client)
 target_include_directories(rift_sdk PUBLIC include)
-rift_room(server     DEPS env kv rpc node engine reactor transport api
+rift_room(server     DEPS env kv rpc ap node engine reactor transport api
                      PRIVATE tomlplusplus::tomlplusplus prometheus-cpp::core rift_asio)
 
 rift_room(cluster      DIR cluster DEPS env topology client PRIVATE rift_asio nlohmann_json::nlohmann_json)
 rift_room(chaos_check  DIR chaos/check DEPS history)
 rift_room(chaos_fault  DIR chaos/fault)
-rift_room(chaos_load   DIR chaos/load DEPS kv caller history)
+rift_room(chaos_load   DIR chaos/load DEPS topology kv caller history)
 rift_room(chaos_experiment DIR chaos/experiment
                        DEPS topology kv caller history chaos_check chaos_fault chaos_load
                        PRIVATE tomlplusplus::tomlplusplus)

@@ -11,15 +11,17 @@
 #include "base/node_list.h"
 #include "client/admin.h"
 #include "cluster/members.h"
+#include "topology/moves.h"
 
 namespace rift::cluster {
 namespace {
 
 constexpr auto page_limit = std::chrono::seconds(5);
 
-void add(const InspectedKey& key, CopyDigest& digest) {
+void add(const InspectedKey& key, Mode mode, CopyDigest& digest) {
   const Version& version = key.version;
   ++digest.keys;
+  if (mode == Mode::ap && key.deleted) return;
   digest.hash = xxh3_64(fmt::format("{} {} {} {} {} {} {} {} {} {} {}", digest.hash, key.key.size(), key.key,
                                     version.hlc, version.dot_node.value(), version.dot_incarnation,
                                     version.dot_sequence, version.create_revision.value(),
@@ -27,15 +29,15 @@ void add(const InspectedKey& key, CopyDigest& digest) {
 }
 
 Result<std::map<PartitionId, CopyDigest>> digests_of(const topology::Member& member, const ClusterId& cluster,
-                                                     const std::string& keyspace) {
+                                                     const topology::Keyspace& keyspace) {
   AdminClient admin(member.client_address, page_limit);
   const IdentityReply reply = TRY(admin.identity());
   TRY(check_identity(reply.identity, member, cluster));
   std::map<PartitionId, CopyDigest> digests;
   std::string cursor;
   do {
-    InspectPage page = TRY(admin.inspect(keyspace, cursor, limits::scan_page_keys_max));
-    for (const InspectedKey& key : page.keys) add(key, digests[key.partition]);
+    InspectPage page = TRY(admin.inspect(keyspace.name, cursor, limits::scan_page_keys_max));
+    for (const InspectedKey& key : page.keys) add(key, keyspace.mode, digests[key.partition]);
     if (!page.next.empty() && page.next <= cursor) return rift::fail(Code::corruption, "its pages do not go forward");
     cursor = std::move(page.next);
   } while (!cursor.empty());
@@ -44,7 +46,7 @@ Result<std::map<PartitionId, CopyDigest>> digests_of(const topology::Member& mem
 
 bool are_equal(const std::map<NodeId, CopyDigest>& copies) {
   return std::all_of(copies.begin(), copies.end(),
-                     [&](const auto& copy) { return copy.second == copies.begin()->second; });
+                     [&](const auto& copy) { return copy.second.hash == copies.begin()->second.hash; });
 }
 
 }  // namespace
@@ -69,8 +71,9 @@ std::uint64_t Copies::keys() const {
 
 Copies read_copies(const topology::Catalog& catalog, const topology::Keyspace& keyspace) {
   std::set<NodeId> asked;
-  for (const topology::Partition& partition : keyspace.partitions)
-    asked.insert(partition.owners.begin(), partition.owners.end());
+  for (const topology::Partition& partition : keyspace.partitions) {
+    for (const NodeId node : topology::holders_of(partition)) asked.insert(node);
+  }
   for (const auto& [node, member] : catalog.members) {
     if (topology::may_be_fallback(catalog, keyspace, node)) asked.insert(node);
   }
@@ -81,7 +84,7 @@ Copies read_copies(const topology::Catalog& catalog, const topology::Keyspace& k
       copies.silent[node] = "the map does not say where it is";
       continue;
     }
-    const auto digests = digests_of(*member, catalog.cluster, keyspace.name);
+    const auto digests = digests_of(*member, catalog.cluster, keyspace);
     if (!digests) {
       copies.silent[node] = digests.error().detail;
       continue;
@@ -89,7 +92,7 @@ Copies read_copies(const topology::Catalog& catalog, const topology::Keyspace& k
     for (const topology::Partition& partition : keyspace.partitions) {
       const auto digest = digests->find(partition.id);
       const bool keeps_nothing = digest == digests->end();
-      if (keeps_nothing && !holds(partition.owners, node)) continue;
+      if (keeps_nothing && !holds(topology::holders_of(partition), node)) continue;
       copies.held[partition.id][node] = keeps_nothing ? CopyDigest() : digest->second;
     }
   }

@@ -15,13 +15,15 @@ namespace rift::cluster {
 struct CopyDigest {
   std::uint64_t keys = 0;  // including deletes that are still kept
   // Covers keys, versions and values in the order of the store, which is the same on every owner.
+  // In ap it leaves out tombstones: owners purge them at different times, and a delete means the
+  // same as an absent key.
   std::uint64_t hash = 0;
   friend bool operator==(const CopyDigest&, const CopyDigest&) = default;
 };
 
 struct Copies {
-  // By partition, the digest of each owner that answered, and of each fallback replica that keeps
-  // keys.
+  // By partition, the digest of each owner and next owner that answered, and of each other node
+  // that keeps keys.
   std::map<PartitionId, std::map<NodeId, CopyDigest>> held;
   std::map<NodeId, std::string> silent;  // nodes that did not answer, with the reason
 
@@ -31,7 +33,7 @@ struct Copies {
   bool agree() const { return silent.empty() && differing().empty(); }
 };
 
-// Asks the owners and the possible fallback replicas, at their addresses in `catalog`.
+// Asks the owners, the next owners and the possible fallback replicas that `catalog` names.
 Copies read_copies(const topology::Catalog& catalog, const topology::Keyspace& keyspace);
 
 }  // namespace rift::cluster

@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstring>
@@ -56,10 +57,14 @@ struct Image {
   ::_exit(127);
 }
 
-std::vector<char*> environment_without(const std::string& prefix) {
+std::vector<char*> environment_for(const Child::Options& options) {
   std::vector<char*> variables;
   for (char** variable = environ; *variable != nullptr; ++variable) {
-    if (prefix.empty() || !std::string_view(*variable).starts_with(prefix)) variables.push_back(*variable);
+    const std::string_view text = *variable;
+    const bool is_hidden = !options.hidden_variables.empty() && text.starts_with(options.hidden_variables);
+    const auto& passed = options.passed_variables;
+    if (!is_hidden || std::find(passed.begin(), passed.end(), text.substr(0, text.find('='))) != passed.end())
+      variables.push_back(*variable);
   }
   variables.push_back(nullptr);
   return variables;
@@ -98,7 +103,7 @@ Result<Child> Child::start(const Options& options) {
   std::vector<char*> argv;
   for (std::string& word : words) argv.push_back(word.data());
   argv.push_back(nullptr);
-  const std::vector<char*> environment = environment_without(options.hidden_variables);
+  const std::vector<char*> environment = environment_for(options);
 
   const Image image{.argv = argv.data(),
                     .environment = environment.data(),

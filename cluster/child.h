@@ -17,10 +17,11 @@ namespace rift::cluster {
 class Child {
  public:
   struct Options {
-    std::vector<std::string> command;  // [0] is the path of the program
-    std::string stderr_path;           // the output is appended to this file
-    std::string hidden_variables{};    // prefix of environment variables to withhold; empty: none
-    int kept_fd = -1;                  // a descriptor that the child keeps open while it lives
+    std::vector<std::string> command;             // [0] is the path of the program
+    std::string stderr_path;                      // the output is appended to this file
+    std::string hidden_variables{};               // prefix of those to withhold; empty: none
+    int kept_fd = -1;                             // the child keeps it open while it lives
+    std::vector<std::string> passed_variables{};  // by name: these are not withheld
   };
   // Succeeds even if the program cannot be executed: then the process ends with exit status 127.
   static Result<Child> start(const Options& options);

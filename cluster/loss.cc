@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 #include <tuple>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -141,20 +142,39 @@ Survivor best_of(const Group& group, const topology::Partition& partition, const
   return best;
 }
 
-// An ap partition without a lost owner can lose only what the lost nodes kept as fallback replicas.
-// Adds one line for all partitions of a keyspace.
+// An ap partition without a lost owner can lose only what the lost nodes kept as fallback replicas
+// or former owners. Adds one line for all partitions of a keyspace.
 void note_fallback_writes(const Survey& survey, const Group& group, LossPlan& plan) {
   const auto keyspace = survey.catalog.keyspaces.find(group.keyspace);
   if (keyspace == survey.catalog.keyspaces.end() || keyspace->second.atomic) return;
-  std::string line = fmt::format("{}: no owner is lost; writes at level any that only {} kept for the owners are",
-                                 group.keyspace, names_of(plan.loss.lost));
+  std::string line =
+      fmt::format("{}: where no owner is lost, writes at level any or one that only {} kept for the owners are",
+                  group.keyspace, names_of(plan.loss.lost));
   if (std::find(plan.consequences.begin(), plan.consequences.end(), line) == plan.consequences.end())
     plan.consequences.push_back(std::move(line));
 }
 
+std::string restore_advice(const Group& group) {
+  return fmt::format("`rift keyspace rebalance {}` restores its copies", group.keyspace);
+}
+
 void plan_ap(const Survey& survey, const Group& group, LossPlan& plan) {
   const GroupReports reports(survey, group, plan.loss.lost);
-  if (reports.count_lost(group.owners) == 0) return note_fallback_writes(survey, group, plan);
+  Nodes next = next_owners_of(survey, group);
+  const std::size_t lost_next = std::erase_if(next, [&](NodeId node) { return reports.is_lost(node); });
+  const std::size_t lost = reports.count_lost(group.owners);
+  if (lost == group.owners.size() && !next.empty()) {
+    plan.consequences.push_back(fmt::format(
+        "{}: all owners are lost while it was moving; it goes on with what {} had fetched, and the rest is lost",
+        group.name, names_of(next)));
+    return;
+  }
+  if (lost_next > 0) {
+    plan.consequences.push_back(next.empty() ? group.name + ": its move ends, because all next owners are lost"
+                                             : fmt::format("{}: its move begins again, to {} alone; {}", group.name,
+                                                           names_of(next), restore_advice(group)));
+  }
+  if (lost == 0) return note_fallback_writes(survey, group, plan);
   const std::size_t left = reports.count_owners_heard();
   if (left == 0 && reports.silent().empty()) {
     plan.consequences.push_back(
@@ -162,9 +182,9 @@ void plan_ap(const Survey& survey, const Group& group, LossPlan& plan) {
     return;
   }
   plan.consequences.push_back(
-      fmt::format("{}: {} of {} owners are left{}, and levels count those; what only {} held is lost, and "
-                  "no other node takes a copy: partitions of ap keyspaces do not move",
-                  group.name, left, group.owners.size(), reports.aside(), names_of(plan.loss.lost)));
+      fmt::format("{}: {} of {} owners are left{}, and levels count those; what only {} held is lost{}", group.name,
+                  left, group.owners.size(), reports.aside(), names_of(plan.loss.lost),
+                  next.empty() ? "; " + restore_advice(group) : ""));
 }
 
 std::string what_is_left(const Group& group, const GroupReports& reports, const Nodes& voters) {
@@ -296,8 +316,7 @@ Result<topology::Catalog> Members::accept(const LossPlan& plan) const {
   return AdminClient(member->client_address, recovery_limit).recover(plan.loss);
 }
 
-Result<topology::Catalog> Members::recover(const LossPlan& plan,
-                                           const std::function<void(const std::string&)>& tell) const {
+Result<topology::Catalog> Members::recover(const LossPlan& plan, const Tell& tell) const {
   Result<topology::Catalog> map = accept(plan);
   if (!map) return map;
   for (const std::string& name : plan.without_owner) {
@@ -311,8 +330,12 @@ Result<topology::Catalog> Members::recover(const LossPlan& plan,
                        placed.error().detail, keyspace->copies));
     }
   }
+  std::string last;
+  const auto tell_news = [&](const std::string& line) {
+    if (std::exchange(last, line) != line) tell(line);
+  };
   for (const NodeId node : plan.loss.lost) {
-    const auto forgotten = forget_when_free(node, *map, tell);
+    const auto forgotten = forget_when_free(node, *map, tell_news);
     if (forgotten) {
       map = forgotten;
     } else {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <optional>
 #include <thread>
 #include <tuple>
@@ -9,8 +10,11 @@
 #include <fmt/format.h>
 
 #include "base/address.h"
+#include "base/limits.h"
 #include "base/node_list.h"
+#include "cluster/moves.h"
 #include "topology/changes.h"
+#include "topology/owners.h"
 
 namespace rift::cluster {
 namespace {
@@ -25,6 +29,8 @@ constexpr auto status_limit = std::chrono::seconds(2);
 constexpr auto poll_period = std::chrono::milliseconds(100);
 // A transfer succeeds within an election timeout, or is given up.
 constexpr auto transfer_limit = std::chrono::seconds(5);
+
+Time steady_now() { return Time(std::chrono::steady_clock::now().time_since_epoch()); }
 
 // True if another node may succeed: this one is unreachable, or cannot reach the leader of
 // `_system`.
@@ -104,9 +110,23 @@ Result<topology::Catalog> Members::alter(const topology::KeyspaceAlteration& req
   return ask_any<topology::Catalog>(endpoints_, [&](AdminClient& admin) { return admin.alter_keyspace(request); });
 }
 
-Result<Survey> Members::survey() const {
+Result<Survey> Members::survey() const { return survey_of(TRY(catalog())); }
+
+// The first endpoint may be cut off, or leaving. So go by the newest map that any member reports.
+Result<Survey> Members::survey_since(const topology::Catalog& changed) const {
+  const topology::Catalog first = TRY(catalog());
+  Survey seen = TRY(survey_of(first.epoch < changed.epoch ? changed : first));
+  for (const auto& [node, reply] : seen.nodes) {
+    if (!reply || reply->status.epoch <= seen.catalog.epoch) continue;
+    if (auto newer = AdminClient(seen.catalog.member(node)->client_address, status_limit).catalog())
+      return survey_of(std::move(*newer));
+  }
+  return seen;
+}
+
+Result<Survey> Members::survey_of(topology::Catalog map) const {
   Survey survey;
-  survey.catalog = TRY(catalog());
+  survey.catalog = std::move(map);
   std::map<PartitionId, std::size_t> positions;  // in survey.groups
   for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
     for (const topology::Partition& partition : keyspace.partitions) {
@@ -217,7 +237,7 @@ Result<topology::Catalog> Members::replace(NodeId node, std::string address, OnL
   return admit({.kind = MemberChange::Kind::replace, .member = renewed}, address);
 }
 
-Result<topology::Catalog> Members::remove(NodeId node, const std::function<void(const std::string&)>& tell) const {
+Result<topology::Catalog> Members::remove(NodeId node, const Tell& tell, const Tell& show) const {
   const auto changed = change({.kind = MemberChange::Kind::remove, .member = {}, .node = node, .instead_of = {}});
   if (!changed) {
     auto map = changed.error().code == Code::invalid ? catalog() : changed;
@@ -225,41 +245,58 @@ Result<topology::Catalog> Members::remove(NodeId node, const std::function<void(
     tell(to_string(node) + " is no member");
     return map;
   }
-  return forget_when_free(node, *changed, tell);
+  return forget_when_free(
+      node, *changed, show ? show : [](const std::string&) {});
 }
 
 // `changed` is the map in which the node is leaving, or lost.
-Result<topology::Catalog> Members::forget_when_free(NodeId node, const topology::Catalog& changed,
-                                                    const std::function<void(const std::string&)>& tell) const {
-  const auto deadline = std::chrono::steady_clock::now() + limit_;
-  std::vector<std::string> waiting;
-  bool answers = true;
+Result<void> Members::wait_until_free(NodeId node, const topology::Catalog& changed, const Tell& show) const {
+  Patience patience(limit_, steady_now());
+  std::optional<Departure> last;
   while (true) {
-    auto seen = survey();
+    const auto seen = survey_since(changed);
     if (seen) {
-      // The answering node has an older map.
-      if (seen->catalog.epoch < changed.epoch) seen->catalog = changed;
-      const auto known = seen->nodes.find(node);
-      answers = known == seen->nodes.end() || known->second.has_value();
-      auto groups = groups_with(*seen, node);
-      if (groups.empty()) break;
-      if (groups != waiting) tell(fmt::format("waits for {}", fmt::join(groups, ", ")));
-      waiting = std::move(groups);
+      if (topology::is_active(seen->catalog, node))
+        return rift::fail(Code::timeout, to_string(node) + " stays a member: its moves were aborted meanwhile");
+      last = departure_of(*seen, node);
+      if (last->groups.empty()) return {};
+      patience.observe(*seen, last->groups, steady_now());
+      show(last->progress);
     }
-    if (std::chrono::steady_clock::now() >= deadline) {
-      if (!seen && waiting.empty()) {
-        return half_done(fmt::format("the map says that {} is to go", to_string(node)), seen.error(),
-                         fmt::format("`rift members remove {}` goes on", to_string(node)));
-      }
-      const std::string silence =
-          answers ? ""
-                  : fmt::format("; it does not answer: `rift members recover --lost {}` gives up what it alone keeps",
-                                to_string(node));
-      return rift::fail(Code::timeout, fmt::format("{0} still takes part in {1}; `rift members remove {0}` goes on{2}",
-                                                   to_string(node), fmt::join(waiting, ", "), silence));
+    if (patience.is_over(steady_now())) {
+      if (last) return rift::fail(Code::timeout, last->why_stuck);
+      return half_done(fmt::format("the map says that {} is to go", to_string(node)), seen.error(),
+                       fmt::format("`rift members remove {}` goes on", to_string(node)));
     }
     std::this_thread::sleep_for(poll_period);
   }
+}
+
+Result<topology::Catalog> Members::await_moves(const topology::Catalog& changed, const std::set<std::string>& keyspaces,
+                                               const Tell& show) const {
+  Patience patience(limit_, steady_now());
+  while (true) {
+    const auto seen = survey_since(changed);
+    std::vector<Move> moves;
+    if (seen) {
+      TRY(check_same_destinations(changed, seen->catalog, keyspaces));
+      for (const std::string& name : keyspaces) std::ranges::move(moves_in(*seen, name), std::back_inserter(moves));
+      if (moves.empty()) return seen->catalog;
+      patience.observe(*seen, partitions_of(moves), steady_now());
+      show(describe(moves));
+    }
+    if (patience.is_over(steady_now())) {
+      if (!seen) return half_done("the map names the new owners", seen.error(), "the nodes go on by themselves");
+      return rift::fail(Code::timeout, fmt::format("no progress for {:g} s: {}; the nodes go on by themselves",
+                                                   to_seconds(limit_), describe(moves)));
+    }
+    std::this_thread::sleep_for(poll_period);
+  }
+}
+
+Result<topology::Catalog> Members::forget_when_free(NodeId node, const topology::Catalog& changed,
+                                                    const Tell& show) const {
+  TRY(wait_until_free(node, changed, show));
   auto forgotten = change({.kind = MemberChange::Kind::forget, .member = {}, .node = node, .instead_of = {}});
   if (forgotten) return forgotten;
   if (auto map = catalog(); is_forgotten(map, node)) return map;
@@ -336,17 +373,18 @@ bool may_keep_writes(const Survey& survey, const Group& group, NodeId node) {
   if (keyspace == survey.catalog.keyspaces.end() || known == survey.nodes.end()) return false;
   if (!topology::may_be_fallback(survey.catalog, keyspace->second, node)) return false;
   if (!known->second || known->second->status.epoch < survey.catalog.epoch) return true;
-  const auto replica = group.replicas.find(node);
-  return replica != group.replicas.end() &&
-         (replica->second.role == stand_in_role || replica->second.role == "stopped");
+  // A replica of a node that is no owner is reported only while it holds something.
+  return group.replicas.contains(node);
 }
 
 std::vector<std::string> groups_with(const Survey& survey, NodeId node) {
   std::vector<std::string> names;
   for (const Group& group : survey.groups) {
     if (group.mode == Mode::ap) {
-      // Do not wait for partitions that the node owns: those of ap keyspaces do not move.
-      if (!holds(group.owners, node) && may_keep_writes(survey, group, node)) names.push_back(group.name);
+      // An owner stays without a move only if all owners are lost. Waiting would not change that.
+      const bool is_needed =
+          holds(group.owners, node) ? !next_owners_of(survey, group).empty() : may_keep_writes(survey, group, node);
+      if (is_needed) names.push_back(group.name);
       continue;
     }
     // Only a leader knows the members for certain.
@@ -361,6 +399,11 @@ std::vector<std::string> groups_with(const Survey& survey, NodeId node) {
 std::uint64_t counter(const ReplicaStatus& replica, const std::string& name) {
   const auto it = replica.counters.find(name);
   return it == replica.counters.end() ? 0 : it->second;
+}
+
+std::vector<NodeId> next_owners_of(const Survey& survey, const Group& group) {
+  const topology::Partition* partition = survey.catalog.partition(group.partition);
+  return partition == nullptr ? std::vector<NodeId>() : partition->next_owners;
 }
 
 bool takes_part(const ReplicaStatus& replica) {
@@ -391,15 +434,14 @@ struct Health {
   std::ptrdiff_t spare() const { return static_cast<std::ptrdiff_t>(up) - static_cast<std::ptrdiff_t>(majority()); }
 };
 
-Health health_of(const Survey& survey, const Group& group) {
-  const auto& members = group.mode == Mode::cp && !group.voters.empty() ? group.voters : group.owners;
+Health health_of(const Survey& survey, const Group& group, const std::vector<NodeId>& members) {
   Health health{.copies = members.size(), .up = 0, .is_led = group.mode == Mode::ap || group.leader != NodeId()};
   std::vector<NodeId> up;
   for (const NodeId node : members) {
     const auto known = survey.nodes.find(node);
     const auto replica = group.replicas.find(node);
     const bool answers = known != survey.nodes.end() && known->second && replica != group.replicas.end();
-    if (answers && takes_part(replica->second)) up.push_back(node);
+    if (answers && (takes_part(replica->second) || replica->second.role == joining_role)) up.push_back(node);
   }
   const auto heard_by = [&](NodeId node) {
     const auto& reachable = survey.nodes.at(node)->status.reachable;
@@ -414,11 +456,34 @@ Health health_of(const Survey& survey, const Group& group) {
   return health;
 }
 
+Health health_of(const Survey& survey, const Group& group) {
+  const Health now =
+      health_of(survey, group, group.mode == Mode::cp && !group.voters.empty() ? group.voters : group.owners);
+  const std::vector<NodeId> next_owners = next_owners_of(survey, group);
+  if (next_owners.empty()) return now;
+  const Health next = health_of(survey, group, next_owners);
+  return std::tuple(next.spare(), next.up) < std::tuple(now.spare(), now.up) ? next : now;
+}
+
 std::string failures(std::ptrdiff_t count) {
   return count == 1 ? "one more failure" : fmt::format("{} more failures", count);
 }
 
 }  // namespace
+
+Margins margins_of(const Survey& survey, const topology::Keyspace& keyspace) {
+  constexpr auto most = static_cast<std::ptrdiff_t>(limits::members_max);
+  Margins margins{.one = most, .majority = most, .all = 0};
+  for (const Group& group : survey.groups) {
+    if (group.keyspace != keyspace.name) continue;
+    const Health health = health_of(survey, group);
+    const auto up = static_cast<std::ptrdiff_t>(health.up);
+    margins.one = std::min(margins.one, up - 1);
+    margins.majority = std::min(margins.majority, health.spare());
+    margins.all = std::min(margins.all, up - static_cast<std::ptrdiff_t>(health.copies));
+  }
+  return margins;
+}
 
 std::string what_can_fail(const Survey& survey, const topology::Keyspace& keyspace) {
   const auto rank = [](const Health& s) { return std::tuple(s.is_led, s.spare(), s.up); };

@@ -46,6 +46,9 @@ struct Survey {
   std::vector<Group> groups;                    // in the order of the cluster map
 };
 
+// The owners to which an ap partition is moving; empty: it is not moving.
+std::vector<NodeId> next_owners_of(const Survey& survey, const Group& group);
+
 // True if the node has nothing with which it could vote in the group: it is no member any more, or
 // it follows the cluster map and has no copy. A log that names it as a voter is outdated, unless
 // the node got a new disk.
@@ -67,13 +70,17 @@ enum class OnLoss { refuse, accept };
 
 class Members {
  public:
+  // Receives a line for the user.
+  using Tell = std::function<void(const std::string&)>;
+
   // `endpoints` may be any nodes of the cluster. The cluster map names the others. `limit` bounds
-  // the wait of transfer(), and in remove() and recover() the wait for each node to be free.
+  // the wait of transfer(). The other commands give up after this time without progress.
   explicit Members(std::vector<std::string> endpoints, Duration limit = std::chrono::seconds(30))
       : endpoints_(std::move(endpoints)), limit_(limit) {}
 
   Result<topology::Catalog> catalog() const;
   Result<topology::Catalog> change(const topology::MemberChange& change) const;
+  Result<topology::Catalog> alter(const topology::KeyspaceAlteration& change) const;
   // Asks all members, one after the other. One that does not answer takes up to two seconds
   // (status_limit in members.cc).
   Result<Survey> survey() const;
@@ -84,23 +91,28 @@ class Members {
   // Readmits `node`, which has come back with an empty or different disk. An empty `address` means
   // the address in the cluster map. Unless the loss is accepted, check_replacement() comes first.
   Result<topology::Catalog> replace(NodeId node, std::string address, OnLoss on_loss = OnLoss::refuse) const;
-  // Moves the node's partitions to other nodes, and forgets the node once no group names it. `tell`
-  // receives the groups that are waited for.
-  Result<topology::Catalog> remove(NodeId node, const std::function<void(const std::string&)>& tell) const;
+  // Moves the node's partitions to other nodes. Forgets the node once no group names it and it has
+  // handed over its writes. `show` receives the progress several times a second.
+  Result<topology::Catalog> remove(NodeId node, const Tell& tell, const Tell& show = {}) const;
+  // Waits until the partitions of these keyspaces have the owners that `changed` gives them. `show`
+  // receives the progress. Errors: timeout, also if the moves were aborted or replaced.
+  Result<topology::Catalog> await_moves(const topology::Catalog& changed, const std::set<std::string>& keyspaces,
+                                        const Tell& show) const;
   // Transfers the leadership of all partitions of a keyspace, or of one partition such as "bank/0",
   // to `to`. Returns when it leads.
   Result<void> transfer(const std::string& which, NodeId to) const;
   // Carries out `plan`, names new owners for the keyspaces that need them, then forgets the lost
   // nodes once no group names them. The lost nodes must not run any more: they would still serve
   // clients that reach only them.
-  Result<topology::Catalog> recover(const LossPlan& plan, const std::function<void(const std::string&)>& tell) const;
+  Result<topology::Catalog> recover(const LossPlan& plan, const Tell& tell) const;
 
  private:
   Result<void> wait_until_leads(const std::string& which, NodeId to) const;
   Result<topology::Catalog> accept(const LossPlan& plan) const;
-  Result<topology::Catalog> alter(const topology::KeyspaceAlteration& change) const;
-  Result<topology::Catalog> forget_when_free(NodeId node, const topology::Catalog& changed,
-                                             const std::function<void(const std::string&)>& tell) const;
+  Result<Survey> survey_since(const topology::Catalog& changed) const;
+  Result<Survey> survey_of(topology::Catalog map) const;
+  Result<void> wait_until_free(NodeId node, const topology::Catalog& changed, const Tell& show) const;
+  Result<topology::Catalog> forget_when_free(NodeId node, const topology::Catalog& changed, const Tell& show) const;
   Result<IdentityReply> identity_of(const std::string& address) const;
   Result<topology::Catalog> admit(const topology::MemberChange& request, const std::string& address) const;
 
@@ -128,12 +140,22 @@ Result<LossPlan> plan_loss(const Survey& survey, const std::vector<NodeId>& lost
 Result<void> check_replacement(const Survey& survey, NodeId node);
 
 // Returns the groups for which the removal of `node` must wait: cp groups that may still include
-// it, and ap groups for whose owners it may still keep writes.
+// it, ap groups that are moving away from it, and those for whose owners it may still keep writes.
 std::vector<std::string> groups_with(const Survey& survey, NodeId node);
+
+// The failures that each level survives in the partition with the fewest copies up. Negative: the
+// level is not served there now.
+struct Margins {
+  std::ptrdiff_t one = 0;
+  std::ptrdiff_t majority = 0;
+  std::ptrdiff_t all = 0;
+};
+Margins margins_of(const Survey& survey, const topology::Keyspace& keyspace);
 
 // Returns text such as "bank: 2 of 3 copies up; one more failure stops writes". It describes the
 // partitions with the fewest spare copies, and tells how many these are. If the network is divided,
-// the leader's side counts, or else the side with the most copies.
+// the leader's side counts, or else the side with the most copies. A partition that is moving
+// needs each level on its owners and on its next owners, so the weaker of the two counts.
 std::string what_can_fail(const Survey& survey, const topology::Keyspace& keyspace);
 
 }  // namespace rift::cluster

@@ -34,6 +34,8 @@ bool is_complete(const Survey& survey, const Group& group, NodeId node) {
 bool needs_old_disk(const Survey& survey, const Group& group, NodeId node, std::size_t incomplete) {
   // A majority of the owners has acknowledged each write, and nobody may know any more which owners
   // these were. So the smallest majority must include one more than `node` and the incomplete ones.
+  // Next owners do not count: the owners have acknowledged every write too, and the move begins
+  // again with the new disk.
   if (group.mode == Mode::ap) {
     return holds(group.owners, node) &&
            topology::majority(static_cast<std::uint32_t>(group.owners.size())) <= incomplete + 1;

@@ -188,7 +188,9 @@ class Supervisor::Impl {
     node.child = TRY(Child::start({.command = {options_.binary, "serve", "--config", config},
                                    .stderr_path = files(id) + "/log",
                                    .hidden_variables = "RIFT_",
-                                   .kept_fd = options_.lock != nullptr ? options_.lock->fd() : -1}));
+                                   .kept_fd = options_.lock != nullptr ? options_.lock->fd() : -1,
+                                   .passed_variables = {"RIFT_NODE_COMPARE_EVERY", "RIFT_NODE_PURGE_AFTER",
+                                                        "RIFT_NODE_REPAIR_RATE", "RIFT_NODE_SCRUB_EVERY"}}));
     node.paused = false;
     return {};
   }

@@ -110,6 +110,7 @@ void add_verbs(CLI::App& app, Context& context) {
   add_lock(app, context);
   add_status(app, context);
   add_hints(app, context);
+  add_upkeep(app, context);
   add_conflicts(app, context);
   add_net(app, context);
   add_chaos(app, context);

@@ -1,10 +1,9 @@
 // `rift hints`: shows pending hints between the owners of ap keyspaces, or waits until they are
 // delivered. `rift converge`: waits until all copies of a keyspace agree.
-#include <unistd.h>
-
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <map>
 #include <thread>
 
 #include <fmt/core.h>
@@ -15,6 +14,8 @@
 #include "cli/fresh_view.h"
 #include "cli/json_parts.h"
 #include "cli/target.h"
+#include "cli/ticker.h"
+#include "cli/upkeep_parts.h"
 #include "cli/verbs.h"
 #include "cluster/agreement.h"
 #include "cluster/members.h"
@@ -27,11 +28,9 @@ using std::chrono::steady_clock;
 
 // We must poll: other processes cannot wake this one.
 constexpr auto poll_period = std::chrono::milliseconds(100);
-constexpr auto quiet_for = std::chrono::seconds(2);  // a longer wait shows its progress
 
 std::string age_of(WallTime at) {
-  const auto now = std::chrono::time_point_cast<WallTime::duration>(std::chrono::system_clock::now());
-  const auto ms = now.time_since_epoch().count() - at.time_since_epoch().count();
+  const auto ms = (wall_now() - at).count();
   if (ms < 120'000) return fmt::format("{:.1f} s", static_cast<double>(std::max<std::int64_t>(ms, 0)) / 1000);
   if (ms < 7'200'000) return fmt::format("{} min", ms / 60'000);
   return fmt::format("{} h", ms / 3'600'000);
@@ -42,27 +41,6 @@ std::string size_of(std::uint64_t bytes) {
   if (bytes < 10'485'760) return fmt::format("{} KiB", bytes / 1024);
   return fmt::format("{} MiB", bytes / 1'048'576);
 }
-
-// Shows the progress of a long wait: one line, rewritten in place, only on a terminal.
-class Ticker {
- public:
-  Ticker() : shows_(is_terminal(STDERR_FILENO)) {}
-  ~Ticker() {
-    if (has_shown_) say(stderr, "\r\x1b[K");
-  }
-  Ticker(const Ticker&) = delete;
-  Ticker& operator=(const Ticker&) = delete;
-  void show(const std::string& text) {
-    if (!shows_ || steady_clock::now() - since_ < quiet_for) return;
-    has_shown_ = true;
-    say(stderr, "\r\x1b[K" + text);
-  }
-
- private:
-  steady_clock::time_point since_ = steady_clock::now();
-  bool shows_;
-  bool has_shown_ = false;
-};
 
 // Repeats `ask` until `is_awaited` accepts the answer, or until `deadline`. Meanwhile shows the
 // `progress` of the answers that were not accepted.
@@ -98,7 +76,12 @@ struct HintReport {
   // Requests that some owner has not answered yet. They may end as hints.
   std::uint64_t under_way = 0;
   std::map<NodeId, std::string> silent;  // nodes that did not answer: their hints are unknown
-  bool is_clear() const { return entries.empty() && under_way == 0 && silent.empty(); }
+  std::size_t moving = 0;                // partitions
+  // By keyspace and node, the partitions that it keeps without owning them and without a hint.
+  std::map<std::pair<std::string, NodeId>, std::size_t> handing_over;
+  bool is_clear() const {
+    return entries.empty() && under_way == 0 && silent.empty() && moving == 0 && handing_over.empty();
+  }
 };
 
 void add(const HintsBetween& more, std::vector<HintsBetween>& all) {
@@ -131,6 +114,7 @@ Result<HintReport> look(const HintsOptions& options, const std::vector<std::stri
   HintReport report;
   for (const cluster::Group& group : survey.groups) {
     if (!is_asked_for(options, group)) continue;
+    report.moving += next_owners_of(survey, group).empty() ? 0U : 1U;
     for (const NodeId owner : group.owners) {
       const auto& reply = survey.nodes.at(owner);
       if (!reply) report.silent[owner] = reply.error().detail;
@@ -142,6 +126,7 @@ Result<HintReport> look(const HintsOptions& options, const std::vector<std::stri
     }
     for (const auto& [node, replica] : group.replicas) {
       report.under_way += replica.pending;
+      if (replica.role == stand_in_role && replica.debts.empty()) ++report.handing_over[{group.keyspace, node}];
       for (const PendingHints& pending : replica.debts)
         add({.keyspace = group.keyspace, .from = node, .pending = pending}, report.entries);
     }
@@ -165,17 +150,21 @@ void print(const HintReport& report) {
     }
     write_out("{:<16} {} owes {}   {}\n", entry.keyspace, to_string(entry.from), to_string(pending.target), what);
   }
+  for (const auto& [where, partitions] : report.handing_over) {
+    write_out("{:<16} {} hands over what it keeps of {}\n", where.first, to_string(where.second),
+              counted(partitions, "partition"));
+  }
   if (report.entries.empty()) write_out("no owner that answers owes another one anything\n");
+  if (report.moving > 0) write_out("{} moving; how far: rift status\n", counted(report.moving, "partition"));
   if (report.under_way > 0) write_out("{} requests are under way\n", report.under_way);
   for (const auto& [node, why] : report.silent)
     write_out("{:<16} {} does not answer: what it owes is unknown ({})\n", "", to_string(node), why);
 }
 
 void print_json(const HintReport& report) {
-  json value = {{"schema", "rift.hints/1"},
-                {"owed", json::array()},
-                {"under_way", json_number(report.under_way)},
-                {"silent", json::array()}};
+  json value = {
+      {"schema", "rift.hints/1"}, {"owed", json::array()},         {"under_way", json_number(report.under_way)},
+      {"moving", report.moving},  {"handing_over", json::array()}, {"silent", json::array()}};
   for (const auto& [keyspace, from, pending] : report.entries) {
     value["owed"].push_back({{"keyspace", keyspace},
                              {"from", from.value()},
@@ -185,19 +174,24 @@ void print_json(const HintReport& report) {
                              {"oldest_ms", json_moment(pending.oldest)},
                              {"dirty_since_ms", json_moment(pending.dirty_since)}});
   }
+  for (const auto& [where, partitions] : report.handing_over)
+    value["handing_over"].push_back(
+        {{"keyspace", where.first}, {"node", where.second.value()}, {"partitions", partitions}});
   for (const auto& [node, why] : report.silent) value["silent"].push_back({{"node", node.value()}, {"why", why}});
   write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
 }
 
 std::string summary_of(const HintReport& report) {
+  if (report.moving > 0) return counted(report.moving, "partition") + " moving";
+  if (!report.handing_over.empty()) return "former owners hand over what they keep";
   std::uint64_t keys = 0;
   std::size_t marks = 0;
   for (const HintsBetween& entry : report.entries) {
     keys += entry.pending.keys;
     marks += entry.pending.dirty_since != WallTime() ? 1U : 0U;
   }
-  return fmt::format("{} keys and {} whole stretches wait, {} requests are under way, {} owners do not answer", keys,
-                     marks, report.under_way, report.silent.size());
+  return fmt::format("{} keys and {} stretches wait, {} requests under way, {} owners silent", keys, marks,
+                     report.under_way, report.silent.size());
 }
 
 Exit hints(const Context& context, const HintsOptions& options) {
@@ -248,17 +242,25 @@ std::string name_of(const topology::Keyspace& keyspace, PartitionId id) {
   return keyspace.name;
 }
 
+bool is_moving(const topology::Keyspace& keyspace, PartitionId id) {
+  return std::any_of(keyspace.partitions.begin(), keyspace.partitions.end(),
+                     [&](const topology::Partition& it) { return it.id == id && !it.next_owners.empty(); });
+}
+
 void print(const Compared& compared) {
   const cluster::Copies& copies = compared.copies;
   const auto differing = copies.differing();
   for (const PartitionId partition : differing) {
     // Group the nodes whose copies are equal.
-    std::map<std::pair<std::uint64_t, std::uint64_t>, std::string> states;
-    for (const auto& [node, digest] : copies.held.at(partition))
-      states[{digest.keys, digest.hash}] += (states[{digest.keys, digest.hash}].empty() ? "" : " ") + to_string(node);
+    std::map<std::uint64_t, std::pair<std::uint64_t, std::string>> states;  // by hash: keys, nodes
+    for (const auto& [node, digest] : copies.held.at(partition)) {
+      auto& [keys, nodes] = states[digest.hash];
+      keys = std::max(keys, digest.keys);
+      nodes += (nodes.empty() ? "" : " ") + to_string(node);
+    }
     write_out("{:<16} differs:", name_of(compared.keyspace, partition));
-    for (const auto& [state, nodes] : states) write_out("  {} keys on {}", state.first, nodes);
-    write_out("\n");
+    for (const auto& [hash, state] : states) write_out("  {} keys on {}", state.first, state.second);
+    write_out("{}\n", is_moving(compared.keyspace, partition) ? "  (it is moving)" : "");
   }
   for (const auto& [node, why] : copies.silent)
     write_out("{} does not answer: what it holds is unknown ({})\n", to_string(node), why);
@@ -317,7 +319,7 @@ void add_hints(CLI::App& app, Context& context) {
       "time. Both are brought as soon as it can be reached.\n"
       "Examples:  rift hints\n           rift hints --ks carts --await 30s   (exit 2: something is still owed)");
   verb->add_option("--ks", options->keyspace, "Of this keyspace alone");
-  verb->add_option("--await", options->await, "Wait so long until nothing is owed and every owner answers");
+  verb->add_option("--await", options->await, "Wait so long until nothing is owed or moving, and every owner answers");
   add_survey_target(*verb, options->target);
   add_format(*verb, context);
   verb->callback([&context, options] { context.exit = hints(context, *options); });
@@ -326,6 +328,7 @@ void add_hints(CLI::App& app, Context& context) {
   CLI::App* converge_verb = app.add_subcommand("converge", "Wait until all copies of a keyspace agree");
   converge_verb->footer(
       "Reads every copy whole and compares; under a load copies differ by what is under way.\n"
+      "In an ap keyspace a delete agrees with an absent key, and the next owners of a move count too.\n"
       "Example:  rift converge carts --within 30s   (exit 2: they differ)");
   converge_verb->add_option("keyspace", converge_options->keyspace, "The keyspace")->required();
   converge_verb->add_option("--within", converge_options->within, "How long to wait")->capture_default_str();

@@ -1,10 +1,13 @@
-// `rift keyspace create|alter|ls|drop`.
+// `rift keyspace create|alter|ls|drop`. The verb `rebalance` is in rebalance.cc.
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
 #include "base/limits.h"
+#include "base/node_list.h"
 #include "cli/empty_word.h"
+#include "cli/json_parts.h"
+#include "cli/rebalance.h"
 #include "cli/supervise.h"
 #include "cli/target.h"
 #include "cli/verbs.h"
@@ -28,26 +31,32 @@ struct KeyspaceOptions {
   bool atomic = false;
   bool sloppy = false;
   std::string clock = "hlc";
+  std::string merge = "lww";
+  std::string purge = "horizon";
   // 0: not set. `create` then leaves the number to the cluster, and `alter` does not change it.
   std::uint32_t copies = 0;
   std::uint32_t partitions = 0;
-  bool yes = false;  // drop: do not ask
+  bool yes = false;   // drop: do not ask
+  bool wait = false;  // alter
+  std::string limit = "60s";
 };
 
 std::string guarantees_of(const topology::Keyspace& keyspace) {
   std::string text(to_string(keyspace.durability));
+  if (keyspace.merge != topology::Merge::lww) text += fmt::format(", merge {}", to_string(keyspace.merge));
   if (keyspace.atomic) text += ", atomic";
   if (keyspace.sloppy) text += ", sloppy";
   if (keyspace.wall_clock) text += ", clock wall";
+  if (keyspace.grace) text += ", purge grace";
   return text;
 }
 
 json to_json(const topology::Keyspace& keyspace) {
   json partitions = json::array();
   for (const auto& partition : keyspace.partitions) {
-    json owners = json::array();
-    for (const NodeId owner : partition.owners) owners.push_back(owner.value());
-    partitions.push_back({{"id", partition.id.value()}, {"owners", owners}});
+    partitions.push_back({{"id", partition.id.value()},
+                          {"owners", json_nodes(partition.owners)},
+                          {"next_owners", json_nodes(partition.next_owners)}});
   }
   return {{"name", keyspace.name},
           {"id", keyspace.id.value()},
@@ -59,7 +68,17 @@ json to_json(const topology::Keyspace& keyspace) {
           {"atomic", keyspace.atomic},
           {"sloppy", keyspace.sloppy},
           {"clock", keyspace.wall_clock ? "wall" : "hlc"},
+          {"merge", to_string(keyspace.merge)},
+          {"purge", keyspace.grace ? "grace" : "horizon"},
           {"partitions", partitions}};
+}
+
+void print_next_owners(const topology::Keyspace& keyspace) {
+  for (const topology::Partition& partition : keyspace.partitions) {
+    if (partition.next_owners.empty()) continue;
+    write_out("{:<16} is moving from {} to {}\n", topology::partition_name(keyspace, partition),
+              names_of(partition.owners, " "), names_of(partition.next_owners, " "));
+  }
 }
 
 Exit show(const Context& context, std::string_view schema, const topology::Catalog& catalog) {
@@ -71,7 +90,7 @@ Exit show(const Context& context, std::string_view schema, const topology::Catal
     write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
     return Exit::done;
   }
-  // After an operator accepted a loss, an ap keyspace has fewer copies than it was created with.
+  // An ap keyspace has fewer copies than it should while copies are added, and after a loss.
   const auto copies_of = [](const topology::Keyspace& keyspace) {
     const std::size_t kept = topology::fewest_copies(keyspace);
     const bool is_short = keyspace.mode == Mode::ap && kept < keyspace.copies;
@@ -83,6 +102,7 @@ Exit show(const Context& context, std::string_view schema, const topology::Catal
     write_out("{:<16} {:<5} {:>6} {:>10}  {:<9} {:<9} {}\n", name, to_string(keyspace.mode), copies_of(keyspace),
               keyspace.partitions.size(), to_string(keyspace.read), to_string(keyspace.write), guarantees_of(keyspace));
   }
+  for (const auto& [name, keyspace] : catalog.keyspaces) print_next_owners(keyspace);
   return Exit::done;
 }
 
@@ -105,7 +125,9 @@ Result<topology::KeyspaceSpec> spec_of(const KeyspaceOptions& options) {
                                 .durability = TRY(topology::parse_durability(options.durability)),
                                 .atomic = options.atomic,
                                 .sloppy = options.sloppy,
-                                .wall_clock = options.clock == "wall"};
+                                .wall_clock = options.clock == "wall",
+                                .merge = TRY(topology::parse_merge(options.merge)),
+                                .grace = options.purge == "grace"};
 }
 
 Result<AdminClient> admin_of(const Target& target) {
@@ -136,7 +158,13 @@ Result<topology::KeyspaceAlteration> alteration_of(const KeyspaceOptions& option
   if (write != Level::unspecified) alteration.write = write;
   if (!alteration.read && !alteration.write && alteration.copies == 0)
     return rift::fail(Code::invalid, "nothing to alter: name --read, --write or --copies");
+  TRY(parse_duration(options.limit));
   return alteration;
+}
+
+Result<topology::Catalog> await_copies(const KeyspaceOptions& options, const topology::Catalog& changed) {
+  const cluster::Members members(TRY(endpoints_of(options.target)), parse_duration(options.limit).value());
+  return await_moves(members, changed, {options.name});
 }
 
 Exit alter(const Context& context, const KeyspaceOptions& options) {
@@ -150,7 +178,10 @@ Exit alter(const Context& context, const KeyspaceOptions& options) {
   const auto catalog = wait_for(context.format, "the cluster", [&] { return admin->alter_keyspace(*alteration); });
   if (!catalog)
     return show_error(context.format, catalog.error(), fmt::format("rift keyspace ls{0}", options.target.flag()));
-  return show(context, "rift.keyspace_alter/1", *catalog);
+  if (!options.wait) return show(context, "rift.keyspace_alter/1", *catalog);
+  const auto moved = await_copies(options, *catalog);
+  if (!moved) return show_error(context.format, moved.error(), "rift status" + options.target.flag());
+  return show(context, "rift.keyspace_alter/1", *moved);
 }
 
 Exit drop(const Context& context, const KeyspaceOptions& options) {
@@ -183,7 +214,7 @@ CLI::Validator at_least_one(const std::string& range) {
 }  // namespace
 
 void add_keyspace(CLI::App& app, Context& context) {
-  CLI::App* keyspace = app.add_subcommand("keyspace", "Create, alter, list and drop keyspaces");
+  CLI::App* keyspace = app.add_subcommand("keyspace", "Create, alter, rebalance, list and drop keyspaces");
   keyspace->require_subcommand(1);
   keyspace->footer("Example:  rift keyspace create carts --mode ap --copies 5");
   const auto add = [&](const std::string& name, const char* example, const char* help,
@@ -196,7 +227,7 @@ void add_keyspace(CLI::App& app, Context& context) {
     verb->callback([&context, options, run_verb] { context.exit = run_verb(context, *options); });
     return std::pair(verb, options);
   };
-  const auto [create_verb, created] = add("create", " carts --mode ap --copies 5", "Create a keyspace", create);
+  const auto [create_verb, created] = add("create", " carts --mode ap --merge set", "Create a keyspace", create);
   create_verb->add_option("name", created->name, "Its name")->required();
   create_verb->add_option("--mode", created->mode, "cp: linearizable. ap: always answering")->required();
   create_verb->add_option("--copies", created->copies, "Copies of each partition (default: 3)")
@@ -217,13 +248,29 @@ void add_keyspace(CLI::App& app, Context& context) {
   create_verb->add_option("--clock", created->clock, "ap: hlc; wall (teaching): versions go by the bare wall clock")
       ->check(CLI::IsMember({"hlc", "wall"}))
       ->capture_default_str();
+  create_verb
+      ->add_option("--merge", created->merge,
+                   "ap, for writes that have not seen each other. lww: the newest wins; siblings: all stay; set: an "
+                   "add wins over a remove; counter: all increments count")
+      ->check(CLI::IsMember({"lww", "siblings", "set", "counter"}))
+      ->capture_default_str();
+  create_verb
+      ->add_option("--purge", created->purge,
+                   "ap: horizon: a tombstone goes when no node can bring an older value; grace (teaching): after a "
+                   "fixed time, so deleted values can come back")
+      ->check(CLI::IsMember({"horizon", "grace"}))
+      ->capture_default_str();
   const auto [alter_verb, altered] =
-      add("alter", " bank --copies 5", "Change a keyspace's levels, or the copies of a cp keyspace", alter);
+      add("alter", " bank --copies 5", "Change a keyspace's levels or its number of copies", alter);
   alter_verb->add_option("name", altered->name, "Its name")->required();
   alter_verb->add_option("--read", altered->read, "Level of reads that name none: one, majority or all");
   alter_verb->add_option("--write", altered->write, "Level of writes that name none");
-  alter_verb->add_option("--copies", altered->copies, "Copies of each partition (cp)")
+  alter_verb
+      ->add_option("--copies", altered->copies, "Copies of each partition; the nodes make or drop them under load")
       ->check(at_least_one(fmt::format("there are 1 to {} copies, and no more than nodes", limits::members_max)));
+  alter_verb->add_flag("--wait", altered->wait, "Wait until every partition has its copies");
+  alter_verb->add_option("--limit", altered->limit, limit_without_progress)->capture_default_str();
+  add_rebalance(*keyspace, context);
   add("ls", "", "List keyspaces", ls);
   const auto [drop_verb, dropped] = add("drop", " carts", "Drop a keyspace and its data", drop);
   drop_verb->add_option("name", dropped->name, "Its name")->required();

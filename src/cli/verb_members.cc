@@ -7,8 +7,10 @@
 
 #include "chaos/live/network.h"
 #include "cli/empty_word.h"
+#include "cli/rebalance.h"
 #include "cli/supervise.h"
 #include "cli/target.h"
+#include "cli/ticker.h"
 #include "cli/verbs.h"
 #include "cluster/members.h"
 
@@ -28,6 +30,7 @@ struct MembersOptions {
   std::string instead_of;
   std::vector<std::string> lost;
   bool accept_loss = false;
+  bool rebalance = false;
   std::string limit = "60s";
 };
 
@@ -100,15 +103,24 @@ Exit list(const Context& context, const MembersOptions& options) {
 }
 
 Exit add(const Context& context, const MembersOptions& options) {
-  return run_members(context, options, "add", [&](const Members& members) { return members.add(options.address); });
+  return run_members(context, options, "add", [&](const Members& members) -> Result<topology::Catalog> {
+    const topology::Catalog added = TRY(members.add(options.address));
+    if (!options.rebalance) return added;
+    auto moved = rebalance_all(members, added);
+    if (moved) return moved;
+    return rift::fail(Code::timeout,
+                      "the node is a member, but " + moved.error().detail + "; `rift keyspace rebalance` goes on");
+  });
 }
 
 Exit remove(const Context& context, const MembersOptions& options) {
   return run_members(context, options, "remove", [&](const Members& members) -> Result<topology::Catalog> {
     const NodeId node = TRY(chaos::live::parse_node(options.node));
-    return members.remove(node, [](const std::string& what) {
+    Ticker ticker;
+    const auto note = [](const std::string& what) {
       if (is_terminal(2)) say(stderr, what + "\n");
-    });
+    };
+    return members.remove(node, note, [&](const std::string& line) { ticker.show(line); });
   });
 }
 
@@ -180,12 +192,14 @@ void add_members(CLI::App& app, Context& context) {
     return std::pair(verb, options);
   };
   add_verb("list", "", "Every member: its part in _system, addresses, copies, disk", list);
-  const auto [add_it, added] =
-      add_verb("add", " 127.0.0.1:7006", "A node that runs becomes a member, or a member is reached there now", add);
+  const auto [add_it, added] = add_verb("add", " 127.0.0.1:7006 --rebalance",
+                                        "A node that runs becomes a member, or a member is reached there now", add);
   add_it->add_option("address", added->address, "Where it serves clients, host:port")->required();
+  add_it->add_flag("--rebalance", added->rebalance, "Then move its share of all keyspaces to it, and wait for that");
+  add_it->add_option("--limit", added->limit, limit_without_progress)->capture_default_str();
   const auto [remove_it, removed] = add_verb("remove", " n3", "Its copies go to others, then it is forgotten", remove);
   remove_it->add_option("node", removed->node, "n3")->required();
-  remove_it->add_option("--limit", removed->limit, "How long to wait for the groups")->capture_default_str();
+  remove_it->add_option("--limit", removed->limit, limit_without_progress)->capture_default_str();
   const auto [promote_it, promoted] =
       add_verb("promote", " n6 --instead-of n2", "A learner of _system becomes a voter of it", promote);
   promote_it->add_option("node", promoted->node, "n6")->required();
@@ -212,7 +226,7 @@ void add_members(CLI::App& app, Context& context) {
       ->required();
   recover_it->add_flag("--accept-loss", recovered->accept_loss,
                        "Do it: what only the lost held is gone (without this it is only explained)");
-  recover_it->add_option("--limit", recovered->limit, "How long to wait for the groups")->capture_default_str();
+  recover_it->add_option("--limit", recovered->limit, limit_without_progress)->capture_default_str();
 }
 
 }  // namespace rift::cli

@@ -12,11 +12,14 @@
 #include "cli/fresh_view.h"
 #include "cli/json_parts.h"
 #include "cli/target.h"
+#include "cli/upkeep_parts.h"
 #include "cli/verbs.h"
 #include "client/admin.h"
 #include "cluster/members.h"
+#include "cluster/moves.h"
 #include "kv/full_disk.h"
 #include "kv/map_age.h"
+#include "server/metrics.h"
 
 namespace rift::cli {
 namespace {
@@ -39,6 +42,13 @@ json to_json(const RoleEvent& event) {
           {"reason", event.reason}};
 }
 
+json to_json(const Comparison& comparison) {
+  return {{"peer", comparison.peer.value()},
+          {"wall_ms", json_moment(comparison.at)},
+          {"keys_differed", json_number(comparison.keys_differed)},
+          {"bytes", json_number(comparison.bytes)}};
+}
+
 json to_json(const ReplicaStatus& replica) {
   json value = {{"partition", replica.partition.value()},
                 {"name", replica.name},
@@ -56,7 +66,12 @@ json to_json(const ReplicaStatus& replica) {
                 {"learners", json_nodes(replica.learners)},
                 {"settled", replica.settled},
                 {"history", json::array()},
-                {"counters", to_json(replica.counters)}};
+                {"counters", to_json(replica.counters)},
+                {"comparisons", json::array()},
+                {"holdups", json::array()}};
+  for (const Comparison& comparison : replica.comparisons) value["comparisons"].push_back(to_json(comparison));
+  for (const Holdup& holdup : replica.holdups)
+    value["holdups"].push_back({{"node", holdup.node.value()}, {"why", server::name_of(holdup.why)}});
   for (const RoleEvent& event : replica.history) value["history"].push_back(to_json(event));
   return value;
 }
@@ -134,18 +149,20 @@ std::string cell_of(const cluster::Survey& survey, const std::string& keyspace, 
   std::size_t copies = 0;
   std::size_t led = 0;
   std::size_t stands_in = 0;
+  std::size_t joining = 0;
   std::string role;
   for (const cluster::Group& group : survey.groups) {
     const auto replica = group.replicas.find(node);
     if (group.keyspace != keyspace || replica == group.replicas.end()) continue;
-    replica->second.role == stand_in_role ? ++stands_in : ++copies;
+    ++(replica->second.role == stand_in_role ? stands_in : replica->second.role == joining_role ? joining : copies);
     led += group.leader == node ? 1U : 0U;
     role = replica->second.role == "follower" ? "voter" : replica->second.role;
     if (group.leader == node) role = "leader*";
   }
-  if (copies + stands_in < 2) return role;
+  if (copies + stands_in + joining < 2) return role;
   std::string text = copies == 0 ? "" : fmt::format("{} {}", copies, copies == 1 ? "copy" : "copies");
   if (led > 0) text += fmt::format(", {}*", led);
+  if (joining > 0) text += fmt::format("{}{} joining", text.empty() ? "" : ", ", joining);
   if (stands_in > 0)
     text += fmt::format("{}{} stand-in{}", text.empty() ? "" : ", ", stands_in, stands_in == 1 ? "" : "s");
   return text;
@@ -154,6 +171,32 @@ std::string cell_of(const cluster::Survey& survey, const std::string& keyspace, 
 bool answers(const cluster::Survey& survey, NodeId node) {
   const auto reply = survey.nodes.find(node);
   return reply != survey.nodes.end() && reply->second;
+}
+
+// One line, and one more for each thing that is out of the ordinary.
+void print_upkeep(const cluster::Survey& survey, const std::string& keyspace) {
+  const cluster::Upkeep upkeep = cluster::upkeep_of(survey, keyspace);
+  const std::string tombstones = upkeep.tombstones == 0 ? "" : "; " + counted(upkeep.tombstones, "tombstone");
+  write_out("  {}{}{}\n", describe_comparisons(upkeep, wall_now()), tombstones,
+            upkeep.holdups.empty() ? "" : ", held up: rift tombstones");
+  if (const auto moves = cluster::moves_in(survey, keyspace); !moves.empty()) write_out("  {}\n", describe(moves));
+  if (upkeep.staleness.sampled + upkeep.staleness.unchecked > 0) write_out("  {}\n", describe(upkeep.staleness));
+  if (upkeep.damaged_records > 0)
+    write_out("  {} found, to be mended from other copies: check the disks\n",
+              counted(upkeep.damaged_records, "damaged record"));
+}
+
+void print_partitions(const cluster::Survey& survey, const std::string& keyspace) {
+  for (const cluster::Pairing& pairing : cluster::upkeep_of(survey, keyspace).pairings) {
+    const std::string last = pairing.last
+                                 ? fmt::format("{}, {} differed", cluster::time_ago(pairing.last->at, wall_now()),
+                                               counted(pairing.last->keys_differed, "key"))
+                                 : "not since its start";
+    write_out("{:<16} {} compared with {} {}\n", pairing.partition, to_string(pairing.node), to_string(pairing.peer),
+              last);
+  }
+  for (const cluster::Move& move : cluster::moves_in(survey, keyspace))
+    write_out("{:<16} is moving {}, {} % copied\n", move.partition, route_of(move), move.filled_percent.value_or(0));
 }
 
 void print_table(const cluster::Survey& survey) {
@@ -174,8 +217,25 @@ void print_table(const cluster::Survey& survey) {
     for (const auto& [name, width] : widths) write_out(" {:<{}}", cell_of(survey, name, node), width);
   }
   write_out("\n\n");
-  for (const auto& [name, keyspace] : survey.catalog.keyspaces)
+  for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
     write_out("{}\n", cluster::what_can_fail(survey, keyspace));
+    if (keyspace.mode == Mode::ap) print_upkeep(survey, name);
+  }
+}
+
+json upkeep_json(const cluster::Survey& survey, const std::string& keyspace) {
+  const cluster::Upkeep upkeep = cluster::upkeep_of(survey, keyspace);
+  json value = {{"moves", json::array()},
+                {"tombstones", json_number(upkeep.tombstones)},
+                {"damaged_records", json_number(upkeep.damaged_records)},
+                {"staleness", json_staleness(upkeep.staleness)}};
+  for (const cluster::Move& move : cluster::moves_in(survey, keyspace)) {
+    value["moves"].push_back({{"partition", move.partition},
+                              {"from", json_nodes(move.from)},
+                              {"to", json_nodes(move.to)},
+                              {"filled_percent", move.filled_percent.value_or(0)}});
+  }
+  return value;
 }
 
 json to_json(const cluster::Survey& survey) {
@@ -190,11 +250,18 @@ json to_json(const cluster::Survey& survey) {
                          {"copies", keyspace.copies},
                          {"leaders", leaders},
                          {"what_can_fail", cluster::what_can_fail(survey, keyspace)}});
+    if (keyspace.mode == Mode::ap) keyspaces.back().update(upkeep_json(survey, name));
   }
   return keyspaces;
 }
 
-Exit status(const Context& context, const Target& target) {
+struct StatusOptions {
+  Target target;
+  bool partitions = false;
+};
+
+Exit status(const Context& context, const StatusOptions& options) {
+  const Target& target = options.target;
   const auto endpoints = endpoints_of(target);
   if (!endpoints) return show_error(context.format, endpoints.error(), "rift cluster up" + target.cluster.flag());
   // The same endpoints, newest cluster map first: Members takes the map of the first that answers.
@@ -220,6 +287,9 @@ Exit status(const Context& context, const Target& target) {
     write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
   } else if (survey) {
     print_table(*survey);
+    for (const auto& [name, keyspace] : survey->catalog.keyspaces) {
+      if (options.partitions && keyspace.mode == Mode::ap) print_partitions(*survey, name);
+    }
   }
   return reached == 0 ? Exit::unreachable : Exit::done;
 }
@@ -312,13 +382,15 @@ void add_why_leader(CLI::App& app, Context& context) {
 }  // namespace
 
 void add_status(CLI::App& app, Context& context) {
-  auto target = std::make_shared<Target>();
+  auto options = std::make_shared<StatusOptions>();
   CLI::App* verb = app.add_subcommand("status", "Who holds and leads what, and what can still fail");
   verb->footer("Example:  rift status -o json");
-  add_target(*verb, *target);
-  target->deadline_option->description(deadline_without_effect);
+  verb->add_flag("--partitions", options->partitions,
+                 "Also list the last comparisons and the move of each ap partition");
+  add_target(*verb, options->target);
+  options->target.deadline_option->description(deadline_without_effect);
   add_format(*verb, context);
-  verb->callback([&context, target] { context.exit = status(context, *target); });
+  verb->callback([&context, options] { context.exit = status(context, *options); });
   add_why_leader(app, context);
 }
 

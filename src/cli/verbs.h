@@ -30,6 +30,7 @@ void add_data(CLI::App& app, Context& context);  // get, put, del, cas
 void add_members(CLI::App& app, Context& context);
 void add_status(CLI::App& app, Context& context);     // status, why-leader
 void add_hints(CLI::App& app, Context& context);      // hints, converge
+void add_upkeep(CLI::App& app, Context& context);     // tombstones, advise
 void add_conflicts(CLI::App& app, Context& context);  // conflicts, inspect
 void add_keys(CLI::App& app, Context& context);       // scan, mget, incr, compact
 void add_mput(CLI::App& app, Context& context);

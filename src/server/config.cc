@@ -10,6 +10,7 @@
 #include "base/address.h"
 #include "base/nearest.h"
 #include "base/text_file.h"
+#include "base/units.h"
 #include "base/utf8.h"
 
 extern char** environ;
@@ -18,13 +19,18 @@ namespace rift::server {
 namespace {
 
 constexpr std::array known_keys = {
-    "node.id",        "node.data",      "node.listen",         "node.peer_listen", "node.http",  "node.log",
-    "node.log_level", "node.advertise", "node.peer_advertise", "node.faults",      "node.shards"};
+    "node.id",     "node.data",          "node.listen",      "node.peer_listen",    "node.http",
+    "node.log",    "node.log_level",     "node.advertise",   "node.peer_advertise", "node.faults",
+    "node.shards", "node.compare_every", "node.purge_after", "node.repair_rate",    "node.scrub_every"};
 
 constexpr std::size_t file_bytes_max = 1 * limits::mebi;
 constexpr std::size_t shards_max = 64;
 // More do not pay, because one thread still routes the requests and writes the batch.
 constexpr std::size_t default_shards_max = 8;
+constexpr Duration period_min = std::chrono::milliseconds(1);
+constexpr Duration period_max = std::chrono::days(365);
+constexpr double repair_rate_min = 1e3;  // bytes per second
+constexpr double repair_rate_max = 1e12;
 
 using Settings = std::map<std::string, std::string>;  // dotted key to text
 
@@ -143,6 +149,33 @@ Result<std::size_t> parse_shards(const std::string& text) {
   return fail(Code::invalid, fmt::format("node.shards is '{}'; use auto, or a number from 1 to {}", text, shards_max));
 }
 
+// Accepts what parse_duration() does, and days: "7d".
+Result<Duration> parse_period(const std::string& key, const std::string& text) {
+  const bool is_days = text.ends_with('d');
+  const int factor = is_days ? 24 : 1;
+  const auto time = parse_duration(is_days ? text.substr(0, text.size() - 1) + "h" : text);
+  if (time && *time <= period_max / factor && *time * factor >= period_min) return *time * factor;
+  return fail(Code::invalid,
+              fmt::format("{} is '{}'; use a time from 1ms to 365d, such as 500ms, 10s, 2m or 24h", key, text));
+}
+
+// Returns the bytes per second of "16MiB", "500 kB/s" or "100mbit". A bare number counts bytes.
+Result<std::uint64_t> parse_repair_rate(const std::string& text) {
+  static const std::map<std::string, double> units = {{"", 1},       {"b", 1},        {"kb", 1e3},     {"mb", 1e6},
+                                                      {"gb", 1e9},   {"kib", 0x1p10}, {"mib", 0x1p20}, {"gib", 0x1p30},
+                                                      {"kbit", 125}, {"mbit", 125e3}, {"gbit", 125e6}};
+  double number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  std::string name = ascii_lower(std::string(end, text.data() + text.size()));
+  if (name.starts_with(' ')) name.erase(0, 1);
+  if (name.ends_with("/s")) name.resize(name.size() - 2);
+  const auto unit = units.find(name);
+  const double rate = error == std::errc() && unit != units.end() ? number * unit->second : 0;
+  if (rate >= repair_rate_min && rate <= repair_rate_max) return static_cast<std::uint64_t>(rate);
+  return fail(Code::invalid,
+              fmt::format("node.repair_rate is '{}'; use a size per second from 1kB, such as 16MiB or 100mbit", text));
+}
+
 // Whether gRPC can dial this name, although nobody can listen on it: "dns:///kv-1:7001" or
 // "ipv6:[::1]:7001". It must end with a port.
 bool is_grpc_name(const std::string& text) {
@@ -179,6 +212,14 @@ Result<Config> interpret(const Settings& settings, const std::string& path) {
       config.faults = value;
     } else if (key == "node.shards") {
       config.shards = TRY(parse_shards(value));
+    } else if (key == "node.compare_every") {
+      config.ap.compare_every = TRY(parse_period(key, value));
+    } else if (key == "node.purge_after") {
+      config.ap.purge_after = TRY(parse_period(key, value));
+    } else if (key == "node.scrub_every") {
+      config.ap.scrub_every = TRY(parse_period(key, value));
+    } else if (key == "node.repair_rate") {
+      config.ap.repair_bytes_per_second = TRY(parse_repair_rate(value));
     } else if (key == "node.log_level") {
       config.log_level = TRY(parse_log_level(value));
     } else {

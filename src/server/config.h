@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "ap/tuning.h"
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/result.h"
@@ -31,6 +32,7 @@ struct Config {
   // The address that other nodes are told, chosen in the same way from `peer_listen`.
   std::string peer_advertise;
   std::map<NodeId, std::string> dial;  // addresses to use instead of the advertised ones
+  ap::Tuning ap;
 
   // What the server logs about the RIFT_* variables.
   struct Environment {

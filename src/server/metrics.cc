@@ -9,6 +9,8 @@
 namespace rift::server {
 namespace {
 
+using Labels = std::map<std::string, std::string>;
+
 std::string escape(std::string_view text) {
   std::string out;
   for (const char c : text) {
@@ -18,9 +20,14 @@ std::string escape(std::string_view text) {
   return out;
 }
 
-void add_gauge(prometheus::Registry& registry, const std::string& name, const std::string& help,
-               const std::map<std::string, std::string>& labels, double value) {
+void add_gauge(prometheus::Registry& registry, const std::string& name, const std::string& help, const Labels& labels,
+               double value) {
   prometheus::BuildGauge().Name(name).Help(help).Register(registry).Add(labels).Set(value);
+}
+
+void add_total(prometheus::Registry& registry, const std::string& name, const std::string& help, const Labels& labels,
+               double value) {
+  prometheus::BuildCounter().Name(name).Help(help).Register(registry).Add(labels).Increment(value);
 }
 
 // Whether a counter of the node (node/admin.cc) can fall, because it counts what exists at present.
@@ -29,19 +36,107 @@ bool is_level(std::string_view name) { return name == "open_requests" || name ==
 void add_node_counter(prometheus::Registry& registry, const std::string& name, std::uint64_t value) {
   if (is_level(name))
     return add_gauge(registry, "rift_node_" + name, "now in the node: " + name, {}, static_cast<double>(value));
-  prometheus::BuildCounter()
-      .Name("rift_node_" + name + "_total")
-      .Help("node counter " + name)
-      .Register(registry)
-      .Add({})
-      .Increment(static_cast<double>(value));
+  add_total(registry, "rift_node_" + name + "_total", "node counter " + name, {}, static_cast<double>(value));
 }
 
-std::map<std::string, std::string> labels_of(const ReplicaStatus& replica) {
+Labels labels_of(const ReplicaStatus& replica) {
   return {{"partition", std::to_string(replica.partition.value())}, {"mode", std::string(to_string(replica.mode))}};
 }
 
+Labels with(Labels labels, const std::string& name, std::string_view value) {
+  labels[name] = value;
+  return labels;
+}
+
+double counter_of(const ReplicaStatus& replica, std::string_view name) {
+  const auto found = replica.counters.find(std::string(name));
+  return found == replica.counters.end() ? 0 : static_cast<double>(found->second);
+}
+
+// A counter of ap replicas. The metric is a gauge unless its name ends with _total.
+struct ApMetric {
+  std::string_view counter;
+  std::string_view name;
+  std::string_view help;
+};
+constexpr ApMetric ap_metrics[] = {
+    {"keys", "rift_ap_keys", "keys in this copy"},
+    {"tombstones", "rift_ap_tombstones", "deletes that this copy still keeps"},
+    {"purged", "rift_ap_purged_total", "tombstones that were purged"},
+    {"comparisons", "rift_ap_comparisons_total", "finished comparisons with other owners"},
+    {"compare_bytes", "rift_ap_compare_bytes_total", "bytes sent and received for comparisons"},
+    {"keys_fetched", "rift_ap_keys_fetched_total", "keys that comparisons and moves have fetched"},
+    {"scrubs", "rift_ap_scrubs_total", "finished scrubs of this copy"},
+    {"damaged_records", "rift_ap_damaged_records_total", "records that were found damaged"},
+    {"reads_sampled", "rift_ap_reads_sampled_total", "reads at ONE that were checked against the other owners"},
+    {"reads_stale", "rift_ap_reads_stale_total", "sampled reads that had missed a write"},
+    {"reads_unchecked", "rift_ap_reads_unchecked", "samples that wait for an owner, or were given up"}};
+
+void add_comparisons(prometheus::Registry& registry, const ReplicaStatus& replica, const Labels& labels) {
+  for (const Comparison& comparison : replica.comparisons) {
+    const Labels of_peer = with(labels, "peer", to_string(comparison.peer));
+    add_gauge(registry, "rift_ap_last_comparison_timestamp_seconds", "when this copy was last compared with the peer's",
+              of_peer, static_cast<double>(comparison.at.time_since_epoch().count()) / 1000);
+    add_gauge(registry, "rift_ap_last_comparison_differing_keys",
+              "keys that this copy lacked then, or held in an older version", of_peer,
+              static_cast<double>(comparison.keys_differed));
+  }
+}
+
+// These are no histograms, because the replicas keep no sum.
+void add_staleness(prometheus::Registry& registry, const ReplicaStatus& replica, const Labels& labels) {
+  for (const StaleAge& age : stale_ages) {
+    const std::string bound = age.most == Duration::max() ? "+Inf" : fmt::format("{:g}", to_seconds(age.most));
+    add_total(registry, "rift_ap_reads_stale_by_age_total",
+              "stale reads, each under the first bound in seconds that holds", with(labels, "up_to", bound),
+              counter_of(replica, age.counter));
+  }
+  for (const StaleVersions& versions : stale_versions) {
+    const std::string bound = &versions == std::end(stale_versions) - 1 ? "+Inf" : std::to_string(versions.most);
+    add_total(registry, "rift_ap_reads_stale_by_versions_total",
+              "stale reads, each under the first bound of missed versions that holds", with(labels, "up_to", bound),
+              counter_of(replica, versions.counter));
+  }
+}
+
+void add_ap_replica(prometheus::Registry& registry, const ReplicaStatus& replica) {
+  const Labels labels = {{"keyspace", replica.name.substr(0, replica.name.rfind('/'))},
+                         {"partition", std::to_string(replica.partition.value())}};
+  for (const auto& [counter, name, help] : ap_metrics) {
+    const auto add = name.ends_with("_total") ? add_total : add_gauge;
+    add(registry, std::string(name), std::string(help), labels, counter_of(replica, counter));
+  }
+  add_gauge(registry, "rift_ap_purged_until_timestamp_seconds", "older tombstones are purged; 0: none yet", labels,
+            counter_of(replica, "horizon_ms") / 1000);
+  if (replica.role == joining_role) {
+    add_gauge(registry, "rift_ap_move_filled_ratio", "how much of a moving partition this new owner has fetched",
+              labels, counter_of(replica, "filled_percent") / 100);
+  }
+  for (const Holdup& holdup : replica.holdups) {
+    add_gauge(registry, "rift_ap_purge_held_up", "1 while this member holds up the purge of tombstones",
+              with(with(labels, "by", to_string(holdup.node)), "why", name_of(holdup.why)), 1);
+  }
+  add_comparisons(registry, replica, labels);
+  if (counter_of(replica, "reads_sampled") > 0) add_staleness(registry, replica, labels);
+}
+
 }  // namespace
+
+std::string_view name_of(Holdup::Why why) {
+  switch (why) {
+    case Holdup::Why::silent:
+      return "silent";
+    case Holdup::Why::other_map:
+      return "other_map";
+    case Holdup::Why::keeps_writes:
+      return "keeps_writes";
+    case Holdup::Why::clock:
+      return "clock";
+    case Holdup::Why::comparing:
+      return "comparing";
+  }
+  return "unknown";
+}
 
 std::string metrics_text(const NodeStatus& status) {
   prometheus::Registry registry;
@@ -70,6 +165,8 @@ std::string metrics_text(const NodeStatus& status) {
       add_gauge(registry, "rift_raft_commit_index", "last committed log index", labels,
                 static_cast<double>(replica.commit.value()));
       add_gauge(registry, "rift_raft_is_leader", "1 on the leader", labels, replica.role == "leader" ? 1 : 0);
+    } else {
+      add_ap_replica(registry, replica);
     }
   }
   return prometheus::TextSerializer().Serialize(registry.Collect());

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "kv/admin.h"
 
@@ -11,5 +12,7 @@ namespace rift::server {
 std::string metrics_text(const NodeStatus& status);
 // In the schema rift.node_status/1, where 64-bit numbers are strings.
 std::string status_json(const NodeStatus& status);
+// The name of the reason in labels and in JSON.
+std::string_view name_of(Holdup::Why why);
 
 }  // namespace rift::server

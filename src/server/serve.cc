@@ -93,7 +93,7 @@ Result<void> make_node(const Config& config, Process& process) {
                                                         .log = *process.log}));
   // When the store fails, memory and disk differ. So `fatal` ends the process at once.
   process.node = TRY(node::Node::create(
-      {.self = config.node, .dial = config.dial},
+      {.self = config.node, .dial = config.dial, .ap = config.ap},
       node::Env{
           .clock = process.shifted_clock ? *process.shifted_clock : process.reactor->clock(),
           .executor = process.reactor->executor(),

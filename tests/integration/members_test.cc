@@ -219,13 +219,13 @@ TEST_F(Grown, GoesOnFromOneSurvivorAndIsThreeAgain) {
   expect_voters("bank/0", {n1, n4, n5});
   EXPECT_TRUE(eventually([&] { return why("bank") == "bank: 3 of 3 copies up; 2 more failures stop writes"; }))
       << why("bank");
-  const auto altered = rift.run({"keyspace", "alter", "carts", "--copies", "3", "--endpoints", nodes.node(n1).listen});
-  EXPECT_EQ(altered.exit, 2) << altered.out;
-  EXPECT_THAT(altered.err, testing::HasSubstr("carts keeps 1 copy of each key"));
   EXPECT_THAT(rift.run({"keyspace", "ls", "--endpoints", nodes.node(n1).listen}).out, testing::HasSubstr("1 of 3"));
+  const auto restored = rift.run({"keyspace", "rebalance", "carts", "--endpoints", nodes.node(n1).listen});
+  EXPECT_EQ(restored.exit, 0) << restored.err;
   // The cluster no longer needs the survivor.
   ASSERT_TRUE(nodes.supervisor().kill(n1));
   EXPECT_THAT(test::missing(*nodes.client_of(n4), "bank", writes), testing::IsEmpty());
+  EXPECT_THAT(test::missing(*nodes.client_of(n4), "carts", writes, Level::majority), testing::IsEmpty());
 }
 
 }  // namespace

@@ -94,8 +94,8 @@ TEST(Help, IsPlainTextForEveryVerb) {
 }
 
 TEST(Help, GivesAnExampleOfEveryVerbThatOneLooksUp) {
-  for (const char* verb :
-       {"put", "get", "del", "cas", "keyspace", "net", "sim", "bench", "status", "members", "why-leader"}) {
+  for (const char* verb : {"put", "get", "del", "cas", "keyspace", "net", "sim", "bench", "status", "members",
+                           "why-leader", "tombstones", "advise"}) {
     EXPECT_NE(run_rift({verb, "--help"}).out.find(std::string("rift ") + verb + " "), std::string::npos) << verb;
   }
 }
@@ -103,7 +103,7 @@ TEST(Help, GivesAnExampleOfEveryVerbThatOneLooksUp) {
 TEST(Help, GivesEachVerbAnExampleOfItself) {
   for (const auto& [group, its_verbs] : std::map<std::string, std::vector<std::string>>{
            {"members", {"list", "add", "remove", "promote", "transfer", "replace", "recover"}},
-           {"keyspace", {"create", "alter", "ls", "drop"}},
+           {"keyspace", {"create", "alter", "rebalance", "ls", "drop"}},
            {"net", {"cut", "heal", "delay", "limit", "show"}},
            {"cluster", {"up", "down", "ls", "rm", "status", "kill", "restart", "init"}}}) {
     for (const std::string& verb : its_verbs) {

@@ -172,7 +172,7 @@ TEST(GroupsWith, AMemberThatKeepsWritesForOwnersIsStillNeeded) {
   kept.replicas[NodeId(2)].role = stand_in_role;
   EXPECT_EQ(groups_with(survey, NodeId(2)), std::vector<std::string>{"bank/1"});
   kept.replicas[NodeId(2)].role = "owner";
-  EXPECT_EQ(groups_with(survey, NodeId(2)).size(), 0U);
+  EXPECT_EQ(groups_with(survey, NodeId(2)).size(), 1U) << "its replica has yet to see that it has moved";
 }
 
 TEST(Transfer, TellsNobodyWhereTheTargetHasNoVoteInOneOfThem) {

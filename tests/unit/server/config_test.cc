@@ -170,6 +170,29 @@ TEST(Config, RefusesASectionThatItDoesNotKnowEvenAnEmptyOne) {
   EXPECT_TRUE(load_config({.path = empty.path(), .overrides = {}, .environment = {}}).has_value());
 }
 
+TEST(Config, TunesTheRepairOfApKeyspaces) {
+  using namespace std::chrono_literals;
+  ConfigSource source = with({"node.compare_every=500ms", "node.scrub_every=7d"});
+  source.environment = {{"RIFT_NODE_PURGE_AFTER", "1.5m"}};
+  const ap::Tuning tuning = MUST(load_config(source)).ap;
+  EXPECT_EQ(tuning.compare_every, 500ms);
+  EXPECT_EQ(tuning.purge_after, 90s);
+  EXPECT_EQ(tuning.scrub_every, 168h);
+  const std::map<std::string, std::uint64_t> rates = {
+      {"16MiB", 16 << 20}, {"500 kB/s", 500'000}, {"1.5mb", 1'500'000}, {"100mbit", 12'500'000}, {"4096", 4096}};
+  for (const auto& [text, rate] : rates) {
+    const Config config = MUST(load_config(with({"node.repair_rate=" + text})));
+    EXPECT_EQ(config.ap.repair_bytes_per_second, rate) << text;
+  }
+}
+
+TEST(Config, RefusesToSwitchTheRepairOff) {
+  for (const std::string key : {"node.compare_every", "node.purge_after", "node.scrub_every", "node.repair_rate"}) {
+    for (const std::string value : {"0", "0s", "0MiB", "", "-1s", "10", "d", "1000000d", "nan", "1e99GB", "often"})
+      EXPECT_THAT(refusal(with({key + "=" + value})), HasSubstr(key + " is '" + value + "'; use a "));
+  }
+}
+
 TEST(Config, WantsAnIpAddressForHttp) {
   EXPECT_THAT(refusal(with({"node.http=localhost:0"})),
               HasSubstr("node.http is 'localhost:0'; write an IP address and a port"));

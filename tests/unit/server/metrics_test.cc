@@ -40,6 +40,13 @@ NodeStatus full_status() {
   ap.mode = Mode::ap;
   ap.role = "owner";
   ap.hints = 8;
+  ap.name = "carts/0";
+  ap.counters = {{"tombstones", 3},      {"horizon_ms", 1'800'000'000'250},
+                 {"damaged_records", 1}, {"reads_sampled", 40},
+                 {"stale_100ms", 2},     {"behind_more", 2}};
+  ap.comparisons = {
+      {.peer = NodeId(1), .at = WallTime(std::chrono::milliseconds(1'800'000'001'500)), .keys_differed = 4}};
+  ap.holdups = {{.node = NodeId(2), .why = Holdup::Why::keeps_writes}};
   ReplicaStatus follower = cp;
   follower.partition = PartitionId(6);
   follower.role = "follower";
@@ -126,6 +133,24 @@ TEST(MetricsText, SaysWhatTheStatusSays) {
   NodeStatus starting = full_status();
   starting.ready = false;
   EXPECT_EQ(Exposition(metrics_text(starting)).samples.at("rift_ready"), 0);
+}
+
+TEST(MetricsText, TellsOfTheUpkeepOfApCopies) {
+  NodeStatus status = full_status();
+  const auto samples = Exposition(metrics_text(status)).samples;
+  const std::string copy = R"({keyspace="carts",partition="5")";
+  EXPECT_EQ(samples.at("rift_ap_tombstones" + copy + "}"), 3);
+  EXPECT_EQ(samples.at("rift_ap_purged_until_timestamp_seconds" + copy + "}"), 1'800'000'000.25);
+  EXPECT_EQ(samples.at("rift_ap_damaged_records_total" + copy + "}"), 1);
+  EXPECT_EQ(samples.at("rift_ap_last_comparison_timestamp_seconds" + copy + R"(,peer="n1"})"), 1'800'000'001.5);
+  EXPECT_EQ(samples.at("rift_ap_last_comparison_differing_keys" + copy + R"(,peer="n1"})"), 4);
+  EXPECT_EQ(samples.at("rift_ap_reads_stale_by_age_total" + copy + R"(,up_to="0.1"})"), 2);
+  EXPECT_EQ(samples.at("rift_ap_reads_stale_by_versions_total" + copy + R"(,up_to="+Inf"})"), 2);
+  EXPECT_EQ(samples.at(R"(rift_ap_purge_held_up{by="n2",keyspace="carts",partition="5",why="keeps_writes"})"), 1);
+  EXPECT_FALSE(samples.contains("rift_ap_move_filled_ratio" + copy + "}"));
+  status.replicas[1].role = joining_role;
+  status.replicas[1].counters["filled_percent"] = 25;
+  EXPECT_EQ(Exposition(metrics_text(status)).samples.at("rift_ap_move_filled_ratio" + copy + "}"), 0.25);
 }
 
 TEST(MetricsText, WhatCanFallIsAGauge) {

@@ -1,0 +1,41 @@
+// Advice on the levels of a keyspace: what reads at ONE, MAJORITY and ALL cost and risk on this
+// cluster today. Any thread.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/client.h"
+#include "cluster/members.h"
+#include "cluster/upkeep.h"
+
+namespace rift::cluster {
+
+// The reads that measured one level.
+struct Probe {
+  Level level = Level::one;
+  std::size_t keys = 0;                  // that were asked for
+  std::size_t refused = 0;               // keys without a done answer
+  std::vector<Duration> latencies{};     // of further reads of the other keys, in rising order
+  std::vector<Duration> stale_bounds{};  // of those whose receipts prove one
+
+  std::optional<Duration> median() const;
+};
+
+struct Advice {
+  topology::Keyspace keyspace;
+  Duration within{};  // the staleness that the user tolerates
+  Probe one, majority, all;
+  Margins margins;
+  Staleness staleness;  // ap
+};
+
+// Measures with reads that find no value, so that nothing is written, not even by a read
+// repair. Blocks for a few seconds at most. `keyspace` is part of the survey's map.
+Advice measure_advice(Client& client, const Survey& survey, const topology::Keyspace& keyspace, Duration within);
+
+// Returns one sentence.
+std::string sentence_of(const Advice& advice);
+
+}  // namespace rift::cluster

@@ -1,0 +1,199 @@
+#include "cluster/moves.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/node_list.h"
+#include "topology/moves.h"
+
+namespace rift::cluster {
+namespace {
+
+using Nodes = std::vector<NodeId>;
+
+constexpr std::size_t named_groups_max = 4;
+
+Nodes without(Nodes nodes, const Nodes& others) {
+  std::erase_if(nodes, [&](NodeId node) { return holds(others, node); });
+  return nodes;
+}
+
+bool answers(const Survey& survey, NodeId node) {
+  const auto reply = survey.nodes.find(node);
+  return reply != survey.nodes.end() && reply->second;
+}
+
+std::uint64_t filled_percent_of(const Group& group, const Nodes& new_owners) {
+  std::uint64_t least = 100;
+  for (const NodeId node : new_owners) {
+    const auto replica = group.replicas.find(node);
+    const bool is_joining = replica != group.replicas.end() && replica->second.role == joining_role;
+    // An owner has heard before us that the move is finished.
+    if (replica != group.replicas.end() && takes_part(replica->second)) continue;
+    least = std::min(least, is_joining ? counter(replica->second, "filled_percent") : 0);
+  }
+  return least;
+}
+
+std::optional<Move> move_of(const Survey& survey, const Group& group) {
+  Move move{.keyspace = group.keyspace, .partition = group.name, .from = group.voters, .to = group.owners};
+  if (group.mode == Mode::ap) {
+    move.from = group.owners;
+    move.to = next_owners_of(survey, group);
+    if (move.to.empty()) return std::nullopt;
+    move.filled_percent = filled_percent_of(group, without(move.to, move.from));
+  } else if (group.settled && std::ranges::is_permutation(move.from, move.to)) {
+    return std::nullopt;
+  }
+  for (const auto& [node, reply] : survey.nodes) {
+    if (!reply && (holds(move.from, node) || holds(move.to, node))) move.silent.push_back(node);
+  }
+  return move;
+}
+
+// Returns "bank/0, bank/1, bank/2, bank/3 and 12 more".
+std::string some_of(const std::vector<std::string>& names) {
+  if (names.size() <= named_groups_max) return fmt::format("{}", fmt::join(names, ", "));
+  return fmt::format("{} and {} more", fmt::join(names.begin(), names.begin() + named_groups_max, ", "),
+                     names.size() - named_groups_max);
+}
+
+bool has_same_destinations(const topology::Keyspace& planned, const topology::Keyspace& now) {
+  const auto is_same = [](const topology::Partition& a, const topology::Partition& b) {
+    return a.id == b.id && std::ranges::is_permutation(final_owners(a), final_owners(b));
+  };
+  return std::ranges::equal(planned.partitions, now.partitions, is_same);
+}
+
+}  // namespace
+
+std::string route_of(const Move& move) {
+  const Nodes leaving = without(move.from, move.to);
+  const Nodes entering = without(move.to, move.from);
+  if (leaving.empty() && entering.empty()) return "to the order " + names_of(move.to);
+  if (leaving.empty()) return fmt::format("to {} too", names_of(entering));
+  if (entering.empty()) return "away from " + names_of(leaving);
+  return fmt::format("from {} to {}", names_of(leaving), names_of(entering));
+}
+
+std::vector<std::string> partitions_of(const std::vector<Move>& moves) {
+  std::vector<std::string> names;
+  for (const Move& move : moves) names.push_back(move.partition);
+  return names;
+}
+
+std::string describe(const std::vector<Move>& moves) {
+  std::set<NodeId> silent;
+  std::uint64_t percent_sum = 0;
+  std::uint64_t measured = 0;
+  for (const Move& move : moves) {
+    silent.insert(move.silent.begin(), move.silent.end());
+    percent_sum += move.filled_percent.value_or(0);
+    measured += move.filled_percent ? 1U : 0U;
+  }
+  std::string text = moves.size() == 1 ? moves.front().partition + " is moving"
+                                       : fmt::format("{} partitions are moving", moves.size());
+  if (measured > 0) text += fmt::format(", {} % copied", percent_sum / measured);
+  if (silent.empty()) return text;
+  return fmt::format("{}; {} {} not answer", text, names_of({silent.begin(), silent.end()}),
+                     silent.size() == 1 ? "does" : "do");
+}
+
+std::vector<Move> moves_in(const Survey& survey, const std::string& keyspace) {
+  std::vector<Move> moves;
+  for (const Group& group : survey.groups) {
+    if (group.keyspace != keyspace) continue;
+    if (auto move = move_of(survey, group)) moves.push_back(std::move(*move));
+  }
+  return moves;
+}
+
+std::vector<Move> moves_between(const topology::Keyspace& before, const topology::Keyspace& after) {
+  std::vector<Move> moves;
+  // The keyspace was dropped and created again in between.
+  if (before.id != after.id) return moves;
+  for (std::size_t i = 0; i < after.partitions.size(); ++i) {
+    const topology::Partition& partition = after.partitions[i];
+    const Nodes& from = after.mode == Mode::ap ? partition.owners : before.partitions[i].owners;
+    if (from == final_owners(partition)) continue;
+    moves.push_back({.keyspace = after.name,
+                     .partition = topology::partition_name(after, partition),
+                     .from = from,
+                     .to = final_owners(partition)});
+  }
+  return moves;
+}
+
+Result<void> check_same_destinations(const topology::Catalog& planned, const topology::Catalog& now,
+                                     const std::set<std::string>& keyspaces) {
+  for (const std::string& name : keyspaces) {
+    const topology::Keyspace* before = planned.find(name);
+    const topology::Keyspace* after = now.find(name);
+    if (before != nullptr && after != nullptr && has_same_destinations(*before, *after)) continue;
+    return rift::fail(Code::timeout, fmt::format("the moves of {} were aborted or replaced by another command", name));
+  }
+  return {};
+}
+
+Departure departure_of(const Survey& survey, NodeId node) {
+  Departure departure{.groups = groups_with(survey, node), .progress = {}, .why_stuck = {}};
+  std::vector<Move> moves;
+  std::vector<std::string> cp_groups;
+  for (const Group& group : survey.groups) {
+    if (std::ranges::find(departure.groups, group.name) == departure.groups.end()) continue;
+    if (group.mode == Mode::cp) cp_groups.push_back(group.name);
+    if (group.mode == Mode::ap && holds(group.owners, node)) moves.push_back(*move_of(survey, group));
+  }
+  const std::string name = to_string(node);
+  const bool is_up = answers(survey, node);
+  if (!moves.empty()) {
+    departure.progress = describe(moves);
+  } else if (!cp_groups.empty()) {
+    departure.progress = "waits for " + some_of(cp_groups);
+  } else {
+    departure.progress = is_up ? name + " hands over its writes of " + some_of(departure.groups)
+                               : name + " does not answer, and may keep writes that no other node has";
+  }
+  departure.why_stuck = fmt::format("{0} still takes part in {1} ({2}); `rift members remove {0}` goes on", name,
+                                    some_of(departure.groups), departure.progress);
+  if (!is_up)
+    departure.why_stuck += fmt::format(", or `rift members recover --lost {}` gives up what it alone keeps", name);
+  return departure;
+}
+
+void Patience::observe(const Survey& survey, const std::vector<std::string>& awaited, Time now) {
+  bool is_further = is_record("awaited", -static_cast<std::int64_t>(awaited.size()));
+  for (const Group& group : survey.groups) {
+    if (group.mode == Mode::cp || std::ranges::find(awaited, group.name) == awaited.end()) continue;
+    const topology::Partition* partition = survey.catalog.partition(group.partition);
+    for (const auto& [node, replica] : group.replicas) {
+      // The counts begin anew with a move, and with a process.
+      const std::string name = fmt::format("{} {} {} {} ", group.name, partition->placement, to_string(node),
+                                           survey.nodes.at(node)->status.identity.incarnation);
+      if (has_progressed(name, replica)) is_further = true;
+    }
+  }
+  if (is_further) progressed_ = now;
+}
+
+bool Patience::has_progressed(const std::string& name, const ReplicaStatus& replica) {
+  const auto count = [&](const std::string& which) { return static_cast<std::int64_t>(counter(replica, which)); };
+  if (replica.role == joining_role) {
+    const bool is_fuller = is_record(name + "filled", count("filled_percent"));
+    // A full copy still fetches what a load writes, even if the move is stuck.
+    return (count("filled_percent") < 100 && is_record(name + "fetched", count("keys_fetched"))) || is_fuller;
+  }
+  if (replica.role != stand_in_role) return false;
+  const bool keeps_less = is_record(name + "kept", -static_cast<std::int64_t>(replica.hints));
+  return is_record(name + "delivered", count("hints_delivered")) || keeps_less;
+}
+
+bool Patience::is_record(const std::string& name, std::int64_t value) {
+  const auto [record, is_first] = records_.emplace(name, value);
+  if (!is_first && value <= record->second) return false;
+  record->second = value;
+  return true;
+}
+
+}  // namespace rift::cluster

@@ -1,0 +1,17 @@
+// What `rift status`, `rift tombstones` and `rift advise` share. Main thread only.
+#pragma once
+
+#include <string>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "cluster/upkeep.h"
+
+namespace rift::cli {
+
+WallTime wall_now();
+// Returns "1 tombstone" or "12 tombstones".
+std::string counted(std::uint64_t count, const std::string& noun);
+nlohmann::ordered_json json_staleness(const cluster::Staleness& staleness);
+
+}  // namespace rift::cli

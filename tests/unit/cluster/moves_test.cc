@@ -1,0 +1,187 @@
+// Moves as an operator sees them: plans, progress, departures, and how long to wait.
+#include "cluster/moves.h"
+
+#include <gmock/gmock.h>
+
+#include "cluster/agreement.h"
+#include "cluster/rebalance.h"
+#include "tests/unit/cluster/surveyed.h"
+
+namespace rift::cluster::test {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::AllOf;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+using Moves = topology::KeyspaceAlteration::Moves;
+
+// The ap partition bank/0 is moving from n3 to n4.
+struct Moving : Cluster {
+  explicit Moving(const std::vector<NodeId>& answer = {n1, n2, n3, n4}) : Cluster(answer, {n1, n2, n3, n4}) {
+    survey.groups.front().mode = keyspace().mode = Mode::ap;
+    voters.clear();
+    own({n1, n2, n3});
+    partition().next_owners = {n1, n2, n4};
+    for (const NodeId node : answer) {
+      follows_the_map(node);
+      survey.nodes.at(node)->status.reachable = answer;
+      holds({.node = node.value(), .role = node == n4 ? "joining" : "owner"});
+    }
+  }
+  topology::Keyspace& keyspace() { return survey.catalog.keyspaces.at("bank"); }
+  ReplicaStatus& replica(NodeId node) { return survey.groups.front().replicas.at(node); }
+  void finish() { own(std::exchange(partition().next_owners, {})); }
+};
+
+TEST(Moves, SayHowFarTheyAreAndWhoIsSilent) {
+  Moving cluster({n1, n2, n4});
+  cluster.replica(n4).counters["filled_percent"] = 40;
+  const auto moves = moves_in(cluster.survey, "bank");
+  ASSERT_EQ(moves.size(), 1U);
+  EXPECT_EQ(route_of(moves.front()), "from n3 to n4");
+  EXPECT_EQ(describe(moves), "bank/0 is moving, 40 % copied; n3 does not answer");
+  cluster.finish();
+  EXPECT_THAT(moves_in(cluster.survey, "bank"), IsEmpty());
+}
+
+TEST(Moves, OfACpGroupEndWhenItsVotersAreItsOwners) {
+  Cluster cluster({n1, n2, n3});
+  Group& group = cluster.survey.groups.front();
+  group.settled = true;
+  group.voters = {n3, n1};
+  EXPECT_EQ(route_of(moves_in(cluster.survey, "bank").at(0)), "to n2 too");
+  group.voters = {n3, n1, n2};
+  EXPECT_THAT(moves_in(cluster.survey, "bank"), IsEmpty());
+}
+
+TEST(WhatCanFail, CountsTheNextOwnersToo) {
+  Moving whole;
+  EXPECT_EQ(margins_of(whole.survey, whole.keyspace()).majority, 1);
+  Moving cluster({n1, n2, n3});
+  EXPECT_THAT(what_can_fail(cluster.survey, cluster.keyspace()), HasSubstr("2 of 3 copies up; one more failure ends"));
+  EXPECT_EQ(margins_of(cluster.survey, cluster.keyspace()).all, -1);
+}
+
+TEST(Departure, WaitsForTheMoveAndThenForTheHandOver) {
+  Moving cluster;
+  EXPECT_EQ(departure_of(cluster.survey, n3).progress, "bank/0 is moving, 0 % copied");
+  cluster.finish();
+  cluster.replica(n3).role = stand_in_role;
+  EXPECT_EQ(departure_of(cluster.survey, n3).progress, "n3 hands over its writes of bank/0");
+  cluster.survey.groups.front().replicas.erase(n3);
+  EXPECT_THAT(departure_of(cluster.survey, n3).groups, IsEmpty());
+}
+
+TEST(Departure, OfADeadOwnerNeedsTheWordOfTheOperator) {
+  Moving cluster({n1, n2, n4});
+  cluster.finish();
+  EXPECT_THAT(departure_of(cluster.survey, n3).why_stuck,
+              AllOf(HasSubstr("may keep writes that no other node has"), HasSubstr("recover --lost n3")));
+}
+
+TEST(Patience, LastsWhileThereIsProgress) {
+  Moving cluster;
+  Time now{};
+  Patience patience(10s, now);
+  const auto is_over_after = [&](Duration time) {
+    now += time;
+    patience.observe(cluster.survey, {"bank/0"}, now);
+    return patience.is_over(now);
+  };
+  EXPECT_FALSE(is_over_after(0s));
+  for (const char* name : {"filled_percent", "keys_fetched", "keys_fetched"}) {
+    ++cluster.replica(n4).counters[name];
+    EXPECT_FALSE(is_over_after(11s)) << name;
+  }
+  cluster.replica(n4).counters["filled_percent"] = 100;
+  EXPECT_FALSE(is_over_after(11s));
+  ++cluster.replica(n4).counters["keys_fetched"];
+  EXPECT_FALSE(is_over_after(9s));
+  EXPECT_TRUE(is_over_after(1s)) << "a full copy that fetches the writes of a load";
+  ++cluster.partition().placement;
+  cluster.replica(n4).counters["filled_percent"] = 1;
+  EXPECT_FALSE(is_over_after(11s)) << "the move has begun again";
+  cluster.finish();
+  cluster.replica(n3).role = stand_in_role;
+  EXPECT_FALSE(is_over_after(11s));
+  ++cluster.replica(n3).counters["hints_delivered"];
+  EXPECT_FALSE(is_over_after(11s));
+  EXPECT_TRUE(is_over_after(11s));
+}
+
+TEST(CheckReplacement, CountsNoNextOwnerAsACopy) {
+  Moving cluster({n1, n3, n4});
+  cluster.replica(n4).counters["filled_percent"] = 100;
+  EXPECT_THAT(check_replacement(cluster.survey, n3).error().detail, HasSubstr("(missing: n2)"));
+  EXPECT_TRUE(check_replacement(cluster.survey, n4).has_value()) << "the owners have all that it had";
+}
+
+TEST(PlanLoss, SaysWhatBecomesOfAMove) {
+  EXPECT_THAT(plan_loss(Moving({n1, n2, n3}).survey, {n4})->consequences,
+              ElementsAre(HasSubstr("its move begins again, to n1, n2 alone"), HasSubstr("where no owner is lost")));
+  EXPECT_THAT(plan_loss(Moving({n4}).survey, {n1, n2, n3})->consequences,
+              ElementsAre(HasSubstr("it goes on with what n4 had fetched, and the rest is lost")));
+  Moving calm({n1, n2, n4});
+  calm.partition().next_owners.clear();
+  EXPECT_THAT(plan_loss(calm.survey, {n3})->consequences, ElementsAre(HasSubstr("`rift keyspace rebalance bank`")));
+}
+
+TEST(Copies, AgreeIfOnlyTheirTombstonesDiffer) {
+  Copies copies;
+  copies.held[bank] = {{n1, {.keys = 5, .hash = 7}}, {n2, {.keys = 3, .hash = 7}}};
+  EXPECT_TRUE(copies.agree());
+  copies.held[bank][n2] = {.keys = 5, .hash = 8};
+  EXPECT_FALSE(copies.agree());
+}
+
+topology::Member member(std::uint32_t n) {
+  const std::string port = std::to_string(n);
+  return {.node = NodeId(n), .client_address = "c:" + port, .peer_address = "p:" + port, .disk = {.high = 1, .low = n}};
+}
+
+// Three nodes with two keyspaces, and a fourth that has just joined.
+topology::Catalog grown() {
+  auto map = MUST(topology::found({.high = 1, .low = 2}, {member(1), member(2), member(3)}));
+  map = MUST(topology::create_keyspace(map, {.name = "bank", .mode = Mode::cp, .partitions = 4}));
+  map = MUST(topology::create_keyspace(map, {.name = "carts", .mode = Mode::ap, .partitions = 4}));
+  return MUST(topology::add_member(map, member(4)));
+}
+
+TEST(Rebalance, IsPlannedAsItIsDoneAndCanBeAborted) {
+  topology::Catalog map = grown();
+  const Alter alter = [&](const auto& change) { return map = MUST(topology::alter_keyspace(map, change)); };
+  const Rebalancing plan = MUST(plan_rebalance(map, {}));
+  EXPECT_EQ(plan.map, map);
+  EXPECT_EQ(plan.moves.size(), 6U);
+  for (const Move& move : plan.moves) EXPECT_THAT(route_of(move), testing::EndsWith(" to n4"));
+  const Rebalancing done = MUST(rebalance(grown(), {}, alter));
+  EXPECT_EQ(partitions_of(done.moves), partitions_of(plan.moves));
+  EXPECT_EQ(MUST(plan_rebalance(map, {})).moves.size(), 3U) << "those of ap are still under way";
+  EXPECT_TRUE(check_same_destinations(done.map, map, {"bank", "carts"}).has_value());
+
+  EXPECT_EQ(MUST(rebalance(done.map, {.moves = Moves::abort}, alter)).moves.size(), 3U);
+  EXPECT_THAT(check_same_destinations(done.map, map, {"carts"}).error().detail, HasSubstr("were aborted"));
+}
+
+TEST(Rebalance, SkipsARefusedKeyspaceUnlessItIsNamed) {
+  topology::Catalog map = grown();
+  map.keyspaces.at("carts").copies = 5;
+  const Rebalancing plan = MUST(plan_rebalance(map, {}));
+  EXPECT_EQ(plan.moves.size(), 3U);
+  EXPECT_THAT(plan.skipped.at("carts"), HasSubstr("5 copies need 5 nodes"));
+  EXPECT_EQ(plan_rebalance(map, {.keyspace = "carts"}).error().code, Code::invalid);
+  EXPECT_EQ(plan_rebalance(map, {.keyspace = "none"}).error().code, Code::unknown_keyspace);
+}
+
+TEST(Rebalance, ThatFailsHalfwayHasAnUnknownOutcome) {
+  const Alter alter = [](const auto& change) -> Result<topology::Catalog> {
+    if (change.name == "carts") return rift::fail(Code::no_leader, "no leader");
+    return topology::alter_keyspace(grown(), change);
+  };
+  EXPECT_EQ(outcome_of(rebalance(grown(), {}, alter).error().code), Outcome::unknown);
+}
+
+}  // namespace
+}  // namespace rift::cluster::test

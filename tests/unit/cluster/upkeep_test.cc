@@ -1,0 +1,127 @@
+// What the reports of ap owners add up to, and the advice on levels that follows from them.
+#include "cluster/upkeep.h"
+
+#include <gmock/gmock.h>
+
+#include "cluster/advice.h"
+#include "tests/unit/cluster/surveyed.h"
+
+namespace rift::cluster::test {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using Count = Staleness::Count;
+
+// n1 and n2 own the ap partition bank/0, together with n3, which does not answer.
+struct Owned : Cluster {
+  Owned() : Cluster({n1, n2}) {
+    survey.groups.front().mode = Mode::ap;
+    for (const std::uint32_t n : {1U, 2U}) holds({.node = n, .role = "owner"});
+  }
+  ReplicaStatus& replica(NodeId node) { return survey.groups.front().replicas.at(node); }
+  Upkeep upkeep() const { return upkeep_of(survey, "bank"); }
+};
+
+TEST(Upkeep, CountsEachTombstoneOnceAndNamesWhoHoldsThemUp) {
+  Owned cluster;
+  cluster.replica(n1).counters = {{"tombstones", 7}, {"horizon_ms", 5000}};
+  cluster.replica(n2).counters = {{"tombstones", 9}, {"horizon_ms", 3000}};
+  for (const NodeId node : {n1, n2}) cluster.replica(node).holdups = {{.node = n3, .why = Holdup::Why::silent}};
+  const Upkeep upkeep = cluster.upkeep();
+  EXPECT_EQ(upkeep.tombstones, 9U);
+  EXPECT_EQ(upkeep.purged_until, WallTime(3s));
+  ASSERT_EQ(upkeep.holdups.size(), 1U);
+  EXPECT_THAT(upkeep.holdups.at({n3, Holdup::Why::silent}), ElementsAre("bank/0"));
+  EXPECT_THAT(upkeep.silent, ElementsAre(n3));
+  cluster.replica(n2).counters.clear();
+  EXPECT_EQ(cluster.upkeep().purged_until, WallTime(5s)) << "n2 has nothing to purge";
+}
+
+TEST(Upkeep, AdvisesNoReplacementOfAMemberThatIsLeaving) {
+  Owned cluster;
+  EXPECT_THAT(explain_holdup(cluster.survey.catalog, n3, Holdup::Why::silent), HasSubstr("members replace n3"));
+  cluster.survey.catalog.members.at(n3).state = topology::MemberState::leaving;
+  EXPECT_THAT(explain_holdup(cluster.survey.catalog, n3, Holdup::Why::silent), testing::Not(HasSubstr("replace")));
+}
+
+TEST(Upkeep, NamesTheOldestComparison) {
+  Owned cluster;
+  cluster.replica(n1).comparisons = {{.peer = n2, .at = WallTime(99s), .keys_differed = 2},
+                                     {.peer = n3, .at = WallTime(70s)}};
+  cluster.replica(n2).comparisons = {{.peer = n1, .at = WallTime(98s), .keys_differed = 1}};
+  EXPECT_EQ(describe_comparisons(cluster.upkeep(), WallTime(100s)),
+            "not all compared yet (bank/0, n2 with n3), 3 keys differed");
+  cluster.replica(n2).comparisons.push_back({.peer = n3, .at = WallTime(80s)});
+  EXPECT_EQ(describe_comparisons(cluster.upkeep(), WallTime(100s)),
+            "oldest comparison 30 s ago (bank/0, n1 with n3), 3 keys differed");
+}
+
+Staleness some_stale() {
+  Owned cluster;
+  cluster.replica(n1).counters = {
+      {"reads_sampled", 900}, {"reads_stale", 6}, {"stale_100ms", 4}, {"stale_1s", 2}, {"behind_1", 6}};
+  cluster.replica(n2).counters = {{"reads_sampled", 100}, {"reads_stale", 1}, {"stale_longer", 1}, {"behind_10", 1}};
+  return cluster.upkeep().staleness;
+}
+
+TEST(Staleness, IsARangeBetweenTheBoundsOfItsBuckets) {
+  const Staleness staleness = some_stale();
+  EXPECT_EQ(staleness.staler_than(0ms), (Count{7, 7}));
+  EXPECT_EQ(staleness.staler_than(50ms), (Count{3, 7}));
+  EXPECT_EQ(staleness.staler_than(100ms), (Count{3, 3}));
+  EXPECT_EQ(staleness.staler_than(1h), (Count{0, 1}));
+  EXPECT_EQ(describe(staleness),
+            "7 of 1000 sampled reads at ONE were stale, by more than 60 s and at most 10 versions");
+}
+
+Advice healthy(Mode mode) {
+  return {.keyspace = {.id = KeyspaceId(1), .name = "carts", .mode = mode, .partitions = {}},
+          .within = 100ms,
+          .one = {.keys = 64, .latencies = {200us, 200us, 9ms}},
+          .majority = {.keys = 64, .latencies = {1500us}},
+          .all = {.keys = 64, .latencies = {40ms}},
+          .margins = {.one = 2, .majority = 1, .all = 0},
+          .staleness = some_stale()};
+}
+
+TEST(Advice, IsOneSentence) {
+  EXPECT_EQ(sentence_of(healthy(Mode::ap)),
+            "A read of carts at ONE takes 0.2 ms, was more than 100 ms stale in 3 of 1000 sampled reads and survives 2 "
+            "failures; MAJORITY takes 1.5 ms, sees every write done at MAJORITY and survives 1 failure; ALL takes 40 "
+            "ms, sees writes done at ONE too and stops with the next failure.");
+}
+
+TEST(Advice, AdmitsWhatTheSamplesCannotTell) {
+  Advice advice = healthy(Mode::ap);
+  advice.within = 50ms;
+  EXPECT_THAT(sentence_of(advice), HasSubstr("in 3 to 7 of 1000 sampled reads"));
+  advice.staleness = {.sampled = 12, .unchecked = 5};
+  EXPECT_THAT(sentence_of(advice),
+              HasSubstr("in 0 of 12 sampled reads (too few to tell, 5 more could not be checked)"));
+  advice.staleness = {};
+  EXPECT_THAT(sentence_of(advice), HasSubstr("may be stale without bound (no reads were sampled yet)"));
+}
+
+TEST(Advice, NamesLevelsThatFailOrDoNotMeet) {
+  Advice advice = healthy(Mode::ap);
+  advice.keyspace.write = Level::one;
+  advice.majority.refused = 8;
+  advice.all = {.keys = 64, .refused = 64};
+  EXPECT_THAT(sentence_of(advice),
+              testing::EndsWith("may miss writes at ONE (the keyspace's default) and fails now for "
+                                "8 of 64 keys; ALL fails now."));
+}
+
+TEST(Advice, FitsCpAndAtomicKeyspaces) {
+  Advice cp = healthy(Mode::cp);
+  cp.one.stale_bounds = {20ms, 150ms};
+  EXPECT_THAT(sentence_of(cp), HasSubstr("was proved at most 100 ms stale in 1 of 3 reads"));
+  Advice atomic = healthy(Mode::ap);
+  atomic.keyspace.atomic = true;
+  EXPECT_THAT(sentence_of(atomic), HasSubstr("ONE is raised to MAJORITY; MAJORITY takes 1.5 ms, is never stale"));
+}
+
+}  // namespace
+}  // namespace rift::cluster::test
