@@ -90,6 +90,16 @@ class CompatCluster : public testing::Test {
     const Finished started = run(words);
     ASSERT_EQ(started.exit, 0) << started.err << read_text(dir() + "/supervisor.log");
   }
+  // Starts the three nodes whose folders are in `archive`.
+  void open(const std::string& archive) {
+    const Finished unpacked =
+        program_.run_program({"/usr/bin/env", "-C", folder_.path(), "cmake", "-E", "tar", "xJf", archive});
+    ASSERT_EQ(unpacked.exit, 0) << unpacked.err;
+    std::filesystem::rename(folder_.path() + "/cluster", dir());
+    // The ports in the old plan may be taken on this machine, so write a plan with free ones.
+    MUST(cluster::write_plan(MUST(cluster::make_plan("default", dir(), 3))));
+    up({});
+  }
   const Folder& folder() const { return folder_; }
 
  private:
@@ -141,14 +151,7 @@ std::vector<Stored> stored_rows() {
 }
 
 TEST_F(CompatCluster, AFolderOfAnEarlierReleaseOpensWhole) {
-  const Finished unpacked = Program(folder()).run_program(
-      {"/usr/bin/env", "-C", folder().path(), "cmake", "-E", "tar", "xJf", baseline_path("cluster.tar.xz")});
-  ASSERT_EQ(unpacked.exit, 0) << unpacked.err;
-  std::filesystem::rename(folder().path() + "/cluster", dir());
-  // The ports in the old plan may be taken on this machine, so write a plan with free ones.
-  const cluster::Plan plan = MUST(cluster::make_plan("default", dir(), 3));
-  MUST(cluster::write_plan(plan));
-  up({});
+  open(baseline_path("cluster.tar.xz"));
   const Finished converged = run({"converge", "carts", "--within", "60s"});
   EXPECT_EQ(converged.exit, 0) << converged.out << converged.err;
   for (const Stored& row : stored_rows()) {
@@ -157,6 +160,27 @@ TEST_F(CompatCluster, AFolderOfAnEarlierReleaseOpensWhole) {
   }
   const std::string keys = run({"scan", "--ks", "bank", "--prefix", "acct:", "--limit", "0", "--keys-only"}).out;
   EXPECT_EQ(std::count(keys.begin(), keys.end(), '\n'), 499);
+  // Its records have no sums yet, and must move all the same.
+  for (const char* copies : {"1", "3"})
+    ASSERT_EQ(run({"keyspace", "alter", "carts", "--copies", copies, "--wait"}).exit, 0) << copies;
+  EXPECT_EQ(run({"converge", "carts", "--within", "60s"}).exit, 0);
+  EXPECT_EQ(run({"get", "--ks", "carts", "cart:250"}).out, "tea,milk 250\n");
+}
+
+// n3 was killed. Then `deleted` was deleted, and `moving` began to move from two copies to three.
+TEST_F(CompatCluster, AFolderWithMergesAPurgeAndAMoveOpensWhole) {
+  open(places::source_dir() + "/tests/compat/d274610/cluster.tar.xz");
+  ASSERT_EQ(run({"keyspace", "rebalance", "moving"}).exit, 0);
+  const auto get = [this](const std::string& keyspace, const std::string& key) {
+    return run({"get", "--ks", keyspace, key, "-c", "all", "--deadline", "20s"}).out;
+  };
+  EXPECT_EQ(get("siblings", "k"), "first\nsecond\n");
+  EXPECT_EQ(get("set", "k"), "milk\ntea\n");
+  EXPECT_EQ(get("counter", "k"), "42\n");
+  EXPECT_EQ(get("lww", "k"), "after-a-purge\n");
+  EXPECT_EQ(get("lww", "gone") + get("lww", "deleted"), "");
+  for (const std::string number : {"1", "2", "3", "4", "5", "6"})
+    EXPECT_EQ(get("moving", "k" + number), "v" + number + "\n");
 }
 
 }  // namespace
