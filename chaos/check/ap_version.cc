@@ -1,6 +1,8 @@
 #include "chaos/check/ap_version.h"
 
+#include <algorithm>
 #include <charconv>
+#include <limits>
 
 namespace rift::chaos::check {
 namespace {
@@ -31,6 +33,17 @@ std::optional<ApVersion> parse_ap_version(std::string_view text) {
                       take_dot(text) && take(text, hex, version.incarnation) && take_dot(text) &&
                       take(text, decimal, version.sequence) && text.empty();
   return is_one ? std::optional(version) : std::nullopt;
+}
+
+ApVersion newest_end(std::span<const Operation* const> operations) {
+  ApVersion newest;
+  for (const Operation* op : operations) {
+    const bool ends = op->kind == Kind::erase || op->kind == Kind::unlock || op->ttl != Duration::zero();
+    if (!ends || op->outcome == Outcome::not_done) continue;
+    if (op->outcome == Outcome::unknown) return {.hlc = std::numeric_limits<std::uint64_t>::max()};
+    newest = std::max(newest, parse_ap_version(op->version).value_or(ApVersion()));
+  }
+  return newest;
 }
 
 }  // namespace rift::chaos::check

@@ -6,7 +6,10 @@
 #include <compare>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
+
+#include "chaos/check/history.h"
 
 namespace rift::chaos::check {
 
@@ -21,5 +24,10 @@ struct ApVersion {
 // Returns the smallest version for "", which stands for an absent key without a tombstone. Returns
 // nothing for any other text, such as a revision.
 std::optional<ApVersion> parse_ap_version(std::string_view text);
+
+// The newest version up to which a purge can have left this key absent, without a version: that of
+// a delete, or of a write with a time to live. Such a write of an unknown version may be the newest
+// of all. Takes the operations of one key.
+ApVersion newest_end(std::span<const Operation* const> operations);
 
 }  // namespace rift::chaos::check

@@ -89,8 +89,8 @@ class CounterCheck {
         rest > 0)
       return inconclusive("additions of different numbers have unknown outcomes");
     if (rest == 0 || gap % step != 0 || gap / step > rest)
-      return violation({answer.op},
-                       fmt::format("{} shows {}, which is more than was added", describe(*answer.op), answer.number));
+      return violation({answer.op}, fmt::format("{} shows {}, which is more than other answers explain",
+                                                describe(*answer.op), answer.number));
     for (; gap > 0; gap -= step) placed_.push_back({.place = ++place_, .op = unknown_[used_++]});
     return false;
   }
@@ -100,7 +100,7 @@ class CounterCheck {
       return violation({answer.op},
                        fmt::format("{} shows {}, which is less than there was", describe(*answer.op), answer.number));
     return violation({last->op, answer.op},
-                     fmt::format("{} made it {}, and {} made it {}: one of them was lost", describe(*last->op),
+                     fmt::format("{} made it {}, and {} made it {}: one of them missed the other", describe(*last->op),
                                  last->number, describe(*answer.op), answer.number));
   }
 

@@ -9,8 +9,8 @@
 namespace rift::chaos::check {
 namespace {
 
-// An item may need a moment to reach the other owners after the heal.
-constexpr Duration travel = std::chrono::seconds(3);
+// Clients have moved on to other carts after this time.
+constexpr Duration cart_quiet = std::chrono::seconds(3);
 
 double seconds(Time time) { return to_seconds(time.time_since_epoch()); }
 
@@ -21,15 +21,21 @@ std::vector<std::string> CostWatch::follow(const History& history, bool is_whole
   std::vector<std::size_t> still_open;
   const auto look_at = [&](std::size_t position) {
     const Operation& op = history.operations[position];
-    op.complete == Time::max() ? still_open.push_back(position) : take(op, is_whole, told);
+    op.complete == Time::max() ? still_open.push_back(position) : take(op, told);
   };
   for (const std::size_t position : open_) look_at(position);
   for (; next_ < history.operations.size(); ++next_) look_at(next_);
   open_ = std::move(still_open);
+  for (auto cart = added_.begin(); is_whole && cart != added_.end();) {
+    const bool is_due = cart->second.back().complete + cart_quiet < now_;
+    if (is_due) judge_cart(cart->second, told);
+    cart = is_due ? added_.erase(cart) : std::next(cart);
+  }
   return told;
 }
 
-void CostWatch::take(const Operation& op, bool is_whole, std::vector<std::string>& told) {
+void CostWatch::take(const Operation& op, std::vector<std::string>& told) {
+  now_ = std::max(now_, op.complete);
   if (op.outcome != Outcome::done) return;
   const Place place(op.keyspace, op.key);
   if (op.kind == Kind::add) {
@@ -37,9 +43,7 @@ void CostWatch::take(const Operation& op, bool is_whole, std::vector<std::string
   } else if (op.kind == Kind::write || op.kind == Kind::erase) {
     const auto version = parse_ap_version(op.version);
     Write& newest = newest_[place];
-    if (version && (newest.op == nullptr || newest.version < *version)) newest = {&op, *version};
-  } else if (op.kind == Kind::read && added_.contains(place)) {
-    if (is_whole) judge_cart(op, told);
+    if (version && newest.version < *version) newest = {op, *version};
   } else if (op.kind == Kind::read) {
     judge_register(op, told);
   }
@@ -49,22 +53,24 @@ void CostWatch::judge_register(const Operation& read, std::vector<std::string>& 
   const auto newest = newest_.find({read.keyspace, read.key});
   const auto version = parse_ap_version(read.version);
   if (newest == newest_.end() || !version || newest->second.version <= *version) return;
-  const Operation& write = *newest->second.op;
+  const Operation& write = newest->second.op;
   if (write.complete >= read.invoke) return;
   ++counts_.stale;
   told.push_back(fmt::format("{} read an old {}: {} had changed it {:.1f} s before", to_string(read.node),
                              read.key.view(), to_string(write.node), to_seconds(read.invoke - write.complete)));
 }
 
-void CostWatch::judge_cart(const Operation& read, std::vector<std::string>& told) {
-  std::erase_if(added_[{read.keyspace, read.key}], [&](const Operation& added) {
-    const bool is_due = added.complete + travel < read.invoke;
-    if (!is_due || (read.value && has_element(*read.value, *added.value))) return false;
+// An addition to a set replaces nothing, so it names no `expected`.
+void CostWatch::judge_cart(const std::vector<Operation>& added, std::vector<std::string>& told) {
+  const auto version_of = [](const Operation& op) { return parse_ap_version(op.version); };
+  const Operation& winner = *std::ranges::max_element(added, {}, version_of);
+  if (!version_of(winner) || !winner.expected) return;
+  for (const Operation& op : added) {
+    if (&op == &winner || has_element(*winner.expected, *op.value)) continue;
     ++counts_.lost;
-    told.push_back(fmt::format("{}: {}, confirmed by {} at {:.1f} s, is gone", read.key.view(), item_name(*added.value),
-                               to_string(added.node), seconds(added.complete)));
-    return true;
-  });
+    told.push_back(fmt::format("{} lost {} from {}, confirmed by {} at {:.1f} s", op.keyspace.view(),
+                               item_name(*op.value), op.key.view(), to_string(op.node), seconds(op.complete)));
+  }
 }
 
 }  // namespace rift::chaos::check

@@ -19,27 +19,28 @@ class CostWatch {
     std::uint64_t stale = 0;  // reads
     std::uint64_t lost = 0;   // items
   };
-  // Takes the operations that have ended since the last call. An item counts as lost only while no
-  // fault lasts (`is_whole`): before that, the other side may still have it. Returns a sentence for
-  // each new kind of cost, the latest ones.
+  // Takes the operations that have ended since the last call. An item is lost if the newest write
+  // of its cart lacks it. That counts once nobody uses the cart and no fault lasts (`is_whole`).
+  // Returns a sentence for each new cost.
   std::vector<std::string> follow(const History& history, bool is_whole);
   const Counts& counts() const { return counts_; }
 
  private:
   using Place = std::pair<std::string_view, std::string_view>;  // keyspace and key
   struct Write {
-    const Operation* op = nullptr;
+    Operation op{};  // a copy, because the history moves as it grows
     ApVersion version{};
   };
-  void take(const Operation& op, bool is_whole, std::vector<std::string>& told);
+  void take(const Operation& op, std::vector<std::string>& told);
   void judge_register(const Operation& read, std::vector<std::string>& told);
-  void judge_cart(const Operation& read, std::vector<std::string>& told);
+  void judge_cart(const std::vector<Operation>& added, std::vector<std::string>& told);
 
   std::size_t next_ = 0;           // the first operation that was never looked at
   std::vector<std::size_t> open_;  // before it, those that had not ended
   std::map<Place, Write> newest_;  // the newest acknowledged write of each register
-  // Acknowledged items that were not seen to be lost.
+  // The acknowledged items of the carts that have yet to be judged, in the order of their answers.
   std::map<Place, std::vector<Operation>> added_;
+  Time now_{};  // of the latest answer
   Counts counts_;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "chaos/check/elements.h"
 #include "chaos/check/model.h"
 #include "chaos/check/states.h"
 #include "chaos/check/zone.h"
@@ -48,8 +49,26 @@ std::vector<ForeignValue> find_foreign_values(std::span<const Operation> operati
       if (held.value) foreign.push_back(foreign_value(key, held.value, {}));
     }
   }
-  std::stable_sort(foreign.begin(), foreign.end(),
-                   [](const ForeignValue& a, const ForeignValue& b) { return a.key < b.key; });
+  std::ranges::stable_sort(foreign, {}, &ForeignValue::key);
+  return foreign;
+}
+
+std::vector<ForeignValue> find_foreign_elements(std::span<const Operation> operations, std::string_view keyspace,
+                                                const FinalState& final_state) {
+  std::vector<ForeignValue> foreign;
+  for (const auto& [key, ops] : by_key(operations, keyspace, Model::set)) {
+    std::unordered_set<std::string_view> added;
+    for (const Operation* op : ops) {
+      if (!is_write(*op) || op->outcome == Outcome::not_done || !op->value) continue;
+      for (const std::string_view element : elements_of(*op->value)) added.insert(element);
+    }
+    for (const Operation& last : final_reads(ops, final_state)) {
+      for (const std::string_view element : elements_of(last.value ? last.value->view() : "")) {
+        if (!added.contains(element)) foreign.push_back(foreign_value(key, Text(element), ops));
+      }
+    }
+  }
+  std::ranges::stable_sort(foreign, {}, &ForeignValue::key);
   return foreign;
 }
 

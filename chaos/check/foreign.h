@@ -25,5 +25,8 @@ struct ForeignValue {
 // Returns the values ordered by key.
 std::vector<ForeignValue> find_foreign_values(std::span<const Operation> operations, std::string_view keyspace,
                                               const FinalState& final_state);
+// The same for a keyspace that merges: the elements of its sets.
+std::vector<ForeignValue> find_foreign_elements(std::span<const Operation> operations, std::string_view keyspace,
+                                                const FinalState& final_state);
 
 }  // namespace rift::chaos::check

@@ -6,15 +6,33 @@
 namespace rift::chaos::check {
 namespace {
 
+// Whether the only copy of the write may have been on a disk that was replaced.
+bool may_have_died_with_disk(const Operation& op, const Evidence& evidence, const RowFacts& facts) {
+  return needs_one_copy(op, evidence) && facts.disk_replaced_by && op.invoke <= *facts.disk_replaced_by;
+}
+
 // Counts the vanished writes whose level and durability had promised that they stay.
 std::size_t count_broken_promises(const LostReport& vanished, const Evidence& evidence, const RowFacts& facts) {
   if (facts.may_have_forgotten) return 0;
   const auto is_broken_promise = [&](const Operation& op) {
     if (!std::binary_search(vanished.lost.begin(), vanished.lost.end(), op.index)) return false;
-    return !needs_one_copy(op, evidence) || !facts.disk_replaced_by || op.invoke > *facts.disk_replaced_by;
+    return !may_have_died_with_disk(op, evidence, facts);
   };
   return static_cast<std::size_t>(
       std::count_if(evidence.operations.begin(), evidence.operations.end(), is_broken_promise));
+}
+
+// A keyspace of counters promises exact sums, unless a fault took additions with it.
+void judge_counters(Judgement& judgement, const Miscounts& counters, const Evidence& evidence, const RowFacts& facts,
+                    const Demands& demands) {
+  std::uint64_t excused = 0;
+  for (const Operation& op : evidence.operations) {
+    if (op.keyspace != evidence.keyspace || !is_done_write(op) || demands.lost == Violation::forbidden) continue;
+    if (facts.may_have_forgotten || may_have_died_with_disk(op, evidence, facts))
+      excused += static_cast<std::uint64_t>(std::max<std::int64_t>(op.amount, 0));
+  }
+  judgement.fail_if(counters.lost > excused, "the counters lack {} acknowledged additions", counters.lost);
+  judgement.fail_if(counters.surplus > 0, "the counters hold {} more than was added", counters.surplus);
 }
 
 void judge_ap_answers(Judgement& judgement, const Row& run, const Demands& demands) {
@@ -55,6 +73,9 @@ void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidenc
                  "{} objects could not be judged: {}", objects.size() - broken,
                  objects.empty() ? "" : objects.back().finding.reason);
   judgement.violation(demands.elements_lost, measured.elements.lost.size(), "acknowledged elements lost");
+  judgement.violation(demands.additions_lost, measured.counters.lost, "acknowledged additions lost");
+  judgement.violation(demands.zombies, measured.zombies.lost.size(), "deleted keys that came back");
+  if (!evidence.merge.empty()) judge_counters(judgement, measured.counters, evidence, facts, demands);
   judgement.violation(demands.stale, measured.staleness.stale, "stale reads");
   if (demands.stale_age_min) {
     judgement.add(Verdict::not_shown, measured.staleness.worst < *demands.stale_age_min,

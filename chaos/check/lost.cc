@@ -1,6 +1,7 @@
 #include "chaos/check/lost.h"
 
 #include <algorithm>
+#include <charconv>
 #include <limits>
 #include <map>
 #include <unordered_map>
@@ -109,6 +110,30 @@ bool holds(const std::vector<Held>& held, const Value& value) {
 
 bool may_have_deleted(const Operation* op) { return op->kind == Kind::erase && op->outcome != Outcome::not_done; }
 
+std::uint64_t magnitude(std::int64_t amount) {
+  return amount < 0 ? -static_cast<std::uint64_t>(amount) : static_cast<std::uint64_t>(amount);
+}
+
+// Takes the operations of one counter. The sums wrap around, so that no amount can overflow them.
+void add_miscount(std::span<const Operation* const> operations, const std::vector<Held>& held, Miscounts& report) {
+  std::uint64_t least = 0, most = 0, judged = 0;
+  for (const Operation* op : operations) {
+    if (!is_write(*op) || op->outcome == Outcome::not_done) continue;
+    if (op->kind != Kind::increment || op->ttl != Duration::zero()) return;  // it began again
+    const bool is_done = op->outcome == Outcome::done;
+    if (is_done) judged += magnitude(op->amount);
+    if (is_done || op->amount < 0) least += static_cast<std::uint64_t>(op->amount);
+    if (is_done || op->amount > 0) most += static_cast<std::uint64_t>(op->amount);
+  }
+  const std::string_view text = held.empty() || !held.front().value ? "" : held.front().value->view();
+  std::int64_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  const auto excess = [](std::uint64_t a, std::uint64_t b) { return static_cast<std::int64_t>(a - b) > 0 ? a - b : 0; };
+  report.judged += judged;
+  report.lost += excess(least, static_cast<std::uint64_t>(number));
+  report.surplus += excess(static_cast<std::uint64_t>(number), most);
+}
+
 // Finds the first write, in the order of the versions, whose writer did not know the element.
 std::optional<std::uint64_t> find_overwriter(const Operation& added, std::span<const Operation* const> operations) {
   const auto version = parse_ap_version(added.version);
@@ -178,7 +203,7 @@ LostReport find_vanished_writes(std::span<const Operation> operations, std::stri
     if (!is_kept || model == Model::none) continue;
     const bool is_absent = held_of(key, final_state).empty();
     const bool is_deleted = std::any_of(ops.begin(), ops.end(), may_have_deleted);
-    std::optional<ApVersion> newest = ApVersion();
+    std::optional<ApVersion> newest = is_absent ? newest_end(ops) : ApVersion();
     for (const Held& held : held_of(key, final_state)) {
       const auto version = parse_ap_version(held.version);
       // Without a version, a value may be newer than any write.
@@ -195,6 +220,34 @@ LostReport find_vanished_writes(std::span<const Operation> operations, std::stri
     }
   }
   std::sort(report.lost.begin(), report.lost.end());
+  return report;
+}
+
+LostReport find_zombies(std::span<const Operation> operations, std::string_view keyspace,
+                        const FinalState& final_state) {
+  LostReport report;
+  for (const auto& [key, ops] : by_key(operations, keyspace, Model::reg)) {
+    std::pair<ApVersion, std::uint64_t> last{};  // the newest delete, and its index
+    for (const Operation* op : ops) {
+      if (op->kind == Kind::erase && op->outcome == Outcome::done)
+        last = std::max(last, std::pair(parse_ap_version(op->version).value_or(ApVersion()), op->index));
+    }
+    if (last.first == ApVersion()) continue;
+    ++report.judged;
+    const auto is_back = [&last](const Held& held) {
+      return held.value && !held.version.empty() && parse_ap_version(held.version).value_or(last.first) < last.first;
+    };
+    if (std::ranges::any_of(held_of(key, final_state), is_back)) report.lost.push_back(last.second);
+  }
+  std::sort(report.lost.begin(), report.lost.end());
+  return report;
+}
+
+Miscounts find_miscounts(std::span<const Operation> operations, std::string_view keyspace,
+                         const FinalState& final_state) {
+  Miscounts report;
+  for (const auto& [key, ops] : by_key(operations, keyspace, Model::counter))
+    add_miscount(ops, held_of(key, final_state), report);
   return report;
 }
 

@@ -53,9 +53,15 @@ LostReport find_lost_writes(std::span<const Operation> operations, std::string_v
                             const FinalState& final_state);
 
 // ap: acknowledged writes that no version can have replaced: every owner holds an older one, or
-// nothing. Only the loss of a disk, or of what it had not synced, can excuse this.
+// nothing. Only the loss of a disk, or of what it had not synced, can excuse this. A key without a
+// version may also have been deleted, and its tombstone purged.
 LostReport find_vanished_writes(std::span<const Operation> operations, std::string_view keyspace,
                                 const FinalState& final_state);
+
+// ap: keys that hold a value which is older than an acknowledged delete. Judges and reports the
+// newest such delete of each key.
+LostReport find_zombies(std::span<const Operation> operations, std::string_view keyspace,
+                        const FinalState& final_state);
 
 // ap: the writes that last-writer-wins must not lose if the clocks of the nodes agree: acknowledged
 // writes that are missing in the final state, although every value in it was acknowledged before
@@ -80,5 +86,15 @@ struct LostElements {
 };
 LostElements find_lost_elements(std::span<const Operation> operations, std::string_view keyspace,
                                 const FinalState& final_state);
+
+// Compares what the counters hold at the end with the additions. Each counter must lie between its
+// acknowledged additions and these together with the unknown ones. The figures are sums of amounts.
+struct Miscounts {
+  std::uint64_t judged = 0;   // acknowledged
+  std::uint64_t lost = 0;     // below the least that the counters must hold
+  std::uint64_t surplus = 0;  // above the most
+};
+Miscounts find_miscounts(std::span<const Operation> operations, std::string_view keyspace,
+                         const FinalState& final_state);
 
 }  // namespace rift::chaos::check

@@ -30,7 +30,7 @@ std::string_view to_string(Model model) {
 }
 
 Model model_of(std::span<const Operation* const> operations) {
-  bool has_register = false, has_ttl = false;
+  bool has_register = false, has_ttl = false, is_merged = false;
   for (const Operation* op : operations) {
     switch (op->kind) {
       case Kind::add:
@@ -52,12 +52,14 @@ Model model_of(std::span<const Operation* const> operations) {
       case Kind::cas:
       case Kind::erase:
         has_register = true;
+        is_merged |= op->kind == Kind::read && op->has_seen;
         has_ttl |= op->ttl != Duration::zero();
         break;
       case Kind::other:
         break;
     }
   }
+  if (is_merged) return Model::none;  // a set or siblings, and nobody has told what was added
   return has_ttl ? Model::expiring : has_register ? Model::reg : Model::none;
 }
 

@@ -69,7 +69,8 @@ bool has_broken(const Row& run, const Demands& demands) {
   const Measured& m = run.measured;
   const bool is_unordered = m.linearizability.answer == Linearizable::no || !run.reads_back.empty();
   return wants_a_violation(demands) || is_unordered || m.staleness.stale > 0 || !m.lost.lost.empty() ||
-         !m.vanished.lost.empty() || !m.elements.lost.empty() || has_broken_object(m) || run.sessions.broken() > 0;
+         !m.vanished.lost.empty() || !m.elements.lost.empty() || m.counters.lost > 0 || !m.zombies.lost.empty() ||
+         has_broken_object(m) || run.sessions.broken() > 0;
 }
 
 void choose_witness(Row& row) {
@@ -84,6 +85,8 @@ void choose_witness(Row& row) {
     show({*m.foreign.front().refused}, "this write was reported as not done, and its value is there at the end");
   } else if (!m.vanished.lost.empty()) {
     show(m.vanished.lost, "these writes were acknowledged and are gone, and nothing newer is there");
+  } else if (!m.zombies.lost.empty()) {
+    show(m.zombies.lost, "these deletes were acknowledged, and their keys are back");
   } else if (m.linearizability.answer == Linearizable::no) {
     show(m.linearizability.findings.front().witness, m.linearizability.findings.front().reason);
   } else if (has_broken_object(m)) {
@@ -111,8 +114,9 @@ std::string_view to_string(Service service) {
 }
 
 bool wants_a_violation(const Demands& demands) {
-  const auto rules = {demands.not_linearizable, demands.stale,         demands.lost,   demands.sessions,
-                      demands.sequential_lost,  demands.elements_lost, demands.objects};
+  const auto rules = {demands.not_linearizable, demands.stale,           demands.lost,
+                      demands.sessions,         demands.sequential_lost, demands.elements_lost,
+                      demands.objects,          demands.additions_lost,  demands.zombies};
   return std::find(rules.begin(), rules.end(), Violation::must_show) != rules.end();
 }
 

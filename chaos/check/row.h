@@ -36,6 +36,8 @@ struct Demands {
   Violation sessions = Violation::ignored;
   Violation sequential_lost = Violation::ignored;  // ap, where the clocks of the nodes agree
   Violation elements_lost = Violation::ignored;    // of sets and lists (lost.h)
+  Violation additions_lost = Violation::ignored;   // of counters
+  Violation zombies = Violation::ignored;          // ap: deleted keys that are back at the end
   std::optional<Duration> stale_age_min{};         // the worst stale read must be at least this old
   std::optional<Duration> first_success_within{};  // on the majority side, from the cut
   std::optional<Duration> majority_gap_max{};      // between answers, during the fault

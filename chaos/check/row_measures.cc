@@ -78,6 +78,8 @@ void measure_row(Row& run, const Evidence& evidence, const Demands& demands) {
     run.reads_back = find_reads_that_go_back(evidence.operations, evidence.keyspace, revisions);
     return;
   }
+  // The version of a merged value does not tell which writes it contains.
+  if (!evidence.merge.empty()) return;
   // If versions follow the bare wall clock, a larger one need not be newer.
   run.sessions =
       find_broken_sessions(evidence.operations, evidence.keyspace,

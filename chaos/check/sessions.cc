@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "chaos/check/ap_version.h"
+#include "chaos/check/model.h"
 
 namespace rift::chaos::check {
 namespace {
@@ -16,8 +17,9 @@ void add_offender(std::uint64_t before, std::uint64_t read, SessionReport& repor
   if (report.offenders.size() < session_offenders_max) report.offenders.push_back({.before = before, .read = read});
 }
 
-// Judges the done operations of one client on one key.
-void judge(std::vector<DoneOperation> done, bool by_tokens, SessionReport& report) {
+// Judges the done operations of one client on one key. A read without a version may come after the
+// purge of the tombstone `purged`.
+void judge(std::vector<DoneOperation> done, const ApVersion& purged, bool by_tokens, SessionReport& report) {
   std::vector<DoneOperation> by_end = done;
   std::stable_sort(done.begin(), done.end(),
                    [](const DoneOperation& a, const DoneOperation& b) { return a.op->invoke < b.op->invoke; });
@@ -33,7 +35,7 @@ void judge(std::vector<DoneOperation> done, bool by_tokens, SessionReport& repor
     }
     if (one.op->kind != Kind::read || newest.op == nullptr) continue;
     ++report.judged;
-    if (one.version >= newest.version) continue;
+    if ((one.op->version.empty() ? purged : one.version) >= newest.version) continue;
     ++(is_write(*newest.op) ? report.unread_writes : report.reads_back);
     add_offender(newest.op->index, one.op->index, report);
   }
@@ -74,10 +76,12 @@ SessionReport find_broken_sessions(std::span<const Operation> operations, std::s
     sessions[{op.client, op.key}].push_back({&op, *version});
     if (is_write(op)) creators.emplace(std::pair(std::string_view(op.key), std::string_view(op.version)), &op);
   }
+  std::map<std::string_view, ApVersion> ends;
+  for (const auto& [key, ops] : by_key(operations, keyspace)) ends.emplace(key, newest_end(ops));
   SessionReport report;
   for (auto& [session, done] : sessions) {
     newer_by == NewerBy::time ? judge_by_time(std::move(done), creators, report)
-                              : judge(std::move(done), by_tokens, report);
+                              : judge(std::move(done), ends.at(session.second), by_tokens, report);
   }
   return report;
 }

@@ -1,8 +1,45 @@
 #include "chaos/check/verdict.h"
 
 #include <algorithm>
+#include <set>
+
+#include "chaos/check/incomplete.h"
 
 namespace rift::chaos::check {
+namespace {
+
+// A zombie also undoes the writes between itself and the delete.
+void excuse_zombies(std::span<const Operation> operations, Measured& m) {
+  std::set<std::string_view> keys;
+  std::set<std::uint64_t> excused;
+  for (const Operation& op : operations) {
+    if (std::ranges::binary_search(m.zombies.lost, op.index)) keys.insert(op.key);
+  }
+  for (const Operation& op : operations) {
+    if (keys.contains(op.key)) excused.insert(op.index);
+  }
+  std::erase_if(m.vanished.lost, [&](std::uint64_t index) { return excused.contains(index); });
+}
+
+void measure_end(const Evidence& evidence, const FinalState& end, Measured& m) {
+  const auto& operations = evidence.operations;
+  m.elements = find_lost_elements(operations, evidence.keyspace, end);
+  m.counters = find_miscounts(operations, evidence.keyspace, end);
+  if (!evidence.merge.empty()) {  // a version does not tell which writes are there
+    m.vanished.judged = m.elements.judged;
+    for (const LostElement& lost : m.elements.lost) m.vanished.lost.push_back(lost.added);
+    m.foreign = find_foreign_elements(operations, evidence.keyspace, end);
+    return;
+  }
+  const bool is_ordered = evidence.mode == Mode::cp || evidence.atomic;
+  if (is_ordered) m.lost = find_lost_writes(operations, evidence.keyspace, end);
+  if (!is_ordered) m.vanished = find_vanished_writes(operations, evidence.keyspace, end);
+  if (evidence.mode == Mode::ap) m.zombies = find_zombies(operations, evidence.keyspace, end);
+  if (evidence.grace) excuse_zombies(operations, m);
+  m.foreign = find_foreign_values(operations, evidence.keyspace, end);
+}
+
+}  // namespace
 
 std::string_view to_string(Verdict verdict) {
   switch (verdict) {
@@ -25,7 +62,7 @@ std::string_view to_string(Verdict verdict) {
 }
 
 Linearizable Measured::order() const {
-  if (!elements.lost.empty()) return Linearizable::no;
+  if (!elements.lost.empty() || counters.lost > 0 || !zombies.lost.empty()) return Linearizable::no;
   if (objects.findings.empty() || linearizability.answer == Linearizable::no) return linearizability.answer;
   return objects.findings.front().finding.answer;  // the violations come first
 }
@@ -34,6 +71,7 @@ Measured measure(const Evidence& evidence) {
   const auto& operations = evidence.operations;
   const auto& timeline = evidence.timeline;
   Measured m;
+  m.merge = evidence.merge;
   m.has_digests = evidence.owners > 0 && evidence.digests.size() == evidence.owners;
   m.digests_equal = m.has_digests && digests_agree(evidence.digests);
   m.has_final_state = evidence.final_state.has_value();
@@ -46,18 +84,14 @@ Measured measure(const Evidence& evidence) {
   m.objects = check_objects(operations, evidence.keyspace, is_ordered ? final_state : nullptr);
   m.majority = availability_of(operations, evidence.keyspace, Side::majority, timeline);
   m.minority = availability_of(operations, evidence.keyspace, Side::minority, timeline);
-  m.staleness = find_stale_reads(operations, evidence.keyspace, evidence.newer_by);
+  m.staleness = evidence.merge.empty() ? find_stale_reads(operations, evidence.keyspace, evidence.newer_by)
+                                       : find_incomplete_reads(operations, evidence.keyspace);
   m.has_ledger = evidence.ledger.has_value();
   if (evidence.ledger) m.losses = find_losses(operations, evidence.keyspace, *evidence.ledger);
   for (const Loss& loss : m.losses) {
     if (loss.is_acknowledged) m.lost.lost.push_back(*loss.loser);
   }
-  if (final_state != nullptr) {
-    if (is_ordered) m.lost = find_lost_writes(operations, evidence.keyspace, *final_state);
-    if (!is_ordered) m.vanished = find_vanished_writes(operations, evidence.keyspace, *final_state);
-    m.elements = find_lost_elements(operations, evidence.keyspace, *final_state);
-    m.foreign = find_foreign_values(operations, evidence.keyspace, *final_state);
-  }
+  if (final_state != nullptr) measure_end(evidence, *final_state, m);
   m.convergence = find_convergence(operations, evidence.keyspace, timeline.heal, evidence.samples);
   m.contended_keys = contended_keys(operations, evidence.keyspace, timeline);
   const auto weakest = std::min_element(evidence.links.begin(), evidence.links.end(),

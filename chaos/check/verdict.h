@@ -34,6 +34,8 @@ struct Evidence {
   Mode mode = Mode::cp;
   // ap: each key is a linearizable register, as in a cp keyspace.
   bool atomic = false;
+  std::string merge;   // ap: "siblings", "set" or "counter"; empty: the last writer wins
+  bool grace = false;  // ap: tombstones go after a fixed time, so deleted keys may come back
   std::uint32_t partitions = 1;
   // The levels of operations that name none.
   Level read_level = Level::majority;
@@ -63,20 +65,23 @@ struct Evidence {
 };
 
 struct Measured {
+  std::string merge;  // as in Evidence
   LinearizabilityReport linearizability;
   ObjectsReport objects;  // keys that are more than registers
   SideAvailability majority;
   SideAvailability minority;
   StalenessReport staleness;
-  // If false, `lost` of a cp keyspace, `vanished`, `elements` and `foreign` are empty because the
-  // final state is unknown.
+  // If false, `lost` of a cp keyspace, `vanished`, `zombies`, `elements`, `counters` and `foreign`
+  // are empty because the final state is unknown.
   bool has_final_state = false;
   // If false, `losses` and `lost` of an ap keyspace are empty because its ledgers are unknown.
   bool has_ledger = false;
   std::vector<Loss> losses;  // ap: what the ledgers tell
   LostReport lost;           // acknowledged writes that are lost, in either mode
-  LostReport vanished;       // ap
+  LostReport vanished;       // ap: gone, although the keyspace promises to keep them
+  LostReport zombies;        // ap
   LostElements elements;
+  Miscounts counters;
   std::vector<ForeignValue> foreign;
   Convergence convergence;
   bool digests_equal = false;  // all digests are equal

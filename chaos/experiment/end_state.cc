@@ -20,6 +20,7 @@ constexpr std::size_t reads_open_max = 64;
 
 // Each key with what its first owner holds, its second one, and so on.
 using Copies = std::map<std::string, std::vector<InspectedKey>>;
+using Keys = std::set<std::string, std::less<>>;  // as a history names them
 
 template <class Value>
 Result<Value> told_by(NodeId node, Result<Value> answer) {
@@ -50,11 +51,30 @@ Result<Copies> read_copies(Stage& stage, const topology::Keyspace& keyspace) {
   return copies;
 }
 
+// Owners purge deleted and expired keys at different times. One that has done so counts as if it
+// still held what another one holds.
+void fill_in_purged(Copies& copies, const Keys& expiring) {
+  for (auto& [key, held] : copies) {
+    const bool expires = expiring.contains(history::recorded_key(key).view());
+    const auto ended = std::ranges::find_if(
+        held, [expires](const InspectedKey& one) { return !one.key.empty() && (one.deleted || expires); });
+    for (InspectedKey& one : held) {
+      if (one.key.empty() && ended != held.end()) one = *ended;
+    }
+  }
+}
+
+std::size_t most_owners(const topology::Keyspace& keyspace) {
+  std::size_t most = 0;
+  for (const topology::Partition& partition : keyspace.partitions) most = std::max(most, partition.owners.size());
+  return most;
+}
+
 std::vector<std::string> digests_of(const Copies& copies, std::size_t owners) {
   std::vector<std::string> texts(owners);
   for (const auto& [key, held] : copies) {
     for (std::size_t i = 0; i < owners; ++i) {
-      const InspectedKey one = i < held.size() ? held[i] : InspectedKey();
+      const InspectedKey& one = held[std::min(i, held.size() - 1)];  // it may have fewer owners
       texts[i] += fmt::format("{} {} {} {} {:x}\n", key.size(), key, history::version_text(one.version), one.deleted,
                               one.deleted ? 0 : one.value_hash);
     }
@@ -90,7 +110,7 @@ class ValueReader {
     }
   }
 
-  Result<check::FinalState> read(const Copies& copies, const std::set<std::string, std::less<>>& wanted) {
+  Result<check::FinalState> read(const Copies& copies, const Keys& wanted) {
     for (const auto& [key, held] : copies) {
       for (const InspectedKey& one : held) {
         const std::string version = history::version_text(one.version);
@@ -155,7 +175,7 @@ class ValueReader {
                             }
                             if (response.found)
                               state_[history::recorded_key(key).str()].front().value =
-                                  as_recorded(response.value.view());
+                                  as_recorded(*history::value_in(response));
                           });
   }
 
@@ -191,28 +211,35 @@ Result<std::vector<check::LedgerRow>> read_ledgers(Stage& stage, const std::stri
 
 }  // namespace
 
+bool is_moving(const topology::Keyspace& keyspace) {
+  return std::ranges::any_of(keyspace.partitions, [](const auto& partition) { return !partition.next_owners.empty(); });
+}
+
 EndState read_end_state(Stage& stage, const std::string& keyspace, const history::History& history, Duration limit) {
   EndState end;
   const auto note = [&](const Error& error) {
     if (end.trouble.empty()) end.trouble = fmt::format("{}: {}", to_string(error.code), error.detail);
   };
+  Keys expiring, lasting;
+  for (const auto& [key, operations] : check::by_key(history.operations, keyspace)) {
+    const check::Model model = check::model_of(operations);
+    if (model == check::Model::expiring || model == check::Model::lock) expiring.emplace(key);
+    if (model != check::Model::expiring) lasting.emplace(key);
+  }
   const Time deadline = stage.now() + limit;
   Result<Copies> copies = rift::fail(Code::not_ready, "nobody was asked");
   while (true) {
     const auto map = stage.keyspace(keyspace);
-    end.owners = map && !map->partitions.empty() ? map->partitions.front().owners.size() : 0;
+    end.owners = map ? most_owners(*map) : 0;
     copies = map ? read_copies(stage, *map)
                  : Result<Copies>(rift::fail(Code::unknown_keyspace, "no node knows the keyspace " + keyspace));
+    if (copies && map->mode == Mode::ap) fill_in_purged(*copies, expiring);
     if (copies) end.digests = digests_of(*copies, end.owners);
-    if ((copies && check::digests_agree(end.digests)) || stage.now() >= deadline) break;
+    if ((copies && !is_moving(*map) && check::digests_agree(end.digests)) || stage.now() >= deadline) break;
     stage.run_until(stage.now() + look_again);
   }
   if (copies && keep_majority(*copies, end.digests)) {
-    std::set<std::string, std::less<>> keys;
-    for (const auto& [key, operations] : check::by_key(history.operations, keyspace)) {
-      if (check::model_of(operations) != check::Model::expiring) keys.emplace(key);
-    }
-    auto values = ValueReader(stage, keyspace, history).read(*copies, keys);
+    auto values = ValueReader(stage, keyspace, history).read(*copies, lasting);
     values ? void(end.values = std::move(*values)) : note(values.error());
   } else if (!copies) {
     note(copies.error());

@@ -12,7 +12,7 @@
 namespace rift::chaos::experiment {
 
 struct EndState {
-  std::size_t owners = 0;  // of each key
+  std::size_t owners = 0;  // of the partition that has the most
   // Digest 0 covers what the first owner of every key holds, digest 1 the second owner, and so on.
   std::vector<std::string> digests;
   // What a majority of the copies agrees on. Nothing if there is none, or an owner could not be
@@ -23,7 +23,10 @@ struct EndState {
   std::string trouble;
 };
 
-// Waits until the copies agree, at most for `limit`.
+// Whether a partition of the keyspace is moving to other owners.
+bool is_moving(const topology::Keyspace& keyspace);
+
+// Waits until no partition moves and the copies agree, at most for `limit`.
 EndState read_end_state(Stage& stage, const std::string& keyspace, const history::History& history, Duration limit);
 
 }  // namespace rift::chaos::experiment

@@ -47,8 +47,8 @@ const topology::KeyspaceSpec* Experiment::find(const std::string& keyspace) cons
 std::vector<const topology::KeyspaceSpec*> Experiment::keyspaces_of(const LoadPlan& load) const {
   std::vector<const topology::KeyspaceSpec*> result;
   for (const auto& spec : keyspaces) {
-    const bool is_meant =
-        load.keyspace.empty() ? load::can_run_on(load.workload, spec.mode) : load.keyspace == spec.name;
+    const bool can_run = !load.has_workload || load::can_run_on(load.workload, spec.mode, spec.merge);
+    const bool is_meant = load.keyspace.empty() ? can_run : load.keyspace == spec.name;
     if (is_meant) result.push_back(&spec);
   }
   return result;

@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "base/overloaded.h"
+#include "topology/durability.h"
 
 namespace rift::chaos::experiment {
 namespace {
@@ -149,11 +150,13 @@ std::string axis(const Experiment& experiment) {
 // The partitions matter where not every node has a copy.
 std::string tell(const topology::KeyspaceSpec& spec, std::uint32_t nodes) {
   return fmt::format(
-      "{} ({}, {} cop{}{}{}{}{})", spec.name, to_string(spec.mode), spec.copies, spec.copies == 1 ? "y" : "ies",
+      "{} ({}, {} cop{}{}{}{}{}{}{})", spec.name, to_string(spec.mode), spec.copies, spec.copies == 1 ? "y" : "ies",
       spec.copies == nodes   ? ""
       : spec.partitions == 1 ? " of one partition"
                              : fmt::format(" of {} partitions", spec.partitions),
-      spec.atomic ? ", atomic" : "", spec.sloppy ? ", sloppy" : "", spec.wall_clock ? ", wall clock" : "");
+      spec.atomic ? ", atomic" : "", spec.sloppy ? ", sloppy" : "", spec.wall_clock ? ", wall clock" : "",
+      spec.merge == topology::Merge::lww ? "" : fmt::format(", merge {}", to_string(spec.merge)),
+      spec.grace ? ", purge after a grace period" : "");
 }
 
 std::string tell(const LoadPlan& load, const Experiment& experiment) {

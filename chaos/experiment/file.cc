@@ -24,6 +24,10 @@ std::optional<bool> parse_clock(const std::string& text) {
   return text == "hlc" ? std::optional(false) : std::nullopt;
 }
 
+std::optional<bool> parse_purge(const std::string& text) {
+  return text == "grace" ? std::optional(true) : std::nullopt;
+}
+
 // A cluster refuses a keyspace whose promises contradict each other. This says so before it starts.
 Result<void> try_to_create(const topology::KeyspaceSpec& spec, std::uint32_t nodes) {
   std::vector<topology::Member> members;
@@ -55,6 +59,8 @@ Result<void> read_keyspace(Table& table, std::uint32_t nodes, Experiment& experi
   TRY(table.word("durability", spec.durability, topology::parse_durability, {"fsync", "wal", "none"}));
   TRY(table.flag("sloppy", spec.sloppy));
   TRY(table.word("clock", spec.wall_clock, parse_clock, {"hlc", "wall"}));
+  TRY(table.word("merge", spec.merge, topology::parse_merge, {"lww", "siblings", "set", "counter"}));
+  TRY(table.word("purge", spec.grace, parse_purge, {"grace"}));
   if (const auto created = try_to_create(spec, nodes); !created) return table.wrong(created.error().detail);
   experiment.keyspaces.push_back(std::move(spec));
   return {};
@@ -63,6 +69,15 @@ Result<void> read_keyspace(Table& table, std::uint32_t nodes, Experiment& experi
 // How many keys the clients of a workload share, so that they meet.
 std::uint32_t keys_of(load::Workload workload) {
   return workload == load::Workload::reg || workload == load::Workload::cas ? 40 : 8;
+}
+
+// Says why the keyspace cannot run the workload, and the way out.
+std::string misfit(load::Workload workload, const topology::KeyspaceSpec& spec) {
+  const auto fitting = load::workload_of(spec.merge);
+  if (!fitting) return fmt::format("an ap keyspace refuses compare-and-set, which '{}' needs", to_string(workload));
+  return fmt::format(
+      "'{}' does not fit {}, which has merge = \"{}\": give it a load with workload = \"{}\", or leave 'merge' out",
+      to_string(workload), spec.name, to_string(spec.merge), to_string(*fitting));
 }
 
 Result<void> read_load(Table& table, Experiment& experiment) {
@@ -80,12 +95,12 @@ Result<void> read_load(Table& table, Experiment& experiment) {
     if (keyspace == nullptr)
       return table.wrong(
           fmt::format("there is no keyspace '{}'; did you mean '{}'?", plan.keyspace, nearest(plan.keyspace, known)));
-    if (!load::can_run_on(plan.workload, keyspace->mode))
-      return table.wrong("an ap keyspace refuses compare-and-set, which '" + std::string(to_string(plan.workload)) +
-                         "' needs");
+    if (plan.has_workload && !load::can_run_on(plan.workload, keyspace->mode, keyspace->merge))
+      return table.wrong(misfit(plan.workload, *keyspace));
   }
   if (experiment.keyspaces_of(plan).empty())
-    return table.wrong(fmt::format("'{}' needs a cp keyspace, and there is none", to_string(plan.workload)));
+    return table.wrong(plan.workload == load::Workload::cas ? "'cas' needs a cp keyspace, and there is none"
+                                                            : misfit(plan.workload, experiment.keyspaces.front()));
   TRY(table.number("clients", plan.clients, 0, 100));
   TRY(table.number("roaming", plan.roaming, 0, 1000));
   if (plan.clients + plan.roaming == 0) return table.wrong("a load needs clients");
@@ -167,6 +182,36 @@ void add_defaults(Experiment& experiment) {
   }
 }
 
+// Registers and carts wherever they can run, and counters where nothing else can.
+void add_default_loads(Experiment& experiment) {
+  const auto add = [&](load::Workload workload, const std::string& keyspace) {
+    LoadPlan plan;
+    plan.workload = workload;
+    plan.keyspace = keyspace;
+    plan.shape.keys = keys_of(workload);
+    if (!experiment.keyspaces_of(plan).empty()) experiment.loads.push_back(plan);
+  };
+  add(load::Workload::reg, "");
+  add(load::Workload::cart, "");
+  for (const auto& spec : experiment.keyspaces) {
+    if (spec.merge == topology::Merge::counter) add(load::Workload::counter, spec.name);
+  }
+}
+
+// A load that names no keyspace leaves out those that it does not fit. Another load must use them.
+Result<void> check_merges_are_used(Table& table, const Experiment& experiment) {
+  const auto shared = std::ranges::find(experiment.loads, "", &LoadPlan::keyspace);
+  if (shared == experiment.loads.end()) return {};
+  for (const auto& spec : experiment.keyspaces) {
+    const auto uses = [&](const LoadPlan& load) {
+      return std::ranges::count(experiment.keyspaces_of(load), &spec) > 0;
+    };
+    if (spec.merge != topology::Merge::lww && std::ranges::none_of(experiment.loads, uses))
+      return table.wrong(misfit(shared->workload, spec));
+  }
+  return {};
+}
+
 // Steps may name a node that joins during the run.
 std::uint32_t joining_nodes(Table& table) {
   std::uint32_t count = 0;
@@ -210,14 +255,8 @@ Result<void> read_all(Table& table, Experiment& experiment) {
                      [&](Table& part) { return read_keyspace(part, experiment.nodes, experiment); }));
   add_defaults(experiment);
   TRY(for_each_table(table, "load", [&](Table& part) { return read_load(part, experiment); }));
-  if (experiment.loads.empty()) {
-    for (const load::Workload workload : {load::Workload::reg, load::Workload::cart}) {
-      LoadPlan plan;
-      plan.workload = workload;
-      plan.shape.keys = keys_of(workload);
-      experiment.loads.push_back(plan);
-    }
-  }
+  if (experiment.loads.empty()) add_default_loads(experiment);
+  TRY(check_merges_are_used(table, experiment));
   const std::uint32_t all_nodes = experiment.founders() + joining_nodes(table);
   TRY(for_each_table(table, "step", [&](Table& part) { return read_step(part, all_nodes, experiment); }));
   if (experiment.steps.size() > steps_max) return table.wrong("there are more than 1000 steps");

@@ -40,7 +40,7 @@ Result<void> optional_number(Table& table, const std::string& key, std::optional
 Result<void> check_mode(Table& table, Mode mode) {
   const std::vector<std::string> of_cp = {"step_down_within", "caught_up_within", "voters_equal_within",
                                           "same_leader",      "new_terms",        "raft"};
-  const std::vector<std::string> of_ap = {"lost_in_sequence", "agreed_within"};
+  const std::vector<std::string> of_ap = {"lost_in_sequence", "agreed_within", "zombies"};
   for (const std::string& key : mode == Mode::cp ? of_ap : of_cp) {
     if (const Node* node = table.find(key))
       return table.wrong(*node, fmt::format("'{}' means nothing for a keyspace of mode {}", key, to_string(mode)));
@@ -72,6 +72,8 @@ Result<void> read_demands(Table& table, Mode mode, check::Demands& demands) {
                                                       {"lost", &demands.lost},
                                                       {"broken_objects", &demands.objects},
                                                       {"lost_elements", &demands.elements_lost},
+                                                      {"lost_additions", &demands.additions_lost},
+                                                      {"zombies", &demands.zombies},
                                                       {"broken_sessions", &demands.sessions},
                                                       {"lost_in_sequence", &demands.sequential_lost}};
   for (const auto& [key, rule] : rules) TRY(table.word(key, *rule, parse_violation, violations));

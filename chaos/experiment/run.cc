@@ -10,6 +10,7 @@
 #include "chaos/load/load.h"
 #include "history/ranges.h"
 #include "history/record.h"
+#include "topology/durability.h"
 
 namespace rift::chaos::experiment {
 namespace {
@@ -94,6 +95,7 @@ class Runner {
         load::Clients clients = plan.shape;
         clients.keyspace = keyspace->name;
         clients.mode = keyspace->mode;
+        clients.merge = keyspace->merge;
         options.keyspaces.push_back(std::move(clients));
       }
       options.clients_per_node = plan.clients;
@@ -278,6 +280,8 @@ class Runner {
     evidence.keyspace = spec.name;
     evidence.mode = spec.mode;
     evidence.atomic = spec.atomic;
+    if (spec.merge != topology::Merge::lww) evidence.merge = to_string(spec.merge);
+    evidence.grace = spec.grace;
     evidence.partitions = spec.partitions;
     evidence.read_level = spec.read;
     evidence.write_level = spec.write;

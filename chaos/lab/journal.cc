@@ -31,6 +31,8 @@ std::string keyspace_text(const topology::KeyspaceSpec& spec) {
   if (spec.atomic) text += "atomic = true\n";
   if (spec.sloppy) text += "sloppy = true\n";
   if (spec.wall_clock) text += "clock = \"wall\"\n";
+  if (spec.merge != topology::Merge::lww) text += fmt::format("merge = \"{}\"\n", to_string(spec.merge));
+  if (spec.grace) text += "purge = \"grace\"\n";
   return text;
 }
 
@@ -109,11 +111,11 @@ std::string Journal::text(const std::vector<topology::KeyspaceSpec>& keyspaces, 
   std::string text = fmt::format("title = \"Done by hand in the lab\"\nnodes = {}\nlength = {}\n", nodes_,
                                  seconds(last + calm_after - zero));
   for (const topology::KeyspaceSpec& keyspace : keyspaces) text += keyspace_text(keyspace);
-  return text + loads_text(zero, last + calm_after) + steps;
+  return text + loads_text(keyspaces, zero, last + calm_after) + steps;
 }
 
-// Each change of the settings begins new loads: registers and carts, with one client for each node.
-std::string Journal::loads_text(Time zero, Time end) const {
+// Each change of the settings begins new loads, with one client for each node.
+std::string Journal::loads_text(const std::vector<topology::KeyspaceSpec>& keyspaces, Time zero, Time end) const {
   std::string text;
   for (std::size_t i = 0; i < changes_.size(); ++i) {
     const Time from = i == 0 ? zero : std::max(changes_[i].at, zero);
@@ -122,14 +124,17 @@ std::string Journal::loads_text(Time zero, Time end) const {
     if (to - from < step_time_min) continue;
     const std::string span =
         from == zero && to == end ? "" : fmt::format("at = {}\nfor = {}\n", seconds(from - zero), seconds(to - from));
-    // A file without loads would get the default ones, so a stopped load becomes a very slow one.
-    const double rate = std::max(settings.rate / 2 / static_cast<double>(nodes_), client_rate_min);
     for (const auto& [keyspace, levels] : settings.levels) {
-      for (const char* workload : {"register", "cart"}) {
+      const auto spec = std::ranges::find(keyspaces, keyspace, &topology::KeyspaceSpec::name);
+      if (spec == keyspaces.end()) continue;
+      const std::vector<load::Workload> workloads = workloads_of(*spec);
+      // A file without loads would get the default ones, so a stopped load becomes a very slow one.
+      const double rate = std::max(settings.rate / static_cast<double>(workloads.size() * nodes_), client_rate_min);
+      for (const load::Workload workload : workloads) {
         text += fmt::format(
             "\n[[load]]\nworkload = \"{}\"\nkeyspace = \"{}\"\nclients = 1\nkeys = 8\nrate = {:g}\nlevel = "
             "\"{}\"\nread_level = \"{}\"\n{}",
-            workload, keyspace, rate, name_of(levels.write), name_of(levels.read), span);
+            to_string(workload), keyspace, rate, name_of(levels.write), name_of(levels.read), span);
       }
     }
   }

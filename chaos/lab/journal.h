@@ -35,7 +35,7 @@ class Journal {
   void add(Step step);
   Journal without_long_calms(Time now) const;
   std::string text(const std::vector<topology::KeyspaceSpec>& keyspaces, Time now) const;
-  std::string loads_text(Time zero, Time end) const;
+  std::string loads_text(const std::vector<topology::KeyspaceSpec>& keyspaces, Time zero, Time end) const;
 
   std::size_t nodes_ = 0;
   std::deque<Step> steps_;

@@ -1,6 +1,7 @@
 #include "chaos/lab/judge.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include <fmt/core.h>
 
@@ -16,6 +17,18 @@ using history::Operation;
 // Carts wait for their audit until the copies agree. Beyond this many keys, old ones go without it.
 constexpr std::size_t keys_max = 20'000;
 
+// The additions that the value of a cart or counter lacks. A counter does not tell which ones they
+// are, so the last ones stand for them.
+std::vector<const Operation*> missing_from(std::string_view value, std::vector<const Operation*> added) {
+  if (added.empty() || added.front()->kind == Kind::add) {
+    std::erase_if(added, [value](const Operation* op) { return check::has_element(value, *op->value); });
+    return added;
+  }
+  std::size_t number = 0;
+  std::from_chars(value.data(), value.data() + value.size(), number);
+  return {added.begin() + static_cast<std::ptrdiff_t>(std::min(number, added.size())), added.end()};
+}
+
 }  // namespace
 
 bool is_older(const Version& a, const Version& b) {
@@ -25,9 +38,10 @@ bool is_older(const Version& a, const Version& b) {
   return rank(a) < rank(b);
 }
 
-Operation& Judge::begin(const Operation& asked, Mode mode) {
+Operation& Judge::begin(const Operation& asked, Mode mode, topology::Merge merge) {
   Key& key = keys_[{asked.keyspace.str(), asked.key.str()}];
   key.mode = mode;
+  key.merge = merge;
   key.last_count = ++counts_[asked.keyspace.str()];
   ++key.open;
   Operation& op = key.operations.emplace_back(asked);
@@ -43,6 +57,13 @@ const Operation* Judge::end(const Operation& op, const Version& version) {
   key.is_checked = key.mode != Mode::cp;
   if (op.outcome != Outcome::done) return nullptr;
   if (key.mode == Mode::cp) ++checked_;
+  // The version of a merged value does not tell which writes it contains.
+  if (op.kind == Kind::read && key.merge != topology::Merge::lww) {
+    std::vector<const Operation*> before = key.items;
+    std::erase_if(before, [&](const Operation* added) { return added->complete >= op.invoke; });
+    const auto missed = missing_from(op.value ? op.value->view() : "", std::move(before));
+    return missed.empty() ? nullptr : missed.front();
+  }
   if (op.kind == Kind::read) {
     const auto missed = std::ranges::find_if(key.writes, [&](const auto& write) {
       return write.first->complete < op.invoke && is_older(version, write.second);
@@ -50,7 +71,7 @@ const Operation* Judge::end(const Operation& op, const Version& version) {
     return missed != key.writes.end() ? missed->first : nullptr;
   }
   key.writes.emplace_back(&op, version);
-  if (op.kind == Kind::add) {
+  if (op.kind == Kind::add || op.kind == Kind::increment) {
     key.items.push_back(&op);
     key.unaudited = std::min(key.unaudited, op.complete);
   }
@@ -93,15 +114,16 @@ std::vector<LostItem> Judge::end_audit(const Audit& audit, const std::optional<s
   --key.open;
   if (!cart || key.operations.size() != audit.operations) return {};
   key.unaudited = Time::max();
-  const auto stays = [&](const Operation* added) { return check::has_element(*cart, *added->value); };
-  const auto gone = std::stable_partition(key.items.begin(), key.items.end(), stays);
+  const std::vector<const Operation*> gone = missing_from(*cart, key.items);
+  std::erase_if(key.items, [&](const Operation* added) { return std::ranges::count(gone, added) > 0; });
   std::vector<LostItem> lost;
-  for (auto item = gone; item != key.items.end(); ++item) {
-    const auto winner = std::find_if(key.items.begin(), gone,
-                                     [&](const Operation* other) { return other->complete >= (*item)->invoke; });
-    lost.push_back({.added = **item, .winner = winner != gone ? std::optional(**winner) : std::nullopt});
+  for (const Operation* item : gone) {
+    const auto winner =
+        std::ranges::find_if(key.items, [&](const Operation* other) { return other->complete >= item->invoke; });
+    lost.push_back({.added = *item,
+                    .winner = winner != key.items.end() ? std::optional(**winner) : std::nullopt,
+                    .merges = key.merge != topology::Merge::lww});
   }
-  key.items.erase(gone, key.items.end());
   if (!lost.empty() && key.mode == Mode::cp && wrong_.empty())
     wrong_ = fmt::format("{} in {} has lost {}", audit.place.second, audit.place.first,
                          check::item_name(*lost.front().added.value));

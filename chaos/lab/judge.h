@@ -12,6 +12,7 @@
 
 #include "history/history.h"
 #include "kv/request.h"
+#include "topology/catalog.h"
 
 namespace rift::chaos::lab {
 
@@ -23,17 +24,18 @@ using Place = std::pair<std::string, std::string>;  // keyspace and key
 // Orders two versions of one key, in either mode. That of an absent key is the oldest.
 bool is_older(const Version& a, const Version& b);
 
-// An item that was acknowledged and is no longer in its cart.
+// An item that was acknowledged and is no longer in its cart, or an addition that a counter lacks.
 struct LostItem {
   history::Operation added;
   std::optional<history::Operation> winner;  // an addition that had not seen it, and stayed
+  bool merges = false;                       // its keyspace does, so no write has replaced it
 };
 
 class Judge {
  public:
   // Returns the operation's own record, which stays in place until it has ended. The caller fills
   // in the outcome and the time, and then calls end().
-  history::Operation& begin(const history::Operation& asked, Mode mode);
+  history::Operation& begin(const history::Operation& asked, Mode mode, topology::Merge merge = topology::Merge::lww);
   // `version` is that of the answer. If the operation is a stale read, returns the first write that
   // it has missed. The pointer is valid until forget().
   const history::Operation* end(const history::Operation& op, const Version& version);
@@ -48,7 +50,8 @@ class Judge {
     Mode mode = Mode::cp;
     std::size_t operations = 0;  // of the key so far
   };
-  // Carts with additions that no audit has covered, and that nobody has used since `quiet_since`.
+  // Carts and counters with additions that no audit has covered, and that nobody has used since
+  // `quiet_since`.
   std::vector<Audit> due_audits(Time quiet_since, std::size_t audits_max);
   // `cart` is the newest version on any owner, read while all copies agreed; nothing: the read
   // failed. The audit is void if the cart was used meanwhile.
@@ -63,6 +66,7 @@ class Judge {
  private:
   struct Key {
     Mode mode = Mode::cp;
+    topology::Merge merge = topology::Merge::lww;
     std::deque<history::Operation> operations;
     std::vector<std::pair<const history::Operation*, Version>> writes;  // acknowledged
     std::vector<const history::Operation*> items;                       // not known to be lost

@@ -15,35 +15,50 @@ namespace {
 using nlohmann::json;
 
 constexpr auto call_limit = std::chrono::seconds(1);
+constexpr std::size_t values_shown_max = 32;
 
 struct Copy {
   NodeId node;
-  std::optional<KeyView> view;  // nothing: the node does not answer
-  std::optional<std::string> value{};
+  std::optional<KeyView> view;         // nothing: the node does not answer
+  std::optional<std::string> value{};  // in quotes
 };
 
 Version version_of(const Copy& copy) { return copy.view ? copy.view->version : Version{}; }
 
-json to_json(const Copy& copy, const Copy& newest, Mode mode) {
+json to_json(const Copy& copy, const Copy& newest, const topology::Keyspace& keyspace) {
   json row = {
       {"node", to_string(copy.node)}, {"holds", "does not answer"}, {"written", ""}, {"hints", ""}, {"wins", false}};
   if (!copy.view) return row;
   const KeyView& view = *copy.view;
   row["holds"] = !view.found || view.deleted ? "nothing"
-                 : copy.value                ? "“" + report::printable(*copy.value) + "”"
+                 : copy.value                ? *copy.value
                                              : "a value that it does not serve now";
   if (!view.found) return row;
-  row["written"] = mode == Mode::cp ? "revision " + std::to_string(view.version.modify_revision.value())
-                                    : "through " + to_string(view.version.dot_node);
+  row["written"] = keyspace.mode == Mode::cp ? "revision " + std::to_string(view.version.modify_revision.value())
+                                             : "through " + to_string(view.version.dot_node);
   std::vector<NodeId> owed = view.hinted;
   std::ranges::copy_if(view.dirty, std::back_inserter(owed), [&](NodeId node) { return !holds(view.hinted, node); });
   std::sort(owed.begin(), owed.end());
   row["hints"] = names_of(owed);
   row["wins"] = !is_older(version_of(copy), version_of(newest));
+  // Merged values may differ under the same version.
+  if (keyspace.merge != topology::Merge::lww && copy.value != newest.value) row["wins"] = false;
   return row;
 }
 
 }  // namespace
+
+std::string quoted_values(const Response& read) {
+  std::vector<std::string> values;
+  for (const Bytes& value : read.collection ? read.collection->values : std::vector{read.value}) {
+    if (values.size() == values_shown_max) {
+      values.push_back(report::grouped(read.collection->values.size() - values_shown_max) + " more");
+      break;
+    }
+    values.push_back("“" + report::printable(value.view()) + "”");
+  }
+  return report::listed(values);
+}
 
 Result<Keys> Keys::connect(const std::map<NodeId, std::string>& endpoints) {
   Keys keys;
@@ -76,7 +91,7 @@ Result<std::string> Keys::copies(const std::string& keyspace, const std::string&
     const bool is_own = read.is_done() && read.found && read.receipt.served_by == node;
     if (is_own) view->version = read.version;  // it may have changed in between
     return Copy{
-        .node = node, .view = std::move(*view), .value = is_own ? std::optional(read.value.to_string()) : std::nullopt};
+        .node = node, .view = std::move(*view), .value = is_own ? std::optional(quoted_values(read)) : std::nullopt};
   };
   std::map<NodeId, std::future<Copy>> asked;  // at once: a paused node takes the whole limit
   for (const NodeId node : topology::place(*found, key).owners) {
@@ -86,8 +101,9 @@ Result<std::string> Keys::copies(const std::string& keyspace, const std::string&
   for (auto& [node, copy] : asked) all.push_back(copy.get());
   json rows = json::array();
   for (const Copy& copy : all)
-    rows.push_back(to_json(copy, *std::ranges::max_element(all, is_older, version_of), found->mode));
-  return json{{"copies", rows}}.dump(-1, ' ', false, json::error_handler_t::replace);
+    rows.push_back(to_json(copy, *std::ranges::max_element(all, is_older, version_of), *found));
+  return json{{"copies", rows}, {"merges", found->merge != topology::Merge::lww}}.dump(-1, ' ', false,
+                                                                                       json::error_handler_t::replace);
 }
 
 }  // namespace rift::chaos::lab

@@ -11,6 +11,9 @@
 
 namespace rift::chaos::lab {
 
+// What a read has found, in quotes: the value, or all siblings or elements.
+std::string quoted_values(const Response& read);
+
 class Keys {
  public:
   // `endpoints` are the nodes' own addresses, which no cut affects.

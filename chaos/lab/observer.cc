@@ -1,5 +1,7 @@
 #include "chaos/lab/observer.h"
 
+#include "history/record.h"
+
 namespace rift::chaos::lab {
 namespace {
 
@@ -96,8 +98,8 @@ void Observer::audit_carts() {
     store_.submit({.node = scene_.desk.situation.nodes.front(), .request = read},
                   [this, audit](const Response& response, Time) {
                     const bool is_read = response.outcome == Outcome::done && !response.receipt.degraded;
-                    for (const LostItem& lost :
-                         judge_.end_audit(audit, is_read ? std::optional(response.value.to_string()) : std::nullopt)) {
+                    const std::string cart = history::value_in(response).value_or("").str();
+                    for (const LostItem& lost : judge_.end_audit(audit, is_read ? std::optional(cart) : std::nullopt)) {
                       // It may belong to an earlier fault.
                       if (lost.added.complete < scene_.counted_since) continue;
                       scene_.lanes.add({audit.place.first, lost.added.node}, lost.added.complete, Mark::lost,

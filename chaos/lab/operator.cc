@@ -184,7 +184,7 @@ std::string why_not_playable(const experiment::Experiment& experiment, std::size
   for (const topology::KeyspaceSpec& wanted : experiment.keyspaces) {
     const auto found = std::ranges::find(keyspaces, wanted.name, &topology::KeyspaceSpec::name);
     const auto promises = [](const auto& it) {
-      return std::tie(it.mode, it.copies, it.atomic, it.sloppy, it.wall_clock);
+      return std::tie(it.mode, it.copies, it.atomic, it.sloppy, it.wall_clock, it.merge, it.grace);
     };
     if (found == keyspaces.end() || promises(*found) != promises(wanted))
       return fmt::format("it needs its own keyspace {}, which this cluster lacks or has with other settings",

@@ -26,6 +26,8 @@ topology::KeyspaceSpec spec_of(const topology::Keyspace& keyspace) {
   spec.atomic = keyspace.atomic;
   spec.sloppy = keyspace.sloppy;
   spec.wall_clock = keyspace.wall_clock;
+  spec.merge = keyspace.merge;
+  spec.grace = keyspace.grace;
   return spec;
 }
 

@@ -211,7 +211,7 @@ Result<std::string> Routes::use_key(const Body& body) const {
     told = "Done: confirmed by " + report::listed(answer.receipt.acknowledged_by) + ".";
   if (answer.is_done() && !wish.value)
     told = fmt::format("{} answers: {}", to_string(wish.node),
-                       answer.found ? "“" + report::printable(answer.value.view()) + "”" : "there is no such key.");
+                       answer.found ? quoted_values(answer) : "there is no such key.");
   const std::string command =
       fmt::format("rift {} --ks {} --via {} --level {}{} -- {}{}", wish.value ? "put" : "get",
                   options_.quote(wish.keyspace), to_string(wish.node), ascii_lower(to_string(wish.level)),

@@ -55,7 +55,8 @@ std::string service_now(const Scene& scene, const std::string& keyspace) {
   return fmt::format("{} {}{}.", keyspace, report::listed(failures), costs.empty() ? "" : ", and " + costs);
 }
 
-std::string service_since(const Scene& scene, const std::string& keyspace) {
+std::string service_since(const Scene& scene, const topology::KeyspaceSpec& spec) {
+  const std::string& keyspace = spec.name;
   const Totals totals = scene.totals(keyspace);
   std::vector<std::string> failures;
   if (totals[Mark::refused] > 0) failures.push_back("refused " + counted(totals[Mark::refused], "request", "requests"));
@@ -64,7 +65,9 @@ std::string service_since(const Scene& scene, const std::string& keyspace) {
   const std::string costs = costs_of(totals);
   const std::string service =
       keyspace + " " + (failures.empty() ? "answered " + everybody(totals) : report::listed(failures));
-  if (!costs.empty()) return service + (failures.empty() ? ", but " : "; ") + costs + ".";
+  const bool has_merged_all = spec.merge != topology::Merge::lww && scene.are_losses_known && totals[Mark::lost] == 0;
+  if (!costs.empty())
+    return service + (failures.empty() ? ", but " : "; ") + costs + (has_merged_all ? "; it lost nothing." : ".");
   if (!scene.are_losses_known) return service + ".";
   return service + (failures.empty() ? " and lost nothing." : ", but nothing was old or lost.");
 }
@@ -121,7 +124,7 @@ std::string headline(const Scene& scene) {
   const bool is_over = scene.desk.situation.is_whole() && scene.healed;
   if (!is_over && scene.desk.settings.rate <= 0) return text + " No client asks anything: raise the load.";
   for (const topology::KeyspaceSpec& keyspace : scene.keyspaces)
-    text += " " + (is_over ? service_since(scene, keyspace.name) : service_now(scene, keyspace.name));
+    text += " " + (is_over ? service_since(scene, keyspace) : service_now(scene, keyspace.name));
   const auto has_lost = [&](const auto& keyspace) { return scene.totals(keyspace.name)[Mark::lost] > 0; };
   if (scene.desk.situation.is_whole() && !is_over && std::ranges::any_of(scene.keyspaces, has_lost))
     text += " Even without a fault, two clients can change one cart at once.";

@@ -5,6 +5,7 @@
 #include "base/utf8.h"
 #include "chaos/check/elements.h"
 #include "chaos/lab/scene.h"
+#include "topology/durability.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -77,6 +78,7 @@ json lane_json(const Scene& scene, const topology::KeyspaceSpec& keyspace) {
   const Levels& levels = scene.desk.settings.levels.at(keyspace.name);
   return {{"keyspace", keyspace.name},
           {"mode", to_string(keyspace.mode)},
+          {"merge", to_string(keyspace.merge)},
           {"rows", rows},
           {"read", ascii_lower(to_string(levels.read))},
           {"write", ascii_lower(to_string(levels.write))},
@@ -93,7 +95,7 @@ json list_of(const Items& items, Convert convert) {
 json lost_json(const LostItem& lost) {
   return {{"keyspace", lost.added.keyspace.view()},
           {"key", lost.added.key.view()},
-          {"item", check::item_name(*lost.added.value)},
+          {"item", lost.added.value ? check::item_name(*lost.added.value) : "+1"},
           {"what", explain(lost).sentence}};
 }
 

@@ -4,6 +4,11 @@
 
 namespace rift::chaos::lab {
 
+std::vector<load::Workload> workloads_of(const topology::KeyspaceSpec& keyspace) {
+  if (const auto only = load::workload_of(keyspace.merge)) return {*only};
+  return {load::Workload::reg, load::Workload::cart};
+}
+
 Settings settings_at(const experiment::Experiment& experiment, Duration at) {
   Settings settings{.rate = 0};
   for (const topology::KeyspaceSpec& keyspace : experiment.keyspaces) {

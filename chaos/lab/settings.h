@@ -23,6 +23,10 @@ struct Settings {
   friend bool operator==(const Settings&, const Settings&) = default;
 };
 
+// The workloads that the lab's clients run in turn: registers and carts, or the one that fits the
+// keyspace's merge policy.
+std::vector<load::Workload> workloads_of(const topology::KeyspaceSpec& keyspace);
+
 // What the loads of an experiment ask for at this time.
 Settings settings_at(const experiment::Experiment& experiment, Duration at);
 

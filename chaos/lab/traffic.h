@@ -1,7 +1,7 @@
-// The lab's load: one client for each node and keyspace, which uses registers and carts in turn.
-// All keyspaces get the same operations at the same time. Unlike load::Load, it has no end, keeps
-// no history, and changes its rate and levels while it runs. Single-threaded; the caller has the
-// clock.
+// The lab's load: one client for each node and keyspace, which runs its workloads in turn.
+// Keyspaces with the same workloads get the same operations at the same time. Unlike load::Load, it
+// has no end, keeps no history, and changes its rate and levels while it runs. Single-threaded; the
+// caller has the clock.
 #pragma once
 
 #include <functional>

@@ -18,6 +18,7 @@ constexpr Duration slow_answer = std::chrono::milliseconds(250);
 
 std::string deed_of(const Operation& op) {
   if (op.kind == Kind::add) return fmt::format("add {} to {}", check::item_name(*op.value), op.key.view());
+  if (op.kind == Kind::increment) return fmt::format("add {} to {}", op.amount, op.key.view());
   return fmt::format("{} {}", op.kind == Kind::read ? "read" : "write", op.key.view());
 }
 
@@ -110,6 +111,17 @@ Why explain(const Ended& ended, const Circumstances& around) {
 
 Why explain(const LostItem& lost) {
   const Operation& added = lost.added;
+  if (lost.merges) {
+    return {.sentence = added.kind == Kind::add
+                            ? fmt::format("{} confirmed {} in {}, and no copy has it.", to_string(added.node),
+                                          check::item_name(*added.value), added.key.view())
+                            : fmt::format("{} lacks one of its confirmed additions.", added.key.view()),
+            .moral =
+                "This keyspace merges writes, so no other write has replaced it. Only a node that loses what it "
+                "had confirmed explains this.",
+            .keyspace = added.keyspace.str(),
+            .key = added.key.str()};
+  }
   const std::string winner =
       lost.winner ? fmt::format("A client of {}, who had not seen it, added {} and wrote the whole cart back.",
                                 to_string(lost.winner->node), check::item_name(*lost.winner->value))

@@ -29,11 +29,12 @@ bool needs_node_faults(const experiment::Experiment& experiment) {
   });
 }
 
-std::vector<std::string> resting_keys(const experiment::Experiment& experiment) {
+std::vector<std::string> resting_keys(const experiment::Experiment& experiment, const topology::KeyspaceSpec& spec) {
   std::vector<std::string> keys;
   for (const experiment::LoadPlan& load : experiment.loads) {
     const bool has_registers = load.workload == load::Workload::reg || load.workload == load::Workload::cas;
-    if (!has_registers || !load.command.empty() || !keys.empty()) continue;
+    const bool runs_here = std::ranges::count(experiment.keyspaces_of(load), &spec) > 0;
+    if (!has_registers || !runs_here || !load.command.empty() || !keys.empty()) continue;
     for (unsigned i = 0; i < std::min(load.shape.keys, resting_max); ++i) {
       const std::string key = fmt::format("k{:02}", i);
       if (load::is_resting(key)) keys.push_back(key);
@@ -88,7 +89,7 @@ Result<void> LiveStage::set_up(const experiment::Experiment& experiment) {
   std::map<NodeId, std::string> founding = endpoints_;
   std::erase_if(founding, [founders](const auto& entry) { return entry.first.value() > founders; });
   const bool is_teaching = std::any_of(experiment.keyspaces.begin(), experiment.keyspaces.end(), [](const auto& spec) {
-    return spec.sloppy || spec.wall_clock || spec.durability == topology::Durability::none;
+    return spec.sloppy || spec.wall_clock || spec.grace || spec.durability == topology::Durability::none;
   });
   TRY(cluster::found_cluster(values_of(founding), {.allow_teaching = is_teaching}));
   TRY(cluster::wait_until_ready(values_of(founding)));
@@ -133,7 +134,7 @@ Result<void> LiveStage::lead_from_first_owners(const std::vector<std::string>& e
 void LiveStage::start(std::function<void(Time, const experiment::Statuses&)> watch) {
   on_status_ = std::move(watch);
   NodeWatch::Samples samples;
-  for (const topology::KeyspaceSpec& spec : experiment_.keyspaces) samples[spec.name] = resting_keys(experiment_);
+  for (const topology::KeyspaceSpec& spec : experiment_.keyspaces) samples[spec.name] = resting_keys(experiment_, spec);
   watch_ = std::make_unique<NodeWatch>(endpoints_, std::move(samples));
 }
 
@@ -253,8 +254,11 @@ Result<void> LiveStage::strike(Begun& begun) {
             return each(begun, f.nodes, [&](NodeId node) { return nodes.disturb_disk(node, disk_fault(f)); });
           },
           [&](const fault::ChangeMembers& f) -> Result<void> {
-            begun.jobs.push_back(
-                run_job([this, f, endpoints = endpoints_of_majority()] { return change_members(f, endpoints); }));
+            std::vector<std::string> endpoints = endpoints_of_majority();
+            // A node that leaves never hears that it was forgotten.
+            if (f.move == fault::MemberMove::remove && endpoints.size() > 1)
+              std::erase(endpoints, endpoints_.at(f.node));
+            begun.jobs.push_back(run_job([this, f, endpoints] { return change_members(f, endpoints); }));
             return {};
           }},
       begun.fault);
@@ -323,10 +327,8 @@ Result<void> LiveStage::change_members(const fault::ChangeMembers& change, const
       TRY(members.add(endpoints_.at(change.node)));  // it was started and not founded
       const std::uint32_t joined = change.node.value() - experiment_.founders();
       AdminClient admin(endpoints.front());
-      for (const topology::KeyspaceSpec& spec : experiment_.keyspaces) {
-        if (spec.mode == Mode::cp)
-          TRY(admin.alter_keyspace({.name = spec.name, .read = {}, .write = {}, .copies = spec.copies + joined}));
-      }
+      for (const topology::KeyspaceSpec& spec : experiment_.keyspaces)
+        TRY(admin.alter_keyspace({.name = spec.name, .read = {}, .write = {}, .copies = spec.copies + joined}));
       return {};
     }
     case fault::MemberMove::remove:
@@ -438,7 +440,7 @@ std::vector<NodeId> LiveStage::running() {
   return running;
 }
 
-// The map changes only with the members. It is fetched again when a node reports a newer one.
+// The map changes only with members and moves. It is fetched again when a node reports a newer one.
 void LiveStage::follow_map(const experiment::Statuses& statuses) {
   for (const auto& [node, status] : statuses) {
     if (status.epoch <= catalog_->epoch) continue;

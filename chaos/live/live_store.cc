@@ -32,7 +32,7 @@ void LiveStore::submit(const load::Ask& ask, Done done) {
     return;
   }
   caller::Operation request = ask.request;
-  const bool has_token = options_.tokens && is_single(request.verb);
+  const bool has_token = options_.tokens && (is_single(request.verb) || is_update(request.verb));
   const std::tuple session(ask.client, request.keyspace, request.key.to_string());
   if (has_token) request.seen = seen_[session], request.mints_token = true;
   client->second->submit(

@@ -1,5 +1,6 @@
 // Carts and lists: one value that clients read, extend and write back. In a cp keyspace they write
-// on the condition that nobody has changed it, and try again with what they then find.
+// on the condition that nobody has changed it, and try again with what they then find. With
+// siblings they unite all values and hand the context back. To a set they only add.
 #include <array>
 
 #include <fmt/core.h>
@@ -22,11 +23,13 @@ struct Addition {
   std::string element;
   int tries = 0;
 
-  caller::Operation write(const history::Value& document) {
+  caller::Operation write(const Response& read) {
     ++tries;
+    const history::Value document = history::value_in(read);
     const bool is_ordered = clients.mode == Mode::cp;
     caller::Operation request = request_of(clients, is_ordered ? Verb::cas : Verb::put, key);
     request.value = Bytes(document && !document->empty() ? document->str() + ' ' + element : element);
+    if (read.collection) request.operands.ensure().context = read.collection->context;
     if (is_ordered) {
       request.condition.kind = document ? Condition::Kind::value : Condition::Kind::absent;
       if (document) request.condition.value = Bytes(document->str());
@@ -34,10 +37,6 @@ struct Addition {
     return request;
   }
 };
-
-history::Value value_in(const Response& response) {
-  return response.found ? history::Value(history::Text(response.value.view())) : std::nullopt;
-}
 
 }  // namespace
 
@@ -56,6 +55,11 @@ Action draw_element(const Clients& clients, Client& client, Time scheduled, bool
   action.record.kind = is_list ? history::Kind::append : history::Kind::add;
   action.record.value = element;
   action.record.level = clients.level;
+  if (clients.merge == topology::Merge::set) {
+    action.request = request_of(clients, Verb::add, key);
+    action.request.operands.ensure().elements = {Bytes(element)};
+    return action;
+  }
   const auto addition = std::make_shared<Addition>(Addition{.clients = clients, .key = key, .element = element});
   action.next = [addition](const Response& response, history::Operation& record) -> std::optional<caller::Operation> {
     history::note_outcome(record, response);
@@ -66,8 +70,10 @@ Action draw_element(const Clients& clients, Client& client, Time scheduled, bool
     }
     const bool has_lost_race = !has_read && record.code == Code::condition_failed && addition->tries < tries_max;
     if (!has_read && !has_lost_race) return std::nullopt;
-    record.expected = value_in(response).value_or(history::Text());
-    return addition->write(value_in(response));
+    // A sibling replaces nothing that its writer had not seen.
+    if (addition->clients.merge == topology::Merge::lww)
+      record.expected = history::value_in(response).value_or(history::Text());
+    return addition->write(response);
   };
   return action;
 }

@@ -21,8 +21,9 @@ Result<void> LoadOptions::validate() const {
   if (period <= Duration::zero() || length <= Duration::zero())
     return fail(Code::invalid, "period and length must be positive");
   for (const Clients& clients : keyspaces) {
-    if (!can_run_on(workload, clients.mode))
-      return fail(Code::invalid, "the ap keyspace " + clients.keyspace + " has no compare-and-set");
+    if (!can_run_on(workload, clients.mode, clients.merge))
+      return fail(Code::invalid,
+                  "the keyspace " + clients.keyspace + " cannot run " + std::string(to_string(workload)));
     if (clients.keys == 0 || clients.keys > keys_max) return fail(Code::invalid, "keys lie between 1 and 1000000");
     if (clients.timeout <= Duration::zero()) return fail(Code::invalid, "the timeout must be positive");
     if (!is_share(clients.write_share) || !is_share(clients.cas_share) || !is_share(clients.new_key_share))

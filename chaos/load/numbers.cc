@@ -90,9 +90,11 @@ Action draw_counter(const Clients& clients, Client& client) {
   const std::string key =
       fmt::format("counter:{}", client.rng.below(std::min<std::uint64_t>(clients.keys, counters_max)));
   const bool is_read = !client.rng.chance(clients.write_share);
-  if (is_read || clients.mode == Mode::cp) {
+  const bool merges = clients.merge == topology::Merge::counter;
+  if (is_read || merges || clients.mode == Mode::cp) {
     caller::Operation request = request_of(clients, is_read ? Verb::get : Verb::increment, key);
     if (!is_read) request.operands.ensure().delta = 1;
+    if (!is_read && merges) request.request_id = fmt::format("c{}.{}", client.id, client.sequence);
     return single(clients, client, std::move(request));
   }
   Action action = single(clients, client, request_of(clients, Verb::get, key));

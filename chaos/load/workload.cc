@@ -18,7 +18,7 @@ struct Entry {
 constexpr Entry entries[] = {
     {Workload::reg, "register", "clients read and write values"},
     {Workload::cas, "cas", "clients replace a value only if it is the one they saw (cp)"},
-    {Workload::cart, "cart", "clients read a cart, add an item and write it back"},
+    {Workload::cart, "cart", "clients add items to carts"},
     {Workload::append, "append", "clients append to lists"},
     {Workload::counter, "counter", "clients add one to a counter"},
     {Workload::stock, "stock", "clients buy the last item"},

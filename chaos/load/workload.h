@@ -2,7 +2,8 @@
 // is an Action: one request, or several that belong together, such as reading a cart and writing it
 // back. The history records the action, not its requests. In a cp keyspace the actions use
 // conditions and transactions; an ap keyspace refuses those, so there the same clients read and
-// write, and the difference shows. Has no clock.
+// write, and the difference shows. An ap keyspace that merges runs the one workload that fits its
+// policy. Has no clock.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +18,7 @@
 #include "base/rng.h"
 #include "chaos/load/store.h"
 #include "history/history.h"
+#include "topology/catalog.h"
 
 namespace rift::chaos::load {
 
@@ -36,13 +38,21 @@ std::string_view to_string(Workload workload);  // "register", "cas", "cart", ..
 std::optional<Workload> parse_workload(std::string_view text);
 const std::vector<Workload>& all_workloads();
 std::string_view summary_of(Workload workload);  // half a sentence for people
+// The only workload of a keyspace with this policy; nothing for lww.
+constexpr std::optional<Workload> workload_of(topology::Merge merge) {
+  if (merge == topology::Merge::lww) return std::nullopt;
+  return merge == topology::Merge::counter ? Workload::counter : Workload::cart;
+}
 // An ap keyspace has no compare-and-set.
-constexpr bool can_run_on(Workload workload, Mode mode) { return workload != Workload::cas || mode == Mode::cp; }
+constexpr bool can_run_on(Workload workload, Mode mode, topology::Merge merge = topology::Merge::lww) {
+  return workload_of(merge).value_or(workload) == workload && (workload != Workload::cas || mode == Mode::cp);
+}
 
 // The clients of one load in one keyspace.
 struct Clients {
   std::string keyspace;
   Mode mode = Mode::cp;
+  topology::Merge merge = topology::Merge::lww;
   Level level = Level::unspecified;       // unspecified: the keyspace's default
   Level read_level = Level::unspecified;  // unspecified: the same as `level`
   Duration timeout = std::chrono::seconds(1);

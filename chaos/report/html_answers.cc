@@ -88,7 +88,7 @@ std::string verdict_row(const check::Row& row) {
 std::string objects_html(const Story& story) {
   std::string content;
   for (const check::Row& row : story.results.rows) {
-    const std::vector<BrokenKind> kinds = broken_kinds(row.measured.objects);
+    const std::vector<BrokenKind> kinds = broken_kinds(row.measured);
     if (kinds.empty()) continue;
     content += fmt::format("<h3>{}</h3>", keyspace_html(row));
     for (const BrokenKind& kind : kinds) content += kind_html(kind);

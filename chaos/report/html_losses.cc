@@ -11,6 +11,7 @@ namespace rift::chaos::report {
 namespace {
 
 constexpr std::size_t text_max = 60;  // bytes of a key or value in a table
+constexpr const char* nothing_missing = "Nothing that was confirmed is missing";
 
 std::string title_html(const Headline& title) {
   return fmt::format("{}: <em>{}</em>{}", escaped(title.place), escaped(title.thing), escaped(title.rest));
@@ -104,9 +105,11 @@ std::string plain_headline(const Story& story) {
   }
   if (!is_known) return "What was lost is not known";
   const bool is_lost = std::any_of(rows.begin(), rows.end(), [](const check::Row& row) {
-    return !row.measured.lost.lost.empty() || !row.measured.vanished.lost.empty();
+    return !row.measured.lost.lost.empty() || !row.measured.vanished.lost.empty() || row.measured.counters.lost > 0;
   });
-  return is_lost ? "Confirmed writes were lost" : "Nothing that was confirmed is missing";
+  if (std::ranges::any_of(rows, [](const check::Row& row) { return !row.measured.zombies.lost.empty(); }))
+    return "Deleted keys came back";
+  return is_lost ? "Confirmed writes were lost" : nothing_missing;
 }
 
 }  // namespace
@@ -121,7 +124,7 @@ std::string losses_html(const Story& story) {
     content += panels_html(comic, story.timeline);
   }
   content += elements_html(story) + registers_html(story) + old_reads_html(story);
-  if (content.empty())
+  if (content.empty() && headline == nothing_missing)
     content = "<p>Whatever a client was told is stored is there at the end, or a later write has replaced it.</p>";
   return section_html("<small>What was lost</small> " + headline, content);
 }

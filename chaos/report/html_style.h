@@ -29,6 +29,7 @@ p,li{overflow-wrap:anywhere}
 ul{margin:6px 0;padding-left:20px}
 small{color:var(--soft);font-weight:400}
 .pair{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,420px),1fr));gap:14px}
+.pair>:first-child:nth-last-child(3){grid-column:1/-1}
 .card{background:var(--card);border:1px solid var(--line);border-radius:10px;padding:14px 18px;min-width:0}
 .say{border-left:5px solid var(--maj)}.say.ap{border-left-color:var(--gold)}
 .say h2{display:flex;flex-wrap:wrap;align-items:center;gap:0 10px;font-size:18px;margin-bottom:4px}

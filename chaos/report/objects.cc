@@ -48,16 +48,23 @@ std::string tell(Model model, const Findings& findings) {
   return say("key", "keys", "gave wrong answers");
 }
 
+// A keyspace that merges is judged by what it holds at the end. Earlier answers may lack writes.
+std::string tell_lagging(Model model, std::size_t keys) {
+  return (model == Model::counter ? counted(keys, "counter", "counters") : counted(keys, "cart", "carts")) +
+         " gave incomplete answers meanwhile";
+}
+
 }  // namespace
 
-std::vector<BrokenKind> broken_kinds(const check::ObjectsReport& report) {
+std::vector<BrokenKind> broken_kinds(const check::Measured& measured) {
   std::map<Model, Findings> by_model;
-  for (const check::ObjectFinding& object : report.findings) {
+  for (const check::ObjectFinding& object : measured.objects.findings) {
     if (object.finding.answer == check::Linearizable::no) by_model[object.model].push_back(&object.finding);
   }
   std::vector<BrokenKind> kinds;
   for (auto& [model, findings] : by_model) {
-    kinds.push_back({.model = model, .text = tell(model, findings)});
+    kinds.push_back({.model = model,
+                     .text = measured.merge.empty() ? tell(model, findings) : tell_lagging(model, findings.size())});
     kinds.back().findings = std::move(findings);
   }
   return kinds;
@@ -65,9 +72,12 @@ std::vector<BrokenKind> broken_kinds(const check::ObjectsReport& report) {
 
 std::vector<std::string> tell_broken(const check::Measured& measured) {
   std::vector<std::string> parts;
-  for (BrokenKind& kind : broken_kinds(measured.objects)) {
+  for (BrokenKind& kind : broken_kinds(measured)) {
     const bool has_elements = kind.model == Model::set || kind.model == Model::list;
-    if (!has_elements || measured.elements.lost.empty()) parts.push_back(std::move(kind.text));
+    const bool is_told =
+        has_elements ? !measured.elements.lost.empty() : kind.model == Model::counter && measured.counters.lost > 0;
+    const bool is_stale = !measured.merge.empty() && measured.staleness.stale > 0;
+    if (!is_told && !is_stale) parts.push_back(std::move(kind.text));
   }
   return parts;
 }

@@ -16,10 +16,11 @@ struct BrokenKind {
   std::vector<const check::KeyFinding*> findings{};
 };
 
-// In the order of the models. `report` must outlive the result.
-std::vector<BrokenKind> broken_kinds(const check::ObjectsReport& report);
+// In the order of the models. `measured` must outlive the result.
+std::vector<BrokenKind> broken_kinds(const check::Measured& measured);
 
-// The same as parts of a sentence. Leaves out sets and lists if lost elements are named anyway.
+// The same as parts of a sentence. Leaves out sets, lists and counters if their losses are named
+// anyway.
 std::vector<std::string> tell_broken(const check::Measured& measured);
 
 }  // namespace rift::chaos::report

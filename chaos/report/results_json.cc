@@ -140,6 +140,7 @@ Json row_json(const check::Row& row) {
   const check::Measured& m = row.measured;
   Json out = {
       {"id", row.id}, {"keyspace", row.keyspace}, {"mode", to_string(row.mode)}, {"verdict", to_string(row.verdict)}};
+  if (!m.merge.empty()) out["merge"] = m.merge;
   out["reasons"] = Json(row.reasons);
   out["linearizable"] = linearizable(m.order());
   out["operations"] = number(m.linearizability.operations + m.objects.operations);
@@ -151,6 +152,8 @@ Json row_json(const check::Row& row) {
   out["phantom_reads"] = number(m.staleness.phantoms.size());
   out["lost_writes"] = m.has_final_state ? Json(number(m.lost.lost.size())) : Json();
   out["foreign_values"] = m.has_final_state ? Json(number(m.foreign.size())) : Json();
+  out["lost_additions"] = m.has_final_state ? Json(number(m.counters.lost)) : Json();
+  out["zombies"] = m.has_final_state ? Json(number(m.zombies.lost.size())) : Json();
   out["broken_objects"] = broken_json(m.objects);
   out["converged_ms"] = or_null(m.convergence.took);
   out["digests_equal"] = m.has_digests ? Json(m.digests_equal) : Json();

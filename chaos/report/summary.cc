@@ -101,6 +101,11 @@ std::vector<std::string> tell_lost(const check::Measured& m, const Costs* costs)
                             printable(thing(costs->elements.front().key), 60));
     parts.push_back(fmt::format("{} missing{}", counted(count, "confirmed item is", "confirmed items are"), example));
   }
+  if (m.counters.lost > 0)
+    parts.push_back(counted(m.counters.lost, "confirmed addition is", "confirmed additions are") +
+                    " missing from the counters");
+  if (m.counters.surplus > 0)
+    parts.push_back(fmt::format("the counters hold {} more than was added", grouped(m.counters.surplus)));
   const std::size_t values = costs == nullptr ? 0 : costs->registers().size();
   // The table counts the writes of carts too.
   const std::string kind = m.elements.lost.empty() ? "confirmed" : "other confirmed";
@@ -151,6 +156,22 @@ std::string tell_agreement(const Story& story, const check::Measured& m) {
   return fmt::format("all copies were equal {} after {}", in_seconds(*m.convergence.took), event);
 }
 
+// What a keyspace that merges holds at the end. Empty if tell_lost() has something to say about it.
+std::string tell_kept(const check::Measured& m) {
+  if (!m.has_final_state || m.elements.judged + m.counters.judged == 0) return "what it kept could not be judged";
+  if (!m.elements.lost.empty() || m.counters.lost + m.counters.surplus > 0) return {};
+  if (m.counters.judged > 0)
+    return fmt::format("its counters are exact, with all {} confirmed additions", grouped(m.counters.judged));
+  return fmt::format("its {} kept all {} confirmed items", m.merge == "set" ? "sets" : m.merge,
+                     grouped(m.elements.judged));
+}
+
+std::string tell_zombies(const check::LostReport& zombies) {
+  if (zombies.lost.empty()) return "no deleted key came back";
+  return fmt::format("{} of {} came back", grouped(zombies.lost.size()),
+                     counted(zombies.judged, "deleted key", "deleted keys"));
+}
+
 std::string tell_ap(const Story& story, const check::Measured& m, const Costs* costs, const Pace* pace) {
   std::vector<std::string> parts;
   if (story.has_sides()) {
@@ -158,13 +179,15 @@ std::string tell_ap(const Story& story, const check::Measured& m, const Costs* c
   } else if (pace != nullptr && !pace->sides.empty()) {
     parts.push_back(fates_of_all(*pace));
   }
-  // Only reads of registers are judged as stale.
+  // Unless the keyspace merges, only reads of registers are judged as stale.
   if (m.staleness.stale > 0) parts.push_back(tell_stale(m.staleness));
   if (m.staleness.stale == 0 && m.staleness.reads > 0 && m.objects.findings.empty())
     parts.emplace_back("no read returned an old value");
   std::vector<std::string> lost = tell_lost(m, costs);
-  if (lost.empty())
+  if (const std::string kept = m.merge.empty() ? "" : tell_kept(m); !kept.empty()) lost.push_back(kept);
+  if (lost.empty() && m.zombies.lost.empty())
     lost.emplace_back(m.has_ledger ? "no confirmed write was lost" : "whether confirmed writes were lost is not known");
+  if (m.zombies.judged > 0) lost.push_back(tell_zombies(m.zombies));
   parts.insert(parts.end(), lost.begin(), lost.end());
   parts.push_back(tell_agreement(story, m));
   return fmt::format("{}.", fmt::join(parts, "; "));

@@ -12,7 +12,8 @@ namespace {
 
 constexpr std::size_t label_width = 34;
 constexpr std::size_t column_width = 22;
-constexpr std::size_t columns_max = 2;  // keyspaces side by side; the others follow below
+constexpr std::size_t columns_max = 2;    // keyspaces side by side; the others follow below
+constexpr std::size_t narrow_width = 15;  // of three columns, if every cell fits
 constexpr std::size_t width = label_width + columns_max * column_width;
 constexpr std::size_t indent = 4;
 
@@ -40,10 +41,10 @@ std::string counts(const check::OutcomeCounts& counts) {
   return text.size() < column_width ? text : fmt::format("{}/{}/{}", counts.ok, counts.not_done, counts.unknown);
 }
 
-std::string stale(const check::Measured& m) {
+std::string stale(const check::Measured& m, std::size_t room) {
   const std::string count = grouped(m.staleness.stale);
   const std::string text = fmt::format("{} (worst {})", count, in_seconds(m.staleness.worst));
-  return m.staleness.stale == 0 || text.size() >= column_width ? count : text;
+  return m.staleness.stale == 0 || text.size() >= room ? count : text;
 }
 
 std::string or_never(const std::optional<Duration>& duration) { return duration ? in_seconds(*duration) : "never"; }
@@ -56,22 +57,27 @@ std::string name_of(const check::Row& row) {
 class Table {
  public:
   Table(const Story& story, std::span<const check::Row> rows, const TableOptions& options)
-      : story_(story), rows_(rows), options_(options) {}
+      : story_(story),
+        rows_(rows),
+        options_(options),
+        column_(rows.size() > columns_max ? narrow_width : column_width) {}
+
+  bool has_cut_cells() const { return has_cut_cells_; }
 
   std::string render() {
     line("", name_of);
-    text_ += std::string(label_width + column_width * rows_.size(), '-') + '\n';
+    text_ += std::string(std::min(label_width + column_ * rows_.size(), width), '-') + '\n';
     line("verdict", [this](const check::Row& row) {
       const std::string cell(to_string(row.verdict));
-      return options_.colour ? fmt::format("{}{}\x1b[0m", colour_of(row.verdict), fitted(cell, column_width)) : cell;
+      return options_.colour ? fmt::format("{}{}\x1b[0m", colour_of(row.verdict), fitted(cell, column_)) : cell;
     });
     line("linearizable", [](const check::Row& row) { return yes_no(row.measured.order()); });
     if (story_.has_sides()) sides();
-    line("stale reads", [](const check::Row& row) { return stale(row.measured); });
+    line("stale reads", [this](const check::Row& row) { return stale(row.measured, column_); });
     line("confirmed writes lost", [](const check::Row& row) { return lost_count(row.measured, row.mode); });
-    if (std::any_of(rows_.begin(), rows_.end(),
-                    [](const check::Row& row) { return !row.measured.elements.lost.empty(); }))
-      line("confirmed items lost", [](const check::Row& row) { return grouped(row.measured.elements.lost.size()); });
+    line_if_any("confirmed items lost", [](const check::Measured& m) { return m.elements.lost.size(); });
+    line_if_any("confirmed additions lost", [](const check::Measured& m) { return m.counters.lost; });
+    line_if_any("deleted keys that came back", [](const check::Measured& m) { return m.zombies.lost.size(); });
     end();
     return std::move(text_);
   }
@@ -82,10 +88,19 @@ class Table {
     text_ += fitted(label, label_width);
     for (const check::Row& row : rows_) {
       const std::string text = cell(row);
-      text_ += text.find('\x1b') == std::string::npos ? fitted(text, column_width) : text;
+      text_ += text.find('\x1b') == std::string::npos ? fitted(text, column_) : text;
+      has_cut_cells_ |= text.find('\x1b') == std::string::npos && text.size() >= column_;
     }
     text_.erase(text_.find_last_not_of(' ') + 1);
     text_ += '\n';
+  }
+
+  // Leaves the line out if it would be 0 for every keyspace of the run.
+  template <class Count>
+  void line_if_any(std::string_view label, Count count) {
+    if (std::ranges::all_of(story_.results.rows, [&](const check::Row& row) { return count(row.measured) == 0; }))
+      return;
+    line(label, [&](const check::Row& row) { return grouped(count(row.measured)); });
   }
 
   void sides() {
@@ -116,19 +131,31 @@ class Table {
   const Story& story_;
   std::span<const check::Row> rows_;
   const TableOptions& options_;
+  const std::size_t column_;
   std::string text_;
+  bool has_cut_cells_ = false;
 };
 
-}  // namespace
-
-std::string table(const Story& story, const TableOptions& options) {
+std::string tables(const Story& story, const TableOptions& options) {
   const std::span<const check::Row> rows = story.results.rows;
+  if (rows.size() == columns_max + 1) {
+    Table narrow(story, rows, options);
+    std::string text = narrow.render();
+    if (!narrow.has_cut_cells()) return text;
+  }
   std::string text;
   for (std::size_t from = 0; from < rows.size(); from += columns_max) {
     if (from > 0) text += '\n';
     text += Table(story, rows.subspan(from, std::min(columns_max, rows.size() - from)), options).render();
   }
-  for (const check::Row& row : rows) {
+  return text;
+}
+
+}  // namespace
+
+std::string table(const Story& story, const TableOptions& options) {
+  std::string text = tables(story, options);
+  for (const check::Row& row : story.results.rows) {
     for (const std::string& reason : row.reasons)
       text += wrapped(fmt::format("{}: {}", name_of(row), printable(reason)), width, indent) + '\n';
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/overloaded.h"
+#include "chaos/experiment/end_state.h"
 #include "chaos/load/workload.h"
 #include "chaos/run/judge.h"
 #include "chaos/run/losses.h"
@@ -14,6 +15,28 @@ namespace {
 constexpr Duration settle_limit = std::chrono::seconds(10);
 constexpr Duration observe_every = std::chrono::milliseconds(20);
 constexpr Duration restart_time = std::chrono::milliseconds(500);  // of a clean restart
+
+// The keys whose past an owner may have purged: those that were deleted, and those that it lacks.
+// Nothing on its disk accounts for their writes any more, so only the history judges them.
+std::set<std::string> purged_keys(Cluster& cluster, const std::string& keyspace, const SimStore& store) {
+  const auto map = cluster.keyspace(keyspace);
+  bool has_purged = false;
+  std::set<std::pair<NodeId, std::string>> held;
+  for (const NodeId node : cluster.ids()) {
+    for (ReplicaStatus& replica : cluster.status(node).replicas)
+      has_purged |= replica.name.starts_with(keyspace + "/") && replica.counters["horizon_ms"] > 0;
+    for (const InspectedKey& key : cluster.inspect(node, keyspace).value_or(std::vector<InspectedKey>()))
+      held.emplace(node, key.key);
+  }
+  std::set<std::string> keys;
+  for (const Answered& answer : store.answers()) {
+    if (!has_purged || answer.keyspace != keyspace) continue;
+    const auto lacks = [&](NodeId owner) { return !held.contains({owner, answer.key}); };
+    if (answer.kind == history::Kind::erase || std::ranges::any_of(topology::place(*map, answer.key).owners, lacks))
+      keys.insert(answer.key);
+  }
+  return keys;
+}
 
 }  // namespace
 
@@ -148,9 +171,8 @@ void SimStage::change_members(const fault::ChangeMembers& change) {
     case fault::MemberMove::add: {
       cluster_->add_node(change.node);
       administrator_->add(change.node, [this, joined = ++joined_] {
-        for (const topology::KeyspaceSpec& spec : keyspaces_) {
-          if (spec.mode == Mode::cp) administrator_->set_copies(spec.name, spec.copies + joined, {});
-        }
+        for (const topology::KeyspaceSpec& spec : keyspaces_)
+          administrator_->set_copies(spec.name, spec.copies + joined, {});
       });
       return;
     }
@@ -170,8 +192,8 @@ void SimStage::change_members(const fault::ChangeMembers& change) {
 bool SimStage::have_members_changed() {
   if (administrator_->open_count() > 0) return false;
   return std::all_of(keyspaces_.begin(), keyspaces_.end(), [this](const topology::KeyspaceSpec& spec) {
-    if (spec.mode == Mode::ap) return true;
     const auto map = cluster_->keyspace(spec.name);
+    if (spec.mode == Mode::ap) return map && !experiment::is_moving(*map);
     const auto leader = cluster_->leader_of(spec.name);
     if (!map || !leader) return false;
     std::vector<NodeId> wanted = topology::group_spec(*map, map->partitions.front()).voters;
@@ -308,7 +330,13 @@ std::vector<std::string> SimStage::broken(const std::string& keyspace) {
     observer_->compare_logs();
     broken = observer_->broken();
   } else {
-    for (const SilentLoss& loss : find_silent_losses(*cluster_, keyspace, *store_)) broken.push_back(describe(loss));
+    // Merges discard no write, and a grace period promises nothing. The history judges both.
+    if (spec->merge == topology::Merge::lww && !spec->grace) {
+      const std::set<std::string> purged = purged_keys(*cluster_, keyspace, *store_);
+      for (const SilentLoss& loss : find_silent_losses(*cluster_, keyspace, *store_)) {
+        if (!purged.contains(loss.write.key)) broken.push_back(describe(loss));
+      }
+    }
     if (has_fallback(*cluster_, keyspace))
       broken.emplace_back("long after the heal a node still keeps writes for owners");
   }

@@ -13,6 +13,7 @@ history::Kind kind_of(Verb verb) {
 }
 
 bool is_on_one_key(Verb verb) { return is_single(verb) || verb == Verb::cas; }
+bool takes_token(Verb verb) { return is_single(verb) || is_update(verb); }
 
 }  // namespace
 
@@ -38,7 +39,7 @@ SimClient& SimStore::client(const load::Ask& ask) {
 
 caller::Operation SimStore::operation_of(const load::Ask& ask) {
   caller::Operation operation = ask.request;
-  if (!options_.tokens || !is_single(operation.verb)) return operation;
+  if (!options_.tokens || !takes_token(operation.verb)) return operation;
   operation.seen = sessions_[{ask.client, operation.keyspace}].seen(PartitionId(), operation.key);
   operation.mints_token = true;
   if (operation.verb == Verb::put && operation.seen != Version{})
@@ -67,8 +68,7 @@ void SimStore::submit(const load::Ask& ask, Done done) {
   client(ask).submit(operation_of(ask),
                      [this, ask, invoke, done = std::move(done)](const caller::Completion& completion) {
                        const Response& response = completion.response;
-                       if (response.outcome == Outcome::done && is_on_one_key(ask.request.verb))
-                         note(ask, response, invoke);
+                       if (response.outcome == Outcome::done) note(ask, response, invoke);
                        cluster_.world().trace("done", ask.client, to_string(response.outcome));
                        done(response, Time(cluster_.world().now() - start_));
                      });
@@ -76,8 +76,9 @@ void SimStore::submit(const load::Ask& ask, Done done) {
 
 void SimStore::note(const load::Ask& ask, const Response& response, Time invoke) {
   const caller::Operation& asked = ask.request;
-  if (options_.tokens && is_single(asked.verb))
+  if (options_.tokens && takes_token(asked.verb))
     sessions_[{ask.client, asked.keyspace}].note(PartitionId(), asked.key, response.version);
+  if (!is_on_one_key(asked.verb)) return;
   const Level level = asked.level == Level::unspecified ? response.receipt.asked : asked.level;
   Answered answer{.keyspace = asked.keyspace,
                   .key = asked.key.to_string(),

@@ -164,6 +164,9 @@ std::vector<std::string> unchecked(const History& history, const std::vector<Jud
   for (const auto& [name, count] : others)
     list.push_back(fmt::format("{} operations of the kind '{}': no checker knows them", count, name));
   for (const Judged& one : all) {
+    if (const auto none = one.models.find(check::Model::none); none != one.models.end())
+      list.push_back(
+          fmt::format("{}: {} keys that fit no checker, such as sets and siblings", one.keyspace, none->second.keys));
     if (one.staleness.unjudged > 0)
       list.push_back(fmt::format("{}: {} reads of an absent key that several deletes may explain", one.keyspace,
                                  one.staleness.unjudged));

@@ -26,7 +26,7 @@ std::string line_of(const Operation& op) {
   json.key("Output").begin_object();
   json.key("outcome").string(is_open ? "unknown" : op.outcome == Outcome::done ? "done" : "condition failed");
   if (op.kind == Kind::read) put(json, "value", op.value);
-  if (op.has_seen) put(json, "value", op.seen);
+  if (op.has_seen && op.kind != Kind::read) put(json, "value", op.seen);
   json.end_object();
   const std::int64_t end = is_open ? std::numeric_limits<std::int64_t>::max() : op.complete.time_since_epoch().count();
   return json.key("Return").number(end).end_object().take();

@@ -1,5 +1,8 @@
 #include "history/record.h"
 
+#include <algorithm>
+#include <unordered_set>
+
 #include <fmt/core.h>
 
 #include "base/hash.h"
@@ -44,6 +47,8 @@ std::string_view name_of(Verb verb) {
   if (verb == Verb::txn) return "txn";
   if (verb == Verb::multi_get) return "mget";
   if (verb == Verb::scan) return "scan";
+  if (verb == Verb::add) return "add to a set";
+  if (verb == Verb::remove) return "remove from a set";
   return verb == Verb::del_range ? deleted_range : "request";
 }
 
@@ -58,9 +63,25 @@ bool is_text(std::string_view bytes) {
   return true;
 }
 
-Value value_in(const Response& response) { return response.found ? Value(Text(response.value.view())) : std::nullopt; }
+std::string united(const Collection& collection) {
+  std::string text;
+  std::unordered_set<std::string_view> known;
+  for (const Bytes& value : collection.values) {
+    for (std::string_view rest = value.view(); !rest.empty();) {
+      const std::string_view word = rest.substr(0, rest.find(' '));
+      rest.remove_prefix(std::min(word.size() + 1, rest.size()));
+      if (!word.empty() && known.insert(word).second) text.append(text.empty() ? "" : " ").append(word);
+    }
+  }
+  return text;
+}
 
 }  // namespace
+
+Value value_in(const Response& response) {
+  if (!response.found) return std::nullopt;
+  return response.collection ? Text(united(*response.collection)) : Text(response.value.view());
+}
 
 Operation record_of(const Asked& asked) {
   Operation op;
@@ -97,6 +118,10 @@ void note_outcome(Operation& op, const Response& response) {
 void note_answer(Operation& op, const Response& response) {
   note_outcome(op, response);
   if (op.kind == Kind::read) op.value = op.outcome == Outcome::done ? value_in(response) : std::nullopt;
+  if (op.kind == Kind::read && op.value && response.collection) {
+    op.has_seen = true;
+    op.seen = std::to_string(response.collection->values.size());
+  }
   const bool shows_number = op.kind == Kind::increment && op.outcome == Outcome::done;
   // A delete without a version found nothing to delete.
   if (op.kind == Kind::erase && op.outcome == Outcome::done) op.has_seen = op.version.empty();

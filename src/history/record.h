@@ -29,10 +29,15 @@ struct Asked {
 };
 Operation record_of(const Asked& asked);
 
+// The value that an answer shows. Of a set or of siblings: all their words, each once, separated by
+// spaces.
+Value value_in(const Response& response);
+
 // Adds the outcome, its reason and the version. A read without an answer is unknown: the SDK calls
 // it not done.
 void note_outcome(Operation& op, const Response& response);
 // The same, and what the answer showed: the value that was read, or that a failed condition found.
+// A read of a set or of siblings also notes their number, in Operation::seen.
 void note_answer(Operation& op, const Response& response);
 
 // How the SDK records what programs store. Values above 1 KiB, and those that are no text, by their

@@ -62,8 +62,12 @@ Told tell(const Folder& folder, const std::string& seed) {
   EXPECT_EQ(schema_error(read_text(out + "/results.json"), "results"), "") << told.finished.err;
   EXPECT_EQ(told.finished.out, read_text(out + "/results.json"));
   told.rows = json::parse(told.finished.out, nullptr, false).value("rows", json::array());
-  if (told.rows.size() != 2) return told;
+  if (told.rows.size() != 3) return told;
   expect_both_modes_kept_their_promises(told.rows[0], told.rows[1]);
+  EXPECT_FALSE(told.rows[1].at("lost_elements").empty()) << "the last writer wins";
+  EXPECT_EQ(told.rows[2].at("merge"), "set");
+  EXPECT_EQ(told.rows[2].at("digests_equal"), true);
+  EXPECT_EQ(told.rows[2].at("lost_elements"), json::array());
   EXPECT_GT(MUST(history::read_history(read_text(out + "/history.jsonl"))).operations.size(), 4000U);
   EXPECT_NE(read_text(out + "/report.html").find("</html>"), std::string::npos);
   return told;
@@ -82,7 +86,7 @@ void expect_sides_are_served(const json& cp, const json& ap) {
 TEST(Story, ASplitOfFiveNodesIsJudgedFromWhatTheClientsSaw) {
   const Folder folder;
   const Told told = tell(folder, "11");
-  ASSERT_EQ(told.rows.size(), 2U) << told.finished.err;
+  ASSERT_EQ(told.rows.size(), 3U) << told.finished.err;
   if (!is_slowed_down) expect_sides_are_served(told.rows[0], told.rows[1]);
 }
 
@@ -128,7 +132,7 @@ TEST(Story, ANodeThatDiesBesideTheStoryMakesAnErrorWithResultsAndReport) {
   EXPECT_EQ(schema_error(read_text(out + "/results.json"), "results"), "") << finished.err;
   EXPECT_NE(read_text(out + "/report.html").find("</html>"), std::string::npos);
   const json rows = json::parse(read_text(out + "/results.json"), nullptr, false).value("rows", json::array());
-  ASSERT_EQ(rows.size(), 2U);
+  ASSERT_EQ(rows.size(), 3U);
   for (const json& row : rows) {
     EXPECT_EQ(row.at("verdict"), "ERROR") << row.at("reasons");
     EXPECT_NE(row.at("reasons").dump().find("n3"), std::string::npos) << row.at("reasons");

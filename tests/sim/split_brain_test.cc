@@ -21,7 +21,7 @@ TEST(SplitBrain, CpStaysRightAndApStaysThere) {
   SimStage stage(20'261'122);
   const auto outcome = experiment::run_experiment(MUST(experiment::find_experiment("split-brain")), stage, {.seed = 1});
   ASSERT_TRUE(outcome.has_value()) << outcome.error().detail;
-  ASSERT_EQ(outcome->results.rows.size(), 2U);
+  ASSERT_EQ(outcome->results.rows.size(), 3U);
 
   const check::Row& bank = outcome->results.rows[0];
   EXPECT_EQ(bank.verdict, check::Verdict::pass) << reasons(bank);
@@ -46,6 +46,12 @@ TEST(SplitBrain, CpStaysRightAndApStaysThere) {
   ASSERT_TRUE(carts.measured.convergence.took.has_value());
   EXPECT_LE(*carts.measured.convergence.took, std::chrono::seconds(5));
   EXPECT_TRUE(carts.measured.has_digests && carts.measured.digests_equal);
+
+  const check::Row& sets = outcome->results.rows[2];
+  EXPECT_EQ(sets.verdict, check::Verdict::expected) << reasons(sets);
+  EXPECT_GE(sets.measured.minority.all.ratio(), 0.99);
+  EXPECT_EQ(sets.measured.elements.judged, carts.measured.elements.judged);  // the same items
+  EXPECT_TRUE(sets.measured.elements.lost.empty());
 
   ASSERT_EQ(outcome->struck.size(), 1U);
   const experiment::Struck& cut = outcome->struck.front();

@@ -6,13 +6,13 @@ const keyName = find("key-name", HTMLInputElement);
 const place = () => ({ keyspace: selectOf("key-space").value, key: keyName.value });
 
 async function showCopies() {
-  /** @type {Awaited<ReturnType<typeof post<{copies: import("./types.js").Copy[]}>>>} */
+  /** @type {Awaited<ReturnType<typeof post<{copies: import("./types.js").Copy[], merges: boolean}>>>} */
   const answer = await post("copies", place());
   byId("copies").hidden = answer.failed !== undefined;
   if (answer.failed !== undefined) return setText(byId("key-told"), answer.failed);
   const agree = answer.copies.every((copy) => copy.wins);
   byId("copy-rows").replaceChildren(...answer.copies.map(({ node, holds, written, hints, wins }) =>
-    tableRow([node, holds, written, hints, agree ? "all agree" : wins ? "wins" : written ? "is replaced" : ""])));
+    tableRow([node, holds, written, hints, agree ? "all agree" : answer.merges ? "is merged" : wins ? "wins" : written ? "is replaced" : ""])));
 }
 
 /** @param {string} [value] nothing: read the key */

@@ -22,9 +22,10 @@ const marks = [
   { mark: "lost", hiddenBy: "", short: "lost", words: "confirmed, and lost later", shape: "m5,0l5,6l-5,6l-5,-6z" },
 ];
 /** @param {import("./types.js").Lane} lane */
-function promiseOf({ mode, read, write }) {
+function promiseOf({ mode, merge, read, write }) {
   if (mode === "cp") return read === "one" ? "CP, but reads at ONE may be old" : "CP: one truth, or no answer";
-  return read === "one" && write === "one" ? "AP: always an answer" : "AP, but these levels need other nodes";
+  const kind = merge === "lww" ? "AP" : `AP (merge: ${merge})`;
+  return read === "one" && write === "one" ? `${kind}: always an answer` : `${kind}, but these levels need other nodes`;
 }
 
 /** @type {(() => void)[]} */

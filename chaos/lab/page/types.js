@@ -11,7 +11,7 @@
  * `cells` has the first letters of the marks of each second, the newest second last.
  * @typedef {{node: string, cells: string[], totals: Totals}} Row
  */
-/** @typedef {{keyspace: string, mode: "cp" | "ap", read: string, write: string, rows: Row[], totals: Totals}} Lane */
+/** @typedef {{keyspace: string, mode: "cp" | "ap", merge: string, read: string, write: string, rows: Row[], totals: Totals}} Lane */
 /**
  * @typedef {object} Scene
  * @property {number} second since the lab began

@@ -72,5 +72,7 @@ export function showWhy(scene) {
   const lost = scene.lanes.reduce((sum, lane) => sum + lane.totals.lost, 0);
   byId("losses").hidden = scene.lost.length === 0;
   setText(byId("losses-title"), `Confirmed and lost: ${grouped(lost)}${lost > scene.lost.length ? `, the first ${scene.lost.length} here` : ""}`);
-  fill(byId("lost"), scene.lost, () => scene.lost.map(({ key, item, what }) => tableRow([key, item, what])));
+  const hasSeveral = scene.lanes.filter((lane) => lane.mode === "ap").length > 1;
+  fill(byId("lost"), scene.lost, () => scene.lost.map(({ keyspace, key, item, what }) =>
+    tableRow([hasSeveral ? `${key} in ${keyspace}` : key, item, what])));
 }

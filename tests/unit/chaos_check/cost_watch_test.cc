@@ -33,18 +33,31 @@ TEST(CostWatch, WaitsForOperationsThatHaveNotEnded) {
   EXPECT_EQ(watch.follow(seen, true).size(), 1U);
 }
 
-// During a fault, the other side may still have the item, and later it needs a moment to come back.
+Operation written_back(std::string item, std::string cart, std::string version) {
+  Operation op = versioned(add(std::move(item), {0, 10}), std::move(version));
+  op.expected = std::move(cart);
+  return op;
+}
+
+// During a fault, the other side still has the item.
 TEST(CostWatch, CountsAnItemAsLostOnlyWhenTheClusterIsWhole) {
   History seen;
   CostWatch watch;
-  seen.operations = history(
-      {add("milk.1", {0, 10}), add("tea.1", {0, 10}), read("tea.1", {3000, 3005}), read("tea.1", {4000, 4005})});
+  seen.operations = history({written_back("milk.1", "", "1.1.1.1"), written_back("tea.1", "", "2.2.1.1"),
+                             written_back("rice.1", "tea.1", "3.2.1.2")});
+  EXPECT_THAT(watch.follow(seen, true), IsEmpty()) << "clients may still use the cart";
+  seen.operations.push_back(on("other", read(std::nullopt, {5000, 5005})));
   EXPECT_THAT(watch.follow(seen, false), IsEmpty());
-  seen.operations.push_back(read("tea.1", {5000, 5005}));
-  EXPECT_THAT(watch.follow(seen, true), ElementsAre(HasSubstr("milk, confirmed by n1 at 0.0 s, is gone")));
-  seen.operations.push_back(read("tea.1", {6000, 6005}));
+  EXPECT_THAT(watch.follow(seen, true), ElementsAre(HasSubstr("bank lost milk from k, confirmed by n1 at 0.0 s")));
   EXPECT_THAT(watch.follow(seen, true), IsEmpty());
   EXPECT_EQ(watch.counts().lost, 1U);
+}
+
+TEST(CostWatch, ASetThatLagsBehindHasLostNothing) {
+  History seen;
+  seen.operations = history({versioned(add("milk.1", {0, 10}), "1.1.1.1"), versioned(add("tea.1", {0, 10}), "2.2.1.1"),
+                             read("tea.1", {5000, 5005})});
+  EXPECT_THAT(CostWatch().follow(seen, true), IsEmpty());
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ void expect_no(const KeyFinding& found, const std::string& reason) {
 TEST(Counters, CountEachDoneAdditionOnce) {
   const std::vector<Operation> two = {increment(1, {0, 1}), increment(2, {2, 3})};
   expect_yes(check(two, left("2")));
-  expect_no(check(two, left("9")), "the look at the end shows 9, which is more than was added");
+  expect_no(check(two, left("9")), "the look at the end shows 9, which is more than other answers explain");
   expect_no(check(two, left("1")), "counted less than");
   expect_no(check(two, FinalState()), "counted less than");
 }
@@ -37,13 +37,13 @@ TEST(Counters, CountAnUnknownAdditionOnceOrNotAtAllAndARefusedOneNever) {
                                       not_done(increment(0, {4, 5}))};
   expect_yes(check(ops, left("1")));
   expect_yes(check(ops, left("2")));
-  expect_no(check(ops, left("3")), "more than was added");
+  expect_no(check(ops, left("3")), "more than other answers explain");
   expect_no(check({increment(2, {0, 1}), unknown(increment(0, {2, 3}))}), "an addition that had not begun");
 }
 
 TEST(Counters, LoseAnAdditionIfTwoMadeItTheSame) {
   const auto found = check({increment(1, {0, 1}), increment(1, {2, 3})});
-  expect_no(found, "one of them was lost");
+  expect_no(found, "one of them missed the other");
   EXPECT_THAT(found.witness, ElementsAre(10, 20));
 }
 

@@ -94,7 +94,7 @@ class MemoryStage final : public Stage {
   }
   Result<std::vector<InspectedKey>> copy_of(NodeId node, const std::string& keyspace) override {
     if (unreadable.contains(node)) return rift::fail(Code::unreachable, "it does not answer");
-    std::vector<InspectedKey> keys;
+    std::vector<InspectedKey> keys = only_on[node];
     for (const auto& [key, held] : memory.maps[keyspace])
       keys.push_back({.partition = {}, .key = key, .version = held.version, .value_hash = xxh3_64(held.value)});
     return keys;
@@ -123,6 +123,7 @@ class MemoryStage final : public Stage {
   std::string set_up_error;
   std::string fault_error;
   std::set<NodeId> unreadable;
+  std::map<NodeId, std::vector<InspectedKey>> only_on;  // beside what all nodes hold
   std::optional<Time> stands_still_at;
   Duration stands_still_for{};
   bool runs_programs = false;

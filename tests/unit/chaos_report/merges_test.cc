@@ -1,0 +1,53 @@
+// What the report says about keyspaces that merge, and about deleted keys.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "example_story.h"
+
+namespace rift::chaos::report {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+class MergedRow : public testing::Test {
+ protected:
+  MergedRow() {
+    check::Row& row = story_.results.rows.emplace_back();
+    row.keyspace = "third";
+    row.mode = Mode::ap;
+    row.measured.has_final_state = row.measured.has_ledger = true;
+  }
+  check::Measured& measured() { return story_.results.rows.back().measured; }
+  std::string said() const { return summarize(story_).parts.back().text; }
+  Story story_ = example_story();
+};
+
+TEST_F(MergedRow, TellsWhatItsSetsKept) {
+  measured().merge = "set";
+  EXPECT_THAT(said(), HasSubstr("what it kept could not be judged"));
+  measured().elements.judged = 1200;
+  measured().objects.findings = {{check::Model::set, check::violated("cart:1", "it lacked milk", {})}};
+  EXPECT_THAT(said(), HasSubstr("1 cart gave incomplete answers meanwhile; its sets kept all 1,200 confirmed items"));
+  EXPECT_THAT(table(story_), HasSubstr("confirmed items lost              0              1              0\n"));
+  measured().elements.lost.emplace_back();
+  EXPECT_THAT(said(), AllOf(HasSubstr("1 confirmed item is missing"), Not(HasSubstr("kept"))));
+}
+
+TEST_F(MergedRow, CallsOnlyExactCountersExact) {
+  measured().merge = "counter";
+  measured().counters.judged = 50;
+  EXPECT_THAT(said(), HasSubstr("its counters are exact, with all 50 confirmed additions"));
+  measured().counters.lost = 2;
+  EXPECT_THAT(said(), AllOf(HasSubstr("2 confirmed additions are missing"), Not(HasSubstr("exact"))));
+}
+
+TEST_F(MergedRow, CountsTheDeletedKeysThatCameBack) {
+  measured().zombies.judged = 40;
+  EXPECT_THAT(said(), HasSubstr("no deleted key came back"));
+  measured().zombies.lost = {1, 2};
+  EXPECT_THAT(said(), AllOf(HasSubstr("2 of 40 deleted keys came back"), Not(HasSubstr("no confirmed write"))));
+}
+
+}  // namespace
+}  // namespace rift::chaos::report
