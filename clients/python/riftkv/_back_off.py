@@ -28,7 +28,7 @@ class BackOff:
 
     async def wait(self, call: object, sent: int, retry: Retry, until: float) -> None:
         now = time.monotonic()
-        if now - self._last > 2 * retry.back_off_max:
+        if not self._last or now - self._last > 2 * retry.back_off_max:
             self._since = now
         self._last = now
         self._scout = self._scout or call
