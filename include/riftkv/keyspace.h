@@ -31,6 +31,7 @@ class Deleted {
 };
 
 using Pairs = std::vector<std::pair<std::string, std::string>>;
+using Elements = std::vector<std::string>;
 // Gets the number of pairs that have an answer, on the client's thread.
 using Progress = std::function<void(std::size_t ended)>;
 
@@ -52,13 +53,27 @@ class Keyspace {
   // is done if all are, and not done if none was; Error::unwritten lists the others.
   Answer<std::size_t> put_all(Pairs pairs, const WriteOptions& options = {}, Progress progress = {}) const;
 
+  // cp, and ap counters: adds to a decimal number, and returns the sum. An absent key counts as 0.
+  // The sum of an ap counter lacks the increments that the answering node has yet to hear of.
+  Answer<std::int64_t> add(std::string_view key, std::int64_t amount, const WriteOptions& options = {}) const;
+
+  // ap keyspaces with siblings, where put() adds one more. These two remove the siblings that the
+  // read of `seen` has found. Others stay.
+  Answer<Version> replace(std::string_view key, const Context& seen, std::string_view value,
+                          const WriteOptions& options = {}) const;
+  Answer<Version> discard(std::string_view key, const Context& seen, const WriteOptions& options = {}) const;
+
+  // ap keyspaces of sets; at most 1,024 elements in a call. An add wins over a remove that had not
+  // seen it.
+  Answer<Version> add_elements(std::string_view key, const Elements& elements, const WriteOptions& options = {}) const;
+  Answer<Version> remove_elements(std::string_view key, const Elements& elements,
+                                  const WriteOptions& options = {}) const;
+
   // The rest is for cp keyspaces.
 
   // Writes the key of `seen`, unless it has changed since that was read.
   Answer<Version> cas(const Item& seen, std::string_view value, const WriteOptions& options = {}) const;
   Answer<Version> put_if_absent(std::string_view key, std::string_view value, const WriteOptions& options = {}) const;
-  // Adds to a decimal number, and returns the sum. An absent key counts as 0.
-  Answer<std::int64_t> add(std::string_view key, std::int64_t amount, const WriteOptions& options = {}) const;
   Txn txn() const { return {core_, name_}; }
   // Returns how many keys were deleted. It is not atomic: if it ends halfway, its outcome is
   // unknown, and it can be repeated. Only Range::all() deletes everything, not an empty prefix.
@@ -77,6 +92,13 @@ class Keyspace {
   Call<Version> async_put_if_absent(std::string_view key, std::string_view value,
                                     const WriteOptions& options = {}) const;
   Call<std::int64_t> async_add(std::string_view key, std::int64_t amount, const WriteOptions& options = {}) const;
+  Call<Version> async_replace(std::string_view key, const Context& seen, std::string_view value,
+                              const WriteOptions& options = {}) const;
+  Call<Version> async_discard(std::string_view key, const Context& seen, const WriteOptions& options = {}) const;
+  Call<Version> async_add_elements(std::string_view key, const Elements& elements,
+                                   const WriteOptions& options = {}) const;
+  Call<Version> async_remove_elements(std::string_view key, const Elements& elements,
+                                      const WriteOptions& options = {}) const;
   Call<std::uint64_t> async_del_range(const Range& range, const WriteOptions& options = {}) const;
   Call<Watch> async_watch(const Range& range, const WatchOptions& options = {}) const;
   Call<Lock> async_lock(std::string_view key, const LockOptions& options = {}) const;

@@ -71,6 +71,7 @@ struct WriteOptions {
   bool sure = false;
   // cp: writes with the same id and key take effect once, even from another process, and all get
   // the answer of the first. An id is remembered for an hour, and for two minutes at least.
+  // ap counters: add() with the same id and key counts once within two minutes.
   Text<256> request_id{};
 };
 

@@ -9,6 +9,7 @@
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace riftkv {
@@ -84,18 +85,37 @@ class Version {
   std::array<std::uint64_t, 5> parts_{};
 };
 
+// Names the siblings that a read of one key has found. Its bytes may be stored, or given to another
+// process.
+class Context {
+ public:
+  Context() = default;
+  explicit Context(std::string bytes) : bytes_(std::move(bytes)) {}
+  const std::string& bytes() const { return bytes_; }
+  friend bool operator==(const Context&, const Context&) = default;
+
+ private:
+  std::string bytes_;
+};
+
 // A key as a read has found it.
 class Item {
  public:
   const std::string& key() const { return key_; }
   bool found() const { return found_; }
-  // Throws Failure if the key was absent, or if only keys were read.
+  // Throws Failure if the key was absent, if only keys were read, or if the key holds a set or
+  // several siblings.
   const std::string& value() const;
   // Returns `absent` if the key was absent.
   std::string value_or(std::string_view absent) const;
   // The value as add() reads it: a decimal number, and 0 if absent. Throws Failure if it is none.
   std::int64_t number() const;
   const Version& version() const { return version_; }
+  // The siblings, the oldest first, or the elements of a set, sorted. Any other key has one value,
+  // or none if it was absent. Throws Failure if only keys were read.
+  std::vector<std::string> values() const;
+  // For Keyspace::replace() and discard(). Empty unless the keyspace keeps siblings.
+  const Context& context() const { return context_; }
 
  private:
   friend struct detail::Access;
@@ -103,6 +123,8 @@ class Item {
   bool found_ = false;
   std::optional<std::string> value_;
   Version version_;
+  std::vector<std::string> values_;  // instead of value_: a set, or several siblings
+  Context context_;
 };
 
 // The evidence for an answer. Nodes are named by their numbers: 3 is n3, and 0 is none.
@@ -115,7 +137,7 @@ struct Receipt {
   std::optional<Duration> staleness_bound{};  // of a read, where it is proved
   std::uint32_t hints_left = 0;               // ap: owners that have yet to get the write
   bool superseded = false;                    // ap: a newer write had won already
-  bool duplicate = false;                     // cp: the answer to an earlier copy of the write
+  bool duplicate = false;                     // an earlier copy of the write had taken effect
   bool degraded = false;                      // less stands behind it than was asked for
   std::uint32_t attempts = 0;                 // copies that the client has sent
 };

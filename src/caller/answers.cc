@@ -120,6 +120,11 @@ void Caller::redirect(Open& open, NodeId from, Time now) {
 // The node that has answered cannot serve the operation. Ends it only if the others cannot, either.
 void Caller::ask_another(Open& open, Response response, Time now) {
   const std::vector<NodeId> left = able_nodes(open, response.code, now);
+  // The partition may have moved to nodes that only the newer map names. take() has asked for it.
+  if (left.empty() && open.mode == Mode::ap && !options_.pinned && response.receipt.epoch > catalog()->epoch) {
+    open.unable.clear();
+    return resend_later(open, now);
+  }
   if (left.empty()) return finish(open, std::move(response), now);
   const auto is_asked = [&open](NodeId node) {
     return std::any_of(open.attempts.begin(), open.attempts.end(), [node](const Attempt& a) { return a.node == node; });
@@ -215,6 +220,7 @@ void Caller::finish(Open& open, Response response, Time now) {
       if (!conclusive) response.outcome = Outcome::unknown;
       break;
     case Nature::deduplicated:
+    case Nature::counted:
     case Nature::plain:
       // The refusal of one copy says nothing about earlier copies.
       if (!conclusive && may_have_taken_effect(open)) make_unknown(open, response);

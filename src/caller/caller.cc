@@ -40,14 +40,16 @@ Call to_call(Operation operation) {
   return {.request = std::move(request), .read_own = operation.read_own};
 }
 
+// Such a write needs no session.
+bool has_request_id(const Request& request) { return request.op && is_of_request_id(*request.op); }
+
+// Of the ap keyspaces, only those of counters take a request id: see assign_partition().
 Nature nature_of(const Request& request, Mode mode, bool deduplicate) {
   if (!is_write(request.verb)) return Nature::read;
   if (request.verb == Verb::resolve) return Nature::resolve;
-  return mode == Mode::cp && deduplicate ? Nature::deduplicated : Nature::plain;
+  if (mode == Mode::cp) return deduplicate ? Nature::deduplicated : Nature::plain;
+  return request.verb == Verb::increment && has_request_id(request) ? Nature::counted : Nature::plain;
 }
-
-// Such a write needs no session.
-bool has_request_id(const Request& request) { return request.op && is_of_request_id(*request.op); }
 
 // Keeps the operation id and the key, and drops what the write would do.
 void turn_into_resolve(Request& request) {
@@ -223,13 +225,15 @@ void Caller::assign_partition(Open& open, const topology::Keyspace& keyspace, Ti
                          fmt::format("name one of the {} partitions of {}", keyspace.partitions.size(), keyspace.name)),
                   now);
   }
-  if (keyspace.mode == Mode::ap && has_request_id(open.request))
+  if (keyspace.mode == Mode::ap && keyspace.merge != topology::Merge::counter && has_request_id(open.request))
     return finish(open, refuse_request_id(open.id, keyspace.name), now);
   if (keyspace.mode == Mode::ap && open.sure_until != Time()) {
     return finish(open,
                   refuse(open.id, Code::unsupported,
                          keyspace.name + " is an ap keyspace: no node can tell that a write will never take effect",
-                         "repeat a write whose outcome is unknown, or use a cp keyspace"),
+                         keyspace.merge == topology::Merge::counter
+                             ? "give the increment a request id and repeat it until it is done, or use a cp keyspace"
+                             : "repeat a write whose outcome is unknown, or use a cp keyspace"),
                   now);
   }
   const PartitionId partition = placed->id;
@@ -433,7 +437,7 @@ std::vector<NodeId> Caller::able_nodes(const Open& open, Code refusal, Time now)
   // become unknown. And level all needs an answer of that node, whichever node is asked.
   const Level level = open.request.level != Level::unspecified ? open.request.level : keyspace->read;
   const bool needs_all = refusal == Code::level_unreachable && level == Level::all;
-  const bool avoids_doubt = open.nature == Nature::plain || needs_all;
+  const bool avoids_doubt = open.nature == Nature::plain || open.nature == Nature::counted || needs_all;
   std::erase_if(
       nodes, [&](NodeId node) { return holds(open.unable, node) || (avoids_doubt && router_.is_suspect(node, now)); });
   return nodes;

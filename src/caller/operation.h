@@ -47,7 +47,8 @@ struct Operation {
   // cp writes: if the outcome is unknown at `deadline`, go on asking for it until this time, which
   // also counts from submit() and has the same cap. 0: do not.
   Duration sure_within{};
-  std::string request_id{};  // cp writes, see kv/request_id.h; empty: none
+  // cp writes and increments of an ap counter, see kv/request_id.h; empty: none.
+  std::string request_id{};
 };
 
 // A request to be sent to a node at once. `request.id` identifies the attempt; the answer carries

@@ -11,6 +11,7 @@ Next after_unknown(Nature nature) {
     case Nature::read:
     case Nature::resolve:
     case Nature::deduplicated:
+    case Nature::counted:
       return Next::back_off;
     case Nature::plain:
       return Next::finish;
@@ -23,6 +24,7 @@ Next after_unknown(Nature nature) {
 bool is_conclusive(Nature nature, const Response& response) {
   if (response.outcome == Outcome::done) return true;
   if (response.outcome == Outcome::unknown || nature == Nature::read) return false;
+  if (nature == Nature::counted) return false;  // another owner may have counted an earlier copy
   // These are committed facts about the operation id, not about one copy of the request. A
   // duplicate is the recorded result, whatever its code.
   return response.receipt.duplicate || response.code == Code::condition_failed || response.code == Code::refused;

@@ -13,8 +13,9 @@ enum class Nature : std::uint8_t {
   read,          // nothing
   resolve,       // nothing: it asks for an outcome, or forbids the unexecuted write again
   deduplicated,  // nothing: a cp write whose operation id is in the dedup window
-  // Take effect twice: a cp write without an operation id, or an ap write, whose second copy would
-  // get a new version.
+  counted,       // nothing: an increment of an ap counter, which remembers its request id
+  // Take effect twice: a cp write without an operation id, or any other ap write, whose second
+  // copy would get a new version.
   plain,
 };
 

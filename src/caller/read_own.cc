@@ -5,6 +5,11 @@
 #include "kv/token.h"
 
 namespace rift::caller {
+namespace {
+
+bool takes_token(Verb verb) { return is_single(verb) || is_update(verb); }
+
+}  // namespace
 
 void ReadOwn::demand(Request& request, const Call& call, Mode mode, bool supersedes) {
   if (!is_on_) return;
@@ -14,7 +19,7 @@ void ReadOwn::demand(Request& request, const Call& call, Mode mode, bool superse
       request.token = std::max(request.token, seen->second.value());
     return;
   }
-  if (!is_single(request.verb)) return;
+  if (!takes_token(request.verb)) return;
   request.mints_token = true;
   if (!call.read_own || (is_write(request.verb) && !supersedes)) return;
   const Version seen = versions_.seen(request.partition, request.key);
@@ -29,7 +34,7 @@ void ReadOwn::note(PartitionId partition, const Call& call, Mode mode, const Res
     LogIndex& seen = indexes_[partition];
     seen = std::max(seen, response.receipt.index);
   }
-  if (mode == Mode::cp || !is_done || !is_single(call.request.verb)) return;
+  if (mode == Mode::cp || !is_done || !takes_token(call.request.verb)) return;
   if (!call.read_own) versions_.forget(partition, call.request.key);
   versions_.note(partition, call.request.key, response.version);
 }

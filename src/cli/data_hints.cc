@@ -54,7 +54,32 @@ std::string default_hint(const Target& asked, const QualifiedKey& key, const Ans
   return {};
 }
 
+// Empty if the keyspace has the verb, or if no merge policy has it.
+std::string fitting_verb(const Target& target, const topology::Keyspace& keyspace, const caller::Operation& write) {
+  using topology::Merge;
+  const Verb verb = write.verb;
+  const bool changes_set = verb == Verb::add || verb == Verb::remove;
+  const std::string key = write.key.to_string();
+  const std::string on_key = fmt::format("--ks {}{}{} {}", shell_word(keyspace.name), target.flag(),
+                                         key.starts_with('-') ? " --" : "", shell_word(key));
+  if (keyspace.merge == Merge::counter) return verb == Verb::increment ? "" : "rift incr --by N " + on_key;
+  if (keyspace.merge == Merge::set) return changes_set || verb == Verb::del ? "" : "rift add " + on_key + " ELEMENT";
+  const std::string create = "rift keyspace create NAME" + target.flag() + " --mode ap --merge ";
+  if (changes_set) return create + "set";
+  if (verb == Verb::increment && keyspace.mode == Mode::ap) return create + "counter";
+  const bool has_context = write.operands && !write.operands->context.empty();
+  return has_context && keyspace.merge != Merge::siblings ? create + "siblings" : "";
+}
+
 }  // namespace
+
+void add_fitting_verb(const Target& target, const Client& client, const caller::Operation& write, Answer& reply) {
+  if (reply.code != Code::unsupported || !is_write(write.verb)) return;
+  const auto map = client.catalog();
+  const topology::Keyspace* keyspace = map->find(write.keyspace);
+  const std::string command = keyspace == nullptr ? "" : fitting_verb(target, *keyspace, write);
+  if (!command.empty()) reply.hint += (reply.hint.empty() ? "" : "   |   ") + command;
+}
 
 std::string try_cluster(const Target& target) {
   return fmt::format("rift cluster up{0}   |   rift cluster status{0}   |   --endpoints host:port",

@@ -15,6 +15,10 @@ struct QualifiedKey {
 // done or nothing would help.
 std::string hint_for(const Target& target, const QualifiedKey& key, const Answer& reply);
 
+// Adds the command that fits to the hint of a write, if the keyspace has refused it because its
+// merge policy has no such verb.
+void add_fitting_verb(const Target& target, const Client& client, const caller::Operation& write, Answer& reply);
+
 // Advice for the case that no node answers: how to start a cluster or name one.
 std::string try_cluster(const Target& target);
 // `hint`, preceded by the command that restarts or resumes the node of --via if the local

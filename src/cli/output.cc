@@ -5,13 +5,16 @@
 #include <algorithm>
 #include <cstdio>
 #include <map>
+#include <span>
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "cli/context_text.h"
 #include "cli/json_parts.h"
 #include "cli/printed.h"
 #include "cli/read_text.h"
+#include "client/collection.h"
 #include "kv/map_age.h"
 #include "kv/token.h"
 
@@ -22,10 +25,30 @@ using json = nlohmann::ordered_json;
 
 constexpr Duration map_age_shown = std::chrono::seconds(10);
 
+bool has_siblings(const Boxed<Collection>& collection) {
+  return !client::is_one_value(collection) && !client::is_set(*collection);
+}
+
+bool has_break(const Bytes& bytes) { return bytes.view().find('\n') != ByteView::npos; }
+
+std::span<const Bytes> values_of(const Item& item) {
+  return client::is_one_value(item.collection) ? std::span(&item.value, 1) : std::span(item.collection->values);
+}
+
+void put_collection(json& object, const Collection& collection) {
+  const bool is_set = client::is_set(collection);
+  if (is_set && collection.values.empty()) return;
+  json values = json::array();
+  for (const Bytes& value : collection.values) put_bytes(values.emplace_back(json::object()), "value", value.view());
+  object[is_set ? "elements" : "siblings"] = std::move(values);
+  if (!is_set) object["context"] = context_text(collection.context.view());
+}
+
 json to_json(const Item& item) {
   json value = {{"found", item.found}, {"version", json_version(item.version)}};
   put_bytes(value, "key", item.key.view());
-  if (item.found) put_bytes(value, "value", item.value.view());
+  if (item.found && client::is_one_value(item.collection)) put_bytes(value, "value", item.value.view());
+  if (item.collection) put_collection(value, *item.collection);
   return value;
 }
 
@@ -78,6 +101,7 @@ std::vector<std::string> options_of(const Teaching& teaching) {
   if (teaching.sloppy) names.emplace_back("--sloppy");
   if (teaching.wall_clock) names.emplace_back("--clock wall");
   if (teaching.no_durability) names.emplace_back("--durability none");
+  if (teaching.grace) names.emplace_back("--purge grace");
   return names;
 }
 
@@ -86,6 +110,7 @@ std::vector<std::string> names_of(const Teaching& teaching) {
   if (teaching.sloppy) names.emplace_back("sloppy");
   if (teaching.wall_clock) names.emplace_back("wall_clock");
   if (teaching.no_durability) names.emplace_back("no_durability");
+  if (teaching.grace) names.emplace_back("grace");
   return names;
 }
 
@@ -199,18 +224,22 @@ std::string_view without_try(std::string_view hint) {
   return hint;
 }
 
-// Prints key and value separated by a tab, as `cut -f` expects.
+// Prints key and value separated by a tab, as `cut -f` expects. Each sibling and each element of a
+// set gets a line.
 void show_items(const std::vector<Item>& items, bool keys_only) {
   const bool is_ambiguous = std::any_of(items.begin(), items.end(), [&](const Item& item) {
-    const auto has_break = [](const Bytes& bytes) { return bytes.view().find('\n') != ByteView::npos; };
-    return item.found && (has_break(item.key) || (!keys_only && has_break(item.value)));
+    const std::span<const Bytes> values = values_of(item);
+    return item.found && (has_break(item.key) || (!keys_only && std::any_of(values.begin(), values.end(), has_break)));
   });
   if (is_ambiguous) tell("a key or a value here has a line break in it: -o json tells them apart\n");
+  if (!keys_only &&
+      std::any_of(items.begin(), items.end(), [](const Item& item) { return has_siblings(item.collection); }))
+    tell("a key here has several siblings, a line for each: rift get and -o json show their context\n");
   for (const Item& item : items) {
     if (item.found && keys_only) {
       write_out("{}\n", item.key.view());
     } else if (item.found) {
-      write_out("{}\t{}\n", item.key.view(), item.value.view());
+      for (const Bytes& value : values_of(item)) write_out("{}\t{}\n", item.key.view(), value.view());
     } else {
       tell("{}\tabsent\n", item.key.view());
     }
@@ -234,16 +263,32 @@ void show_results(const Show& show, const Response& response) {
   show_items(results.items, show.keys_only);
 }
 
+void show_values(const Collection& collection) {
+  const std::vector<Bytes>& values = collection.values;
+  if (!client::is_set(collection)) {
+    tell("{} siblings, the oldest first: their writers had not seen each other; put --context replaces them\n",
+         values.size());
+  }
+  if (std::any_of(values.begin(), values.end(), has_break))
+    tell("a value here has a line break in it: -o json tells them apart\n");
+  for (const Bytes& value : values) write_out("{}\n", value.view());
+}
+
 void show_value(const Show& show, const Response& response) {
   const std::string_view value = response.value.view();
   // `found` counts for a get only. An increment always has a value.
   if (!response.found && show.verb != "incr") {
     tell("absent\n");
+  } else if (!client::is_one_value(response.collection)) {
+    show_values(*response.collection);
   } else if (show.value_file.empty()) {
     write_out("{}{}", value, show.format == Format::raw ? "" : "\n");
   } else {
     write_out("DONE   {} bytes in {}   {:.1f} ms\n", value.size(), show.value_file, to_milliseconds(show.took));
   }
+  if (response.collection && !client::is_set(*response.collection))
+    tell("context {}\n", context_text(response.collection->context.view()));
+  if (response.receipt.duplicate) tell("was counted before\n");
 }
 
 void show_text(const Show& show, const Response& response) {
@@ -284,8 +329,10 @@ void show_json(const Show& show, const std::string& key, const Response& respons
   put_bytes(value, "key", key);
   // When `rift lock` has taken the lock, `value` names the holder, but `found` is false.
   const bool names_holder = show.verb == "lock" && !response.value.empty();
-  if ((response.found && show.verb != "del") || show.verb == "incr" || names_holder)
-    put_bytes(value, "value", response.value.view());
+  const bool has_value = response.found && client::is_one_value(response.collection) && show.verb != "del" &&
+                         show.verb != "add" && show.verb != "remove";
+  if (has_value || show.verb == "incr" || names_holder) put_bytes(value, "value", response.value.view());
+  if (response.collection) put_collection(value, *response.collection);
   // Only `rift mget` waits until the versions are on disk. A power loss could take any other, and
   // then no read would ever meet its token.
   if (response.results) value["results"] = to_json(*response.results, show.verb == "mget");
@@ -317,10 +364,11 @@ Exit exit_of(const Error& error) {
 Exit show_response(const Show& show, const std::string& key, const Response& response) {
   if (show.format == Format::json) {
     show_json(show, key, response);
-  } else {
-    show_text(show, response);
+    return exit_of(response);
   }
-  return exit_of(response);
+  show_text(show, response);
+  // A script could take the lines of several siblings for one value.
+  return response.outcome == Outcome::done && has_siblings(response.collection) ? Exit::not_done : exit_of(response);
 }
 
 Result<void> show_event(Format format, PartitionId partition, const Event& event) {

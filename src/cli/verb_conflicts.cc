@@ -3,6 +3,7 @@
 // its owners stores it, with the hints that are pending for it.
 #include <algorithm>
 #include <map>
+#include <span>
 
 #include <fmt/chrono.h>
 #include <fmt/core.h>
@@ -27,6 +28,7 @@ using json = nlohmann::ordered_json;
 
 constexpr auto node_limit = std::chrono::seconds(5);
 constexpr std::size_t shown_bytes_max = 60;
+constexpr std::size_t shown_parts_max = 20;
 constexpr std::size_t pages_max = 1'000;  // of one ledger, whose size limit is far lower
 
 std::string moment_text(WallTime at) {
@@ -198,6 +200,7 @@ struct InspectOptions {
 struct KeyCopies {
   std::string keyspace;
   Mode mode = Mode::ap;
+  topology::Merge merge = topology::Merge::lww;
   std::string partition;  // "carts/3"
   std::map<NodeId, KeyView> views;
   std::map<NodeId, std::string> silent;         // owners that did not answer
@@ -215,6 +218,7 @@ Result<KeyCopies> gather_copies(const InspectOptions& options) {
   const topology::Partition& partition = topology::place(*keyspace, options.key);
   KeyCopies copies{.keyspace = keyspace->name,
                    .mode = keyspace->mode,
+                   .merge = keyspace->merge,
                    .partition = topology::partition_name(*keyspace, partition),
                    .views = {},
                    .silent = {},
@@ -277,30 +281,65 @@ std::string details_of(Mode mode, const KeyView& view) {
   return text;
 }
 
+void print_parts(topology::Merge merge, const std::vector<KeyView::Part>& parts) {
+  const std::size_t hidden = parts.size() - std::min(parts.size(), shown_parts_max);
+  if (hidden > 0) write_out("         {} older parts: -o json has them\n", hidden);
+  for (const KeyView::Part& part : std::span(parts).subspan(hidden)) {
+    write_out("         {} through {}: {}\n", moment_text(written_at({.hlc = part.hlc})), to_string(part.node),
+              merge == topology::Merge::counter ? fmt::format("{:+}", part.delta) : json_text(part.value));
+  }
+}
+
 void print(const InspectOptions& options, const KeyCopies& copies) {
   write_out("{}  {}\n", copies.partition, shown(options.key));
   const KeyView* newest = newest_of(copies);
+  const bool merges = copies.merge != topology::Merge::lww;
+  const KeyView* above = nullptr;
   std::size_t holders = 0, owners = copies.silent.size();
   for (const auto& [node, view] : copies.views) {
-    const bool is_newest = newest != nullptr && view.found && view.version == newest->version;
-    const bool is_owner = view.role != stand_in_role;
+    // Two merged states may differ although their newest write is the same.
+    const bool is_newest = newest != nullptr && view.found && view.version == newest->version &&
+                           (!merges || view.value_hash == newest->value_hash);
+    const bool is_owner = view.role != stand_in_role && view.role != joining_role;
     holders += is_newest && is_owner ? 1U : 0U;
     owners += is_owner ? 1U : 0U;
     const std::string mark = newest == nullptr || is_newest ? " " : "!";
     write_out("{} {:<4} {:<12} {}{}\n", mark, to_string(node), view.role.empty() ? "no replica" : view.role,
               state_of(copies.mode, view), details_of(copies.mode, view));
+    if (above != nullptr && !view.parts.empty() && view.parts == above->parts) {
+      write_out("         the same parts\n");
+    } else {
+      print_parts(copies.merge, view.parts);
+    }
+    above = &view;
   }
   for (const auto& [node, why] : copies.silent) write_out("? {:<4} does not answer ({})\n", to_string(node), why);
   for (const auto& [node, why] : copies.silent_others)
     write_out("? {:<4} does not answer, and may keep a copy for the owners ({})\n", to_string(node), why);
   if (newest == nullptr) {
     write_out("no owner that answers holds it\n");
+  } else if (merges) {
+    write_out("{} of {} owners hold the same state{}\n", holders, owners,
+              holders < owners ? "; what the others hold will be merged with it" : "");
   } else if (copies.silent.empty()) {
     write_out("{} of {} owners hold the newest version\n", holders, owners);
   } else {
     write_out("{} of {} owners hold the newest version that was found; an owner that is silent may hold a newer one\n",
               holders, owners);
   }
+}
+
+json to_json(topology::Merge merge, const std::vector<KeyView::Part>& parts) {
+  json all = json::array();
+  for (const KeyView::Part& part : parts) {
+    json& one = all.emplace_back(json{{"node", part.node.value()}, {"hlc", json_number(part.hlc)}});
+    if (merge == topology::Merge::counter) {
+      one["delta"] = std::to_string(part.delta);
+    } else {
+      put_bytes(one, "value", part.value);
+    }
+  }
+  return all;
 }
 
 json to_json(NodeId node, const KeyView& view) {
@@ -337,7 +376,10 @@ void print_json(const InspectOptions& options, const KeyCopies& copies) {
       {"schema", "rift.inspect/1"},    {"keyspace", copies.keyspace}, {"mode", std::string(to_string(copies.mode))},
       {"partition", copies.partition}, {"owners", json::array()},     {"silent", silent_json(all_silent(copies))}};
   put_bytes(value, "key", options.key);
-  for (const auto& [node, view] : copies.views) value["owners"].push_back(to_json(node, view));
+  for (const auto& [node, view] : copies.views) {
+    json& owner = value["owners"].emplace_back(to_json(node, view));
+    if (copies.merge != topology::Merge::lww) owner["parts"] = to_json(copies.merge, view.parts);
+  }
   write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
 }
 
@@ -368,6 +410,7 @@ void add_conflicts(CLI::App& app, Context& context) {
   CLI::App* inspect_verb = app.add_subcommand("inspect", "One key as each of its owners holds it");
   inspect_verb->footer(
       "Asks every owner for its own copy: the version, who is owed it, what is under way. `!`: older than the newest.\n"
+      "Siblings, sets and counters are shown with the writes that they consist of. There `!` means another state.\n"
       "Example:  rift inspect --ks carts cart:7");
   inspect_verb->add_option("key", inspect_options->key, "The key")->required();
   inspect_verb->add_option("--ks", inspect_options->keyspace, "Keyspace")->required();

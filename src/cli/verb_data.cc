@@ -1,4 +1,4 @@
-// `rift get|put|del|cas`: one operation on one key. `del` also takes a range.
+// `rift get|put|del|cas|add|remove`: one operation on one key. `del` also takes a range.
 #include <chrono>
 
 #include <fmt/core.h>
@@ -6,19 +6,21 @@
 
 #include "base/coding.h"
 #include "base/limits.h"
+#include "cli/context_text.h"
 #include "cli/data_hints.h"
 #include "cli/empty_word.h"
 #include "cli/target.h"
 #include "cli/value_file.h"
 #include "cli/verbs.h"
 #include "cli/wait_line.h"
+#include "client/collection.h"
 #include "client/diary.h"
 #include "kv/token.h"
 
 namespace rift::cli {
 namespace {
 
-// The flags of all four verbs. The pointers are null for the options that a verb does not have.
+// The flags of all these verbs. The pointers are null for the options that a verb does not have.
 struct DataOptions {
   std::string verb_name;
   Target target;
@@ -30,6 +32,8 @@ struct DataOptions {
   std::string expected;
   std::string ttl;
   std::string seen;
+  std::string context;
+  std::vector<std::string> elements;
   std::string range_end;
   bool is_prefix = false;
   bool is_all = false;
@@ -87,6 +91,8 @@ Result<caller::Operation> operation_of(const DataOptions& options, Verb verb) {
   operation.deadline = deadline_for(options.target, bytes);
   operation.mints_token = verb == Verb::get;  // the answer shows the token
   if (!options.ttl.empty()) operation.operands.ensure().ttl = TRY(parse_lifetime(options.ttl));
+  if (!options.context.empty()) operation.operands.ensure().context = TRY(parse_context(options.context));
+  for (const std::string& element : options.elements) operation.operands.ensure().elements.emplace_back(element);
   return operation;
 }
 
@@ -130,6 +136,17 @@ void tell_surprise(const Extent& extent, const Answer& reply) {
   tell("an empty bound meant {}: {} deleted; say --all where that is meant\n", extent.surprise, reply.results->deleted);
 }
 
+// For `get -o raw` and `get --value-file`, which have room for one value.
+void insist_on_one_value(Answer& reply) {
+  if (!reply.is_done() || client::is_one_value(reply.collection)) return;
+  const Collection& found = *reply.collection;
+  reply.why = fmt::format("the key holds {}, not one value",
+                          client::is_set(found) ? "a set" : fmt::format("{} siblings", found.values.size()));
+  reply.hint = "-o json without --value-file: it has the exact bytes of each";
+  reply.code = Code::unsupported;
+  reply.outcome = Outcome::not_done;
+}
+
 // For `get --value-file`. If the key is absent, the file stays as it is, and the exit code says so.
 // Without --value-file, `get` of an absent key is a success.
 Exit save_value(Show show, const DataOptions& options, const Answer& reply) {
@@ -159,6 +176,7 @@ Exit carry_out(const Context& context, const DataOptions& options, const caller:
   // The bound of a range is no key, so reading it would prove nothing.
   if (extent.is_range && reply.outcome == Outcome::unknown && reply.hint.empty())
     reply.hint = scan_of_the_rest(options);
+  add_fitting_verb(options.target, **client, operation, reply);
   reply.hint = hint_for(options.target, {options.keyspace, options.key}, reply);
   if (!can_ask(context.format)) tell_surprise(extent, reply);
   const bool is_to_stdout = operation.verb == Verb::get && options.value_file == "-";
@@ -167,6 +185,7 @@ Exit carry_out(const Context& context, const DataOptions& options, const caller:
                   .verb = options.verb_name,
                   .took = std::chrono::steady_clock::now() - start,
                   .with_token = !options.seen.empty()};
+  if (is_to_file || show.format == Format::raw) insist_on_one_value(reply);
   if (is_to_file) return save_value(show, options, reply);
   const Exit exit = show_response(show, options.key, reply);
   return is_to_stdout && exit == Exit::done && !reply.found ? Exit::not_done : exit;
@@ -224,7 +243,17 @@ void add_delete_options(CLI::App& command, DataOptions& options, CLI::Option& se
                          .add_flag_callback("--all", take_all,
                                             "Every key (cp); beside an empty KEY or --range: it is meant, do not ask")
                          ->trigger_on_parse();
-  seen.excludes(prefix)->excludes(options.range_option)->excludes(all);
+  for (CLI::Option* of_one_key : {&seen, command.get_option("--context")})
+    of_one_key->excludes(prefix)->excludes(options.range_option)->excludes(all);
+}
+
+void add_merge_options(CLI::App& command, DataOptions& options, Verb verb) {
+  if (verb == Verb::add || verb == Verb::remove)
+    command.add_option("elements", options.elements, "Elements")->required();
+  if (verb != Verb::put && verb != Verb::del) return;
+  refuse_empty(command.add_option("--context", options.context,
+                                  "As `rift get` has shown it: remove the siblings of that read, and no others"),
+               verb == Verb::put ? "one more sibling" : "all siblings");
 }
 
 // Throws the parser's own error type, so that the parser reports it like any other usage error.
@@ -244,6 +273,7 @@ void add_data(CLI::App& app, Context& context) {
     command->add_option("--ks", options->keyspace, "Keyspace")->required();
     options->key_option = command->add_option("key", options->key, "Key")->required();
     if (verb == Verb::put || verb == Verb::cas) add_write_options(*command, *options, verb);
+    add_merge_options(*command, *options, verb);
     if (verb == Verb::get) {
       options->value_file_option = command->add_option(
           "--value-file", options->value_file,
@@ -265,10 +295,16 @@ void add_data(CLI::App& app, Context& context) {
       context.exit = execute(context, *options, verb);
     });
   };
-  add("get", "Read a key", "rift get --ks bank acct:1   |   rift get --ks bank photo -o raw > photo.jpg", Verb::get);
+  add("get", "Read a key",
+      "rift get --ks bank acct:1   |   rift get --ks bank photo -o raw > photo.jpg\n"
+      "Each element of a set and each sibling gets a line. Exit 2: there are several siblings (not with -o json).",
+      Verb::get);
   add("put", "Write a key", "rift put --ks bank acct:1 100 --level majority", Verb::put);
   add("del", "Delete a key", "rift del --ks bank acct:1   |   rift del --ks bank acct: --prefix", Verb::del);
   add("cas", "Compare and set (cp keyspaces)", "rift cas --ks bank acct:1 90 --expect 100", Verb::cas);
+  add("add", "Add elements to a set (ap keyspaces with --merge set)", "rift add --ks carts cart:7 milk tea", Verb::add);
+  add("remove", "Remove elements from a set; an add that the owners have not seen yet stays",
+      "rift remove --ks carts cart:7 tea", Verb::remove);
 }
 
 }  // namespace rift::cli

@@ -1,4 +1,4 @@
-// `rift scan|mget|incr|compact`: many keys, counters (cp) and history (cp).
+// `rift scan|mget|incr|compact`: many keys, counters and history (cp).
 #include <chrono>
 
 #include <fmt/core.h>
@@ -7,9 +7,11 @@
 #include "base/coding.h"
 #include "base/limits.h"
 #include "cli/data_hints.h"
+#include "cli/empty_word.h"
 #include "cli/target.h"
 #include "cli/verbs.h"
 #include "cli/wait_line.h"
+#include "kv/token.h"
 
 namespace rift::cli {
 namespace {
@@ -27,6 +29,8 @@ struct KeysOptions {
   bool keys_only = false;
   std::int64_t delta = 1;
   std::string ttl;
+  std::string request_id;
+  std::string seen;
   std::uint64_t revision = 0;
   std::uint32_t partition = 0;  // 0: the only one
 };
@@ -154,24 +158,41 @@ Exit mget(const Context& context, const KeysOptions& options) {
   });
 }
 
+Result<caller::Operation> increment_of(const KeysOptions& options) {
+  caller::Operation operation{.keyspace = options.keyspace,
+                              .verb = Verb::increment,
+                              .key = Bytes(options.keys.front()),
+                              .operands = Operands{.delta = options.delta},
+                              .request_id = options.request_id};
+  if (!options.ttl.empty()) operation.operands->ttl = TRY(parse_lifetime(options.ttl));
+  if (!options.seen.empty()) operation.seen = TRY(parse_token(options.seen));
+  return operation;
+}
+
+void explain_request_id(Answer& answer) {
+  if (answer.outcome == Outcome::unknown) answer.hint = "the same command again within two minutes: it counts once";
+  // A cp keyspace repeats the first answer, whichever write had that id.
+  if (answer.is_done() && answer.value.empty())
+    static_cast<Response&>(answer) =
+        refuse({}, Code::invalid, "this request id was used for another write", "a new id");
+}
+
 Exit incr(const Context& context, const KeysOptions& options) {
-  Duration ttl{};
-  if (!options.ttl.empty()) {
-    const auto parsed = parse_lifetime(options.ttl);
-    if (!parsed) {
-      show_error(context.format, parsed.error());
-      return Exit::usage;
-    }
-    ttl = *parsed;
+  auto operation = increment_of(options);
+  if (!operation) {
+    show_error(context.format, operation.error());
+    return Exit::usage;
   }
   return with_client(context, options, [&](Client& client, Level level) {
     const auto start = Clock::now();
-    Answer answer = ask_keyspace(context, options, [&] {
-      return client.increment(options.keyspace, options.keys.front(), options.delta, {.level = level, .ttl = ttl});
-    });
+    operation->level = level;
+    Answer answer = ask_keyspace(context, options, [&] { return client.execute(*operation); });
+    if (!options.request_id.empty()) explain_request_id(answer);
+    add_fitting_verb(options.target, client, *operation, answer);
     answer.hint = hint_for(options.target, {options.keyspace, options.keys.front()}, answer);
-    return show_response({.format = context.format, .verb = "incr", .took = Clock::now() - start}, options.keys.front(),
-                         answer);
+    return show_response(
+        {.format = context.format, .verb = "incr", .took = Clock::now() - start, .with_token = !options.seen.empty()},
+        options.keys.front(), answer);
   });
 }
 
@@ -217,11 +238,17 @@ void add_keys(CLI::App& app, Context& context) {
     command->add_option("-c,--level", options->level, "one, majority or all (default: the keyspace's)");
   }
   {
-    auto [command, options] = add("incr", "Add to a number, exactly once, and print it (cp keyspaces)",
-                                  "rift incr --ks bank visits   |   rift incr --ks bank stock --by=-3", incr);
+    auto [command, options] =
+        add("incr", "Add to a number and print it (cp keyspaces, and ap with --merge counter)",
+            "rift incr --ks bank stock --by=-3   |   rift incr --ks likes post:7 --request-id ann-7", incr);
     command->add_option("key", options->keys, "Key; an absent one counts as 0")->required()->expected(1);
     add_number(*command, "--by", options->delta, "How much");
-    command->add_option("--ttl", options->ttl, "Delete it after so long: 10s, 5m");
+    command->add_option("--ttl", options->ttl, "Delete it after so long: 10s, 5m (cp)");
+    refuse_empty(command->add_option("--request-id", options->request_id,
+                                     "Any name. With the same id and key it counts once, for two minutes at least"),
+                 "that it counts each time");
+    refuse_empty(command->add_option("--seen", options->seen, "The token of an earlier answer about the key (ap)"),
+                 "no earlier answer");
     command->add_option("-c,--level", options->level, "one, majority or all (default: the keyspace's)");
   }
   {

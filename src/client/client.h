@@ -49,8 +49,8 @@ struct ClientOptions {
   // before, whichever node answers. If no reachable node has that version, an ap read ends with
   // `token_not_met`, not done.
   // * cp: applies to reads of level ONE; the other levels guarantee it anyway.
-  // * ap: applies to get(), for the 4,096 keys that get(), put() and del() used last. put() and
-  //   del() also supersede the remembered version. multi_get() and scans take no part.
+  // * ap: applies to get(), for the 4,096 keys that get() and writes used last. put() and del()
+  //   also supersede the remembered version. multi_get() and scans take no part.
   bool read_own = false;
   caller::RetryPolicy retry_policy{};
   // ap: this client draws an order of the nodes, and asks the first one that owns the key. So its
@@ -71,7 +71,7 @@ struct CallOptions {
   // cp reads of level ONE: the state that is read must include this log index. Take it from
   // Receipt::index of an earlier answer about the same partition.
   std::uint64_t token = 0;
-  // ap get, put, del: Response::version of an earlier answer about the same key. A read returns
+  // ap get and writes: Response::version of an earlier answer about the same key. A read returns
   // nothing older, and a write supersedes it.
   Version seen{};
   // ap get, multi_get: set this if the returned version will be passed as `seen` later. The node
@@ -116,7 +116,7 @@ class Client {
   Answer del(const std::string& keyspace, ByteView key, const CallOptions& options = {});
   Answer cas(const std::string& keyspace, ByteView key, Condition condition, ByteView value,
              const CallOptions& options = {});
-  // cp only. The answer's `value` is the new number.
+  // cp, and ap counters. The answer's `value` is the new number.
   Answer increment(const std::string& keyspace, ByteView key, std::int64_t delta, const CallOptions& options = {});
   // cp only. results->succeeded tells whether the compares held; results->items has one item for
   // each step that was executed.
@@ -169,7 +169,8 @@ class Client {
   // (not_ready); a resolve ends as unknown. A callback that submits again after each such answer
   // gets at most eight of them; its next `done` is destroyed without a call.
   void submit(caller::Operation operation, Callback done);
-  // submit(), and wait for the answer. Must not be called from a callback.
+  // submit(), and wait for the answer. Must not be called from a callback. It also serves for what
+  // has no function above: request ids, elements of sets, and writes with the context of siblings.
   Answer execute(caller::Operation operation);
   // Like execute(), for several operations at once. Returns the answers in the same order.
   std::vector<Answer> execute_all(std::vector<caller::Operation> operations);

@@ -88,6 +88,7 @@ void note_steps(std::vector<Operation>& records, const Answer& answer, std::size
       response.found = answer.results->items[item].found;
       response.value = answer.results->items[item].value;
       response.version = answer.results->items[item].version;
+      response.collection = answer.results->items[item].collection;
     }
     history::note_answer(records[i], response);
   }

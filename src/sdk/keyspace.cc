@@ -22,8 +22,22 @@ Operation on_key(Operation operation, Verb verb, std::string_view key, std::stri
   return operation;
 }
 
+Operation with_context(Operation operation, const Context& seen) {
+  if (!seen.bytes().empty()) operation.operands.ensure().context = rift::Bytes(seen.bytes());
+  return operation;
+}
+
+Operation with_elements(Operation operation, const Elements& elements) {
+  operation.operands.ensure().elements.assign(elements.begin(), elements.end());
+  return operation;
+}
+
 rift::Item item_in(const rift::Answer& answer, const rift::Bytes& key) {
-  return {.key = key, .found = answer.found, .value = answer.value, .version = answer.version};
+  return {.key = key,
+          .found = answer.found,
+          .value = answer.value,
+          .version = answer.version,
+          .collection = answer.collection};
 }
 
 template <class T>
@@ -179,6 +193,34 @@ Call<std::int64_t> Keyspace::async_add(std::string_view key, std::int64_t amount
   });
 }
 
+Call<Version> Keyspace::async_replace(std::string_view key, const Context& seen, std::string_view value,
+                                      const WriteOptions& options) const {
+  const Operation put = on_key(write_of(*core_, name_, options), Verb::put, key, value);
+  return write_call<Version>(core_, with_context(put, seen), version_in);
+}
+
+Call<Version> Keyspace::async_discard(std::string_view key, const Context& seen, const WriteOptions& options) const {
+  // Without a context, the delete would remove values that the program has never read.
+  if (seen.bytes().empty()) {
+    return Access::refused<Version>(core_, {.why = "the context is empty: its read has found no siblings",
+                                            .hint = "del() removes whatever the key holds"});
+  }
+  const Operation del = on_key(write_of(*core_, name_, options), Verb::del, key);
+  return write_call<Version>(core_, with_context(del, seen), version_in);
+}
+
+Call<Version> Keyspace::async_add_elements(std::string_view key, const Elements& elements,
+                                           const WriteOptions& options) const {
+  const Operation add = on_key(write_of(*core_, name_, options), Verb::add, key);
+  return write_call<Version>(core_, with_elements(add, elements), version_in);
+}
+
+Call<Version> Keyspace::async_remove_elements(std::string_view key, const Elements& elements,
+                                              const WriteOptions& options) const {
+  const Operation remove = on_key(write_of(*core_, name_, options), Verb::remove, key);
+  return write_call<Version>(core_, with_elements(remove, elements), version_in);
+}
+
 Call<std::size_t> Keyspace::async_put_all(Pairs pairs, const WriteOptions& options, Progress progress) const {
   const auto loading = std::make_shared<Loading>(Loading{.pairs = std::move(pairs), .progress = std::move(progress)});
   const Operation pattern = on_key(write_of(*core_, name_, options), Verb::put, {});
@@ -235,6 +277,21 @@ Answer<Version> Keyspace::put_if_absent(std::string_view key, std::string_view v
 }
 Answer<std::int64_t> Keyspace::add(std::string_view key, std::int64_t amount, const WriteOptions& options) const {
   return async_add(key, amount, options).wait();
+}
+Answer<Version> Keyspace::replace(std::string_view key, const Context& seen, std::string_view value,
+                                  const WriteOptions& options) const {
+  return async_replace(key, seen, value, options).wait();
+}
+Answer<Version> Keyspace::discard(std::string_view key, const Context& seen, const WriteOptions& options) const {
+  return async_discard(key, seen, options).wait();
+}
+Answer<Version> Keyspace::add_elements(std::string_view key, const Elements& elements,
+                                       const WriteOptions& options) const {
+  return async_add_elements(key, elements, options).wait();
+}
+Answer<Version> Keyspace::remove_elements(std::string_view key, const Elements& elements,
+                                          const WriteOptions& options) const {
+  return async_remove_elements(key, elements, options).wait();
 }
 Answer<std::uint64_t> Keyspace::del_range(const Range& range, const WriteOptions& options) const {
   return async_del_range(range, options).wait();

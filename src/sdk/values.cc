@@ -5,6 +5,7 @@
 
 #include "base/coding.h"
 #include "base/limits.h"
+#include "client/collection.h"
 #include "sdk/access.h"
 
 namespace riftkv {
@@ -42,11 +43,20 @@ std::string Error::message() const {
 
 const std::string& Item::value() const {
   if (!found_) raise_no_value(fmt::format("the key '{}' is absent", key_), "ask found() first, or use value_or()");
+  if (!values_.empty()) {
+    const std::string what = context_.bytes().empty() ? "a set" : fmt::format("{} siblings", values_.size());
+    raise_no_value(fmt::format("the key '{}' holds {}, not one value", key_, what), "use values()");
+  }
   if (!value_) raise_no_value(fmt::format("the value of '{}' was not read", key_), "get the key");
   return *value_;
 }
 
 std::string Item::value_or(std::string_view absent) const { return found_ ? value() : std::string(absent); }
+
+std::vector<std::string> Item::values() const {
+  if (!found_ || !values_.empty()) return values_;
+  return {value()};
+}
 
 std::int64_t Item::number() const {
   if (!found_) return 0;
@@ -130,8 +140,14 @@ Item Access::item(const rift::Item& from, bool has_value) {
   Item item;
   item.key_ = from.key.to_string();
   item.found_ = from.found;
-  if (from.found && has_value) item.value_ = from.value.to_string();
   item.version_ = version(from.version);
+  if (from.collection) item.context_ = Context(from.collection->context.to_string());
+  if (!from.found || !has_value) return item;
+  if (rift::client::is_one_value(from.collection)) {
+    item.value_ = from.value.to_string();
+  } else {
+    for (const rift::Bytes& value : from.collection->values) item.values_.push_back(value.to_string());
+  }
   return item;
 }
 

@@ -14,7 +14,7 @@ add_executable(trouble trouble.cc)
 target_compile_options(trouble PRIVATE -O0 -Wall -Wextra -Werror)
 target_link_libraries(trouble PRIVATE riftkv::client)
 
-foreach(name python examples trouble install other_languages)
+foreach(name python merges examples trouble install other_languages)
   add_test(NAME clients.${name}
            COMMAND /usr/bin/python3 -B -m pytest -q -p no:cacheprovider "${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py")
   set_tests_properties(clients.${name} PROPERTIES LABELS clients RUN_SERIAL ON TIMEOUT 600 ENVIRONMENT

@@ -1,6 +1,6 @@
 # Real processes: the built `rift` binary, its supervisor, its proxies. They measure time, so ctest runs them alone.
 if(TARGET rift)
-  set(with_proxies answers chaos cli exit_code fault_verbs files story watch)
+  set(with_proxies answers chaos cli exit_code fault_verbs files merge story watch)
   if(NOT RIFT_SANITIZE)  # its figures are times: instrumented, they are those of the instrument
     list(APPEND with_proxies trial far expiry)
   endif()
@@ -14,7 +14,7 @@ if(TARGET rift)
   endforeach()
   # Nodes without proxies, seen from their ports and their disks.
   set(without_proxies members snapshot stop kill node_faults pause exactly_once refusal outside_bytes damage limit face lock_job
-      lock_terminal sdk shards)
+      lock_terminal rebalance sdk shards)
   if(NOT RIFT_SANITIZE)  # most of these measure memory, disk space, open files or times
     list(APPEND without_proxies lost_store folders crowd address moved burst full_disk)
   endif()
@@ -27,6 +27,8 @@ if(TARGET rift)
     endif()
   endforeach()
   target_link_libraries(sdk_integration_test PRIVATE rift_sdk)
+  target_link_libraries(merge_integration_test PRIVATE rift_sdk)
+  target_link_libraries(rebalance_integration_test PRIVATE rift_bench)
   if(TARGET address_integration_test)
     add_library(two_networks MODULE "${CMAKE_CURRENT_SOURCE_DIR}/two_networks.cc")
     set_target_properties(two_networks PROPERTIES LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")

@@ -162,6 +162,8 @@ class Keyspace:
     cas = _blocking(aio.Keyspace.cas)
     put_if_absent = _blocking(aio.Keyspace.put_if_absent)
     add = _blocking(aio.Keyspace.add)
+    add_elements = _blocking(aio.Keyspace.add_elements)
+    remove_elements = _blocking(aio.Keyspace.remove_elements)
     delete_range = _blocking(aio.Keyspace.delete_range)
     resolve = _blocking(aio.Keyspace.resolve)
 

@@ -44,7 +44,7 @@ class _Lane:
 
     high: int
     low: int
-    sequence: int = 2**62  # an ap keyspace refuses such ids; it would ignore lower ones
+    sequence: int = 2**62  # an ap keyspace takes these for request ids; it would ignore lower ones
 
     def next(self) -> kv.OpId:
         self.sequence += 1
@@ -56,6 +56,11 @@ def _is_conclusive(reply: kv.Reply) -> bool:
     was_applied = reply.receipt.index > 0 and reply.code in ("invalid", "too_large")
     is_recorded = reply.receipt.duplicate or reply.code in ("condition_failed", "refused") or was_applied
     return reply.outcome == kv.OUTCOME_DONE or (reply.outcome == kv.OUTCOME_NOT_DONE and is_recorded)
+
+
+def _is_counted_once(keyspace: admin.Keyspace, operation: kv.Operation) -> bool:
+    """Whether this is the only kind of ap write that may be sent again after an unknown outcome."""
+    return keyspace.merge == admin.MERGE_COUNTER and operation.HasField("increment") and bool(operation.request_id)
 
 
 def failure_of(reply: kv.Reply, key: bytes = b"") -> Failure:
@@ -82,7 +87,7 @@ class _Attempts:
         self._operation = operation
         self._retry = retry
         self._is_read = operation.WhichOneof("verb") in READS
-        self._is_repeatable = self._is_read or keyspace.mode == admin.MODE_CP
+        self._is_repeatable = self._is_read or keyspace.mode == admin.MODE_CP or _is_counted_once(keyspace, operation)
         self._open: dict[asyncio.Task[kv.Reply], str] = {}  # unanswered copies, and their addresses
         self._sent = 0
         self._unable: set[str] = set()
@@ -216,8 +221,10 @@ class Caller:
         until = min(self.until(None), (begun + end) / 2) if sure else end
         keyspace = await self.nodes.keyspace(operation.keyspace, until)
         if sure and keyspace.mode != admin.MODE_CP:
+            advice = ("give the increment a request id and repeat it until it is done"
+                      if keyspace.merge == admin.MERGE_COUNTER else "repeat a write whose outcome is unknown")
             raise NotDone("unsupported", f"{keyspace.name} is an ap keyspace: no node can tell that a write will never "
-                          "take effect", "repeat a write whose outcome is unknown, or use a cp keyspace")
+                          "take effect", advice + ", or use a cp keyspace")
         has_id = keyspace.mode == admin.MODE_CP and operation.WhichOneof("verb") not in READS
         lane = self._take_lane(operation) if has_id and not operation.request_id else None
         if self._read_own:
@@ -230,8 +237,9 @@ class Caller:
         if lane and reply.code == "unsupported" and await self._is_replaced(keyspace, until):
             operation.ClearField("op")
             return await self.call(operation, make, end - time.monotonic(), retry, sure)
-        # A lane whose write is in doubt is not used again, so the nodes keep that answer.
-        if lane and reply.outcome in (kv.OUTCOME_DONE, kv.OUTCOME_NOT_DONE):
+        # A lane whose write is in doubt is not used again, so the nodes keep that answer. Nor is one that
+        # an ap counter has taken for a request id, in a keyspace that has replaced the cp one.
+        if lane and reply.outcome in (kv.OUTCOME_DONE, kv.OUTCOME_NOT_DONE) and not reply.version.hlc:
             self._idle_lanes.append(lane)
 
         def finish(last: kv.Reply) -> T:
@@ -240,7 +248,7 @@ class Caller:
             try:
                 return make(last)
             except Unknown as unknown:
-                unknown._resolve = resolve if has_id else None
+                unknown._resolve = resolve if has_id or _is_counted_once(keyspace, operation) else None
                 raise
 
         async def resolve(within: float | None) -> T:

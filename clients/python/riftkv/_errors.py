@@ -40,7 +40,7 @@ class ConditionFailed(NotDone):
 
 
 class Unknown(Failure):
-    """The write may take effect, or may have. In a cp keyspace, Keyspace.resolve() can tell."""
+    """The write may take effect, or may have. For some writes, Keyspace.resolve() can tell."""
 
     outcome = "unknown"
     _resolve: Callable[[float | None], Awaitable[Any]] | None = None

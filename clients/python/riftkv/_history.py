@@ -25,7 +25,7 @@ from riftkv.v1 import kv_pb2 as kv
 VALUE_BYTES_MAX = 1024
 LEVELS = ["default", "one", "majority", "all", "any"]
 KINDS = {"get": "read", "put": "write", "delete": "delete", "increment": "incr", "lock": "lock", "unlock": "unlock"}
-OTHERS = {"scan": "scan", "delete_range": "delete of a range"}
+OTHERS = {"scan": "scan", "delete_range": "delete of a range", "add": "add to a set", "remove": "remove from a set"}
 MAY_HAVE_EFFECT = {"timeout", "leadership_lost", "level_missed", "disconnected", "corruption", "io", "dedup_expired"}
 
 Line = dict[str, Any]
@@ -46,6 +46,12 @@ def _key(key: bytes) -> str:
 def _value(value: bytes) -> str:
     text = _text(value) if len(value) <= VALUE_BYTES_MAX else None
     return text if text is not None else "hash:" + hashlib.blake2b(value, digest_size=8).hexdigest()
+
+
+def _found(reply: kv.Reply) -> str | None:
+    """Of a set or of siblings: all their words, each once, separated by spaces."""
+    words = dict.fromkeys(word for value in reply.collection.values for word in value.split(b" ") if word)
+    return _value(b" ".join(words) if reply.collection.values else reply.value) if reply.found else None
 
 
 def _asked(step: kv.Operation | kv.Step) -> Line:
@@ -97,7 +103,7 @@ def _reply_to_step(operation: kv.Operation, index: int, reply: kv.Reply) -> kv.R
         return refusal("timeout", "", kv.OUTCOME_UNKNOWN)
     item = reply.results.items[index]
     return kv.Reply(code="ok", outcome=kv.OUTCOME_DONE, found=item.found, value=item.value, version=item.version,
-                    receipt=reply.receipt)
+                    collection=item.collection, receipt=reply.receipt)
 
 
 def _version(version: kv.Version) -> str:
@@ -112,7 +118,7 @@ def _completion(asked: Line, reply: kv.Reply) -> Line:
     kind, outcome = ("ok", "done") if is_done else ("fail", "not_done") if is_refused else ("info", "unknown")
     line: Line = {name: asked[name] for name in ("process", "f", "value", "ks", "node", "base") if name in asked}
     line.update(time=time.monotonic_ns(), type=kind, outcome=outcome, code=reply.code)
-    found = _value(reply.value) if reply.found else None
+    found = _found(reply)
     has_failed = reply.code == "condition_failed"
     version = _version(reply.version) if is_done or has_failed else ""
     revision = reply.version.create_revision if asked["f"] == "lock" else reply.version.modify_revision
@@ -121,6 +127,8 @@ def _completion(asked: Line, reply: kv.Reply) -> Line:
     line.update({name: value for name, value in optional.items() if value})
     if is_done and asked["f"] == "read":
         line["value"] = [asked["value"][0], found]
+        if reply.collection.values:
+            line["seen"] = str(len(reply.collection.values))
     if (is_done and asked["f"] == "incr") or (has_failed and asked["f"] == "cas" and not reply.receipt.duplicate):
         line["seen"] = found
     if is_done and asked["f"] == "delete" and not version:  # it found nothing to delete

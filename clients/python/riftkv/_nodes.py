@@ -106,6 +106,7 @@ class Nodes:
         self._channels: dict[str, Any] = {}
         self._favourites: dict[str, str] = {}  # by keyspace
         self._avoided_until: dict[str, float] = {}  # by address
+        self._left: set[str] = set()  # the addresses of members that are leaving or have left
         self._last_heard = endpoints[0]
         self._refresh: asyncio.Task[None] | None = None
         self.map = admin.Catalog()
@@ -114,10 +115,16 @@ class Nodes:
 
     def addresses(self) -> list[str]:
         members = [] if self.is_pinned else [member.client_address for member in self.map.members]
-        return list(dict.fromkeys(self._endpoints + [address for address in members if address]))
+        known = list(dict.fromkeys(self._endpoints + [address for address in members if address]))
+        # Members that are leaving still serve, so they remain for when no other node answers.
+        return [address for address in known if address not in self._left or address in members] or known
 
     def favourite(self, keyspace: str) -> str:
-        return self._favourites.get(keyspace, self._last_heard)
+        """Not a member that is leaving: it may be stopped at any moment, and leave a write unknown."""
+        favourite = self._favourites.get(keyspace, self._last_heard)
+        if favourite not in self._left:
+            return favourite
+        return next((address for address in self.addresses() if address not in self._left), favourite)
 
     def after(self, address: str) -> str:
         known = self.addresses()
@@ -168,9 +175,7 @@ class Nodes:
                 fetched = (await _ended(call.future(admin.CatalogRequest(), timeout=min(patience, left)))).catalog
                 why_not = self._why_not(fetched)
                 if not why_not:
-                    if fetched.epoch > self.map.epoch:
-                        self.on_new_map()
-                    self.map = fetched if fetched.epoch >= self.map.epoch else self.map
+                    self._take_map(fetched)
                     self._last_heard = address
                     return
                 errors[address] = refusal("not_ready", f"{address}: {why_not}")
@@ -184,6 +189,17 @@ class Nodes:
         has_answered = any(reply.code == "not_ready" or ": not_ready: " in reply.why for reply in errors.values())
         why = "; ".join(reply.why for reply in errors.values()) or "no node was asked in time"
         raise NotDone("not_ready" if has_answered else "unreachable", why)
+
+    def _take_map(self, fetched: admin.Catalog) -> None:
+        if fetched.epoch < self.map.epoch:
+            return
+        if fetched.epoch > self.map.epoch:
+            self.on_new_map()
+        active = [member for member in fetched.members if member.state == admin.MEMBER_STATE_ACTIVE]
+        staying = {member.node for member in active}
+        self._left |= {member.client_address for member in (*self.map.members, *fetched.members) if member.node not in staying}
+        self._left -= {member.client_address for member in active}
+        self.map = fetched
 
     def _why_not(self, fetched: admin.Catalog) -> str:
         if not fetched.members:

@@ -7,6 +7,7 @@ from riftkv.v1 import admin_pb2 as admin
 from riftkv.v1 import kv_pb2 as kv
 
 KEYS_MAX = 4096
+AP_WRITES = {"put", "delete", "add", "remove", "increment"}
 
 
 class ReadOwn:
@@ -22,7 +23,7 @@ class ReadOwn:
             return
         operation.mints_token = verb == "get"
         # With bare wall clocks, a write cannot supersede a given version.
-        if seen and (verb == "get" or (verb in ("put", "delete") and not keyspace.wall_clock)):
+        if seen and (verb == "get" or (verb in AP_WRITES and not keyspace.wall_clock)):
             hlc, node, incarnation, sequence = seen
             operation.seen.CopyFrom(kv.Version(hlc=hlc, dot_node=node, dot_incarnation=incarnation, dot_sequence=sequence))
 

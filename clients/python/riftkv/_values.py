@@ -75,7 +75,7 @@ class Receipt:
     staleness_bound: float | None  # of a read, where it is proved
     hints_left: int  # ap: owners that have yet to get the write
     superseded: bool  # ap: a newer write had won already
-    duplicate: bool  # cp: the answer to an earlier copy of the write
+    duplicate: bool  # an earlier copy of the write had taken effect
     degraded: bool  # less stands behind it than was asked for
 
     @staticmethod
@@ -95,23 +95,39 @@ class Item:
     _value: bytes | None
     version: Version
     receipt: Receipt = field(repr=False, compare=False)
+    #: Names the siblings that were found, for put() and delete(). Empty in other keyspaces.
+    context: bytes = field(default=b"", repr=False)
+    _values: tuple[bytes, ...] = ()  # instead of _value: a set, or several siblings
 
     @staticmethod
     def _of(key: bytes, message: kv.Item | kv.Reply, receipt: Receipt, has_value: bool = True) -> Item:
-        value = message.value if message.found and has_value else None
-        return Item(key, message.found, value, Version._of(message.version), receipt)
+        context, values = message.collection.context, tuple(message.collection.values)
+        is_one = len(values) <= (1 if context else 0)  # only siblings have a context
+        value = message.value if message.found and has_value and is_one else None
+        return Item(key, message.found, value, Version._of(message.version), receipt, context, () if is_one else values)
 
     def __bool__(self) -> bool:
         return self.found
 
     @property
     def value(self) -> bytes:
-        """Raises NoValue if the key was absent, or if only keys were read."""
+        """Raises NoValue if the key was absent, if only keys were read, or if it holds a set or several siblings."""
         if not self.found:
             raise NoValue(f"the key {self.key!r} is absent; ask `found` first, or use value_or()")
+        if self._values:
+            what = f"{len(self._values)} siblings" if self.context else "a set"
+            raise NoValue(f"the key {self.key!r} holds {what}, not one value; use `values`")
         if self._value is None:
             raise NoValue(f"the value of {self.key!r} was not read; get the key")
         return self._value
+
+    @property
+    def values(self) -> list[bytes]:
+        """The siblings, the oldest first, or the elements of a set, sorted.
+
+        Any other key has one value, or none if it was absent. Raises NoValue if only keys were read.
+        """
+        return [self.value] if self.found and not self._values else list(self._values)
 
     def value_or(self, absent: T) -> bytes | T:
         return self.value if self.found else absent

@@ -11,7 +11,10 @@ The options of the calls:
     sure        cp: if the outcome is unknown after the client's deadline, or after half of this call's,
                 ask the cluster for it until the call's deadline. That is a minute unless it is set
     request_id  cp: writes with the same id and key take effect once, even from another process, and all
-                get the answer of the first. An id is remembered for an hour, and two minutes at least
+                get the answer of the first. An id is remembered for an hour, and two minutes at least.
+                ap counters: add() with the same id and key counts once within two minutes
+    context     ap with siblings: Item.context of a read. The write removes the siblings that this read has
+                found, and no others
 
 If a task is cancelled while it writes, the outcome of that write is unknown.
 """
@@ -106,6 +109,12 @@ def _to_range(keys: Data | Range) -> Range:
     return keys if isinstance(keys, Range) else Range.prefix(keys)
 
 
+def _elements_of(elements: Iterable[Data]) -> list[bytes]:
+    if isinstance(elements, (str, bytes)):
+        raise TypeError("pass a list of elements")
+    return [to_bytes(element) for element in elements]
+
+
 def pairs_of(pairs: Mapping[Any, Any] | Iterable[tuple[Data, Data]]) -> list[tuple[bytes, bytes]]:
     return [(to_bytes(key), to_bytes(value)) for key, value in (pairs.items() if isinstance(pairs, Mapping) else pairs)]
 
@@ -174,15 +183,20 @@ class Keyspace:
 
     async def put(self, key: Data, value: Data, *, ttl: float | None = None, level: Level = Level.UNSPECIFIED,
                   deadline: float | None = None, retry: Retry | None = None, sure: bool = False,
-                  request_id: str = "") -> Written:
-        """Sets the value of a key."""
-        operation = self._operation(key, level, request_id, put=kv.PutOperation(value=to_bytes(value), ttl_ms=to_ms(ttl)))
+                  request_id: str = "", context: bytes = b"") -> Written:
+        """Sets the value of a key. ap with siblings: adds one, which replaces those of `context`."""
+        put = kv.PutOperation(value=to_bytes(value), ttl_ms=to_ms(ttl))
+        operation = self._operation(key, level, request_id, put=put, context=context)
         return await self._caller.call(operation, _if_done(operation.key, _written), deadline, retry, sure)
 
     async def delete(self, key: Data, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
-                     retry: Retry | None = None, sure: bool = False, request_id: str = "") -> Deleted:
-        """Deletes a key. That is done for an absent one too."""
-        operation = self._operation(key, level, request_id, delete=kv.DeleteOperation())
+                     retry: Retry | None = None, sure: bool = False, request_id: str = "",
+                     context: bytes | None = None) -> Deleted:
+        """Deletes a key, or only the siblings of `context`. That is done for an absent key too."""
+        if context == b"":  # the node would remove values that the program has never read
+            raise NotDone("invalid", "the context is empty: its read has found no siblings",
+                          "delete() without a context removes whatever the key holds")
+        operation = self._operation(key, level, request_id, delete=kv.DeleteOperation(), context=context)
         make = _if_done(operation.key, lambda reply, receipt: Deleted(reply.found if reply.receipt.index else None, receipt))
         return await self._caller.call(operation, make, deadline, retry, sure)
 
@@ -218,9 +232,24 @@ class Keyspace:
     async def add(self, key: Data, amount: int, *, ttl: float | None = None, level: Level = Level.UNSPECIFIED,
                   deadline: float | None = None, retry: Retry | None = None, sure: bool = False,
                   request_id: str = "") -> int:
-        """cp: adds to a decimal number, and returns the sum. An absent key counts as 0."""
+        """cp, and ap counters: adds to a decimal number, and returns the sum. An absent key counts as 0.
+
+        The sum of an ap counter lacks the increments that the answering node has yet to hear of.
+        """
         operation = self._operation(key, level, request_id, increment=kv.IncrementOperation(delta=amount, ttl_ms=to_ms(ttl)))
         return await self._caller.call(operation, _if_done(operation.key, _sum), deadline, retry, sure)
+
+    async def add_elements(self, key: Data, elements: Iterable[Data], *, level: Level = Level.UNSPECIFIED,
+                           deadline: float | None = None, retry: Retry | None = None) -> Written:
+        """ap sets: adds up to 1,024 elements. Item.values has the set."""
+        operation = self._operation(key, level, add=kv.AddOperation(elements=_elements_of(elements)))
+        return await self._caller.call(operation, _if_done(operation.key, _written), deadline, retry)
+
+    async def remove_elements(self, key: Data, elements: Iterable[Data], *, level: Level = Level.UNSPECIFIED,
+                              deadline: float | None = None, retry: Retry | None = None) -> Written:
+        """ap sets: removes up to 1,024 elements. An add that the owners have not seen yet stays."""
+        operation = self._operation(key, level, remove=kv.RemoveOperation(elements=_elements_of(elements)))
+        return await self._caller.call(operation, _if_done(operation.key, _written), deadline, retry)
 
     def txn(self) -> Txn:
         """cp: begins to build a transaction. Nothing is sent before its commit()."""
@@ -280,9 +309,11 @@ class Keyspace:
         """cp: asks what has become of a write. Returns or raises what the write would have.
 
         After NotDone, no late copy can take effect. It raises Unknown again while no leader answers.
+        An add() to an ap counter that has a request id is sent again.
         """
         if unknown._resolve is None:
-            raise Unknown(unknown.code, unknown.why, "only a single write to a cp keyspace can be resolved")
+            raise Unknown(unknown.code, unknown.why, "only a single write to a cp keyspace can be resolved, "
+                          "or an add() to an ap counter that has a request id")
         return await unknown._resolve(deadline)
 
 

@@ -13,21 +13,32 @@ DURABILITY_WAL: Durability
 MEMBER_STATE_ACTIVE: MemberState
 MEMBER_STATE_LEAVING: MemberState
 MEMBER_STATE_LOST: MemberState
+MERGE_COUNTER: Merge
+MERGE_LWW: Merge
+MERGE_SET: Merge
+MERGE_SIBLINGS: Merge
 MODE_AP: Mode
 MODE_CP: Mode
 MODE_UNSPECIFIED: Mode
 
 class AlterKeyspaceRequest(_message.Message):
-    __slots__ = ["copies", "name", "read", "write"]
+    __slots__ = ["copies", "moves", "name", "read", "write"]
+    class Moves(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
     COPIES_FIELD_NUMBER: _ClassVar[int]
+    MOVES_ABORT: AlterKeyspaceRequest.Moves
+    MOVES_FIELD_NUMBER: _ClassVar[int]
+    MOVES_NONE: AlterKeyspaceRequest.Moves
+    MOVES_REBALANCE: AlterKeyspaceRequest.Moves
     NAME_FIELD_NUMBER: _ClassVar[int]
     READ_FIELD_NUMBER: _ClassVar[int]
     WRITE_FIELD_NUMBER: _ClassVar[int]
     copies: int
+    moves: AlterKeyspaceRequest.Moves
     name: str
     read: _kv_pb2.Level
     write: _kv_pb2.Level
-    def __init__(self, name: _Optional[str] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., copies: _Optional[int] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., copies: _Optional[int] = ..., moves: _Optional[_Union[AlterKeyspaceRequest.Moves, str]] = ...) -> None: ...
 
 class AlterKeyspaceResponse(_message.Message):
     __slots__ = ["catalog"]
@@ -87,6 +98,18 @@ class ClockSkew(_message.Message):
     of: _containers.RepeatedScalarFieldContainer[int]
     def __init__(self, ahead_ms: _Optional[int] = ..., of: _Optional[_Iterable[int]] = ...) -> None: ...
 
+class Comparison(_message.Message):
+    __slots__ = ["bytes", "keys_differed", "peer", "wall_ms"]
+    BYTES_FIELD_NUMBER: _ClassVar[int]
+    KEYS_DIFFERED_FIELD_NUMBER: _ClassVar[int]
+    PEER_FIELD_NUMBER: _ClassVar[int]
+    WALL_MS_FIELD_NUMBER: _ClassVar[int]
+    bytes: int
+    keys_differed: int
+    peer: int
+    wall_ms: int
+    def __init__(self, peer: _Optional[int] = ..., wall_ms: _Optional[int] = ..., keys_differed: _Optional[int] = ..., bytes: _Optional[int] = ...) -> None: ...
+
 class ConcurrentLoss(_message.Message):
     __slots__ = ["key", "loser", "partition", "seen_at_ms", "seen_by", "winner"]
     KEY_FIELD_NUMBER: _ClassVar[int]
@@ -122,10 +145,12 @@ class ConflictsResponse(_message.Message):
     def __init__(self, losses: _Optional[_Iterable[_Union[ConcurrentLoss, _Mapping]]] = ..., next: _Optional[bytes] = ...) -> None: ...
 
 class CreateKeyspaceRequest(_message.Message):
-    __slots__ = ["atomic", "copies", "durability", "mode", "name", "partitions", "read", "sloppy", "wall_clock", "write"]
+    __slots__ = ["atomic", "copies", "durability", "grace", "merge", "mode", "name", "partitions", "read", "sloppy", "wall_clock", "write"]
     ATOMIC_FIELD_NUMBER: _ClassVar[int]
     COPIES_FIELD_NUMBER: _ClassVar[int]
     DURABILITY_FIELD_NUMBER: _ClassVar[int]
+    GRACE_FIELD_NUMBER: _ClassVar[int]
+    MERGE_FIELD_NUMBER: _ClassVar[int]
     MODE_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
@@ -136,6 +161,8 @@ class CreateKeyspaceRequest(_message.Message):
     atomic: bool
     copies: int
     durability: Durability
+    grace: bool
+    merge: Merge
     mode: Mode
     name: str
     partitions: int
@@ -143,7 +170,7 @@ class CreateKeyspaceRequest(_message.Message):
     sloppy: bool
     wall_clock: bool
     write: _kv_pb2.Level
-    def __init__(self, name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., partitions: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., partitions: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ...) -> None: ...
 
 class CreateKeyspaceResponse(_message.Message):
     __slots__ = ["catalog"]
@@ -199,6 +226,22 @@ class HintDebt(_message.Message):
     target: int
     def __init__(self, target: _Optional[int] = ..., keys: _Optional[int] = ..., bytes: _Optional[int] = ..., oldest_ms: _Optional[int] = ..., dirty_since_ms: _Optional[int] = ...) -> None: ...
 
+class Holdup(_message.Message):
+    __slots__ = ["node", "why"]
+    class Why(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    CLOCK: Holdup.Why
+    COMPARING: Holdup.Why
+    KEEPS_WRITES: Holdup.Why
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    OTHER_MAP: Holdup.Why
+    SILENT: Holdup.Why
+    WHY_FIELD_NUMBER: _ClassVar[int]
+    WHY_UNSPECIFIED: Holdup.Why
+    node: int
+    why: Holdup.Why
+    def __init__(self, node: _Optional[int] = ..., why: _Optional[_Union[Holdup.Why, str]] = ...) -> None: ...
+
 class IdentityRequest(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
@@ -228,7 +271,7 @@ class InspectKeyRequest(_message.Message):
     def __init__(self, keyspace: _Optional[str] = ..., key: _Optional[bytes] = ...) -> None: ...
 
 class InspectKeyResponse(_message.Message):
-    __slots__ = ["applied", "deleted", "dirty", "expiry_ms", "found", "hinted", "leader", "owners", "partition", "pending", "role", "seen", "value_bytes", "value_hash", "version"]
+    __slots__ = ["applied", "deleted", "dirty", "expiry_ms", "found", "hinted", "leader", "owners", "partition", "parts", "pending", "role", "seen", "value_bytes", "value_hash", "version"]
     APPLIED_FIELD_NUMBER: _ClassVar[int]
     DELETED_FIELD_NUMBER: _ClassVar[int]
     DIRTY_FIELD_NUMBER: _ClassVar[int]
@@ -238,6 +281,7 @@ class InspectKeyResponse(_message.Message):
     LEADER_FIELD_NUMBER: _ClassVar[int]
     OWNERS_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
+    PARTS_FIELD_NUMBER: _ClassVar[int]
     PENDING_FIELD_NUMBER: _ClassVar[int]
     ROLE_FIELD_NUMBER: _ClassVar[int]
     SEEN_FIELD_NUMBER: _ClassVar[int]
@@ -253,13 +297,14 @@ class InspectKeyResponse(_message.Message):
     leader: int
     owners: _containers.RepeatedScalarFieldContainer[int]
     partition: int
+    parts: _containers.RepeatedCompositeFieldContainer[KeyPart]
     pending: int
     role: str
     seen: _containers.RepeatedCompositeFieldContainer[Seen]
     value_bytes: int
     value_hash: int
     version: _kv_pb2.Version
-    def __init__(self, partition: _Optional[int] = ..., owners: _Optional[_Iterable[int]] = ..., role: _Optional[str] = ..., leader: _Optional[int] = ..., applied: _Optional[int] = ..., pending: _Optional[int] = ..., found: bool = ..., version: _Optional[_Union[_kv_pb2.Version, _Mapping]] = ..., deleted: bool = ..., value_bytes: _Optional[int] = ..., value_hash: _Optional[int] = ..., expiry_ms: _Optional[int] = ..., seen: _Optional[_Iterable[_Union[Seen, _Mapping]]] = ..., hinted: _Optional[_Iterable[int]] = ..., dirty: _Optional[_Iterable[int]] = ...) -> None: ...
+    def __init__(self, partition: _Optional[int] = ..., owners: _Optional[_Iterable[int]] = ..., role: _Optional[str] = ..., leader: _Optional[int] = ..., applied: _Optional[int] = ..., pending: _Optional[int] = ..., found: bool = ..., version: _Optional[_Union[_kv_pb2.Version, _Mapping]] = ..., deleted: bool = ..., value_bytes: _Optional[int] = ..., value_hash: _Optional[int] = ..., expiry_ms: _Optional[int] = ..., seen: _Optional[_Iterable[_Union[Seen, _Mapping]]] = ..., hinted: _Optional[_Iterable[int]] = ..., dirty: _Optional[_Iterable[int]] = ..., parts: _Optional[_Iterable[_Union[KeyPart, _Mapping]]] = ...) -> None: ...
 
 class InspectRequest(_message.Message):
     __slots__ = ["cursor", "keys_max", "keyspace"]
@@ -315,12 +360,26 @@ class KeptVersion(_message.Message):
     version: _kv_pb2.Version
     def __init__(self, version: _Optional[_Union[_kv_pb2.Version, _Mapping]] = ..., deleted: bool = ..., omitted: bool = ..., value: _Optional[bytes] = ...) -> None: ...
 
+class KeyPart(_message.Message):
+    __slots__ = ["delta", "hlc", "node", "value"]
+    DELTA_FIELD_NUMBER: _ClassVar[int]
+    HLC_FIELD_NUMBER: _ClassVar[int]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    delta: int
+    hlc: int
+    node: int
+    value: bytes
+    def __init__(self, node: _Optional[int] = ..., hlc: _Optional[int] = ..., value: _Optional[bytes] = ..., delta: _Optional[int] = ...) -> None: ...
+
 class Keyspace(_message.Message):
-    __slots__ = ["atomic", "copies", "durability", "id", "mode", "name", "partitions", "read", "sloppy", "wall_clock", "write"]
+    __slots__ = ["atomic", "copies", "durability", "grace", "id", "merge", "mode", "name", "partitions", "read", "sloppy", "wall_clock", "write"]
     ATOMIC_FIELD_NUMBER: _ClassVar[int]
     COPIES_FIELD_NUMBER: _ClassVar[int]
     DURABILITY_FIELD_NUMBER: _ClassVar[int]
+    GRACE_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
+    MERGE_FIELD_NUMBER: _ClassVar[int]
     MODE_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
@@ -331,7 +390,9 @@ class Keyspace(_message.Message):
     atomic: bool
     copies: int
     durability: Durability
+    grace: bool
     id: int
+    merge: Merge
     mode: Mode
     name: str
     partitions: _containers.RepeatedCompositeFieldContainer[Partition]
@@ -339,7 +400,7 @@ class Keyspace(_message.Message):
     sloppy: bool
     wall_clock: bool
     write: _kv_pb2.Level
-    def __init__(self, id: _Optional[int] = ..., name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., partitions: _Optional[_Iterable[_Union[Partition, _Mapping]]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., partitions: _Optional[_Iterable[_Union[Partition, _Mapping]]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ...) -> None: ...
 
 class Member(_message.Message):
     __slots__ = ["client_address", "disk", "first_partition", "node", "peer_address", "state"]
@@ -378,22 +439,28 @@ class MemberChange(_message.Message):
     def __init__(self, kind: _Optional[_Union[MemberChange.Kind, str]] = ..., member: _Optional[_Union[Member, _Mapping]] = ..., node: _Optional[int] = ..., instead_of: _Optional[int] = ...) -> None: ...
 
 class Partition(_message.Message):
-    __slots__ = ["era", "evicted", "founders", "id", "owners", "refounded", "survivor"]
+    __slots__ = ["era", "evicted", "founders", "full_copies", "id", "next_owners", "owners", "placement", "refounded", "survivor"]
     ERA_FIELD_NUMBER: _ClassVar[int]
     EVICTED_FIELD_NUMBER: _ClassVar[int]
     FOUNDERS_FIELD_NUMBER: _ClassVar[int]
+    FULL_COPIES_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
+    NEXT_OWNERS_FIELD_NUMBER: _ClassVar[int]
     OWNERS_FIELD_NUMBER: _ClassVar[int]
+    PLACEMENT_FIELD_NUMBER: _ClassVar[int]
     REFOUNDED_FIELD_NUMBER: _ClassVar[int]
     SURVIVOR_FIELD_NUMBER: _ClassVar[int]
     era: int
     evicted: _containers.RepeatedScalarFieldContainer[int]
     founders: _containers.RepeatedScalarFieldContainer[int]
+    full_copies: int
     id: int
+    next_owners: _containers.RepeatedScalarFieldContainer[int]
     owners: _containers.RepeatedScalarFieldContainer[int]
+    placement: int
     refounded: int
     survivor: int
-    def __init__(self, id: _Optional[int] = ..., owners: _Optional[_Iterable[int]] = ..., founders: _Optional[_Iterable[int]] = ..., evicted: _Optional[_Iterable[int]] = ..., refounded: _Optional[int] = ..., survivor: _Optional[int] = ..., era: _Optional[int] = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., owners: _Optional[_Iterable[int]] = ..., founders: _Optional[_Iterable[int]] = ..., evicted: _Optional[_Iterable[int]] = ..., refounded: _Optional[int] = ..., survivor: _Optional[int] = ..., era: _Optional[int] = ..., next_owners: _Optional[_Iterable[int]] = ..., placement: _Optional[int] = ..., full_copies: _Optional[int] = ...) -> None: ...
 
 class PeerProgress(_message.Message):
     __slots__ = ["lives", "match", "node"]
@@ -429,7 +496,7 @@ class RecoverResponse(_message.Message):
     def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ...) -> None: ...
 
 class ReplicaStatus(_message.Message):
-    __slots__ = ["applied", "commit", "counters", "debts", "hints", "history", "last", "last_change", "leader", "learners", "mode", "name", "partition", "peers", "pending", "role", "settled", "term", "voters"]
+    __slots__ = ["applied", "commit", "comparisons", "counters", "debts", "hints", "history", "holdups", "last", "last_change", "leader", "learners", "mode", "name", "partition", "peers", "pending", "role", "settled", "term", "voters"]
     class CountersEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -439,10 +506,12 @@ class ReplicaStatus(_message.Message):
         def __init__(self, key: _Optional[str] = ..., value: _Optional[int] = ...) -> None: ...
     APPLIED_FIELD_NUMBER: _ClassVar[int]
     COMMIT_FIELD_NUMBER: _ClassVar[int]
+    COMPARISONS_FIELD_NUMBER: _ClassVar[int]
     COUNTERS_FIELD_NUMBER: _ClassVar[int]
     DEBTS_FIELD_NUMBER: _ClassVar[int]
     HINTS_FIELD_NUMBER: _ClassVar[int]
     HISTORY_FIELD_NUMBER: _ClassVar[int]
+    HOLDUPS_FIELD_NUMBER: _ClassVar[int]
     LAST_CHANGE_FIELD_NUMBER: _ClassVar[int]
     LAST_FIELD_NUMBER: _ClassVar[int]
     LEADER_FIELD_NUMBER: _ClassVar[int]
@@ -458,10 +527,12 @@ class ReplicaStatus(_message.Message):
     VOTERS_FIELD_NUMBER: _ClassVar[int]
     applied: int
     commit: int
+    comparisons: _containers.RepeatedCompositeFieldContainer[Comparison]
     counters: _containers.ScalarMap[str, int]
     debts: _containers.RepeatedCompositeFieldContainer[HintDebt]
     hints: int
     history: _containers.RepeatedCompositeFieldContainer[RoleEvent]
+    holdups: _containers.RepeatedCompositeFieldContainer[Holdup]
     last: int
     last_change: str
     leader: int
@@ -475,7 +546,7 @@ class ReplicaStatus(_message.Message):
     settled: bool
     term: int
     voters: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, partition: _Optional[int] = ..., mode: _Optional[_Union[Mode, str]] = ..., role: _Optional[str] = ..., leader: _Optional[int] = ..., term: _Optional[int] = ..., commit: _Optional[int] = ..., applied: _Optional[int] = ..., last: _Optional[int] = ..., pending: _Optional[int] = ..., hints: _Optional[int] = ..., last_change: _Optional[str] = ..., counters: _Optional[_Mapping[str, int]] = ..., name: _Optional[str] = ..., voters: _Optional[_Iterable[int]] = ..., learners: _Optional[_Iterable[int]] = ..., settled: bool = ..., peers: _Optional[_Iterable[_Union[PeerProgress, _Mapping]]] = ..., history: _Optional[_Iterable[_Union[RoleEvent, _Mapping]]] = ..., debts: _Optional[_Iterable[_Union[HintDebt, _Mapping]]] = ...) -> None: ...
+    def __init__(self, partition: _Optional[int] = ..., mode: _Optional[_Union[Mode, str]] = ..., role: _Optional[str] = ..., leader: _Optional[int] = ..., term: _Optional[int] = ..., commit: _Optional[int] = ..., applied: _Optional[int] = ..., last: _Optional[int] = ..., pending: _Optional[int] = ..., hints: _Optional[int] = ..., last_change: _Optional[str] = ..., counters: _Optional[_Mapping[str, int]] = ..., name: _Optional[str] = ..., voters: _Optional[_Iterable[int]] = ..., learners: _Optional[_Iterable[int]] = ..., settled: bool = ..., peers: _Optional[_Iterable[_Union[PeerProgress, _Mapping]]] = ..., history: _Optional[_Iterable[_Union[RoleEvent, _Mapping]]] = ..., debts: _Optional[_Iterable[_Union[HintDebt, _Mapping]]] = ..., comparisons: _Optional[_Iterable[_Union[Comparison, _Mapping]]] = ..., holdups: _Optional[_Iterable[_Union[Holdup, _Mapping]]] = ...) -> None: ...
 
 class RoleEvent(_message.Message):
     __slots__ = ["leader", "reason", "role", "term", "wall_ms"]
@@ -562,6 +633,9 @@ class Mode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class Durability(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class Merge(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class MemberState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):

@@ -28,11 +28,25 @@ class Absent(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
 
+class AddOperation(_message.Message):
+    __slots__ = ["elements"]
+    ELEMENTS_FIELD_NUMBER: _ClassVar[int]
+    elements: _containers.RepeatedScalarFieldContainer[bytes]
+    def __init__(self, elements: _Optional[_Iterable[bytes]] = ...) -> None: ...
+
 class Closing(_message.Message):
     __slots__ = ["requests_taken"]
     REQUESTS_TAKEN_FIELD_NUMBER: _ClassVar[int]
     requests_taken: int
     def __init__(self, requests_taken: _Optional[int] = ...) -> None: ...
+
+class Collection(_message.Message):
+    __slots__ = ["context", "values"]
+    CONTEXT_FIELD_NUMBER: _ClassVar[int]
+    VALUES_FIELD_NUMBER: _ClassVar[int]
+    context: bytes
+    values: _containers.RepeatedScalarFieldContainer[bytes]
+    def __init__(self, values: _Optional[_Iterable[bytes]] = ..., context: _Optional[bytes] = ...) -> None: ...
 
 class Coming(_message.Message):
     __slots__ = ["bytes", "id"]
@@ -133,16 +147,18 @@ class IncrementOperation(_message.Message):
     def __init__(self, delta: _Optional[int] = ..., ttl_ms: _Optional[int] = ...) -> None: ...
 
 class Item(_message.Message):
-    __slots__ = ["found", "key", "value", "version"]
+    __slots__ = ["collection", "found", "key", "value", "version"]
+    COLLECTION_FIELD_NUMBER: _ClassVar[int]
     FOUND_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     VALUE_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
+    collection: Collection
     found: bool
     key: bytes
     value: bytes
     version: Version
-    def __init__(self, key: _Optional[bytes] = ..., found: bool = ..., value: _Optional[bytes] = ..., version: _Optional[_Union[Version, _Mapping]] = ...) -> None: ...
+    def __init__(self, key: _Optional[bytes] = ..., found: bool = ..., value: _Optional[bytes] = ..., version: _Optional[_Union[Version, _Mapping]] = ..., collection: _Optional[_Union[Collection, _Mapping]] = ...) -> None: ...
 
 class LockOperation(_message.Message):
     __slots__ = ["fence", "holder", "ttl_ms"]
@@ -177,10 +193,12 @@ class OpId(_message.Message):
     def __init__(self, client_high: _Optional[int] = ..., client_low: _Optional[int] = ..., sequence: _Optional[int] = ..., floor: _Optional[int] = ..., first: bool = ..., retry: bool = ...) -> None: ...
 
 class Operation(_message.Message):
-    __slots__ = ["budget_ms", "compact", "compare_and_set", "delete", "delete_range", "get", "increment", "key", "keyspace", "level", "lock", "map_epoch", "mints_token", "multi_get", "no_write_back", "op", "partition", "put", "request_id", "resolve", "scan", "seen", "token", "txn", "unlock", "watch"]
+    __slots__ = ["add", "budget_ms", "compact", "compare_and_set", "context", "delete", "delete_range", "get", "increment", "key", "keyspace", "level", "lock", "map_epoch", "mints_token", "multi_get", "no_write_back", "op", "partition", "put", "remove", "request_id", "resolve", "scan", "seen", "token", "txn", "unlock", "watch"]
+    ADD_FIELD_NUMBER: _ClassVar[int]
     BUDGET_MS_FIELD_NUMBER: _ClassVar[int]
     COMPACT_FIELD_NUMBER: _ClassVar[int]
     COMPARE_AND_SET_FIELD_NUMBER: _ClassVar[int]
+    CONTEXT_FIELD_NUMBER: _ClassVar[int]
     DELETE_FIELD_NUMBER: _ClassVar[int]
     DELETE_RANGE_FIELD_NUMBER: _ClassVar[int]
     GET_FIELD_NUMBER: _ClassVar[int]
@@ -196,6 +214,7 @@ class Operation(_message.Message):
     OP_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     PUT_FIELD_NUMBER: _ClassVar[int]
+    REMOVE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     RESOLVE_FIELD_NUMBER: _ClassVar[int]
     SCAN_FIELD_NUMBER: _ClassVar[int]
@@ -204,9 +223,11 @@ class Operation(_message.Message):
     TXN_FIELD_NUMBER: _ClassVar[int]
     UNLOCK_FIELD_NUMBER: _ClassVar[int]
     WATCH_FIELD_NUMBER: _ClassVar[int]
+    add: AddOperation
     budget_ms: int
     compact: CompactOperation
     compare_and_set: CompareAndSetOperation
+    context: bytes
     delete: DeleteOperation
     delete_range: DeleteRangeOperation
     get: GetOperation
@@ -222,6 +243,7 @@ class Operation(_message.Message):
     op: OpId
     partition: int
     put: PutOperation
+    remove: RemoveOperation
     request_id: str
     resolve: ResolveOperation
     scan: ScanOperation
@@ -230,7 +252,7 @@ class Operation(_message.Message):
     txn: TxnOperation
     unlock: UnlockOperation
     watch: WatchOperation
-    def __init__(self, keyspace: _Optional[str] = ..., key: _Optional[bytes] = ..., level: _Optional[_Union[Level, str]] = ..., budget_ms: _Optional[int] = ..., op: _Optional[_Union[OpId, _Mapping]] = ..., map_epoch: _Optional[int] = ..., no_write_back: bool = ..., token: _Optional[int] = ..., partition: _Optional[int] = ..., seen: _Optional[_Union[Version, _Mapping]] = ..., mints_token: bool = ..., request_id: _Optional[str] = ..., get: _Optional[_Union[GetOperation, _Mapping]] = ..., put: _Optional[_Union[PutOperation, _Mapping]] = ..., delete: _Optional[_Union[DeleteOperation, _Mapping]] = ..., compare_and_set: _Optional[_Union[CompareAndSetOperation, _Mapping]] = ..., resolve: _Optional[_Union[ResolveOperation, _Mapping]] = ..., increment: _Optional[_Union[IncrementOperation, _Mapping]] = ..., delete_range: _Optional[_Union[DeleteRangeOperation, _Mapping]] = ..., txn: _Optional[_Union[TxnOperation, _Mapping]] = ..., lock: _Optional[_Union[LockOperation, _Mapping]] = ..., unlock: _Optional[_Union[UnlockOperation, _Mapping]] = ..., multi_get: _Optional[_Union[MultiGetOperation, _Mapping]] = ..., scan: _Optional[_Union[ScanOperation, _Mapping]] = ..., watch: _Optional[_Union[WatchOperation, _Mapping]] = ..., compact: _Optional[_Union[CompactOperation, _Mapping]] = ...) -> None: ...
+    def __init__(self, keyspace: _Optional[str] = ..., key: _Optional[bytes] = ..., level: _Optional[_Union[Level, str]] = ..., budget_ms: _Optional[int] = ..., op: _Optional[_Union[OpId, _Mapping]] = ..., map_epoch: _Optional[int] = ..., no_write_back: bool = ..., token: _Optional[int] = ..., partition: _Optional[int] = ..., seen: _Optional[_Union[Version, _Mapping]] = ..., mints_token: bool = ..., request_id: _Optional[str] = ..., context: _Optional[bytes] = ..., get: _Optional[_Union[GetOperation, _Mapping]] = ..., put: _Optional[_Union[PutOperation, _Mapping]] = ..., delete: _Optional[_Union[DeleteOperation, _Mapping]] = ..., compare_and_set: _Optional[_Union[CompareAndSetOperation, _Mapping]] = ..., resolve: _Optional[_Union[ResolveOperation, _Mapping]] = ..., increment: _Optional[_Union[IncrementOperation, _Mapping]] = ..., delete_range: _Optional[_Union[DeleteRangeOperation, _Mapping]] = ..., txn: _Optional[_Union[TxnOperation, _Mapping]] = ..., lock: _Optional[_Union[LockOperation, _Mapping]] = ..., unlock: _Optional[_Union[UnlockOperation, _Mapping]] = ..., multi_get: _Optional[_Union[MultiGetOperation, _Mapping]] = ..., scan: _Optional[_Union[ScanOperation, _Mapping]] = ..., watch: _Optional[_Union[WatchOperation, _Mapping]] = ..., compact: _Optional[_Union[CompactOperation, _Mapping]] = ..., add: _Optional[_Union[AddOperation, _Mapping]] = ..., remove: _Optional[_Union[RemoveOperation, _Mapping]] = ...) -> None: ...
 
 class PipeRequest(_message.Message):
     __slots__ = ["cancels", "ids", "operations"]
@@ -308,9 +330,16 @@ class Receipt(_message.Message):
     wal_durability: bool
     def __init__(self, asked: _Optional[_Union[Level, str]] = ..., reached: _Optional[_Union[Level, str]] = ..., acknowledged_by: _Optional[_Iterable[int]] = ..., served_by: _Optional[int] = ..., leader: _Optional[int] = ..., term: _Optional[int] = ..., index: _Optional[int] = ..., read_path: _Optional[_Union[ReadPath, str]] = ..., staleness_bound_ns: _Optional[int] = ..., hints_left: _Optional[int] = ..., superseded: bool = ..., duplicate: bool = ..., wal_durability: bool = ..., map_epoch: _Optional[int] = ..., map_age_ms: _Optional[int] = ..., refounded: _Optional[int] = ..., superseded_by: _Optional[_Union[Version, _Mapping]] = ..., hinted: _Optional[_Iterable[int]] = ..., degraded: bool = ..., teaching: _Optional[_Union[Teaching, _Mapping]] = ..., stand_ins: _Optional[_Iterable[int]] = ...) -> None: ...
 
+class RemoveOperation(_message.Message):
+    __slots__ = ["elements"]
+    ELEMENTS_FIELD_NUMBER: _ClassVar[int]
+    elements: _containers.RepeatedScalarFieldContainer[bytes]
+    def __init__(self, elements: _Optional[_Iterable[bytes]] = ...) -> None: ...
+
 class Reply(_message.Message):
-    __slots__ = ["code", "found", "hint", "more", "outcome", "receipt", "results", "value", "version", "why"]
+    __slots__ = ["code", "collection", "found", "hint", "more", "outcome", "receipt", "results", "value", "version", "why"]
     CODE_FIELD_NUMBER: _ClassVar[int]
+    COLLECTION_FIELD_NUMBER: _ClassVar[int]
     FOUND_FIELD_NUMBER: _ClassVar[int]
     HINT_FIELD_NUMBER: _ClassVar[int]
     MORE_FIELD_NUMBER: _ClassVar[int]
@@ -321,6 +350,7 @@ class Reply(_message.Message):
     VERSION_FIELD_NUMBER: _ClassVar[int]
     WHY_FIELD_NUMBER: _ClassVar[int]
     code: str
+    collection: Collection
     found: bool
     hint: str
     more: bool
@@ -330,7 +360,7 @@ class Reply(_message.Message):
     value: bytes
     version: Version
     why: str
-    def __init__(self, code: _Optional[str] = ..., outcome: _Optional[_Union[Outcome, str]] = ..., found: bool = ..., value: _Optional[bytes] = ..., version: _Optional[_Union[Version, _Mapping]] = ..., why: _Optional[str] = ..., hint: _Optional[str] = ..., receipt: _Optional[_Union[Receipt, _Mapping]] = ..., more: bool = ..., results: _Optional[_Union[Results, _Mapping]] = ...) -> None: ...
+    def __init__(self, code: _Optional[str] = ..., outcome: _Optional[_Union[Outcome, str]] = ..., found: bool = ..., value: _Optional[bytes] = ..., version: _Optional[_Union[Version, _Mapping]] = ..., why: _Optional[str] = ..., hint: _Optional[str] = ..., receipt: _Optional[_Union[Receipt, _Mapping]] = ..., more: bool = ..., results: _Optional[_Union[Results, _Mapping]] = ..., collection: _Optional[_Union[Collection, _Mapping]] = ...) -> None: ...
 
 class ResolveOperation(_message.Message):
     __slots__ = []
@@ -383,14 +413,16 @@ class Step(_message.Message):
     def __init__(self, key: _Optional[bytes] = ..., get: _Optional[_Union[GetOperation, _Mapping]] = ..., put: _Optional[_Union[PutOperation, _Mapping]] = ..., delete: _Optional[_Union[DeleteOperation, _Mapping]] = ..., increment: _Optional[_Union[IncrementOperation, _Mapping]] = ...) -> None: ...
 
 class Teaching(_message.Message):
-    __slots__ = ["no_durability", "sloppy", "wall_clock"]
+    __slots__ = ["grace", "no_durability", "sloppy", "wall_clock"]
+    GRACE_FIELD_NUMBER: _ClassVar[int]
     NO_DURABILITY_FIELD_NUMBER: _ClassVar[int]
     SLOPPY_FIELD_NUMBER: _ClassVar[int]
     WALL_CLOCK_FIELD_NUMBER: _ClassVar[int]
+    grace: bool
     no_durability: bool
     sloppy: bool
     wall_clock: bool
-    def __init__(self, sloppy: bool = ..., wall_clock: bool = ..., no_durability: bool = ...) -> None: ...
+    def __init__(self, sloppy: bool = ..., wall_clock: bool = ..., no_durability: bool = ..., grace: bool = ...) -> None: ...
 
 class TxnOperation(_message.Message):
     __slots__ = ["compares", "else_steps", "then_steps"]
