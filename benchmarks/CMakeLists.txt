@@ -3,6 +3,10 @@ add_executable(floors floors.cc)
 target_link_libraries(floors PRIVATE rift_api rift_engine rift_flags rift_proto_stubs RocksDB::rocksdb "${RIFT_JEMALLOC_LIBRARY}")
 set_property(TARGET floors PROPERTY RIFT_STATIC_RPC ON)
 
+add_executable(repair_load repair_load.cc)
+target_link_libraries(repair_load PRIVATE rift_bench rift_flags RocksDB::rocksdb nlohmann_json::nlohmann_json
+                                          "${RIFT_JEMALLOC_LIBRARY}")
+
 find_package(benchmark CONFIG REQUIRED)
 add_executable(micro micro.cc)
 target_link_libraries(micro PRIVATE rift_node rift_engine rift_caller rift_kit rift_flags benchmark::benchmark

@@ -36,6 +36,11 @@ def port_of(address: str) -> str:
     return address.rpartition(":")[2]
 
 
+def listens(address: str) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", int(port_of(address)))) == 0
+
+
 class Servers:
     """Processes with a folder of their own."""
 
@@ -56,10 +61,19 @@ class Servers:
         self.processes[index].wait()
         self.processes[index] = self._spawn(index)
 
-    def _spawn(self, index: int) -> subprocess.Popen[bytes]:
+    def stop(self, index: int) -> None:
+        """Lets the process end in order."""
+        self.processes[index].terminate()
+        self.processes[index].wait()
+
+    def resume(self, index: int, *flags: str) -> None:
+        """Starts a process that has ended, with further flags."""
+        self.processes[index] = self._spawn(index, *flags)
+
+    def _spawn(self, index: int, *flags: str) -> subprocess.Popen[bytes]:
         with open(self.folder / f"{index}.log", "ab") as log:
             # The server ends with this process, whatever ends that.
-            command = ["setpriv", "--pdeathsig", "KILL", *self._commands[index]]
+            command = ["setpriv", "--pdeathsig", "KILL", *self._commands[index], *flags]
             return subprocess.Popen(command, stdout=log, stderr=log, stdin=subprocess.DEVNULL)
 
     def check_alive(self) -> None:
@@ -117,15 +131,18 @@ def running(bring_up: Callable[[Servers], None]) -> Iterator[Servers]:
                 process.wait()
 
 
-def start_rift(servers: Servers, rift: Path, nodes: int = 3, shards: int | None = None) -> None:
+def start_rift(servers: Servers, rift: Path, nodes: int = 3, shards: int | None = None, founders: int | None = None,
+               more: dict[str, str] | None = None) -> None:
+    """The first `founders` form the cluster, by default all. `more` are further settings."""
     addresses = free_addresses(2 * nodes)
     for n, (listen, peer) in enumerate(zip(addresses[:nodes], addresses[nodes:]), 1):
         settings = {"id": n, "data": servers.folder / f"n{n}", "listen": listen, "peer_listen": peer, "log_level": "warn"}
+        settings.update(more or {})
         if shards:
             settings["shards"] = shards
         servers.start(listen, rift, "serve", *(f"--set=node.{key}={value}" for key, value in settings.items()))
     servers.await_ports()
-    run(rift, "cluster", "init", ",".join(servers.endpoints))
+    run(rift, "cluster", "init", ",".join(servers.endpoints[:founders]))
 
 
 def create_keyspace(servers: Servers, rift: Path, name: str, mode: str, partitions: int) -> None:
