@@ -77,6 +77,7 @@ def change_members(cluster: Cluster, newcomer: str, begin_phase: Callable[[str],
     cluster.ask("members", "remove", "n2")
     nodes.stop(1)
     begin_phase("n3 is replaced")
+    time.sleep(0.5)  # so that the puts which meet the kill were due in this phase
     nodes.processes[2].kill()
     nodes.processes[2].wait()
     shutil.rmtree(nodes.folder / "n3")
