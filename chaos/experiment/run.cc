@@ -267,14 +267,14 @@ class Runner {
     return row;
   }
 
-  check::Row judge(const topology::KeyspaceSpec& spec, const std::string& excuse) {
+  check::Row judge(const topology::KeyspaceSpec& spec, const std::string& excuse, Time settled_by) {
     const history::History& history = recorder_.history();
     const bool is_used = std::any_of(history.operations.begin(), history.operations.end(),
                                      [&](const auto& op) { return op.keyspace == spec.name; });
     if (!is_used && trouble_.empty()) return unjudged(spec, check::Verdict::skipped, "no client used this keyspace");
     // Without all writes, a right answer looks like one from nowhere.
     if (lacks_writes_) return unjudged(spec, check::Verdict::error, trouble_);
-    EndState end = read_end_state(stage_, spec.name, history, trouble_.empty() ? settle_limit : Duration());
+    EndState end = read_end_state(stage_, spec.name, history, trouble_.empty() ? settled_by - now() : Duration());
     check::Evidence evidence;
     evidence.id = experiment_.name;
     evidence.keyspace = spec.name;
@@ -344,7 +344,8 @@ class Runner {
     Outcome outcome;
     outcome.results.seed = options_.seed;
     const std::string why = excuse();
-    for (const auto& spec : experiment_.keyspaces) outcome.results.rows.push_back(judge(spec, why));
+    const Time settled_by = now() + settle_limit;  // all keyspaces settle at the same time
+    for (const auto& spec : experiment_.keyspaces) outcome.results.rows.push_back(judge(spec, why, settled_by));
     outcome.timeline = strikes_->timeline(Mode::cp);
     outcome.struck = strikes_->struck();
     outcome.struck.insert(outcome.struck.end(), skipped_.begin(), skipped_.end());
