@@ -330,6 +330,8 @@ Result<void> HintDelivery::settle(NodeId target, OwnerDelivery& delivery, Item& 
   item.state = State::settled;
   --delivery.open;
   if (item.row) TRY(book_.settle(turn, target, item.key, *item.row));
+  // A former owner has one bulk hint for everything. `rift members remove` watches its progress.
+  if (!item.row && !core_.placement.owner()) ++core_.counters.hints_delivered;
   return {};
 }
 

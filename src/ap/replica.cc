@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "ap/gaps.h"
 #include "ap/scan_page.h"
 #include "ap/states.h"
 #include "base/overloaded.h"
@@ -118,6 +119,8 @@ Result<void> ApReplica::open(Turn& turn) {
     if (core_.options.unclean_start) hint_everything(turn);
     TRY(resync_.open(since_low_water(), turn));
   }
+  TRY(take_gap(core_, turn));
+  if (std::exchange(core_.has_new_damage, false)) resync_.recover(turn);
   delivery_.observe(turn);
   anti_entropy_.observe(turn);
   arm(turn);

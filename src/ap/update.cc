@@ -117,7 +117,7 @@ Result<void> Update::increment(const Request& request) {
   if (request.op && is_of_request_id(*request.op)) {
     std::string id;
     put_u64(id, request.op->client.high);
-    put_u64(id, request.op->client.low);
+    put_u64(id, request.op->client.low + request.op->sequence);  // a client may have several
     is_repeated_ = std::any_of(state_.entries.begin(), state_.entries.end(),
                                [&](const causal::State::Entry& entry) { return entry.value.view() == id; });
     if (is_repeated_) return {};

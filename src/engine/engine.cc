@@ -18,6 +18,7 @@
 #include "engine/inspect.h"
 #include "engine/reclaimer.h"
 #include "engine/room.h"
+#include "engine/salvage.h"
 #include "engine/settings.h"
 #include "engine/store_directory.h"
 #include "engine/sync_record.h"
@@ -44,8 +45,13 @@ struct Database {
         faults(options.faults ? std::make_unique<DiskFaults>(*options.faults, directory->inside()) : nullptr),
         room(directory->inside(), options, faults.get()),
         failure(options.log, *directory, faults.get(), options.on_fatal),
-        hooks({.directory = *directory, .room = room, .failure = failure, .log = options.log, .faults = faults.get()}) {
-  }
+        salvage(options, *directory),
+        hooks({.directory = *directory,
+               .room = room,
+               .failure = failure,
+               .salvage = salvage,
+               .log = options.log,
+               .faults = faults.get()}) {}
   ~Database() {
     if (!db) return;
     hooks.end();
@@ -61,8 +67,7 @@ struct Database {
     std::string value;
     const auto status = db->Get(read, family(table), slice(key), &value);
     if (status.IsNotFound()) return std::optional<Bytes>();
-    if (!status.ok())
-      return tl::unexpected(error(status, std::string("cannot read a record of table ") + table_name(table)));
+    if (!status.ok()) return tl::unexpected(error(status, "cannot read a record of table ", table));
     return std::optional<Bytes>(Bytes(std::move(value)));
   }
 
@@ -84,12 +89,12 @@ struct Database {
       bytes += it.key().size() + it.value().size();
       out.push_back(env::KeyValue{.key = it.key().ToString(), .value = Bytes(it.value().ToString())});
     }
-    if (!it.status().ok())
-      return tl::unexpected(error(it.status(), std::string("cannot scan table ") + table_name(table)));
+    if (!it.status().ok()) return tl::unexpected(error(it.status(), "cannot scan table ", table));
     return out;
   }
-  Error error(const rocksdb::Status& status, const std::string& what) const {
-    const Error converted = to_error(status, what);
+  Error error(const rocksdb::Status& status, const std::string& what, env::Table table) const {
+    if (status.IsCorruption()) salvage.note(table_name(table), status.ToString());
+    const Error converted = to_error(status, what + table_name(table));
     return {converted.code, directory->readable(converted.detail)};
   }
 
@@ -98,6 +103,7 @@ struct Database {
   std::unique_ptr<DiskFaults> faults;  // null, except in experiments
   Room room;
   Failure failure;
+  mutable Salvage salvage;  // reads report damage to it
   Hooks hooks;
   std::unique_ptr<rocksdb::WalFilter> replay_filter;  // RocksDB keeps a pointer to it
   std::unique_ptr<rocksdb::DB> db;
@@ -235,12 +241,12 @@ Result<void> open_database(const Options& options, Database& database, std::uint
   for (std::size_t i = 0; i < env::table_count; ++i) {
     const auto table = static_cast<env::Table>(i);
     families.emplace_back(table_name(table), family_options(options, table, cache));
+    families.back().options.disable_auto_compactions = database.salvage.due() == table;
   }
   rocksdb::DB* raw = nullptr;
   const auto opened = rocksdb::DB::Open(db_options, options.path, families, &database.handles, &raw);
   if (!opened.ok()) return tl::unexpected(to_error(opened, "store " + options.path + " cannot be opened"));
   database.db.reset(raw);
-  database.hooks.begin(*raw, database.handles);
 
   std::string stored;
   const auto read = raw->Get(rocksdb::ReadOptions(), raw->DefaultColumnFamily(), marker_key, &stored);
@@ -253,18 +259,36 @@ Result<void> open_database(const Options& options, Database& database, std::uint
   return {};
 }
 
-// Records the data loss in the store. Call this before the sync record accepts the shorter store:
-// after a crash in between, the next start detects the loss again.
-Result<void> write_data_loss(const Options::DataLossRecord& data_loss, std::uint64_t number, const Database& database) {
+// Writes batch `number`, which tells the node what the store has lost.
+Result<void> write_losses(const std::vector<Options::DataLossRecord>& records, std::uint64_t number,
+                          const Database& database) {
   rocksdb::WriteBatch batch;
   rocksdb::Status status =
       batch.Put(database.handles[0], marker_key, encode(Marker{.number = number, .durable = number - 1}));
-  if (status.ok()) status = batch.Put(database.family(data_loss.table), slice(data_loss.key), slice(data_loss.value));
+  for (const auto& record : records) {
+    if (status.ok()) status = batch.Put(database.family(record.table), slice(record.key), slice(record.value));
+  }
   rocksdb::WriteOptions synced;
   synced.sync = true;
   if (status.ok()) status = database.db->Write(synced, &batch);
   if (!status.ok()) return tl::unexpected(to_error(status, "cannot write down that the store has forgotten"));
   return {};
+}
+
+// Returns the number of the last batch, which was `last` before.
+Result<std::uint64_t> salvage_if_due(const Options& options, Database& database, std::uint64_t last) {
+  const auto table = database.salvage.due();
+  if (!table) return last;
+  const auto record_gaps = [&](const std::vector<env::Range>& gaps) -> Result<void> {
+    std::vector<Options::DataLossRecord> records;
+    for (const env::Range& gap : gaps)
+      records.push_back({.key = options.salvage->gap_prefix + gap.first, .value = Bytes(gap.last)});
+    TRY(write_losses(records, last + 1, database));
+    ++last;
+    return {};
+  };
+  TRY(database.salvage.run(*database.db, database.handles[1 + static_cast<std::size_t>(*table)], record_gaps));
+  return last;
 }
 
 }  // namespace
@@ -308,8 +332,11 @@ class RocksEngine::Impl {
     known.batch = found.durable;
     TRY(sync_record->write(known));
     TRY(open_database(options, *database, last));
-    // inspect() has refused a store with losses if options.data_loss is empty.
-    if (!found.lost.empty()) TRY(write_data_loss(*options.data_loss, ++last, *database));
+    // inspect() has refused a store with losses if options.data_loss is empty. Record the loss
+    // before the sync record accepts the shorter store: a crash in between must not hide it.
+    if (!found.lost.empty()) TRY(write_losses({*options.data_loss}, ++last, *database));
+    last = TRY(salvage_if_due(options, *database, last));
+    database->hooks.begin(*database->db, database->handles);
     // Opening the database has written all replayed batches to tables, so they are durable.
     const DurableMark durable{.batch = last,
                               .manifest = TRY(mark_manifest(options.path, ManifestMark{}, database->faults.get()))};

@@ -46,6 +46,17 @@ struct Options {
   };
   std::optional<DataLossRecord> data_loss = std::nullopt;
 
+  // One table whose records the peers can supply again. If a block of it is damaged, the next
+  // create() saves the rest (salvage.h). For each range of keys that it loses, it puts the end of
+  // the range into Table::meta, under `gap_prefix` and the first key.
+  struct SalvageOptions {
+    env::Table table = env::Table::state_ap;
+    std::string gap_prefix;
+    // Asks the owner to close the engine and create it again. Called once, from any thread.
+    std::function<void()> reopen;
+  };
+  std::optional<SalvageOptions> salvage = std::nullopt;
+
   // create() reduces the next four on a small disk (fit_to_disk).
   std::size_t log_memtable_bytes = 128 * limits::mebi;
   std::size_t memtable_bytes = 32 * limits::mebi;  // of each other table

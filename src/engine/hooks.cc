@@ -156,6 +156,11 @@ class Hooks::Listener final : public rocksdb::EventListener {
     using Reason = rocksdb::BackgroundErrorReason;
     // Closing the store cancelled a flush. Its batches are in the log.
     if (status->IsShutdownInProgress()) return;
+    // Nothing was changed, and the store takes writes until it is opened again.
+    if (status->IsCorruption() && reason == Reason::kCompaction && parts_.salvage.is_noted()) {
+      *status = rocksdb::Status::OK();
+      return;
+    }
     if (status->IsNoSpace() && reason == Reason::kCompaction) {
       if (!is_shortage_logged_.exchange(true))
         LOG_WARN(parts_.log, "engine.no_room", "{}", why(*status, "a compaction waits"));
@@ -173,6 +178,10 @@ class Hooks::Listener final : public rocksdb::EventListener {
       return;
     }
     parts_.failure.report(to_error(*status, "background work of the store failed"));
+  }
+  // Comes before OnBackgroundError(), which does not name the table.
+  void OnSubcompactionCompleted(const rocksdb::SubcompactionJobInfo& info) override {
+    if (info.status.IsCorruption()) parts_.salvage.note(info.cf_name, info.status.ToString());
   }
   void OnErrorRecoveryEnd(const rocksdb::BackgroundErrorRecoveryInfo& info) override {
     if (!info.new_bg_error.ok() || !is_suspended_.exchange(false)) return;

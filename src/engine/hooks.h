@@ -10,6 +10,7 @@
 #include "engine/disk_thread.h"
 #include "engine/failure.h"
 #include "engine/room.h"
+#include "engine/salvage.h"
 #include "engine/store_directory.h"
 
 namespace rocksdb {
@@ -27,6 +28,7 @@ class Hooks {
     StoreDirectory& directory;
     Room& room;
     Failure& failure;
+    Salvage& salvage;
     Log& log;
     DiskFaults* faults;  // may be null
   };

@@ -1,5 +1,9 @@
 #include "node/data_loss.h"
 
+#include <algorithm>
+#include <limits>
+
+#include "ap/gaps.h"
 #include "base/coding.h"
 #include "base/limits.h"
 #include "cp/repair.h"
@@ -13,26 +17,49 @@ namespace {
 std::string forgot_key() { return wire::node_meta_key("forgot"); }
 constexpr std::uint64_t all_partitions = ~std::uint64_t{0};
 
-}  // namespace
-
-std::string data_loss_key() { return wire::node_meta_key("amnesia"); }
-
-Result<bool> take_data_loss(env::Reader& reader, env::WriteBatch& batch) {
-  if (!TRY(reader.get(env::Table::meta, data_loss_key()))) return false;
+// The partitions that have a bootstrap record, as in replica_factory.cc. A replica that began as a
+// learner may have become a voter.
+Result<std::vector<PartitionId>> stored_partitions(env::Reader& reader) {
+  std::vector<PartitionId> found;
   env::Range rest{.first = wire::partition_range(PartitionId(1)).first, .last = {}};
   while (true) {
     const auto page = TRY(reader.scan(env::Table::meta, rest, limits::scan_page_keys_max, limits::scan_page_bytes_max));
-    if (page.empty()) break;
+    if (page.empty()) return found;
     for (const env::KeyValue& record : page) {
       const PartitionId partition(TRY(KeyReader(record.key).u32()));
-      // The bootstrap records, as in replica_factory.cc. A replica that began as a learner may have
-      // become a voter.
       for (const std::string_view name : {"create", "learner"}) {
-        if (record.key == wire::partition_meta_key(partition, name)) cp::put_recovering(partition, batch);
+        if (record.key == wire::partition_meta_key(partition, name)) found.push_back(partition);
       }
     }
     rest.first = page.back().key + std::string(1, '\0');
   }
+}
+
+}  // namespace
+
+std::string data_loss_key() { return wire::node_meta_key("amnesia"); }
+std::string gap_prefix() { return wire::node_meta_key("gap/"); }
+
+// A cp partition between two ap ones gets a mark too. Nothing reads it.
+Result<void> take_gaps(env::Reader& reader, env::WriteBatch& batch) {
+  const env::Range list{.first = gap_prefix(), .last = wire::node_meta_key("gap0")};
+  constexpr auto all = std::numeric_limits<std::size_t>::max();  // the engine bounds the list
+  const auto gaps = TRY(reader.scan(env::Table::meta, list, all, all));
+  if (gaps.empty()) return {};
+  for (const PartitionId partition : TRY(stored_partitions(reader))) {
+    const env::Range keys = wire::partition_range(partition);
+    const auto overlaps = [&](const env::KeyValue& gap) {
+      return gap.key.substr(list.first.size()) < keys.last && (gap.value.empty() || gap.value.view() > keys.first);
+    };
+    if (std::any_of(gaps.begin(), gaps.end(), overlaps)) ap::mark_gap(partition, batch);
+  }
+  batch.erase_range(env::Table::meta, list.first, list.last);
+  return {};
+}
+
+Result<bool> take_data_loss(env::Reader& reader, env::WriteBatch& batch) {
+  if (!TRY(reader.get(env::Table::meta, data_loss_key()))) return false;
+  for (const PartitionId partition : TRY(stored_partitions(reader))) cp::put_recovering(partition, batch);
   batch.put(env::Table::meta, forgot_key(), wire::encode_u64(all_partitions));
   batch.erase(env::Table::meta, data_loss_key());
   return true;

@@ -20,6 +20,10 @@ std::string data_loss_key();
 // Returns true if the store has lost data. The batch then holds the marks, and erases the engine's
 // record. The caller must skip numbers: those that follow the ones on this disk may be in use.
 Result<bool> take_data_loss(env::Reader& reader, env::WriteBatch& batch);
+// Where the engine lists the ranges of ap keys that it could not salvage (Options::salvage).
+std::string gap_prefix();
+// Marks the ap replicas that had keys in those ranges, and erases the list.
+Result<void> take_gaps(env::Reader& reader, env::WriteBatch& batch);
 // True if this disk may have forgotten an earlier replica of the partition. Then a new one must
 // begin as recovering, because the earlier one may have voted or acknowledged writes.
 Result<bool> may_be_forgotten(PartitionId partition, Turn& turn);

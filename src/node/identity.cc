@@ -64,6 +64,7 @@ Result<StartState> load_identity(env::Reader& reader, NodeId self, Rng& rng, env
   state.stamp_time = TRY(read_u64(reader, "stamp_time"));
   state.identity.incarnation = TRY(read_u64(reader, "incarnation"));
 
+  TRY(take_gaps(reader, batch));
   const bool has_forgotten = TRY(take_data_loss(reader, batch));
   const auto clean = TRY(reader.get(Table::meta, wire::node_meta_key("clean_stop")));
   if (clean && !has_forgotten && state.identity.incarnation != 0) {

@@ -157,7 +157,7 @@ void describe_ap(const causal::Envelope& envelope, KeyView& view) {
 void remove_ap_replica(PartitionId partition, const std::set<NodeId>& hint_targets, Turn& turn) {
   // The bootstrap record, and all that src/ap keeps in this table (wire/keys.h).
   for (const std::string_view name :
-       {"create", "all_acked", "refill", "catching_up", "copies", "sums", "scrub", "horizon"})
+       {"create", "all_acked", "refill", "catching_up", "copies", "sums", "scrub", "horizon", "gap"})
     turn.erase(Table::meta, wire::partition_meta_key(partition, name));
   const auto range = wire::state_range(partition, first_generation);
   turn.erase_range(Table::state_ap, range.first, range.last);

@@ -1,5 +1,7 @@
 #include "server/serve.h"
 
+#include <unistd.h>
+
 #include <csignal>
 #include <cstdlib>
 #include <future>
@@ -31,19 +33,22 @@ constexpr std::chrono::seconds stop_patience{5};
 // The error text of wait_until_started() says "a minute".
 constexpr std::chrono::seconds ready_patience{60};
 constexpr int open_files_at_rest = 44;  // measured on a node with two peers
+// The node sends it to itself, to stop and start again within the process.
+constexpr int reopen_signal = SIGUSR1;
 
 std::uint64_t random_seed() {
   std::random_device device;
   return (std::uint64_t{device()} << 32) | device();
 }
 
-// Blocks SIGTERM and SIGINT, so that run() can wait for them. Call this before the first thread
-// starts, because threads inherit the mask.
+// Blocks the signals that stop the node, so that run() can wait for them. Call this before the
+// first thread starts, because threads inherit the mask.
 sigset_t block_stop_signals() {
   sigset_t signals;
   sigemptyset(&signals);
   sigaddset(&signals, SIGTERM);
   sigaddset(&signals, SIGINT);
+  sigaddset(&signals, reopen_signal);
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   std::signal(SIGPIPE, SIG_IGN);
   return signals;
@@ -81,6 +86,9 @@ Result<void> make_store(const Config& config, Process& process) {
       .log = *process.log,
       .data_loss =
           engine::Options::DataLossRecord{.table = env::Table::meta, .key = node::data_loss_key(), .value = Bytes("1")},
+      .salvage = engine::Options::SalvageOptions{.table = env::Table::state_ap,
+                                                 .gap_prefix = node::gap_prefix(),
+                                                 .reopen = [] { ::kill(::getpid(), reopen_signal); }},
       .open_files_max = rpc::share_open_files(rpc::open_files_limit()).store,
       .faults = process.faults.get()}));
   return {};
@@ -254,7 +262,17 @@ Result<void> accept_faults(const Config& config, Process& process) {
   return {};
 }
 
-Result<void> run(const Config& config, Process& process, const sigset_t& signals) {
+// A node that starts again keeps the ports that the kernel has chosen for it.
+Config with_same_ports(Config config, const Process& process) {
+  config.listen = with_port(config.listen, process.api->port());
+  config.peer_listen = with_port(config.peer_listen, process.transport->port());
+  if (process.http) config.http = with_port(config.http, process.http->port());
+  return config;
+}
+
+// Runs the node until it stops. Returns the config with which it must start again, if it must.
+Result<std::optional<Config>> run(const Config& config, const sigset_t& signals) {
+  Process process;
   process.log = TRY(make_process_log(config.log_level, to_string(config.node), config.log_path));
   log_environment(config.environment, *process.log);
   log_open_files(*process.log);
@@ -274,7 +292,7 @@ Result<void> run(const Config& config, Process& process, const sigset_t& signals
     process.transport->stop();
     process.reactor->stop();
     process.reactor->join();
-    return ready;
+    return tl::unexpected(ready.error());
   }
   process.api->set_ready(true);
   announce_ports(config, process);
@@ -282,8 +300,9 @@ Result<void> run(const Config& config, Process& process, const sigset_t& signals
   int signal = 0;
   sigwait(&signals, &signal);
   LOG_INFO(*process.log, "server.stopping", "signal={}", signal);
+  const auto again = signal == reopen_signal ? std::optional(with_same_ports(config, process)) : std::nullopt;
   stop(process);
-  return {};
+  return again;
 }
 
 // With poll, each of our polling threads wakes only for its own connections. With gRPC's default,
@@ -300,9 +319,11 @@ int serve(const ServeOptions& options) {
   const auto config =
       load_config({.path = options.config_path, .overrides = options.overrides, .environment = rift_environment()});
   if (!config) return refuse_to_start(config.error());
-  Process process;
-  const auto ran = run(*config, process, signals);
-  if (!ran) return refuse_to_start(ran.error());
+  for (std::optional<Config> next = *config; next;) {
+    auto ran = run(*next, signals);
+    if (!ran) return refuse_to_start(ran.error());
+    next = std::move(*ran);
+  }
   return 0;
 }
 

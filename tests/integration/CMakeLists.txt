@@ -14,7 +14,7 @@ if(TARGET rift)
   endforeach()
   # Nodes without proxies, seen from their ports and their disks.
   set(without_proxies members snapshot stop kill node_faults pause exactly_once refusal outside_bytes damage limit face lock_job
-      lock_terminal rebalance sdk shards)
+      lock_terminal rebalance rot sdk shards)
   if(NOT RIFT_SANITIZE)  # most of these measure memory, disk space, open files or times
     list(APPEND without_proxies lost_store folders crowd address moved burst full_disk)
   endif()

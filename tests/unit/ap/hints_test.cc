@@ -169,7 +169,7 @@ TEST(ApHints, T29AllTargetsShareTheBudgetOfTheNode) {
   for (int i = 0; i < 600; ++i) c.call(NodeId(1), put(key(i), std::string(1000, 'v')));
   c.heal_and_see();
   c.run_for(seconds(5));
-  const auto arrived = [&](std::uint32_t node) { return c.at(node).store().size(env::Table::state_ap); };
+  const auto arrived = [&](std::uint32_t node) { return c.contents(node).size(); };
   EXPECT_GT(arrived(2), 0U);
   EXPECT_GT(arrived(3), 0U) << "neither waits for the end of the other";
   EXPECT_LE(arrived(2) + arrived(3), 512U + 2 * HintDelivery::batch_keys_max) << "5 s, and a page for each begun";
@@ -223,7 +223,7 @@ TEST(ApHints, LostMessagesOfADeliveryAreRepeated) {
   c.run_for(milliseconds(20));
   c.heal_and_see();
   c.set_drop_probability(0.02);
-  ASSERT_TRUE(c.run_until([&] { return c.at(3).store().size(env::Table::state_ap) == 500; }, seconds(60)));
+  ASSERT_TRUE(c.run_until([&] { return c.counter(3, "keys") == 500; }, seconds(60)));
   c.set_drop_probability(0);
   EXPECT_TRUE(c.rest_within(seconds(10)));
   EXPECT_GT(c.at(1).recorder().marks().count("ap.delivery_stalled"), 0U);
@@ -406,7 +406,7 @@ TEST(ApHints, AMarkMadeDuringADirtyPassAsksForAnotherPass) {
   for (int i = 0; i < 1000; ++i) c.submit(NodeId(1), put(key(i), "v"));
   c.run_for(milliseconds(20));
   c.heal_and_see();
-  const auto arrived = [&] { return c.at(3).store().size(env::Table::state_ap); };
+  const auto arrived = [&] { return c.counter(3, "keys"); };
   ASSERT_TRUE(c.run_until([&] { return arrived() > 300; }, seconds(1)));
   ASSERT_LT(arrived(), 900U);
   const std::string behind = c.contents(3).begin()->first;

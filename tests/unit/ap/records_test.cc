@@ -16,7 +16,7 @@ TEST(ApRecords, ADeleteTellsTheStoreWhereSpaceCanBeFreed) {
   const auto log = make_null_log();
   TurnOutput output;
   Turn turn(Turn::Inputs{.now = {}, .reader = store, .random = random, .log = *log}, output);
-  const Records records(PartitionId(7), Generation(1));
+  Records records(PartitionId(7), Generation(1), [](const Error&, Turn&) { return false; });
   const auto write = [&](causal::Kind kind, std::uint64_t sequence) {
     causal::Envelope envelope;
     envelope.kind = kind;

@@ -205,6 +205,8 @@ TEST(ApReplica, IsNotMadeOnANodeThatOwnsNothing) {
                                           .name = "k/0",
                                           .stamper = &stamper,
                                           .handoff = &handoff,
+                                          .repair = &handoff,
+                                          .scrub = &handoff,
                                           .ledger = &ledger,
                                           .hint_targets = &hint_targets,
                                           .hedging = &hedging,

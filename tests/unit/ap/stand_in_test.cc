@@ -243,19 +243,19 @@ TEST_F(ApStandIn, ACopyThatIsRefusedIsOwedUntilItIsInALedger) {
   EXPECT_GE(told, 1U);
 }
 
-TEST_F(ApStandIn, WhoIsNotAskedToKeepKeepsNothing) {
+// Writes and repairs are kept: their sender may know a newer map, in which this node is an owner.
+TEST_F(ApStandIn, DropsHintsAndResyncsThatAreMeantForAnOwner) {
   wire::Store store{.token = 1, .reason = wire::StoreReason::write, .key = "k", .envelope = {}};
   store.envelope.kind = causal::Kind::value;
   store.envelope.stamp = {.hlc = causal::Hlc::from_wall(WallTime(milliseconds(1'000))),
                           .dot = {.node = o1, .incarnation = 1, .sequence = 1}};
-  for (const auto reason :
-       {wire::StoreReason::write, wire::StoreReason::repair, wire::StoreReason::hint, wire::StoreReason::sync}) {
+  for (const auto reason : {wire::StoreReason::hint, wire::StoreReason::sync}) {
     store.reason = reason;
     c.at(s1).receive(o1, env::Lane::data, wire::encode_message(store));
   }
   c.run_for(milliseconds(50));
   EXPECT_TRUE(c.contents(s1).empty());
-  EXPECT_EQ(c.counter(s1.value(), "messages_dropped"), 4U);
+  EXPECT_EQ(c.counter(s1.value(), "messages_dropped"), 2U);
 }
 
 TEST_F(ApStandIn, AnAtomicKeyspaceRefusesAnyByName) {

@@ -51,7 +51,7 @@ TEST(ApWrites, CopiesReachEveryOwner) {
   EXPECT_EQ(c.counter(2, "hints_made"), 0U);
 }
 
-TEST(ApWrites, OnePutWritesOneKeyOfTheStore) {
+TEST(ApWrites, OnePutWritesItsRecordAndTheSumOfItsLeaf) {
   ApCluster c(1);
   c.call(NodeId(1), put("a", "v"));
   auto& turns = c.at(1);
@@ -60,7 +60,7 @@ TEST(ApWrites, OnePutWritesOneKeyOfTheStore) {
   c.call(NodeId(1), put("b", "v"));
   EXPECT_EQ(turns.store().size(env::Table::state_ap) + turns.store().size(env::Table::hint) +
                 turns.store().size(env::Table::meta),
-            before + 1);
+            before + 2);
 }
 
 TEST(ApWrites, MajorityCountsDurableOwnersItsOwnDiskAmongThem) {

@@ -116,6 +116,9 @@ TEST_F(Members, T39AReplacedOwnerCountsForNothingUntilItIsResynced) {
   ASSERT_TRUE(world.pass_until([&] { return call(kit::put("k", "v"), 1).code == Code::ok; }));
   wipe(3);
   world.heal();
+  // n3 may have led `_system`. A change that is forwarded to it would end unknown.
+  ASSERT_TRUE(
+      world.pass_until([&] { return leader(system) != NodeId() && replica(system, 1)->leader == leader(system); }));
   const auto map = change({.kind = MemberChange::Kind::replace, .member = self(3)});
   ASSERT_TRUE(map.has_value()) << map.error().detail;
   world.cut(1, 2);

@@ -236,13 +236,8 @@ TEST(RemoveMember, ALearnerOfSystemMovesUpWhenAVoterLeaves) {
 TEST(RemoveMember, RefusesWhatWouldLeaveTooFew) {
   expect_refused(remove_member(with(cluster(3), "bank"), NodeId(1)), Code::invalid,
                  "rift keyspace alter bank --copies 2");
-  expect_refused(remove_member(with(cluster(5), "cart", Mode::ap, 5), NodeId(1)), Code::invalid, "ap keyspace cart");
-  // The refusal names the ap keyspace, so that nobody lowers the copies of "bank" in vain.
-  expect_refused(remove_member(with(with(cluster(3), "bank"), "cart", Mode::ap, 3), NodeId(1)), Code::invalid,
-                 "ap keyspace cart");
-  // Replacing the member keeps the data that dropping the keyspace would lose.
-  expect_refused(remove_member(with(cluster(3), "cart", Mode::ap, 3), NodeId(1)), Code::invalid,
-                 "rift members replace n1");
+  expect_refused(remove_member(with(cluster(5), "cart", Mode::ap, 5), NodeId(1)), Code::invalid,
+                 "rift keyspace alter cart --copies 4");
   expect_refused(remove_member(cluster(1), NodeId(1)), Code::invalid, "last member");
   expect_refused(remove_member(cluster(3), NodeId(9)), Code::invalid, "not a member");
   expect_refused(forget_member(cluster(3), NodeId(1)), Code::invalid, "not leaving");

@@ -87,7 +87,8 @@ TEST(Moves, AMemberIsForgottenOnlyAfterItsPartitionsHaveMoved) {
   const Catalog leaving = MUST(remove_member(cluster(5), NodeId(2)));
   for (const Partition& partition : partitions(leaving)) EXPECT_FALSE(holds(final_owners(partition), NodeId(2)));
   EXPECT_NE(forget_member(leaving, NodeId(2)).error().detail.find("still moving"), std::string::npos);
-  MUST(verify(MUST(forget_member(finished(leaving), NodeId(2)))));
+  const Catalog without = MUST(forget_member(finished(leaving), NodeId(2)));
+  MUST(verify(without));
   const Catalog stays = alter(leaving, 0, Moves::abort);
   EXPECT_TRUE(is_active(stays, NodeId(2)));
   EXPECT_TRUE(holds(stays.find("_system")->partitions[0].owners, NodeId(2)));

@@ -39,7 +39,8 @@ std::vector<Sample> all_samples() {
   for (const auto& [name, message] : samples::messages())
     all.push_back({name, encode_message(message), 0, "PeerMessage", false});
   for (const auto& record : samples::records()) {
-    const bool crc = record.name == "LogRecord" || record.name == "Envelope" || record.name == "LedgerRecord";
+    const bool crc = record.name == "LogRecord" || record.name == "Envelope" || record.name == "LedgerRecord" ||
+                     record.name == "LeafRecord" || record.name == "HorizonRecord";
     all.push_back({record.name, record.bytes, 1, record.name, crc});
   }
   return all;

@@ -323,6 +323,11 @@ std::vector<Record> records() {
     return Record{std::move(name), std::move(bytes),
                   [decode](const Bytes& data) -> Result<Bytes> { return encode(TRY(decode(data))); }};
   };
+  const causal::WriteId write{.hlc = causal::Hlc(9), .node = NodeId(2), .life = 3};
+  const causal::State state{.horizon = causal::Hlc(1),
+                            .base = -4,
+                            .writers = {{.newest = write, .sum = 5}},
+                            .entries = {{.write = write, .value = "v", .delta = 6}}};
   const DedupRow row{.floor = 2,
                      .last_used = Duration(3),
                      .outcomes = {{.sequence = 2,
@@ -349,6 +354,12 @@ std::vector<Record> records() {
       Record{"StartsRecord", encode_starts({(2ULL << 32) | 9, (1ULL << 32) | 300}),
              [](const Bytes& data) -> Result<Bytes> { return encode_starts(TRY(decode_starts(data))); }},
       of("CatalogRecord", encode(catalog()), decode_catalog),
+      of("MergeStateRecord", encode(state), decode_state),
+      of("LeafRecord", encode(LeafRecord{.sum = 1, .keys = 3, .tombstones = 2, .due = causal::Hlc(4)}), decode_leaf),
+      of("HorizonRecord",
+         encode(HorizonRecord{
+             .promised = causal::Hlc(3), .complete = causal::Hlc(2), .horizon = causal::Hlc(1), .filled_at = 4}),
+         decode_horizon),
       of("HardStateRecord", encode(raft::HardState{.term = Term(5), .vote = NodeId(2)}), decode_hard_state),
       Record{"ConfigRecord",
              wire::encode(raft::Config{.voters = {NodeId(1), NodeId(2)}, .outgoing = {}, .learners = {NodeId(300)}}),

@@ -1,0 +1,55 @@
+// Saves what is readable of a table that has a damaged block. RocksDB cannot drop one block, and
+// every compaction that meets it fails. To drop its file would uncover older versions of the keys.
+// So the next start copies the readable records, and replaces the whole table by the copy.
+//
+// Three names in the store's directory let a start go on after a crash. The file `damaged` asks for
+// a salvage. The folder `salvaging` is an unfinished copy. The folder `salvaged` is a finished one,
+// which has yet to replace the table.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "engine/engine.h"
+#include "engine/store_directory.h"
+
+namespace rocksdb {
+class ColumnFamilyHandle;
+class DB;
+}  // namespace rocksdb
+
+namespace rift::engine {
+
+class Salvage {
+ public:
+  // Makes the ranges of unreadable keys durable, before the table loses them.
+  using RecordGaps = std::function<Result<void>(const std::vector<env::Range>&)>;
+
+  Salvage(const Options& options, const StoreDirectory& directory);
+
+  // Call it from any thread when a table has a damaged block. Returns true if the next start will
+  // salvage that table.
+  bool note(const std::string& table, const std::string& why);
+  bool is_noted() const { return is_noted_; }
+
+  // The table that this start must salvage. Open it without compactions, then call run().
+  std::optional<env::Table> due() const;
+  // Replaces `family`. If no copy can be made, the table stays as it is, and note() returns false
+  // until the next start.
+  Result<void> run(rocksdb::DB& db, rocksdb::ColumnFamilyHandle*& family, const RecordGaps& record_gaps);
+
+ private:
+  Result<void> prepare(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& family, const RecordGaps& record_gaps);
+  Result<void> replace(rocksdb::DB& db, rocksdb::ColumnFamilyHandle*& family);
+  std::string path_of(const char* name) const { return directory_.inside() + "/" + name; }
+
+  std::optional<Options::SalvageOptions> options_;  // changed only during the start
+  const StoreDirectory& directory_;
+  Log& log_;
+  std::atomic<bool> is_noted_{false};
+};
+
+}  // namespace rift::engine
