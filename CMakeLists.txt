@@ -32,6 +32,7 @@ rift_room(cp         DEPS env topology kv replica raft wire)
 rift_room(ap         DEPS topology kv replica causal wire)
 rift_room(caller     DEPS topology kv)
 rift_room(node       DEPS env topology causal kv replica wire cp ap)
+rift_room(redis      DEPS topology kv caller PRIVATE rift_lua OpenSSL::Crypto)
 rift_room(engine     DEPS env PRIVATE RocksDB::rocksdb)
 set(rocksdb_crc _ZN7rocksdb6crc32c6ExtendEjPKcm)  # see src/engine/checksum.cc
 target_link_options(rift_engine INTERFACE "LINKER:--wrap=${rocksdb_crc},--undefined=__wrap_${rocksdb_crc}")
@@ -42,7 +43,7 @@ rift_room(api        DEPS topology kv rpc PRIVATE rift_proto_stubs)
 rift_room(client     DEPS topology kv caller rpc history PRIVATE rift_proto_stubs)
 rift_room(sdk        DEPS topology kv caller client)
 target_include_directories(rift_sdk PUBLIC include)
-rift_room(server     DEPS env kv rpc ap node engine reactor transport api
+rift_room(server     DEPS env topology kv rpc ap node engine reactor transport api redis
                      PRIVATE tomlplusplus::tomlplusplus prometheus-cpp::core rift_asio)
 
 rift_room(cluster      DIR cluster DEPS env topology client PRIVATE rift_asio nlohmann_json::nlohmann_json)

@@ -297,9 +297,15 @@ Result<topology::Catalog> Members::await_moves(const topology::Catalog& changed,
 Result<topology::Catalog> Members::forget_when_free(NodeId node, const topology::Catalog& changed,
                                                     const Tell& show) const {
   TRY(wait_until_free(node, changed, show));
-  auto forgotten = change({.kind = MemberChange::Kind::forget, .member = {}, .node = node, .instead_of = {}});
+  // The others stop talking to the node once they have forgotten it, so it could not tell the outcome.
+  std::vector<std::string> staying;
+  for (const auto& [id, member] : changed.members) {
+    if (member.state == topology::MemberState::active) staying.push_back(member.client_address);
+  }
+  const Members rest(staying);
+  auto forgotten = rest.change({.kind = MemberChange::Kind::forget, .member = {}, .node = node, .instead_of = {}});
   if (forgotten) return forgotten;
-  if (auto map = catalog(); is_forgotten(map, node)) return map;
+  if (auto map = rest.catalog(); is_forgotten(map, node)) return map;
   return half_done(fmt::format("{} takes part in nothing any more", to_string(node)), forgotten.error(),
                    "repeat the command");
 }

@@ -46,6 +46,7 @@ json to_json(const NodePlan& node) {
           {"listen", node.listen},
           {"peer_listen", node.peer_listen},
           {"http", node.http},
+          {"redis", node.redis},
           {"client_proxy", node.client_proxy},
           {"dial", dial},
           {"pid", node.pid}};
@@ -58,7 +59,8 @@ NodePlan node_from_json(const json& value) {
                 .http = value.at("http").get<std::string>(),
                 .client_proxy = value.at("client_proxy").get<std::string>(),
                 .dial = {},
-                .pid = value.at("pid").get<int>()};
+                .pid = value.at("pid").get<int>(),
+                .redis = value.value("redis", "")};
   for (const auto& [name, address] : value.at("dial").items()) {
     const auto number = static_cast<std::uint32_t>(std::strtoul(name.c_str() + 1, nullptr, 10));
     node.dial[NodeId(number)] = address.get<std::string>();
@@ -90,8 +92,8 @@ Result<Plan> make_plan(std::string name, std::string dir, std::uint32_t nodes) {
   }
   TRY(check_name(name));
   TRY(check_folder(dir));
-  const auto ports = free_ports(std::size_t{nodes} * 3);
-  if (ports.size() < std::size_t{nodes} * 3) return rift::fail(Code::io, "too few free ports on 127.0.0.1");
+  const auto ports = free_ports(std::size_t{nodes} * 4);
+  if (ports.size() < std::size_t{nodes} * 4) return rift::fail(Code::io, "too few free ports on 127.0.0.1");
   Plan plan{.name = std::move(name), .dir = std::move(dir), .nodes = {}};
   for (std::uint32_t i = 0; i < nodes; ++i) {
     plan.nodes.push_back({.node = NodeId(i + 1),
@@ -99,7 +101,8 @@ Result<Plan> make_plan(std::string name, std::string dir, std::uint32_t nodes) {
                           .peer_listen = loopback(ports[nodes + i]),
                           .http = loopback(ports[2 * nodes + i]),
                           .client_proxy = {},
-                          .dial = {}});
+                          .dial = {},
+                          .redis = loopback(ports[3 * nodes + i])});
   }
   return plan;
 }
@@ -113,6 +116,7 @@ std::string config_text(const Plan& plan, const NodePlan& node, const NodeSettin
       fmt::format("[node]\nid = {}\ndata = {}\nlisten = {}\npeer_listen = {}\nhttp = {}\nlog_level = {}\n",
                   node.node.value(), quoted(node_folder(plan, node.node) + "/data"), quoted(node.listen),
                   quoted(node.peer_listen), quoted(node.http), quoted(settings.log_level));
+  if (!node.redis.empty()) text += fmt::format("redis_listen = {}\n", quoted(node.redis));
   if (settings.has_faults) text += fmt::format("faults = {}\n", quoted(faults_path(plan, node.node)));
   if (node.dial.empty()) return text;
   text += "\n[dial]\n";

@@ -21,6 +21,7 @@ struct NodePlan {
   std::string client_proxy;            // for clients that are pinned to this node; empty: no proxy
   std::map<NodeId, std::string> dial;  // peer to proxy; empty: nodes dial their peers directly
   int pid = 0;                         // 0: not running
+  std::string redis{};                 // for Redis clients; empty: off
   friend bool operator==(const NodePlan&, const NodePlan&) = default;
 };
 

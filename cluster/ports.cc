@@ -39,8 +39,10 @@ struct Use {
   std::string NodePlan::*address;
   const char* what;
 };
-constexpr Use uses[] = {
-    {&NodePlan::listen, "clients"}, {&NodePlan::peer_listen, "other nodes"}, {&NodePlan::http, "http"}};
+constexpr Use uses[] = {{&NodePlan::listen, "clients"},
+                        {&NodePlan::peer_listen, "other nodes"},
+                        {&NodePlan::http, "http"},
+                        {&NodePlan::redis, "Redis clients"}};
 
 // Describes the program that listens at this address; nothing if none does. A port that is taken
 // without a listener counts as free: another cluster that searches for ports binds it for a moment.

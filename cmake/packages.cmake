@@ -2,6 +2,7 @@
 find_package(Protobuf MODULE REQUIRED)
 find_package(gRPC CONFIG REQUIRED)
 find_package(RocksDB CONFIG REQUIRED)
+find_package(OpenSSL REQUIRED COMPONENTS Crypto)
 find_package(fmt CONFIG REQUIRED)
 find_package(spdlog CONFIG REQUIRED)
 find_package(tl-expected CONFIG REQUIRED)
@@ -47,6 +48,10 @@ find_library(RIFT_CIVETWEB_LIBRARY civetweb REQUIRED)
 add_library(rift_civetweb INTERFACE)
 target_include_directories(rift_civetweb SYSTEM INTERFACE "${RIFT_CIVETWEB_INCLUDE}")
 target_link_libraries(rift_civetweb INTERFACE "${RIFT_CIVETWEB_LIBRARY}")
+
+# The version of Lua that Redis scripts are written in, built as C++: its errors unwind the stack.
+pkg_check_modules(RIFT_LUA REQUIRED QUIET IMPORTED_TARGET lua5.1-c++)
+add_library(rift_lua ALIAS PkgConfig::RIFT_LUA)
 
 # The allocator of the program: RocksDB, gRPC and the shard allocate for every operation. Nothing includes its header.
 find_library(RIFT_JEMALLOC_LIBRARY jemalloc REQUIRED)

@@ -81,6 +81,7 @@ json status(const cluster::Supervisor& supervisor, const Network& network) {
                                {"listen", node->listen},
                                {"peer_listen", node->peer_listen},
                                {"http", node->http},
+                               {"redis", node->redis},
                                {"client_proxy", node->client_proxy}});
   }
   answer["cuts"] = json::array();

@@ -22,7 +22,8 @@ Result<void> take_gap(Core& core, Turn& turn) {
   if (!TRY(turn.get(env::Table::meta, key))) return {};
   const Error lost{Code::corruption, "records were lost in a damaged block of the store"};
   if (!core.on_damage(lost, turn) && core.placement.owner())
-    return fail(lost.code, lost.detail + ", and this is the only copy: restore the node's folder, or drop the keyspace");
+    return fail(lost.code,
+                lost.detail + ", and this is the only copy: restore the node's folder, or drop the keyspace");
   turn.erase(env::Table::meta, key);
   return {};
 }

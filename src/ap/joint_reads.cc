@@ -16,6 +16,7 @@ void JointReads::begin(std::uint64_t joint, const Request& request) {
   made.left = request.operands->then_steps.size();  // one step for each key
   made.items.resize(made.left);
   for (std::size_t i = 0; i < made.left; ++i) made.items[i].key = request.operands->then_steps[i].key;
+  made.tells_ttl = made.left > 0 && request.operands->then_steps.front().tells_ttl;
 }
 
 // Reduces `whole` to what `part` promises too: the weaker level, and only nodes that both name.
@@ -40,6 +41,7 @@ void JointReads::gather(std::uint64_t joint, std::size_t position, Response resp
     Item& item = all.items[position];
     item.found = response.found;
     item.version = response.version;
+    if (all.tells_ttl) item.ttl = response.ttl;
     const std::size_t bytes = response.value.size() + weight(response.collection);
     all.bytes += item.key.size() + bytes;
     if (all.bytes <= bytes_max) {

@@ -37,6 +37,7 @@ class JointReads {
  private:
   struct Joint {
     RequestId request;
+    bool tells_ttl = false;
     std::vector<Item> items;
     std::vector<AnswerReservation> memory;  // held for the values until the Turn has the reply
     std::size_t left = 0;

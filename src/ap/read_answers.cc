@@ -28,6 +28,8 @@ void Reads::fill_value(Response& response, ByteView key, const std::optional<cau
   response.found = item.found;
   response.value = std::move(item.value);
   response.collection = std::move(item.collection);
+  if (envelope->expiry != WallTime())
+    response.ttl = std::max<Duration>(envelope->expiry - turn.now().wall, Duration(1));
 }
 
 bool Reads::pass_write_on(const Pending& read, Turn& turn) {

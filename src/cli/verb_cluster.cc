@@ -2,12 +2,14 @@
 // bootstraps any cluster.
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <optional>
 
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "base/address.h"
 #include "base/private_folder.h"
 #include "chaos/live/local_cluster.h"
 #include "cli/cluster_faults.h"
@@ -56,8 +58,11 @@ json ready_line(const chaos::live::LocalCluster& cluster, const cluster::Founded
   if (!founded.left_out.empty()) value["left_out"] = founded.left_out;
   value["nodes"] = json::array();
   for (const auto& node : plan.nodes) {
-    value["nodes"].push_back(
-        {{"node", to_string(node.node)}, {"listen", node.listen}, {"http", node.http}, {"pid", node.pid}});
+    value["nodes"].push_back({{"node", to_string(node.node)},
+                              {"listen", node.listen},
+                              {"http", node.http},
+                              {"redis", node.redis},
+                              {"pid", node.pid}});
   }
   return value;
 }
@@ -80,6 +85,14 @@ void print_ready(const Context& context, const ClusterChoice& cluster, const jso
   const auto map =
       AdminClient(value.at("nodes").front().at("listen").get<std::string>(), std::chrono::seconds(1)).catalog();
   const bool has_keyspaces = map && map->keyspaces.size() > 1;  // one is the cluster map's own
+  const auto redis = parse_address(value.at("nodes").front().value("redis", ""));
+  const auto is_db_0 = [](const auto& keyspace) { return keyspace.second.redis_db == 0U; };
+  const bool has_db_0 = map && std::any_of(map->keyspaces.begin(), map->keyspaces.end(), is_db_0);
+  if (redis) {
+    write_out("redis    {}redis-cli -p {}\n",
+              has_db_0 ? "" : fmt::format("rift keyspace create cache --mode cp --redis-db 0{} && ", cluster.flag()),
+              redis->port);
+  }
   write_out("next     rift keyspace {1}{0}   |   rift status{0}   |   rift cluster down{0}\n", cluster.flag(),
             has_keyspaces ? "ls" : "create bank --mode cp");
 }

@@ -1,4 +1,6 @@
 // `rift keyspace create|alter|ls|drop`. The verb `rebalance` is in rebalance.cc.
+#include <charconv>
+
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
@@ -33,6 +35,7 @@ struct KeyspaceOptions {
   std::string clock = "hlc";
   std::string merge = "lww";
   std::string purge = "horizon";
+  std::string redis_db;  // a number, or "none"; empty: not set
   // 0: not set. `create` then leaves the number to the cluster, and `alter` does not change it.
   std::uint32_t copies = 0;
   std::uint32_t partitions = 0;
@@ -48,6 +51,7 @@ std::string guarantees_of(const topology::Keyspace& keyspace) {
   if (keyspace.sloppy) text += ", sloppy";
   if (keyspace.wall_clock) text += ", clock wall";
   if (keyspace.grace) text += ", purge grace";
+  if (keyspace.redis_db) text += fmt::format(", redis db {}", *keyspace.redis_db);
   return text;
 }
 
@@ -70,6 +74,7 @@ json to_json(const topology::Keyspace& keyspace) {
           {"clock", keyspace.wall_clock ? "wall" : "hlc"},
           {"merge", to_string(keyspace.merge)},
           {"purge", keyspace.grace ? "grace" : "horizon"},
+          {"redis_db", keyspace.redis_db ? json(*keyspace.redis_db) : json()},
           {"partitions", partitions}};
 }
 
@@ -113,6 +118,16 @@ Result<Level> level_named(const std::string& text) {
   return rift::fail(Code::invalid, "unknown level '" + text + "'; levels are one, majority and all");
 }
 
+Result<std::optional<std::uint32_t>> redis_db_named(const std::string& text) {
+  if (text.empty() || text == "none") return std::optional<std::uint32_t>();
+  std::uint32_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error == std::errc() && end == text.data() + text.size() && number <= topology::redis_db_max)
+    return std::optional(number);
+  return rift::fail(Code::invalid,
+                    fmt::format("--redis-db takes a number from 0 to {}, or none", topology::redis_db_max));
+}
+
 Result<topology::KeyspaceSpec> spec_of(const KeyspaceOptions& options) {
   const auto mode = parse_mode(options.mode);
   if (!mode) return rift::fail(Code::invalid, "unknown mode '" + options.mode + "'; modes are cp and ap");
@@ -127,7 +142,8 @@ Result<topology::KeyspaceSpec> spec_of(const KeyspaceOptions& options) {
                                 .sloppy = options.sloppy,
                                 .wall_clock = options.clock == "wall",
                                 .merge = TRY(topology::parse_merge(options.merge)),
-                                .grace = options.purge == "grace"};
+                                .grace = options.purge == "grace",
+                                .redis_db = TRY(redis_db_named(options.redis_db))};
 }
 
 Result<AdminClient> admin_of(const Target& target) {
@@ -156,8 +172,10 @@ Result<topology::KeyspaceAlteration> alteration_of(const KeyspaceOptions& option
   const Level write = TRY(level_named(options.write));
   if (read != Level::unspecified) alteration.read = read;
   if (write != Level::unspecified) alteration.write = write;
-  if (!alteration.read && !alteration.write && alteration.copies == 0)
-    return rift::fail(Code::invalid, "nothing to alter: name --read, --write or --copies");
+  alteration.redis_db = TRY(redis_db_named(options.redis_db));
+  alteration.drops_redis_db = options.redis_db == "none";
+  if (!alteration.read && !alteration.write && alteration.copies == 0 && options.redis_db.empty())
+    return rift::fail(Code::invalid, "nothing to alter: name --read, --write, --copies or --redis-db");
   TRY(parse_duration(options.limit));
   return alteration;
 }
@@ -260,6 +278,8 @@ void add_keyspace(CLI::App& app, Context& context) {
                    "fixed time, so deleted values can come back")
       ->check(CLI::IsMember({"horizon", "grace"}))
       ->capture_default_str();
+  create_verb->add_option("--redis-db", created->redis_db,
+                          "The number by which Redis clients select it; they begin with 0");
   const auto [alter_verb, altered] =
       add("alter", " bank --copies 5", "Change a keyspace's levels or its number of copies", alter);
   alter_verb->add_option("name", altered->name, "Its name")->required();
@@ -268,6 +288,7 @@ void add_keyspace(CLI::App& app, Context& context) {
   alter_verb
       ->add_option("--copies", altered->copies, "Copies of each partition; the nodes make or drop them under load")
       ->check(at_least_one(fmt::format("there are 1 to {} copies, and no more than nodes", limits::members_max)));
+  alter_verb->add_option("--redis-db", altered->redis_db, "The number by which Redis clients select it, or none");
   alter_verb->add_flag("--wait", altered->wait, "Wait until every partition has its copies");
   alter_verb->add_option("--limit", altered->limit, limit_without_progress)->capture_default_str();
   add_rebalance(*keyspace, context);

@@ -44,14 +44,19 @@ class Draft {
     }
     return revision;
   }
-  void put(Entry& entry, Bytes value, Duration ttl) {
+  void put(Entry& entry, Bytes value, const Step& step) {
     // The record gets the revision that write() will take. Within one revision, a key changes once.
     const bool again = entry.written && is_live(entry.now);
     wire::CpValue now = again ? *entry.now : successor(entry.now, next(state_.applied().revision));
     now.value = std::move(value);
-    now.expiry = state_.expiry_after(ttl);
+    now.expiry = step.keeps_ttl && is_live(entry.now) ? entry.now->expiry : state_.expiry_after(step.ttl);
     entry.now = std::move(now);
     entry.written = true;
+  }
+  // A key whose time has passed lives until the entry that deletes it.
+  Duration ttl_left(const wire::CpValue& value) const {
+    if (value.expiry == Duration::zero()) return {};
+    return std::max(value.expiry - state_.applied().log_time, Duration(1));
   }
   void erase(Entry& entry) {
     wire::CpValue now = tombstone(*entry.now, next(state_.applied().revision));
@@ -76,10 +81,11 @@ Result<std::optional<Applied>> run(const Step& step, Draft& draft, Item& item) {
   switch (step.verb) {
     case Verb::get:
       if (item.found) item.value = entry.now->value;
+      if (item.found && step.tells_ttl) item.ttl = draft.ttl_left(*entry.now);
       break;
     case Verb::put:
       item.found = true;
-      draft.put(entry, step.value, step.ttl);
+      draft.put(entry, step.value, step);
       break;
     case Verb::del:
       if (item.found) draft.erase(entry);
@@ -89,7 +95,7 @@ Result<std::optional<Applied>> run(const Step& step, Draft& draft, Item& item) {
       if (!number) return std::optional(refused(Code::invalid, Outcome::not_done, why_not_incremented(entry.now)));
       item.found = true;
       item.value = Bytes(std::to_string(*number));
-      draft.put(entry, item.value, step.ttl);
+      draft.put(entry, item.value, step);
       break;
     }
     case Verb::cas:

@@ -55,6 +55,8 @@ Result<void> validate_operands_of(const Step& step) {
     return fail(Code::invalid, "a step has a delta, but is no increment: set its verb, or leave the delta out");
   if (step.ttl != Duration::zero() && step.verb != Verb::put && step.verb != Verb::increment)
     return fail(Code::invalid, "a step has a time to live, but is no put or increment");
+  if (step.keeps_ttl && (step.verb != Verb::put || step.ttl != Duration::zero()))
+    return fail(Code::invalid, "only a put without a time to live can keep the old one");
   return {};
 }
 

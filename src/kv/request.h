@@ -94,6 +94,9 @@ struct Step {
   Bytes value{};
   std::int64_t delta = 0;
   Duration ttl{};
+  // These two serve the Redis port. Earlier releases cannot read a step that sets one.
+  bool keeps_ttl = false;  // put: the key expires when it would have; `ttl` must be 0
+  bool tells_ttl = false;  // get in a txn, or in a multi_get of ap: fills Item::ttl
   friend bool operator==(const Step&, const Step&) = default;
 };
 
@@ -231,6 +234,7 @@ struct Item {
   Bytes value{};
   Version version{};
   Boxed<Collection> collection{};  // as in Response
+  Duration ttl{};                  // what is left of the time to live, if the step asked; 0: no end
   friend bool operator==(const Item&, const Item&) = default;
 };
 
@@ -277,6 +281,7 @@ struct Response {
   Receipt receipt;
   // get in a keyspace with siblings or sets. `value` is then the newest sibling, or empty.
   Boxed<Collection> collection{};
+  Duration ttl{};  // ap: becomes Item::ttl inside the replica, and is never sent
   friend bool operator==(const Response&, const Response&) = default;
 };
 

@@ -170,8 +170,8 @@ Result<topology::Catalog> Node::readable_by_all(Result<topology::Catalog> change
     return changed;
   const std::vector<NodeId> older = peers_.without_merges(*changed);
   if (older.empty()) return changed;
-  return fail(Code::invalid, fmt::format("{} must be upgraded first: earlier releases know no merge policy but lww, "
-                                         "and cannot move partitions of ap keyspaces",
+  return fail(Code::invalid, fmt::format("{} must be upgraded first: earlier releases know no merge policy but lww "
+                                         "and no Redis databases, and cannot move partitions of ap keyspaces",
                                          names_of(older)));
 }
 

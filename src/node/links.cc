@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/node_list.h"
 #include "node/node.h"
 #include "wire/frame.h"
 #include "wire/keys.h"
@@ -30,6 +31,7 @@ bool Node::accept(env::ConnectionId connection, env::Lane lane, ByteView hello) 
   }
   if (peers_.bind(connection, lane, *decoded)) on_disconnect(*verdict.peer, lane);
   replicas_.set_older_members(peers_.without_merges(*map_.catalog()));
+  report_map();
   if (verdict.raised) {
     follow_members();  // the address known from its last start may be out of date
     loop_.run([name = Peers::start_name(*verdict.peer, decoded->disk), newest = decoded->starts.front()](Turn& turn) {
@@ -119,7 +121,19 @@ void Node::on_node_message(env::ConnectionId connection, NodeId from, const Byte
     on_map_pull(from, *pull);
   } else if (const auto* push = std::get_if<wire::MapPush>(&*decoded)) {
     on_map_push(connection, from, *push);
+  } else if (auto* publication = std::get_if<wire::Publication>(&*decoded)) {
+    if (env_.on_publication) env_.on_publication(std::move(publication->channel), std::move(publication->message));
   }
+}
+
+void Node::publish(const Bytes& channel, const Bytes& message) {
+  if (!map_.catalog() || stopping_) return;
+  const Bytes encoded = wire::encode_message(wire::Publication{.channel = channel, .message = message});
+  const std::vector<NodeId> older = peers_.without_merges(*map_.catalog());
+  for (const auto& [node, member] : map_.catalog()->members) {
+    if (node != options_.self && !holds(older, node)) loop_.outbox().add(node, env::Lane::data, PartitionId(), encoded);
+  }
+  loop_.schedule_round();
 }
 
 // Stores the time by which ap versions are stamped (stamp_time.h), for the next start. A node that

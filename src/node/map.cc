@@ -70,6 +70,11 @@ void Node::adopt(topology::Catalog catalog) {
 
 void Node::publish_view() {
   if (map_.catalog() && map_.set_view(liveness_.view(map_.catalog()))) loop_.observe(map_.view());
+  report_map();
+}
+
+void Node::report_map() const {
+  if (env_.on_map && map_.catalog()) env_.on_map(map_.catalog(), peers_.without_merges(*map_.catalog()));
 }
 
 void Node::start_missing_replicas(Turn& turn) {

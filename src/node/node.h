@@ -50,6 +50,9 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   // or to become hints. If nothing is pending then, it stores the mark of a clean stop. Calls
   // `done` in any case, even if the disk hangs.
   void stop(Task done);
+  // Sends the message once to each other member (Env::on_publication). It is lost for those that
+  // are out of reach.
+  void publish(const Bytes& channel, const Bytes& message);
 
   // RequestHandler
   void attach(SinkId id, std::unique_ptr<ReplySink> sink) override { router_.attach(id, std::move(sink)); }
@@ -113,6 +116,7 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   void remove_stored_replica(PartitionId partition, Code code, const std::string& why, Turn& turn);
   void delete_dropped_losses();
   void publish_view();
+  void report_map() const;
   void read_map_again();
   void read_map(Turn& turn);
 

@@ -23,6 +23,7 @@ void fill(const topology::KeyspaceSpec& spec, v1::CreateKeyspaceRequest& message
   message.set_wall_clock(spec.wall_clock);
   message.set_merge(static_cast<v1::Merge>(spec.merge));
   message.set_grace(spec.grace);
+  if (spec.redis_db) message.set_redis_db(*spec.redis_db);
 }
 
 Result<topology::KeyspaceSpec> to_keyspace_spec(const v1::CreateKeyspaceRequest& message) {
@@ -39,6 +40,7 @@ Result<topology::KeyspaceSpec> to_keyspace_spec(const v1::CreateKeyspaceRequest&
   spec.wall_clock = message.wall_clock();
   spec.merge = TRY(to_merge(message.merge()));
   spec.grace = message.grace();
+  if (message.has_redis_db()) spec.redis_db = message.redis_db();
   return spec;
 }
 
@@ -48,6 +50,8 @@ void fill(const topology::KeyspaceAlteration& change, v1::AlterKeyspaceRequest& 
   message.set_write(static_cast<v1::Level>(change.write.value_or(Level::unspecified)));
   message.set_copies(change.copies);
   message.set_moves(static_cast<v1::AlterKeyspaceRequest::Moves>(change.moves));
+  if (change.redis_db) message.set_redis_db(*change.redis_db);
+  message.set_drops_redis_db(change.drops_redis_db);
 }
 
 Result<topology::KeyspaceAlteration> to_alteration(const v1::AlterKeyspaceRequest& message) {
@@ -59,6 +63,8 @@ Result<topology::KeyspaceAlteration> to_alteration(const v1::AlterKeyspaceReques
   if (!v1::AlterKeyspaceRequest::Moves_IsValid(message.moves()))
     return fail(Code::invalid, fmt::format("unknown kind {} of moves", static_cast<int>(message.moves())));
   change.moves = static_cast<topology::KeyspaceAlteration::Moves>(message.moves());
+  if (message.has_redis_db()) change.redis_db = message.redis_db();
+  change.drops_redis_db = message.drops_redis_db();
   return change;
 }
 

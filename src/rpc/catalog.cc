@@ -56,6 +56,7 @@ Result<topology::Keyspace> to_keyspace(const v1::Keyspace& message) {
   keyspace.wall_clock = message.wall_clock();
   keyspace.merge = TRY(to_merge(message.merge()));
   keyspace.grace = message.grace();
+  if (message.has_redis_db()) keyspace.redis_db = message.redis_db();
   if (message.partitions().empty()) return fail(Code::invalid, "keyspace " + message.name() + " has no partition");
   for (const v1::Partition& p : message.partitions()) {
     topology::Partition partition;
@@ -89,6 +90,7 @@ void fill_keyspace(const topology::Keyspace& keyspace, v1::Keyspace& message) {
   message.set_wall_clock(keyspace.wall_clock);
   message.set_merge(static_cast<v1::Merge>(keyspace.merge));
   message.set_grace(keyspace.grace);
+  if (keyspace.redis_db) message.set_redis_db(*keyspace.redis_db);
   for (const topology::Partition& partition : keyspace.partitions) {
     v1::Partition& p = *message.add_partitions();
     p.set_id(partition.id.value());

@@ -19,9 +19,10 @@ namespace rift::server {
 namespace {
 
 constexpr std::array known_keys = {
-    "node.id",     "node.data",          "node.listen",      "node.peer_listen",    "node.http",
-    "node.log",    "node.log_level",     "node.advertise",   "node.peer_advertise", "node.faults",
-    "node.shards", "node.compare_every", "node.purge_after", "node.repair_rate",    "node.scrub_every"};
+    "node.id",          "node.data",          "node.listen",      "node.peer_listen",    "node.http",
+    "node.log",         "node.log_level",     "node.advertise",   "node.peer_advertise", "node.faults",
+    "node.shards",      "node.compare_every", "node.purge_after", "node.repair_rate",    "node.scrub_every",
+    "node.redis_listen"};
 
 constexpr std::size_t file_bytes_max = 1 * limits::mebi;
 constexpr std::size_t shards_max = 64;
@@ -189,8 +190,8 @@ Result<std::string> read_address(const std::string& key, const std::string& text
   const auto address = parse_address(text);
   if (!address && is_dialled && is_grpc_name(text)) return text;
   if (!address) return fail(Code::invalid, fmt::format("{} is '{}'; {}", key, text, address.error().detail));
-  // The HTTP listener does not resolve names.
-  if (key == "node.http" && !is_ip_address(address->host)) {
+  // These listeners do not resolve names.
+  if ((key == "node.http" || key == "node.redis_listen") && !is_ip_address(address->host)) {
     return fail(Code::invalid,
                 fmt::format("{} is '{}'; write an IP address and a port, such as 127.0.0.1:8001", key, text));
   }
@@ -227,6 +228,7 @@ Result<Config> interpret(const Settings& settings, const std::string& path) {
       if (key == "node.listen") config.listen = address;
       if (key == "node.peer_listen") config.peer_listen = address;
       if (key == "node.http") config.http = address;
+      if (key == "node.redis_listen") config.redis_listen = address;
       if (key == "node.advertise") config.advertise = address;
       if (key == "node.peer_advertise") config.peer_advertise = address;
       if (key.starts_with("dial.") && !address.empty())

@@ -21,6 +21,7 @@ struct Config {
   std::string listen = "127.0.0.1:0";       // for clients (gRPC); port 0 picks a free one
   std::string peer_listen = "127.0.0.1:0";  // for other nodes (gRPC)
   std::string http;                         // for metrics and health; empty: off
+  std::string redis_listen;                 // for Redis clients; empty: off
   std::string log_path;                     // empty: stderr
   LogLevel log_level = LogLevel::info;
   std::string faults;      // the fault board of an experiment (env/fault_board.h); empty: none

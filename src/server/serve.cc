@@ -23,6 +23,7 @@
 #include "server/http.h"
 #include "server/port_watch.h"
 #include "server/posted_request_handler.h"
+#include "server/redis_listener.h"
 #include "server/shifted_clock.h"
 #include "transport/transport.h"
 
@@ -70,6 +71,7 @@ struct Process {
   std::unique_ptr<ShiftedClock> shifted_clock;  // null without `faults`
   std::unique_ptr<engine::RocksEngine> engine;
   std::unique_ptr<transport::Transport> transport;
+  std::unique_ptr<RedisListener> redis;  // null: off
   std::unique_ptr<node::Node> node;
   std::unique_ptr<PostedRequestHandler> request_handler;
   std::unique_ptr<api::Api> api;
@@ -94,6 +96,21 @@ Result<void> make_store(const Config& config, Process& process) {
   return {};
 }
 
+env::Clock& clock_of(const Process& process) {
+  return process.shifted_clock ? *process.shifted_clock : process.reactor->clock();
+}
+
+// Before the node, which tells it the cluster map from its start on.
+Result<void> make_redis_listener(const Config& config, Process& process) {
+  if (config.redis_listen.empty()) return {};
+  process.redis = TRY(RedisListener::create({.node = config.node,
+                                             .listen = config.redis_listen,
+                                             .clock = clock_of(process),
+                                             .shard = process.reactor->executor(),
+                                             .seed = random_seed()}));
+  return {};
+}
+
 Result<void> make_node(const Config& config, Process& process) {
   process.transport = TRY(transport::Transport::create({.self = config.node,
                                                         .listen = config.peer_listen,
@@ -103,7 +120,7 @@ Result<void> make_node(const Config& config, Process& process) {
   process.node = TRY(node::Node::create(
       {.self = config.node, .dial = config.dial, .ap = config.ap},
       node::Env{
-          .clock = process.shifted_clock ? *process.shifted_clock : process.reactor->clock(),
+          .clock = clock_of(process),
           .executor = process.reactor->executor(),
           .storage = *process.engine,
           .network = *process.transport,
@@ -116,7 +133,15 @@ Result<void> make_node(const Config& config, Process& process) {
                 std::_Exit(1);
               },
           .complete_status = [&process](NodeStatus& status) { status = with_ports(std::move(status), process.ports); },
-          .shards = process.shards.get()}));
+          .shards = process.shards.get(),
+          .on_map =
+              [&process](auto catalog, auto older) {
+                if (process.redis) process.redis->on_map(std::move(catalog), std::move(older));
+              },
+          .on_publication =
+              [&process](Bytes channel, Bytes message) {
+                if (process.redis) process.redis->on_publication(std::move(channel), std::move(message));
+              }}));
   process.request_handler = std::make_unique<PostedRequestHandler>(process.reactor->executor(), *process.node);
   return {};
 }
@@ -144,6 +169,11 @@ Result<void> make_servers(const Config& config, Process& process) {
                                       .log = process.log.get()}));
   advertise(process);
   if (!config.http.empty()) process.http = TRY(Http::create({.listen = config.http, .post_admin = post_admin}));
+  if (!process.redis) return {};
+  process.redis->start(
+      {.handler = *process.node, .publish = [&node = *process.node](const Bytes& channel, const Bytes& message) {
+         node.publish(channel, message);
+       }});
   return {};
 }
 
@@ -168,10 +198,11 @@ void announce_ports(const Config& config, const Process& process) {
   const std::uint16_t peer_port = process.transport->port();
   fmt::print(
       "{{\"event\":\"listening\",\"node\":{},\"listen\":\"{}\",\"peer_listen\":\"{}\",\"http\":\"{}\","
-      "\"advertise\":\"{}\",\"peer_advertise\":\"{}\"}}\n",
+      "\"advertise\":\"{}\",\"peer_advertise\":\"{}\",\"redis_listen\":\"{}\"}}\n",
       config.node.value(), with_port(config.listen, process.api->port()), with_port(config.peer_listen, peer_port),
       process.http ? with_port(config.http, process.http->port()) : "",
-      with_port(process.clients.address(), process.api->port()), with_port(process.peers.address(), peer_port));
+      with_port(process.clients.address(), process.api->port()), with_port(process.peers.address(), peer_port),
+      process.redis ? with_port(config.redis_listen, process.redis->port()) : "");
   std::fflush(stdout);
 }
 
@@ -217,6 +248,7 @@ void stop(Process& process) {
   if (stopped->get_future().wait_for(stop_patience) != std::future_status::ready) {
     LOG_WARN(*process.log, "server.unclean_stop", "the node did not come to rest within {} s", stop_patience.count());
   }
+  if (process.redis) process.redis->stop();
   process.api->shutdown();
   process.transport->stop();
   process.reactor->stop();
@@ -267,6 +299,7 @@ Config with_same_ports(Config config, const Process& process) {
   config.listen = with_port(config.listen, process.api->port());
   config.peer_listen = with_port(config.peer_listen, process.transport->port());
   if (process.http) config.http = with_port(config.http, process.http->port());
+  if (process.redis) config.redis_listen = with_port(config.redis_listen, process.redis->port());
   return config;
 }
 
@@ -284,6 +317,7 @@ Result<std::optional<Config>> run(const Config& config, const sigset_t& signals)
   process.reactor = TRY(reactor::Reactor::create("rift-shard-0"));
   TRY(accept_faults(config, process));
   TRY(make_store(config, process));
+  TRY(make_redis_listener(config, process));
   TRY(make_node(config, process));
   TRY(process.reactor->start());
   auto ready = wait_until_started(process);  // before that, the node has no replicas to ask

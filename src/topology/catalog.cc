@@ -86,6 +86,21 @@ Result<void> check_teaching(const Catalog& catalog, const Keyspace& keyspace) {
                                          what));
 }
 
+Result<void> check_redis_db(const Catalog& catalog, const Keyspace& keyspace) {
+  if (!keyspace.redis_db) return {};
+  if (*keyspace.redis_db > redis_db_max)
+    return fail(Code::invalid, fmt::format("a Redis database has a number from 0 to {}", redis_db_max));
+  for (const auto& [name, other] : catalog.keyspaces) {
+    if (name == keyspace.name || other.redis_db != keyspace.redis_db) continue;
+    return fail(
+        Code::invalid,
+        fmt::format(
+            "{0} is Redis database {1}; choose another number, or free it: rift keyspace alter {0} --redis-db none",
+            name, *keyspace.redis_db));
+  }
+  return {};
+}
+
 // An era above those of all dropped groups. next_era does not show the first drop, nor those by
 // an earlier release, but gaps in the partition ids do. When `_system` is recovered from a
 // survivor, the lost members may have dropped and created further keyspaces by themselves. Each
@@ -112,7 +127,7 @@ bool names_merges_or_moves(const Catalog& catalog) {
   const auto has_moved = [](const Partition& partition) { return partition.placement > 0; };
   return std::any_of(catalog.keyspaces.begin(), catalog.keyspaces.end(), [&](const auto& it) {
     const Keyspace& keyspace = it.second;
-    return keyspace.merge != Merge::lww || keyspace.grace ||
+    return keyspace.merge != Merge::lww || keyspace.grace || keyspace.redis_db ||
            std::any_of(keyspace.partitions.begin(), keyspace.partitions.end(), has_moved);
   });
 }
@@ -189,7 +204,8 @@ Result<Catalog> create_keyspace(const Catalog& catalog, const KeyspaceSpec& spec
                     .wall_clock = spec.wall_clock,
                     .partitions = {},
                     .merge = spec.merge,
-                    .grace = spec.grace};
+                    .grace = spec.grace,
+                    .redis_db = spec.redis_db};
   TRY(check_promises(catalog, keyspace));
   result.next_keyspace = KeyspaceId(keyspace.id.value() + 1);
   Keyspace& made = result.keyspaces.emplace(keyspace.name, std::move(keyspace)).first->second;
@@ -215,6 +231,7 @@ bool may_be_fallback(const Catalog& catalog, const Keyspace& keyspace, NodeId no
 }
 
 Result<void> check_promises(const Catalog& catalog, const Keyspace& keyspace) {
+  TRY(check_redis_db(catalog, keyspace));
   if (keyspace.read == Level::any || keyspace.write == Level::any)
     return fail(Code::invalid, "level any is asked for by a single write: a keyspace's level counts owners");
   TRY(check_atomic(keyspace));

@@ -23,6 +23,7 @@ constexpr KeyspaceId system_keyspace{0};
 constexpr PartitionId system_partition{1};
 constexpr std::string_view system_keyspace_name = "_system";
 constexpr std::string_view catalog_key = "catalog";
+constexpr std::uint32_t redis_db_max = 1023;
 
 // What an acknowledged write has reached. fsync: the disk. wal: the operating system. none: only
 // the memory of some node (a teaching variant).
@@ -84,6 +85,8 @@ struct Keyspace {
   Merge merge = Merge::lww;  // ap
   // ap, a teaching variant: tombstones are purged after a fixed time, whoever has missed them.
   bool grace = false;
+  // The number by which Redis clients select the keyspace. No two keyspaces have the same.
+  std::optional<std::uint32_t> redis_db{};
   friend bool operator==(const Keyspace&, const Keyspace&) = default;
 };
 
@@ -139,6 +142,7 @@ struct KeyspaceSpec {
   bool has_older_members = false;
   Merge merge = Merge::lww;
   bool grace = false;
+  std::optional<std::uint32_t> redis_db{};
 };
 using KeyspaceWish = KeyspaceSpec;  // an earlier name, for programs that use it
 
@@ -168,8 +172,8 @@ Result<Catalog> drop_keyspace(const Catalog& catalog, std::string_view name);
 
 // Whether the map contains eras. Members of earlier releases refuse such a map.
 bool names_eras(const Catalog& catalog);
-// Whether the map contains a merge policy, a grace period or a move of an ap partition. Members of
-// earlier releases refuse such a map too.
+// Whether the map contains a merge policy, a grace period, a move of an ap partition or a Redis
+// database. Members of earlier releases refuse such a map too.
 bool names_merges_or_moves(const Catalog& catalog);
 
 // The partition of a key: its XXH3-64 hash modulo the number of partitions. If the key has a

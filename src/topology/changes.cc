@@ -196,6 +196,7 @@ Result<Catalog> alter_keyspace(const Catalog& catalog, const KeyspaceAlteration&
   Keyspace& keyspace = result.keyspaces.at(change.name);
   if (change.read) keyspace.read = *change.read;
   if (change.write) keyspace.write = *change.write;
+  if (change.redis_db || change.drops_redis_db) keyspace.redis_db = change.redis_db;
   TRY(check_promises(result, keyspace));
   TRY(alter_owners(result, keyspace, change));
   if (result.keyspaces == catalog.keyspaces) return catalog;

@@ -20,6 +20,8 @@ struct KeyspaceAlteration {
   // too, if it is one of these.
   enum class Moves : std::uint8_t { none = 0, rebalance = 1, abort = 2 };
   Moves moves = Moves::none;
+  std::optional<std::uint32_t> redis_db{};  // absent: unchanged
+  bool drops_redis_db = false;
 };
 Result<Catalog> alter_keyspace(const Catalog& catalog, const KeyspaceAlteration& change);
 

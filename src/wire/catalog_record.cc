@@ -59,6 +59,7 @@ void fields(auto& io, Is<topology::Keyspace> auto& m) {
   io.scalar(11, m.wall_clock);
   io.enumeration(12, m.merge);
   io.scalar(13, m.grace);
+  io.maybe(14, m.redis_db);
 }
 
 void fields(auto& io, Is<StoredCatalog> auto& m) {

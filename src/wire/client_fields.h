@@ -40,6 +40,8 @@ void fields(auto& io, Is<Step> auto& m) {
   io.bytes(3, m.value);
   io.scalar(4, m.delta);
   io.scalar(5, m.ttl);
+  io.scalar(6, m.keeps_ttl);
+  io.scalar(7, m.tells_ttl);
 }
 
 // An element of a list.
@@ -145,6 +147,7 @@ void fields(auto& io, Is<Item> auto& m) {
   io.bytes(3, m.value);
   io.message(4, m.version);
   io.maybe_message(5, m.collection);
+  io.scalar(6, m.ttl);
 }
 
 void fields(auto& io, Is<Event> auto& m) {

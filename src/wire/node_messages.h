@@ -115,7 +115,19 @@ void fields(auto& io, Is<PingAck> auto& m) {
   io.packed(7, m.unreached);
 }
 
-using NodeMessage = std::variant<Forward, ForwardReply, MapPull, MapPush, Ping, PingAck>;
+// A message for the subscribers of the receiving node. Since protocol version 4.
+struct Publication {
+  static constexpr unsigned kind = 28;
+  Bytes channel;
+  Bytes message;
+  friend bool operator==(const Publication&, const Publication&) = default;
+};
+void fields(auto& io, Is<Publication> auto& m) {
+  io.bytes(1, m.channel);
+  io.bytes(2, m.message);
+}
+
+using NodeMessage = std::variant<Forward, ForwardReply, MapPull, MapPush, Ping, PingAck, Publication>;
 Bytes encode_message(const NodeMessage& message);
 
 // Whether `starts` has 1 to hello_starts_max numbers, each with a lower counter than the one

@@ -36,7 +36,8 @@ class Salvaged : public Store {
   void reopen(const std::string& name = "db") {
     close();
     Options salvaging = options(name);
-    salvaging.salvage = {.table = Table::state_ap, .gap_prefix = "gap/", .reopen = [this] { executor_.post([this] { ++reopens_; }); }};
+    salvaging.salvage = {
+        .table = Table::state_ap, .gap_prefix = "gap/", .reopen = [this] { executor_.post([this] { ++reopens_; }); }};
     engine_ = MUST(RocksEngine::create(salvaging));
   }
   void damage_newer_file(const std::vector<int>& percents) {

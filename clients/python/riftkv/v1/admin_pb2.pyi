@@ -22,23 +22,27 @@ MODE_CP: Mode
 MODE_UNSPECIFIED: Mode
 
 class AlterKeyspaceRequest(_message.Message):
-    __slots__ = ["copies", "moves", "name", "read", "write"]
+    __slots__ = ["copies", "drops_redis_db", "moves", "name", "read", "redis_db", "write"]
     class Moves(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     COPIES_FIELD_NUMBER: _ClassVar[int]
+    DROPS_REDIS_DB_FIELD_NUMBER: _ClassVar[int]
     MOVES_ABORT: AlterKeyspaceRequest.Moves
     MOVES_FIELD_NUMBER: _ClassVar[int]
     MOVES_NONE: AlterKeyspaceRequest.Moves
     MOVES_REBALANCE: AlterKeyspaceRequest.Moves
     NAME_FIELD_NUMBER: _ClassVar[int]
     READ_FIELD_NUMBER: _ClassVar[int]
+    REDIS_DB_FIELD_NUMBER: _ClassVar[int]
     WRITE_FIELD_NUMBER: _ClassVar[int]
     copies: int
+    drops_redis_db: bool
     moves: AlterKeyspaceRequest.Moves
     name: str
     read: _kv_pb2.Level
+    redis_db: int
     write: _kv_pb2.Level
-    def __init__(self, name: _Optional[str] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., copies: _Optional[int] = ..., moves: _Optional[_Union[AlterKeyspaceRequest.Moves, str]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., copies: _Optional[int] = ..., moves: _Optional[_Union[AlterKeyspaceRequest.Moves, str]] = ..., redis_db: _Optional[int] = ..., drops_redis_db: bool = ...) -> None: ...
 
 class AlterKeyspaceResponse(_message.Message):
     __slots__ = ["catalog"]
@@ -145,7 +149,7 @@ class ConflictsResponse(_message.Message):
     def __init__(self, losses: _Optional[_Iterable[_Union[ConcurrentLoss, _Mapping]]] = ..., next: _Optional[bytes] = ...) -> None: ...
 
 class CreateKeyspaceRequest(_message.Message):
-    __slots__ = ["atomic", "copies", "durability", "grace", "merge", "mode", "name", "partitions", "read", "sloppy", "wall_clock", "write"]
+    __slots__ = ["atomic", "copies", "durability", "grace", "merge", "mode", "name", "partitions", "read", "redis_db", "sloppy", "wall_clock", "write"]
     ATOMIC_FIELD_NUMBER: _ClassVar[int]
     COPIES_FIELD_NUMBER: _ClassVar[int]
     DURABILITY_FIELD_NUMBER: _ClassVar[int]
@@ -155,6 +159,7 @@ class CreateKeyspaceRequest(_message.Message):
     NAME_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     READ_FIELD_NUMBER: _ClassVar[int]
+    REDIS_DB_FIELD_NUMBER: _ClassVar[int]
     SLOPPY_FIELD_NUMBER: _ClassVar[int]
     WALL_CLOCK_FIELD_NUMBER: _ClassVar[int]
     WRITE_FIELD_NUMBER: _ClassVar[int]
@@ -167,10 +172,11 @@ class CreateKeyspaceRequest(_message.Message):
     name: str
     partitions: int
     read: _kv_pb2.Level
+    redis_db: int
     sloppy: bool
     wall_clock: bool
     write: _kv_pb2.Level
-    def __init__(self, name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., partitions: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., partitions: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ..., redis_db: _Optional[int] = ...) -> None: ...
 
 class CreateKeyspaceResponse(_message.Message):
     __slots__ = ["catalog"]
@@ -373,7 +379,7 @@ class KeyPart(_message.Message):
     def __init__(self, node: _Optional[int] = ..., hlc: _Optional[int] = ..., value: _Optional[bytes] = ..., delta: _Optional[int] = ...) -> None: ...
 
 class Keyspace(_message.Message):
-    __slots__ = ["atomic", "copies", "durability", "grace", "id", "merge", "mode", "name", "partitions", "read", "sloppy", "wall_clock", "write"]
+    __slots__ = ["atomic", "copies", "durability", "grace", "id", "merge", "mode", "name", "partitions", "read", "redis_db", "sloppy", "wall_clock", "write"]
     ATOMIC_FIELD_NUMBER: _ClassVar[int]
     COPIES_FIELD_NUMBER: _ClassVar[int]
     DURABILITY_FIELD_NUMBER: _ClassVar[int]
@@ -384,6 +390,7 @@ class Keyspace(_message.Message):
     NAME_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     READ_FIELD_NUMBER: _ClassVar[int]
+    REDIS_DB_FIELD_NUMBER: _ClassVar[int]
     SLOPPY_FIELD_NUMBER: _ClassVar[int]
     WALL_CLOCK_FIELD_NUMBER: _ClassVar[int]
     WRITE_FIELD_NUMBER: _ClassVar[int]
@@ -397,10 +404,11 @@ class Keyspace(_message.Message):
     name: str
     partitions: _containers.RepeatedCompositeFieldContainer[Partition]
     read: _kv_pb2.Level
+    redis_db: int
     sloppy: bool
     wall_clock: bool
     write: _kv_pb2.Level
-    def __init__(self, id: _Optional[int] = ..., name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., partitions: _Optional[_Iterable[_Union[Partition, _Mapping]]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., partitions: _Optional[_Iterable[_Union[Partition, _Mapping]]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ..., redis_db: _Optional[int] = ...) -> None: ...
 
 class Member(_message.Message):
     __slots__ = ["client_address", "disk", "first_partition", "node", "peer_address", "state"]

@@ -1,0 +1,65 @@
+// Runs the jobs for one partition of a cp keyspace, in the order of their arrival, a group at a
+// time. It reads the keys of the group at one revision, runs the jobs on a Draft, and commits the
+// changes in one txn, if none of those keys has changed. Otherwise it begins again.
+//
+// So every job is atomic and linearizable, and the replicas need to know nothing of Redis. Clients
+// of one node never conflict, however hot a key is: they share a txn.
+#pragma once
+
+#include <deque>
+#include <string>
+#include <vector>
+
+#include "redis/job.h"
+#include "redis/store_calls.h"
+
+namespace rift::redis {
+
+class CpQueue {
+ public:
+  struct Options {
+    std::string keyspace;
+    PartitionId partition;
+    Level level = Level::unspecified;
+    // Jobs that only read have a queue of their own, so that they do not wait for the disk.
+    bool takes_writes = false;
+    friend auto operator<=>(const Options&, const Options&) = default;
+  };
+  CpQueue(Options options, StoreCalls& store, Rng& random) : options_(std::move(options)), store_(store), random_(random) {}
+
+  void add(Job job) { waiting_.push_back(std::move(job)); }
+  // Begins the next group, unless one is under way.
+  void advance();
+  // Only an idle queue may be destroyed before its StoreCalls.
+  bool is_idle() const { return !is_busy_ && waiting_.empty(); }
+
+ private:
+  void take_group();
+  void read();
+  void run(const std::vector<Item>& items);
+  Request txn_of(const Draft& draft, const std::vector<Item>& items);
+  void on_txn(const Response& response, bool has_compares);
+  void on_refusal(const Response& response);
+  void finish();
+  void put_back(const Reply& to_the_late);
+  void rest_if_due();
+
+  const Options options_;
+  StoreCalls& store_;
+  Rng& random_;
+  std::deque<Job> waiting_;
+  std::vector<Job> group_;
+  std::vector<std::string> replies_;  // of the group, until its txn has succeeded
+  bool is_busy_ = false;
+  std::size_t run_alone_ = 0;  // so many jobs: one of them has made their group fail
+  OpId op_;                    // of the last txn; no client: the next one opens a dedup window
+  // Of the txns with compares that have followed each other without a gap.
+  struct Streak {
+    Time began{};
+    Time ended{};
+    int txns = 0;
+  } streak_;
+  Time group_began_{};
+};
+
+}  // namespace rift::redis

@@ -1,0 +1,46 @@
+#include "redis/gateway.h"
+
+#include <utility>
+
+namespace rift::redis {
+
+SessionId Gateway::open() {
+  ++last_id_;
+  sessions_[last_id_] = std::make_shared<Session>(last_id_, shared_);
+  return last_id_;
+}
+
+void Gateway::on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older_members) {
+  shared_.catalog = std::move(catalog);
+  shared_.older_members = std::move(older_members);
+  std::erase_if(shared_.queues, [this](const auto& it) {
+    return it.second.is_idle() && shared_.catalog->partition(it.first.partition) == nullptr;
+  });
+}
+
+void Gateway::on_responses(std::vector<Response> responses, const Now& now) {
+  shared_.store.set_now(now);
+  for (Response& response : responses) shared_.store.on_response(std::move(response));
+}
+
+// The sessions go first, so that all their jobs can share a group. A queue may answer at once.
+Gateway::Output Gateway::advance(const Now& now) {
+  shared_.store.set_now(now);
+  shared_.store.run_timers();
+  Output output;
+  do {
+    for (const SessionId id : std::exchange(shared_.awake, {})) {
+      const auto found = sessions_.find(id);
+      if (found == sessions_.end()) continue;
+      found->second->advance();
+      output.changed.push_back(id);
+    }
+    for (auto& [options, queue] : shared_.queues) queue.advance();
+  } while (!shared_.awake.empty());
+  output.requests = shared_.store.take_requests();
+  output.publications = std::exchange(shared_.published, {});
+  output.wake_at = shared_.store.next_timer();
+  return output;
+}
+
+}  // namespace rift::redis

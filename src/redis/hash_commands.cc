@@ -1,0 +1,119 @@
+#include <array>
+
+#include "redis/command.h"
+
+namespace rift::redis {
+namespace {
+
+const Bytes* field_of(const Hash& hash, const Bytes& field) {
+  const auto found = hash.find(field);
+  return found == hash.end() ? nullptr : &found->second;
+}
+
+Result<const Bytes*> named_field(const Call& call) {
+  return field_of(*TRY(call.draft.view<Hash>(call.key())), call.words[2]);
+}
+
+// `pairs` are fields and values in turn. Returns the number of new fields.
+Result<std::size_t> put_fields(const Call& call, std::span<const Bytes> pairs) {
+  Hash& hash = *TRY(call.draft.grow<Hash>(call.key(), bytes_of(pairs)));
+  const std::size_t before = hash.size();
+  for (std::size_t i = 0; i < pairs.size(); i += 2) hash[pairs[i]] = pairs[i + 1];
+  call.draft.touch(call.key());
+  return hash.size() - before;
+}
+
+Result<Reply> hset(const Call& call) {
+  if (call.words.size() % 2 != 0) return arity_error(lower(call.words[0]));
+  const std::size_t added = TRY(put_fields(call, call.from(2)));
+  return is_word(call.words[0], "hmset") ? Reply::ok() : Reply::integer(added);
+}
+
+Result<Reply> hsetnx(const Call& call) { return TRY(named_field(call)) != nullptr ? Reply::integer(0) : hset(call); }
+Result<Reply> hget(const Call& call) { return Reply::bulk_or_null(TRY(named_field(call))); }
+Result<Reply> hexists(const Call& call) { return Reply::integer(TRY(named_field(call)) != nullptr); }
+Result<Reply> hlen(const Call& call) { return Reply::integer(TRY(call.draft.view<Hash>(call.key()))->size()); }
+
+Result<Reply> hstrlen(const Call& call) {
+  const Bytes* value = TRY(named_field(call));
+  return Reply::integer(value != nullptr ? value->size() : 0);
+}
+
+Result<Reply> hmget(const Call& call) {
+  const Hash& hash = *TRY(call.draft.view<Hash>(call.key()));
+  std::vector<Reply> values;
+  for (const Bytes& field : call.from(2)) values.push_back(Reply::bulk_or_null(field_of(hash, field)));
+  return Reply::array(std::move(values));
+}
+
+Result<Reply> list_all(const Call& call) {
+  const bool has_fields = !is_word(call.words[0], "hvals");
+  const bool has_values = !is_word(call.words[0], "hkeys");
+  std::vector<Bytes> all;
+  for (const auto& [field, value] : *TRY(call.draft.view<Hash>(call.key()))) {
+    if (has_fields) all.push_back(field);
+    if (has_values) all.push_back(value);
+  }
+  return Reply::bulks(all, has_fields && has_values ? Reply::Kind::map : Reply::Kind::array);
+}
+
+Result<Reply> hscan(const Call& call) {
+  const ScanOptions options = TRY(to_scan_options(call.from(2)));
+  std::vector<Reply> found;
+  for (const auto& [field, value] : *TRY(call.draft.view<Hash>(call.key()))) {
+    if (matches(options.pattern, field)) found.insert(found.end(), {Reply::bulk(field), Reply::bulk(value)});
+  }
+  return last_page(std::move(found));
+}
+
+Result<Reply> hdel(const Call& call) {
+  Hash* hash = TRY(call.draft.find<Hash>(call.key()));
+  std::size_t erased = 0;
+  for (const Bytes& field : call.from(2)) erased += hash != nullptr ? hash->erase(field) : 0;
+  call.draft.settle(call.key(), erased);
+  return Reply::integer(erased);
+}
+
+Result<Reply> hincrby(const Call& call) {
+  const std::int64_t delta = TRY(to_integer(call.words[3]));
+  const Bytes* old = TRY(named_field(call));
+  const auto before = to_integer(old != nullptr ? old->view() : "0");
+  if (!before) return error("hash value is not an integer");
+  const std::int64_t sum = TRY(add_integers(*before, delta));
+  TRY(put_fields(call, std::array{call.words[2], Bytes(std::to_string(sum))}));
+  return Reply::integer(sum);
+}
+
+Result<Reply> hincrbyfloat(const Call& call) {
+  TRY(to_real(call.words[3]));
+  const Bytes* old = TRY(named_field(call));
+  if (old != nullptr && !to_real(*old)) return error("hash value is not a float");
+  const Bytes sum = TRY(add_reals(old != nullptr ? old->view() : "0", call.words[3]));
+  TRY(put_fields(call, std::array{call.words[2], sum}));
+  return Reply::bulk(sum);
+}
+
+using enum Command::Flag;
+constexpr auto commands = std::to_array<Command>({
+    {"hget", 3, hget},
+    {"hmget", -3, hmget},
+    {"hexists", 3, hexists},
+    {"hlen", 2, hlen},
+    {"hstrlen", 3, hstrlen},
+    {"hgetall", 2, list_all},
+    {"hkeys", 2, list_all},
+    {"hvals", 2, list_all},
+    {"hscan", -3, hscan},
+    {"hset", -4, hset, writes},
+    {"hmset", -4, hset, writes},
+    {"hsetnx", 4, hsetnx, writes},
+    {"hdel", -3, hdel, writes},
+    {"hincrby", 4, hincrby, writes},
+    {"hincrbyfloat", 4, hincrbyfloat, writes},
+});
+
+}  // namespace
+
+std::span<const Command> hash_commands() { return commands; }
+
+}  // namespace rift::redis

@@ -1,0 +1,122 @@
+// Commands for keys of any type, and the few that need no key but may stand in a MULTI.
+#include <algorithm>
+#include <array>
+
+#include <fmt/format.h>
+
+#include "redis/command.h"
+#include "redis/limits.h"
+
+namespace rift::redis {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+Result<Reply> del(const Call& call) {
+  return Reply::integer(std::ranges::count_if(call.from(1), [&](const Bytes& key) { return call.draft.erase(key); }));
+}
+
+Result<Reply> exists(const Call& call) {
+  const auto is_present = [&](const Bytes& key) { return call.draft.at(key).value.has_value(); };
+  return Reply::integer(std::ranges::count_if(call.from(1), is_present));
+}
+
+Result<Reply> type(const Call& call) {
+  const auto& value = call.draft.at(call.key()).value;
+  return Reply::status(value ? type_name(*value) : "none");
+}
+
+Result<Reply> rename_key(const Call& call) {
+  const bool if_absent = is_word(call.words[0], "renamenx");
+  Draft::Entry source = call.draft.at(call.key());
+  if (!source.value) return error("no such key");
+  if (if_absent && call.draft.at(call.words[2]).value) return Reply::integer(0);
+  if (call.key() == call.words[2]) return Reply::ok();
+  TRY(call.draft.put(call.words[2], std::move(*source.value), source.ttl));
+  call.draft.erase(call.key());
+  return if_absent ? Reply::integer(1) : Reply::ok();
+}
+
+// Whether the options of EXPIRE allow `wanted` in place of `held`.
+Result<bool> allows(std::span<const Bytes> words, Duration held, Duration wanted) {
+  std::set<std::string> options;
+  for (const Bytes& word : words) {
+    const std::string option = *options.insert(lower(word)).first;
+    if (option != "nx" && option != "xx" && option != "gt" && option != "lt")
+      return error("Unsupported option " + quoted(word));
+  }
+  const auto has = [&](const char* option) { return options.contains(option); };
+  if (has("nx") && options.size() > 1) return error("NX and XX, GT or LT options at the same time are not compatible");
+  if (has("gt") && has("lt")) return error("GT and LT options at the same time are not compatible");
+  if (held == Duration::zero()) return !has("xx") && !has("gt");
+  return !has("nx") && (!has("gt") || wanted > held) && (!has("lt") || wanted < held);
+}
+
+Result<Reply> expire(const Call& call) {
+  const std::string name = lower(call.words[0]);
+  const std::string unit = std::string(name.starts_with('p') ? "px" : "ex") + (name.ends_with("at") ? "at" : "");
+  const Duration ttl = TRY(to_ttl(call, unit, call.words[2]));
+  if (!TRY(allows(call.from(3), call.draft.at(call.key()).ttl, ttl))) return Reply::integer(0);
+  return Reply::integer(ttl > Duration::zero() ? call.draft.set_ttl(call.key(), ttl) : call.draft.erase(call.key()));
+}
+
+Result<Reply> time_to_live(const Call& call) {
+  const Draft::Entry& entry = call.draft.at(call.key());
+  if (!entry.value || entry.ttl == Duration::zero()) return Reply::integer(entry.value ? -1 : -2);
+  const auto left = std::chrono::ceil<milliseconds>(entry.ttl).count();
+  return Reply::integer(is_word(call.words[0], "pttl") ? left : (left + 500) / 1000);
+}
+
+Result<Reply> persist(const Call& call) {
+  const bool has_end = call.draft.at(call.key()).ttl != Duration::zero();
+  return Reply::integer(has_end && call.draft.set_ttl(call.key(), Duration::zero()));
+}
+
+Result<Reply> ping(const Call& call) {
+  if (call.words.size() > 2) return arity_error("ping");
+  return call.words.size() == 2 ? Reply::bulk(call.words[1]) : Reply::status("PONG");
+}
+
+Result<Reply> wall_time(const Call& call) {
+  const auto now = call.now.time_since_epoch().count();
+  return Reply::bulks(std::array{std::to_string(now / 1000), std::to_string(now % 1000 * 1000)});
+}
+
+using enum Command::Flag;
+using Keys = Command::Keys;
+constexpr auto commands = std::to_array<Command>({
+    {"exists", -2, exists, reads, Keys::all},
+    {"type", 2, type},
+    {"ttl", 2, time_to_live, reads_ttl},
+    {"pttl", 2, time_to_live, reads_ttl},
+    {"del", -2, del, writes, Keys::all},
+    {"unlink", -2, del, writes, Keys::all},
+    {"rename", 3, rename_key, writes | reads_ttl, Keys::two},
+    {"renamenx", 3, rename_key, writes | reads_ttl, Keys::two},
+    {"expire", -3, expire, writes | reads_ttl},
+    {"pexpire", -3, expire, writes | reads_ttl},
+    {"expireat", -3, expire, writes | reads_ttl},
+    {"pexpireat", -3, expire, writes | reads_ttl},
+    {"persist", 2, persist, writes | reads_ttl},
+    {"ping", -1, ping, reads, Keys::none},
+    {"echo", 2, ping, reads, Keys::none},
+    {"time", 1, wall_time, reads, Keys::none},
+});
+
+}  // namespace
+
+std::span<const Command> key_commands() { return commands; }
+
+Result<Duration> to_ttl(const Call& call, ByteView unit, ByteView word) {
+  constexpr std::int64_t far = std::int64_t{1} << 52;  // times 1,000, it fits
+  const std::int64_t number = std::clamp(TRY(to_integer(word)), -far, far);
+  milliseconds ttl = unit.starts_with("ex") ? seconds(number) : milliseconds(number);
+  if (unit.ends_with("at")) ttl -= call.now.time_since_epoch();
+  if (ttl > std::chrono::floor<milliseconds>(limits::ttl_max)) {
+    return error(fmt::format("invalid expire time in '{}' command: a key lives for at most {} s, or for ever", lower(call.words[0]), to_seconds(limits::ttl_max)));
+  }
+  return Duration(std::max(ttl, milliseconds(0)));
+}
+
+}  // namespace rift::redis

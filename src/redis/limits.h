@@ -1,0 +1,36 @@
+// The limits of the Redis port. Those of the store (base/limits.h) hold as well.
+#pragma once
+
+#include "base/limits.h"
+
+namespace rift::redis {
+
+constexpr std::size_t command_bytes_max = 2 * limits::mebi;  // also of all commands of a MULTI
+constexpr std::size_t arguments_max = 16 * limits::kibi;
+constexpr std::size_t inline_bytes_max = 64 * limits::kibi;
+constexpr std::size_t reply_bytes_max = 4 * limits::mebi;
+constexpr std::size_t queued_commands_max = 1024;  // of a MULTI; also the calls of a script
+constexpr std::size_t pattern_bytes_max = 256;
+constexpr std::size_t name_bytes_max = 256;  // of a client
+
+// A hash, set, list or sorted set is stored as one value. Each element counts this much more.
+constexpr std::size_t collection_bytes_max = 512 * limits::kibi;
+constexpr std::size_t element_overhead_bytes = 12;
+
+// A connection begins no further command while this much waits for its client.
+constexpr std::size_t unsent_bytes_soft = limits::mebi;
+// A subscriber cannot be slowed down, so it is disconnected.
+constexpr std::size_t subscriber_unsent_bytes_max = 8 * limits::mebi;
+constexpr std::size_t subscriptions_max = 1024;  // per connection
+
+// Longer than an election, so that clients do not notice the death of a leader.
+constexpr Duration command_budget = std::chrono::seconds(3);
+
+constexpr std::size_t script_memory_bytes_max = 16 * limits::mebi;
+constexpr Duration script_time_max = std::chrono::milliseconds(250);
+constexpr std::size_t cached_script_bytes_max = 16 * limits::mebi;  // per node
+
+constexpr std::size_t cursors_max = 4096;          // unfinished SCANs per node
+constexpr std::size_t counted_keys_max = 1000'000;  // by KEYS and DBSIZE
+
+}  // namespace rift::redis

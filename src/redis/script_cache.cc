@@ -1,0 +1,31 @@
+#include "redis/script_cache.h"
+
+#include <openssl/sha.h>
+
+#include <array>
+
+#include <fmt/format.h>
+
+#include "redis/limits.h"
+#include "redis/words.h"
+
+namespace rift::redis {
+
+std::string ScriptCache::add(const Bytes& source) {
+  constexpr std::size_t entry_bytes = 256;
+  std::array<unsigned char, SHA_DIGEST_LENGTH> digest{};
+  SHA1(reinterpret_cast<const unsigned char*>(source.data()), source.size(), digest.data());
+  std::string hash = fmt::format("{:02x}", fmt::join(digest, ""));
+  if (sources_.contains(hash)) return hash;
+  if (bytes_ + source.size() + entry_bytes > cached_script_bytes_max) clear();
+  bytes_ += source.size() + entry_bytes;
+  sources_[hash] = source;
+  return hash;
+}
+
+const Bytes* ScriptCache::find(ByteView hash) const {
+  const auto found = sources_.find(lower(hash));
+  return found == sources_.end() ? nullptr : &found->second;
+}
+
+}  // namespace rift::redis

@@ -1,0 +1,230 @@
+// EVAL: runs a Lua script on the keys that it names. The locks of the client libraries need it.
+//
+// A script gets a new interpreter, without anything that reaches files, loads code, or cannot be
+// interrupted. This is Lua built as C++: its errors unwind our frames as exceptions, up to
+// lua_cpcall().
+#include <lua.hpp>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstdlib>
+#include <memory>
+
+#include <fmt/format.h>
+
+#include "redis/command.h"
+#include "redis/limits.h"
+
+namespace rift::redis {
+namespace {
+
+constexpr int instructions_between_looks = 100;
+constexpr int depth_max = 16;  // of the tables that a script returns
+
+// Removes all that is not named: a pattern can take years, and pcall() would catch the time limit.
+// Three functions of `table` would loop over a length or position that a script has made up.
+constexpr ByteView prelude = R"(
+  local pairs, gmatch = pairs, string.gmatch
+  local function keep(library, names)
+    local kept = {}
+    for name in gmatch(names, '%S+') do kept[name] = true end
+    for name in pairs(library) do if not kept[name] then library[name] = nil end end
+  end
+  function redis.error_reply(text) return {err = text} end
+  function redis.status_reply(text) return {ok = text} end
+  math.random, math.randomseed = nil, nil
+  for _, name in ipairs{'insert', 'remove', 'sort'} do
+    local plain, assert, select = table[name], assert, select
+    table[name] = function(list, ...)
+      assert(#list <= 100000 and (select('#', ...) < 2 or (...) >= 0 and (...) <= 100001), 'position out of bounds')
+      return plain(list, ...)
+    end
+  end
+  keep(string, 'byte char format len lower reverse sub upper')
+  keep(_G, 'ARGV KEYS assert error ipairs math next pairs redis select string table tonumber tostring type unpack')
+)";
+
+struct Script {
+  const Call& call;
+  std::span<const Bytes> keys;
+  std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::now() + script_time_max;
+  std::size_t memory = 0;
+  std::size_t calls = 0;
+  std::size_t reply_bytes = 0;
+  bool is_over_limit = false;
+  Reply reply{};
+};
+
+Script& script_of(lua_State* lua) {
+  void* script = nullptr;
+  lua_getallocf(lua, &script);
+  return *static_cast<Script*>(script);
+}
+
+void* allocate(void* owner, void* block, std::size_t old_size, std::size_t size) {
+  Script& script = *static_cast<Script*>(owner);
+  if (size > old_size && size - old_size > script_memory_bytes_max - script.memory) {
+    script.is_over_limit = true;
+    return nullptr;
+  }
+  script.memory += size - old_size;
+  if (size != 0) return std::realloc(block, size);
+  std::free(block);
+  return nullptr;
+}
+
+void check_limits(lua_State* lua, lua_Debug*) {
+  Script& script = script_of(lua);
+  const bool is_late = std::chrono::steady_clock::now() > script.deadline;
+  script.is_over_limit = script.is_over_limit || is_late || script.calls > queued_commands_max || script.reply_bytes > reply_bytes_max;
+  if (script.is_over_limit) luaL_error(lua, "over the limit");
+}
+
+void push_text(lua_State* lua, ByteView text) { lua_pushlstring(lua, text.data(), text.size()); }
+
+Bytes text_at(lua_State* lua, int index) {
+  std::size_t size = 0;
+  const char* text = lua_tolstring(lua, index, &size);
+  return Bytes(ByteView(text, size));
+}
+
+// As a client of RESP2 would see the reply.
+void push(lua_State* lua, const Reply& reply) {
+  using Kind = Reply::Kind;
+  if (reply.kind == Kind::null || reply.kind == Kind::null_array) return lua_pushboolean(lua, 0);
+  if (reply.kind == Kind::integer) return lua_pushnumber(lua, static_cast<double>(reply.number));
+  if (reply.kind == Kind::bulk || reply.kind == Kind::real) return push_text(lua, reply.text);
+  lua_newtable(lua);
+  if (reply.kind == Kind::status || reply.kind == Kind::error) {
+    push_text(lua, reply.text);
+    return lua_setfield(lua, -2, reply.kind == Kind::status ? "ok" : "err");
+  }
+  int index = 0;
+  for (const Reply& element : reply.elements) {
+    push(lua, element);
+    lua_rawseti(lua, -2, ++index);
+  }
+}
+
+std::optional<Bytes> text_in_field(lua_State* lua, const char* field) {
+  lua_getfield(lua, -1, field);
+  auto text = lua_type(lua, -1) == LUA_TSTRING ? std::optional(text_at(lua, -1)) : std::nullopt;
+  lua_pop(lua, 1);
+  return text;
+}
+
+// Converts the value on top of the stack. A table may contain itself, or one string many times.
+Reply to_reply(lua_State* lua, int depth) {
+  script_of(lua).reply_bytes += sizeof(Reply) + (lua_type(lua, -1) == LUA_TSTRING ? lua_objlen(lua, -1) : 0);
+  check_limits(lua, nullptr);
+  const int type = lua_type(lua, -1);
+  if (type == LUA_TSTRING) return Reply::bulk(text_at(lua, -1));
+  if (type == LUA_TBOOLEAN && lua_toboolean(lua, -1) != 0) return Reply::integer(1);
+  if (type == LUA_TNUMBER) {
+    const double number = lua_tonumber(lua, -1);
+    return Reply::integer(number > -0x1p63 && number < 0x1p63 ? static_cast<std::int64_t>(number) : INT64_MIN);
+  }
+  if (type != LUA_TTABLE) return Reply::null();
+  if (depth > depth_max) return Reply::error("ERR reached lua stack limit");
+  luaL_checkstack(lua, 2, "reply");
+  for (const char* field : {"err", "ok"}) {
+    const auto text = text_in_field(lua, field);
+    if (!text) continue;
+    script_of(lua).reply_bytes += text->size();
+    return *field == 'e' ? Reply::error(*text) : Reply::status(*text);
+  }
+  std::vector<Reply> elements;
+  for (int index = 1; lua_rawgeti(lua, -1, index), !lua_isnil(lua, -1); ++index, lua_pop(lua, 1))
+    elements.push_back(to_reply(lua, depth + 1));
+  lua_pop(lua, 1);
+  return Reply::array(std::move(elements));
+}
+
+Result<Reply> run_command(lua_State* lua) {
+  Script& script = script_of(lua);
+  Words words;
+  std::size_t bytes = 0;
+  for (int i = 1; i <= lua_gettop(lua); ++i) {
+    if (lua_isstring(lua, i) == 0) return error("Lua redis lib command arguments must be strings or integers");
+    const bool is_number = lua_type(lua, i) == LUA_TNUMBER;  // Lua itself would round it to 14 digits
+    words.push_back(is_number ? Bytes(fmt::format("{:.17g}", lua_tonumber(lua, i))) : text_at(lua, i));
+    bytes += words.back().size();
+    if (bytes > command_bytes_max) return error(fmt::format("a command has at most {} bytes", command_bytes_max));
+  }
+  const Command* command = words.empty() ? nullptr : find_command(lower(words[0]));
+  if (command == nullptr || command->name == "eval") return error("a script can only call the commands that work on keys");
+  const Invocation invocation = TRY(invocation_of(*command, std::move(words)));
+  for (const Bytes& key : invocation.keys) {
+    if (std::ranges::find(script.keys, key) == script.keys.end())
+      return error("the script uses the key " + quoted(key) + ", which is not in KEYS; pass it there");
+  }
+  return run(invocation, script.call);
+}
+
+template <bool raises>
+int call_command(lua_State* lua) {
+  ++script_of(lua).calls;
+  check_limits(lua, nullptr);
+  const Reply reply = reply_of(run_command(lua));
+  push(lua, reply);
+  return raises && reply.kind == Reply::Kind::error ? lua_error(lua) : 1;
+}
+
+void run_source(lua_State* lua, ByteView source) {
+  if (luaL_loadbuffer(lua, source.data(), source.size(), "@user_script") != 0) lua_error(lua);
+  lua_call(lua, 0, 1);
+}
+
+int run_script(lua_State* lua) {
+  Script& script = script_of(lua);
+  for (const lua_CFunction open : {luaopen_base, luaopen_table, luaopen_string, luaopen_math}) {
+    lua_pushcfunction(lua, open);
+    lua_call(lua, 0, 0);
+  }
+  const std::array<luaL_Reg, 3> functions{{{"call", call_command<true>}, {"pcall", call_command<false>}, {}}};
+  luaL_register(lua, "redis", functions.data());
+  push(lua, Reply::bulks(script.keys));
+  lua_setglobal(lua, "KEYS");
+  push(lua, Reply::bulks(script.call.from(3 + script.keys.size())));
+  lua_setglobal(lua, "ARGV");
+  run_source(lua, prelude);
+  lua_sethook(lua, check_limits, LUA_MASKCOUNT, instructions_between_looks);
+  run_source(lua, script.call.words[1]);
+  script.reply = to_reply(lua, 0);
+  return 0;
+}
+
+// Nothing here may allocate in Lua: no lua_cpcall() would catch a failure.
+Reply to_error(lua_State* lua) {
+  if (lua_type(lua, -1) == LUA_TSTRING) return Reply::error("ERR " + text_at(lua, -1).to_string());
+  if (lua_istable(lua, -1)) {
+    for (lua_pushnil(lua); lua_next(lua, -2) != 0; lua_pop(lua, 1)) {
+      const bool has_texts = lua_type(lua, -2) == LUA_TSTRING && lua_type(lua, -1) == LUA_TSTRING;
+      if (has_texts && text_at(lua, -2).view() == "err") return Reply::error(text_at(lua, -1));
+    }
+  }
+  return Reply::error("ERR the script has failed");
+}
+
+// As in Redis, a script that fails keeps what it has written. One that is stopped keeps nothing.
+Result<Reply> eval(const Call& call) {
+  // Lua does not check compiled code, so such code can leave the interpreter.
+  if (call.words[1].view().starts_with(LUA_SIGNATURE[0])) return error("a script must be source code");
+  Script script{.call = call, .keys = call.from(3).first(TRY(to_count(call.words[2])))};
+  const Draft before = call.draft;
+  const std::unique_ptr<lua_State, void (*)(lua_State*)> lua(lua_newstate(allocate, &script), lua_close);
+  if (lua && lua_cpcall(lua.get(), run_script, nullptr) == 0) return std::move(script.reply);
+  if (lua && !script.is_over_limit) return to_error(lua.get());
+  call.draft = before;
+  return error(fmt::format("the script was stopped and has changed nothing: it may take {} ms and {} bytes, call {} commands and return {} bytes",
+                           to_milliseconds(script_time_max), script_memory_bytes_max, queued_commands_max, reply_bytes_max));
+}
+
+constexpr std::array commands = {Command{"eval", -3, eval, Command::writes | Command::reads_ttl, Command::Keys::counted}};
+
+}  // namespace
+
+std::span<const Command> script_commands() { return commands; }
+
+}  // namespace rift::redis

@@ -1,0 +1,267 @@
+#include "redis/session.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/node_list.h"
+#include "redis/ap_jobs.h"
+#include "redis/limits.h"
+
+namespace rift::redis {
+namespace {
+
+using std::chrono::milliseconds;
+
+// The commands under way may weigh this much. One that may have a large reply weighs more, and so
+// does a large one.
+constexpr std::size_t weight_max = 128;
+constexpr std::size_t weight_of_a_read = 8;
+constexpr std::size_t bytes_per_weight = 32 * limits::kibi;
+constexpr std::size_t read_ahead_bytes = 64 * limits::kibi;
+// Between two tries of a command that blocks.
+constexpr Duration poll_min = milliseconds(5);
+constexpr Duration poll_max = milliseconds(100);
+
+const Session::Own* find_own(std::string_view name) {
+  const auto all = Session::own_commands();
+  const auto found = std::ranges::find(all, name, &Session::Own::name);
+  return found == all.end() ? nullptr : &*found;
+}
+
+bool is_allowed_to_subscribers(std::string_view name) {
+  return name.ends_with("subscribe") || name == "quit" || name == "reset";
+}
+
+bool is_allowed_in_multi(std::string_view name) {
+  return name == "exec" || name == "discard" || name == "multi" || name == "watch" || name == "quit" || name == "reset";
+}
+
+CpQueue& queue_of(Shared& shared, const CpQueue::Options& options) {
+  return shared.queues.try_emplace(options, options, shared.store, shared.random).first->second;
+}
+
+}  // namespace
+
+Session::Session(SessionId id, Shared& shared) : id_(id), shared_(shared) { ++shared_.sessions; }
+
+Session::~Session() {
+  leave_all();
+  --shared_.sessions;
+}
+
+void Session::receive(ByteView bytes) {
+  if (!is_closing_) parser_.add(bytes);
+  wake();
+}
+
+void Session::end_input() {
+  has_input_ended_ = true;
+  wake();
+}
+
+// It reads a little ahead, so that it notices when a client that waits goes away.
+bool Session::wants_input() const {
+  return !has_input_ended_ && !is_closing_ && (!next_ || parser_.waiting_bytes() < read_ahead_bytes);
+}
+
+std::string Session::take_output() {
+  sending_bytes_ += output_.size();
+  return std::exchange(output_, {});
+}
+
+bool Session::on_sent() {
+  const bool was_held_up = unsent_bytes() >= unsent_bytes_soft || !output_.empty();
+  sending_bytes_ = 0;
+  if (was_held_up) wake();
+  return was_held_up;
+}
+
+void Session::wake() {
+  if (!std::exchange(is_awake_, true)) shared_.awake.push_back(id_);
+}
+
+void Session::advance() {
+  is_awake_ = false;
+  while (true) {
+    for (; !replies_.empty() && replies_.front().reply; replies_.pop_front(), ++first_reply_) {
+      output_ += *replies_.front().reply;
+      weight_ -= replies_.front().weight;
+    }
+    if (is_closing_) return;
+    if (!next_) {
+      auto parsed = parser_.next();
+      if (!parsed) answer(Reply::error(parsed.error().detail));
+      is_closing_ = !parsed || (!*parsed && has_input_ended_);
+      if (!parsed || !*parsed) return;
+      next_ = std::move(*parsed);
+    }
+    if (weight_ >= weight_max || unsent_bytes() >= unsent_bytes_soft) return;
+    const auto has_begun = begin(*next_);
+    if (has_begun && !*has_begun) return;
+    if (!has_begun) answer(Reply::error(has_begun.error().detail));
+    ++shared_.commands;
+    next_.reset();
+  }
+}
+
+void Session::answer(const Reply& reply) {
+  std::string bytes = encode(reply, settings_.protocol);
+  if (replies_.empty()) {
+    output_ += bytes;
+    return;
+  }
+  const std::size_t weight = 1 + bytes.size() / bytes_per_weight;
+  weight_ += weight;
+  replies_.push_back({.reply = std::move(bytes), .weight = weight});
+}
+
+// Returns the function that fills the slot. It may outlive the session.
+std::function<void(std::string)> Session::reserve(Slot slot) {
+  weight_ += slot.weight;
+  replies_.push_back(std::move(slot));
+  return [weak = weak_from_this(), number = first_reply_ + replies_.size() - 1](std::string reply) {
+    const auto self = weak.lock();
+    if (!self) return;
+    self->replies_[number - self->first_reply_].reply = std::move(reply);
+    self->wake();
+  };
+}
+
+// For a command that lets no later one begin.
+std::function<void(const Reply&)> Session::reserve_alone() {
+  return [fill = reserve({.weight = weight_max}), protocol = settings_.protocol](const Reply& reply) {
+    fill(encode(reply, protocol));
+  };
+}
+
+Result<const topology::Keyspace*> Session::keyspace() const {
+  if (!shared_.catalog) return fail(Code::not_ready, "REFUSED nothing was changed: this node is not part of a cluster yet");
+  for (const auto& [name, each] : shared_.catalog->keyspaces) {
+    if (settings_.user.empty() ? each.redis_db == settings_.db : name == settings_.user) return &each;
+  }
+  if (!settings_.user.empty()) return error("there is no keyspace " + quoted(settings_.user) + " any more");
+  return error(fmt::format("no keyspace is database {0}; create one: rift keyspace create NAME --mode cp --redis-db {0}", settings_.db));
+}
+
+Result<bool> Session::begin(const Words& words) {
+  const std::string name = lower(words[0]);
+  if (is_subscribed() && settings_.protocol == Protocol::resp2 && !is_allowed_to_subscribers(name)) {
+    if (name != "ping") return error(fmt::format("Can't execute {}: only (P)SUBSCRIBE / (P)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context", quoted(name)));
+    answer(Reply::bulks(Words{"pong", words.size() > 1 ? words[1] : ""}));
+    return true;
+  }
+  const Own* own = find_command(name) == nullptr ? find_own(name) : nullptr;
+  if (transaction_.queued && !is_allowed_in_multi(name)) {
+    auto invocation = own != nullptr ? error(quoted(name) + " cannot be part of a MULTI") : to_invocation(name, words);
+    const auto queued = invocation ? enqueue(std::move(*invocation)) : tl::unexpected(invocation.error());
+    transaction_.has_failed = transaction_.has_failed || !queued;
+    TRY(queued);
+    answer(Reply::status("QUEUED"));
+    return true;
+  }
+  if (own == nullptr) {
+    Job job;
+    job.add(TRY(to_invocation(name, words)));
+    return begin_job(std::move(job));
+  }
+  if (!replies_.empty()) return false;
+  if (!fits_arity(own->arity, words.size())) return arity_error(name);
+  if (const auto reply = TRY((this->*own->run)(words))) answer(*reply);
+  return true;
+}
+
+Result<Invocation> Session::to_invocation(const std::string& name, const Words& words) {
+  const Command* found = find_command(name == "evalsha" ? "eval" : name);
+  if (found == nullptr) return error(fmt::format("unknown command {}; docs/redis.md of RiftKV lists the known ones", quoted(words[0])));
+  Invocation invocation = TRY(invocation_of(*found, words));
+  if (name == "eval") shared_.scripts.add(words[1]);
+  if (name != "evalsha") return invocation;
+  const Bytes* source = shared_.scripts.find(words[1]);
+  if (source == nullptr) return fail(Code::invalid, "NOSCRIPT No matching script. Please use EVAL.");
+  invocation.words[1] = *source;
+  return invocation;
+}
+
+Result<bool> Session::begin_job(Job job) {
+  job.protocol = settings_.protocol;
+  job.level = settings_.level;
+  job.deadline = shared_.store.now().steady + command_budget;
+  Slot slot{.weight = (job.reads ? weight_of_a_read : 1) + job.bytes / bytes_per_weight, .writes = job.writes};
+  if (job.keys.empty()) {
+    Draft none;
+    slot.weight = weight_of_a_read;
+    reserve(std::move(slot))(job.run({.draft = none, .random = shared_.random, .now = shared_.store.now().wall}));
+    return true;
+  }
+  const topology::Keyspace& chosen = *TRY(keyspace());
+  if (chosen.mode == Mode::ap) {
+    if (job.is_exec) return tl::unexpected(needs_agreement("multi", chosen));
+    TRY(check_for_ap(job.invocations.front(), chosen));
+    if (conflicts(job)) return false;
+    slot.keys = job.keys;
+    job.done = reserve(std::move(slot));
+    run_on_ap(std::move(job), chosen, shared_.store, shared_.random);
+    return true;
+  }
+  const CpQueue::Options queue = TRY(queue_for(job, chosen));
+  const bool blocks = !job.is_exec && (job.invocations.front().flags & Command::blocks) != 0;
+  if (!replies_.empty() && (blocks || queue != queue_)) return false;
+  queue_ = queue;
+  if (blocks) {
+    TRY(begin_blocking(std::move(job), queue));
+    return true;
+  }
+  job.done = reserve(std::move(slot));
+  queue_of(shared_, queue).add(std::move(job));
+  return true;
+}
+
+Result<CpQueue::Options> Session::queue_for(const Job& job, const topology::Keyspace& chosen) const {
+  const PartitionId partition = topology::place(chosen, job.keys.front()).id;
+  for (const Bytes& key : job.keys) {
+    if (topology::place(chosen, key).id == partition) continue;
+    return fail(Code::invalid, fmt::format("CROSSSLOT the keys are in different partitions of {}; give them the same {{tag}}, or use a keyspace with one partition", chosen.name));
+  }
+  const bool needs_log = job.writes || job.reads_ttl;
+  if (needs_log && !shared_.older_members.empty())
+    return fail(Code::not_ready, fmt::format("REFUSED nothing was changed: {} must be upgraded first", names_of(shared_.older_members)));
+  // A read follows this session's writes through their queue, instead of waiting for them.
+  const bool follows_writes = !replies_.empty() && queue_ && queue_->takes_writes;
+  return CpQueue::Options{.keyspace = chosen.name, .partition = partition, .level = job.level, .takes_writes = needs_log || follows_writes};
+}
+
+bool Session::conflicts(const Job& job) const {
+  return std::any_of(replies_.begin(), replies_.end(), [&](const Slot& slot) {
+    if (slot.reply || (!slot.writes && !job.writes)) return false;
+    return slot.keys.size() != 1 || job.keys.size() != 1 || slot.keys[0] == job.keys[0];
+  });
+}
+
+Result<void> Session::begin_blocking(Job job, CpQueue::Options queue) {
+  const auto seconds = to_real(job.invocations.front().words.back());
+  if (!seconds) return error("timeout is not a float or out of range");
+  if (*seconds < 0) return error("timeout is negative");
+  const bool has_end = *seconds > 0 && *seconds < to_seconds(limits::ttl_max);
+  const Time end = has_end ? shared_.store.now().steady + Duration(static_cast<std::int64_t>(*seconds * 1e9)) : Time::max();
+  job.done = reserve({.weight = weight_max});
+  try_blocking(std::move(job), queue, end, poll_min);
+  return {};
+}
+
+void Session::try_blocking(Job job, const CpQueue::Options& queue, Time end, Duration pause) {
+  if (has_input_ended_) return job.finish(Reply::null_array());  // an element would be lost
+  Job attempt = job;
+  attempt.deadline = shared_.store.now().steady + command_budget;
+  attempt.done = [weak = weak_from_this(), &store = shared_.store, job, queue, end, pause](std::string reply) {
+    if (reply != encode(Reply::null(), job.protocol) && reply != encode(Reply::null_array(), job.protocol))
+      return job.done(std::move(reply));
+    if (store.now().steady >= end) return job.finish(Reply::null_array());
+    store.call_at(std::min(store.now().steady + pause, end), [weak, job, queue, end, pause] {
+      if (const auto self = weak.lock()) self->try_blocking(job, queue, end, std::min(pause * 2, poll_max));
+    });
+  };
+  queue_of(shared_, queue).add(std::move(attempt));
+}
+
+}  // namespace rift::redis

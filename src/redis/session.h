@@ -1,0 +1,139 @@
+// One connection of a Redis client: its commands take effect, and are answered, in the order in
+// which it sent them. Commands that cannot overtake each other run at the same time: in cp those
+// that share a queue, in ap those for different keys. All others wait until the session is idle.
+//
+// Memory is bounded by stopping: a session takes no further command while its client has much to
+// read or many commands are under way, and then the listener reads no further bytes.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "redis/shared.h"
+
+namespace rift::redis {
+
+class Session : public std::enable_shared_from_this<Session> {
+ public:
+  Session(SessionId id, Shared& shared);
+  ~Session();
+  Session(const Session&) = delete;
+  Session& operator=(const Session&) = delete;
+
+  // For the listener.
+  void receive(ByteView bytes);
+  // The client sends no more. It still gets its replies, but no command blocks for it.
+  void end_input();
+  bool wants_input() const;
+  // These bytes count as unsent until on_sent(), which returns true if the session can go on now.
+  std::string take_output();
+  bool on_sent();
+  bool is_finished() const { return is_closing_ && replies_.empty() && unsent_bytes() == 0; }
+  bool is_overrun() const { return is_overrun_; }  // a subscriber that does not read: close at once
+
+  // Begins the commands that may begin. The Gateway calls it for Shared::awake.
+  void advance();
+  // Returns the number of subscribers.
+  static std::size_t deliver(Shared& shared, const Publication& publication);
+
+  // A command that is no function of a Draft. Its handler returns nothing if it answers by itself.
+  using Answer = Result<std::optional<Reply>>;
+  struct Own {
+    std::string_view name;
+    int arity = 0;
+    Answer (Session::*run)(const Words&) = nullptr;
+  };
+  static std::span<const Own> own_commands();
+
+ private:
+  // The place of a reply, from the beginning of its command until it is the first and complete.
+  struct Slot {
+    std::optional<std::string> reply{};
+    std::size_t weight = 0;
+    std::vector<Bytes> keys{};  // ap
+    bool writes = false;
+  };
+  struct Transaction {
+    std::optional<Job> queued{};  // present between MULTI and EXEC
+    bool has_failed = false;
+    std::map<Bytes, Revision> watched{};
+    KeyspaceId watched_in{};
+  };
+  struct Settings {
+    Protocol protocol = Protocol::resp2;
+    std::uint32_t db = 0;
+    std::string user{};  // the name of a keyspace; empty: `db` chooses it
+    Level level = Level::unspecified;
+    Bytes name{};
+  };
+
+  // session.cc. Those that return a bool return false if the command must wait.
+  std::size_t unsent_bytes() const { return output_.size() + sending_bytes_; }
+  void wake();
+  void answer(const Reply& reply);
+  std::function<void(std::string)> reserve(Slot slot);
+  std::function<void(const Reply&)> reserve_alone();
+  Result<const topology::Keyspace*> keyspace() const;
+  Result<bool> begin(const Words& words);
+  Result<Invocation> to_invocation(const std::string& name, const Words& words);
+  Result<bool> begin_job(Job job);
+  Result<CpQueue::Options> queue_for(const Job& job, const topology::Keyspace& keyspace) const;
+  bool conflicts(const Job& job) const;
+  Result<void> begin_blocking(Job job, CpQueue::Options queue);
+  void try_blocking(Job job, const CpQueue::Options& queue, Time end, Duration pause);
+
+  // session_transactions.cc
+  Result<void> enqueue(Invocation invocation);
+  Answer multi(const Words& words);
+  Answer exec(const Words& words);
+  Answer discard(const Words& words);
+  Answer watch(const Words& words);
+  Answer unwatch(const Words& words);
+
+  // session_channels.cc
+  bool is_subscribed() const { return !channels_.empty() || !patterns_.empty(); }
+  void push(const std::vector<Bytes>& parts);
+  void leave_all();
+  Answer subscribe(const Words& words);
+  Answer unsubscribe(const Words& words);
+  Answer publish(const Words& words);
+
+  // session_commands.cc
+  Result<void> log_in(ByteView user, Settings& settings) const;
+  Answer select(const Words& words);
+  Answer auth(const Words& words);
+  Answer hello(const Words& words);
+  Answer client(const Words& words);
+  Answer level(const Words& words);
+  Answer reset(const Words& words);
+  Answer quit(const Words& words);
+  Answer info(const Words& words);
+  Answer config(const Words& words);
+  Answer command(const Words& words);
+  Answer script(const Words& words);
+  Answer walk(const Words& words);
+
+  const SessionId id_;
+  Shared& shared_;
+  Parser parser_;
+  std::optional<Words> next_;  // parsed, but it had to wait
+  std::deque<Slot> replies_;
+  std::uint64_t first_reply_ = 0;           // the number of replies_.front()
+  std::size_t weight_ = 0;                  // of replies_
+  std::optional<CpQueue::Options> queue_;  // cp: where the jobs of replies_ are
+  std::string output_;
+  std::size_t sending_bytes_ = 0;
+  Settings settings_;
+  Transaction transaction_;
+  std::set<Bytes> channels_;
+  std::set<Bytes> patterns_;
+  bool has_input_ended_ = false;
+  bool is_closing_ = false;  // it begins no further command
+  bool is_overrun_ = false;
+  bool is_awake_ = false;  // it is in Shared::awake
+};
+
+}  // namespace rift::redis

@@ -1,0 +1,89 @@
+// Session: PUBLISH and SUBSCRIBE. Channels belong to the cluster, not to a keyspace. Nothing is
+// stored, and a message reaches each subscriber at most once.
+#include <fmt/format.h>
+
+#include "redis/limits.h"
+#include "redis/session.h"
+
+namespace rift::redis {
+namespace {
+
+void leave(Shared::Subscribers& subscribers, const Bytes& name, Session* session) {
+  const auto found = subscribers.find(name);
+  if (found != subscribers.end() && found->second.erase(session) > 0 && found->second.empty()) subscribers.erase(found);
+}
+
+bool is_for_patterns(const Words& words) { return lower(words[0]).starts_with('p'); }
+
+Result<void> check_channel(ByteView name) {
+  if (name.size() > limits::key_bytes_max) return error(fmt::format("a channel has at most {} bytes", limits::key_bytes_max));
+  return {};
+}
+
+Reply confirmation(const Words& words, Reply name, std::size_t subscriptions) {
+  return Reply::of(Reply::Kind::push, {Reply::bulk(lower(words[0])), std::move(name), Reply::integer(subscriptions)});
+}
+
+}  // namespace
+
+std::size_t Session::deliver(Shared& shared, const Publication& publication) {
+  std::size_t receivers = 0;
+  if (const auto found = shared.by_channel.find(publication.channel); found != shared.by_channel.end()) {
+    for (Session* session : found->second) session->push({"message", publication.channel, publication.message});
+    receivers += found->second.size();
+  }
+  for (const auto& [pattern, sessions] : shared.by_pattern) {
+    if (!matches(pattern, publication.channel)) continue;
+    for (Session* session : sessions) session->push({"pmessage", pattern, publication.channel, publication.message});
+    receivers += sessions.size();
+  }
+  return receivers;
+}
+
+void Session::push(const std::vector<Bytes>& parts) {
+  is_overrun_ = is_overrun_ || unsent_bytes() > subscriber_unsent_bytes_max;
+  if (!is_overrun_ && !is_closing_) output_ += encode(Reply::bulks(parts, Reply::Kind::push), settings_.protocol);
+  wake();
+}
+
+void Session::leave_all() {
+  for (const Bytes& name : std::exchange(channels_, {})) leave(shared_.by_channel, name, this);
+  for (const Bytes& name : std::exchange(patterns_, {})) leave(shared_.by_pattern, name, this);
+}
+
+Session::Answer Session::subscribe(const Words& words) {
+  const bool has_patterns = is_for_patterns(words);
+  const auto names = std::span(words).subspan(1);
+  if (channels_.size() + patterns_.size() + names.size() > subscriptions_max)
+    return error(fmt::format("a connection has at most {} subscriptions", subscriptions_max));
+  for (const Bytes& name : names) TRY(has_patterns ? check_pattern(name) : check_channel(name));
+  for (const Bytes& name : names) {
+    (has_patterns ? patterns_ : channels_).insert(name);
+    (has_patterns ? shared_.by_pattern : shared_.by_channel)[name].insert(this);
+    answer(confirmation(words, Reply::bulk(name), channels_.size() + patterns_.size()));
+  }
+  return std::nullopt;
+}
+
+Session::Answer Session::unsubscribe(const Words& words) {
+  const bool has_patterns = is_for_patterns(words);
+  std::set<Bytes>& held = has_patterns ? patterns_ : channels_;
+  const Words names = words.size() > 1 ? Words(words.begin() + 1, words.end()) : Words(held.begin(), held.end());
+  if (names.empty()) return confirmation(words, Reply::null(), channels_.size() + patterns_.size());
+  for (const Bytes& name : names) {
+    held.erase(name);
+    leave(has_patterns ? shared_.by_pattern : shared_.by_channel, name, this);
+    answer(confirmation(words, Reply::bulk(name), channels_.size() + patterns_.size()));
+  }
+  return std::nullopt;
+}
+
+// As in Redis Cluster, the reply counts the subscribers of this node only.
+Session::Answer Session::publish(const Words& words) {
+  TRY(check_channel(words[1]));
+  if (words[2].size() > limits::value_bytes_max) return error(fmt::format("a message has at most {} bytes", limits::value_bytes_max));
+  shared_.published.push_back({.channel = words[1], .message = words[2]});
+  return Reply::integer(deliver(shared_, shared_.published.back()));
+}
+
+}  // namespace rift::redis

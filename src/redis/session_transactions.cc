@@ -1,0 +1,73 @@
+// Session: MULTI, EXEC and WATCH.
+#include <fmt/format.h>
+
+#include "redis/ap_jobs.h"
+#include "redis/limits.h"
+#include "redis/session.h"
+
+namespace rift::redis {
+
+// In ap, MULTI itself is accepted and its commands are refused. Clients send them without waiting
+// for its reply, and after a refused MULTI each would run alone.
+Result<void> Session::enqueue(Invocation invocation) {
+  const topology::Keyspace& chosen = *TRY(keyspace());
+  if (chosen.mode == Mode::ap) return tl::unexpected(needs_agreement("multi", chosen));
+  Job& job = *transaction_.queued;
+  if (job.invocations.size() == queued_commands_max || job.bytes + bytes_of(invocation.words) > command_bytes_max)
+    return error(fmt::format("a MULTI has at most {} commands and {} bytes", queued_commands_max, command_bytes_max));
+  job.add(std::move(invocation));
+  return {};
+}
+
+Session::Answer Session::multi(const Words&) {
+  if (transaction_.queued) return error("MULTI calls can not be nested");
+  transaction_.queued.emplace().is_exec = true;
+  return Reply::ok();
+}
+
+Session::Answer Session::exec(const Words&) {
+  if (!transaction_.queued) return error("EXEC without MULTI");
+  Transaction ended = std::exchange(transaction_, {});
+  if (ended.has_failed) return fail(Code::invalid, "EXECABORT Transaction discarded because of previous errors.");
+  if (!ended.watched.empty() && ended.watched_in != TRY(keyspace())->id) return Reply::null_array();
+  ended.queued->watch(std::move(ended.watched));
+  TRY(begin_job(std::move(*ended.queued)));  // the session is idle, so the job need not wait
+  return std::nullopt;
+}
+
+Session::Answer Session::discard(const Words&) {
+  if (!transaction_.queued) return error("DISCARD without MULTI");
+  transaction_ = {};
+  return Reply::ok();
+}
+
+// If WATCH fails, the next EXEC does too: a client may have sent both at once.
+Session::Answer Session::watch(const Words& words) {
+  if (transaction_.queued) return error("WATCH inside MULTI is not allowed");
+  const bool had_failed = std::exchange(transaction_.has_failed, true);
+  const topology::Keyspace& chosen = *TRY(keyspace());
+  if (chosen.mode == Mode::ap) return tl::unexpected(needs_agreement("watch", chosen));
+  if (!transaction_.watched.empty() && transaction_.watched_in != chosen.id)
+    return error("keys of another keyspace are watched already");
+  if (transaction_.watched.size() + words.size() - 1 > limits::txn_operations_max)
+    return error(fmt::format("at most {} keys can be watched", limits::txn_operations_max));
+  transaction_.watched_in = chosen.id;
+  shared_.store.send(read_request(chosen.name, {words.begin() + 1, words.end()}, Level::majority),
+                     shared_.store.now().steady + command_budget,
+                     [weak = weak_from_this(), done = reserve_alone(), had_failed](const Response& response) {
+                       const auto self = weak.lock();
+                       if (!self || response.outcome != Outcome::done) return done(error_of(response));
+                       for (const Item& item : response.results->items)
+                         self->transaction_.watched.try_emplace(Bytes(item.key.view()), item.version.modify_revision);
+                       self->transaction_.has_failed = had_failed;
+                       done(Reply::ok());
+                     });
+  return std::nullopt;
+}
+
+Session::Answer Session::unwatch(const Words&) {
+  transaction_ = {};
+  return Reply::ok();
+}
+
+}  // namespace rift::redis

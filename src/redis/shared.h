@@ -1,0 +1,47 @@
+// What the sessions of one node share. The Gateway owns it.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "redis/cp_queue.h"
+#include "redis/script_cache.h"
+#include "redis/walks.h"
+
+namespace rift::redis {
+
+class Session;
+using SessionId = std::uint64_t;
+
+struct Publication {
+  Bytes channel;
+  Bytes message;
+};
+
+struct Shared {
+  Shared(NodeId self, std::uint64_t seed) : node(self), random(seed) {}
+
+  const NodeId node;
+  Rng random;
+  StoreCalls store;
+  std::map<CpQueue::Options, CpQueue> queues;
+  Walks walks{store, random};
+  ScriptCache scripts;
+  std::shared_ptr<const topology::Catalog> catalog;  // null: the node is in no cluster yet
+  std::vector<NodeId> older_members;                 // they cannot apply our txns
+
+  // The subscribers of each channel, and of each pattern.
+  using Subscribers = std::map<Bytes, std::set<Session*>>;
+  Subscribers by_channel;
+  Subscribers by_pattern;
+  std::vector<Publication> published;  // here, and yet to be sent to the other nodes
+
+  std::vector<SessionId> awake;  // sessions that have something to do
+  std::size_t sessions = 0;
+  std::uint64_t commands = 0;
+};
+
+}  // namespace rift::redis

@@ -1,0 +1,174 @@
+#include <array>
+#include <limits>
+
+#include "redis/command.h"
+
+namespace rift::redis {
+namespace {
+
+constexpr Duration no_end{};
+
+struct SetOptions {
+  bool if_absent = false;
+  bool if_present = false;
+  bool returns_old = false;
+  std::optional<Duration> ttl = no_end;  // absent: the key keeps its own
+};
+
+bool is_unit(ByteView option) { return option == "ex" || option == "px" || option == "exat" || option == "pxat"; }
+
+// A time in the past becomes the shortest time to live.
+Result<Duration> to_positive_ttl(const Call& call, ByteView unit, ByteView word) {
+  if (TRY(to_integer(word)) <= 0) return error("invalid expire time in '" + lower(call.words[0]) + "' command");
+  return std::max(TRY(to_ttl(call, unit, word)), Duration(1));
+}
+
+Result<SetOptions> to_set_options(const Call& call) {
+  SetOptions options;
+  for (std::size_t i = 3; i < call.words.size(); ++i) {
+    const std::string option = lower(call.words[i]);
+    const bool may_set_ttl = options.ttl == no_end;
+    if (option == "nx" && !options.if_present) {
+      options.if_absent = true;
+    } else if (option == "xx" && !options.if_absent) {
+      options.if_present = true;
+    } else if (option == "get") {
+      options.returns_old = true;
+    } else if (option == "keepttl" && may_set_ttl) {
+      options.ttl.reset();
+    } else if (is_unit(option) && may_set_ttl && ++i < call.words.size()) {
+      options.ttl = TRY(to_positive_ttl(call, option, call.words[i]));
+    } else {
+      return syntax_error();
+    }
+  }
+  return options;
+}
+
+Result<Reply> get(const Call& call) { return Reply::bulk_or_null(TRY(call.draft.find<Bytes>(call.key()))); }
+
+Result<Reply> set(const Call& call) {
+  const SetOptions options = TRY(to_set_options(call));
+  const Reply old = options.returns_old ? TRY(get(call)) : Reply::null();
+  if (call.draft.at(call.key()).value ? options.if_absent : options.if_present) return old;
+  TRY(call.draft.put(call.key(), call.words[2], options.ttl));
+  return options.returns_old ? old : Reply::ok();
+}
+
+Result<Reply> setex(const Call& call) {
+  const Duration ttl = TRY(to_positive_ttl(call, is_word(call.words[0], "setex") ? "ex" : "px", call.words[2]));
+  TRY(call.draft.put(call.key(), call.words[3], ttl));
+  return Reply::ok();
+}
+
+Result<Reply> getset(const Call& call) {
+  Reply old = TRY(get(call));
+  TRY(call.draft.put(call.key(), call.words[2], no_end));
+  return old;
+}
+
+Result<Reply> getdel(const Call& call) {
+  Reply old = TRY(get(call));
+  call.draft.erase(call.key());
+  return old;
+}
+
+Result<Reply> getex(const Call& call) {
+  std::optional<Duration> ttl;
+  if (call.words.size() == 3 && is_word(call.words[2], "persist")) ttl = no_end;
+  if (call.words.size() == 4 && is_unit(lower(call.words[2])))
+    ttl = TRY(to_positive_ttl(call, lower(call.words[2]), call.words[3]));
+  if (!ttl && call.words.size() > 2) return syntax_error();
+  Reply old = TRY(get(call));
+  if (ttl) call.draft.set_ttl(call.key(), *ttl);
+  return old;
+}
+
+Result<Reply> mget(const Call& call) {
+  std::vector<Reply> values;
+  for (const Bytes& key : call.from(1)) values.push_back(Reply::bulk_or_null(call.draft.find<Bytes>(key).value_or(nullptr)));
+  return Reply::array(std::move(values));
+}
+
+Result<Reply> mset(const Call& call) {
+  Draft trial;  // a value that is too large must not leave the earlier ones written
+  for (Draft* draft : {&trial, &call.draft}) {
+    for (std::size_t i = 1; i < call.words.size(); i += 2) TRY(draft->put(call.words[i], call.words[i + 1], no_end));
+  }
+  return Reply::ok();
+}
+
+Result<Reply> msetnx(const Call& call) {
+  for (std::size_t i = 1; i < call.words.size(); i += 2) {
+    if (call.draft.at(call.words[i]).value) return Reply::integer(0);
+  }
+  TRY(mset(call));
+  return Reply::integer(1);
+}
+
+Result<Reply> append(const Call& call) {
+  const Bytes joined = TRY(call.draft.view<Bytes>(call.key()))->to_string().append(call.words[2]);
+  TRY(call.draft.put(call.key(), joined, std::nullopt));
+  return Reply::integer(joined.size());
+}
+
+Result<Reply> length(const Call& call) { return Reply::integer(TRY(call.draft.view<Bytes>(call.key()))->size()); }
+
+Result<Reply> getrange(const Call& call) {
+  const Bytes* text = TRY(call.draft.view<Bytes>(call.key()));
+  const Span span = TRY(to_span(call.words[2], call.words[3], text->size()));
+  return Reply::bulk(text->slice(span.begin, span.end - span.begin));
+}
+
+Result<Reply> increment(const Call& call) {
+  const std::int64_t delta = TRY(delta_of(call.words));
+  const Bytes* old = TRY(call.draft.find<Bytes>(call.key()));
+  const std::int64_t before = old != nullptr ? TRY(to_integer(*old)) : 0;
+  const std::int64_t sum = TRY(add_integers(before, delta));
+  TRY(call.draft.put(call.key(), Bytes(std::to_string(sum)), std::nullopt));
+  return Reply::integer(sum);
+}
+
+Result<Reply> incrbyfloat(const Call& call) {
+  const Bytes* old = TRY(call.draft.find<Bytes>(call.key()));
+  const Bytes sum = TRY(add_reals(old != nullptr ? old->view() : "0", call.words[2]));
+  TRY(call.draft.put(call.key(), sum, std::nullopt));
+  return Reply::bulk(sum);
+}
+
+using enum Command::Flag;
+using Keys = Command::Keys;
+constexpr auto commands = std::to_array<Command>({
+    {"get", 2, get},
+    {"mget", -2, mget, reads, Keys::all},
+    {"strlen", 2, length},
+    {"getrange", 4, getrange},
+    {"set", -3, set, writes},
+    {"setex", 4, setex, writes | is_blind},
+    {"psetex", 4, setex, writes | is_blind},
+    {"mset", -3, mset, writes | is_blind, Keys::every_other},
+    {"setnx", 3, msetnx, writes},
+    {"msetnx", -3, msetnx, writes, Keys::every_other},
+    {"getset", 3, getset, writes},
+    {"getdel", 2, getdel, writes},
+    {"getex", -2, getex, writes},
+    {"append", 3, append, writes},
+    {"incr", 2, increment, writes},
+    {"decr", 2, increment, writes},
+    {"incrby", 3, increment, writes},
+    {"decrby", 3, increment, writes},
+    {"incrbyfloat", 3, incrbyfloat, writes},
+});
+
+}  // namespace
+
+std::span<const Command> string_commands() { return commands; }
+
+Result<std::int64_t> delta_of(const Words& words) {
+  const std::int64_t amount = words.size() > 2 ? TRY(to_integer(words[2])) : 1;
+  if (is_word(words[0].view().substr(0, 4), "incr")) return amount;
+  if (amount == std::numeric_limits<std::int64_t>::min()) return error("decrement would overflow");
+  return -amount;
+}
+
+}  // namespace rift::redis
