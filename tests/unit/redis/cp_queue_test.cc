@@ -1,0 +1,149 @@
+// What clients of a cp keyspace are told when the store conflicts, refuses or falls silent.
+#include <gmock/gmock.h>
+
+#include "redis/limits.h"
+#include "tests/unit/redis/port.h"
+
+namespace rift::redis {
+namespace {
+
+using std::chrono::seconds;
+using testing::StartsWith;
+
+struct RedisOnCp : testing::Test, Port {
+  std::size_t txns() const {
+    return static_cast<std::size_t>(std::ranges::count_if(requests, [](const Request& r) { return r.op.has_value(); }));
+  }
+  void write_behind_its_back(const Bytes& key, const Bytes& value) {
+    Request put;
+    put.verb = Verb::put;
+    put.keyspace = "bank";
+    put.key = key;
+    put.value = value;
+    ASSERT_EQ(execute(put).code, Code::ok);
+  }
+  const SessionId a = open();
+  const SessionId b = open();
+};
+
+TEST_F(RedisOnCp, ClientsOfAHotKeyShareOneTxn) {
+  send(b, "incr n\nincr n\n");
+  EXPECT_EQ(ask(a, "incr n\nget n"), ":3 $1 3");
+  EXPECT_EQ(ask(b, ""), ":1 :2");
+  EXPECT_EQ(txns(), 1U);
+}
+
+TEST_F(RedisOnCp, AWriteWaitsForTheReadsBeforeIt) {
+  EXPECT_EQ(ask(a, "get k\nset k 1\nget k\nping\nset k 2\nget k"), "$-1 +OK $1 1 +PONG +OK $1 2");
+}
+
+TEST_F(RedisOnCp, ALockThatAnotherNodeTakesMeanwhileIsNotTakenTwice) {
+  intercept = [&](const Request& request) {
+    if (request.op) write_behind_its_back("lock", "other");
+    return std::nullopt;
+  };
+  EXPECT_EQ(ask(a, "set lock me nx px 100"), "$-1");
+  EXPECT_EQ(keys["lock"].value, Bytes("other"));
+}
+
+TEST_F(RedisOnCp, EndlessConflictsEndAsARefusal) {
+  intercept = [&](const Request& request) {
+    now.steady += std::chrono::milliseconds(50);
+    if (request.op) write_behind_its_back("n", "7");
+    return std::nullopt;
+  };
+  EXPECT_THAT(ask(a, "incr n"), StartsWith("-REFUSED"));
+}
+
+TEST_F(RedisOnCp, ATxnWhoseAnswerWasLostCountsOnce) {
+  intercept = [&](const Request& request) -> std::optional<Response> {
+    if (!request.op || request.op->retry) return std::nullopt;
+    execute(request);
+    return refuse(request.id, Code::disconnected, "the leader has died");
+  };
+  EXPECT_EQ(ask(a, "incr n", seconds(1)), ":1");
+  EXPECT_EQ(keys["n"].value, Bytes("1"));
+}
+
+TEST_F(RedisOnCp, ARefusalAfterAnAttemptInDoubtIsUnknown) {
+  intercept = [&](const Request& request) {
+    return refuse(request.id, txns() == 1 ? Code::timeout : Code::no_leader, "no majority");
+  };
+  EXPECT_THAT(ask(a, "set k v", command_budget), StartsWith("-UNKNOWN"));
+  EXPECT_THAT(ask(a, "set k v", command_budget), StartsWith("-REFUSED"));
+  intercept = [&](const Request& request) { return refuse(request.id, Code::timeout, "no answer"); };
+  EXPECT_THAT(ask(a, "incr n", command_budget), StartsWith("-REFUSED")) << "only its read was sent";
+}
+
+TEST_F(RedisOnCp, AWriteThatMissesAllIsNotCalledOk) {
+  intercept = [&](const Request& request) {
+    Response response = execute(request);
+    response.receipt.asked = request.level;
+    response.receipt.reached = Level::majority;
+    return response;
+  };
+  EXPECT_THAT(ask(a, "rift.level all\nset k v"), StartsWith("+OK -UNKNOWN"));
+}
+
+TEST_F(RedisOnCp, AnExpiredDedupWindowIsOpenedAgain) {
+  ASSERT_EQ(ask(a, "set k 1"), "+OK");
+  intercept = [&](const Request& request) -> std::optional<Response> {
+    if (request.op->first) return std::nullopt;
+    Response response = refuse(request.id, Code::dedup_expired, "forgotten");
+    response.outcome = Outcome::not_done;
+    return response;
+  };
+  EXPECT_EQ(ask(a, "set k 2"), "+OK");
+}
+
+TEST_F(RedisOnCp, AJobThatFailsItsGroupFailsAlone) {
+  intercept = [&](const Request& request) -> std::optional<Response> {
+    const auto& steps = request.operands->then_steps;
+    if (std::ranges::none_of(steps, [](const Step& step) { return step.key == Bytes("locked"); })) return std::nullopt;
+    return refuse(request.id, Code::condition_failed, "it is a lock");
+  };
+  EXPECT_EQ(ask(a, "set x 1\nset locked 2\nset y 3"), "+OK -REFUSED nothing was changed: it is a lock +OK");
+}
+
+TEST_F(RedisOnCp, WatchSeesAWriteOfItsOwnGroupAndAKeyThatCameAndWent) {
+  ASSERT_EQ(ask(a, "watch k\nmulti\nset k mine"), "+OK +OK +QUEUED");
+  send(b, "set k theirs\n");
+  EXPECT_EQ(ask(a, "exec"), "*-1");
+  ASSERT_EQ(ask(a, "watch new"), "+OK");
+  ask(b, "set new 1\ndel new");
+  EXPECT_EQ(ask(a, "multi\nset new 2\nexec"), "+OK +QUEUED *-1");
+  EXPECT_EQ(ask(a, "watch new\nmulti\nset new 2\nexec"), "+OK +OK +QUEUED *1 +OK");
+}
+
+TEST_F(RedisOnCp, AChangeOfTheValueKeepsTheTimeToLive) {
+  ASSERT_EQ(ask(a, "incr n\nexpire n 60"), ":1 :1");
+  EXPECT_EQ(ask(a, "incr n"), ":2");
+  EXPECT_TRUE(requests.back().operands->then_steps.front().keeps_ttl);
+  EXPECT_EQ(ask(a, "ttl n\nset n 5\nttl n"), ":60 +OK :-1");
+}
+
+TEST_F(RedisOnCp, KeysOfSeveralPartitionsAreRefused) {
+  EXPECT_THAT(ask(a, "select 3\nmset a 1 b 2 c 3 d 4 e 5"), StartsWith("+OK -CROSSSLOT"));
+  EXPECT_EQ(ask(a, "mset {u}a 1 {u}b 2 {u}c 3"), "+OK");
+}
+
+TEST_F(RedisOnCp, ACollectionStopsAtItsLimitAndCanStillShrink) {
+  const std::string push = "rpush l " + std::string(60'000, 'x');
+  for (int i = 1; i <= 8; ++i) ASSERT_EQ(ask(a, push), ":" + std::to_string(i));
+  EXPECT_THAT(ask(a, push), StartsWith("-ERR a hash, set, list or sorted set holds at most"));
+  EXPECT_EQ(ask(a, "ltrim l 1 -1\n" + push), "+OK :8");
+}
+
+TEST_F(RedisOnCp, ABlockedPopGetsALaterElementUnlessItsClientHasGone) {
+  EXPECT_EQ(ask(a, "blpop q 0.5", seconds(1)), "*-1");
+  EXPECT_EQ(ask(a, "blpop q 0", seconds(5)), "");
+  ask(b, "rpush q job");
+  EXPECT_EQ(ask(a, "", seconds(1)), "*2 $1 q $3 job");
+  ask(a, "blpop q 0");
+  gateway.session(a).end_input();
+  EXPECT_EQ(ask(b, "rpush q job", seconds(1)), ":1");
+  EXPECT_EQ(ask(b, "llen q"), ":1");
+}
+
+}  // namespace
+}  // namespace rift::redis

@@ -1,0 +1,100 @@
+#include "tests/unit/redis/port.h"
+
+#include <algorithm>
+
+#include "redis/words.h"
+
+namespace rift::redis {
+
+Port::Port() {
+  const topology::Member self{.node = NodeId(1), .client_address = {}, .peer_address = {}, .disk = {.high = 1, .low = 1}};
+  auto map = MUST(topology::found({.high = 1, .low = 2}, {self}));
+  const std::vector<topology::KeyspaceSpec> specs = {
+      {.name = "bank", .redis_db = 0},
+      {.name = "carts", .mode = Mode::ap, .redis_db = 1},
+      {.name = "hits", .mode = Mode::ap, .merge = topology::Merge::counter, .redis_db = 2},
+      {.name = "wide", .partitions = 8, .redis_db = 3}};
+  for (const auto& spec : specs) map = MUST(topology::create_keyspace(map, spec));
+  gateway.on_map(std::make_shared<const topology::Catalog>(map), {});
+}
+
+void Port::run(Duration span) {
+  for (const Time end = now.steady + span;;) {
+    const Gateway::Output output = gateway.advance(now);
+    published.insert(published.end(), output.publications.begin(), output.publications.end());
+    std::vector<Response> responses;
+    for (const Request& request : output.requests) {
+      requests.push_back(request);
+      const auto instead = intercept ? intercept(request) : std::nullopt;
+      responses.push_back(instead ? *instead : execute(request));
+    }
+    if (responses.empty() && output.wake_at > end) return;
+    if (responses.empty()) now.steady = std::max(now.steady, output.wake_at);
+    gateway.on_responses(std::move(responses), now);
+  }
+}
+
+std::string Port::read(SessionId id) {
+  std::string bytes = gateway.session(id).take_output();
+  gateway.session(id).on_sent();
+  return bytes;
+}
+
+std::string Port::ask(SessionId id, const std::string& lines, Duration span) {
+  if (!lines.empty()) send(id, lines + "\n");
+  run(span);
+  std::string text = read(id);
+  std::erase(text, '\r');
+  std::replace(text.begin(), text.end(), '\n', ' ');
+  return text.substr(0, text.empty() ? 0 : text.size() - 1);
+}
+
+Item Port::run_step(const Step& step) {
+  Stored& stored = keys[step.key];
+  if (step.verb == Verb::increment) {
+    const std::int64_t before = to_integer(stored.value.value_or("0")).value_or(0);
+    stored.value = std::to_string(add_integers(before, step.delta).value_or(before));
+  }
+  if (step.verb == Verb::put) stored.value = step.value;
+  if (step.verb == Verb::del) stored.value.reset();
+  if (step.verb != Verb::get) stored.revision = revision_ = next(revision_);
+  if (step.verb != Verb::get && !step.keeps_ttl) stored.ttl = step.ttl;
+  return {.key = step.key,
+          .found = stored.value.has_value(),
+          .value = stored.value.value_or(""),
+          .version = {.modify_revision = stored.revision},
+          .ttl = step.tells_ttl ? stored.ttl : Duration()};
+}
+
+Results Port::run_steps(const Operands& operands) {
+  Results results;
+  results.succeeded = std::all_of(operands.compares.begin(), operands.compares.end(), [&](const Compare& compare) {
+    const Stored& stored = keys[compare.key];
+    if (compare.condition.kind == Condition::Kind::absent) return !stored.value;
+    return stored.value && stored.revision.value() == compare.condition.version;
+  });
+  if (!results.succeeded) return results;
+  for (const Step& step : operands.then_steps) results.items.push_back(run_step(step));
+  return results;
+}
+
+Response Port::execute(const Request& request) {
+  if (const auto valid = validate(request); !valid) return refuse(request.id, valid.error().code, valid.error().detail);
+  Response response;
+  response.id = request.id;
+  const Operands operands = request.operands ? *request.operands : Operands();
+  if (is_single(request.verb) || request.verb == Verb::increment) {
+    const Item item = run_step({.verb = request.verb, .key = request.key, .value = request.value, .delta = operands.delta, .ttl = operands.ttl});
+    response.found = item.found;
+    response.value = item.value;
+  } else if (request.op) {
+    const auto [recorded, is_new] = executed_.try_emplace({request.op->client, request.op->sequence});
+    if (is_new) recorded->second = run_steps(operands);
+    response.results = recorded->second;
+  } else {
+    response.results = run_steps(operands);  // scans and range deletes find nothing
+  }
+  return response;
+}
+
+}  // namespace rift::redis

@@ -1,0 +1,91 @@
+#include <gmock/gmock.h>
+
+#include "redis/limits.h"
+#include "tests/unit/redis/port.h"
+
+namespace rift::redis {
+namespace {
+
+using testing::AllOf;
+using testing::HasSubstr;
+using testing::StartsWith;
+
+struct RedisSession : testing::Test, Port {
+  const SessionId a = open();
+  const SessionId b = open();
+};
+
+TEST_F(RedisSession, ApRefusesWhatNeedsAgreementAndSendsNothing) {
+  ASSERT_EQ(ask(a, "select 1"), "+OK");
+  for (const char* line : {"setnx k v", "set k v nx", "incr k", "expire k 1", "mset a 1 b 2", "watch k", "flushdb"})
+    EXPECT_THAT(ask(a, line), AllOf(StartsWith("-UNSUPPORTED"), HasSubstr("cp keyspace"))) << line;
+  EXPECT_THAT(ask(a, "multi\nset k v\nexec"), AllOf(StartsWith("+OK -UNSUPPORTED MULTI"), HasSubstr("-EXECABORT")));
+  EXPECT_THAT(requests, testing::IsEmpty());
+}
+
+TEST_F(RedisSession, AnApWriteInDoubtIsNeverSentAgain) {
+  intercept = [](const Request& request) { return refuse(request.id, Code::timeout, "no answer"); };
+  EXPECT_THAT(ask(a, "auth hits x\nincr k", command_budget), StartsWith("+OK -UNKNOWN"));
+  EXPECT_EQ(requests.size(), 1U);
+}
+
+TEST_F(RedisSession, ApKeepsTheOrderOfOneKeyWhenAWriteIsRepeated) {
+  intercept = [&](const Request& request) {
+    return requests.size() == 1 ? std::optional(refuse(request.id, Code::overloaded, "busy")) : std::nullopt;
+  };
+  EXPECT_EQ(ask(a, "select 1\nset k 1\nset other 1\nset k 2\nget k", command_budget), "+OK +OK +OK +OK $1 2");
+}
+
+TEST_F(RedisSession, AFailedSelectDoesNotLeaveTheOldKeyspaceSelected) {
+  EXPECT_THAT(ask(a, "select 9\nset k v"), HasSubstr("--redis-db 9 -ERR no keyspace is database 9"));
+  EXPECT_THAT(ask(a, "auth _system x"), StartsWith("-WRONGPASS"));
+}
+
+TEST_F(RedisSession, AClientThatDoesNotReadIsHeldUp) {
+  keys["big"].value = Bytes(std::string(limits::value_bytes_max, 'x'));
+  std::size_t sent = 0;
+  for (; gateway.session(a).wants_input() && sent < 100'000; sent += 1000) {
+    for (int i = 0; i < 1000; ++i) send(a, "get big\n");
+    run();
+  }
+  EXPECT_LT(sent, 20'000U);
+  EXPECT_LT(read(a).size(), 18 * limits::mebi);
+  EXPECT_EQ(ask(b, "ping"), "+PONG");
+  run();
+  EXPECT_FALSE(read(a).empty()) << "it goes on once it has read";
+}
+
+TEST_F(RedisSession, ASubscriberThatDoesNotReadIsGivenUp) {
+  ASSERT_EQ(ask(a, "psubscribe n*"), "*3 $10 psubscribe $2 n* :1");
+  EXPECT_EQ(ask(b, "publish news hi"), ":1");
+  EXPECT_EQ(ask(a, ""), "*4 $8 pmessage $2 n* $4 news $2 hi");
+  EXPECT_EQ(published.size(), 1U);
+  for (int i = 0; i < 20; ++i) gateway.on_publication({.channel = "news", .message = std::string(limits::mebi, 'x')});
+  EXPECT_TRUE(gateway.session(a).is_overrun());
+  gateway.close(a);
+  EXPECT_EQ(ask(b, "publish news hi"), ":0");
+}
+
+TEST_F(RedisSession, AReplyThatIsTooLargeBecomesAnError) {
+  keys["big"].value = Bytes(std::string(limits::value_bytes_max, 'x'));
+  EXPECT_THAT(ask(a, "mget big big big big big"), StartsWith("-ERR the command ran, but its reply exceeds"));
+}
+
+TEST_F(RedisSession, AScriptCannotLeaveItsKeysOrItsInterpreter) {
+  EXPECT_EQ(ask(a, "eval \"return {redis.call('incrby', KEYS[1], ARGV[1]), 'x'}\" 1 n 5"), "*2 :5 $1 x");
+  EXPECT_THAT(ask(a, "eval \"return redis.call('get', 'n')\" 0"), HasSubstr("not in KEYS"));
+  EXPECT_EQ(ask(a, "eval \"return os or io or load or loadstring or dofile or require or pcall or ('').find\" 0"), "$-1");
+  EXPECT_THAT(ask(a, "eval \"\\x1bLua\" 0"), HasSubstr("source code"));
+  EXPECT_THAT(ask(a, "eval \"table.insert({}, -2^31, 1)\" 0"), HasSubstr("out of bounds"));
+}
+
+TEST_F(RedisSession, AScriptThatIsStoppedChangesNothing) {
+  for (const std::string rest : {"while true do end", "local s = 'x' while true do s = s .. s end",
+                                 "local t = {} t[1], t[2], t[3], t[4] = t, t, t, t return t"}) {
+    EXPECT_THAT(ask(a, "eval \"redis.call('set', KEYS[1], 1) " + rest + "\" 1 k"), HasSubstr("was stopped")) << rest;
+    EXPECT_EQ(ask(a, "exists k"), ":0");
+  }
+}
+
+}  // namespace
+}  // namespace rift::redis
