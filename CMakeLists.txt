@@ -62,7 +62,7 @@ rift_room(chaos_run    DIR chaos/run
                             chaos_experiment)
 rift_room(chaos_live   DIR chaos/live
                        DEPS env topology kv client history cluster chaos_load chaos_check chaos_fault chaos_experiment
-                       PRIVATE rift_asio nlohmann_json::nlohmann_json)
+                       PRIVATE rift_asio rift_hiredis nlohmann_json::nlohmann_json)
 
 rift_room(bench DEPS topology kv client cluster chaos_live PRIVATE rift_proto_stubs)
 rift_room(chaos_lab    DIR chaos/lab

@@ -49,6 +49,10 @@ add_library(rift_civetweb INTERFACE)
 target_include_directories(rift_civetweb SYSTEM INTERFACE "${RIFT_CIVETWEB_INCLUDE}")
 target_link_libraries(rift_civetweb INTERFACE "${RIFT_CIVETWEB_LIBRARY}")
 
+# The Redis client of experiments.
+pkg_check_modules(RIFT_HIREDIS REQUIRED QUIET IMPORTED_TARGET hiredis)
+add_library(rift_hiredis ALIAS PkgConfig::RIFT_HIREDIS)
+
 # The version of Lua that Redis scripts are written in, built as C++: its errors unwind the stack.
 pkg_check_modules(RIFT_LUA REQUIRED QUIET IMPORTED_TARGET lua5.1-c++)
 add_library(rift_lua ALIAS PkgConfig::RIFT_LUA)

@@ -113,6 +113,7 @@ struct Row {
   std::string id;
   std::string keyspace;
   Mode mode = Mode::cp;
+  bool is_real_redis = false;  // no keyspace of RiftKV; `mode` is then cp, as it has one primary
   // EXPECTED if something broke that the keyspace does not promise.
   Verdict verdict = Verdict::error;
   std::vector<std::string> reasons;  // one sentence each

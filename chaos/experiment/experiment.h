@@ -77,6 +77,9 @@ struct Lesson {
   std::string answer;     // begins with that choice
 };
 
+// How the workloads reach the nodes.
+enum class Protocol : std::uint8_t { grpc, redis };
+
 struct Experiment {
   std::string name = "experiment";  // of the file, without its folder and ending
   std::string title;
@@ -84,7 +87,11 @@ struct Experiment {
   std::string source;  // the text of the file
   std::uint32_t nodes = 5;
   std::uint32_t spares = 0;  // more members, without pinned clients
+  Protocol protocol = Protocol::grpc;
   std::vector<topology::KeyspaceSpec> keyspaces;
+  // Names the entry of `keyspaces` that stands for a real Redis beside the nodes; empty: none. Its
+  // mode is cp, because its clients use conditions.
+  std::string real_redis;
   // Simulator: the wall clocks differ by at most this, in either direction.
   Duration clocks_apart = std::chrono::milliseconds(20);
   bool retries = false;  // clients repeat what is safe to repeat, until the timeout

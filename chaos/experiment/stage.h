@@ -27,6 +27,13 @@ struct Effect {
 };
 using FaultId = std::uint64_t;
 
+// What a real Redis holds, and what its failovers have cost.
+struct RedisState {
+  std::vector<std::map<std::string, std::string>> copies{};  // the primary's comes first
+  std::vector<check::LedgerRow> lost{};                      // confirmed by a primary, and unknown to the next one
+  std::vector<std::string> failovers{};                      // in words
+};
+
 class Stage {
  public:
   virtual ~Stage() = default;
@@ -60,6 +67,10 @@ class Stage {
   // From now on, keeps the versions of the resting keys (load/workload.h) every sample_period.
   virtual void start_sampling() = 0;
   virtual std::vector<check::VersionSample> samples(const std::string& keyspace) = 0;
+
+  // After set_up(): why Experiment::real_redis does not run; empty if it does.
+  virtual std::string why_no_redis() const { return "this stage runs no Redis"; }
+  virtual Result<RedisState> redis_state() { return rift::fail(Code::unsupported, why_no_redis()); }
 
   // Violated rules of the protocol that clients cannot see.
   virtual std::vector<std::string> broken(const std::string& keyspace) = 0;

@@ -91,6 +91,9 @@ class LinkNet {
   // Listens on a free loopback port for `link` and forwards connections to `target`
   // ("127.0.0.1:7101"). Returns the address to dial.
   Result<std::string> add(LinkId link, const std::string& target);
+  // The same for a link that exists: one more proxy, which shares its shape, its lines and its
+  // counters. Both ends send data on its connections, so a cut of the opposite link holds it too.
+  Result<std::string> add_beside(LinkId link, const std::string& target);
   // Sets the shape of a link. If this ends a cut, every connection of the link is reset. An unknown
   // link is an error.
   Result<void> shape(LinkId link, const LinkShape& shape);

@@ -488,6 +488,8 @@ std::string LiveStage::excuse() {
                      share * 100);
 }
 
+Result<experiment::RedisState> LiveStage::redis_state() { return Stage::redis_state(); }
+
 Result<void> LiveStage::start_programs(const experiment::LoadPlan& load) {
   std::map<NodeId, std::string> proxies = client_endpoints(cluster_->plan());
   std::erase_if(proxies, [this](const auto& entry) { return entry.first.value() > experiment_.nodes; });

@@ -21,6 +21,8 @@
 
 namespace rift::chaos::live {
 
+class RealRedis;
+
 class LiveStage final : public experiment::Stage {
  public:
   struct Options {
@@ -28,6 +30,9 @@ class LiveStage final : public experiment::Stage {
     std::string programs_dir{};               // for what the user's programs print and record
     std::string binary{};                     // empty: this program
     std::function<void()> on_down = nullptr;  // see LocalClusterOptions
+    // Keyspaces for a person to try things in. They get no load and no verdict.
+    std::vector<topology::KeyspaceSpec> playground{};
+    std::function<void(const cluster::Plan&)> on_ready = nullptr;  // called at the end of set_up()
   };
   explicit LiveStage(Options options) : options_(std::move(options)) {}
   ~LiveStage() override;
@@ -50,6 +55,8 @@ class LiveStage final : public experiment::Stage {
   Result<std::vector<ConcurrentLoss>> ledger_of(NodeId node, const std::string& keyspace) override;
   void start_sampling() override { watch_->start_sampling(clock_); }
   std::vector<check::VersionSample> samples(const std::string& keyspace) override { return watch_->samples(keyspace); }
+  std::string why_no_redis() const override { return why_no_redis_; }
+  Result<experiment::RedisState> redis_state() override;
   std::vector<std::string> broken(const std::string&) override { return {}; }
   std::string excuse() override;
   Result<void> start_programs(const experiment::LoadPlan& load) override;
@@ -74,6 +81,7 @@ class LiveStage final : public experiment::Stage {
     bool is_ended = false;
   };
   Result<void> lead_from_first_owners(const std::vector<std::string>& endpoints);
+  Result<void> connect_by_redis();
   Result<void> strike(Begun& begun);
   Result<void> each(Begun& begun, const fault::Nodes& nodes, const std::function<Result<void>(NodeId)>& act);
   std::shared_ptr<Job> run_job(std::function<Result<void>()> work);
@@ -92,7 +100,9 @@ class LiveStage final : public experiment::Stage {
   Mailbox mailbox_;
   RunClock clock_;
   std::map<NodeId, std::string> endpoints_;  // direct ones
-  std::unique_ptr<LiveStore> store_;
+  std::unique_ptr<load::Store> store_;
+  RealRedis* real_redis_ = nullptr;  // the store owns it; null if none runs
+  std::string why_no_redis_;
   std::unique_ptr<NodeWatch> watch_;
   std::function<void(Time, const experiment::Statuses&)> on_status_;
   std::chrono::steady_clock::time_point next_look_{};

@@ -47,6 +47,7 @@ class Network {
   explicit Network(std::unique_ptr<LinkNet> links) : links_(std::move(links)) {}
 
   Result<std::string> add_link(LinkId link, const std::string& target) { return links_->add(link, target); }
+  Result<std::string> add_beside(LinkId link, const std::string& target) { return links_->add_beside(link, target); }
 
   // Takes at least two disjoint groups of known nodes. Nodes in no group keep all their links.
   Result<Cut> cut(const Groups& groups, CutKind kind);

@@ -59,6 +59,7 @@ class Load {
     bool roams = false;
     Client client;
     std::size_t open = 0;
+    bool has_given_up = false;  // a Redis client was told that its command cannot work here
   };
   struct Due {
     Time at;

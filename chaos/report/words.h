@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "chaos/check/verdict.h"
+#include "chaos/check/row.h"
 
 namespace rift::chaos::report {
 
@@ -26,7 +26,8 @@ std::string agreement(const check::Measured& measured);
 std::string yes_no(check::Linearizable answer);  // yes, no, undecided
 // How many acknowledged writes were lost, or "not known".
 std::string lost_count(const check::Measured& measured, Mode mode);
-std::string_view mode_label(Mode mode);  // CP, AP
+std::string_view mode_label(Mode mode);              // CP, AP
+std::string_view mode_label(const check::Row& row);  // CP, AP, Redis
 // What people call a key of chaos/load: "cart:7" is "cart 7".
 std::string thing(std::string_view key);
 // All but the name of a node.

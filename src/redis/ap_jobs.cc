@@ -75,7 +75,10 @@ void Run::read() {
   store.send(std::move(request), job.deadline, [this, self = shared_from_this()](Response response) {
     if (response.outcome != Outcome::done) return job.finish(error_of(response));
     if (!response.results) {
-      response.results.emplace().items.push_back({.key = job.keys[0], .found = response.found, .value = std::move(response.value), .collection = std::move(response.collection)});
+      response.results.emplace().items.push_back({.key = job.keys[0],
+                                                  .found = response.found,
+                                                  .value = std::move(response.value),
+                                                  .collection = std::move(response.collection)});
     }
     for (const Item& item : response.results->items) {
       if (auto loaded = load(item); !loaded) return job.finish(Reply::error(loaded.error().detail));
@@ -90,7 +93,9 @@ Result<void> Run::load(const Item& item) {
   const std::vector<Bytes>& values = item.collection->values;
   if (merge == Merge::set) draft.at(item.key).value = Set(values.begin(), values.end());
   if (merge == Merge::set || values.size() == 1 || job.writes) return {};
-  return tl::unexpected(unsupported(fmt::format("{} has {} siblings, and Redis has no reply for that; read them with `rift get` or an SDK", quoted(item.key), values.size())));
+  return tl::unexpected(unsupported(
+      fmt::format("{} has {} siblings, and Redis has no reply for that; read them with `rift get` or an SDK",
+                  quoted(item.key), values.size())));
 }
 
 // The reply counts what the read has found. The writes go out whatever that was: another owner may
@@ -121,7 +126,8 @@ void Run::count() {
 
 void Run::write(Request request) {
   ++writes;
-  store.send(std::move(request), job.deadline, [self = shared_from_this()](const Response& response) { self->on_written(response); });
+  store.send(std::move(request), job.deadline,
+             [self = shared_from_this()](const Response& response) { self->on_written(response); });
 }
 
 void Run::on_written(const Response& response) {
@@ -139,7 +145,9 @@ void Run::on_written(const Response& response) {
 }  // namespace
 
 Error needs_agreement(const std::string& what, const topology::Keyspace& keyspace) {
-  return unsupported(fmt::format("{} needs agreement, and {} is an ap keyspace, whose copies take writes without it; it works in a cp keyspace", upper(what), keyspace.name));
+  return unsupported(fmt::format(
+      "{} needs agreement, and {} is an ap keyspace, whose copies take writes without it; it works in a cp keyspace",
+      upper(what), keyspace.name));
 }
 
 Result<void> check_for_ap(const Invocation& invocation, const topology::Keyspace& keyspace) {
@@ -148,12 +156,18 @@ Result<void> check_for_ap(const Invocation& invocation, const topology::Keyspace
   const auto verb = verb_of(invocation);
   if (!verb) {
     Error refusal = needs_agreement(name, keyspace);
-    if (name == "set" || name == "mset" || name.ends_with("expire")) refusal.detail += "; here, SET writes one key, with EX or PX but without a condition";
+    if (name == "set" || name == "mset" || name.ends_with("expire"))
+      refusal.detail += "; here, SET writes one key, with EX or PX but without a condition";
     return tl::unexpected(std::move(refusal));
   }
-  const Merge needed = verb == Verb::increment ? Merge::counter : verb == Verb::put || verb == Verb::del ? Merge::lww : Merge::set;
+  const Merge needed = verb == Verb::increment                  ? Merge::counter
+                       : verb == Verb::put || verb == Verb::del ? Merge::lww
+                                                                : Merge::set;
   if (keyspace.merge == needed || (verb == Verb::del && keyspace.merge != Merge::counter)) return {};
-  return tl::unexpected(unsupported(fmt::format("{} does not merge in {}, an ap keyspace with --merge {}; it works in a cp keyspace, or in an ap keyspace with --merge {}", upper(name), keyspace.name, to_string(keyspace.merge), to_string(needed))));
+  return tl::unexpected(
+      unsupported(fmt::format("{} does not merge in {}, an ap keyspace with --merge {}; it works in a cp keyspace, or "
+                              "in an ap keyspace with --merge {}",
+                              upper(name), keyspace.name, to_string(keyspace.merge), to_string(needed))));
 }
 
 void run_on_ap(Job job, const topology::Keyspace& keyspace, StoreCalls& store, Rng& random) {

@@ -73,6 +73,8 @@ Result<std::int64_t> delta_of(const Words& words);
 // The time until the end that `word` names. `unit` is ex, px, exat or pxat. Not above 0: it is past.
 Result<Duration> to_ttl(const Call& call, ByteView unit, ByteView word);
 // The reply of HSCAN, SSCAN and ZSCAN, which return all elements at once.
-inline Reply last_page(std::vector<Reply> found) { return Reply::array({Reply::bulk("0"), Reply::array(std::move(found))}); }
+inline Reply last_page(std::vector<Reply> found) {
+  return Reply::array({Reply::bulk("0"), Reply::array(std::move(found))});
+}
 
 }  // namespace rift::redis

@@ -57,8 +57,9 @@ void CpQueue::take_group() {
       group_.push_back(std::move(job));
       continue;
     }
-    job.finish(Reply::error(fmt::format("ERR too many keys at once: the limit is {} for reading, {} for MSET, and {} otherwise",
-                                        limits::batch_ops_max, limits::txn_operations_max, limits::txn_operations_max / 2)));
+    job.finish(Reply::error(
+        fmt::format("ERR too many keys at once: the limit is {} for reading, {} for MSET, and {} otherwise",
+                    limits::batch_ops_max, limits::txn_operations_max, limits::txn_operations_max / 2)));
     footprint = {};
     bytes = 0;
   }
@@ -88,9 +89,11 @@ void CpQueue::run(const std::vector<Item>& items) {
   Draft draft;
   for (const Item& item : items) draft.load(item);
   replies_.clear();
-  for (const Job& job : group_) replies_.push_back(job.run({.draft = draft, .random = random_, .now = store_.now().wall}));
+  for (const Job& job : group_)
+    replies_.push_back(job.run({.draft = draft, .random = random_, .now = store_.now().wall}));
   const auto& entries = draft.entries();
-  if (std::none_of(entries.begin(), entries.end(), [](const auto& it) { return it.second.is_changed; })) return finish();
+  if (std::none_of(entries.begin(), entries.end(), [](const auto& it) { return it.second.is_changed; }))
+    return finish();
   const Time deadline = std::max(group_.front().deadline, store_.now().steady + txn_budget_min);
   store_.send(txn_of(draft, items), deadline,
               [this, has_compares = !items.empty()](const Response& response) { on_txn(response, has_compares); });
@@ -134,15 +137,19 @@ void CpQueue::on_txn(const Response& response, bool has_compares) {
   if (!response.results->succeeded)
     return put_back(Reply::error("REFUSED nothing was changed: clients of other nodes kept changing the same keys"));
   if (is_weaker(response.receipt.reached, response.receipt.asked)) {
-    for (std::string& reply : replies_) reply = encode(Reply::error("UNKNOWN a majority has the write, but not all copies have confirmed it"), Protocol::resp2);
+    for (std::string& reply : replies_)
+      reply = encode(Reply::error("UNKNOWN a majority has the write, but not all copies have confirmed it"),
+                     Protocol::resp2);
   }
   finish();
   if (has_compares) rest_if_due();
 }
 
 void CpQueue::on_refusal(const Response& response) {
-  const bool is_of_one_job = response.code == Code::too_large || response.code == Code::condition_failed || response.code == Code::disk_full;
-  const bool is_final = is_of_one_job || response.code == Code::invalid || response.code == Code::unknown_keyspace || response.code == Code::level_unreachable;
+  const bool is_of_one_job =
+      response.code == Code::too_large || response.code == Code::condition_failed || response.code == Code::disk_full;
+  const bool is_final = is_of_one_job || response.code == Code::invalid || response.code == Code::unknown_keyspace ||
+                        response.code == Code::level_unreachable;
   if (response.outcome == Outcome::not_done && is_of_one_job && group_.size() > 1) {
     run_alone_ = group_.size();
   } else if (response.outcome == Outcome::unknown || is_final) {

@@ -25,7 +25,8 @@ class CpQueue {
     bool takes_writes = false;
     friend auto operator<=>(const Options&, const Options&) = default;
   };
-  CpQueue(Options options, StoreCalls& store, Rng& random) : options_(std::move(options)), store_(store), random_(random) {}
+  CpQueue(Options options, StoreCalls& store, Rng& random)
+      : options_(std::move(options)), store_(store), random_(random) {}
 
   void add(Job job) { waiting_.push_back(std::move(job)); }
   // Begins the next group, unless one is under way.

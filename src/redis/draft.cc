@@ -20,7 +20,10 @@ Result<void> Draft::reserve(Entry& entry, std::size_t bytes) {
   if (entry.weight_bound == 0 || entry.weight_bound + bytes > collection_bytes_max)
     entry.weight_bound = entry.value ? weight_of(*entry.value) : 0;
   if (entry.weight_bound + bytes > collection_bytes_max) {
-    return error(fmt::format("a hash, set, list or sorted set holds at most {} bytes, and each element counts {} more; spread it over several keys", collection_bytes_max, element_overhead_bytes));
+    return error(
+        fmt::format("a hash, set, list or sorted set holds at most {} bytes, and each element counts {} more; spread "
+                    "it over several keys",
+                    collection_bytes_max, element_overhead_bytes));
   }
   entry.weight_bound += bytes;
   return {};

@@ -30,7 +30,7 @@ constexpr std::size_t script_memory_bytes_max = 16 * limits::mebi;
 constexpr Duration script_time_max = std::chrono::milliseconds(250);
 constexpr std::size_t cached_script_bytes_max = 16 * limits::mebi;  // per node
 
-constexpr std::size_t cursors_max = 4096;          // unfinished SCANs per node
+constexpr std::size_t cursors_max = 4096;           // unfinished SCANs per node
 constexpr std::size_t counted_keys_max = 1000'000;  // by KEYS and DBSIZE
 
 }  // namespace rift::redis

@@ -20,7 +20,9 @@ Result<End> to_end(ByteView word) {
   return is_word(word, "left") ? End::left : End::right;
 }
 
-void put(List& list, End end, const Bytes& element) { list.insert(end == End::left ? list.begin() : list.end(), element); }
+void put(List& list, End end, const Bytes& element) {
+  list.insert(end == End::left ? list.begin() : list.end(), element);
+}
 
 Bytes take(List& list, End end) {
   Bytes element = end == End::left ? list.front() : list.back();

@@ -21,7 +21,8 @@ bool is_space(char letter) { return letter == ' ' || letter == '\t' || letter ==
 // Takes what follows a backslash between double quotes.
 char take_escaped(ByteView& line) {
   unsigned byte = 0;
-  if (line.size() >= 3 && line[0] == 'x' && std::from_chars(&line[1], line.data() + 3, byte, 16).ptr == line.data() + 3) {
+  if (line.size() >= 3 && line[0] == 'x' &&
+      std::from_chars(&line[1], line.data() + 3, byte, 16).ptr == line.data() + 3) {
     line.remove_prefix(3);
     return static_cast<char>(byte);
   }
@@ -108,7 +109,8 @@ Result<bool> Parser::read_word() {
     if (*size < 0) return protocol_error("invalid bulk length");
     word_bytes_ = static_cast<std::size_t>(*size);
     if (*word_bytes_ > command_bytes_max - bytes_) {
-      return protocol_error(fmt::format("a command has at most {} bytes, and a value {}", command_bytes_max, limits::value_bytes_max));
+      return protocol_error(
+          fmt::format("a command has at most {} bytes, and a value {}", command_bytes_max, limits::value_bytes_max));
     }
     bytes_ += *word_bytes_;
   }
@@ -122,7 +124,8 @@ Result<bool> Parser::read_word() {
 
 Result<std::optional<std::int64_t>> Parser::read_header(char type) {
   const ByteView head = rest().substr(0, header_bytes_max);
-  if (head.front() != type) return protocol_error(fmt::format("expected '{}', got {}", type, quoted(head.substr(0, 1))));
+  if (head.front() != type)
+    return protocol_error(fmt::format("expected '{}', got {}", type, quoted(head.substr(0, 1))));
   const std::size_t end = head.find("\r\n");
   if (end == ByteView::npos && head.size() < header_bytes_max) return std::optional<std::int64_t>();
   std::int64_t number = 0;

@@ -81,7 +81,9 @@ void encode(const Reply& reply, Protocol protocol, std::string& out) {
   put(reply, protocol, out);
   if (out.size() <= reply_bytes_max) return;
   out.resize(before);
-  put_line('-', fmt::format("ERR the command ran, but its reply exceeds {} bytes; ask for less at once", reply_bytes_max), out);
+  put_line('-',
+           fmt::format("ERR the command ran, but its reply exceeds {} bytes; ask for less at once", reply_bytes_max),
+           out);
 }
 
 std::string encode(const Reply& reply, Protocol protocol) {
@@ -100,7 +102,8 @@ Reply error_of(const Response& response) {
 std::string quoted(ByteView text) {
   constexpr std::size_t shown_max = 64;
   std::string shown(text.substr(0, shown_max));
-  std::replace_if(shown.begin(), shown.end(), [](char letter) { return letter < ' ' || letter > '~'; }, '?');
+  std::replace_if(
+      shown.begin(), shown.end(), [](char letter) { return letter < ' ' || letter > '~'; }, '?');
   return "'" + shown + "'";
 }
 

@@ -50,7 +50,9 @@ struct Reply {
 void encode(const Reply& reply, Protocol protocol, std::string& out);
 std::string encode(const Reply& reply, Protocol protocol);
 // The reply to a command that failed. Handlers put its whole text into Error::detail.
-inline Reply reply_of(Result<Reply> result) { return result ? std::move(*result) : Reply::error(result.error().detail); }
+inline Reply reply_of(Result<Reply> result) {
+  return result ? std::move(*result) : Reply::error(result.error().detail);
+}
 // The error for a request that the store has not done. It begins with UNKNOWN if it may yet be done.
 Reply error_of(const Response& response);
 

@@ -77,7 +77,8 @@ void* allocate(void* owner, void* block, std::size_t old_size, std::size_t size)
 void check_limits(lua_State* lua, lua_Debug*) {
   Script& script = script_of(lua);
   const bool is_late = std::chrono::steady_clock::now() > script.deadline;
-  script.is_over_limit = script.is_over_limit || is_late || script.calls > queued_commands_max || script.reply_bytes > reply_bytes_max;
+  script.is_over_limit =
+      script.is_over_limit || is_late || script.calls > queued_commands_max || script.reply_bytes > reply_bytes_max;
   if (script.is_over_limit) luaL_error(lua, "over the limit");
 }
 
@@ -153,7 +154,8 @@ Result<Reply> run_command(lua_State* lua) {
     if (bytes > command_bytes_max) return error(fmt::format("a command has at most {} bytes", command_bytes_max));
   }
   const Command* command = words.empty() ? nullptr : find_command(lower(words[0]));
-  if (command == nullptr || command->name == "eval") return error("a script can only call the commands that work on keys");
+  if (command == nullptr || command->name == "eval")
+    return error("a script can only call the commands that work on keys");
   const Invocation invocation = TRY(invocation_of(*command, std::move(words)));
   for (const Bytes& key : invocation.keys) {
     if (std::ranges::find(script.keys, key) == script.keys.end())
@@ -217,11 +219,14 @@ Result<Reply> eval(const Call& call) {
   if (lua && lua_cpcall(lua.get(), run_script, nullptr) == 0) return std::move(script.reply);
   if (lua && !script.is_over_limit) return to_error(lua.get());
   call.draft = before;
-  return error(fmt::format("the script was stopped and has changed nothing: it may take {} ms and {} bytes, call {} commands and return {} bytes",
-                           to_milliseconds(script_time_max), script_memory_bytes_max, queued_commands_max, reply_bytes_max));
+  return error(
+      fmt::format("the script was stopped and has changed nothing: it may take {} ms and {} bytes, call {} commands "
+                  "and return {} bytes",
+                  to_milliseconds(script_time_max), script_memory_bytes_max, queued_commands_max, reply_bytes_max));
 }
 
-constexpr std::array commands = {Command{"eval", -3, eval, Command::writes | Command::reads_ttl, Command::Keys::counted}};
+constexpr std::array commands = {
+    Command{"eval", -3, eval, Command::writes | Command::reads_ttl, Command::Keys::counted}};
 
 }  // namespace
 

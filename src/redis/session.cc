@@ -136,18 +136,23 @@ std::function<void(const Reply&)> Session::reserve_alone() {
 }
 
 Result<const topology::Keyspace*> Session::keyspace() const {
-  if (!shared_.catalog) return fail(Code::not_ready, "REFUSED nothing was changed: this node is not part of a cluster yet");
+  if (!shared_.catalog)
+    return fail(Code::not_ready, "REFUSED nothing was changed: this node is not part of a cluster yet");
   for (const auto& [name, each] : shared_.catalog->keyspaces) {
     if (settings_.user.empty() ? each.redis_db == settings_.db : name == settings_.user) return &each;
   }
   if (!settings_.user.empty()) return error("there is no keyspace " + quoted(settings_.user) + " any more");
-  return error(fmt::format("no keyspace is database {0}; create one: rift keyspace create NAME --mode cp --redis-db {0}", settings_.db));
+  return error(fmt::format(
+      "no keyspace is database {0}; create one: rift keyspace create NAME --mode cp --redis-db {0}", settings_.db));
 }
 
 Result<bool> Session::begin(const Words& words) {
   const std::string name = lower(words[0]);
   if (is_subscribed() && settings_.protocol == Protocol::resp2 && !is_allowed_to_subscribers(name)) {
-    if (name != "ping") return error(fmt::format("Can't execute {}: only (P)SUBSCRIBE / (P)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context", quoted(name)));
+    if (name != "ping")
+      return error(fmt::format(
+          "Can't execute {}: only (P)SUBSCRIBE / (P)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context",
+          quoted(name)));
     answer(Reply::bulks(Words{"pong", words.size() > 1 ? words[1] : ""}));
     return true;
   }
@@ -173,7 +178,8 @@ Result<bool> Session::begin(const Words& words) {
 
 Result<Invocation> Session::to_invocation(const std::string& name, const Words& words) {
   const Command* found = find_command(name == "evalsha" ? "eval" : name);
-  if (found == nullptr) return error(fmt::format("unknown command {}; docs/redis.md of RiftKV lists the known ones", quoted(words[0])));
+  if (found == nullptr)
+    return error(fmt::format("unknown command {}; docs/redis.md of RiftKV lists the known ones", quoted(words[0])));
   Invocation invocation = TRY(invocation_of(*found, words));
   if (name == "eval") shared_.scripts.add(words[1]);
   if (name != "evalsha") return invocation;
@@ -221,14 +227,18 @@ Result<CpQueue::Options> Session::queue_for(const Job& job, const topology::Keys
   const PartitionId partition = topology::place(chosen, job.keys.front()).id;
   for (const Bytes& key : job.keys) {
     if (topology::place(chosen, key).id == partition) continue;
-    return fail(Code::invalid, fmt::format("CROSSSLOT the keys are in different partitions of {}; give them the same {{tag}}, or use a keyspace with one partition", chosen.name));
+    return fail(Code::invalid, fmt::format("CROSSSLOT the keys are in different partitions of {}; give them the same "
+                                           "{{tag}}, or use a keyspace with one partition",
+                                           chosen.name));
   }
   const bool needs_log = job.writes || job.reads_ttl;
   if (needs_log && !shared_.older_members.empty())
-    return fail(Code::not_ready, fmt::format("REFUSED nothing was changed: {} must be upgraded first", names_of(shared_.older_members)));
+    return fail(Code::not_ready,
+                fmt::format("REFUSED nothing was changed: {} must be upgraded first", names_of(shared_.older_members)));
   // A read follows this session's writes through their queue, instead of waiting for them.
   const bool follows_writes = !replies_.empty() && queue_ && queue_->takes_writes;
-  return CpQueue::Options{.keyspace = chosen.name, .partition = partition, .level = job.level, .takes_writes = needs_log || follows_writes};
+  return CpQueue::Options{
+      .keyspace = chosen.name, .partition = partition, .level = job.level, .takes_writes = needs_log || follows_writes};
 }
 
 bool Session::conflicts(const Job& job) const {
@@ -243,7 +253,8 @@ Result<void> Session::begin_blocking(Job job, CpQueue::Options queue) {
   if (!seconds) return error("timeout is not a float or out of range");
   if (*seconds < 0) return error("timeout is negative");
   const bool has_end = *seconds > 0 && *seconds < to_seconds(limits::ttl_max);
-  const Time end = has_end ? shared_.store.now().steady + Duration(static_cast<std::int64_t>(*seconds * 1e9)) : Time::max();
+  const Time end =
+      has_end ? shared_.store.now().steady + Duration(static_cast<std::int64_t>(*seconds * 1e9)) : Time::max();
   job.done = reserve({.weight = weight_max});
   try_blocking(std::move(job), queue, end, poll_min);
   return {};

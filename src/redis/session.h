@@ -121,8 +121,8 @@ class Session : public std::enable_shared_from_this<Session> {
   Parser parser_;
   std::optional<Words> next_;  // parsed, but it had to wait
   std::deque<Slot> replies_;
-  std::uint64_t first_reply_ = 0;           // the number of replies_.front()
-  std::size_t weight_ = 0;                  // of replies_
+  std::uint64_t first_reply_ = 0;          // the number of replies_.front()
+  std::size_t weight_ = 0;                 // of replies_
   std::optional<CpQueue::Options> queue_;  // cp: where the jobs of replies_ are
   std::string output_;
   std::size_t sending_bytes_ = 0;

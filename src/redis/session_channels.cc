@@ -16,7 +16,8 @@ void leave(Shared::Subscribers& subscribers, const Bytes& name, Session* session
 bool is_for_patterns(const Words& words) { return lower(words[0]).starts_with('p'); }
 
 Result<void> check_channel(ByteView name) {
-  if (name.size() > limits::key_bytes_max) return error(fmt::format("a channel has at most {} bytes", limits::key_bytes_max));
+  if (name.size() > limits::key_bytes_max)
+    return error(fmt::format("a channel has at most {} bytes", limits::key_bytes_max));
   return {};
 }
 
@@ -81,7 +82,8 @@ Session::Answer Session::unsubscribe(const Words& words) {
 // As in Redis Cluster, the reply counts the subscribers of this node only.
 Session::Answer Session::publish(const Words& words) {
   TRY(check_channel(words[1]));
-  if (words[2].size() > limits::value_bytes_max) return error(fmt::format("a message has at most {} bytes", limits::value_bytes_max));
+  if (words[2].size() > limits::value_bytes_max)
+    return error(fmt::format("a message has at most {} bytes", limits::value_bytes_max));
   shared_.published.push_back({.channel = words[1], .message = words[2]});
   return Reply::integer(deliver(shared_, shared_.published.back()));
 }

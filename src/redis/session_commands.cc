@@ -14,10 +14,13 @@ namespace {
 constexpr const char* redis_version = "7.0.15";
 
 auto unknown_subcommand(const Words& words) {
-  return error(fmt::format("unknown subcommand {} of {}, or wrong number of arguments", quoted(words[1]), quoted(words[0])));
+  return error(
+      fmt::format("unknown subcommand {} of {}, or wrong number of arguments", quoted(words[1]), quoted(words[0])));
 }
 
-bool is_subcommand(const Words& words, ByteView name, int arity) { return is_word(words[1], name) && fits_arity(arity, words.size()); }
+bool is_subcommand(const Words& words, ByteView name, int arity) {
+  return is_word(words[1], name) && fits_arity(arity, words.size());
+}
 
 Result<Bytes> to_client_name(const Bytes& word) {
   const auto is_plain = [](char letter) { return letter > ' ' && letter <= '~'; };
@@ -36,8 +39,10 @@ std::array<int, 3> key_positions(Command::Keys keys) {
 
 Reply describe(const Command& command) {
   std::vector<Reply> flags;
-  if (command.keys != Command::Keys::none) flags.push_back(Reply::status((command.flags & Command::writes) != 0 ? "write" : "readonly"));
-  Reply reply = Reply::array({Reply::bulk(Bytes(command.name)), Reply::integer(command.arity), Reply::of(Reply::Kind::set, flags)});
+  if (command.keys != Command::Keys::none)
+    flags.push_back(Reply::status((command.flags & Command::writes) != 0 ? "write" : "readonly"));
+  Reply reply = Reply::array(
+      {Reply::bulk(Bytes(command.name)), Reply::integer(command.arity), Reply::of(Reply::Kind::set, flags)});
   for (const int position : key_positions(command.keys)) reply.elements.push_back(Reply::integer(position));
   reply.elements.resize(10, Reply::of(Reply::Kind::set, {}));  // categories, tips, key specs, subcommands
   return reply;
@@ -97,7 +102,10 @@ Result<void> Session::log_in(ByteView user, Settings& settings) const {
 
 Session::Answer Session::auth(const Words& words) {
   if (words.size() > 3) return syntax_error();
-  if (words.size() == 2) return error("AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?");
+  if (words.size() == 2)
+    return error(
+        "AUTH <password> called without any password configured for the default user. Are you sure your configuration "
+        "is correct?");
   TRY(log_in(words[1], settings_));
   return Reply::ok();
 }
@@ -105,7 +113,8 @@ Session::Answer Session::auth(const Words& words) {
 Session::Answer Session::hello(const Words& words) {
   Settings next = settings_;
   if (words.size() > 1) {
-    if (words[1].view() != "2" && words[1].view() != "3") return fail(Code::invalid, "NOPROTO unsupported protocol version");
+    if (words[1].view() != "2" && words[1].view() != "3")
+      return fail(Code::invalid, "NOPROTO unsupported protocol version");
     next.protocol = words[1].view() == "3" ? Protocol::resp3 : Protocol::resp2;
   }
   for (std::size_t i = 2; i < words.size(); i += 2) {
@@ -119,16 +128,18 @@ Session::Answer Session::hello(const Words& words) {
   }
   settings_ = std::move(next);
   const auto text = Reply::bulk;
-  return Reply::of(Reply::Kind::map, {text("server"), text("redis"), text("version"), text(redis_version), text("proto"),
-                                      Reply::integer(static_cast<int>(settings_.protocol)), text("id"), Reply::integer(id_), text("mode"),
-                                      text("standalone"), text("role"), text("master"), text("modules"), Reply::array({})});
+  return Reply::of(Reply::Kind::map,
+                   {text("server"), text("redis"), text("version"), text(redis_version), text("proto"),
+                    Reply::integer(static_cast<int>(settings_.protocol)), text("id"), Reply::integer(id_), text("mode"),
+                    text("standalone"), text("role"), text("master"), text("modules"), Reply::array({})});
 }
 
 Session::Answer Session::client(const Words& words) {
   if (is_subcommand(words, "id", 2)) return Reply::integer(id_);
   if (is_subcommand(words, "getname", 2)) return settings_.name.empty() ? Reply::null() : Reply::bulk(settings_.name);
   if (is_subcommand(words, "info", 2))
-    return Reply::bulk(fmt::format("id={} name={} db={} resp={}\n", id_, settings_.name.view(), settings_.db, static_cast<int>(settings_.protocol)));
+    return Reply::bulk(fmt::format("id={} name={} db={} resp={}\n", id_, settings_.name.view(), settings_.db,
+                                   static_cast<int>(settings_.protocol)));
   if (is_subcommand(words, "setinfo", 4)) return Reply::ok();
   if (!is_subcommand(words, "setname", 3)) return unknown_subcommand(words);
   settings_.name = TRY(to_client_name(words[2]));
@@ -136,9 +147,11 @@ Session::Answer Session::client(const Words& words) {
 }
 
 Session::Answer Session::level(const Words& words) {
-  if (words.size() == 1) return Reply::bulk(Bytes(settings_.level == Level::unspecified ? "default" : to_string(settings_.level)));
+  if (words.size() == 1)
+    return Reply::bulk(Bytes(settings_.level == Level::unspecified ? "default" : to_string(settings_.level)));
   const auto chosen = is_word(words[1], "default") ? Level::unspecified : parse_level(lower(words[1]));
-  if (words.size() > 2 || !chosen || chosen == Level::any) return error("RIFT.LEVEL takes one, majority, all or default");
+  if (words.size() > 2 || !chosen || chosen == Level::any)
+    return error("RIFT.LEVEL takes one, majority, all or default");
   settings_.level = *chosen;
   return Reply::ok();
 }
@@ -159,11 +172,13 @@ Session::Answer Session::info(const Words& words) {
   std::string keyspaces;
   if (shared_.catalog) {
     for (const auto& [name, each] : shared_.catalog->keyspaces) {
-      if (each.redis_db) keyspaces += fmt::format("rift_db{}:keyspace={},mode={}\r\n", *each.redis_db, name, to_string(each.mode));
+      if (each.redis_db)
+        keyspaces += fmt::format("rift_db{}:keyspace={},mode={}\r\n", *each.redis_db, name, to_string(each.mode));
     }
   }
   const std::array<std::pair<const char*, std::string>, 7> sections = {{
-      {"Server", fmt::format("redis_version:{}\r\nredis_mode:standalone\r\nserver_name:riftkv\r\nrift_node:{}\r\n", redis_version, to_string(shared_.node))},
+      {"Server", fmt::format("redis_version:{}\r\nredis_mode:standalone\r\nserver_name:riftkv\r\nrift_node:{}\r\n",
+                             redis_version, to_string(shared_.node))},
       {"Clients", fmt::format("connected_clients:{}\r\n", shared_.sessions)},
       {"Memory", "maxmemory_policy:noeviction\r\n"},
       {"Persistence", "loading:0\r\n"},
@@ -177,18 +192,28 @@ Session::Answer Session::info(const Words& words) {
   const bool wants_all = words.size() == 1 || is_named("all") || is_named("default") || is_named("everything");
   std::string text;
   for (const auto& [title, lines] : sections) {
-    if (wants_all || is_named(lower(title))) text += fmt::format("{}# {}\r\n{}", text.empty() ? "" : "\r\n", title, lines);
+    if (wants_all || is_named(lower(title)))
+      text += fmt::format("{}# {}\r\n{}", text.empty() ? "" : "\r\n", title, lines);
   }
   return Reply::bulk(text);
 }
 
 Session::Answer Session::config(const Words& words) {
-  if (!is_subcommand(words, "get", -3)) return error("only CONFIG GET works; a node has its settings from node.toml, and a keyspace from `rift keyspace alter`");
-  const Hash known = {{"appendonly", "yes"}, {"databases", std::to_string(topology::redis_db_max + 1)}, {"maxmemory", "0"},
-                      {"maxmemory-policy", "noeviction"}, {"notify-keyspace-events", ""}, {"save", ""}, {"timeout", "0"}};
+  if (!is_subcommand(words, "get", -3))
+    return error(
+        "only CONFIG GET works; a node has its settings from node.toml, and a keyspace from `rift keyspace alter`");
+  const Hash known = {{"appendonly", "yes"},
+                      {"databases", std::to_string(topology::redis_db_max + 1)},
+                      {"maxmemory", "0"},
+                      {"maxmemory-policy", "noeviction"},
+                      {"notify-keyspace-events", ""},
+                      {"save", ""},
+                      {"timeout", "0"}};
   Words found;
   for (const auto& [name, value] : known) {
-    const auto fits = [&name = name](const Bytes& pattern) { return check_pattern(pattern) && matches(lower(pattern), name); };
+    const auto fits = [&name = name](const Bytes& pattern) {
+      return check_pattern(pattern) && matches(lower(pattern), name);
+    };
     if (std::any_of(words.begin() + 2, words.end(), fits)) found.insert(found.end(), {name, value});
   }
   return Reply::bulks(found, Reply::Kind::map);
@@ -198,7 +223,8 @@ Session::Answer Session::config(const Words& words) {
 Session::Answer Session::command(const Words& words) {
   std::map<std::string_view, Command> known;
   for (const Command* each : all_commands()) known[each->name] = *each;
-  for (const Own& own : own_commands()) known[own.name] = {.name = own.name, .arity = own.arity, .keys = Command::Keys::none};
+  for (const Own& own : own_commands())
+    known[own.name] = {.name = own.name, .arity = own.arity, .keys = Command::Keys::none};
   (known["evalsha"] = known["eval"]).name = "evalsha";
   std::vector<Reply> found;
   if (words.size() == 1 || is_subcommand(words, "info", 2) || is_subcommand(words, "list", 2)) {
@@ -223,7 +249,8 @@ Session::Answer Session::script(const Words& words) {
   }
   if (!is_subcommand(words, "exists", -3)) return unknown_subcommand(words);
   std::vector<Reply> found;
-  for (const Bytes& hash : std::span(words).subspan(2)) found.push_back(Reply::integer(shared_.scripts.find(hash) != nullptr));
+  for (const Bytes& hash : std::span(words).subspan(2))
+    found.push_back(Reply::integer(shared_.scripts.find(hash) != nullptr));
   return Reply::array(std::move(found));
 }
 
@@ -231,7 +258,9 @@ Session::Answer Session::walk(const Words& words) {
   const topology::Keyspace& chosen = *TRY(keyspace());
   const Walks::Order order{.words = words, .keyspace = chosen, .level = settings_.level, .done = reserve_alone()};
   Walks& walks = shared_.walks;
-  const auto begun = is_word(words[0], "scan") ? walks.scan(order) : is_word(words[0], "flushdb") ? walks.flush(order) : walks.list(order);
+  const auto begun = is_word(words[0], "scan")      ? walks.scan(order)
+                     : is_word(words[0], "flushdb") ? walks.flush(order)
+                                                    : walks.list(order);
   if (!begun) order.done(Reply::error(begun.error().detail));
   return std::nullopt;
 }

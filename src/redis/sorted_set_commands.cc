@@ -25,7 +25,8 @@ Ranked part_of(const Ranked& all, Span span) {
 
 Reply reply_with_scores(const Ranked& members, Reply::Kind kind) {
   Reply reply{.kind = kind};
-  for (const auto& [score, member] : members) reply.elements.insert(reply.elements.end(), {Reply::bulk(member), Reply::real(score)});
+  for (const auto& [score, member] : members)
+    reply.elements.insert(reply.elements.end(), {Reply::bulk(member), Reply::real(score)});
   return reply;
 }
 
@@ -57,14 +58,16 @@ Result<AddOptions> to_add_options(const Call& call) {
   if (options.has("nx") && options.has("xx")) return error("XX and NX options at the same time are not compatible");
   if (options.said.count("gt") + options.said.count("lt") + options.said.count("nx") > 1)
     return error("GT, LT, and/or NX options at the same time are not compatible");
-  if (options.has("incr") && options.pairs.size() > 2) return error("INCR option supports a single increment-element pair");
+  if (options.has("incr") && options.pairs.size() > 2)
+    return error("INCR option supports a single increment-element pair");
   return options;
 }
 
 Result<Reply> zadd(const Call& call) {
   const AddOptions options = TRY(to_add_options(call));
   Ranked wanted;
-  for (std::size_t i = 0; i < options.pairs.size(); i += 2) wanted.emplace_back(TRY(to_real(options.pairs[i])), options.pairs[i + 1]);
+  for (std::size_t i = 0; i < options.pairs.size(); i += 2)
+    wanted.emplace_back(TRY(to_real(options.pairs[i])), options.pairs[i + 1]);
   SortedSet& set = *TRY(call.draft.grow<SortedSet>(call.key(), bytes_of(options.pairs)));
   std::size_t added = 0;
   std::size_t changed = 0;
@@ -126,13 +129,15 @@ Result<Reply> zcard(const Call& call) { return Reply::integer(TRY(call.draft.vie
 Result<Reply> zscore(const Call& call) {
   const SortedSet& set = *TRY(call.draft.view<SortedSet>(call.key()));
   std::vector<Reply> scores;
-  for (const Bytes& member : call.from(2)) scores.push_back(set.contains(member) ? Reply::real(set.at(member)) : Reply::null());
+  for (const Bytes& member : call.from(2))
+    scores.push_back(set.contains(member) ? Reply::real(set.at(member)) : Reply::null());
   return is_word(call.words[0], "zscore") ? scores.front() : Reply::array(std::move(scores));
 }
 
 Result<Reply> zrank(const Call& call) {
   const Ranked all = TRY(ranked(call, is_word(call.words[0], "zrevrank")));
-  const auto found = std::find_if(all.begin(), all.end(), [&](const auto& each) { return each.second == call.words[2]; });
+  const auto found =
+      std::find_if(all.begin(), all.end(), [&](const auto& each) { return each.second == call.words[2]; });
   return found == all.end() ? Reply::null() : Reply::integer(found - all.begin());
 }
 
@@ -188,7 +193,8 @@ Result<Reply> zscan(const Call& call) {
   const ScanOptions options = TRY(to_scan_options(call.from(2)));
   std::vector<Reply> found;
   for (const auto& [score, member] : TRY(ranked(call))) {
-    if (matches(options.pattern, member)) found.insert(found.end(), {Reply::bulk(member), Reply::bulk(Reply::real(score).text)});
+    if (matches(options.pattern, member))
+      found.insert(found.end(), {Reply::bulk(member), Reply::bulk(Reply::real(score).text)});
   }
   return last_page(std::move(found));
 }

@@ -86,7 +86,8 @@ Result<Reply> getex(const Call& call) {
 
 Result<Reply> mget(const Call& call) {
   std::vector<Reply> values;
-  for (const Bytes& key : call.from(1)) values.push_back(Reply::bulk_or_null(call.draft.find<Bytes>(key).value_or(nullptr)));
+  for (const Bytes& key : call.from(1))
+    values.push_back(Reply::bulk_or_null(call.draft.find<Bytes>(key).value_or(nullptr)));
   return Reply::array(std::move(values));
 }
 

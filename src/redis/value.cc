@@ -122,9 +122,7 @@ Value decode_value(const Bytes& stored) {
   return value ? std::move(*value) : Value(stored);
 }
 
-const char* type_name(const Value& value) {
-  return std::array{"string", "hash", "set", "list", "zset"}[value.index()];
-}
+const char* type_name(const Value& value) { return std::array{"string", "hash", "set", "list", "zset"}[value.index()]; }
 
 std::size_t weight_of(const Value& value) {
   std::size_t bytes = 0;

@@ -59,7 +59,8 @@ Result<void> Walks::scan(const Order& order) {
   if (options.cursor != 0) {
     const auto found = cursors_.find(options.cursor);
     if (found == cursors_.end() || found->second.keyspace != order.keyspace.id)
-      return error(fmt::format("invalid cursor: a node knows only the last {} that it gave out; begin again at 0", cursors_max));
+      return error(
+          fmt::format("invalid cursor: a node knows only the last {} that it gave out; begin again at 0", cursors_max));
     request.operands->cursor = found->second.position;
   }
   const bool holds_sets = order.keyspace.merge == topology::Merge::set;
@@ -68,7 +69,8 @@ Result<void> Walks::scan(const Order& order) {
                 if (response.outcome != Outcome::done) return done(error_of(response));
                 std::vector<Bytes> keys;
                 for (const Item& item : response.results->items) {
-                  const bool has_type = options.type.empty() || options.type == (holds_sets ? "set" : type_name(decode_value(item.value)));
+                  const bool has_type = options.type.empty() ||
+                                        options.type == (holds_sets ? "set" : type_name(decode_value(item.value)));
                   if (has_type && matches(options.pattern, item.key)) keys.push_back(item.key);
                 }
                 const std::uint64_t cursor = remember(keyspace, response.results->next_key);
@@ -80,7 +82,8 @@ Result<void> Walks::scan(const Order& order) {
 Result<void> Walks::list(const Order& order) {
   const auto pattern = order.words.size() > 1 ? std::optional(order.words[1]) : std::nullopt;
   if (pattern) TRY(check_pattern(*pattern));
-  list_page(std::make_shared<Listing>(Listing{.request = page_request(order, limits::scan_page_keys_max), .pattern = pattern, .done = order.done}));
+  list_page(std::make_shared<Listing>(
+      Listing{.request = page_request(order, limits::scan_page_keys_max), .pattern = pattern, .done = order.done}));
   return {};
 }
 
@@ -94,7 +97,9 @@ void Walks::list_page(const std::shared_ptr<Listing>& listing) {
       listing->bytes += item.key.size() + element_overhead_bytes;
     }
     if (listing->keys > counted_keys_max || listing->bytes > reply_bytes_max) {
-      return listing->done(Reply::error(fmt::format("ERR the keyspace has more than {} keys, or the reply more than {} bytes; use SCAN", counted_keys_max, reply_bytes_max)));
+      return listing->done(
+          Reply::error(fmt::format("ERR the keyspace has more than {} keys, or the reply more than {} bytes; use SCAN",
+                                   counted_keys_max, reply_bytes_max)));
     }
     listing->request.operands->cursor = response.results->next_key;
     if (!response.results->next_key.empty()) return list_page(listing);
@@ -103,10 +108,13 @@ void Walks::list_page(const std::shared_ptr<Listing>& listing) {
 }
 
 Result<void> Walks::flush(const Order& order) {
-  const bool has_mode = order.words.size() == 2 && (is_word(order.words[1], "sync") || is_word(order.words[1], "async"));
+  const bool has_mode =
+      order.words.size() == 2 && (is_word(order.words[1], "sync") || is_word(order.words[1], "async"));
   if (order.words.size() > 1 && !has_mode) return syntax_error();
   if (order.keyspace.mode == Mode::ap) return tl::unexpected(needs_agreement("flushdb", order.keyspace));
-  flush_page(std::make_shared<Flush>(Flush{.keyspace = order.keyspace.name, .left = order.keyspace.partitions, .done = order.done}), {});
+  flush_page(std::make_shared<Flush>(
+                 Flush{.keyspace = order.keyspace.name, .left = order.keyspace.partitions, .done = order.done}),
+             {});
   return {};
 }
 

@@ -67,7 +67,8 @@ std::string lower(ByteView word) {
 }
 
 bool is_word(ByteView word, ByteView name) {
-  return std::equal(word.begin(), word.end(), name.begin(), name.end(), [](char a, char b) { return to_lower(a) == b; });
+  return std::equal(word.begin(), word.end(), name.begin(), name.end(),
+                    [](char a, char b) { return to_lower(a) == b; });
 }
 
 std::size_t bytes_of(std::span<const Bytes> words) {
@@ -78,7 +79,8 @@ std::size_t bytes_of(std::span<const Bytes> words) {
 
 Result<std::int64_t> to_integer(ByteView word) {
   const auto number = parse<std::int64_t>(word);
-  if (!number || fmt::format_int(*number).size() != word.size()) return error("value is not an integer or out of range");
+  if (!number || fmt::format_int(*number).size() != word.size())
+    return error("value is not an integer or out of range");
   return *number;
 }
 
@@ -118,7 +120,8 @@ Result<Span> to_span(ByteView first, ByteView last, std::size_t size) {
 }
 
 Result<void> check_pattern(ByteView pattern) {
-  if (pattern.size() > pattern_bytes_max) return error(fmt::format("a pattern has at most {} bytes", pattern_bytes_max));
+  if (pattern.size() > pattern_bytes_max)
+    return error(fmt::format("a pattern has at most {} bytes", pattern_bytes_max));
   return {};
 }
 

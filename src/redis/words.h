@@ -13,7 +13,9 @@ namespace rift::redis {
 
 inline auto error(const std::string& why) { return fail(Code::invalid, "ERR " + why); }
 inline auto syntax_error() { return error("syntax error"); }
-inline auto arity_error(ByteView name) { return error("wrong number of arguments for '" + std::string(name) + "' command"); }
+inline auto arity_error(ByteView name) {
+  return error("wrong number of arguments for '" + std::string(name) + "' command");
+}
 
 std::string lower(ByteView word);
 // `name` is in lower case; the word may be in any.

@@ -69,7 +69,8 @@ class RedisListener::Impl {
   }
 
   void on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older) {
-    asio::post(context_, [this, catalog = std::move(catalog), older = std::move(older)] { gateway_.on_map(catalog, older); });
+    asio::post(context_,
+               [this, catalog = std::move(catalog), older = std::move(older)] { gateway_.on_map(catalog, older); });
   }
 
   void on_publication(redis::Publication publication) {
@@ -140,13 +141,14 @@ class RedisListener::Impl {
     auto output = gateway_.advance(options_.clock.now());
     std::erase_if(output.publications, [this](const auto& publication) { return !may_pass(publication); });
     if (!output.requests.empty() || !output.publications.empty()) {
-      options_.shard.post([this, requests = std::move(output.requests), all = std::move(output.publications)]() mutable {
-        backend_->handler.submit(redis_sink, std::move(requests));
-        for (const redis::Publication& publication : all) {
-          backend_->publish(publication.channel, publication.message);
-          passing_bytes_ -= size_of(publication);
-        }
-      });
+      options_.shard.post(
+          [this, requests = std::move(output.requests), all = std::move(output.publications)]() mutable {
+            backend_->handler.submit(redis_sink, std::move(requests));
+            for (const redis::Publication& publication : all) {
+              backend_->publish(publication.channel, publication.message);
+              passing_bytes_ -= size_of(publication);
+            }
+          });
     }
     for (const SessionId id : output.changed) {
       if (const auto found = connections_.find(id); found != connections_.end()) serve(id, found->second);
@@ -186,7 +188,8 @@ class RedisListener::Impl {
     if (connection.out.empty()) connection.out = session.take_output();
     if (connection.out.empty()) return true;
     std::error_code error;
-    connection.sent += connection.socket.write_some(asio::buffer(ByteView(connection.out).substr(connection.sent)), error);
+    connection.sent +=
+        connection.socket.write_some(asio::buffer(ByteView(connection.out).substr(connection.sent)), error);
     if (error && error != asio::error::would_block) return false;
     if (connection.sent == connection.out.size()) {
       std::string().swap(connection.out);
@@ -228,7 +231,8 @@ Result<std::unique_ptr<RedisListener>> RedisListener::create(const Options& opti
     const tcp::endpoint endpoint(asio::ip::make_address(address.host), address.port);
     return std::unique_ptr<RedisListener>(new RedisListener(std::make_unique<Impl>(options, endpoint)));
   } catch (const std::exception& e) {
-    return fail(Code::io, fmt::format("cannot listen for Redis clients on {}: {}; change node.redis_listen", options.listen, e.what()));
+    return fail(Code::io, fmt::format("cannot listen for Redis clients on {}: {}; change node.redis_listen",
+                                      options.listen, e.what()));
   }
 }
 
