@@ -89,7 +89,7 @@ def by_several_keyspaces(servers: Servers, rift: Path, load: Load, seconds: floa
             "cpu_us": servers_cpu_us + sum(one["client_cpu_us"] for one in runs) / count}
 
 
-def _children_cpu_seconds() -> float:
+def children_cpu_seconds() -> float:
     used = resource.getrusage(resource.RUSAGE_CHILDREN)
     return used.ru_utime + used.ru_stime
 
@@ -99,13 +99,13 @@ def by_redis(servers: Servers, load: Load, seconds: float) -> Figures:
     connections, depth = (load.in_flight, 1) if load.shape == "unary" else (1, load.in_flight)
 
     def run_for(count: int) -> Figures:
-        before = servers.cpu_seconds() + _children_cpu_seconds()
+        before = servers.cpu_seconds() + children_cpu_seconds()
         out = run("redis-benchmark", "-p", port_of(servers.endpoints[0]), "-t", "set" if load.verb == "put" else "get",
                   "-c", connections, "-P", depth, "-n", count, "-d", load.value_size, "-r", load.keys, "--csv")
         row = next(csv.DictReader(out.splitlines()))
         return {"ops_per_s": float(row["rps"]), "p50_us": 1000 * float(row["p50_latency_ms"]),
                 "p99_us": 1000 * float(row["p99_latency_ms"]),
-                "cpu_us": 1e6 * (servers.cpu_seconds() + _children_cpu_seconds() - before) / count}
+                "cpu_us": 1e6 * (servers.cpu_seconds() + children_cpu_seconds() - before) / count}
 
     run("redis-benchmark", "-p", port_of(servers.endpoints[0]), "-t", "set", "-P", 64, "-n", 10 * load.keys,
         "-d", load.value_size, "-r", load.keys)

@@ -132,12 +132,12 @@ def running(bring_up: Callable[[Servers], None]) -> Iterator[Servers]:
 
 
 def start_rift(servers: Servers, rift: Path, nodes: int = 3, shards: int | None = None, founders: int | None = None,
-               more: dict[str, str] | None = None) -> None:
-    """The first `founders` form the cluster, by default all. `more` are further settings."""
+               more: dict[str, str] | None = None, each: list[dict[str, str]] | None = None) -> None:
+    """The first `founders` form the cluster, by default all. `more` are further settings of all nodes, `each` of each."""
     addresses = free_addresses(2 * nodes)
     for n, (listen, peer) in enumerate(zip(addresses[:nodes], addresses[nodes:]), 1):
         settings = {"id": n, "data": servers.folder / f"n{n}", "listen": listen, "peer_listen": peer, "log_level": "warn"}
-        settings.update(more or {})
+        settings.update({**(more or {}), **(each[n - 1] if each else {})})
         if shards:
             settings["shards"] = shards
         servers.start(listen, rift, "serve", *(f"--set=node.{key}={value}" for key, value in settings.items()))
