@@ -17,8 +17,14 @@ std::vector<RequestId> ids_of(const std::vector<Request>& requests) {
   return ids;
 }
 
+bool stores_nothing(const std::vector<Step>& steps) {
+  return std::ranges::all_of(steps, [](const Step& step) { return step.verb == Verb::get || step.verb == Verb::del; });
+}
+
 // True for writes that free space or clear up an earlier outcome.
 bool is_admitted_under_pressure(const Request& request) {
+  if (request.verb == Verb::txn)
+    return stores_nothing(request.operands->then_steps) && stores_nothing(request.operands->else_steps);
   return request.verb == Verb::del || request.verb == Verb::del_range || request.verb == Verb::unlock ||
          request.verb == Verb::compact || request.verb == Verb::resolve;
 }

@@ -19,6 +19,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/limits.h"
 #include "base/log.h"
@@ -46,14 +47,18 @@ struct Options {
   };
   std::optional<DataLossRecord> data_loss = std::nullopt;
 
-  // One table whose records the peers can supply again. If a block of it is damaged, the next
-  // create() saves the rest (salvage.h). For each range of keys that it loses, it puts the end of
-  // the range into Table::meta, under `gap_prefix` and the first key.
+  // One table whose records the peers can supply again. If a block of it is damaged, create() can
+  // save the rest (salvage.h). For each range of keys that it loses, it puts the end of the range
+  // into Table::meta, under `gap_prefix` and the first key.
   struct SalvageOptions {
     env::Table table = env::Table::state_ap;
     std::string gap_prefix;
-    // Asks the owner to close the engine and create it again. Called once, from any thread.
+    // Asks the owner to close the engine and create it again with `is_due`. Called once, from any
+    // thread. If empty, a compaction that meets damage is fatal.
     std::function<void()> reopen;
+    bool is_due = false;
+    // Keys that no peer has. If some of them would be lost, the table stays as it is.
+    std::vector<env::Range> only_copies{};
   };
   std::optional<SalvageOptions> salvage = std::nullopt;
 

@@ -156,7 +156,7 @@ class Hooks::Listener final : public rocksdb::EventListener {
     using Reason = rocksdb::BackgroundErrorReason;
     // Closing the store cancelled a flush. Its batches are in the log.
     if (status->IsShutdownInProgress()) return;
-    // Nothing was changed, and the store takes writes until it is opened again.
+    // The failed compaction has changed no file. Go on until the store is opened for a salvage.
     if (status->IsCorruption() && reason == Reason::kCompaction && parts_.salvage.is_noted()) {
       *status = rocksdb::Status::OK();
       return;

@@ -2,10 +2,12 @@
 
 #include <rocksdb/db.h>
 #include <rocksdb/sst_file_writer.h>
+#include <rocksdb/table_properties.h>
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
+#include <map>
+#include <set>
 
 #include "engine/directory.h"
 #include "engine/failure.h"
@@ -16,7 +18,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* note_name = "damaged";
 constexpr const char* unfinished_name = "salvaging";
 constexpr const char* finished_name = "salvaged";
 constexpr std::size_t gaps_max = 10'000;
@@ -69,7 +70,7 @@ std::string key_at(Position position) {
 class Copy {
  public:
   Copy(std::string folder, rocksdb::Options options) : folder_(std::move(folder)), options_(std::move(options)) {
-    options_.env = rocksdb::Env::Default();  // the store's own would spend its reserved space
+    options_.env = rocksdb::Env::Default();  // so that a full disk keeps its reserve
   }
   Result<void> add(const rocksdb::Slice& key, const rocksdb::Slice& value) {
     if (!file_) {
@@ -93,44 +94,89 @@ class Copy {
   std::size_t files_ = 0;
 };
 
-std::unique_ptr<rocksdb::Iterator> seek(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& family, const std::string& key) {
-  std::unique_ptr<rocksdb::Iterator> records(db.NewIterator(rocksdb::ReadOptions(), &family));
-  records->Seek(key);
-  return records;
-}
-
-// Returns a key close behind the damage at `first` from which reads succeed, or "" if there is
-// none. A bisection finds it, because RocksDB does not say which keys a block holds.
-std::string end_of_gap(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& family, const std::string& first) {
-  const auto is_readable = [&](Position position) { return seek(db, family, key_at(position))->status().ok(); };
-  Position bad = position_of(first);
-  Position good = ~Position{0};
-  if (bad == good || !is_readable(good)) return "";
-  while (good - bad > 1) {
-    const Position middle = bad + (good - bad) / 2;
-    (is_readable(middle) ? good : bad) = middle;
-  }
-  return key_at(good);
-}
-
-// Returns the gaps. A record outside of them was read with all files that may hold its key, so it
-// is the newest version.
-Result<std::vector<env::Range>> copy_readable(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& family, Copy& copy) {
-  std::vector<env::Range> gaps;
-  for (std::string next; gaps.size() < gaps_max; next = gaps.back().last) {
-    const auto records = seek(db, family, next);
-    for (; records->Valid(); records->Next()) {
-      TRY(copy.add(records->key(), records->value()));
-      next.assign(records->key().ToStringView()).push_back('\0');
+// Reads a table in segments, each from the first key of one file to that of the next. An iterator
+// fails as soon as the next block of any file is damaged, however far ahead its keys are. So it must
+// not see the files that begin after its segment.
+class DamagedTable {
+ public:
+  DamagedTable(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& family) : db_(db), family_(family) {
+    rocksdb::TablePropertiesCollection properties;
+    db.GetPropertiesOfAllTables(&family, &properties).PermitUncheckedError();  // then gaps are wider
+    std::map<fs::path, FileId> ids;
+    for (const auto& [path, file] : properties) ids[fs::path(path).filename()] = id_of(*file);
+    std::vector<rocksdb::LiveFileMetaData> files;
+    db.GetLiveFilesMetaData(&files);
+    for (const auto& file : files) {
+      const auto id = ids.find(fs::path(file.name).filename());
+      if (id != ids.end()) first_keys_[id->second] = file.smallestkey;
     }
-    if (!records->status().IsCorruption()) {
-      TRY(check(records->status(), "cannot read the table"));
-      return gaps;
-    }
-    gaps.push_back({.first = next, .last = end_of_gap(db, family, next)});
-    if (gaps.back().last.empty()) return gaps;
   }
-  return fail(Code::corruption, fmt::format("the table is damaged in more than {} places", gaps_max));
+
+  // Returns the gaps. A record outside of them was read with all files that may hold its key, so it
+  // is the newest version.
+  Result<std::vector<env::Range>> copy_to(Copy& copy) {
+    std::set<std::string> ends;
+    for (const auto& [id, key] : first_keys_) ends.insert(key);
+    ends.erase("");
+    for (const std::string& end : ends) TRY(copy_until(end, copy));
+    TRY(copy_until("", copy));
+    return gaps_;
+  }
+
+ private:
+  using FileId = std::pair<std::string, std::uint64_t>;
+  static FileId id_of(const rocksdb::TableProperties& file) { return {file.db_session_id, file.orig_file_number}; }
+  bool is_in_segment(ByteView key) const { return segment_.last.empty() || key < segment_.last; }
+
+  std::unique_ptr<rocksdb::Iterator> seek(const std::string& key) const {
+    rocksdb::ReadOptions read;
+    read.table_filter = [this](const rocksdb::TableProperties& file) {
+      const auto first = first_keys_.find(id_of(file));
+      return first == first_keys_.end() || is_in_segment(first->second);
+    };
+    std::unique_ptr<rocksdb::Iterator> records(db_.NewIterator(read, &family_));
+    records->Seek(key);
+    return records;
+  }
+
+  // Returns a key just after the damage at `first` from which reads succeed, or the end of the
+  // segment. A bisection finds it, because RocksDB does not say which keys a block holds.
+  std::string end_of_gap(const std::string& first) const {
+    const auto is_readable = [&](Position position) { return seek(key_at(position))->status().ok(); };
+    Position bad = position_of(first);
+    Position good = segment_.last.empty() ? ~Position{0} : position_of(segment_.last);
+    if (bad >= good || !is_readable(good)) return segment_.last;
+    while (good - bad > 1) {
+      const Position middle = bad + (good - bad) / 2;
+      (is_readable(middle) ? good : bad) = middle;
+    }
+    return is_in_segment(key_at(good)) ? key_at(good) : segment_.last;
+  }
+
+  Result<void> copy_until(const std::string& end, Copy& copy) {
+    segment_ = {.first = segment_.last, .last = end};
+    for (std::string next = segment_.first; gaps_.size() < gaps_max; next = gaps_.back().last) {
+      const auto records = seek(next);
+      for (; records->Valid() && is_in_segment(records->key().ToStringView()); records->Next()) {
+        TRY(copy.add(records->key(), records->value()));
+        next.assign(records->key().ToStringView()).push_back('\0');
+      }
+      if (!records->status().IsCorruption()) return check(records->status(), "cannot read the table");
+      gaps_.push_back({.first = next, .last = end_of_gap(next)});
+      if (gaps_.back().last == end) return {};
+    }
+    return fail(Code::corruption, fmt::format("the table is damaged in more than {} places", gaps_max));
+  }
+
+  rocksdb::DB& db_;
+  rocksdb::ColumnFamilyHandle& family_;
+  std::map<FileId, std::string> first_keys_;
+  env::Range segment_;
+  std::vector<env::Range> gaps_;
+};
+
+bool overlap(const env::Range& a, const env::Range& b) {
+  return (a.last.empty() || b.first < a.last) && (b.last.empty() || a.first < b.last);
 }
 
 }  // namespace
@@ -138,33 +184,30 @@ Result<std::vector<env::Range>> copy_readable(rocksdb::DB& db, rocksdb::ColumnFa
 Salvage::Salvage(const Options& options, const StoreDirectory& directory)
     : options_(options.salvage), directory_(directory), log_(options.log) {}
 
-// The note need not be durable: without it, the damage is found again.
-bool Salvage::note(const std::string& table, const std::string& why) {
-  if (!options_ || table != table_name(options_->table)) return false;
-  if (is_noted_) return true;
-  if (!std::ofstream(path_of(note_name))) return false;
-  if (is_noted_.exchange(true)) return true;
+void Salvage::note(const std::string& table, const std::string& why) {
+  if (!options_ || !options_->reopen || table != table_name(options_->table) || is_noted_.exchange(true)) return;
   LOG_ERROR(log_, "engine.damaged", "table {}: {}; the store is opened again to save what is readable", table,
             directory_.readable(why));
   options_->reopen();
-  return true;
 }
 
 std::optional<env::Table> Salvage::due() const {
-  if (!options_ || (!exists(path_of(note_name)) && !exists(path_of(finished_name)))) return std::nullopt;
-  return options_->table;
+  const bool is_begun = exists(path_of(unfinished_name)) || exists(path_of(finished_name));
+  return options_ && (options_->is_due || is_begun) ? std::optional(options_->table) : std::nullopt;
 }
 
+// After a crash, an unfinished copy is only removed. The damage will be found again.
 Result<void> Salvage::run(rocksdb::DB& db, rocksdb::ColumnFamilyHandle*& family, const RecordGaps& record_gaps) {
-  const auto prepared = exists(path_of(finished_name)) ? Result<void>() : prepare(db, *family, record_gaps);
+  const bool must_copy = options_->is_due && !exists(path_of(finished_name));
+  const auto prepared = must_copy ? prepare(db, *family, record_gaps) : Result<void>();
   TRY(remove_folder(path_of(unfinished_name)));
-  TRY(remove_folder(path_of(note_name)));
   if (exists(path_of(finished_name))) {
     TRY(replace(db, family));
-  } else {
-    LOG_ERROR(log_, "engine.not_salvaged", "{}; mend that and start the node again, or replace the node",
-              directory_.readable(prepared.error().detail));
+  } else if (!prepared) {
+    LOG_ERROR(log_, "engine.not_salvaged", "table {} stays damaged, and is not compacted until the next start: {}",
+              family->GetName(), directory_.readable(prepared.error().detail));
     options_.reset();
+    return {};
   }
   return check(db.EnableAutoCompaction({family}), "cannot resume compactions");
 }
@@ -176,7 +219,13 @@ Result<void> Salvage::prepare(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& fami
   TRY(remove_folder(folder));
   TRY(make_directories(folder));
   Copy copy(folder, db.GetOptions(&family));
-  const auto gaps = TRY(copy_readable(db, family, copy));
+  const auto gaps = TRY(DamagedTable(db, family).copy_to(copy));
+  for (const env::Range& only : options_->only_copies) {
+    if (std::ranges::none_of(gaps, [&](const env::Range& gap) { return overlap(gap, only); })) continue;
+    return fail(
+        Code::corruption,
+        "the damage may hit a keyspace with one copy; read from it what you need, drop it, and start the node again");
+  }
   TRY(copy.end_file());
   TRY(sync_directory(folder));
   TRY(record_gaps(gaps));

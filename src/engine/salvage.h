@@ -2,9 +2,8 @@
 // every compaction that meets it fails. To drop its file would uncover older versions of the keys.
 // So the next start copies the readable records, and replaces the whole table by the copy.
 //
-// Three names in the store's directory let a start go on after a crash. The file `damaged` asks for
-// a salvage. The folder `salvaging` is an unfinished copy. The folder `salvaged` is a finished one,
-// which has yet to replace the table.
+// Two folders in the store's directory let a start go on after a crash. `salvaging` is an
+// unfinished copy. `salvaged` is a finished one, which has yet to replace the table.
 #pragma once
 
 #include <atomic>
@@ -30,15 +29,14 @@ class Salvage {
 
   Salvage(const Options& options, const StoreDirectory& directory);
 
-  // Call it from any thread when a table has a damaged block. Returns true if the next start will
-  // salvage that table.
-  bool note(const std::string& table, const std::string& why);
+  // Call it from any thread when a table has a damaged block.
+  void note(const std::string& table, const std::string& why);
   bool is_noted() const { return is_noted_; }
 
   // The table that this start must salvage. Open it without compactions, then call run().
   std::optional<env::Table> due() const;
-  // Replaces `family`. If no copy can be made, the table stays as it is, and note() returns false
-  // until the next start.
+  // Replaces `family`. If no copy can be made, the table stays as it is, without compactions, and
+  // note() does nothing.
   Result<void> run(rocksdb::DB& db, rocksdb::ColumnFamilyHandle*& family, const RecordGaps& record_gaps);
 
  private:

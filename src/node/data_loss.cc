@@ -40,7 +40,18 @@ Result<std::vector<PartitionId>> stored_partitions(env::Reader& reader) {
 std::string data_loss_key() { return wire::node_meta_key("amnesia"); }
 std::string gap_prefix() { return wire::node_meta_key("gap/"); }
 
-// A cp partition between two ap ones gets a mark too. Nothing reads it.
+std::vector<env::Range> only_copies(const topology::Catalog& catalog, NodeId self) {
+  std::vector<env::Range> ranges;
+  for (const auto& [name, keyspace] : catalog.keyspaces) {
+    for (const topology::Partition& partition : keyspace.partitions) {
+      if (keyspace.mode == Mode::ap && partition.owners == std::vector{self})
+        ranges.push_back(wire::partition_range(partition.id));
+    }
+  }
+  return ranges;
+}
+
+// A gap may span the number of a cp partition. That one gets a mark too, which nothing reads.
 Result<void> take_gaps(env::Reader& reader, env::WriteBatch& batch) {
   const env::Range list{.first = gap_prefix(), .last = wire::node_meta_key("gap0")};
   constexpr auto all = std::numeric_limits<std::size_t>::max();  // the engine bounds the list

@@ -11,6 +11,7 @@
 #include "base/ids.h"
 #include "env/storage.h"
 #include "replica/turn.h"
+#include "topology/catalog.h"
 
 namespace rift::node {
 
@@ -22,6 +23,8 @@ std::string data_loss_key();
 Result<bool> take_data_loss(env::Reader& reader, env::WriteBatch& batch);
 // Where the engine lists the ranges of ap keys that it could not salvage (Options::salvage).
 std::string gap_prefix();
+// The keys of the ap partitions that `self` alone owns.
+std::vector<env::Range> only_copies(const topology::Catalog& catalog, NodeId self);
 // Marks the ap replicas that had keys in those ranges, and erases the list.
 Result<void> take_gaps(env::Reader& reader, env::WriteBatch& batch);
 // True if this disk may have forgotten an earlier replica of the partition. Then a new one must

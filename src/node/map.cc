@@ -73,8 +73,14 @@ void Node::publish_view() {
   report_map();
 }
 
+// A member that has not connected may be older too, unless the map is one that it would refuse.
 void Node::report_map() const {
-  if (env_.on_map && map_.catalog()) env_.on_map(map_.catalog(), peers_.without_merges(*map_.catalog()));
+  if (!env_.on_map || !map_.catalog()) return;
+  std::vector<NodeId> older = peers_.without_merges(*map_.catalog());
+  if (!topology::names_merges_or_moves(*map_.catalog())) {
+    for (const NodeId node : peers_.unheard(*map_.catalog())) older.push_back(node);
+  }
+  env_.on_map(map_.catalog(), std::move(older));
 }
 
 void Node::start_missing_replicas(Turn& turn) {

@@ -117,6 +117,15 @@ bool Peers::has_older(const topology::Catalog& catalog) const {
   });
 }
 
+std::vector<NodeId> Peers::unheard(const topology::Catalog& catalog) const {
+  std::vector<NodeId> nodes;
+  for (const auto& [node, member] : catalog.members) {
+    if (node != options_.self && member.state != topology::MemberState::lost && !protocols_.contains(node))
+      nodes.push_back(node);
+  }
+  return nodes;
+}
+
 std::vector<NodeId> Peers::without_merges(const topology::Catalog& catalog) const {
   std::vector<NodeId> older;
   for (const auto& [node, protocol] : protocols_) {

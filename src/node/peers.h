@@ -67,6 +67,8 @@ class Peers {
   bool has_older(const topology::Catalog& catalog) const;
   // The same for merge policies and moves: the members that last connected with version 3 or less.
   std::vector<NodeId> without_merges(const topology::Catalog& catalog) const;
+  // The other members that have not connected since this node's start.
+  std::vector<NodeId> unheard(const topology::Catalog& catalog) const;
   // The peer at the other end, if `catalog` names it with the disk that it has shown. If a later
   // map names it again, it is heard again.
   std::optional<NodeId> peer_of(env::ConnectionId connection, const topology::Catalog* catalog) const;

@@ -101,7 +101,7 @@ Result<void> Run::load(const Item& item) {
 // The reply counts what the read has found. The writes go out whatever that was: another owner may
 // hold more.
 void Run::run() {
-  reply = job.run({.draft = draft, .random = random, .now = store.now().wall});
+  reply = job.run(draft, random, store.now().wall);
   if (!job.writes || reply.starts_with('-')) return job.done(std::move(reply));
   const Verb verb = *verb_of(invocation());
   for (const Bytes& key : job.keys) {

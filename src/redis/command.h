@@ -18,6 +18,7 @@ struct Context {
   Draft& draft;
   Rng& random;
   WallTime now{};
+  Duration& script_time_left;  // for all scripts of a job
 };
 
 // One run of a command.

@@ -12,7 +12,8 @@ namespace {
 
 constexpr std::size_t group_jobs_max = 512;
 constexpr std::size_t group_bytes_soft = 256 * limits::kibi;
-// The oldest job of a group may have little time left. That must not make all of them unknown.
+// A txn that runs out of time is unknown for its whole group. So it gets this long, even if the
+// oldest job has less left.
 constexpr Duration txn_budget_min = std::chrono::milliseconds(1500);
 // The node next to the leader would win every conflict over a hot key. So after this many txns in
 // a row, a queue rests for the time of a few, and other nodes get their turn.
@@ -89,8 +90,7 @@ void CpQueue::run(const std::vector<Item>& items) {
   Draft draft;
   for (const Item& item : items) draft.load(item);
   replies_.clear();
-  for (const Job& job : group_)
-    replies_.push_back(job.run({.draft = draft, .random = random_, .now = store_.now().wall}));
+  for (const Job& job : group_) replies_.push_back(job.run(draft, random_, store_.now().wall));
   const auto& entries = draft.entries();
   if (std::none_of(entries.begin(), entries.end(), [](const auto& it) { return it.second.is_changed; }))
     return finish();
@@ -110,15 +110,16 @@ Request CpQueue::txn_of(const Draft& draft, const std::vector<Item>& items) {
   }
   for (const auto& [key, entry] : draft.entries()) {
     if (!entry.is_changed) continue;
+    // To delete an absent key changes nothing, but a WATCH must notice that this one came and went.
+    if (!entry.value && !entry.was_found) txn.then_steps.push_back({.verb = Verb::put, .key = key});
     Step& step = txn.then_steps.emplace_back(Step{.verb = entry.value ? Verb::put : Verb::del, .key = key});
     if (!entry.value) continue;
     step.value = encode_value(*entry.value);
     step.keeps_ttl = entry.keeps_ttl;
     if (!entry.keeps_ttl) step.ttl = entry.ttl;
   }
-  const bool is_first = op_.client.is_zero();
-  const std::uint64_t sequence = op_.sequence + 1;
-  op_ = {.client = is_first ? random_.uuid() : op_.client, .sequence = sequence, .floor = sequence, .first = is_first};
+  if (op_.client.is_zero()) op_ = {.client = random_.uuid(), .first = true};
+  op_.floor = ++op_.sequence;  // so an earlier txn in doubt cannot take effect after this one
   request.keyspace = options_.keyspace;
   request.partition = options_.partition;
   request.verb = Verb::txn;
@@ -129,11 +130,9 @@ Request CpQueue::txn_of(const Draft& draft, const std::vector<Item>& items) {
 }
 
 void CpQueue::on_txn(const Response& response, bool has_compares) {
-  if (response.outcome != Outcome::done) {
-    // Otherwise the window is open, and serves the next txn.
-    if (op_.first || response.code == Code::dedup_expired) op_ = {};
-    return on_refusal(response);
-  }
+  if (response.code == Code::dedup_expired) op_ = {};
+  if (response.outcome != Outcome::done) return on_refusal(response);
+  op_.first = false;
   if (!response.results->succeeded)
     return put_back(Reply::error("REFUSED nothing was changed: clients of other nodes kept changing the same keys"));
   if (is_weaker(response.receipt.reached, response.receipt.asked)) {
@@ -156,7 +155,7 @@ void CpQueue::on_refusal(const Response& response) {
     replies_.assign(group_.size(), encode(error_of(response), Protocol::resp2));
     return finish();
   } else if (response.code != Code::dedup_expired) {
-    group_.front().deadline = {};  // StoreCalls has given up on it
+    group_.front().deadline = {};  // its time is used up, so put_back() refuses it
   }
   put_back(error_of(response));
 }

@@ -52,9 +52,10 @@ class CpQueue {
   std::vector<Job> group_;
   std::vector<std::string> replies_;  // of the group, until its txn has succeeded
   bool is_busy_ = false;
-  std::size_t run_alone_ = 0;  // so many jobs: one of them has made their group fail
-  OpId op_;                    // of the last txn; no client: the next one opens a dedup window
-  // Of the txns with compares that have followed each other without a gap.
+  // After a group was refused because of one job, its jobs run one by one. So many are left.
+  std::size_t run_alone_ = 0;
+  OpId op_;  // of the last txn; zero before the first one, and after its dedup window has expired
+  // The latest run of txns with compares that had no pause between them.
   struct Streak {
     Time began{};
     Time ended{};

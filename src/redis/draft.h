@@ -15,9 +15,9 @@ class Draft {
  public:
   struct Entry {
     std::optional<Value> value{};
-    // 0: no end. While `keeps_ttl`, it is known only to commands that have the flag reads_ttl.
+    // 0: no end. The store tells it only if a command has the flag reads_ttl.
     Duration ttl{};
-    bool keeps_ttl = true;
+    bool keeps_ttl = true;  // no command has set `ttl`
     bool is_changed = false;
     bool was_found = false;
     Revision revision{};           // cp: of the last change in the store

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "redis/limits.h"
+
 namespace rift::redis {
 
 void Job::add(Invocation invocation) {
@@ -9,6 +11,7 @@ void Job::add(Invocation invocation) {
   writes = writes || (invocation.flags & Command::writes) != 0;
   reads = reads || (!invocation.keys.empty() && (invocation.flags & Command::is_blind) == 0);
   reads_ttl = reads_ttl || (invocation.flags & Command::reads_ttl) != 0;
+  has_script = has_script || invocation.command->name == "eval";
   bytes += bytes_of(invocation.words);
   invocations.push_back(std::move(invocation));
 }
@@ -19,11 +22,13 @@ void Job::watch(std::map<Bytes, Revision> revisions) {
   reads = reads || !watched.empty();
 }
 
-std::string Job::run(const Context& context) const {
+std::string Job::run(Draft& draft, Rng& random, WallTime now) const {
   for (const auto& [key, revision] : watched) {
-    const Draft::Entry& entry = context.draft.at(key);
+    const Draft::Entry& entry = draft.at(key);
     if (entry.is_changed || entry.revision != revision) return encode(Reply::null_array(), protocol);
   }
+  Duration script_time_left = script_time_max;
+  const Context context{.draft = draft, .random = random, .now = now, .script_time_left = script_time_left};
   std::string reply = is_exec ? fmt::format("*{}\r\n", invocations.size()) : "";
   for (const Invocation& invocation : invocations) encode(redis::run(invocation, context), protocol, reply);
   return reply;

@@ -24,12 +24,13 @@ struct Job {
   bool writes = false;
   bool reads = false;
   bool reads_ttl = false;
+  bool has_script = false;
   std::size_t bytes = 0;
 
   void add(Invocation invocation);
   void watch(std::map<Bytes, Revision> revisions);
   // Returns the encoded reply. The draft must hold all keys, unless `reads` is false.
-  std::string run(const Context& context) const;
+  std::string run(Draft& draft, Rng& random, WallTime now) const;
   void finish(const Reply& reply) const { done(encode(reply, protocol)); }
 };
 

@@ -22,8 +22,9 @@ namespace {
 constexpr int instructions_between_looks = 100;
 constexpr int depth_max = 16;  // of the tables that a script returns
 
-// Removes all that is not named: a pattern can take years, and pcall() would catch the time limit.
-// Three functions of `table` would loop over a length or position that a script has made up.
+// Removes every function that is not listed: matching a pattern cannot be interrupted, and pcall()
+// would catch the time limit. Three functions of `table` would loop too long between two checks of
+// that limit, so they get bounds, and sort() a comparison in Lua.
 constexpr ByteView prelude = R"(
   local pairs, gmatch = pairs, string.gmatch
   local function keep(library, names)
@@ -41,6 +42,8 @@ constexpr ByteView prelude = R"(
       return plain(list, ...)
     end
   end
+  local sort = table.sort
+  function table.sort(list, less) return sort(list, less or function(a, b) return a < b end) end
   keep(string, 'byte char format len lower reverse sub upper')
   keep(_G, 'ARGV KEYS assert error ipairs math next pairs redis select string table tonumber tostring type unpack')
 )";
@@ -48,7 +51,7 @@ constexpr ByteView prelude = R"(
 struct Script {
   const Call& call;
   std::span<const Bytes> keys;
-  std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::now() + script_time_max;
+  std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::now() + call.script_time_left;
   std::size_t memory = 0;
   std::size_t calls = 0;
   std::size_t reply_bytes = 0;
@@ -173,8 +176,19 @@ int call_command(lua_State* lua) {
   return raises && reply.kind == Reply::Kind::error ? lua_error(lua) : 1;
 }
 
+// Compiling can take long too, so the compiler gets the source in pieces.
+const char* read_piece(lua_State* lua, void* source, std::size_t* size) {
+  constexpr std::size_t piece_bytes = 1024;
+  check_limits(lua, nullptr);
+  ByteView& rest = *static_cast<ByteView*>(source);
+  const ByteView piece = rest.substr(0, piece_bytes);
+  rest.remove_prefix(piece.size());
+  *size = piece.size();
+  return piece.data();
+}
+
 void run_source(lua_State* lua, ByteView source) {
-  if (luaL_loadbuffer(lua, source.data(), source.size(), "@user_script") != 0) lua_error(lua);
+  if (lua_load(lua, read_piece, &source, "@user_script") != 0) lua_error(lua);
   lua_call(lua, 0, 1);
 }
 
@@ -216,7 +230,9 @@ Result<Reply> eval(const Call& call) {
   Script script{.call = call, .keys = call.from(3).first(TRY(to_count(call.words[2])))};
   const Draft before = call.draft;
   const std::unique_ptr<lua_State, void (*)(lua_State*)> lua(lua_newstate(allocate, &script), lua_close);
-  if (lua && lua_cpcall(lua.get(), run_script, nullptr) == 0) return std::move(script.reply);
+  const bool has_run = lua && lua_cpcall(lua.get(), run_script, nullptr) == 0;
+  call.script_time_left = script.deadline - std::chrono::steady_clock::now();
+  if (has_run) return std::move(script.reply);
   if (lua && !script.is_over_limit) return to_error(lua.get());
   call.draft = before;
   return error(

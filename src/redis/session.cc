@@ -180,6 +180,7 @@ Result<Invocation> Session::to_invocation(const std::string& name, const Words& 
   const Command* found = find_command(name == "evalsha" ? "eval" : name);
   if (found == nullptr)
     return error(fmt::format("unknown command {}; docs/redis.md of RiftKV lists the known ones", quoted(words[0])));
+  if (!fits_arity(found->arity, words.size())) return arity_error(name);
   Invocation invocation = TRY(invocation_of(*found, words));
   if (name == "eval") shared_.scripts.add(words[1]);
   if (name != "evalsha") return invocation;
@@ -194,10 +195,15 @@ Result<bool> Session::begin_job(Job job) {
   job.level = settings_.level;
   job.deadline = shared_.store.now().steady + command_budget;
   Slot slot{.weight = (job.reads ? weight_of_a_read : 1) + job.bytes / bytes_per_weight, .writes = job.writes};
+  // A script may take long. So other clients get their turn before this one's next command.
+  if (job.has_script) slot.weight = weight_max;
   if (job.keys.empty()) {
     Draft none;
-    slot.weight = weight_of_a_read;
-    reserve(std::move(slot))(job.run({.draft = none, .random = shared_.random, .now = shared_.store.now().wall}));
+    slot.weight = std::max(slot.weight, weight_of_a_read);
+    Task fill = [done = reserve(std::move(slot)), reply = job.run(none, shared_.random, shared_.store.now().wall)] {
+      done(reply);
+    };
+    job.has_script ? shared_.store.call_at(shared_.store.now().steady + Duration(1), std::move(fill)) : fill();
     return true;
   }
   const topology::Keyspace& chosen = *TRY(keyspace());
@@ -233,10 +239,12 @@ Result<CpQueue::Options> Session::queue_for(const Job& job, const topology::Keys
   }
   const bool needs_log = job.writes || job.reads_ttl;
   if (needs_log && !shared_.older_members.empty())
-    return fail(Code::not_ready,
-                fmt::format("REFUSED nothing was changed: {} must be upgraded first", names_of(shared_.older_members)));
+    return fail(Code::not_ready, fmt::format("REFUSED nothing was changed: {} must be upgraded first, or has not "
+                                             "connected yet; if all nodes are up to date, give a keyspace a --redis-db",
+                                             names_of(shared_.older_members)));
   // A read follows this session's writes through their queue, instead of waiting for them.
-  const bool follows_writes = !replies_.empty() && queue_ && queue_->takes_writes;
+  const bool follows_writes =
+      !replies_.empty() && queue_ && queue_->takes_writes && job.keys.size() <= limits::txn_operations_max;
   return CpQueue::Options{
       .keyspace = chosen.name, .partition = partition, .level = job.level, .takes_writes = needs_log || follows_writes};
 }
@@ -261,7 +269,7 @@ Result<void> Session::begin_blocking(Job job, CpQueue::Options queue) {
 }
 
 void Session::try_blocking(Job job, const CpQueue::Options& queue, Time end, Duration pause) {
-  if (has_input_ended_) return job.finish(Reply::null_array());  // an element would be lost
+  if (has_input_ended_) return job.finish(Reply::null_array());  // nobody might read an element
   Job attempt = job;
   attempt.deadline = shared_.store.now().steady + command_budget;
   attempt.done = [weak = weak_from_this(), &store = shared_.store, job, queue, end, pause](std::string reply) {

@@ -49,11 +49,11 @@ class Session : public std::enable_shared_from_this<Session> {
   static std::span<const Own> own_commands();
 
  private:
-  // The place of a reply, from the beginning of its command until it is the first and complete.
+  // Keeps the place of a reply among the others while its command is under way.
   struct Slot {
     std::optional<std::string> reply{};
     std::size_t weight = 0;
-    std::vector<Bytes> keys{};  // ap
+    std::vector<Bytes> keys{};  // in ap: a later command for one of these may have to wait
     bool writes = false;
   };
   struct Transaction {

@@ -36,6 +36,7 @@ constexpr std::chrono::seconds ready_patience{60};
 constexpr int open_files_at_rest = 44;  // measured on a node with two peers
 // The node sends it to itself, to stop and start again within the process.
 constexpr int reopen_signal = SIGUSR1;
+constexpr int salvages_max = 3;  // of one process; a disk that needs more must be replaced
 
 std::uint64_t random_seed() {
   std::random_device device;
@@ -60,12 +61,20 @@ int refuse_to_start(const Error& error) {
   return 1;
 }
 
+// How a node starts: at first, or again for the salvage of its store.
+struct Start {
+  Config config;
+  int salvages = 0;  // with the one of this start
+  std::vector<env::Range> only_copies{};
+};
+
 // The parts of a running node. Keep the order: each is destroyed before those that it uses.
 struct Process {
   std::unique_ptr<Log> log;
   std::unique_ptr<const env::FaultBoard> faults;  // null, except in experiments
   Advertised clients, peers;                      // used by the watch's thread once it runs
   PortReport ports;                               // used by the shard's thread only
+  std::shared_ptr<const topology::Catalog> map;   // the same, while it runs
   std::unique_ptr<reactor::ShardPool> shards;
   std::unique_ptr<reactor::Reactor> reactor;
   std::unique_ptr<ShiftedClock> shifted_clock;  // null without `faults`
@@ -81,16 +90,20 @@ struct Process {
 
 // If the store has lost durable writes, the engine leaves the `amnesia` record, and the node's
 // replicas recover from their peers.
-Result<void> make_store(const Config& config, Process& process) {
+Result<void> make_store(const Start& start, Process& process) {
+  engine::Options::SalvageOptions salvage{.table = env::Table::state_ap,
+                                          .gap_prefix = node::gap_prefix(),
+                                          .reopen = {},
+                                          .is_due = start.salvages > 0,
+                                          .only_copies = start.only_copies};
+  if (start.salvages < salvages_max) salvage.reopen = [] { ::kill(::getpid(), reopen_signal); };
   process.engine = TRY(engine::RocksEngine::create(engine::Options{
-      .path = config.data + "/store",
+      .path = start.config.data + "/store",
       .executor = process.reactor->executor(),
       .log = *process.log,
       .data_loss =
           engine::Options::DataLossRecord{.table = env::Table::meta, .key = node::data_loss_key(), .value = Bytes("1")},
-      .salvage = engine::Options::SalvageOptions{.table = env::Table::state_ap,
-                                                 .gap_prefix = node::gap_prefix(),
-                                                 .reopen = [] { ::kill(::getpid(), reopen_signal); }},
+      .salvage = std::move(salvage),
       .open_files_max = rpc::share_open_files(rpc::open_files_limit()).store,
       .faults = process.faults.get()}));
   return {};
@@ -136,6 +149,7 @@ Result<void> make_node(const Config& config, Process& process) {
           .shards = process.shards.get(),
           .on_map =
               [&process](auto catalog, auto older) {
+                process.map = catalog;
                 if (process.redis) process.redis->on_map(std::move(catalog), std::move(older));
               },
           .on_publication =
@@ -303,8 +317,9 @@ Config with_same_ports(Config config, const Process& process) {
   return config;
 }
 
-// Runs the node until it stops. Returns the config with which it must start again, if it must.
-Result<std::optional<Config>> run(const Config& config, const sigset_t& signals) {
+// Runs the node until it stops. Returns how it must start again, if it must.
+Result<std::optional<Start>> run(const Start& start, const sigset_t& signals) {
+  const Config& config = start.config;
   Process process;
   process.log = TRY(make_process_log(config.log_level, to_string(config.node), config.log_path));
   log_environment(config.environment, *process.log);
@@ -316,7 +331,7 @@ Result<std::optional<Config>> run(const Config& config, const sigset_t& signals)
   process.shards = TRY(reactor::ShardPool::create(shards_of(config, std::thread::hardware_concurrency())));
   process.reactor = TRY(reactor::Reactor::create("rift-shard-0"));
   TRY(accept_faults(config, process));
-  TRY(make_store(config, process));
+  TRY(make_store(start, process));
   TRY(make_redis_listener(config, process));
   TRY(make_node(config, process));
   TRY(process.reactor->start());
@@ -334,9 +349,11 @@ Result<std::optional<Config>> run(const Config& config, const sigset_t& signals)
   int signal = 0;
   sigwait(&signals, &signal);
   LOG_INFO(*process.log, "server.stopping", "signal={}", signal);
-  const auto again = signal == reopen_signal ? std::optional(with_same_ports(config, process)) : std::nullopt;
+  Start again{.config = with_same_ports(config, process), .salvages = start.salvages + 1};
   stop(process);
-  return again;
+  if (signal != reopen_signal) return std::optional<Start>();
+  if (process.map) again.only_copies = node::only_copies(*process.map, config.node);
+  return std::optional(std::move(again));
 }
 
 // With poll, each of our polling threads wakes only for its own connections. With gRPC's default,
@@ -353,7 +370,7 @@ int serve(const ServeOptions& options) {
   const auto config =
       load_config({.path = options.config_path, .overrides = options.overrides, .environment = rift_environment()});
   if (!config) return refuse_to_start(config.error());
-  for (std::optional<Config> next = *config; next;) {
+  for (std::optional<Start> next = Start{.config = *config}; next;) {
     auto ran = run(*next, signals);
     if (!ran) return refuse_to_start(ran.error());
     next = std::move(*ran);

@@ -74,14 +74,16 @@ TEST_F(Rot, T37ADamagedBlockIsFoundByTheScrubAndMendedFromTheOthers) {
   EXPECT_THAT(test::missing(*nodes_->client_of(victim), "carts", writes_, Level::one), testing::IsEmpty());
 }
 
-TEST_F(Rot, AnOnlyCopyStopsAndDoesNotCallItsLostKeysAbsent) {
+TEST_F(Rot, AnOnlyCopyStopsAndKeepsItsFiles) {
   nodes_->create({.name = "solo", .mode = Mode::ap, .copies = 1, .partitions = 1});
   fill("solo");
   const NodeId owner = nodes_->keyspace("solo")->partitions.front().owners.front();
   flip_a_bit(owner);
-  ASSERT_TRUE(comes_to(owner, "solo/0", [](const ReplicaStatus& replica) {
-    return replica.role == "stopped" && replica.last_change.find("the only copy") != std::string::npos;
+  ASSERT_TRUE(test::eventually([&] {
+    std::ifstream log(cluster::node_folder(nodes_->plan(), owner) + "/log");
+    return std::string(std::istreambuf_iterator<char>(log), {}).find("engine.not_salvaged") != std::string::npos;
   }));
+  ASSERT_TRUE(comes_to(owner, "solo/0", [](const ReplicaStatus& replica) { return replica.role == "stopped"; }));
   EXPECT_FALSE(nodes_->client_of(owner)->get("solo", "key1", {.deadline = std::chrono::seconds(1)}).is_done());
 }
 

@@ -119,6 +119,21 @@ TEST(Txn, ComparesSeeTheStateBeforeAndStepsEachOther) {
   for (std::size_t i = 1; i < 3; ++i) EXPECT_EQ(events[i].revision, Revision(2));
 }
 
+TEST(Txn, KeepsAndTellsTheTimeToLiveOnlyIfAStepAsks) {
+  ApplyBench bench;
+  bench.apply_one(put_of("k", "1", seconds(10)));
+  const Duration expiry = bench.value("k")->expiry;
+  bench.log_time += seconds(4);
+  const Step keeping{.verb = Verb::put, .key = "k", .value = "2", .keeps_ttl = true};
+  const Applied result = bench.apply_one(txn_of({}, {keeping, {.key = "k", .tells_ttl = true}, {.key = "k"}}));
+  EXPECT_EQ(bench.value("k")->expiry, expiry);
+  EXPECT_EQ(bench.expiry_rows(), 1U);
+  EXPECT_EQ(result.results->items[1].ttl, seconds(6));
+  EXPECT_EQ(result.results->items[2].ttl, Duration()) << "earlier releases could not read it";
+  bench.apply_one(txn_of({}, {step_of(Verb::del, "k"), keeping}));
+  EXPECT_EQ(bench.value("k")->expiry, Duration());
+}
+
 TEST(Txn, AKeyDeletedAndPutAgainBeginsANewLife) {
   ApplyBench bench;
   bench.apply({put_of("k", "1"), put_of("k", "2")});

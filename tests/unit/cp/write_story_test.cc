@@ -289,6 +289,12 @@ TEST(CpWrites, ALeaderWithRoomTakesNoPutsForAMajorityWithout) {
   EXPECT_EQ(refused.code, Code::disk_full);
   EXPECT_EQ(refused.outcome, Outcome::not_done);
   EXPECT_EQ(group.must_call(leader, del("k")).outcome, Outcome::done);
+  Request txn = del("k");
+  txn.verb = Verb::txn;
+  txn.operands.emplace().then_steps = {{.verb = Verb::del, .key = "k"}};
+  EXPECT_EQ(group.must_call(leader, txn).outcome, Outcome::done);
+  txn.operands->else_steps = {{.verb = Verb::put, .key = "k"}};
+  EXPECT_EQ(group.must_call(leader, txn).code, Code::disk_full);
   auto without = group.all();
   std::erase(without, others[1]);
   tell({others[0]}, without);

@@ -33,11 +33,15 @@ class Salvaged : public Store {
     reopen();
     close();
   }
-  void reopen(const std::string& name = "db") {
+  void salvage(std::vector<env::Range> only_copies = {}) { reopen(true, std::move(only_copies)); }
+  void reopen(bool is_due = false, std::vector<env::Range> only_copies = {}) {
     close();
-    Options salvaging = options(name);
-    salvaging.salvage = {
-        .table = Table::state_ap, .gap_prefix = "gap/", .reopen = [this] { executor_.post([this] { ++reopens_; }); }};
+    Options salvaging = options();
+    salvaging.salvage = {.table = Table::state_ap,
+                         .gap_prefix = "gap/",
+                         .reopen = [this] { executor_.post([this] { ++reopens_; }); },
+                         .is_due = is_due,
+                         .only_copies = std::move(only_copies)};
     engine_ = MUST(RocksEngine::create(salvaging));
   }
   void damage_newer_file(const std::vector<int>& percents) {
@@ -71,7 +75,7 @@ TEST_F(Salvaged, T37KeepsWhatIsReadableAndUncoversNoOlderVersion) {
   EXPECT_EQ(all(Table::state_ap).error().code, Code::corruption);
   executor_.run_for({});
   EXPECT_EQ(reopens_, 1);
-  reopen();
+  salvage();
   EXPECT_THAT(expect_newest_or_in_a_gap(), testing::AllOf(testing::Gt(0), testing::Lt(100))) << "three blocks";
   put(Table::state_ap, "later", "write");
   reopen();
@@ -89,21 +93,39 @@ TEST_F(Salvaged, ACompactionThatMeetsTheDamageDoesNotEndTheProcess) {
   }
   ASSERT_TRUE(executor_.run_until([&] { return reopens_ > 0; }));
   put(Table::log, "after", "the failed compaction");
-  reopen();
+  salvage();
   EXPECT_GT(expect_newest_or_in_a_gap(), 0);
   EXPECT_EQ(get(Table::log, "after"), "the failed compaction");
 }
 
-TEST_F(Salvaged, AnUnfinishedCopyIsMadeAgain) {
-  damage_newer_file({30});
+TEST_F(Salvaged, TheFirstBlockOfAFileTakesNoKeysBeforeIt) {
   reopen();
-  ASSERT_FALSE(all(Table::state_ap).has_value());
+  for (int i = 0; i < 100; ++i) put(Table::state_ap, "z" + key(i), value("late", i));
+  reopen();
   close();
+  damage_newer_file({0});
+  salvage({{.first = "k", .last = "l"}});
+  EXPECT_EQ(expect_newest_or_in_a_gap(), 0);
+  EXPECT_EQ(get(Table::state_ap, "z" + key(0)), "(absent)");
+  EXPECT_EQ(get(Table::state_ap, "z" + key(99)), value("late", 99));
+}
+
+TEST_F(Salvaged, NothingIsDroppedIfAnOnlyCopyWouldLoseKeys) {
+  damage_newer_file({30});
+  salvage({{.first = key(500), .last = key(1000)}});
+  EXPECT_THAT(MUST(all(Table::meta)), testing::IsEmpty());
+  EXPECT_EQ(all(Table::state_ap).error().code, Code::corruption);
+  EXPECT_EQ(get(Table::state_ap, key(0)), value("new", 0));
+  executor_.run_for({});
+  EXPECT_EQ(reopens_, 0) << "another start would not help";
+}
+
+TEST_F(Salvaged, AnUnfinishedCopyIsRemoved) {
   fs::create_directory(root_ / "db/salvaging");
   std::ofstream(root_ / "db/salvaging/7") << "half a file";
   reopen();
-  EXPECT_GT(expect_newest_or_in_a_gap(), 0);
-  for (const char* name : {"damaged", "salvaging", "salvaged"}) EXPECT_FALSE(fs::exists(root_ / "db" / name)) << name;
+  EXPECT_EQ(expect_newest_or_in_a_gap(), 0);
+  EXPECT_FALSE(fs::exists(root_ / "db/salvaging"));
 }
 
 // Here the finished copy has no file: nothing was readable.

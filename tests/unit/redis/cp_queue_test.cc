@@ -75,6 +75,23 @@ TEST_F(RedisOnCp, ARefusalAfterAnAttemptInDoubtIsUnknown) {
   EXPECT_THAT(ask(a, "incr n", command_budget), StartsWith("-REFUSED")) << "only its read was sent";
 }
 
+TEST_F(RedisOnCp, TheNextTxnRulesOutOneThatIsInDoubt) {
+  intercept = [&](const Request& request) { return refuse(request.id, Code::timeout, "no answer"); };
+  ASSERT_THAT(ask(a, "set k 1", command_budget), StartsWith("-UNKNOWN"));
+  const OpId late = *requests.back().op;
+  intercept = nullptr;
+  ASSERT_EQ(ask(a, "set k 2"), "+OK");
+  EXPECT_EQ(requests.back().op->client, late.client);
+  EXPECT_GT(requests.back().op->floor, late.sequence);
+  EXPECT_TRUE(requests.back().op->first) << "the window may not be open yet";
+}
+
+TEST_F(RedisOnCp, ALargeReadMayFollowAWrite) {
+  std::string read = "exists k";
+  for (int i = 0; i < 200; ++i) read += " k" + std::to_string(i);
+  EXPECT_EQ(ask(a, "set k 1\n" + read), "+OK :1");
+}
+
 TEST_F(RedisOnCp, AWriteThatMissesAllIsNotCalledOk) {
   intercept = [&](const Request& request) {
     Response response = execute(request);

@@ -7,7 +7,8 @@
 namespace rift::redis {
 
 Port::Port() {
-  const topology::Member self{.node = NodeId(1), .client_address = {}, .peer_address = {}, .disk = {.high = 1, .low = 1}};
+  const topology::Member self{
+      .node = NodeId(1), .client_address = {}, .peer_address = {}, .disk = {.high = 1, .low = 1}};
   auto map = MUST(topology::found({.high = 1, .low = 2}, {self}));
   const std::vector<topology::KeyspaceSpec> specs = {
       {.name = "bank", .redis_db = 0},
@@ -56,8 +57,8 @@ Item Port::run_step(const Step& step) {
     stored.value = std::to_string(add_integers(before, step.delta).value_or(before));
   }
   if (step.verb == Verb::put) stored.value = step.value;
+  if (step.verb != Verb::get && stored.value) stored.revision = revision_ = next(revision_);
   if (step.verb == Verb::del) stored.value.reset();
-  if (step.verb != Verb::get) stored.revision = revision_ = next(revision_);
   if (step.verb != Verb::get && !step.keeps_ttl) stored.ttl = step.ttl;
   return {.key = step.key,
           .found = stored.value.has_value(),
@@ -84,7 +85,11 @@ Response Port::execute(const Request& request) {
   response.id = request.id;
   const Operands operands = request.operands ? *request.operands : Operands();
   if (is_single(request.verb) || request.verb == Verb::increment) {
-    const Item item = run_step({.verb = request.verb, .key = request.key, .value = request.value, .delta = operands.delta, .ttl = operands.ttl});
+    const Item item = run_step({.verb = request.verb,
+                                .key = request.key,
+                                .value = request.value,
+                                .delta = operands.delta,
+                                .ttl = operands.ttl});
     response.found = item.found;
     response.value = item.value;
   } else if (request.op) {

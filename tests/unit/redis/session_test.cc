@@ -36,6 +36,23 @@ TEST_F(RedisSession, ApKeepsTheOrderOfOneKeyWhenAWriteIsRepeated) {
   EXPECT_EQ(ask(a, "select 1\nset k 1\nset other 1\nset k 2\nget k", command_budget), "+OK +OK +OK +OK $1 2");
 }
 
+TEST_F(RedisSession, AReadThatPromisesLessThanItsLevelIsRefused) {
+  intercept = [&](const Request& request) {
+    Response response = execute(request);
+    response.receipt.asked = request.level;
+    response.receipt.degraded = true;
+    return response;
+  };
+  EXPECT_THAT(ask(a, "select 1\nrift.level one\nget k\nrift.level majority\nget k"),
+              StartsWith("+OK +OK $-1 +OK -REFUSED"));
+}
+
+TEST_F(RedisSession, OtherClientsAreServedBetweenTwoScripts) {
+  EXPECT_EQ(ask(a, "eval 'return 1' 0\neval 'return 2' 0"), "");
+  EXPECT_EQ(ask(b, "ping"), "+PONG");
+  EXPECT_EQ(ask(a, "", command_budget), ":1 :2");
+}
+
 TEST_F(RedisSession, AFailedSelectDoesNotLeaveTheOldKeyspaceSelected) {
   EXPECT_THAT(ask(a, "select 9\nset k v"), HasSubstr("--redis-db 9 -ERR no keyspace is database 9"));
   EXPECT_THAT(ask(a, "auth _system x"), StartsWith("-WRONGPASS"));
@@ -72,16 +89,19 @@ TEST_F(RedisSession, AReplyThatIsTooLargeBecomesAnError) {
 }
 
 TEST_F(RedisSession, AScriptCannotLeaveItsKeysOrItsInterpreter) {
-  EXPECT_EQ(ask(a, "eval \"return {redis.call('incrby', KEYS[1], ARGV[1]), 'x'}\" 1 n 5"), "*2 :5 $1 x");
-  EXPECT_THAT(ask(a, "eval \"return redis.call('get', 'n')\" 0"), HasSubstr("not in KEYS"));
-  EXPECT_EQ(ask(a, "eval \"return os or io or load or loadstring or dofile or require or pcall or ('').find\" 0"), "$-1");
-  EXPECT_THAT(ask(a, "eval \"\\x1bLua\" 0"), HasSubstr("source code"));
-  EXPECT_THAT(ask(a, "eval \"table.insert({}, -2^31, 1)\" 0"), HasSubstr("out of bounds"));
+  const auto eval = [&](const std::string& source) { return ask(a, "eval \"" + source + "\" 1 n 5"); };
+  EXPECT_EQ(eval("return {redis.call('incrby', KEYS[1], ARGV[1]), 'x'}"), "*2 :5 $1 x");
+  EXPECT_THAT(eval("return redis.call('get', 'other')"), HasSubstr("not in KEYS"));
+  EXPECT_EQ(eval("return os or io or load or loadstring or dofile or require or pcall or ('').find"), "$-1");
+  EXPECT_THAT(eval("\\x1bLua"), HasSubstr("source code"));
+  EXPECT_THAT(eval("table.insert({}, -2^31, 1)"), HasSubstr("out of bounds"));
 }
 
 TEST_F(RedisSession, AScriptThatIsStoppedChangesNothing) {
-  for (const std::string rest : {"while true do end", "local s = 'x' while true do s = s .. s end",
-                                 "local t = {} t[1], t[2], t[3], t[4] = t, t, t, t return t"}) {
+  for (const std::string rest :
+       {"while true do end",
+        "local s, t = 'x', {} for i = 1, 20 do s = s .. s end for i = 1, 99999 do t[i] = s end table.sort(t)",
+        "local s = 'x' while true do s = s .. s end", "local t = {} t[1], t[2], t[3], t[4] = t, t, t, t return t"}) {
     EXPECT_THAT(ask(a, "eval \"redis.call('set', KEYS[1], 1) " + rest + "\" 1 k"), HasSubstr("was stopped")) << rest;
     EXPECT_EQ(ask(a, "exists k"), ":0");
   }

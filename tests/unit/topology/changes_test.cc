@@ -233,6 +233,16 @@ TEST(RemoveMember, ALearnerOfSystemMovesUpWhenAVoterLeaves) {
   EXPECT_EQ(system_spec(catalog), (GroupSpec{.voters = nodes({1, 3, 4, 5, 6}), .learners = {}}));
 }
 
+TEST(AlterKeyspace, GivesARedisDatabaseToOneKeyspaceAtATime) {
+  KeyspaceAlteration change{.name = "a", .read = {}, .write = {}, .redis_db = 0};
+  const Catalog taken = MUST(alter_keyspace(with(with(cluster(3), "a"), "b"), change));
+  EXPECT_TRUE(names_merges_or_moves(taken));
+  change.name = "b";
+  expect_refused(alter_keyspace(taken, change), Code::invalid, "rift keyspace alter a --redis-db none");
+  const Catalog freed = MUST(alter_keyspace(taken, {.name = "a", .read = {}, .write = {}, .drops_redis_db = true}));
+  EXPECT_EQ(MUST(alter_keyspace(freed, change)).find("b")->redis_db, 0U);
+}
+
 TEST(RemoveMember, RefusesWhatWouldLeaveTooFew) {
   expect_refused(remove_member(with(cluster(3), "bank"), NodeId(1)), Code::invalid,
                  "rift keyspace alter bank --copies 2");

@@ -240,6 +240,7 @@ std::vector<std::pair<std::string, Message>> messages() {
                            .wall = WallTime(std::chrono::milliseconds(3)),
                            .reached = WallTime(std::chrono::milliseconds(4)),
                            .settled = true}},
+      {"publication", Publication{.channel = "c", .message = "m"}},
       {"snapshot_offer",
        SnapshotOffer{
            .term = Term(1),
