@@ -1,4 +1,5 @@
 #include <array>
+#include <cmath>
 
 #include "redis/command.h"
 
@@ -85,7 +86,7 @@ Result<Reply> hincrby(const Call& call) {
 }
 
 Result<Reply> hincrbyfloat(const Call& call) {
-  TRY(to_real(call.words[3]));
+  if (std::isinf(TRY(to_real(call.words[3])))) return error("value is NaN or Infinity");
   const Bytes* old = TRY(named_field(call));
   if (old != nullptr && !to_real(*old)) return error("hash value is not a float");
   const Bytes sum = TRY(add_reals(old != nullptr ? old->view() : "0", call.words[3]));

@@ -95,6 +95,7 @@ Result<Reply> lrange(const Call& call) {
 
 Result<Reply> lindex(const Call& call) {
   const List& list = *TRY(call.draft.view<List>(call.key()));
+  if (list.empty()) return Reply::null();
   const auto position = TRY(to_position(call.words[2], list));
   return position ? Reply::bulk(list[*position]) : Reply::null();
 }

@@ -226,6 +226,7 @@ Session::Answer Session::command(const Words& words) {
   for (const Own& own : own_commands())
     known[own.name] = {.name = own.name, .arity = own.arity, .keys = Command::Keys::none};
   (known["evalsha"] = known["eval"]).name = "evalsha";
+  known["watch"].keys = Command::Keys::all;
   std::vector<Reply> found;
   if (words.size() == 1 || is_subcommand(words, "info", 2) || is_subcommand(words, "list", 2)) {
     const bool has_names_only = words.size() > 1 && is_word(words[1], "list");

@@ -115,9 +115,13 @@ Result<Reply> append(const Call& call) {
 
 Result<Reply> length(const Call& call) { return Reply::integer(TRY(call.draft.view<Bytes>(call.key()))->size()); }
 
+// Unlike in LRANGE, an end before the first byte means the first byte.
 Result<Reply> getrange(const Call& call) {
+  const std::int64_t first = TRY(to_integer(call.words[2]));
+  const std::int64_t last = TRY(to_integer(call.words[3]));
   const Bytes* text = TRY(call.draft.view<Bytes>(call.key()));
-  const Span span = TRY(to_span(call.words[2], call.words[3], text->size()));
+  const bool ends_before = last < -std::ssize(text->view()) && (first >= 0 || first <= last);
+  const Span span = TRY(to_span(call.words[2], ends_before ? "0" : call.words[3].view(), text->size()));
   return Reply::bulk(text->slice(span.begin, span.end - span.begin));
 }
 
