@@ -1,0 +1,152 @@
+"""Every command beside a real Redis 7.0. The results are the table of docs/redis.md.
+
+RIFT_REWRITE_GOLDEN=1 writes that table again. RIFT_REDIS_SEEDS=N runs more random mixes.
+"""
+from __future__ import annotations
+
+import itertools
+import os
+import shutil
+import socket
+import subprocess
+import time
+from collections import defaultdict
+from typing import Iterator
+
+import pytest
+
+from conftest import HERE, TOP, Cluster, wait_until
+from differential import Findings, Step, compare, read_cases
+from random_mix import random_steps
+from resp import Connection
+
+#: Keyspaces that no other test uses. Each holds the same data as that database of Redis.
+MIRRORS = {"cp": 10, "lww": 11, "counter": 12, "set": 13, "siblings": 14}
+CASES = list(read_cases((HERE / "cases.txt").read_text().replace("$SOON", str(int(time.time()) + 100_000))))
+HEADING = "## Commands\n"
+PREFACE = """
+A test sends each command to RiftKV and to Redis 7.0, compares the replies, and writes this table.
+*no*: the command is refused with `UNSUPPORTED`. *partly*: some of its forms are. A read of a type
+that the keyspace cannot hold finds nothing, or `WRONGTYPE`. Other commands are unknown.
+
+"""
+
+
+class Pair:
+    """RiftKV and Redis."""
+
+    def __init__(self, rift_port: int, redis_port: int) -> None:
+        self.ports = rift_port, redis_port
+        self._runs = itertools.count()
+
+    def run(self, steps: list[Step], policy: str, protocol: int, findings: Findings) -> None:
+        """On new connections, and with keys that no earlier run has used."""
+        prefix = f"{next(self._runs)}:"
+        steps = [step._replace(words=[word.replace("@", prefix) for word in step.words]) for step in steps]
+        with Connection(self.ports[0], MIRRORS[policy], protocol) as rift, \
+                Connection(self.ports[1], MIRRORS[policy], protocol) as redis:
+            compare(steps, rift, redis, findings)
+
+    def command_names(self) -> list[str]:
+        with Connection(self.ports[0]) as rift:
+            return sorted(name.upper() for name in rift.must("COMMAND", "LIST"))
+
+
+@pytest.fixture(scope="module")
+def pair(cluster: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pair]:
+    for policy, db in MIRRORS.items():
+        cluster.create(f"mirror-{policy}", policy, db)
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        port = probe.getsockname()[1]
+    # Called redis-server, this program of redis-tools is the server.
+    program = shutil.which("redis-check-rdb")
+    assert program, "run scripts/setup --test"
+    folder = tmp_path_factory.mktemp("redis")
+    log = folder / "log"
+    with log.open("w") as output, subprocess.Popen(["redis-server", "--bind", "127.0.0.1", "--port", str(port), "--save", ""],
+                                                   executable=program, cwd=folder, stdout=output) as server:
+        try:
+            wait_until("Redis has started", lambda: "Ready to accept" in log.read_text() or server.poll() is not None)
+            assert server.poll() is None and "version=7.0." in log.read_text(), log.read_text()
+            yield Pair(cluster.ports["n2"], port)
+        finally:
+            server.kill()
+
+
+@pytest.fixture(scope="module")
+def findings(pair: Pair) -> dict[str, Findings]:
+    found = {policy: Findings() for policy in MIRRORS}
+    for policy, protocol, case in itertools.product(MIRRORS, (2, 3), CASES):
+        pair.run(case, policy, protocol, found[policy])
+    return found
+
+
+def check(found: Findings, policy: str) -> None:
+    if found.mismatches:
+        pytest.fail("\n".join(found.mismatches[:40]))
+    assert policy != "cp" or not found.refused
+
+
+@pytest.mark.parametrize("policy", MIRRORS)
+def test_the_cases_are_equal_or_refused(findings: dict[str, Findings], policy: str) -> None:
+    check(findings[policy], policy)
+
+
+@pytest.mark.parametrize("policy", MIRRORS)
+def test_a_random_mix_is_equal_or_refused(pair: Pair, policy: str) -> None:
+    found = Findings()
+    for seed in range(int(os.environ.get("RIFT_REDIS_SEEDS", 8))):
+        pair.run(random_steps(seed, 500), policy, 2 + seed % 2, found)
+    check(found, policy)
+
+
+@pytest.mark.usefixtures("findings")
+@pytest.mark.parametrize("policy", MIRRORS)
+def test_a_whole_scan_finds_the_same_keys(pair: Pair, policy: str) -> None:
+    def scan(port: int, *options: str) -> set[str]:
+        with Connection(port, MIRRORS[policy]) as client:
+            cursor, keys = client.must("SCAN", 0, *options)
+            while cursor != "0":
+                cursor, more = client.must("SCAN", cursor, *options)
+                keys += more
+        return set(keys)
+
+    for options in (), ("COUNT", "7", "MATCH", "*:[ab]"), ("TYPE", "set"), ("TYPE", "string"):
+        assert scan(pair.ports[0], *options) == scan(pair.ports[1], *options), options
+
+
+def test_each_command_has_the_arity_and_keys_of_redis(pair: Pair) -> None:
+    with Connection(pair.ports[0]) as rift, Connection(pair.ports[1]) as redis:
+        for name in set(pair.command_names()) - {"RIFT.LEVEL"}:
+            (ours,), (theirs,) = rift.must("COMMAND", "INFO", name), redis.must("COMMAND", "INFO", name)
+            assert ours[:2] + ours[3:6] == theirs[:2] + theirs[3:6]
+            if theirs[1] not in (1, -1):
+                assert rift.ask(name) == redis.ask(name)
+
+
+@pytest.mark.parametrize("protocol", [2, 3])
+def test_subscribers_get_the_same_messages(pair: Pair, protocol: int) -> None:
+    def heard(port: int) -> list[object]:
+        with Connection(port, protocol=protocol) as subscriber, Connection(port) as publisher:
+            subscriber.must("SUBSCRIBE", "same.a")
+            subscriber.must("PSUBSCRIBE", "same.[ab]")
+            receivers = [publisher.must("PUBLISH", f"same.{letter}", "\0\r\n") for letter in "acb"]
+            return [receivers, *(subscriber.read() for _ in range(3))]
+    assert heard(pair.ports[0]) == heard(pair.ports[1])
+
+
+def test_the_manual_has_the_table_of_the_results(pair: Pair, findings: dict[str, Findings]) -> None:
+    rows = defaultdict(list)
+    for name in pair.command_names():
+        rows[tuple(findings[policy].verdict(name) for policy in MIRRORS)].append(f"`{name}`")
+    lines = [["commands", "cp", *(f"ap `{policy}`" for policy in list(MIRRORS)[1:])], ["---"] * (1 + len(MIRRORS))]
+    lines += [[" ".join(rows[verdicts]), *verdicts] for verdicts in sorted(rows, reverse=True)]
+    section = PREFACE + "".join(f"| {' | '.join(line)} |\n" for line in lines)
+    page = TOP / "docs/redis.md"
+    before, _, rest = page.read_text().partition(HEADING)
+    written, next_heading, after = rest.partition("\n## ")
+    if os.environ.get("RIFT_REWRITE_GOLDEN"):
+        page.write_text(before + HEADING + section + next_heading + after)
+    else:
+        assert written == section, "run this test with RIFT_REWRITE_GOLDEN=1"
