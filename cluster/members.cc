@@ -297,7 +297,7 @@ Result<topology::Catalog> Members::await_moves(const topology::Catalog& changed,
 Result<topology::Catalog> Members::forget_when_free(NodeId node, const topology::Catalog& changed,
                                                     const Tell& show) const {
   TRY(wait_until_free(node, changed, show));
-  // The others stop talking to the node once they have forgotten it, so it could not tell the outcome.
+  // The others ignore the node once they have forgotten it, so it could not tell the outcome.
   std::vector<std::string> staying;
   for (const auto& [id, member] : changed.members) {
     if (member.state == topology::MemberState::active) staying.push_back(member.client_address);

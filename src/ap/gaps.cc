@@ -14,7 +14,7 @@ std::string mark_key(PartitionId partition) { return wire::partition_meta_key(pa
 
 void mark_gap(PartitionId partition, env::WriteBatch& batch) {
   batch.put(env::Table::meta, mark_key(partition), wire::encode_u64(1));
-  batch.erase(env::Table::meta, wire::partition_meta_key(partition, "sums"));  // they are counted again
+  batch.erase(env::Table::meta, wire::partition_meta_key(partition, "sums"));  // count them again
 }
 
 Result<void> take_gap(Core& core, Turn& turn) {

@@ -95,13 +95,13 @@ class Copy {
 };
 
 // Reads a table in segments, each from the first key of one file to that of the next. An iterator
-// fails as soon as the next block of any file is damaged, however far ahead its keys are. So it must
+// fails as soon as the next block of any file is damaged, however distant its keys are. So it must
 // not see the files that begin after its segment.
 class DamagedTable {
  public:
   DamagedTable(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& family) : db_(db), family_(family) {
     rocksdb::TablePropertiesCollection properties;
-    db.GetPropertiesOfAllTables(&family, &properties).PermitUncheckedError();  // then gaps are wider
+    db.GetPropertiesOfAllTables(&family, &properties).PermitUncheckedError();  // else: wider gaps
     std::map<fs::path, FileId> ids;
     for (const auto& [path, file] : properties) ids[fs::path(path).filename()] = id_of(*file);
     std::vector<rocksdb::LiveFileMetaData> files;

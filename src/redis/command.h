@@ -71,7 +71,7 @@ std::span<const Command> script_commands();
 
 // What INCR, DECR, INCRBY or DECRBY adds.
 Result<std::int64_t> delta_of(const Words& words);
-// The time until the end that `word` names. `unit` is ex, px, exat or pxat. Not above 0: it is past.
+// The time until the end that `word` names. `unit` is ex, px, exat or pxat. Zero: it is past.
 Result<Duration> to_ttl(const Call& call, ByteView unit, ByteView word);
 // The reply of HSCAN, SSCAN and ZSCAN, which return all elements at once.
 inline Reply last_page(std::vector<Reply> found) {

@@ -53,7 +53,7 @@ std::string encode(const Reply& reply, Protocol protocol);
 inline Reply reply_of(Result<Reply> result) {
   return result ? std::move(*result) : Reply::error(result.error().detail);
 }
-// The error for a request that the store has not done. It begins with UNKNOWN if it may yet be done.
+// The error for a request that the store has not done. It begins with UNKNOWN if it yet may.
 Reply error_of(const Response& response);
 
 // Shortens a client's text for an error message.

@@ -151,7 +151,7 @@ Result<Reply> run_command(lua_State* lua) {
   std::size_t bytes = 0;
   for (int i = 1; i <= lua_gettop(lua); ++i) {
     if (lua_isstring(lua, i) == 0) return error("Lua redis lib command arguments must be strings or integers");
-    const bool is_number = lua_type(lua, i) == LUA_TNUMBER;  // Lua itself would round it to 14 digits
+    const bool is_number = lua_type(lua, i) == LUA_TNUMBER;  // Lua would round it to 14 digits
     words.push_back(is_number ? Bytes(fmt::format("{:.17g}", lua_tonumber(lua, i))) : text_at(lua, i));
     bytes += words.back().size();
     if (bytes > command_bytes_max) return error(fmt::format("a command has at most {} bytes", command_bytes_max));

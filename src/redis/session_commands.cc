@@ -44,7 +44,7 @@ Reply describe(const Command& command) {
   Reply reply = Reply::array(
       {Reply::bulk(Bytes(command.name)), Reply::integer(command.arity), Reply::of(Reply::Kind::set, flags)});
   for (const int position : key_positions(command.keys)) reply.elements.push_back(Reply::integer(position));
-  reply.elements.resize(10, Reply::of(Reply::Kind::set, {}));  // categories, tips, key specs, subcommands
+  reply.elements.resize(10, Reply::of(Reply::Kind::set, {}));  // Redis 7 has four more lists
   return reply;
 }
 

@@ -14,7 +14,7 @@ namespace {
 // No UTF-8 text begins so. One letter for the type follows, then the elements, each after its
 // length of four bytes. A score is the eight bytes of its double, after its member.
 constexpr ByteView mark = "\xffRIFT";
-constexpr ByteView type_letters = "bhslz";  // in the order of Value; `b`: a string that has the mark
+constexpr ByteView type_letters = "bhslz";  // in the order of Value; `b`: a string with the mark
 
 void put_element(std::string& out, ByteView element) {
   put_u32(out, static_cast<std::uint32_t>(element.size()));
