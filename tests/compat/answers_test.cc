@@ -183,5 +183,22 @@ TEST_F(CompatCluster, AFolderWithMergesAPurgeAndAMoveOpensWhole) {
     EXPECT_EQ(get("moving", "k" + number), "v" + number + "\n");
 }
 
+// All nodes were killed after these keys had been written through the Redis port.
+TEST_F(CompatCluster, AFolderWithRedisKeysOpensWhole) {
+  open(places::source_dir() + "/tests/compat/14d6207/cluster.tar.xz");
+  const std::string url = "redis://" + MUST(cluster::read_plan(dir())).nodes.front().redis;
+  const auto ask = [&](std::vector<std::string> words) {
+    words.insert(words.begin(), {"/usr/bin/env", "redis-cli", "-u", url});
+    return Program(folder()).run_program(words).out;
+  };
+  ASSERT_EQ(run({"get", "--ks", "cache", "n", "--deadline", "20s"}).out, "42\n");
+  EXPECT_EQ(ask({"persist", "n"}), "1\n");
+  EXPECT_EQ(ask({"hgetall", "h"}), "f\nv\n");
+  EXPECT_EQ(ask({"smembers", "s"}), "a\nb\n");
+  EXPECT_EQ(ask({"lrange", "l", "0", "-1"}), "y\nx\n");
+  EXPECT_EQ(ask({"zrange", "z", "0", "-1", "withscores"}), "k\n1\nm\n2.5\n");
+  EXPECT_EQ(ask({"-n", "7", "get", "k"}), "v\n");
+}
+
 }  // namespace
 }  // namespace rift::test
