@@ -94,6 +94,8 @@ Result<std::vector<std::string>> replace_taken_ports(Plan& plan, ClientPorts cli
   std::vector<std::string> moved;
   std::vector<std::string> in_the_way;
   for (NodePlan& node : plan.nodes) {
+    // The plan of an earlier release has no Redis ports.
+    if (node.redis.empty()) node.redis = other_address(plan);
     for (const Use& use : uses) {
       std::string& address = node.*use.address;
       const auto holder = holder_of(address);

@@ -134,6 +134,14 @@ void add_miscount(std::span<const Operation* const> operations, const std::vecto
   report.surplus += excess(static_cast<std::uint64_t>(number), most);
 }
 
+// The whole value of the key after this write; nothing if the history does not tell it.
+std::optional<std::string> value_stored_by(const Operation& op) {
+  if (!op.value) return std::nullopt;
+  if (op.kind == Kind::write || op.kind == Kind::cas || op.kind == Kind::buy) return op.value->str();
+  if ((op.kind != Kind::add && op.kind != Kind::append) || !op.expected) return std::nullopt;
+  return op.expected->empty() ? op.value->str() : op.expected->str() + ' ' + op.value->str();
+}
+
 // Finds the first write, in the order of the versions, whose writer did not know the element.
 std::optional<std::uint64_t> find_overwriter(const Operation& added, std::span<const Operation* const> operations) {
   const auto version = parse_ap_version(added.version);
@@ -153,17 +161,18 @@ std::optional<std::uint64_t> find_overwriter(const Operation& added, std::span<c
 std::vector<Loss> find_losses(std::span<const Operation> operations, std::string_view keyspace,
                               std::span<const LedgerRow> ledger) {
   std::unordered_map<std::string_view, const Operation*> writers;  // by version
-  // A program without the SDK records no versions. Its writes are known by key and value.
-  std::map<std::pair<std::string_view, std::string_view>, const Operation*> unversioned;
+  // Redis clients and programs without the SDK record no versions. Their writes are known by key
+  // and value.
+  std::map<std::pair<std::string_view, std::string>, const Operation*> unversioned;
   for (const Operation& op : operations) {
     if (op.keyspace != keyspace || !is_write(op)) continue;
     if (!op.version.empty()) writers.emplace(op.version, &op);
-    if (op.version.empty() && op.kind == Kind::write && op.outcome == Outcome::done)
-      unversioned.emplace(std::pair(op.key.view(), op.value->view()), &op);
+    if (!op.version.empty() || op.outcome != Outcome::done) continue;
+    if (auto value = value_stored_by(op)) unversioned.emplace(std::pair(op.key.view(), std::move(*value)), &op);
   }
   const auto writer_of = [&](std::string_view key, const Held& held) -> const Operation* {
     if (const auto found = writers.find(held.version); found != writers.end()) return found->second;
-    const auto found = held.value ? unversioned.find({key, held.value->view()}) : unversioned.end();
+    const auto found = held.value ? unversioned.find({key, held.value->str()}) : unversioned.end();
     return found == unversioned.end() ? nullptr : found->second;
   };
   std::vector<Loss> losses;

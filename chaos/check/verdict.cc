@@ -32,7 +32,16 @@ void measure_end(const Evidence& evidence, const FinalState& end, Measured& m) {
     return;
   }
   const bool is_ordered = evidence.mode == Mode::cp || evidence.atomic;
-  if (is_ordered) m.lost = find_lost_writes(operations, evidence.keyspace, end);
+  if (is_ordered) {
+    LostReport found = find_lost_writes(operations, evidence.keyspace, end);
+    // A real Redis counts as cp, and has a ledger of what its failovers dropped.
+    if (evidence.mode == Mode::cp) {
+      std::set<std::uint64_t> all(m.lost.lost.begin(), m.lost.lost.end());
+      all.insert(found.lost.begin(), found.lost.end());
+      found.lost.assign(all.begin(), all.end());
+    }
+    m.lost = std::move(found);
+  }
   if (!is_ordered) m.vanished = find_vanished_writes(operations, evidence.keyspace, end);
   if (evidence.mode == Mode::ap) m.zombies = find_zombies(operations, evidence.keyspace, end);
   if (evidence.grace) excuse_zombies(operations, m);

@@ -30,6 +30,6 @@ bool is_moving(const topology::Keyspace& keyspace);
 // Waits until no partition moves and the copies agree, at most for `limit`.
 EndState read_end_state(Stage& stage, const std::string& keyspace, const history::History& history, Duration limit);
 // The same for a real Redis.
-EndState read_end_of_redis(Stage& stage, const std::string& keyspace, const history::History& history, Duration limit);
+EndState read_end_of_redis(Stage& stage, Duration limit);
 
 }  // namespace rift::chaos::experiment

@@ -201,12 +201,17 @@ std::string tell(const Step& step, const Experiment& experiment) {
 std::string explain(const Experiment& experiment) {
   std::string text = experiment.title + "\n\n";
   std::string keyspaces;
-  for (const auto& spec : experiment.keyspaces)
-    keyspaces += (keyspaces.empty() ? "" : ", ") + tell(spec, experiment.nodes);
+  for (const auto& spec : experiment.keyspaces) {
+    keyspaces += keyspaces.empty() ? "" : ", ";
+    keyspaces += spec.name == experiment.real_redis
+                     ? spec.name + " (a real Redis with a failover, one server beside each node)"
+                     : tell(spec, experiment.nodes);
+  }
   text += labelled(
       "cluster    ",
       fmt::format("{} nodes{}; {}", experiment.nodes,
                   experiment.spares == 0 ? "" : fmt::format(" and {} without clients", experiment.spares), keyspaces));
+  if (experiment.protocol == Protocol::redis) text += labelled("protocol   ", "all clients speak Redis");
   for (const LoadPlan& load : experiment.loads) text += labelled("clients    ", tell(load, experiment));
   text += '\n';
   Duration last = -Duration(1);

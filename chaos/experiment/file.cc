@@ -28,6 +28,11 @@ std::optional<bool> parse_purge(const std::string& text) {
   return text == "grace" ? std::optional(true) : std::nullopt;
 }
 
+std::optional<Protocol> parse_protocol(const std::string& text) {
+  if (text == "redis") return Protocol::redis;
+  return text == "grpc" ? std::optional(Protocol::grpc) : std::nullopt;
+}
+
 // A cluster refuses a keyspace whose promises contradict each other. This says so before it starts.
 Result<void> try_to_create(const topology::KeyspaceSpec& spec, std::uint32_t nodes) {
   std::vector<topology::Member> members;
@@ -40,13 +45,27 @@ Result<void> try_to_create(const topology::KeyspaceSpec& spec, std::uint32_t nod
   return {};
 }
 
+void add_real_redis(const std::string& name, Experiment& experiment) {
+  experiment.real_redis = name;
+  experiment.keyspaces.push_back({.name = name, .mode = Mode::cp, .copies = experiment.founders(), .partitions = 1});
+}
+
 Result<void> read_keyspace(Table& table, std::uint32_t nodes, Experiment& experiment) {
   topology::KeyspaceSpec spec;
   spec.copies = nodes;
   TRY(table.text("name", spec.name));
   if (spec.name.empty()) return table.wrong("a keyspace needs a name");
   if (experiment.find(spec.name) != nullptr) return table.wrong("there are two keyspaces called " + spec.name);
-  TRY(table.word("mode", spec.mode, parse_mode, {"cp", "ap"}));
+  std::string mode;
+  TRY(table.text("mode", mode));
+  if (ascii_lower(mode) == "redis") {
+    if (experiment.protocol != Protocol::redis)
+      return table.wrong("a real Redis needs Redis clients: write protocol = \"redis\" at the top of the file");
+    if (!experiment.real_redis.empty()) return table.wrong("an experiment has one real Redis at most");
+    add_real_redis(spec.name, experiment);
+    return {};
+  }
+  TRY(table.word("mode", spec.mode, parse_mode, {"cp", "ap", "redis"}));
   // An ap keyspace exists to answer always.
   if (spec.mode == Mode::ap) spec.read = spec.write = Level::one;
   TRY(table.flag("atomic", spec.atomic));
@@ -61,6 +80,10 @@ Result<void> read_keyspace(Table& table, std::uint32_t nodes, Experiment& experi
   TRY(table.word("clock", spec.wall_clock, parse_clock, {"hlc", "wall"}));
   TRY(table.word("merge", spec.merge, topology::parse_merge, {"lww", "siblings", "set", "counter"}));
   TRY(table.word("purge", spec.grace, parse_purge, {"grace"}));
+  if (experiment.protocol == Protocol::redis && spec.merge == topology::Merge::siblings)
+    return table.wrong("Redis has no reply for siblings: write merge = \"set\", or leave 'protocol' out");
+  if (experiment.protocol == Protocol::redis && spec.name == "default")
+    return table.wrong("the user name chooses the keyspace, and Redis keeps 'default' for itself: take another name");
   if (const auto created = try_to_create(spec, nodes); !created) return table.wrong(created.error().detail);
   experiment.keyspaces.push_back(std::move(spec));
   return {};
@@ -78,6 +101,17 @@ std::string misfit(load::Workload workload, const topology::KeyspaceSpec& spec) 
   return fmt::format(
       "'{}' does not fit {}, which has merge = \"{}\": give it a load with workload = \"{}\", or leave 'merge' out",
       to_string(workload), spec.name, to_string(spec.merge), to_string(*fitting));
+}
+
+// Says what the load needs that Redis clients lack, and the way out; empty if there is nothing.
+std::string why_not_by_redis(const LoadPlan& plan) {
+  if (!plan.command.empty())
+    return "a command gets the gRPC address of its node: name a workload instead, or leave 'protocol' out";
+  if (plan.shape.level == Level::any) return "the Redis port has no level any: take one, or leave 'protocol' out";
+  if (plan.workload != load::Workload::wallet && plan.workload != load::Workload::deletion) return {};
+  return fmt::format(
+      "'{}' needs the versions of keys, and the Redis port tells none: take another workload, or leave 'protocol' out",
+      to_string(plan.workload));
 }
 
 Result<void> read_load(Table& table, Experiment& experiment) {
@@ -124,6 +158,8 @@ Result<void> read_load(Table& table, Experiment& experiment) {
   if (plan.lasts == Duration::zero()) return table.wrong("this load would last no time: raise 'for'");
   if (!plan.command.empty() && (plan.at > Duration::zero() || plan.lasts))
     return table.wrong("a command runs all the time: 'at' and 'for' are for workloads");
+  if (const std::string why = why_not_by_redis(plan); experiment.protocol == Protocol::redis && !why.empty())
+    return table.wrong(why);
   experiment.loads.push_back(std::move(plan));
   return {};
 }
@@ -153,6 +189,19 @@ Result<void> read_lesson(Table& table, Lesson& lesson) {
   return {};
 }
 
+// Nobody could measure these, so the demand would hold, or fail, for no reason.
+Result<void> check_redis_demands(Table& table, bool is_real_redis) {
+  if (const Node* node = table.find("broken_sessions"))
+    return table.wrong(
+        *node, "sessions are judged by versions, and the Redis port tells none: leave this key or 'protocol' out");
+  for (const char* key : {"step_down_within", "caught_up_within", "voters_equal_within", "same_leader", "new_terms",
+                          "raft", "owned_keys_only"}) {
+    if (const Node* node = table.find(key); node != nullptr && is_real_redis)
+      return table.wrong(*node, fmt::format("'{}' means nothing for a real Redis", key));
+  }
+  return {};
+}
+
 Result<void> read_expectations(Table& table, Experiment& experiment) {
   experiment.demands = default_demands(experiment.keyspaces);
   const Node* node = table.find("expect");
@@ -164,6 +213,7 @@ Result<void> read_expectations(Table& table, Experiment& experiment) {
     if (of_one == nullptr) continue;
     if (!of_one->is_table()) return table.wrong(*of_one, "write [expect." + spec.name + "]");
     Table demands(*of_one, table.file());
+    if (experiment.protocol == Protocol::redis) TRY(check_redis_demands(demands, spec.name == experiment.real_redis));
     TRY(read_demands(demands, spec.mode, experiment.demands[spec.name]));
     TRY(demands.end());
   }
@@ -179,6 +229,7 @@ void add_defaults(Experiment& experiment) {
                              .partitions = 1,
                              .read = Level::one,
                              .write = Level::one}};
+    if (experiment.protocol == Protocol::redis) add_real_redis("redis", experiment);
   }
 }
 
@@ -230,6 +281,11 @@ Result<void> check_whole(Table& table, const Experiment& experiment) {
   if (!experiment.steps.empty() && experiment.fault_ends() + std::chrono::seconds(1) > experiment.length)
     return table.wrong("the run must go on for at least 1s after the last fault: raise 'length'");
   for (const Step& step : experiment.steps) {
+    if (!experiment.real_redis.empty() && !is_on_links(step.action) && step.action != Action::heal)
+      return table.wrong(
+          fmt::format("a real Redis meets only faults of the network, so the step {} would spare it: leave the step "
+                      "out, or list the keyspaces, none with mode = \"redis\"",
+                      step.text));
     const bool is_instant = step.action == Action::heal || step.action == Action::reset;
     if (is_instant || experiment.end_of(step) > step.at) continue;
     return table.wrong(fmt::format("the step {} would last no time: say how long, as in: for = \"3s\"", step.text));
@@ -251,6 +307,10 @@ Result<void> read_all(Table& table, Experiment& experiment) {
   TRY(table.duration("clocks_apart", experiment.clocks_apart));
   TRY(table.flag("retries", experiment.retries));
   TRY(table.flag("tokens", experiment.tokens));
+  TRY(table.word("protocol", experiment.protocol, parse_protocol, {"grpc", "redis"}));
+  if (experiment.protocol == Protocol::redis && (experiment.retries || experiment.tokens))
+    return table.wrong(
+        "'retries' and 'tokens' are features of the SDK, which Redis clients lack: leave them or 'protocol' out");
   TRY(for_each_table(table, "keyspace",
                      [&](Table& part) { return read_keyspace(part, experiment.nodes, experiment); }));
   add_defaults(experiment);

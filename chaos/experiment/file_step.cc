@@ -143,7 +143,7 @@ std::string why_not_there(const Step& step, std::uint32_t nodes, const Experimen
                        to_string(step.action));
   std::vector<std::string> cp_names;
   for (const auto& spec : experiment.keyspaces) {
-    if (spec.mode == Mode::cp) cp_names.push_back(spec.name);
+    if (spec.mode == Mode::cp && spec.name != experiment.real_redis) cp_names.push_back(spec.name);
   }
   for (const auto& group : groups) {
     for (const fault::Selector& selector : group) {
@@ -153,6 +153,8 @@ std::string why_not_there(const Step& step, std::uint32_t nodes, const Experimen
         return "'c' stands for clients, which are no nodes";
       if (selector.role == Role::node && selector.node.value() > nodes)
         return fmt::format("there is no {}: the cluster has n1 to n{}", to_string(selector.node), nodes);
+      if (!selector.keyspace.empty() && selector.keyspace == experiment.real_redis)
+        return "the primary of a real Redis starts beside 'leader', or beside n1 without a cp keyspace: name that";
       if (selector.role == Role::owner && experiment.find(selector.keyspace) == nullptr)
         return fmt::format("there is no keyspace '{}'", selector.keyspace);
       if (selector.role != Role::leader && selector.role != Role::follower) continue;

@@ -1,6 +1,7 @@
 #include "chaos/experiment/run.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/core.h>
 
@@ -46,9 +47,10 @@ class Runner {
     Strikes strikes(experiment_, stage_, recorder_, groups_, rng_.fork());
     strikes_ = &strikes;
     stage_.zero_clock();
-    // `rift check` cannot tell the mode by a history without versions.
+    // `rift check` cannot tell the mode by a history without versions. A real Redis promises no
+    // order either.
     for (const auto& spec : experiment_.keyspaces) {
-      if (spec.mode == Mode::ap)
+      if (spec.mode == Mode::ap || is_real_redis(spec))
         recorder_.fault({.at = Time(), .name = std::string(history::ap_keyspace), .keyspace = spec.name});
     }
     if (const auto carried = carry_out(); !carried) {
@@ -65,6 +67,11 @@ class Runner {
   Result<void> check_not_stopped() const {
     if (options_.is_stopped && options_.is_stopped()) return rift::fail(Code::refused, "the run was stopped");
     return {};
+  }
+
+  bool is_real_redis(const topology::KeyspaceSpec& spec) const { return spec.name == experiment_.real_redis; }
+  bool is_missing(const topology::KeyspaceSpec& spec) const {
+    return is_real_redis(spec) && !stage_.why_no_redis().empty();
   }
 
   Result<void> await_leaders() {
@@ -92,12 +99,15 @@ class Runner {
       load::LoadOptions options{.seed = rng_.next(), .workload = plan.workload};
       for (std::uint32_t n = 1; n <= experiment_.nodes; ++n) options.nodes.push_back(NodeId(n));
       for (const topology::KeyspaceSpec* keyspace : experiment_.keyspaces_of(plan)) {
+        if (is_missing(*keyspace)) continue;
         load::Clients clients = plan.shape;
+        clients.speak_redis = experiment_.protocol == Protocol::redis;
         clients.keyspace = keyspace->name;
         clients.mode = keyspace->mode;
         clients.merge = keyspace->merge;
         options.keyspaces.push_back(std::move(clients));
       }
+      if (options.keyspaces.empty()) continue;
       options.clients_per_node = plan.clients;
       options.roaming_clients = plan.roaming;
       options.period = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(1 / plan.rate));
@@ -261,6 +271,7 @@ class Runner {
     row.id = experiment_.name;
     row.keyspace = spec.name;
     row.mode = spec.mode;
+    row.is_real_redis = is_real_redis(spec);
     row.verdict = verdict;
     row.reasons = {why};
     note_skipped(row);
@@ -271,10 +282,13 @@ class Runner {
     const history::History& history = recorder_.history();
     const bool is_used = std::any_of(history.operations.begin(), history.operations.end(),
                                      [&](const auto& op) { return op.keyspace == spec.name; });
+    if (is_missing(spec)) return unjudged(spec, check::Verdict::skipped, stage_.why_no_redis());
     if (!is_used && trouble_.empty()) return unjudged(spec, check::Verdict::skipped, "no client used this keyspace");
     // Without all writes, a right answer looks like one from nowhere.
     if (lacks_writes_) return unjudged(spec, check::Verdict::error, trouble_);
-    EndState end = read_end_state(stage_, spec.name, history, trouble_.empty() ? settled_by - now() : Duration());
+    const Duration limit = trouble_.empty() ? settled_by - now() : Duration();
+    EndState end =
+        is_real_redis(spec) ? read_end_of_redis(stage_, limit) : read_end_state(stage_, spec.name, history, limit);
     check::Evidence evidence;
     evidence.id = experiment_.name;
     evidence.keyspace = spec.name;
@@ -305,12 +319,24 @@ class Runner {
     strikes_->add_to(facts, stage_.keyspace(spec.name).value_or(topology::Keyspace()));
     if (const auto group = groups_.find(spec.name); group != groups_.end()) group->second.add_to(facts);
     facts.timeout = timeout_;
+    facts.may_have_forgotten |= is_real_redis(spec);  // it confirms a write before a replica has it
     facts.broken = stage_.broken(spec.name);
     const check::Demands& demands = experiment_.demands.at(spec.name);
     if (demands.owned_keys_only) facts.homes = homes_of(spec.name);
     check::Row row = check::judge(evidence, facts, demands);
+    row.is_real_redis = is_real_redis(spec);
+    row.reasons.insert(row.reasons.end(), end.failovers.begin(), end.failovers.end());
+    if (experiment_.protocol == Protocol::redis) note_unsupported(row);
     note_skipped(row);
     return row;
+  }
+
+  void note_unsupported(check::Row& row) const {
+    std::set<history::Kind> told;
+    for (const history::Operation& op : recorder_.history().operations) {
+      if (op.keyspace == row.keyspace && op.code == Code::unsupported && told.insert(op.kind).second)
+        row.reasons.push_back(fmt::format("every {} was refused: {}", to_string(op.kind), op.error.view()));
+    }
   }
 
   // A run that lacked a fault or a program has not shown that the cluster stands it. Only what went

@@ -30,7 +30,7 @@ using FaultId = std::uint64_t;
 // What a real Redis holds, and what its failovers have cost.
 struct RedisState {
   std::vector<std::map<std::string, std::string>> copies{};  // the primary's comes first
-  std::vector<check::LedgerRow> lost{};                      // confirmed by a primary, and unknown to the next one
+  std::vector<check::LedgerRow> lost{};                      // confirmed, and dropped by a failover
   std::vector<std::string> failovers{};                      // in words
 };
 

@@ -179,6 +179,8 @@ Result<Commands> Operator::run_again(Time now) { return rerun_.start(journal_tex
 
 std::string why_not_playable(const experiment::Experiment& experiment, std::size_t nodes,
                              const std::vector<topology::KeyspaceSpec>& keyspaces) {
+  if (experiment.protocol == experiment::Protocol::redis)
+    return "the clients of the lab do not speak Redis; `rift chaos run` can play it";
   if (experiment.founders() != nodes)
     return fmt::format("it needs {} nodes, and this cluster has {}", experiment.founders(), nodes);
   for (const topology::KeyspaceSpec& wanted : experiment.keyspaces) {

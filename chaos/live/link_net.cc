@@ -41,6 +41,13 @@ void raise_descriptor_limit() {
   ::setrlimit(RLIMIT_NOFILE, &limit);
 }
 
+void add_to(LinkCounters& sum, const LinkCounters& more) {
+  using C = LinkCounters;
+  for (const auto field : {&C::open, &C::accepted, &C::bytes_forward, &C::bytes_back, &C::bytes_held,
+                           &C::connections_held, &C::connections_reset, &C::connections_refused, &C::pieces_slowed})
+    sum.*field += more.*field;
+}
+
 }  // namespace
 
 std::string to_string(LinkId link) {
@@ -55,6 +62,7 @@ class LinkNet::Impl {
   ~Impl() {
     asio::post(io_, [this] {
       for (auto& [id, link] : links_) link->close();
+      for (auto& [id, link] : beside_) link->close();
       work_.reset();
     });
     thread_.join();
@@ -73,6 +81,43 @@ class LinkNet::Impl {
 
   Result<std::string> add(LinkId id, const tcp::endpoint& target) {
     if (links_.contains(id)) return rift::fail(Code::already_exists, "link " + to_string(id) + " exists");
+    auto [link, address] = TRY(listen(id, target));
+    links_.emplace(id, std::move(link));
+    return address;
+  }
+
+  Result<std::string> add_beside(LinkId id, const tcp::endpoint& target) {
+    if (!links_.contains(id)) return rift::fail(Code::invalid, "there is no link " + to_string(id));
+    auto [link, address] = TRY(listen(id, target));
+    beside_.emplace(id, std::move(link));
+    shape_beside(id);
+    return address;
+  }
+
+  void shape_beside(LinkId id) {
+    const Link* opposite = find({.from = id.to, .to = id.from});
+    for (Link* link : beside(id)) {
+      LinkShape shape = find(id)->shape();
+      shape.cut_back |= opposite != nullptr && opposite->shape().cut_forward;
+      link->set_shape(shape);
+    }
+  }
+
+  std::vector<Link*> beside(LinkId id) const {
+    std::vector<Link*> found;
+    for (auto at = beside_.lower_bound(id); at != beside_.upper_bound(id); ++at) found.push_back(at->second.get());
+    return found;
+  }
+
+  Link* find(LinkId id) {
+    const auto found = links_.find(id);
+    return found == links_.end() ? nullptr : found->second.get();
+  }
+  const std::map<LinkId, std::unique_ptr<Link>>& links() const { return links_; }
+
+ private:
+  // Returns the proxy and its address.
+  Result<std::pair<std::unique_ptr<Link>, std::string>> listen(LinkId id, const tcp::endpoint& target) {
     asio::error_code error;
     const tcp::endpoint any(asio::ip::address_v4::loopback(), 0);
     tcp::acceptor acceptor(io_);
@@ -85,22 +130,15 @@ class LinkNet::Impl {
     const Link::Lines lines{.forward = lines_[id], .back = lines_[{.from = id.to, .to = id.from}]};
     auto link = Link::make(io_, std::move(acceptor), target, lines, random_);
     link->accept();
-    links_.emplace(id, std::move(link));
-    return fmt::format("127.0.0.1:{}", port);
+    return std::pair(std::move(link), fmt::format("127.0.0.1:{}", port));
   }
 
-  Link* find(LinkId id) {
-    const auto found = links_.find(id);
-    return found == links_.end() ? nullptr : found->second.get();
-  }
-  const std::map<LinkId, std::unique_ptr<Link>>& links() const { return links_; }
-
- private:
   Rng random_;  // used by the proxies' thread only, like lines_ and links_
   asio::io_context io_{1};
   asio::executor_work_guard<asio::io_context::executor_type> work_;
   std::map<LinkId, Line> lines_;
   std::map<LinkId, std::unique_ptr<Link>> links_;
+  std::multimap<LinkId, std::unique_ptr<Link>> beside_;
   std::thread thread_;
 };
 
@@ -121,11 +159,18 @@ Result<std::string> LinkNet::add(LinkId link, const std::string& target) {
   return impl_->ask([&] { return impl_->add(link, endpoint); });
 }
 
+Result<std::string> LinkNet::add_beside(LinkId link, const std::string& target) {
+  const tcp::endpoint endpoint = TRY(parse(target));
+  return impl_->ask([&] { return impl_->add_beside(link, endpoint); });
+}
+
 Result<void> LinkNet::shape(LinkId id, const LinkShape& shape) {
   return impl_->ask([&]() -> Result<void> {
     Link* link = impl_->find(id);
     if (link == nullptr) return rift::fail(Code::invalid, "there is no link " + to_string(id));
     link->set_shape(shape);
+    impl_->shape_beside(id);
+    impl_->shape_beside({.from = id.to, .to = id.from});
     return {};
   });
 }
@@ -134,7 +179,9 @@ Result<std::size_t> LinkNet::reset(LinkId id) {
   return impl_->ask([&]() -> Result<std::size_t> {
     Link* link = impl_->find(id);
     if (link == nullptr) return rift::fail(Code::invalid, "there is no link " + to_string(id));
-    return link->reset();
+    std::size_t count = link->reset();
+    for (Link* other : impl_->beside(id)) count += other->reset();
+    return count;
   });
 }
 
@@ -142,7 +189,9 @@ Result<LinkCounters> LinkNet::counters(LinkId id) const {
   return impl_->ask([&]() -> Result<LinkCounters> {
     const Link* link = impl_->find(id);
     if (link == nullptr) return rift::fail(Code::invalid, "there is no link " + to_string(id));
-    return link->snapshot();
+    LinkCounters sum = link->snapshot();
+    for (const Link* other : impl_->beside(id)) add_to(sum, other->snapshot());
+    return sum;
   });
 }
 

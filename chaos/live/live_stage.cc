@@ -7,6 +7,7 @@
 
 #include "base/limits.h"
 #include "base/overloaded.h"
+#include "chaos/live/redis_store.h"
 #include "chaos/load/workload.h"
 #include "cluster/found.h"
 #include "cluster/members.h"
@@ -47,6 +48,15 @@ std::vector<std::string> values_of(const std::map<NodeId, std::string>& endpoint
   std::vector<std::string> list;
   for (const auto& [node, endpoint] : endpoints) list.push_back(endpoint);
   return list;
+}
+
+// The primary of a real Redis starts there, so that a step which strikes `leader` strikes both.
+NodeId first_leader(const experiment::Experiment& experiment, const topology::Catalog& catalog) {
+  for (const topology::KeyspaceSpec& spec : experiment.keyspaces) {
+    const topology::Keyspace* keyspace = catalog.find(spec.name);
+    if (keyspace != nullptr && spec.mode == Mode::cp) return keyspace->partitions.front().owners.front();
+  }
+  return NodeId(1);
 }
 
 env::DiskFault disk_fault(const fault::Disk& disk) {
@@ -94,7 +104,10 @@ Result<void> LiveStage::set_up(const experiment::Experiment& experiment) {
   TRY(cluster::found_cluster(values_of(founding), {.allow_teaching = is_teaching}));
   TRY(cluster::wait_until_ready(values_of(founding)));
   AdminClient admin(founding.begin()->second);
-  for (const topology::KeyspaceSpec& spec : experiment.keyspaces) {
+  std::vector<topology::KeyspaceSpec> specs = experiment.keyspaces;
+  std::erase_if(specs, [&](const auto& spec) { return spec.name == experiment.real_redis; });
+  specs.insert(specs.end(), options_.playground.begin(), options_.playground.end());
+  for (const topology::KeyspaceSpec& spec : specs) {
     auto made = admin.create_keyspace(spec);
     if (!made)
       return rift::fail(made.error().code, fmt::format("cannot create {}: {}", spec.name, made.error().detail));
@@ -105,9 +118,33 @@ Result<void> LiveStage::set_up(const experiment::Experiment& experiment) {
   TRY(lead_from_first_owners(values_of(founding)));
   std::map<NodeId, std::string> proxies = client_endpoints(cluster_->plan());
   std::erase_if(proxies, [founders](const auto& entry) { return entry.first.value() > founders; });
-  store_ =
-      TRY(LiveStore::connect(proxies, {.retries = experiment.retries, .tokens = experiment.tokens}, mailbox_, clock_));
+  if (experiment.protocol == experiment::Protocol::redis) {
+    TRY(connect_by_redis());
+  } else {
+    store_ = TRY(
+        LiveStore::connect(proxies, {.retries = experiment.retries, .tokens = experiment.tokens}, mailbox_, clock_));
+  }
   programs_ = std::make_unique<Programs>(options_.programs_dir);
+  if (options_.on_ready) options_.on_ready(cluster_->plan());
+  return {};
+}
+
+Result<void> LiveStage::connect_by_redis() {
+  Network& network = cluster_->network();
+  RedisStore::Options options{.experiment = experiment_, .ports = {}, .real = {}, .calls = TRY(RedisCalls::create())};
+  for (const cluster::NodePlan& node : cluster_->plan().nodes)
+    options.ports[node.node] = TRY(network.add_beside({NodeId(), node.node}, node.redis));
+  const auto program = find_redis_server();
+  if (!program) why_no_redis_ = "Redis is not installed: put redis-server into PATH, or install Debian's redis-tools";
+  if (program && !experiment_.real_redis.empty()) {
+    options.real = TRY(RealRedis::start({.program = *program,
+                                         .dir = cluster_->dir() + "/redis",
+                                         .nodes = members(),
+                                         .primary = first_leader(experiment_, *catalog_)},
+                                        network));
+    real_redis_ = options.real.get();
+  }
+  store_ = std::make_unique<RedisStore>(std::move(options), mailbox_, clock_);
   return {};
 }
 
@@ -134,7 +171,9 @@ Result<void> LiveStage::lead_from_first_owners(const std::vector<std::string>& e
 void LiveStage::start(std::function<void(Time, const experiment::Statuses&)> watch) {
   on_status_ = std::move(watch);
   NodeWatch::Samples samples;
-  for (const topology::KeyspaceSpec& spec : experiment_.keyspaces) samples[spec.name] = resting_keys(experiment_, spec);
+  for (const topology::KeyspaceSpec& spec : experiment_.keyspaces) {
+    if (spec.name != experiment_.real_redis) samples[spec.name] = resting_keys(experiment_, spec);
+  }
   watch_ = std::make_unique<NodeWatch>(endpoints_, std::move(samples));
 }
 
@@ -150,6 +189,7 @@ void LiveStage::look() {
   const auto now = std::chrono::steady_clock::now();
   if (now < next_look_) return;
   next_look_ = now + look_period;
+  if (real_redis_ != nullptr) real_redis_->watch(clock_.now());
   if (on_status_) {
     experiment::Statuses statuses = watch_->statuses();
     follow_map(statuses);
@@ -488,7 +528,9 @@ std::string LiveStage::excuse() {
                      share * 100);
 }
 
-Result<experiment::RedisState> LiveStage::redis_state() { return Stage::redis_state(); }
+Result<experiment::RedisState> LiveStage::redis_state() {
+  return real_redis_ == nullptr ? Stage::redis_state() : real_redis_->state();
+}
 
 Result<void> LiveStage::start_programs(const experiment::LoadPlan& load) {
   std::map<NodeId, std::string> proxies = client_endpoints(cluster_->plan());

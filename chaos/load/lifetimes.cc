@@ -22,10 +22,11 @@ std::string remember(Client& client, std::string key) {
 }  // namespace
 
 // A client that holds a lock lets it go with its next operation. An ap keyspace has no locks: there
-// a client takes an absent key for a free lock, and writes its name into it.
+// a client takes an absent key for a free lock, and writes its name into it. A Redis client asks
+// for the lock all the same, and is refused.
 Action draw_lock(const Clients& clients, Client& client) {
   const std::string key = fmt::format("lock:{}", client.rng.below(std::min<std::uint64_t>(clients.keys, locks_max)));
-  const bool is_ordered = clients.mode == Mode::cp;
+  const bool is_ordered = clients.mode == Mode::cp || clients.speak_redis;
   if (!client.own.empty()) {
     const std::string held = client.own.front();
     const std::string holder = client.own.back();

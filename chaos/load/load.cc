@@ -74,6 +74,7 @@ void Load::run_due(Time now) {
   while (next_due() && *next_due() <= now) {
     const Due due = due_.top();
     due_.pop();
+    if (workers_[due.worker]->has_given_up) continue;
     due_.push({due.at + options_.period, due.worker});
     start(*workers_[due.worker], due.at, now);
   }
@@ -113,6 +114,8 @@ void Load::send(Worker& worker, Recorder::Ticket ticket, std::shared_ptr<Action>
       action->request = std::move(*next);
       return send(worker, ticket, action);
     }
+    // Further refusals would count against the availability of the keyspace.
+    worker.has_given_up |= response.code == Code::unsupported && options_.keyspaces[worker.keyspace].speak_redis;
     recorder_.end(ticket, action->record, now);
     --worker.open;
     --open_;

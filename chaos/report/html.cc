@@ -10,8 +10,9 @@
 namespace rift::chaos::report {
 namespace {
 
-std::string_view motto(Mode mode) {
-  switch (mode) {
+std::string_view motto(const check::Row& row) {
+  if (row.is_real_redis) return "the primary answers first, and copies later";
+  switch (row.mode) {
     case Mode::cp:
       return "rather no answer than a wrong one";
     case Mode::ap:
@@ -34,7 +35,7 @@ std::string sentences(const Story& story) {
     const Summary::Part& part = summary.parts[i];
     const check::Row& row = story.results.rows[i];
     out += fmt::format("<section class='card say {}'><h2>{} <small>{} &middot; {}</small>{}</h2><p>{}</p>{}</section>",
-                       to_string(part.mode), mode_label(part.mode), escaped(row.keyspace, 64), motto(part.mode),
+                       to_string(part.mode), mode_label(row), escaped(row.keyspace, 64), motto(row),
                        chip_html(row.verdict), escaped(capitalized(part.text), 2000), reason_of(row));
   }
   return out + "</div>";

@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t reasons_max = 5;  // of each kind of object; the others fold away
 
 std::string keyspace_html(const check::Row& row) {
-  return fmt::format("{} <small>{}</small>", mode_label(row.mode), escaped(row.keyspace, 64));
+  return fmt::format("{} <small>{}</small>", mode_label(row), escaped(row.keyspace, 64));
 }
 
 std::string kind_html(const BrokenKind& kind) {

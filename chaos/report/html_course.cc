@@ -138,7 +138,7 @@ std::string leaders_html(const Story& story) {
   }
   std::vector<std::string> terms;
   for (const check::Row& row : story.results.rows) {
-    if (row.mode == Mode::cp)
+    if (row.mode == Mode::cp && !row.is_real_redis)
       terms.push_back(
           fmt::format("{} of {}", counted(row.terms_grown, "new term", "new terms"), escaped(row.keyspace, 64)));
   }

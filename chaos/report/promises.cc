@@ -95,6 +95,8 @@ Promises judge_promises(const check::Row& row, const experiment::Experiment& exp
   Promise back{.why = "not judged"}, own = back;
   if (order.seen == Seen::held) {  // it includes both
     back = own = {.seen = Seen::held, .why = "follows from the first"};
+  } else if (experiment.protocol == experiment::Protocol::redis) {
+    back.why = own.why = "not judged: Redis replies have no versions";
   } else if (row.mode == Mode::cp) {
     back = row.reads_back.empty() ? Promise{.seen = Seen::held} : Promise{.seen = Seen::broken, .why = "some reads"};
   } else {

@@ -138,8 +138,10 @@ void put_costs(Json& row, const Costs& costs) {
 
 Json row_json(const check::Row& row) {
   const check::Measured& m = row.measured;
-  Json out = {
-      {"id", row.id}, {"keyspace", row.keyspace}, {"mode", to_string(row.mode)}, {"verdict", to_string(row.verdict)}};
+  Json out = {{"id", row.id},
+              {"keyspace", row.keyspace},
+              {"mode", row.is_real_redis ? "redis" : to_string(row.mode)},
+              {"verdict", to_string(row.verdict)}};
   if (!m.merge.empty()) out["merge"] = m.merge;
   out["reasons"] = Json(row.reasons);
   out["linearizable"] = linearizable(m.order());

@@ -232,8 +232,9 @@ Summary summarize(const Story& story) {
     const Pace* pace = i < story.paces.size() ? &story.paces[i] : nullptr;
     const bool is_unused = row.verdict == check::Verdict::skipped && !row.measured.has_digests;
     const auto tell = row.mode == Mode::cp ? tell_cp : tell_ap;
-    summary.parts.push_back({fmt::format("{} ({})", mode_label(row.mode), printable(row.keyspace, 64)), row.mode,
-                             is_unused ? "no client used it." : tell(story, row.measured, costs, pace)});
+    const char* unused = row.is_real_redis ? "it took no part." : "no client used it.";
+    summary.parts.push_back({fmt::format("{} ({})", mode_label(row), printable(row.keyspace, 64)), row.mode,
+                             is_unused ? unused : tell(story, row.measured, costs, pace)});
   }
   return summary;
 }

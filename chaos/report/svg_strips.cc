@@ -105,8 +105,10 @@ class Strips {
   }
 
   double strip(const Strip& strip, std::size_t number, double y) {
-    text_ += fmt::format("<text x='0' y='{:.1f}' class='title'>{} <tspan class='name'>{}</tspan></text>", y + 15,
-                         mode_label(strip.mode), escaped(strip.keyspace, 64));
+    text_ += fmt::format(
+        "<text x='0' y='{:.1f}' class='title'>{} <tspan class='name'>{}</tspan></text>", y + 15,
+        number < story_.results.rows.size() ? mode_label(story_.results.rows[number]) : mode_label(strip.mode),
+        escaped(strip.keyspace, 64));
     y += title_height;
     for (check::Side side : {check::Side::majority, check::Side::minority}) {
       const double from = y;

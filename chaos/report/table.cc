@@ -50,7 +50,7 @@ std::string stale(const check::Measured& m, std::size_t room) {
 std::string or_never(const std::optional<Duration>& duration) { return duration ? in_seconds(*duration) : "never"; }
 
 std::string name_of(const check::Row& row) {
-  return fmt::format("{} {}", mode_label(row.mode), printable(row.keyspace, 64));
+  return fmt::format("{} {}", mode_label(row), printable(row.keyspace, 64));
 }
 
 // The table of some rows of the results.

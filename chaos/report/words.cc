@@ -114,6 +114,8 @@ std::string lost_count(const check::Measured& measured, Mode mode) {
   return measured.knows_losses(mode) ? grouped(measured.lost.lost.size()) : "not known";
 }
 
+std::string_view mode_label(const check::Row& row) { return row.is_real_redis ? "Redis" : mode_label(row.mode); }
+
 std::string_view mode_label(Mode mode) {
   switch (mode) {
     case Mode::cp:

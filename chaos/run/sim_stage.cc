@@ -59,6 +59,10 @@ std::string SimStage::why_not(const experiment::Step& step) const {
 }
 
 Result<void> SimStage::set_up(const experiment::Experiment& experiment) {
+  if (experiment.protocol == experiment::Protocol::redis)
+    return fail(Code::unsupported,
+                "simulated nodes have no Redis port: run this experiment with --on processes, or take 'protocol' out "
+                "of its file");
   Cluster::Options shape;
   shape.nodes = experiment.founders();
   // Prevents leadership transfers that the experiment does not ask for.

@@ -58,6 +58,23 @@ Result<void> write_report(const ExperimentRun& wanted, const chaos::report::Stor
   return write_file(wanted.out + "/experiment.toml", wanted.experiment.source);
 }
 
+// The checkers would take a person's writes for values from nowhere, so these go to keyspaces of
+// their own.
+void invite_redis_cli(std::uint32_t nodes, chaos::live::LiveStage::Options& options) {
+  options.playground = {{.name = "cache", .mode = Mode::cp, .copies = nodes, .partitions = 1, .redis_db = 0},
+                        {.name = "seen",
+                         .mode = Mode::ap,
+                         .copies = nodes,
+                         .partitions = 1,
+                         .read = Level::one,
+                         .write = Level::one,
+                         .redis_db = 1}};
+  options.on_ready = [](const cluster::Plan& plan) {
+    const std::string& address = plan.nodes.front().redis;
+    tell("try it at n1: redis-cli -p {}   (cp; with -n 1: ap)\n", address.substr(address.rfind(':') + 1));
+  };
+}
+
 }  // namespace
 
 std::string_view to_string(On on) { return on == On::processes ? "processes" : "sim"; }
@@ -89,8 +106,10 @@ Result<ExperimentRan> run(const ExperimentRun& wanted, Stop& stop) {
     if (wanted.shows_progress) tell("starting {} nodes in {}\n", wanted.experiment.founders(), scratch->path());
     // A program may change its working directory.
     const std::string programs_dir = std::filesystem::absolute(wanted.out + "/programs", error);
-    stage = std::make_unique<chaos::live::LiveStage>(chaos::live::LiveStage::Options{
-        .dir = scratch->path(), .programs_dir = programs_dir, .on_down = [] { StopSignal::request(); }});
+    chaos::live::LiveStage::Options live{
+        .dir = scratch->path(), .programs_dir = programs_dir, .on_down = [] { StopSignal::request(); }};
+    if (wanted.invites_redis_cli) invite_redis_cli(wanted.experiment.nodes, live);
+    stage = std::make_unique<chaos::live::LiveStage>(std::move(live));
   }
   auto finished = experiment::run_experiment(wanted.experiment, *stage, options);
   if (!wanted.watch && wanted.shows_progress) progress.end();

@@ -35,7 +35,7 @@ struct ExperimentRun {
   std::string scratch = "chaos";  // the name of the cluster's folder: rift-NAME-XXXXXX
   bool keep = false;              // keep the cluster's folder in any case
   bool shows_progress = true;
-  bool invites_redis_cli = false;  // adds keyspaces that nobody judges, and prints how to reach them
+  bool invites_redis_cli = false;  // adds keyspaces to play in, and prints how to reach them
   // For a run that is controlled by keys: see chaos::experiment::RunOptions.
   std::function<void(const chaos::experiment::Controls&)> interact = nullptr;
   std::function<void(const chaos::experiment::Progress&)> watch = nullptr;

@@ -72,7 +72,8 @@ Result<Exit> demo(const Context& context, const DemoOptions& options, Stop& stop
                        .seed = options.seed != 0 ? options.seed : std::random_device{}(),
                        .out = options.out,
                        .scratch = "demo",
-                       .keep = options.keep};
+                       .keep = options.keep,
+                       .invites_redis_cli = true};
   wanted.replay = replay_line(options, wanted.seed);
   std::optional<Play> play;
   if (!options.is_auto) {

@@ -1,6 +1,6 @@
 # Real processes: the built `rift` binary, its supervisor, its proxies. They measure time, so ctest runs them alone.
 if(TARGET rift)
-  set(with_proxies answers chaos cli exit_code fault_verbs files merge story watch)
+  set(with_proxies answers chaos cli exit_code fault_verbs files merge redis_experiment story watch)
   if(NOT RIFT_SANITIZE)  # its figures are times: instrumented, they are those of the instrument
     list(APPEND with_proxies trial far expiry)
   endif()

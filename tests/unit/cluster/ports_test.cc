@@ -40,6 +40,14 @@ TEST(TakenPorts, AreLeftWhereNobodyElseKnowsThem) {
   EXPECT_EQ(plan.nodes[0].listen, before.nodes[0].listen);
 }
 
+TEST(RedisPorts, AreAddedToThePlanOfAnEarlierRelease) {
+  Plan plan = MUST(make_plan("test", "/nowhere", 2));
+  for (NodePlan& node : plan.nodes) node.redis.clear();
+  EXPECT_THAT(MUST(replace_taken_ports(plan, ClientPorts::stay)), IsEmpty());
+  for (const NodePlan& node : plan.nodes) EXPECT_THAT(config_text(plan, node, {}), HasSubstr("redis_listen"));
+  EXPECT_NE(plan.nodes[0].redis, plan.nodes[1].redis);
+}
+
 TEST(TakenPorts, OfClientsAreLeftOnlyWhenThatIsSaid) {
   Plan plan = MUST(make_plan("test", "/nowhere", 2));
   const std::string known = plan.nodes[1].listen;

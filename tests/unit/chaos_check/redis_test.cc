@@ -1,0 +1,65 @@
+// Histories of Redis clients: they have no versions, and their locks no fences.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "build.h"
+#include "chaos/check/verdict.h"
+
+namespace rift::chaos::check {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+std::string finding_of(std::vector<Operation> ops) {
+  const ObjectsReport report = check_objects(history(std::move(ops)), "bank", nullptr);
+  return report.findings.empty() ? "" : report.findings.front().finding.reason;
+}
+Operation set_nx(std::string holder, Span span) { return lock(std::move(holder), 0, span, 100); }
+
+TEST(LocksWithoutFences, HaveTwoHoldersIfBothWereToldSoWithinOneLease) {
+  EXPECT_THAT(finding_of({set_nx("ann", {0, 1}), set_nx("bob", {20, 30})}), HasSubstr("two held it at once"));
+  EXPECT_THAT(finding_of({set_nx("ann", {0, 1}), set_nx("bob", {20, 30}), unlock("ann", {40, 41})}),
+              HasSubstr("two held it at once"));
+}
+
+TEST(LocksWithoutFences, AreFreeOnceTheHolderHasAskedToUnlock) {
+  EXPECT_EQ(finding_of({set_nx("ann", {0, 1}), unlock("ann", {10, 50}), set_nx("bob", {20, 30})}), "");
+  EXPECT_EQ(finding_of({set_nx("ann", {0, 1}), unknown(unlock("ann", {10, 11})), set_nx("bob", {20, 30})}), "");
+}
+
+TEST(LocksWithoutFences, CountTheLeaseFromTheRequest) {
+  EXPECT_EQ(finding_of({set_nx("ann", {0, 60}), set_nx("bob", {101, 102})}), "");
+  EXPECT_EQ(finding_of({set_nx("ann", {0, 150}), set_nx("bob", {110, 120})}), "") << "ann's answer came too late";
+}
+
+TEST(LocksWithoutFences, AreNotHeldByAClientThatWasNotToldSo) {
+  EXPECT_EQ(finding_of({unknown(set_nx("ann", {0, 1})), not_done(set_nx("cy", {2, 3})), set_nx("bob", {20, 30})}), "");
+}
+
+TEST(LossesWithoutVersions, AreFoundByTheWholeValueOfAList) {
+  Operation second = append("b", {2, 3});
+  second.expected = Text("a");
+  const auto ops = history({append("a", {0, 1}), second});
+  const std::vector<LedgerRow> ledger = {{.key = "k", .loser = "a b", .winner = {}},
+                                         {.key = "k", .loser = "c b", .winner = {}}};
+  const std::vector<Loss> losses = find_losses(ops, "bank", ledger);
+  ASSERT_EQ(losses.size(), 2U);
+  EXPECT_EQ(losses[0].loser, ops[1].index);
+  EXPECT_TRUE(losses[0].is_acknowledged);
+  EXPECT_EQ(losses[1].loser, std::nullopt);
+}
+
+TEST(LossesWithoutVersions, OfAFailoverCountAlthoughALaterWriteHidesThem) {
+  const auto ops = history({write("a", {0, 1}), write("b", {2, 3})});
+  Evidence evidence;
+  evidence.keyspace = "bank";
+  evidence.operations = ops;
+  evidence.final_state = FinalState{{"k", {Held("b")}}};
+  EXPECT_TRUE(measure(evidence).lost.lost.empty());
+  evidence.ledger = std::vector<LedgerRow>{{.key = "k", .loser = "a", .winner = {}}};
+  EXPECT_THAT(measure(evidence).lost.lost, ElementsAre(ops[0].index));
+}
+
+}  // namespace
+}  // namespace rift::chaos::check

@@ -1,0 +1,66 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "chaos/experiment/file.h"
+
+namespace rift::chaos::experiment {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::HasSubstr;
+
+const std::string by_redis = "protocol = \"redis\"\n";
+const std::string real = "[[keyspace]]\nname = \"theirs\"\nmode = \"redis\"\n";
+const std::string own = "[[keyspace]]\nname = \"ours\"\n";
+
+Experiment parsed(const std::string& text) { return MUST(parse_experiment(text, "tea.toml")); }
+std::string error_of(const std::string& text) {
+  const auto made = parse_experiment(text, "tea.toml");
+  return made ? "no error" : made.error().detail;
+}
+
+TEST(RedisInAFile, TheProtocolAddsARealRedisToTheDefaultKeyspacesOnly) {
+  EXPECT_EQ(parsed("title = \"x\"").protocol, Protocol::grpc);
+  EXPECT_EQ(parsed("protocol = \"grpc\"").real_redis, "");
+  const Experiment plain = parsed(by_redis);
+  EXPECT_EQ(plain.protocol, Protocol::redis);
+  EXPECT_EQ(plain.real_redis, "redis");
+  EXPECT_EQ(plain.keyspaces_of(plain.loads.front()).size(), 3U);
+  EXPECT_EQ(parsed(by_redis + own).real_redis, "");
+  EXPECT_EQ(parsed(by_redis + own + real).real_redis, "theirs");
+  EXPECT_THAT(error_of("protocol = \"reddis\""), HasSubstr("did you mean 'redis'?"));
+}
+
+TEST(RedisInAFile, WhatThePortLacksIsRefusedWithTheWayOut) {
+  const std::pair<std::string, std::string> cases[] = {
+      {"tokens = true", "features of the SDK"},
+      {"retries = true", "features of the SDK"},
+      {"[[load]]\nworkload = \"wallet\"", "'wallet' needs the versions"},
+      {"[[load]]\nworkload = \"delete\"", "'delete' needs the versions"},
+      {"[[load]]\nlevel = \"any\"", "no level any"},
+      {"[[load]]\ncommand = \"true\"", "gRPC address"},
+      {own + "mode = \"ap\"\nmerge = \"siblings\"", "no reply for siblings"},
+      {"[expect.carts]\nbroken_sessions = \"never\"", "judged by versions"}};
+  for (const auto& [text, cause] : cases) {
+    EXPECT_EQ(error_of(text), "no error");
+    EXPECT_THAT(error_of(by_redis + text), AllOf(HasSubstr(cause), HasSubstr("'protocol' out")));
+  }
+}
+
+TEST(RedisInAFile, ARealRedisHasNoSettingsOfAKeyspace) {
+  EXPECT_THAT(error_of(real), HasSubstr("write protocol = \"redis\""));
+  EXPECT_THAT(error_of(by_redis + real + own + "mode = \"redis\""), HasSubstr("one real Redis at most"));
+  EXPECT_THAT(error_of(by_redis + real + "copies = 2"), HasSubstr("copies"));
+  EXPECT_THAT(error_of(by_redis + real + "[expect.theirs]\nsame_leader = true"), HasSubstr("means nothing"));
+  EXPECT_THAT(error_of(by_redis + real + "[[step]]\nat = \"1s\"\ncut = \"leader(theirs) / rest\""),
+              HasSubstr("starts beside 'leader'"));
+}
+
+TEST(RedisInAFile, AFaultMustNotSpareTheRealRedis) {
+  const std::string kill = "[[step]]\nat = \"1s\"\nkill = \"n1\"";
+  EXPECT_THAT(error_of(by_redis + kill), HasSubstr("only faults of the network"));
+  EXPECT_EQ(error_of(by_redis + own + kill), "no error");
+}
+
+}  // namespace
+}  // namespace rift::chaos::experiment
