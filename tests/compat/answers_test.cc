@@ -97,7 +97,8 @@ class CompatCluster : public testing::Test {
     ASSERT_EQ(unpacked.exit, 0) << unpacked.err;
     std::filesystem::rename(folder_.path() + "/cluster", dir());
     // The ports in the old plan may be taken on this machine, so write a plan with free ones.
-    MUST(cluster::write_plan(MUST(cluster::make_plan("default", dir(), 3))));
+    const cluster::Plan plan = MUST(cluster::make_plan("default", dir(), 3));
+    MUST(cluster::write_plan(plan));
     up({});
   }
   const Folder& folder() const { return folder_; }

@@ -121,6 +121,8 @@ TEST_F(Members, T39AReplacedOwnerCountsForNothingUntilItIsResynced) {
       world.pass_until([&] { return leader(system) != NodeId() && replica(system, 1)->leader == leader(system); }));
   const auto map = change({.kind = MemberChange::Kind::replace, .member = self(3)});
   ASSERT_TRUE(map.has_value()) << map.error().detail;
+  // n2 refuses the new disk until its map names it.
+  ASSERT_TRUE(world.pass_until([&] { return world.status(2).epoch >= map->epoch; }));
   world.cut(1, 2);
   world.cut(1, 3);
   ASSERT_TRUE(join(3, *map).has_value());
