@@ -85,8 +85,9 @@ TEST_F(ProgramsTest, AreAnErrorIfTheirOutputWasBuffered) {
 
 TEST_F(ProgramsTest, GetTimeToPrintTheirLastLines) {
   const std::string script = folder_.path() + "/bot.sh";
+  // The sleeps are short: one that is just starting misses the signal, and the trap waits for it.
   std::ofstream(script) << "last() { sleep 0.3; echo " << put("tea") << "; exit; }\ntrap last TERM\ntouch "
-                        << folder_.path() << "/$1.done\nsleep 1000\n";
+                        << folder_.path() << "/$1.done\nwhile :; do sleep 0.05; done\n";
   start("sh " + script + " {node}");
   const auto histories = programs_.stop();
   ASSERT_TRUE(histories.has_value()) << histories.error().detail;
