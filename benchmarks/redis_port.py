@@ -1,7 +1,8 @@
 """SET and GET by redis-benchmark on RiftKV and on Redis, and the same calls through gRPC.
 
 RiftKV has three nodes, and Redis a primary with two replicas. 64 clients talk to one node, on cp the
-leader. Each sends one command at a time, or 16 in a pipeline. ap runs at level ONE. fsync stands
+leader. Each sends one command at a time, or 16 in a pipeline. The hot cases use one key, as
+redis-benchmark does by default; the others use many. ap runs at level ONE. fsync stands
 beside `appendfsync always`, and wal beside `everysec`. gRPC has as many operations in flight: as
 calls, or on its stream, to the nodes that the SDK chooses. The systems take turns, and a ratio is
 the median over the rounds.
@@ -38,11 +39,13 @@ class Case(NamedTuple):
     durability: str
     verb: str
     depth: int  # of a pipeline
+    is_hot: bool  # one key, which is the default of redis-benchmark
 
     @property
     def name(self) -> str:
-        """Such as set_fsync, set_wal@16 or get."""
-        return self.verb + (f"_{self.durability}" if self.verb == "set" else "") + (f"@{self.depth}" if self.depth > 1 else "")
+        """Such as set_fsync, set_wal@16, get or hot_get@16."""
+        return ("hot_" * self.is_hot + self.verb + f"_{self.durability}" * (self.verb == "set")
+                + f"@{self.depth}" * (self.depth > 1))
 
 
 class Keyspace(NamedTuple):
@@ -51,12 +54,13 @@ class Keyspace(NamedTuple):
 
     def load(self, case: Case, keys: int) -> Load:
         return Load("put" if case.verb == "set" else "get", "unary" if case.depth == 1 else "pipe", CLIENTS * case.depth,
-                    self.mode, PARTITIONS[self.mode], value_size=VALUE_BYTES, keys=keys, suffix=f"_{self.durability}")
+                    self.mode, PARTITIONS[self.mode], value_size=VALUE_BYTES, keys=1 if case.is_hot else keys,
+                    suffix=f"_{self.durability}")
 
 
 # Reads do not depend on the durability.
-CASES = [Case(durability, verb, depth) for durability, verb in (("fsync", "set"), ("wal", "set"), ("fsync", "get"))
-         for depth in (1, 16)]
+CASES = [Case(durability, verb, depth, is_hot) for depth, is_hot in ((16, True), (1, False), (16, False))
+         for durability, verb in (("fsync", "set"), ("wal", "set"), ("fsync", "get"))]
 #: The position is the number of the database.
 KEYSPACES = [Keyspace(mode, durability) for mode in PARTITIONS for durability in APPENDFSYNC]
 
@@ -72,7 +76,7 @@ class Port(NamedTuple):
         """redis-benchmark fails at the first reply that is an error."""
         before = self.servers.cpu_seconds() + children_cpu_seconds()
         out = run("redis-benchmark", "-p", port_of(self.address), "--dbnum", self.db, "-t", case.verb, "-c", CLIENTS,
-                  "-P", case.depth, "-n", count, "-d", VALUE_BYTES, "-r", keys, "--csv")
+                  "-P", case.depth, "-n", count, "-d", VALUE_BYTES, "-r", 1 if case.is_hot else keys, "--csv")
         row = next(csv.DictReader(out.splitlines()))
         return {"ops_per_s": float(row["rps"]), "p50_us": 1000 * float(row["p50_latency_ms"]),
                 "p99_us": 1000 * float(row["p99_latency_ms"]),
@@ -91,7 +95,7 @@ class Port(NamedTuple):
 
 
 def create_keyspace(nodes: Servers, addresses: list[str], keyspace: Keyspace, options: argparse.Namespace) -> Port:
-    name, db = keyspace.load(CASES[0], options.keys).keyspace, KEYSPACES.index(keyspace)
+    name, db = keyspace.load(CASES[-1], options.keys).keyspace, KEYSPACES.index(keyspace)
     at = ["--endpoints", ",".join(nodes.endpoints)]
     levels = ["--read", "one", "--write", "one"] if keyspace.mode == "ap" else []
     made = run(options.rift, "keyspace", "create", name, "--mode", keyspace.mode, "--partitions", PARTITIONS[keyspace.mode],
@@ -114,7 +118,7 @@ def measure(case: Case, ports: dict[Keyspace, Port], redis: Port, options: argpa
             found[keyspace.mode] = port.measure(case, options)
             load = keyspace.load(case, options.keys)
             found[f"{keyspace.mode}_grpc"] = by_grpc(port.servers, options.rift, "rift", load, options.seconds)
-    say(f"  {case.name:<14}" + "".join(f"  {system} {figures['ops_per_s']:.0f}" for system, figures in found.items()))
+    say(f"  {case.name:<18}" + "".join(f"  {system} {figures['ops_per_s']:.0f}" for system, figures in found.items()))
     return found
 
 
@@ -146,15 +150,15 @@ def ratios_of(rounds: Rounds) -> dict[str, Figures]:
 
 
 def print_tables(rounds: Rounds, ratios: dict[str, Figures]) -> None:
-    print(f"{'':<23}{'ops/s':>9}{'p50 us':>9}{'p99 us':>9}{'CPU us/op':>11}")
+    print(f"{'':<27}{'ops/s':>9}{'p50 us':>9}{'p99 us':>9}{'CPU us/op':>11}")
     for case, systems in rounds[0].items():
         for system in systems:
             rate, p50, p99, cpu = (statistics.median(one[case][system][figure] for one in rounds)
                                    for figure in ("ops_per_s", "p50_us", "p99_us", "cpu_us"))
-            print(f"{case:<14}{system:<9}{rate:>9.0f}{p50:>9.0f}{p99:>9.0f}{cpu:>11.1f}")
+            print(f"{case:<18}{system:<9}{rate:>9.0f}{p50:>9.0f}{p99:>9.0f}{cpu:>11.1f}")
     for name, row in ratios.items():
         verdict = f"   aim {row['aim']}x   {'met' if row['aim_met'] else 'missed'}" if "aim" in row else ""
-        print(f"{name:<26}{row['median']:>6.2f}x ({min(row['rounds']):.2f} to {max(row['rounds']):.2f}){verdict}")
+        print(f"{name:<30}{row['median']:>6.2f}x ({min(row['rounds']):.2f} to {max(row['rounds']):.2f}){verdict}")
 
 
 def main() -> int:

@@ -88,6 +88,7 @@ void SimStore::note(const load::Ask& ask, const Response& response, Time invoke)
                   .invoke = invoke,
                   .complete = cluster_.world().now(),
                   .is_beyond_drift = may_be_beyond_drift(response.version, invoke)};
+  if (response.version.hlc != 0) answer.wiped_at = cluster_.node(response.version.dot_node).wiped_at();
   const bool shows_value = asked.verb == Verb::get ? response.found : asked.verb != Verb::del;
   if (shows_value) answer.value = (asked.verb == Verb::get ? response.value : asked.value).to_string();
   answers_.push_back(std::move(answer));

@@ -27,6 +27,8 @@ struct Answered {
   // Whether the stamp may exceed the drift limit of its node's clock, because the key already held
   // such a stamp. The clock of the node does not follow such stamps, so later ones may be smaller.
   bool is_beyond_drift = false;
+  // When the node that made the stamp last got an empty disk, which knows no earlier stamps.
+  Time wiped_at{};
   bool is_write() const { return kind != history::Kind::read; }
 };
 

@@ -61,12 +61,13 @@ void judge_one_version_per_value(const std::vector<Answered>& answers, const std
 }
 
 void judge_stamps(const std::vector<Answered>& answers, std::vector<std::string>& failures) {
-  std::map<NodeId, std::vector<const Answered*>> by_node;
+  std::map<std::pair<NodeId, Time>, std::vector<const Answered*>> by_disk;
   std::map<std::tuple<NodeId, std::uint64_t, std::uint64_t>, const Answered*> dots;
   for (const Answered& answer : answers) {
     const Version& version = answer.version;
     if (!answer.is_write() || version.hlc == 0) continue;  // 0: no ap version
-    if (!answer.is_beyond_drift) by_node[version.dot_node].push_back(&answer);
+    if (!answer.is_beyond_drift && answer.invoke >= answer.wiped_at)
+      by_disk[{version.dot_node, answer.wiped_at}].push_back(&answer);
     const auto [it, is_new] =
         dots.emplace(std::tuple(version.dot_node, version.dot_incarnation, version.dot_sequence), &answer);
     if (is_new) continue;
@@ -74,14 +75,14 @@ void judge_stamps(const std::vector<Answered>& answers, std::vector<std::string>
                                    history::version_text(version), it->second->key, answer.key));
     return;
   }
-  for (const auto& [node, writes] : by_node) {
+  for (const auto& [disk, writes] : by_disk) {
     Seen seen(writes);
     for (const Answered* write : by_start(writes)) {
       const Answered* before = seen.largest_before(write->invoke);
       if (before == nullptr || is_older(before->version, write->version)) continue;
       failures.push_back(fmt::format("{}: {} stamped {} with {} after it had stamped {} with {}", write->keyspace,
-                                     to_string(node), write->key, history::version_text(write->version), before->key,
-                                     history::version_text(before->version)));
+                                     to_string(disk.first), write->key, history::version_text(write->version),
+                                     before->key, history::version_text(before->version)));
       return;
     }
   }

@@ -1,8 +1,8 @@
 // Checks the versions in clients' answers. Every write has a value of its own, and each value one
 // version for ever; a second one would mean that the write was carried out twice. A node never
 // reuses a dot (the node, incarnation and sequence that identify an ap write) and never stamps
-// below an earlier stamp of its own, except beyond the drift limit (Answered::is_beyond_drift).
-// Majority reads of a key never go back. Pure functions, called after a run.
+// below an earlier stamp of the same disk, except beyond the drift limit
+// (Answered::is_beyond_drift). Majority reads of a key never go back. Pure functions, called after a run.
 #pragma once
 
 #include <string>

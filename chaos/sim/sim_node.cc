@@ -99,6 +99,7 @@ void SimNode::crash(SimDisk::Crash kind) {
 void SimNode::wipe() {
   crash(SimDisk::Crash::kill);
   disk_.wipe();
+  wiped_at_ = world_.now();
   world_.tell(fmt::format("{}  has another disk", to_string(options_.id)));
 }
 

@@ -49,6 +49,7 @@ class SimNode {
   bool is_up() const { return node_ != nullptr && !fuse_.is_burnt(); }
   NodeId id() const { return options_.id; }
   std::uint64_t life() const { return life_; }  // number of the latest incarnation
+  Time wiped_at() const { return wiped_at_; }   // zero: it has its first disk
   // node() and executor() exist only between start() and crash().
   node::Node& node() { return *node_; }
   SimExecutor& executor() { return *executor_; }
@@ -73,6 +74,7 @@ class SimNode {
   SimDisk disk_;
   std::unique_ptr<Log> log_;
   std::uint64_t life_ = 0;
+  Time wiped_at_{};
   std::uint64_t counted_task_ = 0;  // the task that task_rows_ counts for
   std::size_t task_rows_ = 0;
   Steps worst_steps_;

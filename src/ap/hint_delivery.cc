@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "ap/pull.h"
 #include "wire/keys.h"
 
 namespace rift::ap {
@@ -70,7 +71,7 @@ void HintDelivery::abandon(OwnerDelivery& delivery, Time again) {
 
 bool HintDelivery::may_go_on(OwnerDelivery& delivery, std::uint64_t bytes, Turn& turn) {
   const Time now = turn.now().steady;
-  const Time next = core_.options.handoff->charge(now, bytes);
+  const Time next = (delivery.is_of_whole_copy ? core_.options.repair : core_.options.handoff)->charge(now, bytes);
   if (next <= now) return true;
   MARK(turn.recorder(), "ap.handoff_throttled");
   delivery.due = next;
@@ -115,6 +116,7 @@ void HintDelivery::begin_pass(Pass& pass, Time now) {
 
 Result<bool> HintDelivery::take_rows(NodeId target, OwnerDelivery& delivery, Turn& turn) {
   if (delivery.rows.cursor.empty()) begin_pass(delivery.rows, turn.now().steady);
+  delivery.is_of_whole_copy = false;
   const auto page = TRY(book_.page(turn, target, delivery.rows.cursor));
   if (page.empty()) return false;
   delivery.page_end = page.back().key + '\0';
@@ -140,6 +142,7 @@ Result<bool> HintDelivery::take_rows(NodeId target, OwnerDelivery& delivery, Tur
 
 Result<bool> HintDelivery::take_bulk(NodeId target, OwnerDelivery& delivery, Turn& turn) {
   const auto bulk_hint = *book_.bulk_hint(target);
+  delivery.is_of_whole_copy = bulk_hint.since == causal::Hlc();
   // A bulk hint that is added during the pass needs another pass; finish_pass() sees that.
   if (delivery.bulk.cursor.empty()) {
     begin_pass(delivery.bulk, turn.now().steady);
@@ -163,6 +166,7 @@ Result<bool> HintDelivery::take_bulk(NodeId target, OwnerDelivery& delivery, Tur
                                   .digest = digest_of(envelope),
                                   .takes_space = takes_space});
   }
+  if (delivery.is_of_whole_copy) delivery.page_bytes += delivery.batch.size() * copy_cost_bytes;
   return true;
 }
 

@@ -17,6 +17,9 @@ constexpr std::size_t held_bytes = 24;  // of one record in Pull::held
 constexpr std::size_t copy_overhead_bytes = 64;
 // Bounds the erased rows that one scan may have to step over.
 constexpr std::size_t page_leaves_max = 64;
+// Clients wait while the shard's thread works on a page: about a millisecond.
+constexpr std::size_t page_keys_max = 128;
+static_assert(page_keys_max <= wire::pull_keys_max);
 
 // The token keeps clients from choosing two keys with one name.
 std::uint64_t name_of(ByteView key, std::uint64_t token) {
@@ -60,7 +63,7 @@ Result<void> answer_pull(Core& core, NodeId from, const wire::Pull& pull, Turn& 
     ++core.counters.messages_dropped;
     return {};
   }
-  const auto page = TRY(core.records.page(turn, {pull.first, pull.last}, wire::pull_keys_max));
+  const auto page = TRY(core.records.page(turn, {pull.first, pull.last}, page_keys_max));
   wire::PullReply reply{.token = pull.token, .next = page.end};
   std::size_t bytes = 0;
   for (const env::KeyValue& row : page.rows) {
@@ -106,7 +109,7 @@ Result<bool> Pull::ask(Turn& turn) {
   held_.clear();
   bytes_read_ = 0;
   std::string held;
-  const std::size_t keys_max = std::min(window_.bytes() / (2 * copy_overhead_bytes), wire::pull_keys_max);
+  const std::size_t keys_max = std::min(window_.bytes() / (2 * copy_overhead_bytes), page_keys_max);
   const auto page = TRY(core_.records.page(turn, {cursor_, sums.begin_of(end_of_run())}, keys_max));
   last_ = page.end;
   for (const env::KeyValue& row : page.rows) {
@@ -149,7 +152,7 @@ Result<std::optional<std::uint64_t>> Pull::on_reply(const wire::PullReply& reply
   const bool is_trusted = core_.horizon.is_behind() || reply.standing.complete >= core_.horizon.known();
   std::size_t bytes = held_.size() * held_bytes;
   for (const wire::PullReply::Copy& copy : reply.copies) {
-    bytes += copy.key.size() + copy.envelope.payload.size() + copy_overhead_bytes;
+    bytes += copy.key.size() + copy.envelope.payload.size() + copy_cost_bytes;
     if (!TRY(take(copy, is_trusted, turn))) return Cost();
   }
   if (core_.horizon.is_behind()) TRY(drop_purged(reply, turn));

@@ -11,6 +11,10 @@
 
 namespace rift::ap {
 
+// What the repair throttle charges for each key that is copied, beside its bytes. Small keys would
+// otherwise take all of a node's CPU long before they reach the rate.
+constexpr std::size_t copy_cost_bytes = limits::kibi;
+
 // The other owner's part.
 Result<void> answer_pull(Core& core, NodeId from, const wire::Pull& pull, Turn& turn);
 

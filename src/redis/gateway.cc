@@ -36,6 +36,7 @@ Gateway::Output Gateway::advance(const Now& now) {
       output.changed.push_back(id);
     }
     for (auto& [options, queue] : shared_.queues) queue.advance();
+    shared_.hot_keys.send(shared_.store, shared_.random);
   } while (!shared_.awake.empty());
   output.requests = shared_.store.take_requests();
   output.publications = std::exchange(shared_.published, {});

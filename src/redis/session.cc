@@ -147,6 +147,10 @@ Result<const topology::Keyspace*> Session::keyspace() const {
 }
 
 Result<bool> Session::begin(const Words& words) {
+  if (!is_subscribed() && !transaction_.queued && HotKeys::is_plain(words)) {
+    const topology::Keyspace& chosen = *TRY(keyspace());
+    if (chosen.mode == Mode::ap && chosen.merge == topology::Merge::lww) return begin_plain(words, chosen);
+  }
   const std::string name = lower(words[0]);
   if (is_subscribed() && settings_.protocol == Protocol::resp2 && !is_allowed_to_subscribers(name)) {
     if (name != "ping")
@@ -210,8 +214,8 @@ Result<bool> Session::begin_job(Job job) {
   if (chosen.mode == Mode::ap) {
     if (job.is_exec) return tl::unexpected(needs_agreement("multi", chosen));
     TRY(check_for_ap(job.invocations.front(), chosen));
-    if (conflicts(job)) return false;
-    slot.keys = job.keys;
+    if (job.keys.size() == 1) slot.key = job.keys.front();
+    if (must_wait(slot)) return false;
     job.done = reserve(std::move(slot));
     run_on_ap(std::move(job), chosen, shared_.store, shared_.random);
     return true;
@@ -249,10 +253,22 @@ Result<CpQueue::Options> Session::queue_for(const Job& job, const topology::Keys
       .keyspace = chosen.name, .partition = partition, .level = job.level, .takes_writes = needs_log || follows_writes};
 }
 
-bool Session::conflicts(const Job& job) const {
+bool Session::begin_plain(const Words& words, const topology::Keyspace& chosen) {
+  const bool writes = words.size() == 3;
+  Slot slot{
+      .weight = writes ? 1 : weight_of_a_read, .key = words[1], .writes = writes, .round = shared_.hot_keys.round()};
+  if (must_wait(slot)) return false;
+  shared_.hot_keys.add(
+      {.keyspace = &chosen, .level = settings_.level, .protocol = settings_.protocol, .writes = writes}, words,
+      reserve(std::move(slot)));
+  return true;
+}
+
+bool Session::must_wait(const Slot& next) const {
   return std::any_of(replies_.begin(), replies_.end(), [&](const Slot& slot) {
-    if (slot.reply || (!slot.writes && !job.writes)) return false;
-    return slot.keys.size() != 1 || job.keys.size() != 1 || slot.keys[0] == job.keys[0];
+    if (slot.reply || (!slot.writes && !next.writes)) return false;
+    if (slot.writes && next.writes && slot.round != 0 && slot.round == next.round) return false;
+    return slot.key.empty() || next.key.empty() || slot.key == next.key;
   });
 }
 

@@ -1,6 +1,7 @@
 // One connection of a Redis client: its commands take effect, and are answered, in the order in
 // which it sent them. Commands that cannot overtake each other run at the same time: in cp those
-// that share a queue, in ap those for different keys. All others wait until the session is idle.
+// that share a queue, in ap those for different keys and those that share a job (HotKeys). All
+// others wait until the session is idle.
 //
 // Memory is bounded by stopping: a session takes no further command while its client has much to
 // read or many commands are under way, and then the listener reads no further bytes.
@@ -53,8 +54,10 @@ class Session : public std::enable_shared_from_this<Session> {
   struct Slot {
     std::optional<std::string> reply{};
     std::size_t weight = 0;
-    std::vector<Bytes> keys{};  // in ap: a later command for one of these may have to wait
+    // In ap, a later command for this key may have to wait. Empty: the command has several keys.
+    Bytes key{};
     bool writes = false;
+    std::uint64_t round = 0;  // of HotKeys, if the command is there
   };
   struct Transaction {
     std::optional<Job> queued{};  // present between MULTI and EXEC
@@ -81,7 +84,8 @@ class Session : public std::enable_shared_from_this<Session> {
   Result<Invocation> to_invocation(const std::string& name, const Words& words);
   Result<bool> begin_job(Job job);
   Result<CpQueue::Options> queue_for(const Job& job, const topology::Keyspace& keyspace) const;
-  bool conflicts(const Job& job) const;
+  bool begin_plain(const Words& words, const topology::Keyspace& keyspace);
+  bool must_wait(const Slot& next) const;
   Result<void> begin_blocking(Job job, CpQueue::Options queue);
   void try_blocking(Job job, const CpQueue::Options& queue, Time end, Duration pause);
 

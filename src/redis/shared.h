@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "redis/cp_queue.h"
+#include "redis/hot_keys.h"
 #include "redis/script_cache.h"
 #include "redis/walks.h"
 
@@ -28,6 +29,7 @@ struct Shared {
   Rng random;
   StoreCalls store;
   std::map<CpQueue::Options, CpQueue> queues;
+  HotKeys hot_keys;
   Walks walks{store, random};
   ScriptCache scripts;
   std::shared_ptr<const topology::Catalog> catalog;  // null: the node is in no cluster yet

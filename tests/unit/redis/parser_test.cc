@@ -23,7 +23,8 @@ Result<std::vector<Words>> parse(ByteView bytes, std::size_t piece) {
 }
 
 TEST(Parser, FindsTheSameCommandsWhereverTheBytesAreCut) {
-  const std::string bytes = "*3\r\n$3\r\nSET\r\n$0\r\n\r\n$4\r\na\r\n\0\r\n\r\n*0\r\nset  \"a b\\x41\\n\" 'it\\'s'\r\nping\n"s;
+  const std::string bytes =
+      "*3\r\n$3\r\nSET\r\n$0\r\n\r\n$4\r\na\r\n\0\r\n\r\n*0\r\nset  \"a b\\x41\\n\" 'it\\'s'\r\nping\n"s;
   const std::vector<Words> expected = {{"SET", "", "a\r\n\0"s}, {"set", "a bA\n", "it's"}, {"ping"}};
   for (std::size_t piece = 1; piece <= bytes.size(); ++piece) EXPECT_EQ(MUST(parse(bytes, piece)), expected) << piece;
 }

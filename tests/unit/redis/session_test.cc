@@ -33,7 +33,33 @@ TEST_F(RedisSession, ApKeepsTheOrderOfOneKeyWhenAWriteIsRepeated) {
   intercept = [&](const Request& request) {
     return requests.size() == 1 ? std::optional(refuse(request.id, Code::overloaded, "busy")) : std::nullopt;
   };
-  EXPECT_EQ(ask(a, "select 1\nset k 1\nset other 1\nset k 2\nget k", command_budget), "+OK +OK +OK +OK $1 2");
+  EXPECT_EQ(ask(a, "select 1\nset k 1 ex 9\nset other 1\nset k 2\nget k", command_budget), "+OK +OK +OK +OK $1 2");
+}
+
+TEST_F(RedisSession, ApWritesAndReadsAHotKeyOnceInARound) {
+  const SessionId other = open();
+  ASSERT_EQ(ask(a, "select 1"), "+OK");
+  ASSERT_EQ(ask(other, "select 1"), "+OK");
+  send(other, "set k 0\r\nget k\r\n");
+  EXPECT_EQ(ask(a, "set k 1\nset k 2\nget k\nget k"), "+OK +OK $1 2 $1 2");
+  EXPECT_EQ(read(other), "+OK\r\n$1\r\n2\r\n");
+  EXPECT_EQ(requests.size(), 2U);
+}
+
+TEST_F(RedisSession, ApSharesNoJobAcrossAReadOrALevelOrATimeToLive) {
+  EXPECT_EQ(ask(a, "select 1\nset k 1\nget k\nset k 2 ex 9\nset k 3\nttl k"), "+OK +OK $1 1 +OK +OK :-1");
+  const SessionId other = open();
+  ASSERT_EQ(ask(other, "select 1\nrift.level all"), "+OK +OK");
+  requests.clear();
+  send(other, "set k 4\r\n");
+  EXPECT_EQ(ask(a, "set k 5"), "+OK");
+  ASSERT_EQ(requests.size(), 2U);
+  EXPECT_EQ(requests[0].level, Level::all);
+}
+
+TEST_F(RedisSession, AllWritesOfASharedJobAreInDoubtTogether) {
+  intercept = [](const Request& request) { return refuse(request.id, Code::timeout, "no answer"); };
+  EXPECT_THAT(ask(a, "select 1\nset k 1\nset k 2", command_budget), testing::MatchesRegex(".OK -UNKNOWN.* -UNKNOWN.*"));
 }
 
 TEST_F(RedisSession, AReadThatPromisesLessThanItsLevelIsRefused) {
