@@ -2,6 +2,7 @@
 
 moves  Five nodes under a steady load at MAJORITY: n6 joins, n2 leaves, n3 dies and is replaced. No request
        may be refused, nothing lost, and the p99 meanwhile may be twice that of the calm time before.
+       The six nodes share this machine's cores, so each gets an eighth of the default node.repair_rate.
 idle   Three nodes with equal keys and no load: the CPU time and the TCP payload that each node sends and
        receives, above those of the same cluster with comparisons an hour apart. Limits: 1 % of a core, 10 kB/s.
 size   Three nodes after many puts and deletes of few keys, once the tombstones are gone. The limit, twice the
@@ -63,7 +64,7 @@ class Cluster:
         while not is_reached():
             if time.monotonic() > give_up:
                 raise Failed(f"not within {seconds:.0f} s: {what}")
-            time.sleep(0.2)
+            time.sleep(1)  # each look starts a process, which the clients would feel
 
     def are_all_owners(self) -> bool:
         return "3 of 3 copies up; 2 more" in self.ask("status")["keyspaces"][-1]["what_can_fail"]
@@ -88,7 +89,8 @@ def change_members(cluster: Cluster, newcomer: str, begin_phase: Callable[[str],
 
 
 def measure_moves(options: argparse.Namespace) -> Figures:
-    with servers.running(functools.partial(servers.start_rift, rift=options.rift, nodes=6, founders=5)) as nodes:
+    with servers.running(functools.partial(servers.start_rift, rift=options.rift, nodes=6, founders=5,
+                                           more={"repair_rate": options.repair_rate})) as nodes:
         cluster = Cluster(nodes, options)
         cluster.write(options.move_keys, options.move_keys)
         command = [options.load, "steady", ",".join(nodes.endpoints[:5]), KEYSPACE, str(options.rate)]
@@ -196,13 +198,14 @@ def main() -> int:
     parser.add_argument("--only", action="append", choices=list(PARTS), help="this part; may be repeated")
     parser.add_argument("--rift", type=Path, help="the program (default: build/release/rift, built if missing)")
     for flag, default, about in (("--rate", 500, "moves: operations a second"),
-                                 ("--move-keys", 100_000, "moves: keys that are there before"),
+                                 ("--move-keys", 30_000, "moves: keys that are there before"),
                                  ("--idle-keys", 1_000_000, "idle: keys"),
                                  ("--size-keys", 10_000, "size: keys"),
                                  ("--writes", 10_000_000, "size: puts and deletes, half of each"),
                                  ("--value-size", 100, "bytes of a value"),
                                  ("--seconds", 60, "of each idle measurement; the calm time of moves is half of it")):
         parser.add_argument(flag, type=positive, default=default, help=f"{about}; default: {default}")
+    parser.add_argument("--repair-rate", default="2MiB", help="moves: node.repair_rate; default: 2MiB")
     parser.add_argument("--purge-after", default="5s", help="size: node.purge_after; default: 5s")
     parser.add_argument("-o", dest="output", type=Path, help="write all figures as JSON")
     options = parser.parse_args()

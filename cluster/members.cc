@@ -32,6 +32,12 @@ constexpr auto transfer_limit = std::chrono::seconds(5);
 
 Time steady_now() { return Time(std::chrono::steady_clock::now().time_since_epoch()); }
 
+// A survey asks every node about every replica, and clients feel that. So long waits look less often.
+void pause_between_surveys(Time waiting_since) {
+  std::this_thread::sleep_for(
+      std::clamp<Duration>((steady_now() - waiting_since) / 2, poll_period, std::chrono::seconds(1)));
+}
+
 // True if another node may succeed: this one is unreachable, or cannot reach the leader of
 // `_system`.
 bool is_worth_another_node(Code code) { return code == Code::unreachable || code == Code::not_ready; }
@@ -251,7 +257,8 @@ Result<topology::Catalog> Members::remove(NodeId node, const Tell& tell, const T
 
 // `changed` is the map in which the node is leaving, or lost.
 Result<void> Members::wait_until_free(NodeId node, const topology::Catalog& changed, const Tell& show) const {
-  Patience patience(limit_, steady_now());
+  const Time began = steady_now();
+  Patience patience(limit_, began);
   std::optional<Departure> last;
   while (true) {
     const auto seen = survey_since(changed);
@@ -268,13 +275,14 @@ Result<void> Members::wait_until_free(NodeId node, const topology::Catalog& chan
       return half_done(fmt::format("the map says that {} is to go", to_string(node)), seen.error(),
                        fmt::format("`rift members remove {}` goes on", to_string(node)));
     }
-    std::this_thread::sleep_for(poll_period);
+    pause_between_surveys(began);
   }
 }
 
 Result<topology::Catalog> Members::await_moves(const topology::Catalog& changed, const std::set<std::string>& keyspaces,
                                                const Tell& show) const {
-  Patience patience(limit_, steady_now());
+  const Time began = steady_now();
+  Patience patience(limit_, began);
   while (true) {
     const auto seen = survey_since(changed);
     std::vector<Move> moves;
@@ -290,7 +298,7 @@ Result<topology::Catalog> Members::await_moves(const topology::Catalog& changed,
       return rift::fail(Code::timeout, fmt::format("no progress for {:g} s: {}; the nodes go on by themselves",
                                                    to_seconds(limit_), describe(moves)));
     }
-    std::this_thread::sleep_for(poll_period);
+    pause_between_surveys(began);
   }
 }
 

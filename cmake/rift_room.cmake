@@ -72,7 +72,10 @@ function(rift_test name)
   list(TRANSFORM T_DEPS PREPEND "rift_")
   add_executable(${name} ${sources})
   # Half of what a test file costs is optimising gtest's templates in it; what has to be fast is in the rooms.
-  set_property(SOURCE ${sources} APPEND PROPERTY COMPILE_OPTIONS -O0)
+  # But the linker gives the rooms a test's unoptimised copy of each inline function, and simulations run long.
+  if(NOT T_LABEL STREQUAL "sim")
+    set_property(SOURCE ${sources} APPEND PROPERTY COMPILE_OPTIONS -O0)
+  endif()
   target_link_libraries(${name} PRIVATE ${T_DEPS} rift_places rift_flags GTest::gtest GTest::gmock GTest::gtest_main ${T_PRIVATE})
   add_test(NAME ${T_LABEL}.${name} COMMAND ${name})
   set(labels ${T_LABEL})

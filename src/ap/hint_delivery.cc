@@ -150,7 +150,8 @@ Result<bool> HintDelivery::take_bulk(NodeId target, OwnerDelivery& delivery, Tur
     delivery.bulk_generation = book_.begin_pass(target);
   }
   const env::Range range{.first = delivery.bulk.cursor, .last = core_.records.range().last};
-  const auto page = TRY(turn.scan(env::Table::state_ap, range, batch_keys_max, limits::scan_page_bytes_max));
+  const std::size_t keys_max = delivery.is_of_whole_copy ? keys_per_page(core_.options.tuning) : batch_keys_max;
+  const auto page = TRY(turn.scan(env::Table::state_ap, range, keys_max, limits::scan_page_bytes_max));
   if (page.empty()) return false;
   delivery.page_end = page.back().key + '\0';
   delivery.page_bytes = bytes_of(page);
@@ -166,7 +167,6 @@ Result<bool> HintDelivery::take_bulk(NodeId target, OwnerDelivery& delivery, Tur
                                   .digest = digest_of(envelope),
                                   .takes_space = takes_space});
   }
-  if (delivery.is_of_whole_copy) delivery.page_bytes += delivery.batch.size() * copy_cost_bytes;
   return true;
 }
 
@@ -292,7 +292,7 @@ Result<void> HintDelivery::send_copy(NodeId target, OwnerDelivery& delivery, std
   item.bytes = item.key.size() + slot.held->payload.size();
   item.sent_at = turn.now().steady;
   delivery.in_flight_bytes += item.bytes;
-  delivery.page_bytes += item.bytes;
+  delivery.page_bytes += item.bytes + (delivery.is_of_whole_copy ? copy_cost_bytes : 0);
   const Bytes message =
       wire::encode_message(wire::Store{.token = delivery.call_id + 1 + index,
                                        .reason = item.row ? wire::StoreReason::hint : wire::StoreReason::sync,

@@ -17,7 +17,7 @@ constexpr std::size_t held_bytes = 24;  // of one record in Pull::held
 constexpr std::size_t copy_overhead_bytes = 64;
 // Bounds the erased rows that one scan may have to step over.
 constexpr std::size_t page_leaves_max = 64;
-// Clients wait while the shard's thread works on a page: about a millisecond.
+constexpr std::size_t page_keys_min = 16;
 constexpr std::size_t page_keys_max = 128;
 static_assert(page_keys_max <= wire::pull_keys_max);
 
@@ -53,6 +53,10 @@ bool adds_to(const Slot& slot, const Theirs& theirs) {
 
 }  // namespace
 
+std::size_t keys_per_page(const Tuning& tuning) {
+  return std::clamp<std::size_t>(tuning.repair_bytes_per_second / 100 / copy_cost_bytes, page_keys_min, page_keys_max);
+}
+
 Result<void> answer_pull(Core& core, NodeId from, const wire::Pull& pull, Turn& turn) {
   const env::Range all = core.records.range();
   const bool is_in_range = all.first <= pull.first && pull.first < pull.last && pull.last <= all.last;
@@ -63,7 +67,7 @@ Result<void> answer_pull(Core& core, NodeId from, const wire::Pull& pull, Turn& 
     ++core.counters.messages_dropped;
     return {};
   }
-  const auto page = TRY(core.records.page(turn, {pull.first, pull.last}, page_keys_max));
+  const auto page = TRY(core.records.page(turn, {pull.first, pull.last}, keys_per_page(core.options.tuning)));
   wire::PullReply reply{.token = pull.token, .next = page.end};
   std::size_t bytes = 0;
   for (const env::KeyValue& row : page.rows) {
@@ -109,7 +113,8 @@ Result<bool> Pull::ask(Turn& turn) {
   held_.clear();
   bytes_read_ = 0;
   std::string held;
-  const std::size_t keys_max = std::min(window_.bytes() / (2 * copy_overhead_bytes), page_keys_max);
+  const std::size_t keys_max =
+      std::min(window_.bytes() / (2 * copy_overhead_bytes), keys_per_page(core_.options.tuning));
   const auto page = TRY(core_.records.page(turn, {cursor_, sums.begin_of(end_of_run())}, keys_max));
   last_ = page.end;
   for (const env::KeyValue& row : page.rows) {

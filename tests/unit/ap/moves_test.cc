@@ -138,7 +138,7 @@ TEST(ApMove, TheThrottleSetsThePace) {
   const Time begun = c.now();
   c.begin_move({1, 4, 3});
   c.finish_move();
-  EXPECT_NEAR(to_seconds(c.now() - begun), 11, 2);
+  EXPECT_NEAR(to_seconds(c.now() - begun), 20, 2) << "a key counts its 1,000 bytes and 1 KiB";
 }
 
 }  // namespace
