@@ -136,6 +136,7 @@ void add_miscount(std::span<const Operation* const> operations, const std::vecto
 
 // The whole value of the key after this write; nothing if the history does not tell it.
 std::optional<std::string> value_stored_by(const Operation& op) {
+  if (op.kind == Kind::increment && op.has_seen && op.seen) return op.seen->str();
   if (!op.value) return std::nullopt;
   if (op.kind == Kind::write || op.kind == Kind::cas || op.kind == Kind::buy) return op.value->str();
   if ((op.kind != Kind::add && op.kind != Kind::append) || !op.expected) return std::nullopt;

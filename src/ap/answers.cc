@@ -97,8 +97,9 @@ Result<void> Answers::on_fetch(NodeId from, const wire::Fetch& fetch, Turn& turn
 bool Answers::lacks(const Slot& slot, const wire::HintOffer::Item& item, const wire::HintOffer& offer) const {
   if (!slot.held) return !core_.is_purged(slot, item.stamp);
   if (slot.held->is_state) return digest_of(*slot.held) != item.digest;
-  const bool would_be_lost = offer.is_parting && !core_.placement.keyspace().atomic &&
-                             item.stamp.hlc > core_.horizon.settled() && !causal::covers(*slot.held, item.stamp);
+  // Also below the horizon: its owner has had every write up to there, but perhaps not the winner.
+  const bool would_be_lost =
+      offer.is_parting && !core_.placement.keyspace().atomic && !causal::covers(*slot.held, item.stamp);
   return slot.stamp() < item.stamp || would_be_lost;
 }
 

@@ -71,7 +71,11 @@ void HintDelivery::abandon(OwnerDelivery& delivery, Time again) {
 
 bool HintDelivery::may_go_on(OwnerDelivery& delivery, std::uint64_t bytes, Turn& turn) {
   const Time now = turn.now().steady;
-  const Time next = (delivery.is_of_whole_copy ? core_.options.repair : core_.options.handoff)->charge(now, bytes);
+  if (delivery.repair_bytes > 0) {  // holds up only the bulk pass
+    const Time paid = core_.options.repair->charge(now, std::exchange(delivery.repair_bytes, 0));
+    delivery.bulk.due = std::max(delivery.bulk.due, paid);
+  }
+  const Time next = core_.options.handoff->charge(now, bytes);
   if (next <= now) return true;
   MARK(turn.recorder(), "ap.handoff_throttled");
   delivery.due = next;
@@ -150,11 +154,14 @@ Result<bool> HintDelivery::take_bulk(NodeId target, OwnerDelivery& delivery, Tur
     delivery.bulk_generation = book_.begin_pass(target);
   }
   const env::Range range{.first = delivery.bulk.cursor, .last = core_.records.range().last};
-  const std::size_t keys_max = delivery.is_of_whole_copy ? keys_per_page(core_.options.tuning) : batch_keys_max;
+  const std::size_t keys_max =
+      delivery.is_of_whole_copy ? std::min(keys_per_page(core_.options.tuning), batch_keys_max) : batch_keys_max;
   const auto page = TRY(turn.scan(env::Table::state_ap, range, keys_max, limits::scan_page_bytes_max));
   if (page.empty()) return false;
   delivery.page_end = page.back().key + '\0';
   delivery.page_bytes = bytes_of(page);
+  // No level waits for a former owner, so even its offers can take their time.
+  if (delivery.is_of_whole_copy && !core_.placement.owner()) delivery.repair_bytes += delivery.page_bytes;
   for (const env::KeyValue& row : page) {
     const Slot slot = TRY(core_.records.read(turn, row));
     if (!slot.held) continue;
@@ -292,7 +299,8 @@ Result<void> HintDelivery::send_copy(NodeId target, OwnerDelivery& delivery, std
   item.bytes = item.key.size() + slot.held->payload.size();
   item.sent_at = turn.now().steady;
   delivery.in_flight_bytes += item.bytes;
-  delivery.page_bytes += item.bytes + (delivery.is_of_whole_copy ? copy_cost_bytes : 0);
+  delivery.page_bytes += item.bytes;
+  if (delivery.is_of_whole_copy) delivery.repair_bytes += item.bytes + copy_cost_bytes;
   const Bytes message =
       wire::encode_message(wire::Store{.token = delivery.call_id + 1 + index,
                                        .reason = item.row ? wire::StoreReason::hint : wire::StoreReason::sync,

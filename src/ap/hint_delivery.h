@@ -83,7 +83,8 @@ class HintDelivery {
     // Where the next page starts once this one is settled.
     std::string page_end;
     bool is_bulk_page = false;
-    bool is_of_whole_copy = false;  // the page is for a new disk, or from a former owner
+    bool is_of_whole_copy = false;   // the bulk hint of this page stands for all records
+    std::uint64_t repair_bytes = 0;  // of a whole copy, and not yet charged to the repair throttle
     Pass rows;
     Pass bulk;
     std::uint64_t bulk_generation = 0;  // from HintBook::begin_pass()

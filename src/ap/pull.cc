@@ -18,8 +18,6 @@ constexpr std::size_t copy_overhead_bytes = 64;
 // Bounds the erased rows that one scan may have to step over.
 constexpr std::size_t page_leaves_max = 64;
 constexpr std::size_t page_keys_min = 16;
-constexpr std::size_t page_keys_max = 128;
-static_assert(page_keys_max <= wire::pull_keys_max);
 
 // The token keeps clients from choosing two keys with one name.
 std::uint64_t name_of(ByteView key, std::uint64_t token) {
@@ -54,7 +52,8 @@ bool adds_to(const Slot& slot, const Theirs& theirs) {
 }  // namespace
 
 std::size_t keys_per_page(const Tuning& tuning) {
-  return std::clamp<std::size_t>(tuning.repair_bytes_per_second / 100 / copy_cost_bytes, page_keys_min, page_keys_max);
+  return std::clamp<std::size_t>(tuning.repair_bytes_per_second / 100 / copy_cost_bytes, page_keys_min,
+                                 wire::pull_keys_max);
 }
 
 Result<void> answer_pull(Core& core, NodeId from, const wire::Pull& pull, Turn& turn) {

@@ -62,7 +62,7 @@ std::optional<Response> refuse_for_policy(const Request& request, const Core& co
   if (!request.operands->context.empty() && policy != Merge::siblings)
     return refuse(request.id, Code::unsupported, name + " keeps no siblings, so it takes no context", "leave it out");
   if (request.operands->ttl > Duration::zero() && policy != Merge::lww)
-    return refuse(request.id, Code::unsupported, name + " merges the writes of a key, so no one of them can end it",
+    return refuse(request.id, Code::unsupported, name + " merges the writes of a key, so it has no time to live",
                   "leave the time to live out, or use `--merge lww`");
   return std::nullopt;
 }

@@ -75,8 +75,9 @@ void print_ready(const Context& context, const ClusterChoice& cluster, const jso
   write_out("cluster {}   {} nodes   {}\n", value.at("name").get<std::string>(), value.at("nodes").size(),
             value.at("dir").get<std::string>());
   for (const json& node : value.at("nodes")) {
-    write_out("  {}   {}   http {}   pid {}\n", node.at("node").get<std::string>(),
-              node.at("listen").get<std::string>(), node.at("http").get<std::string>(), node.at("pid").get<int>());
+    write_out("  {}   {}   http {}   redis {}   pid {}\n", node.at("node").get<std::string>(),
+              node.at("listen").get<std::string>(), node.at("http").get<std::string>(), node.value("redis", "-"),
+              node.at("pid").get<int>());
   }
   for (const json& why : value.value("left_out", json::array())) write_out("  left out: {}\n", why.get<std::string>());
   for (const json& port : value.value("moved_ports", json::array())) write_out("  {}\n", port.get<std::string>());

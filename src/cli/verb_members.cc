@@ -120,7 +120,9 @@ Exit remove(const Context& context, const MembersOptions& options) {
     const auto note = [](const std::string& what) {
       if (is_terminal(2)) say(stderr, what + "\n");
     };
-    return members.remove(node, note, [&](const std::string& line) { ticker.show(line); });
+    auto map = TRY(members.remove(node, note, [&](const std::string& line) { ticker.show(line); }));
+    note(to_string(node) + " is no member any more: stop its process");
+    return map;
   });
 }
 

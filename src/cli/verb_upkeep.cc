@@ -47,7 +47,7 @@ void print_tombstones(const cluster::Survey& survey, const topology::Keyspace& k
   const std::string purged =
       upkeep.purged_until == WallTime()
           ? "the oldest deletes are not purged yet"
-          : "deletes up to " + cluster::time_ago(upkeep.purged_until, wall_now()) + " are purged";
+          : "deletes from " + cluster::time_ago(upkeep.purged_until, wall_now()) + " and earlier are purged";
   write_out("{}: {}\n", keyspace.name,
             upkeep.tombstones == 0 ? "no tombstones" : counted(upkeep.tombstones, "tombstone") + "; " + purged);
   for (const auto& [holder, partitions] : upkeep.holdups) {

@@ -68,8 +68,8 @@ void Router::forward(Origin origin, Request request, const topology::Keyspace& k
   if (target == NodeId()) {
     requests_.answer(origin,
                      refuse(request.id, out_of_reach(keyspace.mode),
-                            fmt::format("{} reaches none of the {} owners of partition {}", to_string(options_.self),
-                                        partition.owners.size(), partition.id.value())));
+                            fmt::format("{} reaches none of the {} owners of {}", to_string(options_.self),
+                                        partition.owners.size(), topology::partition_name(keyspace, partition))));
     return;
   }
   const Time deadline = loop_.now().steady + request.budget;

@@ -139,9 +139,10 @@ Result<const topology::Keyspace*> Session::keyspace() const {
   if (!shared_.catalog)
     return fail(Code::not_ready, "REFUSED nothing was changed: this node is not part of a cluster yet");
   for (const auto& [name, each] : shared_.catalog->keyspaces) {
-    if (settings_.user.empty() ? each.redis_db == settings_.db : name == settings_.user) return &each;
+    if (settings_.user.empty() ? each.redis_db == settings_.db : name == settings_.user && !name.starts_with('_'))
+      return &each;
   }
-  if (!settings_.user.empty()) return error("there is no keyspace " + quoted(settings_.user) + " any more");
+  if (!settings_.user.empty()) return error("there is no keyspace " + quoted(settings_.user));
   return error(fmt::format(
       "no keyspace is database {0}; create one: rift keyspace create NAME --mode cp --redis-db {0}", settings_.db));
 }
@@ -266,7 +267,8 @@ bool Session::begin_plain(const Words& words, const topology::Keyspace& chosen) 
 
 bool Session::must_wait(const Slot& next) const {
   return std::any_of(replies_.begin(), replies_.end(), [&](const Slot& slot) {
-    if (slot.reply || (!slot.writes && !next.writes)) return false;
+    const bool would_overtake = slot.round != 0 && next.round == 0;  // HotKeys sends last
+    if (slot.reply || (!slot.writes && !next.writes && !would_overtake)) return false;
     if (slot.writes && next.writes && slot.round != 0 && slot.round == next.round) return false;
     return slot.key.empty() || next.key.empty() || slot.key == next.key;
   });

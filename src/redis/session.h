@@ -106,7 +106,7 @@ class Session : public std::enable_shared_from_this<Session> {
   Answer publish(const Words& words);
 
   // session_commands.cc
-  Result<void> log_in(ByteView user, Settings& settings) const;
+  Result<void> log_in(ByteView user);
   Answer select(const Words& words);
   Answer auth(const Words& words);
   Answer hello(const Words& words);

@@ -92,12 +92,11 @@ Session::Answer Session::select(const Words& words) {
   return Reply::ok();
 }
 
-Result<void> Session::log_in(ByteView user, Settings& settings) const {
-  const bool is_keyspace = shared_.catalog && !user.starts_with('_') && shared_.catalog->find(user) != nullptr;
-  if (!is_keyspace && user != "default")
-    return fail(Code::invalid, "WRONGPASS the user name chooses the keyspace, and none is called " + quoted(user));
-  settings.user = is_keyspace && user != "default" ? user : "";
-  return {};
+// A wrong name stays chosen, as with SELECT: some clients go on after the error.
+Result<void> Session::log_in(ByteView user) {
+  settings_.user = user == "default" ? "" : user.substr(0, name_bytes_max);
+  if (user == "default" || (!user.empty() && keyspace())) return {};
+  return fail(Code::invalid, "WRONGPASS the user name chooses the keyspace, and none is called " + quoted(user));
 }
 
 Session::Answer Session::auth(const Words& words) {
@@ -106,7 +105,7 @@ Session::Answer Session::auth(const Words& words) {
     return error(
         "AUTH <password> called without any password configured for the default user. Are you sure your configuration "
         "is correct?");
-  TRY(log_in(words[1], settings_));
+  TRY(log_in(words[1]));
   return Reply::ok();
 }
 
@@ -119,7 +118,8 @@ Session::Answer Session::hello(const Words& words) {
   }
   for (std::size_t i = 2; i < words.size(); i += 2) {
     if (is_word(words[i], "auth") && i + 2 < words.size()) {
-      TRY(log_in(words[++i], next));
+      TRY(log_in(words[++i]));
+      next.user = settings_.user;
     } else if (is_word(words[i], "setname") && i + 1 < words.size()) {
       next.name = TRY(to_client_name(words[i + 1]));
     } else {

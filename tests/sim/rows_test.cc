@@ -1,5 +1,6 @@
-// Runs the rows of the experiment matrix in the simulator, with five seeds each. A failure prints
-// the command that replays it.
+// Runs the rows of the experiment matrix in the simulator: two seeds each, and up to five if the
+// expected effect has not shown yet. scripts/nightly runs all five. A failure prints the command
+// that replays it.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -32,7 +33,11 @@ TEST_P(MatrixRows, HoldsFromEverySeed) {
     if (!probe.why_not(step).empty()) GTEST_SKIP() << probe.why_not(step);
   }
   std::vector<Verdict> verdicts;
-  for (std::uint64_t seed = 1; seed <= seeds_per_row(); ++seed) {
+  const auto is_shown = [&] {
+    const Verdict all = check::judge_seeds(verdicts);
+    return all == Verdict::expected || (all == Verdict::pass && !check::wants_a_violation(row.demands.begin()->second));
+  };
+  for (std::uint64_t seed = 1; seed <= seeds_per_row() && (seed <= 2 || !is_shown()); ++seed) {
     SimStage stage(seed);
     const auto outcome = experiment::run_experiment(row, stage, {.seed = seed});
     ASSERT_TRUE(outcome.has_value()) << outcome.error().detail;
@@ -45,11 +50,7 @@ TEST_P(MatrixRows, HoldsFromEverySeed) {
     EXPECT_TRUE(is_good) << check::to_string(result.verdict) << ", replay with: rift chaos run " << row.name
                          << " --on sim --seed " << seed << reasons;
   }
-  const check::Demands& demands = row.demands.begin()->second;
-  const Verdict all = check::judge_seeds(verdicts);
-  EXPECT_TRUE(check::wants_a_violation(demands) ? all == Verdict::expected
-                                                : all == Verdict::pass || all == Verdict::expected)
-      << check::to_string(all);
+  EXPECT_TRUE(is_shown()) << check::to_string(check::judge_seeds(verdicts));
 }
 
 std::vector<const experiment::BuiltIn*> all_rows() {

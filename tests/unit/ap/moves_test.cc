@@ -80,6 +80,21 @@ TEST(ApMove, T40AFormerOwnerKeepsItsRecordsUntilEveryOwnerHasThemOnDisk) {
   EXPECT_EQ(c.must(4, get("lonely")).value, Bytes("v"));
 }
 
+// The former owner may never have met the winner, which is younger than the horizon.
+TEST(ApMove, AnOwnerWantsALosingVersionOfAFormerOwnerEvenBelowTheHorizon) {
+  RepairingCluster c;
+  const Version winner = c.must(1, put("k", "eggs"), Level::all).version;
+  c.run_for(purge_time);
+  ASSERT_GT(c.counter(1, "horizon_ms"), 0U);
+  const causal::Stamp loser{.hlc = causal::Hlc(winner.hlc - 1), .dot = {NodeId(2), 1, 1}};
+  wire::HintOffer offer{.token = 7, .items = {{.key = Bytes("k"), .stamp = loser}}};
+  offer.is_parting = true;
+  c.at(1).receive(NodeId(2), env::Lane::data, wire::encode_message(offer));
+  const std::vector<Outgoing> sent = c.at(1).take_sent();
+  ASSERT_EQ(sent.size(), 1U);
+  EXPECT_EQ(std::get<wire::HintWant>(MUST(wire::decode<wire::ApMessage>(sent[0].message))).wanted.size(), 1U);
+}
+
 TEST(ApMove, T41ACoordinatorWithTheOldMapCountsNoOwnerThatKnowsBetter) {
   RepairingCluster c(Merge::lww, 6);
   const auto old_view = kit::view_of(c.catalog(), NodeId(1), c.nodes());

@@ -57,6 +57,20 @@ TEST_F(RedisSession, ApSharesNoJobAcrossAReadOrALevelOrATimeToLive) {
   EXPECT_EQ(requests[0].level, Level::all);
 }
 
+TEST_F(RedisSession, NoReadOvertakesAGetThatSharesAJob) {
+  const SessionId other = open();
+  ASSERT_EQ(ask(a, "select 1"), "+OK");
+  ASSERT_EQ(ask(other, "select 1"), "+OK");
+  send(other, "set k v\r\n");
+  EXPECT_EQ(ask(a, "get k\nexists k"), "$1 v :1");
+}
+
+TEST_F(RedisSession, AWrongUserNameDoesNotLeaveTheKeyspaceThatWasChosenBefore) {
+  EXPECT_THAT(ask(a, "auth typo x\nset k v"), AllOf(StartsWith("-WRONGPASS"), HasSubstr("-ERR there is no keyspace")));
+  EXPECT_THAT(ask(a, "select 0\nhello 2 auth typo x\nset k v"), HasSubstr("-ERR there is no keyspace"));
+  EXPECT_THAT(requests, testing::IsEmpty());
+}
+
 TEST_F(RedisSession, AllWritesOfASharedJobAreInDoubtTogether) {
   intercept = [](const Request& request) { return refuse(request.id, Code::timeout, "no answer"); };
   EXPECT_THAT(ask(a, "select 1\nset k 1\nset k 2", command_budget), testing::MatchesRegex(".OK -UNKNOWN.* -UNKNOWN.*"));
