@@ -121,7 +121,11 @@ std::vector<Answered> only(const std::vector<Answered>& answers, const std::stri
 
 bool has_fallback(Cluster& cluster, const std::string& keyspace) {
   const std::vector<NodeId> ids = cluster.ids();
+  const auto map = cluster.catalog();
   return std::any_of(ids.begin(), ids.end(), [&](NodeId id) {
+    // A removed node may keep late copies, or get delivered ones back by a power loss. Nobody waits
+    // for these; the other judges find an acknowledged write that is missing.
+    if (map && map->member(id) == nullptr) return false;
     const auto replicas = cluster.status(id).replicas;
     return std::any_of(replicas.begin(), replicas.end(), [&](const ReplicaStatus& replica) {
       return replica.role == stand_in_role && replica.name.starts_with(keyspace + "/");

@@ -9,8 +9,21 @@
 #include "ap/states.h"
 #include "base/node_list.h"
 #include "kv/token.h"
+#include "wire/records.h"
 
 namespace rift::ap {
+namespace {
+
+// Whether the state in `own` has seen every entry of the state in `found`.
+bool has_seen_entries(const std::optional<causal::Envelope>& own, const causal::Envelope& found) {
+  const auto wanted = wire::decode_state(found.payload);
+  const auto held = own ? wire::decode_state(own->payload) : Result<causal::State>();
+  return wanted && held && std::ranges::all_of(wanted->entries, [&](const causal::State::Entry& entry) {
+           return causal::has_seen(*held, entry.write);
+         });
+}
+
+}  // namespace
 
 void Reads::fill_value(Response& response, ByteView key, const std::optional<causal::Envelope>& envelope,
                        const Turn& turn) const {
@@ -35,7 +48,11 @@ void Reads::fill_value(Response& response, ByteView key, const std::optional<cau
 bool Reads::pass_write_on(const Pending& read, Turn& turn) {
   if (!read.write) return false;
   const auto is_own_and_stale = [&](const Answer& a) { return a.node == core_.self() && lacks_winner(read, a); };
-  if (std::any_of(read.answers.begin(), read.answers.end(), is_own_and_stale)) {
+  // The record may have been found damaged since the read began. If it cannot be loaded, the write
+  // meets the same error.
+  const auto slot = core_.records.load(turn, read.key);
+  const bool has_lost_it = slot && read.best && !has_seen_entries(slot->held, *read.best);
+  if (has_lost_it || std::any_of(read.answers.begin(), read.answers.end(), is_own_and_stale)) {
     turn.reply(refuse(read.request, Code::not_ready,
                       fmt::format("{} is catching up or has no space, and cannot take in what is to be removed",
                                   to_string(core_.self())),

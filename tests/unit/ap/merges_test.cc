@@ -193,6 +193,17 @@ TEST(ApSet, ACopyThatIsBehindAcknowledgesNoRemoveThatItCannotCarryOut) {
   EXPECT_EQ(c.values(1, Level::all), Texts{});
 }
 
+TEST(ApSet, ARecordThatRotsDuringTheReadOfARemoveMakesItNotDone) {
+  RepairingCluster c(Merge::set);
+  c.must(1, to_set(Verb::add, {"milk"}), Level::all);
+  c.submit(NodeId(3), {at_level(to_set(Verb::remove, {"milk"}), Level::all)});
+  c.at(3).store().poke(env::Table::state_ap, c.disk_key("k"), Bytes("rot"));
+  c.run_for(seconds(1));
+  const std::vector<Response> replies = c.at(3).take_replies();
+  ASSERT_EQ(replies.size(), 1U);
+  EXPECT_EQ(replies[0].code, Code::not_ready);
+}
+
 TEST(ApSet, AFullSetTakesRemovesAndAnEmptyOneIsAbsent) {
   RepairingCluster c(Merge::set);
   const std::string a(200'000, 'a'), b(200'000, 'b');
