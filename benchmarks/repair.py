@@ -49,7 +49,8 @@ class Cluster:
 
     def ask(self, *words: object) -> Any:
         """An operator's commands would run on another machine, so here they get only idle time."""
-        return json.loads(run("chrt", "--idle", 0, self.options.rift, *words, "-o", "json", "--endpoints", self.nodes.endpoints[0]))
+        command = [self.options.rift, *words, "-o", "json", "--endpoints", self.nodes.endpoints[0]]
+        return json.loads(run("chrt", "--idle", 0, *command))
 
     def write(self, keys: int, operations: int, delete_percent: int = 0) -> Figures:
         written: Figures = json.loads(run(self.options.load, "write", ",".join(self.nodes.endpoints), KEYSPACE, keys,

@@ -32,7 +32,7 @@ constexpr auto transfer_limit = std::chrono::seconds(5);
 
 Time steady_now() { return Time(std::chrono::steady_clock::now().time_since_epoch()); }
 
-// A survey asks every node about every replica, and clients feel that. So long waits look less often.
+// A survey asks every node about every replica, which clients feel. So long waits look less often.
 void pause_between_surveys(Time waiting_since) {
   std::this_thread::sleep_for(
       std::clamp<Duration>((steady_now() - waiting_since) / 2, poll_period, std::chrono::seconds(1)));

@@ -2,7 +2,8 @@
 // version for ever; a second one would mean that the write was carried out twice. A node never
 // reuses a dot (the node, incarnation and sequence that identify an ap write) and never stamps
 // below an earlier stamp of the same disk, except beyond the drift limit
-// (Answered::is_beyond_drift). Majority reads of a key never go back. Pure functions, called after a run.
+// (Answered::is_beyond_drift). Majority reads of a key never go back. Pure functions, called after
+// a run.
 #pragma once
 
 #include <string>

@@ -43,7 +43,7 @@ class HotKeys {
   };
 
   std::vector<Group> groups_;
-  std::unordered_multimap<ByteView, std::size_t> by_key_;  // positions in groups_, which own the keys
+  std::unordered_multimap<ByteView, std::size_t> by_key_;  // positions in groups_
   std::uint64_t round_ = 1;
 };
 
