@@ -59,7 +59,7 @@ class Keyspace(NamedTuple):
 
 
 # Reads do not depend on the durability.
-CASES = [Case(durability, verb, depth, is_hot) for depth, is_hot in ((16, True), (1, False), (16, False))
+CASES = [Case(durability, verb, depth, is_hot) for is_hot in (True, False) for depth in (16, 1)
          for durability, verb in (("fsync", "set"), ("wal", "set"), ("fsync", "get"))]
 #: The position is the number of the database.
 KEYSPACES = [Keyspace(mode, durability) for mode in PARTITIONS for durability in APPENDFSYNC]
