@@ -95,7 +95,7 @@ class Port(NamedTuple):
 
 
 def create_keyspace(nodes: Servers, addresses: list[str], keyspace: Keyspace, options: argparse.Namespace) -> Port:
-    name, db = keyspace.load(CASES[-1], options.keys).keyspace, KEYSPACES.index(keyspace)
+    name, db = keyspace.load(CASES[0], options.keys).keyspace, KEYSPACES.index(keyspace)
     at = ["--endpoints", ",".join(nodes.endpoints)]
     levels = ["--read", "one", "--write", "one"] if keyspace.mode == "ap" else []
     made = run(options.rift, "keyspace", "create", name, "--mode", keyspace.mode, "--partitions", PARTITIONS[keyspace.mode],

@@ -45,7 +45,8 @@ class Cluster:
         self.nodes = nodes
         self.options = options
         self.ask("keyspace", "create", KEYSPACE, "--mode", "ap", "--read", "majority", "--write", "majority")
-        nodes.until_it_works(lambda: self.write(100, 100))  # the owners may not reach each other yet
+        # The owners may not reach each other yet.
+        nodes.until_it_works(lambda: self.write(100, 100))
 
     def ask(self, *words: object) -> Any:
         """An operator's commands would run on another machine, so here they get only idle time."""

@@ -72,7 +72,8 @@ function(rift_test name)
   list(TRANSFORM T_DEPS PREPEND "rift_")
   add_executable(${name} ${sources})
   # Half of what a test file costs is optimising gtest's templates in it; what has to be fast is in the rooms.
-  # But the linker gives the rooms a test's unoptimised copy of each inline function, and simulations run long.
+  # Simulations are the exception: the linker would give the rooms the test's unoptimised copy of
+  # each inline function.
   if(NOT T_LABEL STREQUAL "sim")
     set_property(SOURCE ${sources} APPEND PROPERTY COMPILE_OPTIONS -O0)
   endif()

@@ -97,7 +97,8 @@ Result<void> Answers::on_fetch(NodeId from, const wire::Fetch& fetch, Turn& turn
 bool Answers::lacks(const Slot& slot, const wire::HintOffer::Item& item, const wire::HintOffer& offer) const {
   if (!slot.held) return !core_.is_purged(slot, item.stamp);
   if (slot.held->is_state) return digest_of(*slot.held) != item.digest;
-  // Also below the horizon: its owner has had every write up to there, but perhaps not the winner.
+  // The offered version may be below the horizon. The winner may be newer than that, so the sender
+  // may never have met it.
   const bool would_be_lost =
       offer.is_parting && !core_.placement.keyspace().atomic && !causal::covers(*slot.held, item.stamp);
   return slot.stamp() < item.stamp || would_be_lost;

@@ -155,8 +155,7 @@ Result<void> check_for_ap(const Invocation& invocation, const topology::Keyspace
   const std::string name(invocation.command->name);
   const auto verb = verb_of(invocation);
   if (!verb) {
-    Error refusal = needs_agreement(name, keyspace);
-    if (name == "set") refusal.detail.insert(refusal.detail.find(" needs"), " with NX, XX, GET or KEEPTTL");
+    Error refusal = needs_agreement(name == "set" ? "set nx|xx|get|keepttl" : name, keyspace);
     if (name == "set" || name == "mset" || name.ends_with("expire"))
       refusal.detail += "; here, SET writes one key, with EX or PX but without a condition";
     return tl::unexpected(std::move(refusal));

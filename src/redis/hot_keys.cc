@@ -41,13 +41,9 @@ void HotKeys::send(StoreCalls& store, Rng& random) {
     Job job{
         .protocol = group.kind.protocol, .level = group.kind.level, .deadline = store.now().steady + command_budget};
     job.add(invocation_of(group.kind.writes ? *set : *get, std::move(group.words)).value());
-    if (group.waiting.size() == 1) {
-      job.done = std::move(group.waiting.front());
-    } else {
-      job.done = [waiting = std::move(group.waiting)](const std::string& reply) {
-        for (const Done& done : waiting) done(reply);
-      };
-    }
+    job.done = [waiting = std::move(group.waiting)](const std::string& reply) {
+      for (const Done& done : waiting) done(reply);
+    };
     run_on_ap(std::move(job), *group.kind.keyspace, store, random);
   }
   groups_.clear();

@@ -95,7 +95,8 @@ Session::Answer Session::select(const Words& words) {
 // A wrong name stays chosen, as with SELECT: some clients go on after the error.
 Result<void> Session::log_in(ByteView user) {
   settings_.user = user == "default" ? "" : user.substr(0, name_bytes_max);
-  if (user == "default" || (!user.empty() && keyspace())) return {};
+  if (user.empty()) settings_.user = "?";  // an empty name would choose by number
+  if (user == "default" || keyspace()) return {};
   return fail(Code::invalid, "WRONGPASS the user name chooses the keyspace, and none is called " + quoted(user));
 }
 

@@ -38,8 +38,9 @@ DIFFERENCES: dict[str, Callable[[Reply, Reply], bool]] = {
 # Four more hold everywhere: the order of unordered elements, the spelling of scores, the moment at
 # which a time to live is read, and which of two mistakes is reported.
 MALFORMED_NUMBER = ("ERR value is not an integer or out of range", "ERR min or max is not a float")
+#: Replies in no particular order, with the number of elements that make up one entry.
 UNORDERED = {"SMEMBERS": 1, "SUNION": 1, "SINTER": 1, "SDIFF": 1, "SPOP": 1, "SRANDMEMBER": 1, "SSCAN": 1, "KEYS": 1,
-             "SCAN": 1, "HKEYS": 1, "HVALS": 1, "HGETALL": 2, "HSCAN": 2, "CONFIG": 2}  # the elements of an entry
+             "SCAN": 1, "HKEYS": 1, "HVALS": 1, "HGETALL": 2, "HSCAN": 2, "CONFIG": 2}
 TICKS_PER_SECOND = {"TTL": 1, "PTTL": 1000}
 
 

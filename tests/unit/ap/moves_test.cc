@@ -144,6 +144,20 @@ TEST(ApMove, AnAbortedMoveLeavesTheOwnersWithAllWrites) {
   EXPECT_EQ(c.must(3, get("k")).value, Bytes("2"));
 }
 
+TEST(ApMove, AFormerOwnerHandsOverAtThePaceOfTheThrottle) {
+  HandoffThrottle slow(100'000);
+  RepairingCluster c(Merge::lww, 4, [&](NodeId node, ap::Options& options) {
+    if (node == NodeId(2)) options.repair = &slow;
+  });
+  c.fill(1, 300, 1000);
+  c.begin_move({1, 4, 3});
+  c.finish_move();
+  c.run_for(seconds(3));
+  EXPECT_FALSE(c.contents(2).empty()) << "it reads 300 kB for each of three owners";
+  c.run_for(seconds(10));
+  EXPECT_TRUE(c.contents(2).empty());
+}
+
 TEST(ApMove, TheThrottleSetsThePace) {
   HandoffThrottle slow(100'000);
   RepairingCluster c(Merge::lww, 4, [&](NodeId node, ap::Options& options) {

@@ -50,6 +50,15 @@ TEST(LossesWithoutVersions, AreFoundByTheWholeValueOfAList) {
   EXPECT_EQ(losses[1].loser, std::nullopt);
 }
 
+TEST(LossesWithoutVersions, AreFoundByTheSumOfACounter) {
+  const auto ops = history({increment(1, {0, 1}), increment(2, {2, 3})});
+  const std::vector<LedgerRow> ledger = {{.key = "k", .loser = "2", .winner = {}}};
+  const std::vector<Loss> losses = find_losses(ops, "bank", ledger);
+  ASSERT_EQ(losses.size(), 1U);
+  EXPECT_EQ(losses[0].loser, ops[1].index);
+  EXPECT_TRUE(losses[0].is_acknowledged);
+}
+
 TEST(LossesWithoutVersions, OfAFailoverCountAlthoughALaterWriteHidesThem) {
   const auto ops = history({write("a", {0, 1}), write("b", {2, 3})});
   Evidence evidence;

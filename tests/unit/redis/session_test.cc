@@ -38,8 +38,7 @@ TEST_F(RedisSession, ApKeepsTheOrderOfOneKeyWhenAWriteIsRepeated) {
 
 TEST_F(RedisSession, ApWritesAndReadsAHotKeyOnceInARound) {
   const SessionId other = open();
-  ASSERT_EQ(ask(a, "select 1"), "+OK");
-  ASSERT_EQ(ask(other, "select 1"), "+OK");
+  ASSERT_EQ(ask(a, "select 1") + ask(other, "select 1"), "+OK+OK");
   send(other, "set k 0\r\nget k\r\n");
   EXPECT_EQ(ask(a, "set k 1\nset k 2\nget k\nget k"), "+OK +OK $1 2 $1 2");
   EXPECT_EQ(read(other), "+OK\r\n$1\r\n2\r\n");
@@ -59,14 +58,14 @@ TEST_F(RedisSession, ApSharesNoJobAcrossAReadOrALevelOrATimeToLive) {
 
 TEST_F(RedisSession, NoReadOvertakesAGetThatSharesAJob) {
   const SessionId other = open();
-  ASSERT_EQ(ask(a, "select 1"), "+OK");
-  ASSERT_EQ(ask(other, "select 1"), "+OK");
+  ASSERT_EQ(ask(a, "select 1") + ask(other, "select 1"), "+OK+OK");
   send(other, "set k v\r\n");
   EXPECT_EQ(ask(a, "get k\nexists k"), "$1 v :1");
 }
 
 TEST_F(RedisSession, AWrongUserNameDoesNotLeaveTheKeyspaceThatWasChosenBefore) {
   EXPECT_THAT(ask(a, "auth typo x\nset k v"), AllOf(StartsWith("-WRONGPASS"), HasSubstr("-ERR there is no keyspace")));
+  EXPECT_THAT(ask(a, "select 0\nauth '' x\nset k v"), HasSubstr("-ERR there is no keyspace"));
   EXPECT_THAT(ask(a, "select 0\nhello 2 auth typo x\nset k v"), HasSubstr("-ERR there is no keyspace"));
   EXPECT_THAT(requests, testing::IsEmpty());
 }
