@@ -17,10 +17,12 @@
 
 #include <fmt/core.h>
 
+#include "cluster/io_error.h"
+
 namespace rift::cluster {
 namespace {
 
-constexpr std::size_t line_bytes_max = 64 * 1024;
+constexpr std::size_t output_line_bytes_max = 64 * 1024;
 
 // What the child needs between fork and exec.
 struct Image {
@@ -82,10 +84,6 @@ bool readable(int fd, std::chrono::steady_clock::time_point deadline) {
     ready = ::poll(&entry, 1, remaining_ms(deadline));
   } while (ready < 0 && errno == EINTR);
   return ready > 0;
-}
-
-tl::unexpected<Error> io_error(const std::string& what) {
-  return rift::fail(Code::io, fmt::format("{}: {}", what, std::strerror(errno)));
 }
 
 }  // namespace
@@ -184,7 +182,7 @@ void Child::kill() {
 
 std::optional<std::string> Child::read_line(Duration limit) {
   const auto deadline = std::chrono::steady_clock::now() + limit;
-  while (pending_.size() < line_bytes_max) {
+  while (pending_.size() < output_line_bytes_max) {
     const auto end = pending_.find('\n');
     if (end != std::string::npos) {
       std::string line = pending_.substr(0, end);

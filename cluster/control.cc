@@ -28,7 +28,7 @@ using asio::local::stream_protocol;
 
 constexpr std::size_t line_bytes_max = 1024 * 1024;
 constexpr auto accept_retry = std::chrono::milliseconds(100);
-constexpr auto look_period = std::chrono::seconds(1);
+constexpr auto control_look_period = std::chrono::seconds(1);
 
 class Session : public std::enable_shared_from_this<Session> {
  public:
@@ -112,7 +112,7 @@ class ControlServer::Impl {
   // /tmp. Without it the supervisor is unreachable. Creates the file again only if two checks in a
   // row miss it, because the whole folder may be in the middle of its deletion.
   void look_later() {
-    look_.expires_after(look_period);
+    look_.expires_after(control_look_period);
     look_.async_wait([this](asio::error_code stopped) {
       if (stopped || !acceptor_.is_open()) return;
       const bool is_there = file_at(path_).has_value();

@@ -16,6 +16,7 @@
 
 #include "base/private_folder.h"
 #include "cluster/control.h"
+#include "cluster/io_error.h"
 #include "cluster/plan.h"
 
 namespace rift::cluster {
@@ -23,10 +24,6 @@ namespace {
 
 constexpr auto lock_patience = std::chrono::seconds(3);
 constexpr auto lock_period = std::chrono::milliseconds(20);
-
-tl::unexpected<Error> io_error(const std::string& what) {
-  return rift::fail(Code::io, fmt::format("{}: {}", what, std::strerror(errno)));
-}
 
 // Also returns false if the file system does not answer, because then nothing is known to be lost.
 bool is_replaced(const std::string& path, int held) {

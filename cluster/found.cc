@@ -16,7 +16,7 @@ namespace rift::cluster {
 namespace {
 
 // Other processes cannot wake this one, so poll them.
-constexpr auto poll_period = std::chrono::milliseconds(50);
+constexpr auto founding_poll_period = std::chrono::milliseconds(50);
 
 Uuid random_uuid() {
   std::random_device device;
@@ -91,7 +91,7 @@ Result<topology::Catalog> newest_map(const std::vector<std::string>& endpoints, 
     if (nodes[i].identity.cluster.is_zero()) continue;
     auto map = clients[i].catalog();
     while (!map && map.error().code == Code::not_ready && std::chrono::steady_clock::now() < deadline) {
-      std::this_thread::sleep_for(poll_period);
+      std::this_thread::sleep_for(founding_poll_period);
       map = clients[i].catalog();
     }
     if (!map) return at(endpoints[i], std::move(map));
@@ -223,7 +223,7 @@ Result<void> wait_until_ready(const std::vector<std::string>& endpoints, Duratio
         const std::string why = status ? status->status.not_ready_because : status.error().detail;
         return rift::fail(Code::not_ready, fmt::format("{} is not ready: {}", endpoint, why));
       }
-      std::this_thread::sleep_for(poll_period);
+      std::this_thread::sleep_for(founding_poll_period);
     }
   }
   return {};
@@ -249,7 +249,7 @@ std::vector<NodeId> wait_until_connected(const std::vector<std::string>& endpoin
       }
       return alone;
     }
-    std::this_thread::sleep_for(poll_period);
+    std::this_thread::sleep_for(founding_poll_period);
   }
 }
 

@@ -6,6 +6,7 @@
 #   - a link test: the whole archive linked against its declared dependencies and an empty main, so that an undeclared
 #     room is an undefined symbol;
 #   - NAME_test from tests/unit/NAME/*_test.cc, linked with that room (and tests/kit where the room is above replica).
+include(join)
 define_property(GLOBAL PROPERTY RIFT_ROOMS BRIEF_DOCS "all rooms" FULL_DOCS "all rooms, lowest layer first")
 
 function(rift_room name)
@@ -25,6 +26,7 @@ function(rift_room name)
     add_library(rift_${name} INTERFACE)
     target_link_libraries(rift_${name} INTERFACE rift_flags ${dep_targets} ${ROOM_PUBLIC})
   else()
+    rift_join(sources ${name})
     add_library(rift_${name} STATIC ${sources})
     target_link_libraries(rift_${name} PUBLIC ${dep_targets} ${ROOM_PUBLIC} PRIVATE rift_flags ${ROOM_PRIVATE})
     target_include_directories(rift_${name} PUBLIC "${CMAKE_SOURCE_DIR}/src" "${CMAKE_SOURCE_DIR}")
@@ -70,6 +72,7 @@ function(rift_test name)
     math(EXPR T_TIMEOUT "${T_TIMEOUT} * 4")
   endif()
   list(TRANSFORM T_DEPS PREPEND "rift_")
+  rift_join(sources ${name})
   add_executable(${name} ${sources})
   # Half of what a test file costs is optimising gtest's templates in it; what has to be fast is in the rooms.
   # Simulations are the exception: the linker would give the rooms the test's unoptimised copy of

@@ -1,6 +1,7 @@
 # libriftkv, the C++ SDK, as the target riftkv::client. This file is all that another project runs,
 # so it sets nothing global, and asks only for gRPC, protobuf and fmt.
 include("${CMAKE_CURRENT_LIST_DIR}/sdk_packages.cmake")
+include("${CMAKE_CURRENT_LIST_DIR}/join.cmake")
 set(riftkv_top "${PROJECT_SOURCE_DIR}")
 set(riftkv_generated "${PROJECT_BINARY_DIR}/sdk_gen")
 
@@ -19,6 +20,8 @@ foreach(file
   list(APPEND riftkv_sources "${riftkv_top}/src/${file}.cc")
 endforeach()
 
+rift_join(riftkv_sources riftkv)
+
 set(riftkv_protos "${riftkv_top}/proto/riftkv/v1/kv.proto" "${riftkv_top}/proto/riftkv/v1/admin.proto")
 set(riftkv_stubs kv.pb.cc kv.grpc.pb.cc admin.pb.cc admin.grpc.pb.cc)
 list(TRANSFORM riftkv_stubs PREPEND "${riftkv_generated}/riftkv/v1/")
@@ -34,7 +37,7 @@ add_library(riftkv::client ALIAS riftkv_client)
 set_target_properties(riftkv_client PROPERTIES OUTPUT_NAME riftkv EXPORT_NAME client POSITION_INDEPENDENT_CODE ON)
 target_compile_features(riftkv_client PUBLIC cxx_std_20)
 # BEFORE: the other project's include_directories() may have a base/time.h of its own.
-target_include_directories(riftkv_client BEFORE PRIVATE "${riftkv_top}/src")
+target_include_directories(riftkv_client BEFORE PRIVATE "${riftkv_top}/src" "${riftkv_top}")
 target_include_directories(riftkv_client PUBLIC "$<BUILD_INTERFACE:${riftkv_top}/include>")
 target_include_directories(riftkv_client SYSTEM PRIVATE "${riftkv_generated}")
 target_compile_options(riftkv_client PRIVATE -w)  # the rooms are built with all warnings

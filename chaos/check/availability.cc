@@ -5,7 +5,7 @@
 namespace rift::chaos::check {
 namespace {
 
-constexpr std::size_t witness_max = 6;
+constexpr std::size_t refusals_shown_max = 6;
 
 bool is_in_grace(Time time, const Timeline& timeline, Duration grace) {
   const auto covers = [&](Time change) { return time >= change && time < change + grace; };
@@ -63,7 +63,7 @@ SideAvailability availability_of(std::span<const Operation> operations, std::str
     if (!found.first_success || took < *found.first_success) found.first_success = took;
     if (!timeline.is_apart(op.node, op.invoke - options.last_words - Duration(1), op.complete)) continue;
     ++found.late_done;
-    if (found.late_done_witness.size() < witness_max) found.late_done_witness.push_back(op.index);
+    if (found.late_done_witness.size() < refusals_shown_max) found.late_done_witness.push_back(op.index);
   }
   found.longest_gap = longest_gap(std::move(answers), timeline);
   return found;

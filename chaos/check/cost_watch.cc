@@ -12,7 +12,7 @@ namespace {
 // Clients have moved on to other carts after this time.
 constexpr Duration cart_quiet = std::chrono::seconds(3);
 
-double seconds(Time time) { return to_seconds(time.time_since_epoch()); }
+double seconds_at(Time time) { return to_seconds(time.time_since_epoch()); }
 
 }  // namespace
 
@@ -69,7 +69,7 @@ void CostWatch::judge_cart(const std::vector<Operation>& added, std::vector<std:
     if (&op == &winner || has_element(*winner.expected, *op.value)) continue;
     ++counts_.lost;
     told.push_back(fmt::format("{} lost {} from {}, confirmed by {} at {:.1f} s", op.keyspace.view(),
-                               item_name(*op.value), op.key.view(), to_string(op.node), seconds(op.complete)));
+                               item_name(*op.value), op.key.view(), to_string(op.node), seconds_at(op.complete)));
   }
 }
 

@@ -48,7 +48,7 @@ struct Chain {
   bool is_forward() const { return first_end < last_start; }
 };
 
-std::string seconds(std::int64_t nanoseconds) {
+std::string seconds_text(std::int64_t nanoseconds) {
   return fmt::format("{:.3f} s", static_cast<double>(nanoseconds) / 1e9);
 }
 
@@ -96,7 +96,7 @@ class KeyCheck {
       if (zone.source == no_state) continue;
       if (zone.source == Match::nowhere) {
         return violation({zone.creator}, "{} at {} replaced a value that nobody had written", who(*zone.creator),
-                         seconds(start_of(*zone.creator)));
+                         seconds_text(start_of(*zone.creator)));
       }
       Zone& source = zones_[zone.source];
       if (source.successor != no_state) {
@@ -118,11 +118,12 @@ class KeyCheck {
       Zone& zone = zones_[shown];
       if (zone.creator != nullptr && op.complete < zone.creator->invoke) {
         return violation({&op, zone.creator}, "{} ended at {} with a value whose {} began only at {}", who(op),
-                         seconds(end_of(op)), to_string(zone.creator->kind), seconds(start_of(*zone.creator)));
+                         seconds_text(end_of(op)), to_string(zone.creator->kind),
+                         seconds_text(start_of(*zone.creator)));
       }
       if (is_conditional(op) && op.seen == op.expected) {
         return violation({zone.creator, &op}, "{} at {} failed although it saw the very value it expected", who(op),
-                         seconds(start_of(op)));
+                         seconds_text(start_of(op)));
       }
       zone.add(op);
     }
@@ -134,10 +135,10 @@ class KeyCheck {
     for (const Operation* op : operations_) {
       if (!value || !is_write(*op) || op->outcome != Outcome::not_done || op->value != value) continue;
       return violation({op, &reader}, "{} at {} saw the value of {}, which had been reported as not done", who(reader),
-                       seconds(start_of(reader)), who(*op));
+                       seconds_text(start_of(reader)), who(*op));
     }
     return violation({&reader}, "{} at {} returned a value that nobody had written", who(reader),
-                     seconds(start_of(reader)));
+                     seconds_text(start_of(reader)));
   }
 
   bool build_chains() {
@@ -216,11 +217,11 @@ class KeyCheck {
         older == nullptr
             ? std::string("nothing had been written before")
             : fmt::format("{} had confirmed the older one at {}, before {} of the newer one began at {}", who(*older),
-                          seconds(end_of(*older)), who(young_late), seconds(start_of(young_late)));
+                          seconds_text(end_of(*older)), who(young_late), seconds_text(start_of(young_late)));
     return violation(
         {&late, &confirmed, older, &young_late, zones_[old.starts_last].creator, zones_[young.ends_first].creator},
-        "{} at {} {} {}, although {} had confirmed {} at {}; {}", who(late), seconds(start_of(late)), verb(late),
-        show(old.starts_last), who(confirmed), show(young.ends_first), seconds(end_of(confirmed)), proof);
+        "{} at {} {} {}, although {} had confirmed {} at {}; {}", who(late), seconds_text(start_of(late)), verb(late),
+        show(old.starts_last), who(confirmed), show(young.ends_first), seconds_text(end_of(confirmed)), proof);
   }
 
   // The same within a chain: `later` must follow `earlier`, but an operation of `later` ended
@@ -230,8 +231,8 @@ class KeyCheck {
     const Operation* confirmed = zones_[later].ends_first;
     return violation({&late, confirmed, zones_[earlier].creator, zones_[later].creator},
                      "{} at {} {} {}, although {} had already confirmed {}, which replaced it, at {}", who(late),
-                     seconds(start_of(late)), verb(late), show(earlier), who(*confirmed), show(later),
-                     seconds(end_of(*confirmed)));
+                     seconds_text(start_of(late)), verb(late), show(earlier), who(*confirmed), show(later),
+                     seconds_text(end_of(*confirmed)));
   }
 
   std::string show(StateId id) const {

@@ -13,7 +13,7 @@
 namespace rift::chaos::experiment {
 namespace {
 
-constexpr Duration look_again = std::chrono::milliseconds(200);
+constexpr Duration end_state_look_again = std::chrono::milliseconds(200);
 constexpr Duration read_timeout = std::chrono::seconds(5);
 constexpr Duration election_limit = std::chrono::seconds(10);
 constexpr std::size_t reads_open_max = 64;
@@ -145,7 +145,7 @@ class ValueReader {
       TRY(read_once(std::exchange(to_read_, {})));
       if (to_read_.empty()) return {};
       if (stage_.now() >= deadline) return rift::fail(Code::timeout, trouble_);
-      stage_.run_until(stage_.now() + look_again);
+      stage_.run_until(stage_.now() + end_state_look_again);
     }
   }
 
@@ -236,7 +236,7 @@ EndState read_end_state(Stage& stage, const std::string& keyspace, const history
     if (copies && map->mode == Mode::ap) fill_in_purged(*copies, expiring);
     if (copies) end.digests = digests_of(*copies, end.owners);
     if ((copies && !is_moving(*map) && check::digests_agree(end.digests)) || stage.now() >= deadline) break;
-    stage.run_until(stage.now() + look_again);
+    stage.run_until(stage.now() + end_state_look_again);
   }
   if (copies && keep_majority(*copies, end.digests)) {
     auto values = ValueReader(stage, keyspace, history).read(*copies, lasting);
@@ -259,7 +259,7 @@ EndState read_end_of_redis(Stage& stage, Duration limit) {
     return std::ranges::adjacent_find(state->copies, std::not_equal_to()) == state->copies.end();
   };
   while (!(state && do_agree()) && stage.now() < deadline) {
-    stage.run_until(stage.now() + look_again);
+    stage.run_until(stage.now() + end_state_look_again);
     state = stage.redis_state();
   }
   EndState end;

@@ -11,8 +11,8 @@
 namespace rift::chaos::experiment {
 namespace {
 
-constexpr Duration leader_limit = std::chrono::seconds(10);
-constexpr Duration look_again = std::chrono::milliseconds(50);
+constexpr Duration strike_leader_limit = std::chrono::seconds(10);
+constexpr Duration strike_look_again = std::chrono::milliseconds(50);
 
 // A node that is away for a shorter time is excused by the grace after each change.
 bool makes_sides(const Step& step, const Experiment& experiment) {
@@ -116,8 +116,8 @@ void Strikes::begin(std::size_t number) {
   auto faults = resolve(step);
   if (!faults && faults.error().code == Code::not_ready) {  // nobody leads at the moment
     const auto [since, is_new] = waiting_.emplace(number, now);
-    if (now - since->second < leader_limit) {
-      events_.insert({.at = now + look_again, .is_end = false, .step = number});
+    if (now - since->second < strike_leader_limit) {
+      events_.insert({.at = now + strike_look_again, .is_end = false, .step = number});
       return;
     }
   }

@@ -14,7 +14,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr auto call_limit = std::chrono::seconds(1);
+constexpr auto key_call_limit = std::chrono::seconds(1);
 constexpr std::size_t values_shown_max = 32;
 
 struct Copy {
@@ -65,7 +65,7 @@ Result<Keys> Keys::connect(const std::map<NodeId, std::string>& endpoints) {
   keys.endpoints_ = endpoints;
   for (const auto& [node, endpoint] : endpoints) {
     keys.clients_[node] = TRY(Client::connect(
-        {.endpoints = {endpoint}, .pin = endpoint, .deadline = call_limit, .exactly_once = false, .retry = false}));
+        {.endpoints = {endpoint}, .pin = endpoint, .deadline = key_call_limit, .exactly_once = false, .retry = false}));
   }
   return keys;
 }
@@ -85,7 +85,7 @@ Result<std::string> Keys::copies(const std::string& keyspace, const std::string&
   if (found == nullptr) return fail(Code::unknown_keyspace, "there is no such keyspace");
   if (key.empty()) return fail(Code::invalid, "name a key");
   const auto look_at = [&](NodeId node) {
-    auto view = AdminClient(endpoints_.at(node), call_limit).inspect_key(keyspace, key);
+    auto view = AdminClient(endpoints_.at(node), key_call_limit).inspect_key(keyspace, key);
     if (!view) return Copy{.node = node, .view = std::nullopt};
     const Answer read = clients_.at(node)->get(keyspace, key, {.level = Level::one});
     const bool is_own = read.is_done() && read.found && read.receipt.served_by == node;

@@ -29,9 +29,9 @@ namespace {
 constexpr std::size_t streams_max = web_threads / 2;  // each holds a thread
 constexpr int json_depth_max = 4;
 
-std::string text_of(const json& value) { return value.dump(-1, ' ', false, json::error_handler_t::replace); }
+std::string body_of(const json& value) { return value.dump(-1, ' ', false, json::error_handler_t::replace); }
 
-Result<std::string> did(const Result<Commands>& commands) { return text_of({{"commands", TRY(commands)}}); }
+Result<std::string> did(const Result<Commands>& commands) { return body_of({{"commands", TRY(commands)}}); }
 
 std::string type_of(std::string_view file) {
   if (file.ends_with(".svg")) return "image/svg+xml";
@@ -116,7 +116,7 @@ WebAnswer Routes::answer(const WebRequest& request) {
   if (!body.fields.is_object()) return {.status = 400, .body = "the body is no JSON object\n"};
   // A refusal is an ordinary answer: the page shows it, and the browser logs no error.
   const auto done = guarded([&] { return post(request.path, body); });
-  return {.type = "application/json", .body = done ? *done : text_of({{"failed", failure_of(done.error())}})};
+  return {.type = "application/json", .body = done ? *done : body_of({{"failed", failure_of(done.error())}})};
 }
 
 WebAnswer Routes::get(const WebRequest& request) {
@@ -124,7 +124,7 @@ WebAnswer Routes::get(const WebRequest& request) {
   if (request.path == "/lessons") {
     json lessons = json::array();
     for (const auto& lesson : options_.lessons) lessons.push_back(lesson_json(lesson));
-    return {.type = "application/json", .body = text_of(lessons)};
+    return {.type = "application/json", .body = body_of(lessons)};
   }
   if (request.path == "/by-hand.toml") {
     const auto text = options_.with_operator([](Operator& it, Time now) { return it.journal_text(now); });
@@ -216,7 +216,7 @@ Result<std::string> Routes::use_key(const Body& body) const {
       fmt::format("rift {} --ks {} --via {} --level {}{} -- {}{}", wish.value ? "put" : "get",
                   options_.quote(wish.keyspace), to_string(wish.node), ascii_lower(to_string(wish.level)),
                   options_.flag, options_.quote(wish.key), wish.value ? " " + options_.quote(*wish.value) : "");
-  return text_of({{"told", told}, {"commands", Commands{command}}});
+  return body_of({{"told", told}, {"commands", Commands{command}}});
 }
 
 }  // namespace rift::chaos::lab

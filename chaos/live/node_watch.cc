@@ -8,7 +8,7 @@ namespace rift::chaos::live {
 namespace {
 
 constexpr auto period = std::chrono::milliseconds(100);
-constexpr auto call_limit = std::chrono::seconds(1);
+constexpr auto look_limit = std::chrono::seconds(1);
 constexpr auto fresh = std::chrono::milliseconds(600);
 
 void nap(const std::stop_token& stop, std::chrono::steady_clock::time_point until) {
@@ -30,7 +30,7 @@ NodeWatch::~NodeWatch() {
 }
 
 void NodeWatch::ask(const std::stop_token& stop, NodeId node, const std::string& endpoint) {
-  AdminClient admin(endpoint, call_limit);
+  AdminClient admin(endpoint, look_limit);
   while (!stop.stop_requested()) {
     const auto begun = std::chrono::steady_clock::now();
     auto status = admin.status();
@@ -58,7 +58,7 @@ void NodeWatch::start_sampling(const RunClock& clock) {
 
 void NodeWatch::sample(const std::stop_token& stop, const RunClock& clock) {
   std::map<NodeId, AdminClient> admins;
-  for (const auto& [node, endpoint] : endpoints_) admins.emplace(node, AdminClient(endpoint, call_limit));
+  for (const auto& [node, endpoint] : endpoints_) admins.emplace(node, AdminClient(endpoint, look_limit));
   while (!stop.stop_requested()) {
     const auto begun = std::chrono::steady_clock::now();
     for (const auto& [keyspace, keys] : keys_) {

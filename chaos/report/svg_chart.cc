@@ -9,10 +9,10 @@
 namespace rift::chaos::report {
 namespace {
 
-constexpr double width = 400;
-constexpr double height = 190;
-constexpr double left = 46;
-constexpr double right = 18;
+constexpr double chart_width = 400;
+constexpr double chart_height = 190;
+constexpr double chart_left = 46;
+constexpr double chart_right = 18;
 constexpr double top = 10;
 constexpr double bottom = 26;
 
@@ -43,7 +43,7 @@ class Scale {
 
   double y(double value) const {
     const double at = is_logarithmic_ ? std::log10(std::max(value, 1e-9)) : value;
-    return top + (height - top - bottom) * (1 - std::clamp((at - from_) / (to_ - from_), 0.0, 1.0));
+    return top + (chart_height - top - bottom) * (1 - std::clamp((at - from_) / (to_ - from_), 0.0, 1.0));
   }
   const std::vector<double>& grid() const { return grid_; }
 
@@ -80,28 +80,30 @@ std::string curve_sample_svg(std::size_t number) {
 }
 
 std::string chart_svg(const Chart& chart, const Story& story) {
-  const TimeAxis axis{
-      .left = left, .width = width - left - right, .from = story.timeline.start, .to = story.timeline.end};
+  const TimeAxis axis{.left = chart_left,
+                      .width = chart_width - chart_left - chart_right,
+                      .from = story.timeline.start,
+                      .to = story.timeline.end};
   const Scale scale(chart);
   std::string out = fmt::format(
-      "<svg viewBox='0 0 {} {}' role='img' aria-label='{} over time, in {}. The table below has the values.'>", width,
-      height, escaped(chart.title), chart.unit);
+      "<svg viewBox='0 0 {} {}' role='img' aria-label='{} over time, in {}. The table below has the values.'>",
+      chart_width, chart_height, escaped(chart.title), chart.unit);
   for (const Span& span : fault_spans(story)) {
     const double from = axis.x(span.from);
     out += fmt::format("<rect x='{:.1f}' y='{}' width='{:.1f}' height='{}' class='band'/>", from, top,
-                       std::max(axis.x(span.to) - from, 1.0), height - top - bottom);
+                       std::max(axis.x(span.to) - from, 1.0), chart_height - top - bottom);
   }
   for (const double value : scale.grid()) {
     const double y = scale.y(value);
     const std::string label = value >= 1000 ? fmt::format("{:g}k", value / 1000) : fmt::format("{:g}", value);
-    out += fmt::format("<path d='M{} {:.1f}H{}' class='grid'/><text x='{}' y='{:.1f}' class='axis end'>{}</text>", left,
-                       y, width - right, left - 6, y + 4, label);
+    out += fmt::format("<path d='M{} {:.1f}H{}' class='grid'/><text x='{}' y='{:.1f}' class='axis end'>{}</text>",
+                       chart_left, y, chart_width - chart_right, chart_left - 6, y + 4, label);
   }
   for (std::size_t i = 0; i < chart.curves.size(); ++i) {
     const std::string path = path_of(chart.curves[i], chart, axis, scale);
     if (!path.empty()) out += fmt::format("<path class='curve c{}' d='{}'/>", i % curves_max, path);
   }
-  return out + axis.draw(height - bottom, 7) + "</svg>";
+  return out + axis.draw(chart_height - bottom, 7) + "</svg>";
 }
 
 }  // namespace rift::chaos::report

@@ -9,11 +9,11 @@
 namespace rift::chaos::report {
 namespace {
 
-constexpr double width = 220;
-constexpr double height = 96;
-constexpr double middle = height / 2;
+constexpr double panel_width = 220;
+constexpr double panel_height = 96;
+constexpr double middle = panel_height / 2;
 constexpr double node_x = 32;
-constexpr double node_radius = 19;
+constexpr double panel_node_radius = 19;
 constexpr double box_x = 92;
 constexpr double box_width = 120;
 constexpr std::size_t letters_max = 15;
@@ -31,8 +31,8 @@ std::string arrow(double from, double to) {
 
 // What is stored, as a sheet of paper: what came, and what is missing.
 std::string sheet(const Panel& panel, double left) {
-  std::string out =
-      fmt::format("<rect x='{}' y='14' width='{}' height='{}' rx='4' class='sheet'/>", left, box_width, height - 28);
+  std::string out = fmt::format("<rect x='{}' y='14' width='{}' height='{}' rx='4' class='sheet'/>", left, box_width,
+                                panel_height - 28);
   const bool has_both = !panel.label.empty() && !panel.gone.empty();
   const double x = left + box_width / 2;
   if (!panel.label.empty()) out += words(x, has_both ? middle - 7 : middle + 5, "word", panel.label);
@@ -46,13 +46,13 @@ std::string sheet(const Panel& panel, double left) {
 // The nodes of each side, with a dashed line between the sides. A fault of another kind puts a
 // cross beside the nodes that it hit.
 std::string fault(const Panel& panel, const check::Timeline& timeline) {
-  if (panel.groups.empty()) return words(width / 2, middle + 5, "word", "fault");
+  if (panel.groups.empty()) return words(panel_width / 2, middle + 5, "word", "fault");
   std::string out;
-  const double column = width / static_cast<double>(panel.groups.size());
+  const double column = panel_width / static_cast<double>(panel.groups.size());
   for (std::size_t i = 0; i < panel.groups.size(); ++i) {
     const std::vector<NodeId>& nodes = panel.groups[i];
     const double from = column * static_cast<double>(i);
-    if (i > 0) out += fmt::format("<path d='M{:.1f} 6V{:.0f}' class='cut'/>", from, height - 6);
+    if (i > 0) out += fmt::format("<path d='M{:.1f} 6V{:.0f}' class='cut'/>", from, panel_height - 6);
     const std::size_t shown = std::min(nodes.size(), nodes_drawn_max);
     const std::size_t per_row = column < 90 ? 1 : 2;
     const double rows = std::ceil(static_cast<double>(shown) / static_cast<double>(per_row));
@@ -72,23 +72,23 @@ std::string fault(const Panel& panel, const check::Timeline& timeline) {
 }  // namespace
 
 std::string panel_svg(const Panel& panel, const check::Timeline& timeline) {
-  std::string out = fmt::format("<svg viewBox='0 0 {} {}' aria-hidden='true'>", width, height);
+  std::string out = fmt::format("<svg viewBox='0 0 {} {}' aria-hidden='true'>", panel_width, panel_height);
   const auto client = [&] {
-    return node_svg(node_x, middle, node_radius, timeline.side_of(panel.node), to_string(panel.node));
+    return node_svg(node_x, middle, panel_node_radius, timeline.side_of(panel.node), to_string(panel.node));
   };
   switch (panel.picture) {
     case Panel::Picture::write:
     case Panel::Picture::overwrite:
-      out += client() + arrow(node_x + node_radius + 5, box_x - 5) + sheet(panel, box_x);
+      out += client() + arrow(node_x + panel_node_radius + 5, box_x - 5) + sheet(panel, box_x);
       break;
     case Panel::Picture::read:
-      out += client() + arrow(box_x - 5, node_x + node_radius + 5) + sheet(panel, box_x);
+      out += client() + arrow(box_x - 5, node_x + panel_node_radius + 5) + sheet(panel, box_x);
       break;
     case Panel::Picture::fault:
       out += fault(panel, timeline);
       break;
     case Panel::Picture::end:
-      out += sheet(panel, (width - box_width) / 2);
+      out += sheet(panel, (panel_width - box_width) / 2);
       break;
   }
   return out + "</svg>";

@@ -9,10 +9,10 @@
 namespace rift::chaos::report {
 namespace {
 
-constexpr double left = 52;
+constexpr double strips_left = 52;
 constexpr double plot_width = 700;
-constexpr double right = 92;
-constexpr double width = left + plot_width + right;
+constexpr double strips_right = 92;
+constexpr double strips_width = strips_left + plot_width + strips_right;
 constexpr double head_height = 12;
 constexpr double title_height = 26;
 constexpr double row_height = 17;
@@ -62,10 +62,10 @@ class Strips {
   explicit Strips(const Story& story)
       : story_(story),
         timeline_(story.timeline),
-        axis_{.left = left, .width = plot_width, .from = timeline_.start, .to = timeline_.end} {}
+        axis_{.left = strips_left, .width = plot_width, .from = timeline_.start, .to = timeline_.end} {}
 
   std::string draw() {
-    const FaultLanes faults = draw_faults(story_, axis_, width);
+    const FaultLanes faults = draw_faults(story_, axis_, strips_width);
     const double top = faults.height + head_height;
     double y = top;
     for (std::size_t i = 0; i < story_.strips.size(); ++i) {
@@ -81,7 +81,7 @@ class Strips {
                "<pattern id='dots' width='4' height='4' patternUnits='userSpaceOnUse'><rect width='4' height='4' "
                "class='old-back'/>"
                "<circle cx='2' cy='2' r='.9' class='old-dot'/></pattern></defs>",
-               width, y + axis_height) +
+               strips_width, y + axis_height) +
            bands(faults.height, y) + faults.svg + text_ + axis_.draw(y + 4, 14) + "</svg>";
   }
 
@@ -99,8 +99,9 @@ class Strips {
             fmt::format("<line x1='{0:.1f}' y1='{1:.1f}' x2='{0:.1f}' y2='{2:.1f}' class='edge'/>", x, from, to + 4);
     }
     if (!spans.empty())
-      text += fmt::format("<text x='{:.1f}' y='{:.1f}' class='head'>{}</text>", left + plot_width + right / 2,
-                          std::max(from, 10.0), story_.was_split() ? "while split" : "under faults");
+      text +=
+          fmt::format("<text x='{:.1f}' y='{:.1f}' class='head'>{}</text>", strips_left + plot_width + strips_right / 2,
+                      std::max(from, 10.0), story_.was_split() ? "while split" : "under faults");
     return text;
   }
 
@@ -129,7 +130,7 @@ class Strips {
     text_ += node_svg(8, y + row_height / 2, 5, side, "");
     text_ += fmt::format(
         "<text x='20' y='{:.1f}' class='label'>{}</text><rect x='{}' y='{:.1f}' width='{}' height='{}' class='lane'/>",
-        y + row_height / 2 + 4, to_string(series.node), left, y, plot_width, row_height);
+        y + row_height / 2 + 4, to_string(series.node), strips_left, y, plot_width, row_height);
     const std::span<const check::Step> steps = series.steps;
     const std::size_t joined = steps.size() / bars_max + 1;
     const auto bar_at = [&](std::size_t at) { return bar_of(steps.subspan(at, std::min(joined, steps.size() - at))); };
@@ -169,7 +170,7 @@ class Strips {
   void crowns(const Strip& strip, NodeId node, double y) {
     double free_from = 0;
     for (const experiment::Leader& change : story_.leaders) {
-      const double x = std::min(axis_.x(change.at), left + plot_width - crown_width - 1);
+      const double x = std::min(axis_.x(change.at), strips_left + plot_width - crown_width - 1);
       if (change.keyspace != strip.keyspace || change.node != node || x < free_from) continue;
       free_from = x + crown_width;
       text_ += crown_svg(x + 1, y + row_height - 3, crown_width, false,
@@ -183,7 +184,7 @@ class Strips {
     const check::Measured& m = story_.results.rows[number].measured;
     const check::Tally& tally = side == check::Side::majority ? m.majority.all : m.minority.all;
     if (tally.attempts == 0) return;
-    const double x = left + plot_width + 8;
+    const double x = strips_left + plot_width + 8;
     text_ += fmt::format(
         "<path d='M{:.1f} {:.1f}h4v{:.1f}h-4' class='bracket'/><text x='{:.1f}' y='{:.1f}' class='ratio'>{}</text>", x,
         from, to - from, x + 14, (from + to) / 2 + 6, answered(tally));

@@ -10,8 +10,8 @@
 namespace rift::chaos::report {
 namespace {
 
-constexpr double width = 340;
-constexpr double height = 290;
+constexpr double topology_width = 340;
+constexpr double topology_height = 290;
 constexpr double centre_x = 170;
 constexpr double centre_y = 150;
 constexpr double node_radius = 22;
@@ -100,8 +100,9 @@ std::string node_svg(double x, double y, double radius, check::Side side, const 
 std::string topology_svg(const Story& story) {
   const std::vector<PlacedNode> placed = place_nodes(story.timeline);
   const auto cut = cut_links(story);
-  std::string out = fmt::format(
-      "<svg viewBox='0 0 {} {}' role='img' aria-label='The nodes and the links that were cut'>", width, height);
+  std::string out =
+      fmt::format("<svg viewBox='0 0 {} {}' role='img' aria-label='The nodes and the links that were cut'>",
+                  topology_width, topology_height);
   for (std::size_t i = 0; i < placed.size(); ++i) {
     for (std::size_t j = i + 1; j < placed.size(); ++j) {
       const NodeId a = placed[i].node, b = placed[j].node;

@@ -14,7 +14,7 @@ constexpr std::size_t label_width = 34;
 constexpr std::size_t column_width = 22;
 constexpr std::size_t columns_max = 2;    // keyspaces side by side; the others follow below
 constexpr std::size_t narrow_width = 15;  // of three columns, if every cell fits
-constexpr std::size_t width = label_width + columns_max * column_width;
+constexpr std::size_t table_width = label_width + columns_max * column_width;
 constexpr std::size_t indent = 4;
 
 std::string_view colour_of(check::Verdict verdict) {
@@ -66,7 +66,7 @@ class Table {
 
   std::string render() {
     line("", name_of);
-    text_ += std::string(std::min(label_width + column_ * rows_.size(), width), '-') + '\n';
+    text_ += std::string(std::min(label_width + column_ * rows_.size(), table_width), '-') + '\n';
     line("verdict", [this](const check::Row& row) {
       const std::string cell(to_string(row.verdict));
       return options_.colour ? fmt::format("{}{}\x1b[0m", colour_of(row.verdict), fitted(cell, column_)) : cell;
@@ -157,7 +157,7 @@ std::string table(const Story& story, const TableOptions& options) {
   std::string text = tables(story, options);
   for (const check::Row& row : story.results.rows) {
     for (const std::string& reason : row.reasons)
-      text += wrapped(fmt::format("{}: {}", name_of(row), printable(reason)), width, indent) + '\n';
+      text += wrapped(fmt::format("{}: {}", name_of(row), printable(reason)), table_width, indent) + '\n';
   }
   return text;
 }

@@ -10,8 +10,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr std::uint64_t first_sink = 730'000;  // one per client, above those of Trials
-constexpr Duration period = milliseconds(50);
+constexpr std::uint64_t first_lease_sink = 730'000;  // one per client, above those of Trials
+constexpr Duration lease_period = milliseconds(50);
 constexpr std::size_t keys_at_once = 64;
 constexpr std::string_view prefix = "{lease}";  // only the part in braces decides the partition
 constexpr Duration gone_within = seconds(10);
@@ -23,7 +23,7 @@ void LeaseLoad::start(Time end) {
   for (const NodeId id : cluster_.ids()) {
     clients_.push_back(std::make_unique<SimClient>(
         cluster_.world(), cluster_.nodes(),
-        SimClient::Options{.sink = SinkId(first_sink + id.value()), .pinned = id, .caller = {}}));
+        SimClient::Options{.sink = SinkId(first_lease_sink + id.value()), .pinned = id, .caller = {}}));
   }
   write_again();
 }
@@ -33,7 +33,7 @@ void LeaseLoad::node_down(NodeId node) {
 }
 
 void LeaseLoad::write_again() {
-  cluster_.world().after(period, [this] {
+  cluster_.world().after(lease_period, [this] {
     if (cluster_.world().now() >= end_) return;
     write();
     write_again();

@@ -11,7 +11,7 @@
 namespace rift::chaos::sim {
 namespace {
 
-constexpr std::uint64_t first_sink = 710'000;  // one per client, above those of ObjectLoad
+constexpr std::uint64_t first_life_sink = 710'000;  // one per client, above those of ObjectLoad
 
 }  // namespace
 
@@ -21,7 +21,7 @@ void RecreatedKeyspaceLoad::start(Time end) {
   for (const NodeId id : cluster_.ids()) {
     auto client = std::make_unique<Client>();
     client->node = id;
-    SimClient::Options options{.sink = SinkId(first_sink + id.value()), .pinned = id, .caller = {}};
+    SimClient::Options options{.sink = SinkId(first_life_sink + id.value()), .pinned = id, .caller = {}};
     client->client = std::make_unique<SimClient>(cluster_.world(), cluster_.nodes(), options);
     clients_.push_back(std::move(client));
   }

@@ -8,8 +8,8 @@ namespace {
 using std::chrono::milliseconds;
 using topology::Merge;
 
-constexpr std::uint64_t first_sink = 600'000;  // no other client uses these
-constexpr Duration period = milliseconds(12);
+constexpr std::uint64_t first_merge_sink = 600'000;  // no other client uses these
+constexpr Duration merge_period = milliseconds(12);
 constexpr Duration timeout = milliseconds(800);
 constexpr Duration last_read_timeout = std::chrono::seconds(10);
 constexpr std::uint64_t shared_keys = 12;
@@ -42,7 +42,7 @@ MergeLoad::MergeLoad(Cluster& cluster) : cluster_(cluster) {
   std::vector<NodeId> homes = cluster.ids();
   homes.insert(homes.end(), 2, NodeId());
   for (const NodeId home : homes) {
-    SimClient::Options options{.sink = SinkId(first_sink + clients_.size()), .pinned = home, .caller = {}};
+    SimClient::Options options{.sink = SinkId(first_merge_sink + clients_.size()), .pinned = home, .caller = {}};
     options.caller.retry = true;
     clients_.push_back(std::make_unique<SimClient>(cluster.world(), cluster.nodes(), options));
   }
@@ -58,7 +58,7 @@ void MergeLoad::node_down(NodeId node) {
 }
 
 void MergeLoad::act_again() {
-  cluster_.world().after(random().between(Duration(0), 2 * period), [this] {
+  cluster_.world().after(random().between(Duration(0), 2 * merge_period), [this] {
     if (now() >= end_) return;
     const Keyspace& keyspace = keyspaces[random().below(keyspaces.size())];
     const std::uint64_t dice = random().below(10);

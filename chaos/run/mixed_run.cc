@@ -17,11 +17,11 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr Duration calm_time = seconds(1);
-constexpr Duration drain_time = seconds(4);
+constexpr Duration mixed_calm_time = seconds(1);
+constexpr Duration mixed_drain_time = seconds(4);
 // Clocks that the storm has set ahead leave stamps for which the purge has to wait.
 constexpr Duration rest_time = seconds(60);
-constexpr Duration look_again = milliseconds(200);
+constexpr Duration mixed_look_again = milliseconds(200);
 
 Cluster::Options draw_cluster(Rng& random) {
   Cluster::Options cluster;
@@ -72,7 +72,7 @@ std::string await_rest(Cluster& cluster, Mover& mover, const std::vector<std::st
       if (!why.empty()) why = fmt::format("{}: {}", *name, why);
     }
     if (why.empty() || cluster.world().now() >= end) return why;
-    cluster.world().run_for(look_again);
+    cluster.world().run_for(mixed_look_again);
   }
 }
 
@@ -102,7 +102,7 @@ RunResult run_mixed(const RunOptions& options) {
   load::Recorder recorder;
   SimStore store(cluster, {}, start);
   const auto carts =
-      MUST(load::Load::create(draw_carts(cluster, is_atomic, options.storm + calm_time), recorder, store));
+      MUST(load::Load::create(draw_carts(cluster, is_atomic, options.storm + mixed_calm_time), recorder, store));
   Prober prober(world, recorder, store, start);
   MergeLoad merges(cluster);
   const auto node_down = [&](NodeId id) {
@@ -117,11 +117,11 @@ RunResult run_mixed(const RunOptions& options) {
   Mover mover(cluster, keyspaces, node_down);
   storm.start(end);
   mover.start(end);
-  merges.start(end + calm_time);
+  merges.start(end + mixed_calm_time);
   run_load(world, *carts, start, end);
   storm.calm();
-  run_load(world, *carts, start, end + calm_time);
-  if (!cluster.wait([&] { return carts->open_count() + merges.open_count() == 0; }, drain_time))
+  run_load(world, *carts, start, end + mixed_calm_time);
+  if (!cluster.wait([&] { return carts->open_count() + merges.open_count() == 0; }, mixed_drain_time))
     result.failures.push_back("operations have had no answer long after their deadline");
   if (const std::string why = await_rest(cluster, mover, keyspaces); !why.empty())
     result.failures.push_back("no rest long after the heal: " + why);

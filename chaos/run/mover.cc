@@ -17,7 +17,7 @@ using Moves = topology::KeyspaceAlteration::Moves;
 
 constexpr std::uint32_t copies_max = 4;  // so that one of five members can always leave
 constexpr std::size_t nodes_max = 7;
-constexpr Duration look_again = milliseconds(100);
+constexpr Duration move_look_again = milliseconds(100);
 
 }  // namespace
 
@@ -103,7 +103,7 @@ bool Mover::keeps_something(NodeId id) {
 
 // As `rift members remove` does. An abort may have made the member stay.
 void Mover::forget_when_free(NodeId leaver) {
-  cluster_.world().after(look_again, [this, leaver] {
+  cluster_.world().after(move_look_again, [this, leaver] {
     const auto map = cluster_.catalog();
     if (!map) return forget_when_free(leaver);
     if (map->member(leaver) == nullptr || topology::is_active(*map, leaver)) {

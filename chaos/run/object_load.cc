@@ -8,12 +8,12 @@ namespace rift::chaos::sim {
 namespace {
 
 // Every SimClient needs a SinkId of its own. SimStore uses 1000 plus the client number.
-constexpr std::uint64_t first_sink = 700'000;
+constexpr std::uint64_t first_object_sink = 700'000;
 constexpr std::size_t account_count = 4;
 constexpr std::int64_t opening_balance = 100;
 constexpr std::uint64_t counter_count = 2;
 constexpr std::uint64_t list_count = 2;
-constexpr Duration patience = std::chrono::seconds(6);
+constexpr Duration object_patience = std::chrono::seconds(6);
 
 // All accounts are in one partition, because a Txn cannot span several. Only the part in braces
 // decides the partition.
@@ -105,9 +105,9 @@ void ObjectLoad::ask(Actor& actor, caller::Operation operation, Answer answer) {
 std::optional<Response> ObjectLoad::ask_and_wait(Actor& actor, const caller::Operation& operation) {
   const auto got = std::make_shared<std::optional<Response>>();
   caller::Operation patient = operation;
-  patient.deadline = patience;
+  patient.deadline = object_patience;
   ask(actor, std::move(patient), [got](const Response& response, const Attempted&) { *got = response; });
-  cluster_.wait([&] { return got->has_value(); }, 2 * patience);
+  cluster_.wait([&] { return got->has_value(); }, 2 * object_patience);
   return *got;
 }
 
@@ -115,7 +115,7 @@ Result<void> ObjectLoad::open() {
   for (const NodeId id : cluster_.ids()) {
     auto actor = std::make_unique<Actor>();
     actor->node = id;
-    SimClient::Options client{.sink = SinkId(first_sink + id.value()), .pinned = id, .caller = {}};
+    SimClient::Options client{.sink = SinkId(first_object_sink + id.value()), .pinned = id, .caller = {}};
     client.caller.retry = true;
     client.caller.deduplicate = true;
     client.caller.read_own = true;
@@ -318,7 +318,7 @@ void ObjectLoad::judge_expiry(Actor& actor, PartitionId partition, std::vector<s
     left = ask_and_wait(actor, scan);
     return left && left->outcome == Outcome::done && left->results && left->results->items.empty();
   };
-  if (cluster_.wait(nothing_is_left, patience)) return;
+  if (cluster_.wait(nothing_is_left, object_patience)) return;
   failures.push_back(fmt::format("{}: keys whose time has passed long ago are still there: {}", options_.keyspace,
                                  !left || left->outcome != Outcome::done ? "no answer"
                                  : left->results && !left->results->items.empty()

@@ -8,7 +8,7 @@ namespace rift::chaos::sim {
 namespace {
 
 constexpr std::uint64_t first_client = 800'000;  // far above those of the load
-constexpr Duration patience = std::chrono::milliseconds(1500);
+constexpr Duration probe_patience = std::chrono::milliseconds(1500);
 
 }  // namespace
 
@@ -16,7 +16,7 @@ load::Clients Prober::clients(const std::string& keyspace, Level level) {
   load::Clients clients;
   clients.keyspace = keyspace;
   clients.level = level;
-  clients.timeout = patience;
+  clients.timeout = probe_patience;
   return clients;
 }
 

@@ -16,8 +16,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr std::uint64_t first_sink = 720'000;  // one per client, above those in lives.cc
-constexpr Duration patience = seconds(5);
+constexpr std::uint64_t first_trial_sink = 720'000;  // one per client, above those in lives.cc
+constexpr Duration trial_patience = seconds(5);
 
 // An election takes a few syncs, and candidates that split the votes try again.
 constexpr int syncs_until_a_leader = 20;
@@ -39,14 +39,14 @@ caller::Operation operation_on(const std::string& keyspace, Verb verb, const std
   made.verb = verb;
   made.key = Bytes(key);
   if (verb == Verb::put) made.value = Bytes("v");
-  made.deadline = patience;
+  made.deadline = trial_patience;
   return made;
 }
 
 }  // namespace
 
 SimClient& Trials::client_of(NodeId node) {
-  const SinkId sink(first_sink + clients_.size());
+  const SinkId sink(first_trial_sink + clients_.size());
   clients_.push_back(std::make_unique<SimClient>(cluster_.world(), cluster_.nodes(),
                                                  SimClient::Options{.sink = sink, .pinned = node, .caller = {}}));
   return *clients_.back();
@@ -56,7 +56,7 @@ std::optional<Response> Trials::ask(NodeId node, caller::Operation operation) {
   const auto answer = std::make_shared<std::optional<Response>>();
   client_of(node).submit(std::move(operation),
                          [answer](const caller::Completion& completion) { *answer = completion.response; });
-  cluster_.wait([&] { return answer->has_value(); }, 2 * patience);
+  cluster_.wait([&] { return answer->has_value(); }, 2 * trial_patience);
   return *answer;
 }
 
@@ -143,21 +143,21 @@ void Trials::forgotten_outcome(const std::string& keyspace, std::vector<std::str
     return outcome;
   };
   const auto are_answered = [&] { return *open == 0; };
-  put(patience);  // opens the client's dedup window
-  cluster_.wait(are_answered, 2 * patience);
+  put(trial_patience);  // opens the client's dedup window
+  cluster_.wait(are_answered, 2 * trial_patience);
   bool is_unknown = false;
   for (int tries = 0; tries < tries_to_be_unknown && !is_unknown; ++tries) {
     cluster_.node(*leader).pause(milliseconds(30));
     const auto outcome = put(milliseconds(10));
-    cluster_.wait(are_answered, 2 * patience);
+    cluster_.wait(are_answered, 2 * trial_patience);
     is_unknown = *outcome == Outcome::unknown;
   }
   if (!is_unknown) failures.push_back(keyspace + ": no write could be made to end unknown");
   while (sent < writes_after_unknown) {
-    while (*open < writes_at_once) put(patience);
-    if (!cluster_.wait([&] { return *open < writes_at_once / 2; }, 2 * patience)) break;
+    while (*open < writes_at_once) put(trial_patience);
+    if (!cluster_.wait([&] { return *open < writes_at_once / 2; }, 2 * trial_patience)) break;
   }
-  cluster_.wait(are_answered, 2 * patience);
+  cluster_.wait(are_answered, 2 * trial_patience);
   const std::size_t bytes = largest_dedup_row(topology::place(*cluster_.keyspace(keyspace), "{restless}1").id);
   if (bytes <= dedup_row_bytes_max) return;
   failures.push_back(

@@ -8,7 +8,7 @@ namespace rift::chaos::sim {
 namespace {
 
 constexpr std::size_t guests_max = 3;  // one after another
-constexpr Duration look_again = std::chrono::milliseconds(100);
+constexpr Duration upkeep_look_again = std::chrono::milliseconds(100);
 constexpr const char* temporary_keyspace = "passing";
 
 }  // namespace
@@ -100,7 +100,7 @@ void Storm::remove_guest(NodeId id) {
 
 void Storm::forget_when_removed(NodeId guest) {
   if (!is_in_no_group(guest)) {
-    cluster_.world().after(look_again, [this, guest] { forget_when_removed(guest); });
+    cluster_.world().after(upkeep_look_again, [this, guest] { forget_when_removed(guest); });
     return;
   }
   administrator_.forget(guest, [this] {

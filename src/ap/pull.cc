@@ -11,7 +11,7 @@ namespace {
 
 // A page delays clients' requests on the same line by about `page_queue`.
 constexpr std::size_t page_bytes_min = 8 * limits::kibi;
-constexpr std::size_t page_bytes_max = 128 * limits::kibi;
+constexpr std::size_t pull_page_bytes_max = 128 * limits::kibi;
 constexpr Duration page_queue = std::chrono::milliseconds(50);
 constexpr std::size_t held_bytes = 24;  // of one record in Pull::held
 constexpr std::size_t copy_overhead_bytes = 64;
@@ -59,7 +59,7 @@ std::size_t keys_per_page(const Tuning& tuning) {
 Result<void> answer_pull(Core& core, NodeId from, const wire::Pull& pull, Turn& turn) {
   const env::Range all = core.records.range();
   const bool is_in_range = all.first <= pull.first && pull.first < pull.last && pull.last <= all.last;
-  const bool is_small = pull.held.size() <= wire::pull_keys_max * held_bytes && pull.bytes_max <= page_bytes_max &&
+  const bool is_small = pull.held.size() <= wire::pull_keys_max * held_bytes && pull.bytes_max <= pull_page_bytes_max &&
                         pull.last.size() <= 2 * limits::key_bytes_max;
   auto theirs = parse_held(is_small ? pull.held.view() : ByteView());
   if (!is_in_range || !is_small || !theirs) {
@@ -93,7 +93,7 @@ Pull::Pull(Core& core, HintBook& hints, NodeId peer, const wire::Standing& stand
       peer_(peer),
       standing_(standing),
       leaves_(leaves),
-      window_({.bytes_min = page_bytes_min, .bytes_max = page_bytes_max, .queue = page_queue}) {}
+      window_({.bytes_min = page_bytes_min, .bytes_max = pull_page_bytes_max, .queue = page_queue}) {}
 
 // Equal leaves without records cost nothing, so they do not end a run.
 std::size_t Pull::end_of_run() const {

@@ -12,7 +12,7 @@ namespace {
 // The year 2500. No honest clock makes a later stamp. If a peer's were accepted, neither the key
 // nor this node's clock would have room for later versions.
 constexpr causal::Hlc hlc_max = causal::Hlc::from_wall(WallTime(std::chrono::milliseconds(16'725'225'600'000)));
-constexpr std::size_t page_bytes_max = 256 * limits::kibi;
+constexpr std::size_t records_page_bytes_max = 256 * limits::kibi;
 
 }  // namespace
 
@@ -24,10 +24,10 @@ Result<Slot> Records::load(Turn& turn, ByteView key) {
 }
 
 Result<Records::Page> Records::page(Turn& turn, const env::Range& range, std::size_t keys_max) const {
-  Page page{.rows = TRY(turn.scan(env::Table::state_ap, range, keys_max, page_bytes_max)), .end = range.last};
+  Page page{.rows = TRY(turn.scan(env::Table::state_ap, range, keys_max, records_page_bytes_max)), .end = range.last};
   std::size_t bytes = 0;
   for (const env::KeyValue& row : page.rows) bytes += row.key.size() + row.value.size();
-  if (page.rows.size() >= keys_max || bytes > page_bytes_max) page.end = page.rows.back().key + '\0';
+  if (page.rows.size() >= keys_max || bytes > records_page_bytes_max) page.end = page.rows.back().key + '\0';
   return page;
 }
 

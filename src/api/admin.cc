@@ -20,7 +20,7 @@ namespace {
 namespace v1 = riftkv::v1;
 using Async = v1::AdminService::AsyncService;
 
-constexpr std::size_t calls_max = 1024;
+constexpr std::size_t admin_calls_max = 1024;
 // Calls that may read a page at once. A page may be as large as a gRPC message.
 constexpr std::size_t pages_max = 32;
 
@@ -53,7 +53,7 @@ class AdminCalls final : public Services {
   grpc::ServerCompletionQueue* queue() { return context_.queue; }
   const std::shared_ptr<Mailbox>& mailbox() { return context_.loop->mailbox(); }
   bool is_stopping() const { return is_stopping_; }
-  bool is_full() const { return calls_.size() > calls_max; }
+  bool is_full() const { return calls_.size() > admin_calls_max; }
   bool reserve_page() { return pages_ < pages_max && ++pages_ > 0; }
   void release_page() { --pages_; }
 

@@ -36,16 +36,16 @@ class Service final : public v1::Health::AsyncService {
   std::function<void()> refresh;  // asks the node and reports the answer to all watches
 };
 
-struct WatchGrpc {
+struct HealthWatchGrpc {
   using Context = grpc::ServerContext;
   using Stream = grpc::ServerAsyncWriter<v1::HealthCheckResponse>;
   using Status = grpc::Status;
   static constexpr auto overloaded = grpc::StatusCode::RESOURCE_EXHAUSTED;
 };
 
-class WatchCall final : public StreamCall<WatchCall, WatchGrpc> {
+class HealthWatchCall final : public StreamCall<HealthWatchCall, HealthWatchGrpc> {
  public:
-  WatchCall(Calls& owner, SinkId id) : StreamCall(owner, id) {
+  HealthWatchCall(Calls& owner, SinkId id) : StreamCall(owner, id) {
     service().RequestWatch(&context_, &request_, &stream_, owner.queue(), owner.queue(), accepted_event());
   }
 
@@ -168,12 +168,12 @@ class HealthCalls final : public Health {
     refresh();
   }
   void report(bool is_ready) {
-    watches_.visit([is_ready](WatchCall& watch) { watch.report(is_ready); });
+    watches_.visit([is_ready](HealthWatchCall& watch) { watch.report(is_ready); });
   }
 
   Context context_;
   Service service_;
-  StreamCalls<WatchCall> watches_;
+  StreamCalls<HealthWatchCall> watches_;
   bool is_ready_ = false;
   bool is_stopping_ = false;
   bool has_open_check_ = false;  // a Check waits for its answer

@@ -21,12 +21,12 @@ using Kv = v1::KvService::AsyncService;
 
 constexpr SinkId unary_sink{1};
 constexpr std::size_t accepts_posted = 128;                     // that may arrive in one drain
-constexpr std::size_t calls_max = 16 * limits::kibi;            // further calls wait in gRPC
+constexpr std::size_t unary_calls_max = 16 * limits::kibi;      // further calls wait in gRPC
 constexpr std::size_t in_flight_bytes_max = 64 * limits::mebi;  // of requests and answers
 constexpr std::size_t kept_bytes_max = 16 * limits::kibi;       // by a slot between two calls
 constexpr const char* why_full = "too many bytes in flight in unary calls";
 constexpr std::uint64_t slot_bits = 16;
-static_assert(calls_max < (1ULL << slot_bits));
+static_assert(unary_calls_max < (1ULL << slot_bits));
 
 class UnaryCalls;
 
@@ -100,7 +100,7 @@ class UnaryCalls final : public Calls {
   void release(std::size_t bytes) { in_flight_bytes_ -= bytes; }
   void slot_taken() {
     --posted_;
-    if (posted_ < accepts_posted && calls_.size() < calls_max) add_slot();
+    if (posted_ < accepts_posted && calls_.size() < unary_calls_max) add_slot();
   }
   void repost(UnaryCall& call) {
     if (is_stopping_) return;

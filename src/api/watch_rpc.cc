@@ -18,7 +18,7 @@ namespace v1 = riftkv::v1;
 using Kv = v1::KvService::AsyncService;
 
 constexpr SinkId first_watch_sink{std::uint64_t{1} << 62};  // far above the sinks of pipes
-constexpr std::size_t calls_max = 4096;
+constexpr std::size_t watch_calls_max = 4096;
 constexpr RequestId only_request{1};
 
 struct WatchGrpc {
@@ -117,7 +117,7 @@ void WatchCall::write() {
 
 std::unique_ptr<Calls> make_watch_calls(const Context& context, grpc::Service& kv) {
   return std::make_unique<StreamCalls<WatchCall>>(
-      context, kv, StreamCalls<WatchCall>::Bounds{.first_sink = first_watch_sink, .calls_max = calls_max});
+      context, kv, StreamCalls<WatchCall>::Bounds{.first_sink = first_watch_sink, .calls_max = watch_calls_max});
 }
 
 }  // namespace rift::api

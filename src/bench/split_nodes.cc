@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "bench/pace.h"
 #include "client/admin.h"
 #include "cluster/found.h"
 
@@ -18,12 +19,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr Duration start_limit = std::chrono::seconds(60);
-constexpr Duration look_limit = std::chrono::seconds(5);
-// We must poll: other processes cannot wake this one.
-constexpr auto poll_period = std::chrono::milliseconds(20);
-
-Time now() { return Time(std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch())); }
+constexpr Duration split_look_limit = std::chrono::seconds(5);
 
 // User and system time of a process. They are fields 14 and 15 of /proc/PID/stat; counting starts
 // after the name in parentheses, see proc(5).
@@ -71,7 +67,7 @@ Result<void> SplitNodes::start(const Options& options) {
 bool SplitNodes::runs_every_copy() const {
   std::size_t running = 0;
   for (const std::string& endpoint : endpoints()) {
-    const auto reply = AdminClient(endpoint, look_limit).status();
+    const auto reply = AdminClient(endpoint, split_look_limit).status();
     if (!reply || reply->status.reachable.size() < cluster_->plan().nodes.size()) return false;
     running += static_cast<std::size_t>(std::count_if(reply->status.replicas.begin(), reply->status.replicas.end(),
                                                       [](const ReplicaStatus& it) { return it.mode == Mode::ap; }));
@@ -98,7 +94,7 @@ Result<void> SplitNodes::heal() {
 Result<std::uint64_t> SplitNodes::undelivered() const {
   std::uint64_t total = 0;
   for (const std::string& endpoint : endpoints()) {
-    for (const ReplicaStatus& replica : TRY(AdminClient(endpoint, look_limit).status()).status.replicas)
+    for (const ReplicaStatus& replica : TRY(AdminClient(endpoint, split_look_limit).status()).status.replicas)
       total += replica.mode == Mode::ap ? replica.hints + replica.pending : 0;
   }
   return total;

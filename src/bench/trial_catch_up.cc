@@ -1,17 +1,15 @@
 // The catch-up trial: a follower is away while many keys are written, and comes back.
 #include <fmt/format.h>
 
+#include "bench/pace.h"
 #include "bench/trial_run.h"
 
 namespace rift::bench {
 namespace {
 
-constexpr Duration calm_time = std::chrono::seconds(5);
-constexpr Duration fill_limit = std::chrono::minutes(5);
-constexpr std::uint32_t fill_rate = 50'000;  // at most; the answers set the pace
-constexpr std::uint64_t fill_in_flight = 256;
+constexpr Duration catch_up_calm_time = std::chrono::seconds(5);
 
-struct Round {
+struct CatchUpRound {
   // `calm` and `busy` are the p99 of puts before the node stops and while it catches up.
   Duration took{}, calm{}, busy{};
   std::uint64_t snapshots = 0;
@@ -52,16 +50,16 @@ std::uint64_t snapshots_installed(const TrialRun& run, NodeId node) {
   return counter == replica->second.counters.end() ? 0 : counter->second;
 }
 
-Result<Round> bring_back_one(TrialRun& run, std::uint32_t number) {
-  Round round;
+Result<CatchUpRound> bring_back_one(TrialRun& run, std::uint32_t number) {
+  CatchUpRound round;
   const NodeId away = TRY(run.some_follower());
   const Time calm_since = TrialLoad::now();
-  rest(calm_time);
+  rest(catch_up_calm_time);
   const Time calm_until = TrialLoad::now();
   run.load->pause_pinned(run.nodes->address(away));
   TRY(run.nodes->processes().stop(away));
   const auto written = TRY(write_while_away(run, number));
-  rest(calm_time);
+  rest(catch_up_calm_time);
   run.disk->take();  // tell_progress() is to report only later syncs
   const Time since = TrialLoad::now();
   TRY(run.bring_back(away));
@@ -90,7 +88,7 @@ Result<TrialReport> catch_up(TrialRun& run) {
   std::vector<double> factors;
   std::uint64_t snapshots = 0;
   for (std::uint32_t i = 0; i < run.options.rounds; ++i) {
-    const Round round = TRY(bring_back_one(run, i));
+    const CatchUpRound round = TRY(bring_back_one(run, i));
     took.values.push_back(round.took);
     calm.values.push_back(round.calm);
     busy.values.push_back(round.busy);

@@ -4,7 +4,7 @@
 namespace rift::bench {
 namespace {
 
-constexpr Duration calm_time = std::chrono::seconds(1);
+constexpr Duration failover_calm_time = std::chrono::seconds(1);
 constexpr Duration outage_limit = std::chrono::seconds(30);
 
 // The time until the first put that a leader of a later term acknowledged. Acknowledgements of the
@@ -33,7 +33,7 @@ Result<Duration> kill_the_leader(TrialRun& run) {
 Result<TrialReport> failover(TrialRun& run) {
   Figure outage{.name = "outage", .title = "first write of a later leader", .values = {}};
   for (std::uint32_t round = 0; round < run.options.rounds; ++round) {
-    rest(calm_time);
+    rest(failover_calm_time);
     outage.values.push_back(TRY(kill_the_leader(run)));
   }
   TrialReport report{.schema = "rift.bench.failover/1", .title = "failover, kill -9 of the leader", .may_fail = true};

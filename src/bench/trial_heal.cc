@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "bench/pace.h"
 #include "bench/split_nodes.h"
 #include "bench/trial_load.h"
 #include "bench/trial_run.h"
@@ -11,9 +12,6 @@
 namespace rift::bench {
 namespace {
 
-constexpr std::uint32_t fill_rate = 50'000;  // at most; the answers set the pace
-constexpr std::uint64_t fill_in_flight = 256;
-constexpr Duration fill_limit = std::chrono::minutes(5);
 constexpr Duration heal_limit = std::chrono::minutes(5);
 const chaos::live::Groups sides{{NodeId(1), NodeId(2)}, {NodeId(3), NodeId(4), NodeId(5)}};
 
@@ -31,7 +29,7 @@ std::uint64_t keys_to_write(const SplitNodes& nodes, std::uint32_t keys) {
   return keys * partitions.size() / std::max<std::uint64_t>(parted, 1) + 1;
 }
 
-struct Round {
+struct HealRound {
   Duration took{};
   std::uint64_t diverged = 0;
   double cpu_seconds = 0;
@@ -65,8 +63,8 @@ std::uint64_t count_parted(const SplitNodes& nodes, const cluster::Copies& copie
   return keys;
 }
 
-Result<Round> split_and_heal(SplitNodes& nodes, const SplitTrialOptions& options, std::uint32_t number,
-                             std::uint64_t parted_before, TrialVerdict& verdict) {
+Result<HealRound> split_and_heal(SplitNodes& nodes, const SplitTrialOptions& options, std::uint32_t number,
+                                 std::uint64_t parted_before, TrialVerdict& verdict) {
   const Time since = TrialLoad::now();
   TRY(nodes.cut(sides));
   const auto written = TRY(write_during_split(nodes, options, number));
@@ -75,7 +73,7 @@ Result<Round> split_and_heal(SplitNodes& nodes, const SplitTrialOptions& options
   const Time healed = TrialLoad::now();
   TRY(nodes.heal());
   TRY(nodes.wait_until_delivered(heal_limit));
-  Round round{.took = TrialLoad::now() - healed};
+  HealRound round{.took = TrialLoad::now() - healed};
   const auto after = TRY(nodes.usage());
   const auto copies = TRY(nodes.compare());
   if (const auto differing = copies.differing(); !differing.empty()) {
@@ -104,7 +102,7 @@ Result<TrialReport> heal(SplitNodes& nodes, const SplitTrialOptions& options) {
   std::vector<double> bytes;
   std::uint64_t diverged = 0;
   for (std::uint32_t i = 0; i < options.rounds; ++i) {
-    const Round round = TRY(split_and_heal(nodes, options, i, diverged, verdict));
+    const HealRound round = TRY(split_and_heal(nodes, options, i, diverged, verdict));
     took.values.push_back(round.took);
     cpu.push_back(round.cpu_seconds);
     bytes.push_back(round.bytes_per_key);

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "bench/pace.h"
 #include "client/admin.h"
 #include "cluster/found.h"
 #include "cluster/plan.h"
@@ -14,12 +15,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr Duration start_limit = std::chrono::seconds(60);
 constexpr Duration look_limit = std::chrono::seconds(1);
-// We must poll: other processes cannot wake this one.
-constexpr auto poll_period = std::chrono::milliseconds(20);
-
-Time now() { return Time(std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch())); }
 
 }  // namespace
 

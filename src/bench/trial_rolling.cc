@@ -4,7 +4,7 @@
 namespace rift::bench {
 namespace {
 
-constexpr Duration calm_time = std::chrono::seconds(1);
+constexpr Duration rolling_calm_time = std::chrono::seconds(1);
 constexpr Duration watch_time = std::chrono::seconds(2);  // the title of calm_gap repeats it
 
 // Stops the node by SIGTERM, and starts it again. Returns the longest time without an acknowledged
@@ -18,7 +18,7 @@ Result<Duration> stop_and_restart(TrialRun& run, NodeId victim) {
   const Duration gap = longest_gap(run.load->samples(), since, TrialLoad::now());
   tell_progress(run, "stopped", victim, gap);
   TRY(run.bring_back(victim));
-  rest(calm_time);
+  rest(rolling_calm_time);
   return gap;
 }
 

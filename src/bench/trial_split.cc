@@ -11,7 +11,7 @@
 namespace rift::bench {
 namespace {
 
-constexpr Duration settle_limit = std::chrono::minutes(2);
+constexpr Duration split_settle_limit = std::chrono::minutes(2);
 // Of the requests to an isolated node. The help of `rift bench split` names it.
 constexpr double available_min = 0.99;
 
@@ -77,7 +77,7 @@ Result<TrialReport> split(SplitNodes& nodes, const SplitTrialOptions& options) {
     TRY(nodes.cut(each_alone(options.nodes)));
     const Phase alone = TRY(run_phase(nodes, options, 2 * i + 1));
     TRY(nodes.heal());
-    TRY(nodes.wait_until_delivered(settle_limit));
+    TRY(nodes.wait_until_delivered(split_settle_limit));
     for (const Phase* phase : {&before, &alone}) {
       for (const auto& load : phase->loads) TRY(judge_load(*load, verdict));
     }

@@ -12,7 +12,7 @@
 namespace rift::caller {
 namespace {
 
-constexpr Duration map_retry = std::chrono::milliseconds(500);
+constexpr Duration watch_map_retry = std::chrono::milliseconds(500);
 
 // True if every node would give the same answer, now and later.
 bool is_final(Code code) {
@@ -115,7 +115,7 @@ void Watch::observe(const std::shared_ptr<const topology::Catalog>& catalog, Tim
     }
     if (!missed_at_) missed_at_ = now;  // this map may be older than the keyspace
     needs_map_ = true;
-    map_due_ = now + map_retry;
+    map_due_ = now + watch_map_retry;
     return;
   }
   map_due_.reset();
@@ -219,7 +219,7 @@ void Watch::resume_later(Stream& stream, Time now) {
 void Watch::tick(Time now) {
   if (ended_) return;
   if (map_due_ && *map_due_ <= now) {
-    map_due_ = now + map_retry;
+    map_due_ = now + watch_map_retry;
     needs_map_ = true;
   }
   for (auto& [partition, stream] : streams_) {

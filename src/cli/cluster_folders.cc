@@ -31,7 +31,7 @@ std::string flag_of(const cluster::Listed& it) {
 
 void print_json(const json& value) { write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace)); }
 
-Exit ls(const Context& context) {
+Exit list_clusters(const Context& context) {
   const auto clusters = cluster::list_clusters();
   if (context.format == Format::json) {
     json value = {{"schema", "rift.cluster_ls/1"}, {"clusters", json::array()}};
@@ -108,7 +108,7 @@ void add_cluster_folders(CLI::App& cluster, Context& context) {
   CLI::App* ls_verb = cluster.add_subcommand("ls", "List all clusters; those made with --dir only while they run");
   ls_verb->footer("Example:  rift cluster ls");
   add_format(*ls_verb, context);
-  ls_verb->callback([&context] { context.exit = ls(context); });
+  ls_verb->callback([&context] { context.exit = list_clusters(context); });
 
   auto options = std::make_shared<RmOptions>();
   CLI::App* rm_verb = cluster.add_subcommand("rm", "Delete a cluster that is down, with its data");

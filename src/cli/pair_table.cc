@@ -20,10 +20,10 @@ std::string_view trimmed(std::string_view text) {
 
 bool is_blank(std::string_view text) { return trimmed(text).empty(); }
 
-std::string name_of(const std::string& cell) { return ascii_lower(trimmed(cell)); }
+std::string column_name(const std::string& cell) { return ascii_lower(trimmed(cell)); }
 
 bool has_name(const Cells& cells, const char* name) {
-  return std::any_of(cells.begin(), cells.end(), [&](const std::string& cell) { return name_of(cell) == name; });
+  return std::any_of(cells.begin(), cells.end(), [&](const std::string& cell) { return column_name(cell) == name; });
 }
 
 bool is_header(const Cells& cells) { return has_name(cells, "key") && has_name(cells, "value"); }
@@ -143,7 +143,7 @@ Result<Cells> PairTable::split(const TextFile& file, std::string_view line) cons
 
 Result<void> PairTable::read_header(const TextFile& file, const Cells& names) {
   for (const std::string& cell : names) {
-    const std::string name = name_of(cell);
+    const std::string name = column_name(cell);
     const Column column = name == "key"     ? Column::key
                           : name == "value" ? Column::value
                           : name == "ttl"   ? Column::ttl

@@ -144,7 +144,7 @@ class RowRunner {
 };
 
 // Each column shows the worst value of all seeds.
-constexpr std::string_view legend =
+constexpr std::string_view rows_legend =
     "maj %, min %  answered during the fault, by the side with the majority and by the other; late: by the latter, "
     "begun long after the cut\n"
     "stale         reads of a value that had been overwritten before they began\n"
@@ -286,7 +286,7 @@ Exit sim_rows(const Context& context, const RowsOptions& options) {
     rows.push_back(std::move(value));
   }
   if (is_text) {
-    write_out("{}{:.1f} simulated hours in {:.0f} s\n", legend, to_seconds(simulated) / 3600, wall);
+    write_out("{}{:.1f} simulated hours in {:.0f} s\n", rows_legend, to_seconds(simulated) / 3600, wall);
   } else {
     const json value = {{"schema", "rift.sim_rows/1"},
                         {"rows", rows},

@@ -21,7 +21,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr auto poll_period = std::chrono::milliseconds(50);  // between checks for a signal to us
+constexpr auto signal_poll_period = std::chrono::milliseconds(50);  // between checks for a signal to us
 
 // How the trial ended: its status from waitpid(), and the signal that asked us to stop it, or 0.
 struct TrialEnd {
@@ -32,7 +32,7 @@ struct TrialEnd {
 TrialEnd wait_for_trial(pid_t trial, const std::set<pid_t>& older_children) {
   TrialEnd ended;
   while (::waitpid(trial, &ended.status, WNOHANG) == 0) {
-    wait_for_exit(trial, poll_period);
+    wait_for_exit(trial, signal_poll_period);
     ended.stopped_by = std::max(ended.stopped_by, StopSignal::arrived());
     if (ended.stopped_by != 0) ::kill(trial, SIGKILL);
   }

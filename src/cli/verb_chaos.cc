@@ -30,7 +30,7 @@ Exit refuse(const Context& context, const Error& error) {
   return Exit::usage;
 }
 
-Exit list(const Context& context) {
+Exit list_experiments(const Context& context) {
   json all = json::array();
   for (const experiment::BuiltIn& one : experiment::built_ins()) {
     const std::string title = parse(one).title;
@@ -137,7 +137,7 @@ void add_chaos(CLI::App& app, Context& context) {
   add_run(*chaos, context);
   CLI::App* names = chaos->add_subcommand("list", "List the experiments that come with rift");
   add_format(*names, context);
-  names->callback([&context] { context.exit = list(context); });
+  names->callback([&context] { context.exit = list_experiments(context); });
   add_reader(*chaos, context, "show", "Print the file of an experiment", show);
   add_reader(*chaos, context, "explain", "Tell what an experiment will do, in words and a drawing", explain);
 

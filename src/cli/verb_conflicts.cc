@@ -26,7 +26,7 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
-constexpr auto node_limit = std::chrono::seconds(5);
+constexpr auto inspect_node_limit = std::chrono::seconds(5);
 constexpr std::size_t shown_bytes_max = 60;
 constexpr std::size_t shown_parts_max = 20;
 constexpr std::size_t pages_max = 1'000;  // of one ledger, whose size limit is far lower
@@ -86,7 +86,7 @@ bool is_same(const ConcurrentLoss& a, const ConcurrentLoss& b) {
 Result<void> read_ledger(
     const topology::Member& member, const std::string& keyspace, const std::string& only_key,
     std::map<std::tuple<PartitionId, std::string, std::uint64_t, std::uint64_t>, ReportedLoss>& all) {
-  AdminClient admin(member.client_address, node_limit);
+  AdminClient admin(member.client_address, inspect_node_limit);
   std::string cursor;
   for (std::size_t number = 0; number < pages_max; ++number) {
     LossPage page = TRY(admin.conflicts(keyspace, cursor, limits::scan_page_keys_max));
@@ -227,7 +227,7 @@ Result<KeyCopies> gather_copies(const InspectOptions& options) {
     const topology::Member* member = catalog.member(owner);
     auto view = member == nullptr
                     ? Result<KeyView>(rift::fail(Code::unreachable, "the map does not say where it is"))
-                    : AdminClient(member->client_address, node_limit).inspect_key(keyspace->name, options.key);
+                    : AdminClient(member->client_address, inspect_node_limit).inspect_key(keyspace->name, options.key);
     if (view) {
       copies.views.emplace(owner, std::move(*view));
     } else {
@@ -237,7 +237,7 @@ Result<KeyCopies> gather_copies(const InspectOptions& options) {
   // Nodes that are no owners appear only if they hold the key for an owner.
   for (const auto& [node, member] : catalog.members) {
     if (holds(partition.owners, node) || !topology::may_be_fallback(catalog, *keyspace, node)) continue;
-    auto view = AdminClient(member.client_address, node_limit).inspect_key(keyspace->name, options.key);
+    auto view = AdminClient(member.client_address, inspect_node_limit).inspect_key(keyspace->name, options.key);
     if (!view) copies.silent_others[node] = view.error().detail;
     if (view && view->found) copies.views.emplace(node, std::move(*view));
   }

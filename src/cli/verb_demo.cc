@@ -60,7 +60,7 @@ std::string replay_line(const DemoOptions& options, std::uint64_t seed) {
 
 // Explains the percentages of the table. "2.5 s" is the default of
 // chaos::check::AvailabilityOptions::grace.
-constexpr std::string_view legend =
+constexpr std::string_view demo_legend =
     "answered: of the requests sent to that side during the split, how many were\n"
     "served before the heal. The first 2.5 s do not count, for a new leader is\n"
     "elected then.\n";
@@ -95,7 +95,7 @@ Result<Exit> demo(const Context& context, const DemoOptions& options, Stop& stop
   } else {
     write_out("\n");
     print(wanted, ran);
-    write_out("\n{}", legend);
+    write_out("\n{}", demo_legend);
   }
   // exit_code() returns the numbers of Exit.
   return static_cast<Exit>(chaos::check::exit_code(ran.story.results));

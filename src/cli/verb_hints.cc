@@ -27,7 +27,7 @@ using json = nlohmann::ordered_json;
 using std::chrono::steady_clock;
 
 // We must poll: other processes cannot wake this one.
-constexpr auto poll_period = std::chrono::milliseconds(100);
+constexpr auto converge_poll_period = std::chrono::milliseconds(100);
 
 std::string age_of(WallTime at) {
   const auto ms = (wall_now() - at).count();
@@ -51,7 +51,7 @@ auto await_until(steady_clock::time_point deadline, const Ask& ask, const IsAwai
   const auto pause = [&](const auto& result) {
     if (steady_clock::now() >= deadline) return false;
     ticker.show(result ? progress(*result) : result.error().detail);
-    std::this_thread::sleep_for(poll_period);
+    std::this_thread::sleep_for(converge_poll_period);
     return true;
   };
   return await_answer(

@@ -98,7 +98,7 @@ Exit run_members(const Context& context, const MembersOptions& options, std::str
   return show(context, name, *catalog);
 }
 
-Exit list(const Context& context, const MembersOptions& options) {
+Exit list_members(const Context& context, const MembersOptions& options) {
   return run_members(context, options, "list", [](const Members& members) { return members.catalog(); });
 }
 
@@ -193,7 +193,7 @@ void add_members(CLI::App& app, Context& context) {
     verb->callback([&context, options, run_verb] { context.exit = run_verb(context, *options); });
     return std::pair(verb, options);
   };
-  add_verb("list", "", "Every member: its part in _system, addresses, copies, disk", list);
+  add_verb("list", "", "Every member: its part in _system, addresses, copies, disk", list_members);
   const auto [add_it, added] = add_verb("add", " 127.0.0.1:7006 --rebalance",
                                         "A node that runs becomes a member, or a member is reached there now", add);
   add_it->add_option("address", added->address, "Where it serves clients, host:port")->required();

@@ -33,7 +33,7 @@ Exit failed(const Context& context, const NetOptions& options, const Error& erro
 
 // Sets the schema first, so that it is the first field, and once more, because `answer` may contain
 // another one.
-void print_json(std::string_view schema, const json& answer) {
+void print_answer(std::string_view schema, const json& answer) {
   json value = {{"schema", schema}};
   value.update(answer);
   value["schema"] = schema;
@@ -56,7 +56,7 @@ Exit cut(const Context& context, const NetOptions& options) {
   if (!answer) return failed(context, options, answer.error());
   const json value = json::parse(*answer);
   if (context.format == Format::json) {
-    print_json("rift.net_cut/1", value);
+    print_answer("rift.net_cut/1", value);
     return Exit::done;
   }
   const auto name = value.at("cut").get<std::string>();
@@ -90,7 +90,7 @@ Exit heal(const Context& context, const NetOptions& options) {
     tell("an empty name meant every cut: {} healed; leave it out where that is meant\n", value.at("healed").size());
   }
   if (context.format == Format::json) {
-    print_json("rift.net_heal/1", value);
+    print_answer("rift.net_heal/1", value);
     return Exit::done;
   }
   if (value.at("healed").empty()) write_out("nothing was cut\n");
@@ -127,7 +127,7 @@ Exit delay(const Context& context, const NetOptions& options) {
       options.cluster.folder(), {.verb = "delay", .fields = *ends, .numbers = {{"ms", ms}, {"jitter_ms", jitter_ms}}});
   if (!answer) return failed(context, options, answer.error());
   if (context.format == Format::json) {
-    print_json("rift.net_delay/1", {{"link", options.link}, {"delay_ms", ms}, {"jitter_ms", jitter_ms}});
+    print_answer("rift.net_delay/1", {{"link", options.link}, {"delay_ms", ms}, {"jitter_ms", jitter_ms}});
   } else {
     write_out("{}   {:.1f} ms added to what travels this way{}\n", options.link, ms,
               jitter_ms == 0 ? "" : fmt::format(", give or take {:.1f} ms", jitter_ms));
@@ -156,7 +156,7 @@ Exit lose(const Context& context, const NetOptions& options) {
       ask_supervisor(options.cluster.folder(), {.verb = "loss", .fields = *ends, .numbers = {{"share", *share}}});
   if (!answer) return failed(context, options, answer.error());
   if (context.format == Format::json) {
-    print_json("rift.net_loss/1", {{"link", options.link}, {"loss", *share}});
+    print_answer("rift.net_loss/1", {{"link", options.link}, {"loss", *share}});
   } else {
     write_out("{}   {:g} % of the packets are lost, and sent again by TCP\n", options.link, *share * 100);
   }
@@ -170,7 +170,7 @@ Exit reset(const Context& context, const NetOptions& options) {
   if (!answer) return failed(context, options, answer.error());
   const auto connections = json::parse(*answer).at("connections").get<std::string>();
   if (context.format == Format::json) {
-    print_json("rift.net_reset/1", {{"link", options.link}, {"connections", connections}});
+    print_answer("rift.net_reset/1", {{"link", options.link}, {"connections", connections}});
   } else {
     write_out("{}   {} connections reset\n", options.link, connections);
   }
@@ -188,7 +188,7 @@ Exit limit(const Context& context, const NetOptions& options) {
       ask_supervisor(options.cluster.folder(), {.verb = "limit", .fields = *ends, .numbers = {{"mbit", mbit}}});
   if (!answer) return failed(context, options, answer.error());
   if (context.format == Format::json) {
-    print_json("rift.net_limit/1", {{"link", options.link}, {"limit_mbit", mbit}});
+    print_answer("rift.net_limit/1", {{"link", options.link}, {"limit_mbit", mbit}});
   } else if (mbit == 0) {
     write_out("{}   no limit\n", options.link);
   } else {
@@ -202,7 +202,7 @@ Exit show(const Context& context, const NetOptions& options) {
   if (!answer) return failed(context, options, answer.error());
   const json value = json::parse(*answer);
   if (context.format == Format::json) {
-    print_json("rift.net/1", value);
+    print_answer("rift.net/1", value);
     return Exit::done;
   }
   for (const json& cut_value : value.at("cuts")) {

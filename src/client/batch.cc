@@ -143,8 +143,8 @@ struct RangeDelete : std::enable_shared_from_this<RangeDelete> {
   std::uint64_t deleted = 0;
 };
 
-struct Load : std::enable_shared_from_this<Load> {
-  Load(Runner& owner, caller::Operation common, const Pairs& all)
+struct BatchLoad : std::enable_shared_from_this<BatchLoad> {
+  BatchLoad(Runner& owner, caller::Operation common, const Pairs& all)
       : runner(owner), pattern(std::move(common)), pairs(all) {}
 
   void go_on() {
@@ -270,7 +270,7 @@ void del_range(const Batch& batch, Bytes first, Bytes end, Client::Callback done
 
 void put_all(Runner& runner, caller::Operation pattern, const Pairs& pairs,
              std::function<void(std::size_t, Answer)> each, Client::Callback done) {
-  const auto load = std::make_shared<Load>(runner, std::move(pattern), pairs);
+  const auto load = std::make_shared<BatchLoad>(runner, std::move(pattern), pairs);
   load->each = std::move(each);
   load->done = std::move(done);
   runner.answer({}, [load](const Answer&) { load->go_on(); });  // its state belongs to that thread

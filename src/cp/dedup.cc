@@ -9,7 +9,7 @@ namespace rift::cp {
 namespace {
 
 constexpr std::size_t page_rows_max = 256;
-constexpr std::size_t page_bytes_max = 8 * limits::mebi;
+constexpr std::size_t dedup_page_bytes_max = 8 * limits::mebi;
 // These decide which rows and values are kept. Replicas of another release must decide alike, so
 // they must not change.
 constexpr std::size_t expired_per_entry_max = 256;
@@ -58,7 +58,7 @@ Result<DedupTable> DedupTable::load(Space space, Limits limits, Turn& turn) {
   DedupTable table(space, limits);
   auto range = wire::cp_dedup_range(space.partition, space.generation);
   while (true) {
-    const auto page = TRY(turn.scan(env::Table::state_cp, range, page_rows_max, page_bytes_max));
+    const auto page = TRY(turn.scan(env::Table::state_cp, range, page_rows_max, dedup_page_bytes_max));
     if (page.empty()) return table;
     for (const auto& record : page) {
       const ClientId id = TRY(wire::parse_cp_dedup_key(record.key));

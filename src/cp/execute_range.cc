@@ -11,7 +11,7 @@ constexpr std::size_t deleted_key_bytes_max = 512 * limits::kibi;
 constexpr std::size_t examined_keys_max = 4 * limits::batch_ops_max;
 constexpr std::size_t examined_bytes_max = 4 * limits::mebi;
 constexpr std::size_t page_keys_max = 256;
-constexpr std::size_t page_bytes_max = limits::mebi;
+constexpr std::size_t range_page_bytes_max = limits::mebi;
 // The events of one revision go into one history record, which must not exceed a log entry.
 static_assert(deleted_key_bytes_max + limits::batch_ops_max * history_event_overhead_bytes < limits::entry_bytes_max);
 
@@ -41,7 +41,7 @@ Result<Found> find_victims(env::Range range, Turn& turn) {
   std::size_t bytes = 0;
   std::size_t key_bytes = 0;
   while (range.first < range.last) {
-    const auto page = TRY(turn.scan(env::Table::state_cp, range, page_keys_max, page_bytes_max));
+    const auto page = TRY(turn.scan(env::Table::state_cp, range, page_keys_max, range_page_bytes_max));
     if (page.empty()) break;
     for (const auto& record : page) {
       const ByteView key = TRY(wire::parse_cp_data_key(record.key));
@@ -90,7 +90,7 @@ Result<Applied> execute_expire(State& state, Turn& turn) {
   std::size_t rows = 0;
   std::size_t key_bytes = 0;
   while (true) {
-    const auto page = TRY(turn.scan(env::Table::state_cp, range, page_keys_max, page_bytes_max));
+    const auto page = TRY(turn.scan(env::Table::state_cp, range, page_keys_max, range_page_bytes_max));
     if (page.empty()) break;
     for (const auto& row : page) {
       const auto due = TRY(wire::parse_cp_expiry_key(row.key));

@@ -7,7 +7,7 @@
 namespace rift::cp {
 namespace {
 
-constexpr Duration ask_interval = std::chrono::milliseconds(500);
+constexpr Duration hash_ask_interval = std::chrono::milliseconds(500);
 // About the same index, in a dispute: the first question or its answers may be lost, or reach a
 // voter that has not applied the index yet.
 constexpr int questions_max = 2;
@@ -107,7 +107,7 @@ void HashCheck::ask_voters(Round& round) {
   const raft::Config* config = core_.raft.config();
   if (!checks_.is_open() || config == nullptr || round.context.now < next_ask_) return;
   if (checks_.judge(*config) != StateChecks::Verdict::open) return;
-  next_ask_ = round.context.now + ask_interval;
+  next_ask_ = round.context.now + hash_ask_interval;
   if (checks_.is_disputed() && checks_.asked().index == last_asked_ && questions_ >= questions_max)
     begin(current(), round.context.now);
   questions_ = checks_.asked().index == last_asked_ ? questions_ + 1 : 1;

@@ -22,7 +22,7 @@ Nodes filtered(const Nodes& nodes, Keep keep) {
   return sorted(std::move(kept));
 }
 
-const GroupPeer* find(const GroupState& state, NodeId node) {
+const GroupPeer* find_peer(const GroupState& state, NodeId node) {
   const auto it =
       std::find_if(state.peers.begin(), state.peers.end(), [&](const GroupPeer& p) { return p.node == node; });
   return it == state.peers.end() ? nullptr : &*it;
@@ -30,7 +30,7 @@ const GroupPeer* find(const GroupState& state, NodeId node) {
 
 bool is_active(const GroupState& state, NodeId node) {
   if (node == state.self) return true;
-  const GroupPeer* peer = find(state, node);
+  const GroupPeer* peer = find_peer(state, node);
   return peer != nullptr && peer->lives;
 }
 
@@ -56,7 +56,7 @@ Nodes next_learners(const raft::Config& config, const topology::GroupSpec& spec)
 
 bool is_caught_up(const GroupState& state, NodeId node) {
   if (node == state.self) return true;
-  const GroupPeer* peer = find(state, node);
+  const GroupPeer* peer = find_peer(state, node);
   return peer != nullptr && peer->lives && peer->match.value() + caught_up_entries_max >= state.last.value() &&
          peer->match > LogIndex(0);
 }

@@ -10,7 +10,7 @@
 namespace rift::cp {
 namespace {
 
-constexpr std::size_t page_bytes_max = 4 * limits::mebi;
+constexpr std::size_t log_page_bytes_max = 4 * limits::mebi;
 
 // The next multiple of the stride after `last`, but at least stride number `least`.
 template <class Number>
@@ -23,7 +23,7 @@ Result<Applier> apply_rest(Space space, Turn& turn) {
   StoredLog log(space, turn);
   auto applier = TRY(load_applier(space, DedupTable::Limits(), turn));
   while (true) {
-    const auto page = TRY(log.page(next(applier.index()), page_bytes_max));
+    const auto page = TRY(log.page(next(applier.index()), log_page_bytes_max));
     if (page.empty()) break;
     for (const raft::Entry& entry : page) TRY(applier.apply(entry, turn));
   }

@@ -11,7 +11,7 @@
 namespace rift::cp {
 namespace {
 
-constexpr std::size_t page_bytes_max = 4 * limits::mebi;
+constexpr std::size_t recovery_page_bytes_max = 4 * limits::mebi;
 // Entries kept in memory, so that the core need not read them back at once.
 constexpr std::size_t tail_bytes_max = 4 * limits::mebi;
 
@@ -40,7 +40,7 @@ Result<void> read_tail(LogIndex from, StoredLog& log, raft::Restored& restored) 
   std::deque<raft::Entry> tail;
   std::size_t bytes = 0;
   while (true) {
-    auto page = TRY(log.page(from, page_bytes_max));
+    auto page = TRY(log.page(from, recovery_page_bytes_max));
     if (page.empty()) break;
     for (raft::Entry& entry : page) {
       if (!tail.empty() && entry.term < tail.back().term) {

@@ -8,7 +8,7 @@
 namespace rift::cp {
 namespace {
 
-constexpr Duration ask_interval = std::chrono::milliseconds(500);
+constexpr Duration repair_ask_interval = std::chrono::milliseconds(500);
 
 }  // namespace
 
@@ -28,7 +28,7 @@ void RepairRequests::begin(Turn& turn) {
 
 bool RepairRequests::ask_due(Time now) {
   if (core_.health == Health::good || now < next_ask_) return false;
-  next_ask_ = now + ask_interval;
+  next_ask_ = now + repair_ask_interval;
   return true;
 }
 

@@ -20,7 +20,7 @@ std::size_t bytes_of(const wire::SnapshotChunk& chunk) {
   return bytes;
 }
 
-env::Range before(Space space) {
+env::Range range_before(Space space) {
   return env::Range{.first = wire::partition_range(space.partition).first,
                     .last = wire::state_range(space.partition, space.generation).first};
 }
@@ -33,11 +33,11 @@ env::Range after(Space space) {
 }  // namespace
 
 Result<bool> has_other_generations(Space space, Turn& turn) {
-  return !TRY(is_empty(before(space), turn)) || !TRY(is_empty(after(space), turn));
+  return !TRY(is_empty(range_before(space), turn)) || !TRY(is_empty(after(space), turn));
 }
 
 void erase_other_generations(Space space, Turn& turn) {
-  for (const env::Range& range : {before(space), after(space)})
+  for (const env::Range& range : {range_before(space), after(space)})
     turn.erase_range(env::Table::state_cp, range.first, range.last);
 }
 

@@ -17,7 +17,7 @@ Result<Generation> read_generation(PartitionId partition, std::string_view name,
 }
 
 template <class Reader>
-Result<Space> find(PartitionId partition, Reader& reader) {
+Result<Space> read_space(PartitionId partition, Reader& reader) {
   Space space{.partition = partition};
   space.generation = TRY(read_generation(partition, "generation", reader));
   space.group = TRY(read_generation(partition, "group", reader));
@@ -26,8 +26,8 @@ Result<Space> find(PartitionId partition, Reader& reader) {
 
 }  // namespace
 
-Result<Space> find_space(PartitionId partition, Turn& turn) { return find(partition, turn); }
-Result<Space> find_space(PartitionId partition, env::Reader& reader) { return find(partition, reader); }
+Result<Space> find_space(PartitionId partition, Turn& turn) { return read_space(partition, turn); }
+Result<Space> find_space(PartitionId partition, env::Reader& reader) { return read_space(partition, reader); }
 
 void put_generation(Space space, Turn& turn) {
   turn.put(env::Table::meta, wire::partition_meta_key(space.partition, "generation"),

@@ -7,10 +7,10 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "engine/directory.h"
+
 namespace rift::engine {
 namespace {
-
-constexpr std::uint64_t stat_block_bytes = 512;
 
 // Returns the space that the file really occupies. That is less than its length if the file was
 // copied, or if the file system cannot reserve space.

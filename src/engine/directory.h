@@ -19,4 +19,10 @@ Result<void> sync_directory(const std::string& path);
 Result<void> make_directories(const std::string& path,
                               const std::function<Result<void>(const std::string& directory)>& sync = sync_directory);
 
+// The unit of `st_blocks`, see stat(2).
+inline constexpr std::uint64_t stat_block_bytes = 512;
+
+// Returns the last part of a path. It identifies a file, since a store is one directory.
+inline std::string name_of(const std::string& path) { return path.substr(path.rfind('/') + 1); }
+
 }  // namespace rift::engine

@@ -10,14 +10,12 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "engine/directory.h"
+
 namespace rift::engine {
 namespace {
 
 constexpr auto look_interval = std::chrono::milliseconds(5);
-constexpr std::uint64_t stat_block_bytes = 512;
-
-// All files of a store are in one directory.
-std::string name_of(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
 std::uint64_t size_of(const std::string& path) {
   struct stat found {};

@@ -16,14 +16,13 @@
 #include <string>
 
 #include "base/mutex.h"
+#include "engine/directory.h"
 #include "engine/faulty_files.h"
 
 namespace rift::engine {
 namespace {
 
 constexpr std::string_view log_suffix = ".log";
-
-std::string name_of(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
 std::uint64_t level_bytes(const std::map<std::string, std::string>& statistics, int level) {
   const auto found = statistics.find(fmt::format("compaction.L{}.SizeBytes", level));

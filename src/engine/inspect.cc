@@ -12,7 +12,7 @@
 namespace rift::engine {
 namespace {
 
-constexpr std::size_t gaps_max = 10'000;  // far more than is worth reporting
+constexpr std::size_t reported_gaps_max = 10'000;  // far more than is worth reporting
 
 constexpr const char* advice =
     "restore the directory from a backup, or give the node an empty one and let its peers refill it";
@@ -108,7 +108,7 @@ void MarkerChain::observe(const Marker& marker, const std::string& file) {
     disorder_ = fmt::format("{}: batch {} follows batch {}", file, marker.number, last_.number);
   }
   const bool is_gap = is_first ? marker.number > 1 : marker.number > last_.number + 1;
-  if (is_gap && gaps_.size() < gaps_max)
+  if (is_gap && gaps_.size() < reported_gaps_max)
     gaps_.push_back(Gap{.before = last_.number, .after = marker.number, .file = file});
   last_ = marker;
 }

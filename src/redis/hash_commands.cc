@@ -95,7 +95,7 @@ Result<Reply> hincrbyfloat(const Call& call) {
 }
 
 using enum Command::Flag;
-constexpr auto commands = std::to_array<Command>({
+constexpr auto hash_table = std::to_array<Command>({
     {"hget", 3, hget},
     {"hmget", -3, hmget},
     {"hexists", 3, hexists},
@@ -115,6 +115,6 @@ constexpr auto commands = std::to_array<Command>({
 
 }  // namespace
 
-std::span<const Command> hash_commands() { return commands; }
+std::span<const Command> hash_commands() { return hash_table; }
 
 }  // namespace rift::redis

@@ -85,7 +85,7 @@ Result<Reply> wall_time(const Call& call) {
 
 using enum Command::Flag;
 using Keys = Command::Keys;
-constexpr auto commands = std::to_array<Command>({
+constexpr auto key_table = std::to_array<Command>({
     {"exists", -2, exists, reads, Keys::all},
     {"type", 2, type},
     {"ttl", 2, time_to_live, reads_ttl},
@@ -106,7 +106,7 @@ constexpr auto commands = std::to_array<Command>({
 
 }  // namespace
 
-std::span<const Command> key_commands() { return commands; }
+std::span<const Command> key_commands() { return key_table; }
 
 Result<Duration> to_ttl(const Call& call, ByteView unit, ByteView word) {
   constexpr std::int64_t far = std::int64_t{1} << 52;  // times 1,000, it fits

@@ -139,7 +139,7 @@ Result<Reply> lrem(const Call& call) {
 
 using enum Command::Flag;
 using Keys = Command::Keys;
-constexpr auto commands = std::to_array<Command>({
+constexpr auto list_table = std::to_array<Command>({
     {"llen", 2, llen},
     {"lrange", 4, lrange},
     {"lindex", 3, lindex},
@@ -160,6 +160,6 @@ constexpr auto commands = std::to_array<Command>({
 
 }  // namespace
 
-std::span<const Command> list_commands() { return commands; }
+std::span<const Command> list_commands() { return list_table; }
 
 }  // namespace rift::redis

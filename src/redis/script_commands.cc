@@ -94,7 +94,7 @@ Bytes text_at(lua_State* lua, int index) {
 }
 
 // As a client of RESP2 would see the reply.
-void push(lua_State* lua, const Reply& reply) {
+void push_reply(lua_State* lua, const Reply& reply) {
   using Kind = Reply::Kind;
   if (reply.kind == Kind::null || reply.kind == Kind::null_array) return lua_pushboolean(lua, 0);
   if (reply.kind == Kind::integer) return lua_pushnumber(lua, static_cast<double>(reply.number));
@@ -106,7 +106,7 @@ void push(lua_State* lua, const Reply& reply) {
   }
   int index = 0;
   for (const Reply& element : reply.elements) {
-    push(lua, element);
+    push_reply(lua, element);
     lua_rawseti(lua, -2, ++index);
   }
 }
@@ -172,7 +172,7 @@ int call_command(lua_State* lua) {
   ++script_of(lua).calls;
   check_limits(lua, nullptr);
   const Reply reply = reply_of(run_command(lua));
-  push(lua, reply);
+  push_reply(lua, reply);
   return raises && reply.kind == Reply::Kind::error ? lua_error(lua) : 1;
 }
 
@@ -200,9 +200,9 @@ int run_script(lua_State* lua) {
   }
   const std::array<luaL_Reg, 3> functions{{{"call", call_command<true>}, {"pcall", call_command<false>}, {}}};
   luaL_register(lua, "redis", functions.data());
-  push(lua, Reply::bulks(script.keys));
+  push_reply(lua, Reply::bulks(script.keys));
   lua_setglobal(lua, "KEYS");
-  push(lua, Reply::bulks(script.call.from(3 + script.keys.size())));
+  push_reply(lua, Reply::bulks(script.call.from(3 + script.keys.size())));
   lua_setglobal(lua, "ARGV");
   run_source(lua, prelude);
   lua_sethook(lua, check_limits, LUA_MASKCOUNT, instructions_between_looks);
@@ -241,11 +241,11 @@ Result<Reply> eval(const Call& call) {
                   to_milliseconds(script_time_max), script_memory_bytes_max, queued_commands_max, reply_bytes_max));
 }
 
-constexpr std::array commands = {
+constexpr std::array script_table = {
     Command{"eval", -3, eval, Command::writes | Command::reads_ttl, Command::Keys::counted}};
 
 }  // namespace
 
-std::span<const Command> script_commands() { return commands; }
+std::span<const Command> script_commands() { return script_table; }
 
 }  // namespace rift::redis

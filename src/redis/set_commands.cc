@@ -96,7 +96,7 @@ Result<Reply> combine(const Call& call) {
 
 using enum Command::Flag;
 using Keys = Command::Keys;
-constexpr auto commands = std::to_array<Command>({
+constexpr auto set_table = std::to_array<Command>({
     {"scard", 2, scard},
     {"sismember", 3, sismember},
     {"smismember", -3, sismember},
@@ -114,6 +114,6 @@ constexpr auto commands = std::to_array<Command>({
 
 }  // namespace
 
-std::span<const Command> set_commands() { return commands; }
+std::span<const Command> set_commands() { return set_table; }
 
 }  // namespace rift::redis

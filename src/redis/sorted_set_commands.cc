@@ -89,7 +89,7 @@ Result<Reply> zadd(const Call& call) {
   return options.has("incr") ? last_score : Reply::integer(options.has("ch") ? changed : added);
 }
 
-Result<Reply> remove_members(const Call& call, const Ranked& members) {
+Result<Reply> remove_ranked(const Call& call, const Ranked& members) {
   SortedSet* set = TRY(call.draft.find<SortedSet>(call.key()));
   std::size_t erased = 0;
   for (const auto& [score, member] : members) erased += set != nullptr ? set->erase(member) : 0;
@@ -100,18 +100,18 @@ Result<Reply> remove_members(const Call& call, const Ranked& members) {
 Result<Reply> zrem(const Call& call) {
   Ranked members;
   for (const Bytes& member : call.from(2)) members.emplace_back(0, member);
-  return remove_members(call, members);
+  return remove_ranked(call, members);
 }
 
 Result<Reply> by_score(const Call& call) {
   Ranked members = TRY(ranked(call));
   TRY(keep_between(members, call.words[2], call.words[3]));
-  return is_word(call.words[0], "zcount") ? Reply::integer(members.size()) : remove_members(call, members);
+  return is_word(call.words[0], "zcount") ? Reply::integer(members.size()) : remove_ranked(call, members);
 }
 
 Result<Reply> zremrangebyrank(const Call& call) {
   const Ranked all = TRY(ranked(call));
-  return remove_members(call, part_of(all, TRY(to_span(call.words[2], call.words[3], all.size()))));
+  return remove_ranked(call, part_of(all, TRY(to_span(call.words[2], call.words[3], all.size()))));
 }
 
 Result<Reply> zpop(const Call& call) {
@@ -120,7 +120,7 @@ Result<Reply> zpop(const Call& call) {
   const std::size_t count = has_count ? TRY(to_count(call.words[2])) : 1;
   Ranked members = TRY(ranked(call, is_word(call.words[0], "zpopmax")));
   members.resize(std::min(count, members.size()));
-  TRY(remove_members(call, members));
+  TRY(remove_ranked(call, members));
   return reply_with_scores(members, has_count ? Reply::Kind::pairs : Reply::Kind::array);
 }
 
@@ -200,7 +200,7 @@ Result<Reply> zscan(const Call& call) {
 }
 
 using enum Command::Flag;
-constexpr auto commands = std::to_array<Command>({
+constexpr auto sorted_set_table = std::to_array<Command>({
     {"zcard", 2, zcard},
     {"zscore", 3, zscore},
     {"zmscore", -3, zscore},
@@ -223,6 +223,6 @@ constexpr auto commands = std::to_array<Command>({
 
 }  // namespace
 
-std::span<const Command> sorted_set_commands() { return commands; }
+std::span<const Command> sorted_set_commands() { return sorted_set_table; }
 
 }  // namespace rift::redis

@@ -143,7 +143,7 @@ Result<Reply> incrbyfloat(const Call& call) {
 
 using enum Command::Flag;
 using Keys = Command::Keys;
-constexpr auto commands = std::to_array<Command>({
+constexpr auto string_table = std::to_array<Command>({
     {"get", 2, get},
     {"mget", -2, mget, reads, Keys::all},
     {"strlen", 2, length},
@@ -167,7 +167,7 @@ constexpr auto commands = std::to_array<Command>({
 
 }  // namespace
 
-std::span<const Command> string_commands() { return commands; }
+std::span<const Command> string_commands() { return string_table; }
 
 Result<std::int64_t> delta_of(const Words& words) {
   const std::int64_t amount = words.size() > 2 ? TRY(to_integer(words[2])) : 1;

@@ -27,7 +27,7 @@ using redis::SessionId;
 
 constexpr SinkId redis_sink{std::uint64_t{1} << 63};  // far from those of the gRPC services
 constexpr std::size_t read_bytes = 64 * limits::kibi;
-constexpr std::chrono::milliseconds accept_backoff{200};
+constexpr std::chrono::milliseconds redis_accept_backoff{200};
 // Published messages on their way between this thread and the shard's. More are dropped.
 constexpr std::size_t passing_bytes_max = 32 * limits::mebi;
 
@@ -112,7 +112,7 @@ class RedisListener::Impl {
         admit(std::move(socket));
         return accept();
       }
-      backoff_.expires_after(accept_backoff);
+      backoff_.expires_after(redis_accept_backoff);
       backoff_.async_wait([this](const std::error_code&) { accept(); });
     });
   }

@@ -198,4 +198,6 @@ inline Response write_alone(ApCluster& c, std::uint32_t node, Request request) {
   return *reply;
 }
 
+inline std::string key(int i) { return "key" + std::to_string(i); }
+
 }  // namespace rift::ap

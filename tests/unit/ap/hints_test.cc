@@ -12,8 +12,6 @@ using kit::get;
 using kit::nodes_of;
 using kit::put;
 
-std::string key(int i) { return "key" + std::to_string(i); }
-
 TEST(ApHints, AnOwnerKnownToBeDownIsOwedOneRowPerKey) {
   ApCluster c;
   c.split(nodes_of({1, 2}), nodes_of({3}));

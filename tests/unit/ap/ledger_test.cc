@@ -12,8 +12,6 @@ using kit::get;
 using kit::nodes_of;
 using kit::put;
 
-std::string key(int i) { return "key" + std::to_string(i); }
-
 std::vector<wire::LedgerRecord> losses(ApCluster& c, std::uint32_t node) {
   std::vector<wire::LedgerRecord> all;
   const auto range = wire::ledger_range(WallTime(), WallTime::max());

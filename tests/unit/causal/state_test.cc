@@ -12,8 +12,10 @@ namespace {
 using std::chrono::hours;
 using std::chrono::minutes;
 
-Hlc at(Duration time) { return Hlc::from_wall(WallTime(std::chrono::floor<WallTime::duration>(time))); }
-WriteId write_of(std::uint32_t node, Duration time, std::uint64_t life = 1) { return {at(time), NodeId(node), life}; }
+Hlc stamp_at(Duration time) { return Hlc::from_wall(WallTime(std::chrono::floor<WallTime::duration>(time))); }
+WriteId write_of(std::uint32_t node, Duration time, std::uint64_t life = 1) {
+  return {stamp_at(time), NodeId(node), life};
+}
 
 // Every state that three nodes have had while they added, removed and merged at random.
 std::vector<State> random_states(std::uint64_t seed) {
@@ -56,7 +58,7 @@ TEST(State, T11ARetiredWriterMakesNoOldValueConcurrent) {
   State current = old;
   current.entries.clear();
   add(current, write_of(2, hours(2)), {"new"});
-  raise_horizon(current, at(hours(4)));
+  raise_horizon(current, stamp_at(hours(4)));
   EXPECT_TRUE(current.writers.empty());
   EXPECT_EQ(merge(current, old), current);
   State unseen;  // above the horizon, so it is concurrent
@@ -71,7 +73,7 @@ TEST(State, T13RetiringChangesNoTotalWhateverArrivesLate) {
   add(retry, write_of(2, minutes(3)), {"id"}, 5);
   for (const Duration horizon : {Duration(minutes(3)), Duration(minutes(5)), Duration(hours(3))}) {
     State folded = merge(first, retry);
-    raise_horizon(folded, at(horizon));
+    raise_horizon(folded, stamp_at(horizon));
     retire_request_ids(folded);
     EXPECT_EQ(folded.entries.empty(), horizon > minutes(3));
     for (const State& late : {State(), first, retry}) EXPECT_EQ(total_of(merge(late, folded)), 105);

@@ -25,7 +25,7 @@ bool is_right(const Drawn& drawn) {
   return brute::is_linearizable<Object>(ops);
 }
 
-KeyFinding check(const Drawn& drawn, Model model) {
+KeyFinding check_drawn(const Drawn& drawn, Model model) {
   const FinalState* const end = drawn.end ? &*drawn.end : nullptr;
   if (model != Model::reg) {
     const ObjectsReport report = check_objects(drawn.ops, "bank", end);
@@ -68,7 +68,7 @@ double compare(const DrawOptions& options, std::uint64_t seed) {
     const bool expected = is_right<Object>(drawn);
     EXPECT_TRUE(expected || drawn.is_damaged) << "the search is wrong\n" << show(drawn);
     right += expected ? 1 : 0;
-    const KeyFinding found = check(drawn, options.model);
+    const KeyFinding found = check_drawn(drawn, options.model);
     if (found.answer == Linearizable::inconclusive) {
       ++undecided;
     } else {

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/limits.h"
+#include "tests/unit/chaos_experiment/parsed.h"
 
 namespace rift::chaos::experiment {
 namespace {
@@ -17,12 +18,6 @@ using std::chrono::seconds;
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
-Experiment parsed(const std::string& text) { return MUST(parse_experiment(text, "tea.toml")); }
-
-std::string error_of(const std::string& text) {
-  const auto made = parse_experiment(text, "tea.toml");
-  return made ? "no error" : made.error().detail;
-}
 std::string error_of_step(const std::string& keys) { return error_of("[[step]]\nat = \"5s\"\n" + keys); }
 std::string error_of_keyspace(const std::string& keys) { return error_of("[[keyspace]]\nname = \"ks\"\n" + keys); }
 std::string error_of_load(const std::string& keys) { return error_of("[[load]]\n" + keys); }

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "chaos/experiment/file.h"
+#include "tests/unit/chaos_experiment/parsed.h"
 
 namespace rift::chaos::experiment {
 namespace {
@@ -12,12 +13,6 @@ using ::testing::HasSubstr;
 const std::string by_redis = "protocol = \"redis\"\n";
 const std::string real = "[[keyspace]]\nname = \"theirs\"\nmode = \"redis\"\n";
 const std::string own = "[[keyspace]]\nname = \"ours\"\n";
-
-Experiment parsed(const std::string& text) { return MUST(parse_experiment(text, "tea.toml")); }
-std::string error_of(const std::string& text) {
-  const auto made = parse_experiment(text, "tea.toml");
-  return made ? "no error" : made.error().detail;
-}
 
 TEST(RedisInAFile, TheProtocolAddsARealRedisToTheDefaultKeyspacesOnly) {
   EXPECT_EQ(parsed("title = \"x\"").protocol, Protocol::grpc);

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "tests/kit/node_ids.h"
+
 namespace rift::chaos::fault {
 namespace {
 
@@ -10,8 +12,6 @@ using std::chrono::milliseconds;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::UnorderedElementsAre;
-
-constexpr NodeId n1{1}, n2{2}, n3{3};
 
 TEST(Cut, TakesAllLinksBetweenItsGroups) {
   EXPECT_THAT((Cut{.groups = {{n1, n2}, {n3}}}.links()),

@@ -3,13 +3,14 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "tests/kit/node_ids.h"
+
 namespace rift::chaos::fault {
 namespace {
 
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-constexpr NodeId n1{1}, n2{2}, n3{3}, n4{4}, n5{5};
 const Nodes five = {n1, n2, n3, n4, n5};
 
 Sides sides(const Cut& cut, std::optional<NodeId> leader) { return sides_of(five, cut.links(), leader); }

@@ -6,6 +6,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "tests/kit/node_ids.h"
+
 namespace rift::chaos::fault {
 namespace {
 
@@ -18,13 +20,7 @@ using ::testing::SizeIs;
 constexpr NodeId leader{3};
 constexpr std::uint64_t seeds = 30;
 
-Nodes nodes(std::initializer_list<std::uint32_t> numbers) {
-  Nodes made;
-  for (const std::uint32_t number : numbers) made.emplace_back(number);
-  return made;
-}
-
-Facts five() {
+Facts facts_of_five() {
   return {
       .nodes = nodes({5, 2, 3, 1, 4}),
       .cut_off = nodes({4}),
@@ -35,19 +31,19 @@ Facts five() {
           }};
 }
 
-std::vector<Nodes> groups(const std::string& text, std::uint64_t seed = 1, const Facts& facts = five()) {
+std::vector<Nodes> groups(const std::string& text, std::uint64_t seed = 1, const Facts& facts = facts_of_five()) {
   Rng rng(seed);
   const Where where = MUST(parse_where(text));
   return MUST(resolve(where, facts, rng));
 }
 
-std::vector<Cut> cuts(const std::string& text, std::uint64_t seed, const Facts& facts = five()) {
+std::vector<Cut> cuts(const std::string& text, std::uint64_t seed, const Facts& facts = facts_of_five()) {
   Rng rng(seed);
   const Where where = MUST(parse_where(text));
   return MUST(resolve_cuts(where, facts, rng));
 }
 
-Error error_of(const std::string& text, const Facts& facts = five()) {
+Error error_of(const std::string& text, const Facts& facts = facts_of_five()) {
   const auto where = parse_where(text);
   if (!where) return where.error();
   Rng rng(1);
@@ -60,7 +56,7 @@ std::size_t reach(const std::vector<Cut>& cuts, NodeId node) {
   for (const Cut& cut : cuts) {
     for (const Link& link : cut.links()) links.insert(link);
   }
-  const Nodes all = five().nodes;
+  const Nodes all = facts_of_five().nodes;
   return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [&](NodeId other) {
     return !links.contains({node, other}) && !links.contains({other, node});
   }));
@@ -98,7 +94,7 @@ TEST(Where, DrawsRandomNodesThatAreNotNamedYet) {
 TEST(Where, DrawsAsManyAsAMinorityHas) {
   EXPECT_THAT(groups("minority / rest"), ElementsAre(SizeIs(2), SizeIs(3)));
   EXPECT_THAT(groups("majority / rest"), ElementsAre(SizeIs(3), SizeIs(2)));
-  Facts four = five();
+  Facts four = facts_of_five();
   four.nodes = nodes({1, 2, 3, 4});
   EXPECT_THAT(groups("minority / rest", 1, four), ElementsAre(SizeIs(1), SizeIs(3)));
 }
@@ -110,7 +106,7 @@ TEST(Where, TakesOwnersInTheirOrder) {
 }
 
 TEST(Where, CallsOnlyNodesWithACopyFollowers) {
-  Facts facts = five();
+  Facts facts = facts_of_five();
   facts.voters = [](const std::string&) { return nodes({1, 3}); };
   for (std::uint64_t seed = 0; seed < seeds; ++seed) EXPECT_EQ(groups("follower", seed, facts)[0], nodes({1}));
 }
@@ -128,7 +124,7 @@ TEST(Where, InARingEverybodyReachesAMajorityAndNobodyReachesAll) {
   std::set<std::vector<Link>> drawn;
   for (std::uint64_t seed = 0; seed < seeds; ++seed) {
     const auto ring = cuts("ring", seed);
-    for (const NodeId node : five().nodes) EXPECT_EQ(reach(ring, node), 3U);
+    for (const NodeId node : facts_of_five().nodes) EXPECT_EQ(reach(ring, node), 3U);
     std::vector<Link> links;
     for (const Cut& cut : ring) links.push_back(cut.links().front());
     std::sort(links.begin(), links.end());
@@ -139,7 +135,7 @@ TEST(Where, InARingEverybodyReachesAMajorityAndNobodyReachesAll) {
 
 TEST(Where, PutsEachNodeAlone) {
   const auto shattered = cuts("each", 1);
-  for (const NodeId node : five().nodes) EXPECT_EQ(reach(shattered, node), 1U);
+  for (const NodeId node : facts_of_five().nodes) EXPECT_EQ(reach(shattered, node), 1U);
 }
 
 TEST(Where, CutsOneWay) {
@@ -153,7 +149,7 @@ TEST(Where, FindsTheLinksOfNodes) {
   const auto links = [](const std::string& text) {
     Rng rng(1);
     const Where where = MUST(parse_where(text));
-    return MUST(resolve_links(where, five(), rng));
+    return MUST(resolve_links(where, facts_of_five(), rng));
   };
   EXPECT_THAT(links("n1"), SizeIs(8));  // to and from everybody else
   EXPECT_THAT(links("n1, n2"), SizeIs(14));

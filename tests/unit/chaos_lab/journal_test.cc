@@ -6,13 +6,13 @@
 #include "chaos/experiment/faults_of.h"
 #include "chaos/experiment/file.h"
 #include "chaos/lab/operator.h"
+#include "tests/kit/node_ids.h"
 
 namespace rift::chaos::lab {
 namespace {
 
 using namespace std::chrono_literals;
 
-const NodeId n1(1), n2(2), n3(3);
 const fault::Nodes all = {n1, n2, n3};
 
 struct Kept {

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "chaos/experiment/file.h"
+#include "tests/kit/node_ids.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -12,8 +13,6 @@ namespace {
 using namespace std::chrono_literals;
 using testing::HasSubstr;
 using testing::Not;
-
-const NodeId n1(1), n2(2), n3(3);
 
 // While `is_split`, n1 is alone: bank refuses it, and carts gives it a copy of its own.
 class TwoSides final : public load::Store {

@@ -17,16 +17,16 @@ namespace {
 
 using nlohmann::json;
 
-struct Ran {
+struct SeedsRun {
   Exit exit = Exit::done;
   json value;
 };
 
 // Simulates one seed. `program` runs in place of the process that is to run it again.
-Ran simulate(const std::string& program) {
+SeedsRun simulate(const std::string& program) {
   const SeedsOptions options{.storm = "1s", .storm_time = std::chrono::seconds(1), .extra = {}, .program = program};
   testing::internal::CaptureStdout();
-  Ran ran;
+  SeedsRun ran;
   ran.exit = sim_seeds({.format = Format::json}, options);
   std::fflush(stdout);
   ran.value = json::parse(testing::internal::GetCapturedStdout(), nullptr, false);
@@ -34,7 +34,7 @@ Ran simulate(const std::string& program) {
 }
 
 TEST(SimSeeds, AreInconclusiveIfTheNewProcessGivesNoTrace) {
-  const Ran ran = simulate("/bin/false");
+  const SeedsRun ran = simulate("/bin/false");
   EXPECT_EQ(ran.exit, Exit::not_done);
   EXPECT_TRUE(ran.value.at("trace_repeatable").is_null()) << ran.value;
   std::ifstream file(places::source_dir() + "/docs/schemas/sim.json");
@@ -44,7 +44,7 @@ TEST(SimSeeds, AreInconclusiveIfTheNewProcessGivesNoTrace) {
 
 TEST(SimSeeds, AreAViolationIfTheNewProcessGivesAnotherTrace) {
   const cluster::test::Folder folder;
-  const Ran ran = simulate(folder.write("program", "#!/bin/sh\necho 0\n", /*executable=*/true));
+  const SeedsRun ran = simulate(folder.write("program", "#!/bin/sh\necho 0\n", /*executable=*/true));
   EXPECT_EQ(ran.exit, Exit::violation);
   EXPECT_EQ(ran.value.at("trace_repeatable"), false);
 }

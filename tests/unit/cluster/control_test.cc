@@ -17,15 +17,15 @@ namespace {
 
 using test::Folder;
 
-constexpr auto patience = std::chrono::seconds(5);
+constexpr auto control_patience = std::chrono::seconds(5);
 
 TEST(Control, AnswersEveryLineAndManyCallers) {
   const Folder folder;
   const std::string path = folder.path() + "/control.sock";
   const auto server = MUST(ControlServer::create(path, [](const std::string& line) { return "you said " + line; }));
-  for (int i = 0; i < 3; ++i) EXPECT_EQ(MUST(control_call(path, "hello", patience)), "you said hello");
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(MUST(control_call(path, "hello", control_patience)), "you said hello");
   const std::string long_line(100'000, 'x');
-  EXPECT_EQ(MUST(control_call(path, long_line, patience)), "you said " + long_line);
+  EXPECT_EQ(MUST(control_call(path, long_line, control_patience)), "you said " + long_line);
 }
 
 TEST(Control, RefusesASecondServerAndReplacesADeadSocketFile) {
@@ -36,7 +36,7 @@ TEST(Control, RefusesASecondServerAndReplacesADeadSocketFile) {
   auto server = MUST(ControlServer::create(path, echo));
   EXPECT_EQ(ControlServer::create(path, echo).error().code, Code::already_exists);
   server.reset();
-  EXPECT_EQ(control_call(path, "hello", patience).error().code, Code::unreachable);
+  EXPECT_EQ(control_call(path, "hello", control_patience).error().code, Code::unreachable);
   EXPECT_TRUE(ControlServer::create(path, echo));
 }
 
@@ -55,10 +55,10 @@ TEST(Control, MakesItsSocketAnewWhenSomebodyRemovesIt) {
   const std::string path = folder.path() + "/control.sock";
   auto server = MUST(ControlServer::create(path, [](const std::string& line) { return "you said " + line; }));
   std::filesystem::remove(path);
-  const auto deadline = std::chrono::steady_clock::now() + patience;
+  const auto deadline = std::chrono::steady_clock::now() + control_patience;
   while (!std::filesystem::exists(path) && std::chrono::steady_clock::now() < deadline)
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  EXPECT_EQ(MUST(control_call(path, "hello", patience)), "you said hello");
+  EXPECT_EQ(MUST(control_call(path, "hello", control_patience)), "you said hello");
   server.reset();
   EXPECT_FALSE(std::filesystem::exists(path));
 }
@@ -100,13 +100,13 @@ TEST(Control, AcceptsAgainAfterALackOfDescriptors) {
   }
   EXPECT_EQ(::poll(&answer, 1, 5000), 1) << "the connection that waited";
   ::close(client);
-  EXPECT_EQ(MUST(control_call(path, "again", patience)), "you said again");
+  EXPECT_EQ(MUST(control_call(path, "again", control_patience)), "you said again");
 }
 
 TEST(Control, APathThatDoesNotFitIntoASocketAddressIsRefused) {
   const std::string path = "/tmp/" + std::string(200, 'x') + "/control.sock";
   EXPECT_EQ(ControlServer::create(path, [](const std::string& line) { return line; }).error().code, Code::invalid);
-  EXPECT_EQ(control_call(path, "hello", patience).error().code, Code::invalid);
+  EXPECT_EQ(control_call(path, "hello", control_patience).error().code, Code::invalid);
 }
 
 }  // namespace

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "cluster/members.h"
+#include "tests/kit/node_ids.h"
 
 namespace rift::cluster::test {
 
-const NodeId n1{1}, n2{2}, n3{3}, n4{4}, n5{5};
 constexpr PartitionId bank{2};
 
 struct Hold {

@@ -12,55 +12,55 @@ using kit::put;
 using kit::with_budget;
 using kit::with_level;
 
-const Time start{1000s};
+const Time first_moment{1000s};
 
 TEST(Freshness, CountsFromTheMomentTheQuestionWasSent) {
   Freshness freshness;
-  EXPECT_FALSE(freshness.bound(LogIndex(100), start).has_value());
-  freshness.sent(NodeId(2), 7, start);
-  EXPECT_FALSE(freshness.bound(LogIndex(100), start + 40ms).has_value());
+  EXPECT_FALSE(freshness.bound(LogIndex(100), first_moment).has_value());
+  freshness.sent(NodeId(2), 7, first_moment);
+  EXPECT_FALSE(freshness.bound(LogIndex(100), first_moment + 40ms).has_value());
   freshness.answered(NodeId(2), 7, LogIndex(9));
   // granted, but not applied yet.
-  EXPECT_FALSE(freshness.bound(LogIndex(8), start + 50ms).has_value());
-  EXPECT_EQ(freshness.bound(LogIndex(9), start + 60ms), Duration(60ms));
-  EXPECT_EQ(freshness.bound(LogIndex(9), start + 5s), Duration(5s));
+  EXPECT_FALSE(freshness.bound(LogIndex(8), first_moment + 50ms).has_value());
+  EXPECT_EQ(freshness.bound(LogIndex(9), first_moment + 60ms), Duration(60ms));
+  EXPECT_EQ(freshness.bound(LogIndex(9), first_moment + 5s), Duration(5s));
 }
 
 TEST(Freshness, AnAnswerToAnotherQuestionOrOfAnotherNodeDatesNothing) {
   Freshness freshness;
-  freshness.sent(NodeId(2), 7, start);
+  freshness.sent(NodeId(2), 7, first_moment);
   freshness.answered(NodeId(2), 6, LogIndex(9));
   freshness.answered(NodeId(3), 7, LogIndex(9));
   freshness.confirmed({.term = Term(1), .number = 0}, LogIndex(9));
-  EXPECT_FALSE(freshness.bound(LogIndex(9), start).has_value());
-  freshness.sent({.term = Term(4), .number = 2}, start + 2s);  // the node is the leader by now
+  EXPECT_FALSE(freshness.bound(LogIndex(9), first_moment).has_value());
+  freshness.sent({.term = Term(4), .number = 2}, first_moment + 2s);  // the node is the leader by now
   freshness.answered(NodeId(2), 7, LogIndex(9));
   freshness.answered(NodeId(0), 0, LogIndex(9));
   freshness.confirmed({.term = Term(3), .number = 2}, LogIndex(9));
-  EXPECT_FALSE(freshness.bound(LogIndex(9), start + 2s).has_value());
+  EXPECT_FALSE(freshness.bound(LogIndex(9), first_moment + 2s).has_value());
   freshness.confirmed({.term = Term(4), .number = 2}, LogIndex(9));
-  EXPECT_EQ(freshness.bound(LogIndex(9), start + 3s), Duration(1s));
+  EXPECT_EQ(freshness.bound(LogIndex(9), first_moment + 3s), Duration(1s));
 }
 
 TEST(Freshness, AsksAgainOnlyAfterAWhile) {
   Freshness freshness;
-  EXPECT_TRUE(freshness.wants_probe(start));
-  freshness.sent(NodeId(2), 7, start);
+  EXPECT_TRUE(freshness.wants_probe(first_moment));
+  freshness.sent(NodeId(2), 7, first_moment);
   // An answer may still arrive.
-  EXPECT_FALSE(freshness.wants_probe(start + Freshness::probe_interval));
-  EXPECT_TRUE(freshness.wants_probe(start + Freshness::probe_patience));
+  EXPECT_FALSE(freshness.wants_probe(first_moment + Freshness::probe_interval));
+  EXPECT_TRUE(freshness.wants_probe(first_moment + Freshness::probe_patience));
   freshness.answered(NodeId(2), 7, LogIndex(1));
-  EXPECT_TRUE(freshness.wants_probe(start + Freshness::probe_interval));
-  EXPECT_FALSE(freshness.wants_probe(start + Freshness::probe_interval / 2));
+  EXPECT_TRUE(freshness.wants_probe(first_moment + Freshness::probe_interval));
+  EXPECT_FALSE(freshness.wants_probe(first_moment + Freshness::probe_interval / 2));
 }
 
 TEST(Freshness, AStateThatWasReplacedHasNoAge) {
   Freshness freshness;
-  freshness.sent(NodeId(2), 7, start);
+  freshness.sent(NodeId(2), 7, first_moment);
   freshness.answered(NodeId(2), 7, LogIndex(9));
-  ASSERT_TRUE(freshness.bound(LogIndex(9), start).has_value());
+  ASSERT_TRUE(freshness.bound(LogIndex(9), first_moment).has_value());
   freshness.forget();
-  EXPECT_FALSE(freshness.bound(LogIndex(9), start).has_value());
+  EXPECT_FALSE(freshness.bound(LogIndex(9), first_moment).has_value());
 }
 
 TEST(CpFreshness, EveryReplicaDatesItsOwnCopyWhileOneReadsCome) {

@@ -126,4 +126,10 @@ class Group : public kit::ReplicaCluster {
   std::vector<NodeId> cut_off_;
 };
 
+inline kit::ReplicaCluster::Options five() {
+  kit::ReplicaCluster::Options options;
+  options.nodes = 5;
+  return options;
+}
+
 }  // namespace rift::cp

@@ -1,5 +1,7 @@
 #include "group.h"
 
+#include "tests/unit/cp/group.h"
+
 namespace rift::cp {
 namespace {
 
@@ -7,12 +9,6 @@ using kit::get;
 using kit::put;
 using kit::with_budget;
 using kit::with_level;
-
-kit::ReplicaCluster::Options five() {
-  kit::ReplicaCluster::Options options;
-  options.nodes = 5;
-  return options;
-}
 
 std::optional<Response> wait(Group& group, NodeId node, RequestId id, Duration most = 5s) {
   std::optional<Response> reply;

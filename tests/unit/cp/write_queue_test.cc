@@ -9,7 +9,7 @@ namespace {
 
 using kit::put;
 
-Request numbered(std::uint64_t id, Duration budget) {
+Request numbered_request(std::uint64_t id, Duration budget) {
   Request request = put("k", "v");
   request.id = RequestId(id);
   request.budget = budget;
@@ -19,7 +19,7 @@ Request numbered(std::uint64_t id, Duration budget) {
 TEST(WriteQueue, GivesWritesBackInOrderWithTheBudgetThatIsLeft) {
   WriteQueue gate;
   const Time now{};
-  gate.hold({numbered(1, 1s), numbered(2, 2s)}, now);
+  gate.hold({numbered_request(1, 1s), numbered_request(2, 2s)}, now);
   const auto writes = gate.take(now + 400ms);
   ASSERT_EQ(writes.size(), 2U);
   EXPECT_EQ(writes[0].id, RequestId(1));
@@ -34,7 +34,7 @@ TEST(WriteQueue, GivesWritesBackInOrderWithTheBudgetThatIsLeft) {
 TEST(WriteQueue, KeepsWhatIsTooLateForItsRefusal) {
   WriteQueue gate;
   const Time now{};
-  gate.hold({numbered(1, 100ms), numbered(2, 5s)}, now);
+  gate.hold({numbered_request(1, 100ms), numbered_request(2, 5s)}, now);
   const auto writes = gate.take(now + 1s);
   ASSERT_EQ(writes.size(), 1U);
   EXPECT_EQ(writes[0].id, RequestId(2));

@@ -1,5 +1,7 @@
 #include "group.h"
 
+#include "tests/unit/cp/group.h"
+
 namespace rift::cp {
 namespace {
 
@@ -11,12 +13,6 @@ using kit::put;
 using kit::with_budget;
 using kit::with_level;
 using kit::with_op;
-
-kit::ReplicaCluster::Options five() {
-  kit::ReplicaCluster::Options options;
-  options.nodes = 5;
-  return options;
-}
 
 TEST(CpWrites, PutGetCasDelWithReceipts) {
   Group group;

@@ -5,12 +5,11 @@
 #include <set>
 
 #include "base/limits.h"
+#include "tests/kit/node_ids.h"
 #include "tests/unit/node/node_world.h"
 
 namespace rift::node {
 namespace {
-
-const NodeId n1{1};
 
 using Told = std::shared_ptr<std::optional<Result<topology::Catalog>>>;
 

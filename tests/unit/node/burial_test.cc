@@ -1,18 +1,13 @@
 // Replicas whose keyspace was dropped are removed, whenever the map arrives and whichever nodes
 // were down at that moment. Also two cases in which a node must not hang: an impossible founding
 // record, and a stop while the disk hangs.
+#include "tests/kit/node_ids.h"
 #include "tests/unit/node/node_world.h"
 #include "wire/keys.h"
 #include "wire/records.h"
 
 namespace rift::node {
 namespace {
-
-const NodeId n1{1}, n2{2}, n3{3};
-
-bool has_partition_meta(Seat& seat, PartitionId partition, std::string_view name) {
-  return MUST(seat.store.get(env::Table::meta, wire::partition_meta_key(partition, name))).has_value();
-}
 
 std::size_t records(Seat& seat, env::Table table, const env::Range& range) {
   return MUST(seat.store.scan(table, range, 1000, limits::mebi)).size();

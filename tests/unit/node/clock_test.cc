@@ -2,6 +2,7 @@
 // requests it still serves (trap T02).
 #include <gmock/gmock.h>
 
+#include "tests/kit/node_ids.h"
 #include "tests/unit/node/node_world.h"
 
 namespace rift::node {
@@ -10,8 +11,6 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 using ::testing::HasSubstr;
-
-const NodeId n1{1}, n2{2}, n3{3};
 
 // n1 alone owns one keyspace of each mode. The test plays n2 and n3, whose clocks are right.
 struct Clocks : NodeWorld {

@@ -8,6 +8,7 @@
 #include <rapidcheck/gtest.h>
 
 #include "base/limits.h"
+#include "tests/kit/node_ids.h"
 
 namespace rift::node {
 namespace {
@@ -62,12 +63,6 @@ struct Case {
   Nodes of;
 };
 constexpr int silent = INT32_MIN;
-
-Nodes nodes(std::initializer_list<std::uint32_t> numbers) {
-  Nodes list;
-  for (const auto n : numbers) list.push_back(NodeId(n));
-  return list;
-}
 
 TEST(ClockWatch, T02SaysWhetherThisClockIsTheOddOne) {
   const Case cases[] = {

@@ -6,12 +6,11 @@
 
 #include "kv/position.h"
 #include "kv/request_id.h"
+#include "tests/kit/node_ids.h"
 #include "tests/unit/node/node_world.h"
 
 namespace rift::node {
 namespace {
-
-const NodeId n1{1}, n2{2}, n3{3};
 
 using Keys = std::vector<std::string>;
 

@@ -2,12 +2,11 @@
 // Messages and syncs take no time here.
 #include <gtest/gtest.h>
 
+#include "tests/kit/node_ids.h"
 #include "tests/unit/node/node_world.h"
 
 namespace rift::node {
 namespace {
-
-const NodeId n1{1}, n2{2}, n3{3};
 
 struct Three : NodeWorld {
   Three() : NodeWorld(3) {

@@ -2,10 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/kit/node_ids.h"
+
 namespace rift::node {
 namespace {
-
-const NodeId n1{1}, n2{2};
 
 TEST(Liveness, ShowsInTheViewWhoAnswersAndWhoseDiskIsFull) {
   const Now now{.steady = Time(std::chrono::seconds(10)), .wall = WallTime(std::chrono::seconds(1'700'000'000))};

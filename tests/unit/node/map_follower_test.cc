@@ -2,14 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/kit/node_ids.h"
 #include "tests/unit/node/loop_world.h"
 
 namespace rift::node {
 namespace {
 
 using std::chrono::milliseconds;
-
-const NodeId n1{1}, n2{2}, n3{3};
 
 struct Follower : LoopWorld {
   Follower() { map.adopt(with_epoch(5)); }

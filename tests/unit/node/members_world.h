@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/kit/node_ids.h"
 #include "tests/unit/node/node_world.h"
 #include "topology/changes.h"
 #include "wire/keys.h"
@@ -13,8 +14,6 @@ namespace rift::node {
 
 using std::chrono::seconds;
 using topology::MemberChange;
-
-inline const NodeId n1{1}, n2{2}, n3{3}, n4{4}, n5{5};
 
 // n1 to n<founders> form the cluster, with "bank" on n1, n2 and n3. The other nodes run but belong
 // to no cluster yet.

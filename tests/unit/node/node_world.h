@@ -170,4 +170,8 @@ inline std::string describe(const Response& response) {
   return std::string(to_string(response.outcome)) + " " + std::string(to_string(response.code)) + " " + response.why;
 }
 
+inline bool has_partition_meta(Seat& seat, PartitionId partition, std::string_view name) {
+  return MUST(seat.store.get(env::Table::meta, wire::partition_meta_key(partition, name))).has_value();
+}
+
 }  // namespace rift::node

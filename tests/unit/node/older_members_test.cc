@@ -7,6 +7,7 @@
 #include "riftkv/internal/messages.pb.h"
 #include "riftkv/internal/records.pb.h"
 #include "tests/compat/baseline.h"
+#include "tests/kit/node_ids.h"
 #include "tests/unit/node/node_world.h"
 #include "wire/records.h"
 
@@ -15,8 +16,6 @@ namespace {
 
 namespace pb = riftkv::internal::v1;
 using ::testing::IsEmpty;
-
-const NodeId n1{1}, n2{2}, n3{3};
 
 // Collects the fields set in `message` and in its nested messages that the earlier release does not
 // know.

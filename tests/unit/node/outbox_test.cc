@@ -6,14 +6,14 @@
 namespace rift::node {
 namespace {
 
-struct Fixture {
+struct OutboxFixture {
   kit::MapStore store;
   ManualNetwork network{store};
   Outbox outbox{network};
 };
 
 TEST(Outbox, BatchesPerPeerAndLane) {
-  Fixture f;
+  OutboxFixture f;
   f.outbox.add(NodeId(2), env::Lane::data, PartitionId(1), "a");
   f.outbox.add(NodeId(2), env::Lane::data, PartitionId(2), "b");
   f.outbox.add(NodeId(2), env::Lane::control, PartitionId(1), "c");
@@ -30,7 +30,7 @@ TEST(Outbox, BatchesPerPeerAndLane) {
 }
 
 TEST(Outbox, SplitsAtTheLargestFrameAndKeepsTheOrder) {
-  Fixture f;
+  OutboxFixture f;
   const std::string big(400'000, 'x');
   for (int i = 0; i < 7; ++i) f.outbox.add(NodeId(2), env::Lane::data, PartitionId(1), Bytes(std::to_string(i) + big));
   f.outbox.flush(MapEpoch(1));
@@ -44,7 +44,7 @@ TEST(Outbox, SplitsAtTheLargestFrameAndKeepsTheOrder) {
 }
 
 TEST(Outbox, TheLargestMessageFitsAFrameOfItsOwn) {
-  Fixture f;
+  OutboxFixture f;
   f.outbox.add(NodeId(2), env::Lane::data, PartitionId(1), Bytes(std::string(limits::entry_bytes_max, 'x')));
   f.outbox.flush(MapEpoch(1));
   ASSERT_EQ(f.network.sent.size(), 1u);
@@ -52,7 +52,7 @@ TEST(Outbox, TheLargestMessageFitsAFrameOfItsOwn) {
 }
 
 TEST(Outbox, ReportsExactlyTheForwardsOfRefusedFrames) {
-  Fixture f;
+  OutboxFixture f;
   const std::string big(700'000, 'x');
   for (std::uint64_t i = 1; i <= 4; ++i) {
     f.outbox.add(NodeId(2), env::Lane::data, PartitionId(1), "between");
@@ -65,7 +65,7 @@ TEST(Outbox, ReportsExactlyTheForwardsOfRefusedFrames) {
 }
 
 TEST(Outbox, ReportsAllForwardsWhenThePeerCannotBeReached) {
-  Fixture f;
+  OutboxFixture f;
   f.network.refuse = true;
   f.outbox.add_forward(NodeId(2), RequestId(1), "a");
   f.outbox.add_forward(NodeId(3), RequestId(2), "b");

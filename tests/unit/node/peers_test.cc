@@ -10,10 +10,10 @@
 namespace rift::node {
 namespace {
 
-constexpr std::uint64_t start(std::uint64_t counter, std::uint64_t random) { return (counter << 32) | random; }
+constexpr std::uint64_t incarnation_of(std::uint64_t counter, std::uint64_t random) { return (counter << 32) | random; }
 
-struct Fixture {
-  Fixture() { peers.set_identity(identity, {start(7, 1)}, catalog.epoch); }
+struct PeersFixture {
+  PeersFixture() { peers.set_identity(identity, {incarnation_of(7, 1)}, catalog.epoch); }
 
   // A valid hello from n2.
   wire::Hello hello() const {
@@ -23,7 +23,7 @@ struct Fixture {
             .protocol_min = wire::protocol_version,
             .protocol_max = wire::protocol_version,
             .epoch = MapEpoch(),
-            .starts = {start(4, 44), start(3, 33), start(2, 22)}};
+            .starts = {incarnation_of(4, 44), incarnation_of(3, 33), incarnation_of(2, 22)}};
   }
   wire::Hello hello_with(std::vector<std::uint64_t> starts) const {
     wire::Hello said = hello();
@@ -71,19 +71,19 @@ struct Fixture {
 };
 
 TEST(PeersJudge, AcceptsAMemberWithItsDisk) {
-  Fixture f;
+  PeersFixture f;
   const Peers::Verdict verdict = f.judge(f.hello());
   EXPECT_EQ(verdict.peer, NodeId(2));
   EXPECT_TRUE(verdict.raised) << "seen for the first time: to be stored";
-  EXPECT_EQ(f.known(2), start(4, 44));
+  EXPECT_EQ(f.known(2), incarnation_of(4, 44));
   EXPECT_FALSE(f.judge(f.hello()).raised);
 }
 
 TEST(PeersJudge, RefusesEverybodyBeforeItIsFounded) {
-  Fixture f;
+  PeersFixture f;
   EXPECT_FALSE(f.peers.judge(f.hello(), nullptr).peer);
   f.peers.set_identity(NodeIdentity{.node = NodeId(1), .cluster = {}, .disk = f.identity.disk, .incarnation = 1},
-                       {start(1, 1)}, MapEpoch());
+                       {incarnation_of(1, 1)}, MapEpoch());
   EXPECT_THAT(f.refusal(f.hello()), testing::HasSubstr("not founded"));
   wire::Hello unfounded = f.hello();
   unfounded.cluster = {};
@@ -91,7 +91,7 @@ TEST(PeersJudge, RefusesEverybodyBeforeItIsFounded) {
 }
 
 TEST(PeersJudge, RefusesAnotherCluster) {
-  Fixture f;
+  PeersFixture f;
   wire::Hello other = f.hello();
   other.cluster.low += 1;
   EXPECT_THAT(f.refusal(other), testing::HasSubstr("belongs to cluster"));
@@ -100,7 +100,7 @@ TEST(PeersJudge, RefusesAnotherCluster) {
 }
 
 TEST(PeersJudge, RefusesAStranger) {
-  Fixture f;
+  PeersFixture f;
   wire::Hello stranger = f.hello();
   stranger.node = NodeId(9);
   EXPECT_THAT(f.refusal(stranger), testing::HasSubstr("n9 is not a member"));
@@ -111,7 +111,7 @@ TEST(PeersJudge, RefusesAStranger) {
 // A copied data directory and configuration: the copy would acknowledge writes to this node in its
 // own name.
 TEST(PeersJudge, RefusesItsOwnName) {
-  Fixture f;
+  PeersFixture f;
   wire::Hello twin = f.hello();
   twin.node = f.identity.node;
   twin.disk = f.identity.disk;
@@ -119,7 +119,7 @@ TEST(PeersJudge, RefusesItsOwnName) {
 }
 
 TEST(PeersJudge, RefusesAWipedDisk) {
-  Fixture f;
+  PeersFixture f;
   wire::Hello wiped = f.hello();
   wiped.disk.low += 1;
   EXPECT_THAT(f.refusal(wiped), testing::HasSubstr("another disk"));
@@ -132,22 +132,24 @@ TEST(PeersJudge, RefusesAWipedDisk) {
 // copy must be refused for good, even if the disk was stopped cleanly before it was copied, and
 // however often the copy restarts.
 TEST(PeersJudge, RefusesAnOldOrCopiedDisk) {
-  Fixture f;
+  PeersFixture f;
   ASSERT_TRUE(f.judge(f.hello()).peer);
-  for (const auto& copy :
-       std::vector<std::vector<std::uint64_t>>{{start(3, 33), start(2, 22)},
-                                               {start(4, 45), start(3, 33), start(2, 22)},
-                                               {start(5, 1), start(4, 45), start(3, 33), start(2, 22)},
-                                               {start(6, 1), start(5, 1), start(4, 45), start(3, 33), start(2, 22)}})
+  for (const auto& copy : std::vector<std::vector<std::uint64_t>>{
+           {incarnation_of(3, 33), incarnation_of(2, 22)},
+           {incarnation_of(4, 45), incarnation_of(3, 33), incarnation_of(2, 22)},
+           {incarnation_of(5, 1), incarnation_of(4, 45), incarnation_of(3, 33), incarnation_of(2, 22)},
+           {incarnation_of(6, 1), incarnation_of(5, 1), incarnation_of(4, 45), incarnation_of(3, 33),
+            incarnation_of(2, 22)}})
     EXPECT_THAT(f.refusal(f.hello_with(copy)), testing::HasSubstr("an old or copied disk"));
-  EXPECT_EQ(f.known(2), start(4, 44));
+  EXPECT_EQ(f.known(2), incarnation_of(4, 44));
   EXPECT_EQ(f.recorder.marks().at("node.old_disk_refused"), 4u);
 }
 
 TEST(PeersJudge, FollowsARestart) {
-  Fixture f;
+  PeersFixture f;
   ASSERT_TRUE(f.judge(f.hello()).peer);
-  const Peers::Verdict verdict = f.judge(f.hello_with({start(6, 1), start(5, 1), start(4, 44), start(3, 33)}));
+  const Peers::Verdict verdict =
+      f.judge(f.hello_with({incarnation_of(6, 1), incarnation_of(5, 1), incarnation_of(4, 44), incarnation_of(3, 33)}));
   EXPECT_EQ(verdict.peer, NodeId(2));
   EXPECT_TRUE(verdict.raised);
   EXPECT_THAT(f.refusal(f.hello()), testing::HasSubstr("an old or copied disk")) << "the earlier one may not come back";
@@ -156,14 +158,15 @@ TEST(PeersJudge, FollowsARestart) {
 // After very many restarts, or after losing records, a disk no longer remembers the start that its
 // peers know. The peers accept it only if its start number is far above the known one.
 TEST(PeersJudge, BelievesADiskThatRemembersLaterStartsOnly) {
-  Fixture f;
+  PeersFixture f;
   ASSERT_TRUE(f.judge(f.hello()).peer);
-  EXPECT_THAT(f.refusal(f.hello_with({start(5, 1), start(4, 1)})), testing::HasSubstr("an old or copied disk"));
-  EXPECT_EQ(f.refusal(f.hello_with({start(1028, 1)})), "accepted");
+  EXPECT_THAT(f.refusal(f.hello_with({incarnation_of(5, 1), incarnation_of(4, 1)})),
+              testing::HasSubstr("an old or copied disk"));
+  EXPECT_EQ(f.refusal(f.hello_with({incarnation_of(1028, 1)})), "accepted");
 }
 
 TEST(PeersJudge, RefusesAProtocolItDoesNotSpeak) {
-  Fixture f;
+  PeersFixture f;
   wire::Hello newer = f.hello();
   newer.protocol_min = newer.protocol_max = protocol_newest + 1;
   EXPECT_THAT(f.refusal(newer), testing::HasSubstr("protocols"));
@@ -179,12 +182,12 @@ TEST(PeersJudge, RefusesAProtocolItDoesNotSpeak) {
 // A new disk counts its starts from one again. What the peers know about the old disk must not keep
 // it out.
 TEST(PeersJudge, AReplacedDiskHasLivesOfItsOwn) {
-  Fixture f;
+  PeersFixture f;
   ASSERT_TRUE(f.judge(f.hello()).peer);
   const wire::Hello old = f.hello();
   wire::Hello fresh = old;
   fresh.disk.low += 77;
-  fresh.starts = {start(1, 9)};
+  fresh.starts = {incarnation_of(1, 9)};
   EXPECT_THAT(f.refusal(fresh), testing::HasSubstr("rift members replace n2"));
   f.catalog.members.at(NodeId(2)).disk = fresh.disk;
   EXPECT_EQ(f.refusal(fresh), "accepted");
@@ -192,18 +195,18 @@ TEST(PeersJudge, AReplacedDiskHasLivesOfItsOwn) {
 }
 
 TEST(Peers, RememberTheStartsOnTheirDisk) {
-  Fixture f;
-  f.store.poke(env::Table::meta, wire::node_meta_key(f.name_of(2)), wire::encode_u64(start(9, 9)));
-  f.store.poke(env::Table::meta, wire::node_meta_key(f.name_of(12)), wire::encode_u64(start(2, 2)));
+  PeersFixture f;
+  f.store.poke(env::Table::meta, wire::node_meta_key(f.name_of(2)), wire::encode_u64(incarnation_of(9, 9)));
+  f.store.poke(env::Table::meta, wire::node_meta_key(f.name_of(12)), wire::encode_u64(incarnation_of(2, 2)));
   ASSERT_TRUE(f.peers.load(f.store));
-  EXPECT_EQ(f.known(2), start(9, 9));
-  EXPECT_EQ(f.known(12), start(2, 2));
+  EXPECT_EQ(f.known(2), incarnation_of(9, 9));
+  EXPECT_EQ(f.known(12), incarnation_of(2, 2));
   EXPECT_EQ(f.known(1), 0u);
   EXPECT_THAT(f.refusal(f.hello()), testing::HasSubstr("an old or copied disk"));
 }
 
 TEST(Peers, RefuseADiskWithAnUnreadableStart) {
-  Fixture f;
+  PeersFixture f;
   f.store.poke(env::Table::meta, wire::node_meta_key(f.name_of(2)), Bytes("no number"));
   const auto loaded = f.peers.load(f.store);
   ASSERT_FALSE(loaded);
@@ -211,7 +214,7 @@ TEST(Peers, RefuseADiskWithAnUnreadableStart) {
 }
 
 TEST(Peers, DialWhoIsAMemberAndForgetWhoIsNot) {
-  Fixture f;
+  PeersFixture f;
   f.options.dial[NodeId(3)] = "127.0.0.1:9999";  // a proxy in between
   f.peers.follow(f.catalog);
   EXPECT_EQ(f.network.dialled,
@@ -224,7 +227,7 @@ TEST(Peers, DialWhoIsAMemberAndForgetWhoIsNot) {
 }
 
 TEST(Peers, HearNoLongerWhoseDiskWasReplacedOrWhoHasLeft) {
-  Fixture f;
+  PeersFixture f;
   const env::ConnectionId two(2), three(3);
   f.peers.bind(two, env::Lane::data, f.hello_of(2));
   f.peers.bind(three, env::Lane::data, f.hello_of(3));
@@ -244,14 +247,14 @@ TEST(Peers, HearNoLongerWhoseDiskWasReplacedOrWhoHasLeft) {
 // arrives after that request would never be delivered back to n2, because nobody keeps a hint for
 // it.
 TEST(Peers, T65HearNothingThatAnEarlierStartHasLeftOnItsWay) {
-  Fixture f;
+  PeersFixture f;
   const env::ConnectionId old(2), other(3), fresh(4);
   ASSERT_TRUE(f.judge(f.hello()).peer);
   f.peers.bind(old, env::Lane::data, f.hello());
   ASSERT_TRUE(f.judge(f.hello_of(3)).peer);
   f.peers.bind(other, env::Lane::data, f.hello_of(3));
   EXPECT_EQ(f.peers.peer_of(old, &f.catalog), NodeId(2));
-  const wire::Hello next = f.hello_with({start(5, 55), start(4, 44), start(3, 33)});
+  const wire::Hello next = f.hello_with({incarnation_of(5, 55), incarnation_of(4, 44), incarnation_of(3, 33)});
   ASSERT_TRUE(f.judge(next).peer);
   f.peers.bind(fresh, env::Lane::control, next);
   EXPECT_EQ(f.peers.peer_of(fresh, &f.catalog), NodeId(2));
@@ -260,12 +263,12 @@ TEST(Peers, T65HearNothingThatAnEarlierStartHasLeftOnItsWay) {
 }
 
 TEST(Peers, SayWhoTheyAre) {
-  Fixture f;
+  PeersFixture f;
   const wire::Hello said = MUST(wire::decode_hello(f.network.hello));
   EXPECT_EQ(said.cluster, f.identity.cluster);
   EXPECT_EQ(said.node, NodeId(1));
   EXPECT_EQ(said.disk, f.identity.disk);
-  EXPECT_EQ(said.starts, std::vector<std::uint64_t>{start(7, 1)});
+  EXPECT_EQ(said.starts, std::vector<std::uint64_t>{incarnation_of(7, 1)});
   EXPECT_EQ(said.epoch, f.catalog.epoch);
 }
 
@@ -339,7 +342,7 @@ TEST(PeersOfANode, AnOlderOneIsToldWhatItCanRead) {
 TEST(PeersOfANode, AStartOnceSeenIsRememberedOverARestart) {
   FoundedWorld world;
   wire::Hello later = world.hello_of(NodeId(2));
-  later.starts.insert(later.starts.begin(), start(5, 5));
+  later.starts.insert(later.starts.begin(), incarnation_of(5, 5));
   ASSERT_TRUE(world.say_hello(NodeId(2), later, env::ConnectionId(71)));
   world.settle();
   world.kill();
@@ -359,7 +362,7 @@ TEST(PeersOfANode, ASilentPeerIsNotReachable) {
 }
 
 TEST(PeersFollow, DialsWhereAPeerSaysThatItIs) {
-  Fixture f;
+  PeersFixture f;
   const env::ConnectionId old{1}, newest{2};
   f.judge(f.hello());
   f.peers.bind(old, env::Lane::data, f.hello_of(2));
@@ -370,7 +373,7 @@ TEST(PeersFollow, DialsWhereAPeerSaysThatItIs) {
 
   // After its next start the peer no longer reports an address, because the map is right again. An
   // address reported by the earlier start must not count any more.
-  f.judge(f.hello_with({start(5, 55), start(4, 44)}));
+  f.judge(f.hello_with({incarnation_of(5, 55), incarnation_of(4, 44)}));
   f.peers.bind(newest, env::Lane::data, f.hello_of(2));
   f.peers.follow(f.catalog);
   EXPECT_EQ(f.network.dialled[NodeId(2)], f.catalog.member(NodeId(2))->peer_address);
@@ -382,7 +385,7 @@ TEST(PeersFollow, DialsWhereAPeerSaysThatItIs) {
 }
 
 TEST(PeersRefusal, IsToldLessAndLessOften) {
-  Fixture f;
+  PeersFixture f;
   Time now{};
   std::uint64_t told = 0;
   std::uint64_t counted = 0;

@@ -11,8 +11,8 @@ namespace {
 
 using env::Table;
 
-struct Fixture {
-  explicit Fixture(std::size_t bytes = 1 << 20) : cache(store, bytes) {}
+struct CacheFixture {
+  explicit CacheFixture(std::size_t bytes = 1 << 20) : cache(store, bytes) {}
   void apply(const env::WriteBatch& batch) {
     MUST(store.apply(batch));
     cache.applied(batch);
@@ -31,7 +31,7 @@ struct Fixture {
 };
 
 TEST(RecordCache, AnswersWhatWasWrittenWithoutTheStore) {
-  Fixture f;
+  CacheFixture f;
   f.put("k", "1");
   EXPECT_EQ(f.get("k"), "1");
   f.put("k", "2");
@@ -40,7 +40,7 @@ TEST(RecordCache, AnswersWhatWasWrittenWithoutTheStore) {
 }
 
 TEST(RecordCache, RemembersAbsenceAndErasure) {
-  Fixture f;
+  CacheFixture f;
   EXPECT_EQ(f.get("k"), std::nullopt);
   EXPECT_EQ(f.get("k"), std::nullopt);
   EXPECT_EQ(f.cache.misses(), 1u);
@@ -55,7 +55,7 @@ TEST(RecordCache, RemembersAbsenceAndErasure) {
 // Groups with short-lived keys erase ranges of the expiry index again and again. That must not
 // remove other records from the cache.
 TEST(RecordCache, ForgetsNoRecordWithTheIndexOfExpiries) {
-  Fixture f;
+  CacheFixture f;
   const PartitionId group(1);
   const std::string record = wire::cp_data_key(group, Generation(1), "k");
   const env::Range index = wire::cp_expiry_range(group, Generation(1));
@@ -78,7 +78,7 @@ TEST(RecordCache, ForgetsNoRecordWithTheIndexOfExpiries) {
 // Every log entry writes a history record. If the cache kept those, they would displace the records
 // that later puts read.
 TEST(RecordCache, KeepsNoHistory) {
-  Fixture f;
+  CacheFixture f;
   const std::string history = wire::cp_history_key(PartitionId(1), Generation(1), Revision(7));
   EXPECT_EQ(f.get(history), std::nullopt);
   f.put(history, "events");
@@ -87,7 +87,7 @@ TEST(RecordCache, KeepsNoHistory) {
 }
 
 TEST(RecordCache, ForgetsWhatARangeErased) {
-  Fixture f;
+  CacheFixture f;
   f.put("a", "1");
   f.put("b", "1");
   env::WriteBatch batch;
@@ -100,7 +100,7 @@ TEST(RecordCache, ForgetsWhatARangeErased) {
 }
 
 TEST(RecordCache, KeepsTablesApartAndOnlyStateRecords) {
-  Fixture f;
+  CacheFixture f;
   f.put("k", "cp");
   f.put("k", "ap", Table::state_ap);
   f.put("k", "meta", Table::meta);
@@ -111,7 +111,7 @@ TEST(RecordCache, KeepsTablesApartAndOnlyStateRecords) {
 }
 
 TEST(RecordCache, IsBoundedAndNeverWrong) {
-  Fixture f(64 * 1024);
+  CacheFixture f(64 * 1024);
   for (int round = 0; round < 3; ++round) {
     for (int i = 0; i < 2000; ++i) f.put("k" + std::to_string(i), std::to_string(round * i));
   }
@@ -122,7 +122,7 @@ TEST(RecordCache, IsBoundedAndNeverWrong) {
 // Evictions and large values leave gaps in the table, which must hide no record that has changed.
 TEST(RecordCache, AgreesWithTheStoreUnderRandomChanges) {
   for (const std::size_t bytes : {0U, 1000U, 20'000U}) {
-    Fixture f(bytes);
+    CacheFixture f(bytes);
     Rng rng(bytes);
     for (int step = 0; step < 20'000; ++step) {
       const std::string key = std::to_string(rng.below(100));
@@ -135,7 +135,7 @@ TEST(RecordCache, AgreesWithTheStoreUnderRandomChanges) {
 
 // A record in constant use must survive any number of others.
 TEST(RecordCache, KeepsWhatIsUsed) {
-  Fixture f(64 * 1024);
+  CacheFixture f(64 * 1024);
   f.put("hot", "h");
   for (int i = 0; i < 5000; ++i) {
     f.put("cold" + std::to_string(i), "c");
@@ -146,7 +146,7 @@ TEST(RecordCache, KeepsWhatIsUsed) {
 
 // Overwriting one key many times must take its space only once.
 TEST(RecordCache, OverwritingDoesNotPushOthersOut) {
-  Fixture f(64 * 1024);
+  CacheFixture f(64 * 1024);
   f.put("other", "o");
   for (int i = 0; i < 5000; ++i) f.put("hot", std::string(100, 'x'));
   EXPECT_EQ(f.get("other"), "o");
@@ -154,7 +154,7 @@ TEST(RecordCache, OverwritingDoesNotPushOthersOut) {
 }
 
 TEST(RecordCache, DoesNotKeepAWholeEntryAliveForASlice) {
-  Fixture f;
+  CacheFixture f;
   const Bytes entry(std::string(100'000, 'e'));
   env::WriteBatch batch;
   batch.put(Table::state_cp, "k", entry.slice(10, 20));
@@ -165,7 +165,7 @@ TEST(RecordCache, DoesNotKeepAWholeEntryAliveForASlice) {
 }
 
 TEST(RecordCache, LeavesLargeRecordsToTheStore) {
-  Fixture f;
+  CacheFixture f;
   f.put("k", "small");
   f.put("k", std::string(100'000, 'x'));
   EXPECT_EQ(f.get("k")->size(), 100'000u);

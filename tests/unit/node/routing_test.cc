@@ -3,12 +3,11 @@
 
 #include "base/limits.h"
 #include "cp/proposals.h"
+#include "tests/kit/node_ids.h"
 #include "tests/unit/node/node_world.h"
 
 namespace rift::node {
 namespace {
-
-const NodeId n1{1}, n2{2}, n3{3}, n4{4};
 
 // n1 alone, which serves keyspaces of both modes itself.
 struct Alone : NodeWorld {

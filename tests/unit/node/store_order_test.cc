@@ -1,17 +1,12 @@
 // What must be in the store before anybody is informed: about a write with durability `wal`, about
 // a removed replica, about a change of the map.
+#include "tests/kit/node_ids.h"
 #include "tests/unit/node/node_world.h"
 #include "wire/keys.h"
 #include "wire/records.h"
 
 namespace rift::node {
 namespace {
-
-const NodeId n1{1};
-
-bool has_partition_meta(Seat& seat, PartitionId partition, std::string_view name) {
-  return MUST(seat.store.get(env::Table::meta, wire::partition_meta_key(partition, name))).has_value();
-}
 
 TEST(StoreOrder, WalIsAnsweredWhenTheSystemHasTheWrite) {
   NodeWorld world;

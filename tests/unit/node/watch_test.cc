@@ -1,12 +1,11 @@
 // A watch inside a node: many answers to one request, where the watch is served, and how it ends.
 #include <gtest/gtest.h>
 
+#include "tests/kit/node_ids.h"
 #include "tests/unit/node/node_world.h"
 
 namespace rift::node {
 namespace {
-
-const NodeId n1{1};
 
 Request watch_from(const std::string& keyspace, std::uint64_t revision) {
   Request request = in(keyspace, kit::get(""));
@@ -15,8 +14,8 @@ Request watch_from(const std::string& keyspace, std::uint64_t revision) {
   return request;
 }
 
-struct Alone : NodeWorld {
-  Alone() {
+struct WatchedNode : NodeWorld {
+  WatchedNode() {
     topology::Catalog catalog = first_catalog(1);
     add(catalog, "bank", Mode::cp, {{n1}});
     add(catalog, "carts", Mode::ap, {{n1}});
@@ -42,7 +41,7 @@ struct Alone : NodeWorld {
 };
 
 TEST(NodeWatch, StaysOpenFromAnswerToAnswerPastAnyDeadline) {
-  Alone world;
+  WatchedNode world;
   const RequestId id = world.submit(watch_from("bank", 1));
   world.settle();
   EXPECT_EQ(world.events(id), 0U);
@@ -61,7 +60,7 @@ TEST(NodeWatch, StaysOpenFromAnswerToAnswerPastAnyDeadline) {
 }
 
 TEST(NodeWatch, ACancelledOneAndThoseOfASinkThatLeavesAreForgotten) {
-  Alone world;
+  WatchedNode world;
   const RequestId first = world.submit(watch_from("bank", 1));
   const RequestId second = world.submit(watch_from("bank", 1));
   world.settle();
@@ -81,7 +80,7 @@ TEST(NodeWatch, ACancelledOneAndThoseOfASinkThatLeavesAreForgotten) {
 
 // The watch and its cancellation are both in the inbox. The replica must see neither.
 TEST(NodeWatch, OneThatIsCancelledBeforeItsReplicaHasSeenItLeavesNothing) {
-  Alone world;
+  WatchedNode world;
   const RequestId first = world.submit(watch_from("bank", 1));
   world.node().cancel(NodeWorld::sink, {first});
   world.settle();
@@ -99,7 +98,7 @@ TEST(NodeWatch, OneThatIsCancelledBeforeItsReplicaHasSeenItLeavesNothing) {
 }
 
 TEST(NodeWatch, ANodeThatStopsEndsThemAndIsNotKeptByThem) {
-  Alone world;
+  WatchedNode world;
   const RequestId id = world.submit(watch_from("bank", 1));
   world.settle();
   EXPECT_TRUE(world.stop());
@@ -110,12 +109,12 @@ TEST(NodeWatch, ANodeThatStopsEndsThemAndIsNotKeptByThem) {
 }
 
 TEST(NodeWatch, AnApKeyspaceHasNone) {
-  Alone world;
+  WatchedNode world;
   EXPECT_EQ(world.call(watch_from("carts", 1)).code, Code::unsupported);
 }
 
 TEST(NodeWatch, ADroppedKeyspaceEndsIt) {
-  Alone world;
+  WatchedNode world;
   const RequestId id = world.submit(watch_from("bank", 1));
   world.settle();
   world.events(id);

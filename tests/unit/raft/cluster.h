@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "raft/raft.h"
+#include "tests/kit/node_ids.h"
 
 namespace rift::raft::test {
 
@@ -550,6 +551,10 @@ namespace rift::raft::test {
 inline bool has_change(const Node& node, Role role, Reason reason) {
   return std::any_of(node.changes.begin(), node.changes.end(),
                      [&](const RoleChange& change) { return change.role == role && change.reason == reason; });
+}
+
+inline Config simple(std::initializer_list<std::uint32_t> voters, std::initializer_list<std::uint32_t> learners = {}) {
+  return {.voters = nodes(voters), .outgoing = {}, .learners = nodes(learners)};
 }
 
 }  // namespace rift::raft::test

@@ -2,18 +2,11 @@
 // change and when, and what happens to a leader that the new configuration leaves out.
 #include "cluster.h"
 
+#include "tests/kit/node_ids.h"
+#include "tests/unit/raft/cluster.h"
+
 namespace rift::raft::test {
 namespace {
-
-std::vector<NodeId> nodes(std::initializer_list<std::uint32_t> ids) {
-  std::vector<NodeId> result;
-  for (const std::uint32_t id : ids) result.emplace_back(id);
-  return result;
-}
-
-Config simple(std::initializer_list<std::uint32_t> voters, std::initializer_list<std::uint32_t> learners = {}) {
-  return {.voters = nodes(voters), .outgoing = {}, .learners = nodes(learners)};
-}
 
 Config joint(std::initializer_list<std::uint32_t> voters, std::initializer_list<std::uint32_t> outgoing) {
   return {.voters = nodes(voters), .outgoing = nodes(outgoing), .learners = {}};

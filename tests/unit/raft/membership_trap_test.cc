@@ -2,30 +2,23 @@
 // if two entries are committed at one index, or if a leader lacks a committed entry.
 #include "cluster.h"
 
+#include "tests/kit/node_ids.h"
+#include "tests/unit/raft/cluster.h"
+
 namespace rift::raft::test {
 namespace {
-
-std::vector<NodeId> nodes(std::initializer_list<std::uint32_t> ids) {
-  std::vector<NodeId> result;
-  for (const std::uint32_t id : ids) result.emplace_back(id);
-  return result;
-}
-
-Config simple(std::initializer_list<std::uint32_t> voters, std::initializer_list<std::uint32_t> learners = {}) {
-  return {.voters = nodes(voters), .outgoing = {}, .learners = nodes(learners)};
-}
 
 // The three schedules from the raft-dev list (2015), with four voters. n1 appends its change, which
 // only a few nodes receive. n2 leads the next term and commits another change. Then n1 returns with
 // its own. Each change alone is a single step, but the majorities of the two need not overlap.
-struct Schedule {
+struct TrapSchedule {
   Config first{};  // the change of n1
   // The nodes that have n1's change before n2 leads.
   std::vector<std::uint32_t> see{};
   Config second{};  // the change of n2
 };
 
-void run(const Schedule& schedule) {
+void run(const TrapSchedule& schedule) {
   Cluster cluster(4, 1, {}, 2);  // n5 and n6 are learners that may become voters at once
   cluster.campaign(1);
   for (std::uint32_t id = 2; id <= 6; ++id) {

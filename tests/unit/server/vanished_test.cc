@@ -29,9 +29,9 @@ class Hurry final : public grpc::ServerBuilderOption {
 };
 
 // A gRPC port without methods.
-class Port {
+class VanishingPort {
  public:
-  explicit Port(void (*configure)(grpc::ServerBuilder&))
+  explicit VanishingPort(void (*configure)(grpc::ServerBuilder&))
       : acceptor_(MUST(rpc::Acceptor::create({.address = "127.0.0.1:0", .descriptors_end = 1 << 20}))) {
     grpc::ServerBuilder builder;
     configure(builder);
@@ -46,14 +46,14 @@ class Port {
       for (bool ok = false; queue_->Next(&tag, &ok);) continue;
     });
   }
-  ~Port() {
+  ~VanishingPort() {
     acceptor_->stop();
     server_->Shutdown(std::chrono::system_clock::now());
     queue_->Shutdown();
     thread_.join();
   }
-  Port(const Port&) = delete;
-  Port& operator=(const Port&) = delete;
+  VanishingPort(const VanishingPort&) = delete;
+  VanishingPort& operator=(const VanishingPort&) = delete;
   std::uint16_t number() const { return acceptor_->port(); }
 
  private:
@@ -82,7 +82,7 @@ TEST(Vanished, ClientsLoseTheirConnections) {
   using namespace std::string_view_literals;
   for (void (*const configure)(grpc::ServerBuilder&) : {&api::configure, &transport::configure}) {
     SCOPED_TRACE(configure == &api::configure ? "clients" : "peers");
-    const Port port(configure);
+    const VanishingPort port(configure);
     EXPECT_TRUE(is_given_up(port.number(), "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0"sv));
     EXPECT_TRUE(is_given_up(port.number(), ""));
   }

@@ -20,7 +20,7 @@ std::vector<Member> members(std::uint32_t count) {
   return all;
 }
 
-Catalog cluster(std::uint32_t nodes) { return MUST(found(ClusterId{.high = 1, .low = 2}, members(nodes))); }
+Catalog founded(std::uint32_t nodes) { return MUST(found(ClusterId{.high = 1, .low = 2}, members(nodes))); }
 
 KeyspaceSpec spec(std::string name, Mode mode) {
   KeyspaceSpec result;
@@ -30,7 +30,7 @@ KeyspaceSpec spec(std::string name, Mode mode) {
 }
 
 TEST(Found, PutsSystemOnAllMembers) {
-  const Catalog catalog = cluster(3);
+  const Catalog catalog = founded(3);
   EXPECT_EQ(catalog.epoch, MapEpoch(1));
   EXPECT_EQ(catalog.members.size(), 3U);
   const Keyspace* system = catalog.find(system_keyspace_name);
@@ -46,7 +46,7 @@ TEST(Found, PutsSystemOnAllMembers) {
 TEST(Found, IsTheSameWhateverTheOrderOfTheMembers) {
   auto reversed = members(5);
   std::reverse(reversed.begin(), reversed.end());
-  EXPECT_EQ(MUST(found(ClusterId{.high = 1, .low = 2}, reversed)), cluster(5));
+  EXPECT_EQ(MUST(found(ClusterId{.high = 1, .low = 2}, reversed)), founded(5));
 }
 
 TEST(Found, RefusesBadMembers) {
@@ -79,11 +79,11 @@ TEST(Found, TakesOnlyWhoTheMembersAreFromTheCaller) {
   odd[0].state = MemberState::leaving;
   odd[1].state = MemberState::lost;
   odd[2].first_partition = PartitionId(9);
-  EXPECT_EQ(MUST(found(ClusterId{.high = 1, .low = 2}, odd)), cluster(3));
+  EXPECT_EQ(MUST(found(ClusterId{.high = 1, .low = 2}, odd)), founded(3));
 }
 
 TEST(CreateKeyspace, FillsInTheModesDefaults) {
-  Catalog catalog = MUST(create_keyspace(cluster(5), spec("bank", Mode::cp)));
+  Catalog catalog = MUST(create_keyspace(founded(5), spec("bank", Mode::cp)));
   catalog = MUST(create_keyspace(catalog, spec("cart", Mode::ap)));
   EXPECT_EQ(catalog.epoch, MapEpoch(3));
   const Keyspace& bank = *catalog.find("bank");
@@ -103,11 +103,11 @@ TEST(CreateKeyspace, FillsInTheModesDefaults) {
 TEST(CreateKeyspace, AnAtomicOneIsReadAndWrittenByMajority) {
   KeyspaceSpec asked = spec("seats", Mode::ap);
   asked.atomic = true;
-  const Catalog catalog = MUST(create_keyspace(cluster(5), asked));
+  const Catalog catalog = MUST(create_keyspace(founded(5), asked));
   EXPECT_TRUE(catalog.find("seats")->atomic);
   EXPECT_EQ(catalog.find("seats")->read, Level::majority);
   EXPECT_EQ(catalog.find("seats")->write, Level::majority);
-  EXPECT_FALSE(MUST(create_keyspace(cluster(5), spec("carts", Mode::ap))).find("carts")->atomic);
+  EXPECT_FALSE(MUST(create_keyspace(founded(5), spec("carts", Mode::ap))).find("carts")->atomic);
 }
 
 TEST(CreateKeyspace, RefusesAnAtomicOneThatCouldNotBeByName) {
@@ -116,7 +116,7 @@ TEST(CreateKeyspace, RefusesAnAtomicOneThatCouldNotBeByName) {
   const auto told = [&](auto change) {
     KeyspaceSpec asked = sound;
     change(asked);
-    const auto made = create_keyspace(cluster(5), asked);
+    const auto made = create_keyspace(founded(5), asked);
     return made ? "made" : std::string(to_string(made.error().code)) + ": " + made.error().detail;
   };
   EXPECT_EQ(told([](KeyspaceSpec&) {}), "made");
@@ -132,7 +132,7 @@ TEST(CreateKeyspace, RefusesAnAtomicOneThatCouldNotBeByName) {
 
 TEST(CreateKeyspace, RefusesTeachingVariantsWhereTheClusterDoesNotAllowThemAndWhereTheyMeanNothing) {
   const auto told = [](bool allowed, auto change) {
-    Catalog catalog = cluster(5);
+    Catalog catalog = founded(5);
     catalog.allow_teaching = allowed;
     KeyspaceSpec asked = spec("toys", Mode::ap);
     change(asked);
@@ -169,17 +169,17 @@ TEST(CreateKeyspace, RefusesTeachingVariantsWhereTheClusterDoesNotAllowThemAndWh
 TEST(CreateKeyspace, RefusesLevelAnyAsADefault) {
   KeyspaceSpec asked = spec("carts", Mode::ap);
   asked.write = Level::any;
-  const auto made = create_keyspace(cluster(5), asked);
+  const auto made = create_keyspace(founded(5), asked);
   ASSERT_FALSE(made);
   EXPECT_THAT(made.error().detail, testing::HasSubstr("a single write"));
 }
 
 TEST(CreateKeyspace, HasNoMoreCopiesThanASmallClusterHasNodes) {
-  EXPECT_EQ(MUST(create_keyspace(cluster(2), spec("k", Mode::cp))).find("k")->copies, 2U);
+  EXPECT_EQ(MUST(create_keyspace(founded(2), spec("k", Mode::cp))).find("k")->copies, 2U);
 }
 
 TEST(CreateKeyspace, GivesEachPartitionDistinctOwnersAndSpreadsThem) {
-  const Catalog catalog = MUST(create_keyspace(cluster(5), spec("cart", Mode::ap)));
+  const Catalog catalog = MUST(create_keyspace(founded(5), spec("cart", Mode::ap)));
   std::map<NodeId, int> firsts;
   std::set<PartitionId> ids;
   for (const Partition& partition : catalog.find("cart")->partitions) {
@@ -193,7 +193,7 @@ TEST(CreateKeyspace, GivesEachPartitionDistinctOwnersAndSpreadsThem) {
 }
 
 TEST(CreateKeyspace, RefusesWhatCannotBe) {
-  const Catalog catalog = MUST(create_keyspace(cluster(3), spec("bank", Mode::cp)));
+  const Catalog catalog = MUST(create_keyspace(founded(3), spec("bank", Mode::cp)));
   const auto code = [&](KeyspaceSpec asked) { return create_keyspace(catalog, asked).error().code; };
   for (const std::string name : {"", "_system", "_x", "a/b", "ä", "a b"})
     EXPECT_EQ(code(spec(name, Mode::cp)), Code::invalid) << name;
@@ -209,7 +209,7 @@ TEST(CreateKeyspace, RefusesWhatCannotBe) {
 }
 
 TEST(DropKeyspace, NeverGivesItsIdsAway) {
-  Catalog catalog = MUST(create_keyspace(cluster(3), spec("bank", Mode::cp)));
+  Catalog catalog = MUST(create_keyspace(founded(3), spec("bank", Mode::cp)));
   const PartitionId before = catalog.find("bank")->partitions[0].id;
   catalog = MUST(drop_keyspace(catalog, "bank"));
   EXPECT_EQ(catalog.find("bank"), nullptr);
@@ -223,7 +223,7 @@ TEST(DropKeyspace, WhatComesAfterItIsOfALaterEra) {
   const auto era = [](const Catalog& catalog, const std::string& name) {
     return catalog.find(name)->partitions.front().era;
   };
-  Catalog catalog = MUST(create_keyspace(cluster(3), {.name = "bank", .mode = Mode::cp}));
+  Catalog catalog = MUST(create_keyspace(founded(3), {.name = "bank", .mode = Mode::cp}));
   catalog = MUST(create_keyspace(catalog, {.name = "other", .mode = Mode::cp}));
   EXPECT_EQ(era(catalog, "bank"), 0U);
   EXPECT_EQ(era(catalog, "other"), 0U);
@@ -242,7 +242,7 @@ TEST(DropKeyspace, WhatComesAfterItIsOfALaterEra) {
 // A map from an earlier release has no eras. Keyspaces that were dropped before show only as gaps
 // in the ids.
 TEST(DropKeyspace, AnEarlierReleaseHasLeftGapsInTheIds) {
-  Catalog catalog = MUST(create_keyspace(cluster(3), {.name = "bank", .mode = Mode::cp}));
+  Catalog catalog = MUST(create_keyspace(founded(3), {.name = "bank", .mode = Mode::cp}));
   catalog = MUST(drop_keyspace(catalog, "bank"));
   catalog.next_era = 0;
   catalog = MUST(create_keyspace(catalog, {.name = "bank", .mode = Mode::cp}));
@@ -250,12 +250,12 @@ TEST(DropKeyspace, AnEarlierReleaseHasLeftGapsInTheIds) {
 }
 
 TEST(DropKeyspace, RefusesSystemAndStrangers) {
-  EXPECT_EQ(drop_keyspace(cluster(3), "_system").error().code, Code::invalid);
-  EXPECT_EQ(drop_keyspace(cluster(3), "bank").error().code, Code::unknown_keyspace);
+  EXPECT_EQ(drop_keyspace(founded(3), "_system").error().code, Code::invalid);
+  EXPECT_EQ(drop_keyspace(founded(3), "bank").error().code, Code::unknown_keyspace);
 }
 
 TEST(Place, HashesTheTagIfThereIsOne) {
-  const Catalog catalog = MUST(create_keyspace(cluster(3), spec("cart", Mode::ap)));
+  const Catalog catalog = MUST(create_keyspace(founded(3), spec("cart", Mode::ap)));
   const Keyspace& cart = *catalog.find("cart");
   const auto expect_hash_of = [&](ByteView key, ByteView hashed) {
     EXPECT_EQ(&place(cart, key), &cart.partitions[xxh3_64(hashed) % 16]) << key;
@@ -271,7 +271,7 @@ TEST(Place, HashesTheTagIfThereIsOne) {
 }
 
 TEST(Place, UsesEveryPartition) {
-  const Catalog catalog = MUST(create_keyspace(cluster(3), spec("cart", Mode::ap)));
+  const Catalog catalog = MUST(create_keyspace(founded(3), spec("cart", Mode::ap)));
   std::map<PartitionId, int> hits;
   for (int i = 0; i < 16'000; ++i) ++hits[place(*catalog.find("cart"), "key" + std::to_string(i)).id];
   EXPECT_EQ(hits.size(), 16U);

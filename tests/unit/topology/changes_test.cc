@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "tests/kit/node_ids.h"
 #include "topology/loss.h"
 #include "topology/move.h"
 #include "topology/owners.h"
@@ -17,12 +18,6 @@ Member member(std::uint32_t n, std::uint64_t disk = 0) {
           .client_address = "c" + std::to_string(n),
           .peer_address = "p" + std::to_string(n),
           .disk = {.high = 7, .low = disk != 0 ? disk : n}};
-}
-
-std::vector<NodeId> nodes(std::initializer_list<std::uint32_t> numbers) {
-  std::vector<NodeId> result;
-  for (const std::uint32_t n : numbers) result.emplace_back(n);
-  return result;
 }
 
 Catalog cluster(std::uint32_t count) {

@@ -2,19 +2,14 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/kit/node_ids.h"
 #include "topology/changes.h"
 #include "topology/verify.h"
 
 namespace rift::topology {
 namespace {
 
-std::vector<NodeId> nodes(std::initializer_list<std::uint32_t> numbers) {
-  std::vector<NodeId> result;
-  for (const std::uint32_t n : numbers) result.emplace_back(n);
-  return result;
-}
-
-Catalog cluster(std::uint32_t count) {
+Catalog cluster_with_bank(std::uint32_t count) {
   std::vector<Member> members;
   for (std::uint32_t n = 1; n <= count; ++n) {
     members.push_back({.node = NodeId(n),
@@ -36,7 +31,7 @@ const Partition& carts(const Catalog& catalog) { return catalog.find("carts")->p
 const Partition& system_of(const Catalog& catalog) { return catalog.find("_system")->partitions.front(); }
 
 TEST(AcceptLoss, FoundsAgainWhatCannotDecideAndOnlyThat) {
-  const Catalog before = cluster(5);
+  const Catalog before = cluster_with_bank(5);
   const Catalog after = MUST(
       accept_loss(before, {.epoch = before.epoch, .lost = nodes({4, 5}), .survivors = {{bank(before).id, NodeId(3)}}}));
   EXPECT_EQ(after.epoch, MapEpoch(before.epoch.value() + 1));
@@ -54,7 +49,7 @@ TEST(AcceptLoss, FoundsAgainWhatCannotDecideAndOnlyThat) {
 }
 
 TEST(AcceptLoss, TheLostStayAsLostUntilTheirGroupsHaveLetThemGo) {
-  const Catalog before = cluster(5);
+  const Catalog before = cluster_with_bank(5);
   const AcceptedLoss loss{.epoch = before.epoch, .lost = nodes({5}), .survivors = {}};
   const Catalog after = MUST(accept_loss(before, loss));
   EXPECT_EQ(after.member(NodeId(5))->state, MemberState::lost);
@@ -74,9 +69,9 @@ TEST(AcceptLoss, TheLostStayAsLostUntilTheirGroupsHaveLetThemGo) {
 // The log of a group that still has a majority may name the disk that was replaced before the loss.
 // Only the group itself may remove the mark.
 TEST(AcceptLoss, AMarkOfAReplacedDiskStandsInAGroupThatGoesOn) {
-  Member renewed = *cluster(5).member(NodeId(5));
+  Member renewed = *cluster_with_bank(5).member(NodeId(5));
   renewed.disk.low = 50;
-  const Catalog before = MUST(replace_member(cluster(5), renewed));
+  const Catalog before = MUST(replace_member(cluster_with_bank(5), renewed));
   ASSERT_EQ(bank(before).evicted, nodes({5}));
   const Catalog goes_on = MUST(accept_loss(before, {.epoch = before.epoch, .lost = nodes({5}), .survivors = {}}));
   EXPECT_EQ(bank(goes_on).evicted, nodes({5}));
@@ -86,7 +81,7 @@ TEST(AcceptLoss, AMarkOfAReplacedDiskStandsInAGroupThatGoesOn) {
 }
 
 TEST(AcceptLoss, LowersTheCopiesWhereThereAreTooFewNodes) {
-  const Catalog before = cluster(5);
+  const Catalog before = cluster_with_bank(5);
   const Catalog after =
       MUST(accept_loss(before, {.epoch = before.epoch,
                                 .lost = nodes({1, 2, 4, 5}),
@@ -101,7 +96,7 @@ TEST(AcceptLoss, LowersTheCopiesWhereThereAreTooFewNodes) {
 // It must count as older than the map after the recovery, and its partitions and keyspaces must not
 // share ids with new ones.
 TEST(AcceptLoss, NoMapOfTheLostIsNewerThanOneAfterIt) {
-  const Catalog before = cluster(5);
+  const Catalog before = cluster_with_bank(5);
   const AcceptedLoss loss{.epoch = before.epoch,
                           .lost = nodes({1, 2, 4}),
                           .survivors = {{bank(before).id, NodeId(3)}, {system_partition, NodeId(3)}}};
@@ -125,7 +120,7 @@ TEST(AcceptLoss, NoMapOfTheLostIsNewerThanOneAfterIt) {
 }
 
 TEST(AcceptLoss, EndsBeforeEpochsAndIdsDo) {
-  Catalog map = cluster(5);
+  Catalog map = cluster_with_bank(5);
   const auto recover = [&] {
     return accept_loss(map,
                        {.epoch = map.epoch, .lost = nodes({1, 2, 4}), .survivors = {{system_partition, NodeId(3)}}});
@@ -149,7 +144,7 @@ TEST(AcceptLoss, EndsBeforeEpochsAndIdsDo) {
 // "bank" has lost all its copies. It can be dropped only when there is a map again, so it must not
 // prevent the recovery of the map.
 TEST(AcceptLoss, LeavesAPartitionAloneOfWhichNobodyIsLeft) {
-  const Catalog before = cluster(5);
+  const Catalog before = cluster_with_bank(5);
   const Catalog after = MUST(accept_loss(
       before, {.epoch = before.epoch, .lost = nodes({3, 4, 5}), .survivors = {{system_partition, NodeId(1)}}}));
   EXPECT_EQ(bank(after), bank(before));
@@ -161,7 +156,7 @@ TEST(AcceptLoss, LeavesAPartitionAloneOfWhichNobodyIsLeft) {
 
 // While a copy moves, the node that is leaving may be the only one that has the data.
 TEST(AcceptLoss, GoesOnFromAMemberThatWasLeaving) {
-  const Catalog before = MUST(remove_member(cluster(5), NodeId(5)));
+  const Catalog before = MUST(remove_member(cluster_with_bank(5), NodeId(5)));
   ASSERT_EQ(bank(before).owners, nodes({3, 4, 1}));
   const Catalog after = MUST(accept_loss(
       before, {.epoch = before.epoch, .lost = nodes({1, 3, 4}), .survivors = {{bank(before).id, NodeId(5)}}}));
@@ -182,7 +177,7 @@ TEST(AcceptLoss, GoesOnFromAMemberThatWasLeaving) {
 
 // The map wants one copy, on n3, but the group has not let the others go yet.
 TEST(AcceptLoss, ASurvivorThatOwnedNothingTakesThePlaceOfAnOwner) {
-  Catalog before = cluster(5);
+  Catalog before = cluster_with_bank(5);
   before = MUST(alter_keyspace(before, {.name = "bank", .read = {}, .write = {}, .copies = 1}));
   ASSERT_EQ(bank(before).owners, nodes({3}));
   const Catalog after = MUST(
@@ -191,13 +186,13 @@ TEST(AcceptLoss, ASurvivorThatOwnedNothingTakesThePlaceOfAnOwner) {
 }
 
 TEST(AcceptLoss, AgainChangesNothing) {
-  const Catalog before = cluster(5);
+  const Catalog before = cluster_with_bank(5);
   Catalog once = MUST(accept_loss(before, {.epoch = before.epoch, .lost = nodes({4}), .survivors = {}}));
   EXPECT_EQ(MUST(accept_loss(once, {.epoch = once.epoch, .lost = nodes({4}), .survivors = {}})), once);
 }
 
 TEST(AcceptLoss, RefusesWhatCannotBe) {
-  const Catalog before = cluster(5);
+  const Catalog before = cluster_with_bank(5);
   const auto code = [&](AcceptedLoss loss, bool same_epoch = true) {
     if (same_epoch) loss.epoch = before.epoch;
     const auto after = accept_loss(before, loss);

@@ -15,14 +15,14 @@ namespace {
 
 using Moves = KeyspaceAlteration::Moves;
 
-Member member(std::uint32_t n, std::uint64_t disk = 1) {
+Member member_with_disk(std::uint32_t n, std::uint64_t disk = 1) {
   const std::string name = std::to_string(n);
   return {.node = NodeId(n), .client_address = "c" + name, .peer_address = "p" + name, .disk = {disk, n}};
 }
 
-Catalog cluster(std::uint32_t nodes, std::uint32_t partitions = 16) {
+Catalog cluster_with_ap(std::uint32_t nodes, std::uint32_t partitions = 16) {
   std::vector<Member> members;
-  for (std::uint32_t n = 1; n <= nodes; ++n) members.push_back(member(n));
+  for (std::uint32_t n = 1; n <= nodes; ++n) members.push_back(member_with_disk(n));
   const Catalog empty = MUST(found({1, 2}, members));
   return MUST(create_keyspace(empty, {.name = "carts", .mode = Mode::ap, .copies = 3, .partitions = partitions}));
 }
@@ -52,7 +52,7 @@ std::size_t copies_to_fetch(const Catalog& catalog) {
 }
 
 TEST(Moves, ARebalanceMovesNoMoreThanTheShareOfTheNewMember) {
-  const Catalog moving = alter(MUST(add_member(cluster(5), member(6))), 0, Moves::rebalance);
+  const Catalog moving = alter(MUST(add_member(cluster_with_ap(5), member_with_disk(6))), 0, Moves::rebalance);
   EXPECT_EQ(copies_to_fetch(moving), 8U);
   EXPECT_TRUE(names_merges_or_moves(moving));
   const Catalog done = finished(moving);
@@ -66,7 +66,7 @@ TEST(Moves, ARebalanceMovesNoMoreThanTheShareOfTheNewMember) {
 }
 
 TEST(Moves, TheOwnersStayUntilTheMoveIsFinished) {
-  const Catalog before = cluster(5, 1);
+  const Catalog before = cluster_with_ap(5, 1);
   const Catalog moving = alter(before, 5);
   EXPECT_EQ(partitions(moving)[0].owners, partitions(before)[0].owners);
   EXPECT_EQ(full_copies_of(*moving.find("carts"), partitions(moving)[0]), 3U);
@@ -77,14 +77,15 @@ TEST(Moves, TheOwnersStayUntilTheMoveIsFinished) {
 }
 
 TEST(Moves, T41AnArrivalOfAnEarlierMoveFinishesNoLaterOne) {
-  const Catalog first = alter(cluster(5, 1), 4);
-  for (const Catalog& later : {alter(first, 5), alter(alter(first, 0, Moves::abort), 4),
-                               MUST(replace_member(first, member(partitions(first)[0].next_owners.back().value(), 2)))})
+  const Catalog first = alter(cluster_with_ap(5, 1), 4);
+  for (const Catalog& later :
+       {alter(first, 5), alter(alter(first, 0, Moves::abort), 4),
+        MUST(replace_member(first, member_with_disk(partitions(first)[0].next_owners.back().value(), 2)))})
     EXPECT_EQ(finish_moves(later, arrivals(first)), later);
 }
 
 TEST(Moves, AMemberIsForgottenOnlyAfterItsPartitionsHaveMoved) {
-  const Catalog leaving = MUST(remove_member(cluster(5), NodeId(2)));
+  const Catalog leaving = MUST(remove_member(cluster_with_ap(5), NodeId(2)));
   for (const Partition& partition : partitions(leaving)) EXPECT_FALSE(holds(final_owners(partition), NodeId(2)));
   EXPECT_NE(forget_member(leaving, NodeId(2)).error().detail.find("still moving"), std::string::npos);
   const Catalog without = MUST(forget_member(finished(leaving), NodeId(2)));
@@ -95,7 +96,7 @@ TEST(Moves, AMemberIsForgottenOnlyAfterItsPartitionsHaveMoved) {
 }
 
 TEST(Moves, AMoveGoesOnWithoutTheMembersThatAreLost) {
-  const Catalog moving = alter(cluster(5, 1), 5);
+  const Catalog moving = alter(cluster_with_ap(5, 1), 5);
   const Partition& before = partitions(moving)[0];
   const auto lose = [&](std::vector<NodeId> lost) {
     return partitions(MUST(accept_loss(moving, {.epoch = moving.epoch, .lost = std::move(lost), .survivors = {}})))[0];
@@ -109,7 +110,7 @@ TEST(Moves, AMoveGoesOnWithoutTheMembersThatAreLost) {
 }
 
 TEST(MergePolicy, BelongsToApKeyspacesWithoutOneOrder) {
-  const Catalog catalog = cluster(3);
+  const Catalog catalog = cluster_with_ap(3);
   EXPECT_FALSE(names_merges_or_moves(catalog));
   EXPECT_TRUE(
       names_merges_or_moves(MUST(create_keyspace(catalog, {.name = "a", .mode = Mode::ap, .merge = Merge::set}))));

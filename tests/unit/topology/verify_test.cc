@@ -22,22 +22,22 @@ std::string told(Change change) {
   return result ? "sound" : result.error().detail;
 }
 
-Keyspace& bank(Catalog& catalog) { return catalog.keyspaces.at("bank"); }
-Partition& first(Catalog& catalog) { return bank(catalog).partitions[0]; }
-Keyspace& system_of(Catalog& catalog) { return catalog.keyspaces.at("_system"); }
+Keyspace& bank_keyspace(Catalog& catalog) { return catalog.keyspaces.at("bank"); }
+Partition& first_partition(Catalog& catalog) { return bank_keyspace(catalog).partitions[0]; }
+Keyspace& system_keyspace(Catalog& catalog) { return catalog.keyspaces.at("_system"); }
 
 TEST(Verify, TakesWhatIsSound) {
   EXPECT_EQ(told([](Catalog&) {}), "sound");
   EXPECT_EQ(told([](Catalog& map) { map.epoch = MapEpoch(1'000'000'000); }), "sound");
   // Founders and evicted nodes need not be members any more.
-  EXPECT_EQ(told([](Catalog& map) { first(map).founders.emplace_back(9); }), "sound");
-  EXPECT_EQ(told([](Catalog& map) { first(map).evicted.emplace_back(9); }), "sound");
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).founders.emplace_back(9); }), "sound");
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).evicted.emplace_back(9); }), "sound");
 }
 
 TEST(Verify, RefusesAnAtomicKeyspaceThatIsNone) {
   const auto atomic = [](Catalog& map) {
-    bank(map).mode = Mode::ap;
-    bank(map).atomic = true;
+    bank_keyspace(map).mode = Mode::ap;
+    bank_keyspace(map).atomic = true;
   };
   EXPECT_EQ(told(atomic), "sound");
   for (const auto& change :
@@ -45,7 +45,7 @@ TEST(Verify, RefusesAnAtomicKeyspaceThatIsNone) {
         +[](Keyspace& k) { k.read = Level::one; }, +[](Keyspace& k) { k.write = Level::one; }}) {
     EXPECT_NE(told([&](Catalog& map) {
                 atomic(map);
-                change(bank(map));
+                change(bank_keyspace(map));
               }),
               "sound");
   }
@@ -59,31 +59,32 @@ TEST(Verify, RefusesAnEpochThatEndsAllChange) {
 TEST(Verify, RefusesAMapWithoutSystemOrWithAnotherOne) {
   EXPECT_EQ(told([](Catalog& map) { map.keyspaces.erase("_system"); }), "it has no _system");
   const std::string other = "its _system is not the one partition 1";
-  EXPECT_EQ(told([](Catalog& map) { system_of(map).partitions[0].id = PartitionId(3); }), other);
-  EXPECT_EQ(told([](Catalog& map) { system_of(map).partitions.clear(); }), other);
-  EXPECT_EQ(told([](Catalog& map) { system_of(map).mode = Mode::ap; }), other);
-  EXPECT_EQ(told([](Catalog& map) { system_of(map).id = KeyspaceId(1); }), other);
+  EXPECT_EQ(told([](Catalog& map) { system_keyspace(map).partitions[0].id = PartitionId(3); }), other);
+  EXPECT_EQ(told([](Catalog& map) { system_keyspace(map).partitions.clear(); }), other);
+  EXPECT_EQ(told([](Catalog& map) { system_keyspace(map).mode = Mode::ap; }), other);
+  EXPECT_EQ(told([](Catalog& map) { system_keyspace(map).id = KeyspaceId(1); }), other);
 }
 
 TEST(Verify, RefusesPartitionsThatNobodyCanServe) {
-  EXPECT_EQ(told([](Catalog& map) { first(map).owners.clear(); }), "a partition without owners");
-  EXPECT_EQ(told([](Catalog& map) { first(map).owners.emplace_back(9); }), "an owner that is no member");
-  EXPECT_EQ(told([](Catalog& map) { first(map).owners.emplace_back(1); }), "an owner named twice");
-  EXPECT_EQ(told([](Catalog& map) { first(map).founders.emplace_back(1); }), "a founder named twice");
-  EXPECT_EQ(told([](Catalog& map) { first(map).founders.emplace_back(0); }), "founder 0");
-  EXPECT_EQ(told([](Catalog& map) { first(map).evicted = {NodeId(1), NodeId(1)}; }), "a node evicted twice");
-  EXPECT_EQ(told([](Catalog& map) { first(map).evicted = {NodeId()}; }), "node 0 evicted");
-  EXPECT_EQ(told([](Catalog& map) { bank(map).partitions.clear(); }), "a keyspace without partitions");
-  EXPECT_EQ(told([](Catalog& map) { bank(map).copies = 0; }), "a keyspace without copies");
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).owners.clear(); }), "a partition without owners");
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).owners.emplace_back(9); }), "an owner that is no member");
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).owners.emplace_back(1); }), "an owner named twice");
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).founders.emplace_back(1); }), "a founder named twice");
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).founders.emplace_back(0); }), "founder 0");
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).evicted = {NodeId(1), NodeId(1)}; }), "a node evicted twice");
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).evicted = {NodeId()}; }), "node 0 evicted");
+  EXPECT_EQ(told([](Catalog& map) { bank_keyspace(map).partitions.clear(); }), "a keyspace without partitions");
+  EXPECT_EQ(told([](Catalog& map) { bank_keyspace(map).copies = 0; }), "a keyspace without copies");
 }
 
 TEST(Verify, RefusesIdsThatCannotBe) {
   const std::string never = "a partition id that was never given out";
-  EXPECT_EQ(told([](Catalog& map) { first(map).id = map.next_partition; }), never);
-  EXPECT_EQ(told([](Catalog& map) { first(map).id = PartitionId(); }), never);
-  EXPECT_EQ(told([](Catalog& map) { first(map).id = PartitionId(3); }), "two partitions with one id");
-  EXPECT_EQ(told([](Catalog& map) { bank(map).id = map.next_keyspace; }), "a keyspace id that was never given out");
-  EXPECT_EQ(told([](Catalog& map) { bank(map).name = "x"; }), "a keyspace under another name");
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).id = map.next_partition; }), never);
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).id = PartitionId(); }), never);
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).id = PartitionId(3); }), "two partitions with one id");
+  EXPECT_EQ(told([](Catalog& map) { bank_keyspace(map).id = map.next_keyspace; }),
+            "a keyspace id that was never given out");
+  EXPECT_EQ(told([](Catalog& map) { bank_keyspace(map).name = "x"; }), "a keyspace under another name");
   EXPECT_EQ(told([](Catalog& map) { map.members.at(NodeId(1)).node = NodeId(2); }), "a member that is nobody");
   EXPECT_EQ(told([](Catalog& map) { map.members.clear(); }), "no members, or too many");
 }

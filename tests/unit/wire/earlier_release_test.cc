@@ -8,6 +8,7 @@
 
 #include "samples.h"
 #include "tests/compat/baseline.h"
+#include "tests/unit/wire/samples.h"
 
 namespace rift::wire {
 namespace {
@@ -27,13 +28,6 @@ std::vector<Recorded> recorded() {
     if (is_hex && !before.empty()) all.push_back({.name = before, .hex = line});
   }
   return all;
-}
-
-Bytes from_hex(const std::string& hex) {
-  std::string bytes;
-  for (std::size_t i = 0; i + 1 < hex.size(); i += 2)
-    bytes.push_back(static_cast<char>(std::stoi(hex.substr(i, 2), nullptr, 16)));
-  return Bytes(std::move(bytes));
 }
 
 Result<Bytes> read_and_write(const std::string& name, const Bytes& bytes) {

@@ -5,6 +5,7 @@
 #include "base/limits.h"
 #include "base/rng.h"
 #include "samples.h"
+#include "tests/unit/wire/samples.h"
 
 namespace rift::wire {
 namespace {
@@ -17,13 +18,6 @@ std::string random_text(Rng& rng, std::uint64_t size_max) {
   std::string text;
   for (std::uint64_t n = rng.below(size_max + 1); n > 0; --n) text.push_back(static_cast<char>(rng.below(256)));
   return text;
-}
-
-Bytes from_hex(std::string_view hex) {
-  std::string bytes;
-  for (std::size_t i = 0; i + 1 < hex.size(); i += 2)
-    bytes.push_back(static_cast<char>(std::stoi(std::string(hex.substr(i, 2)), nullptr, 16)));
-  return Bytes(std::move(bytes));
 }
 
 // Numbers of every magnitude, so that varints of all lengths occur.

@@ -56,4 +56,11 @@ std::vector<Record> records();
 
 std::string to_hex(ByteView bytes);
 
+inline Bytes from_hex(std::string_view hex) {
+  std::string bytes;
+  for (std::size_t i = 0; i + 1 < hex.size(); i += 2)
+    bytes.push_back(static_cast<char>(std::stoi(std::string(hex.substr(i, 2)), nullptr, 16)));
+  return Bytes(std::move(bytes));
+}
+
 }  // namespace rift::wire::samples

@@ -1,0 +1,33 @@
+# rift_join(VARIABLE NAME) replaces the list of .cc files in VARIABLE by a few generated files that
+# include them (a unity build). The headers and templates of a room are then compiled once per
+# twelve files, which makes a first build about three times as fast. The price: a name that is
+# private to a file must be unique in its room.
+#
+# CMake's own UNITY_BUILD writes absolute paths, so a clone would find nothing in the compiler cache.
+option(RIFT_JOIN "Compile several files of a room as one" ON)
+
+function(rift_join variable name)
+  set(files_max 12)
+  list(LENGTH ${variable} count)
+  if(NOT RIFT_JOIN OR count LESS 2)
+    return()
+  endif()
+  math(EXPR parts "(${count} + ${files_max} - 1) / ${files_max}")
+  set(position 0)
+  foreach(source IN LISTS ${variable})
+    math(EXPR part "${position} * ${parts} / ${count}")
+    math(EXPR position "${position} + 1")
+    file(RELATIVE_PATH path "${PROJECT_SOURCE_DIR}" "${source}")
+    string(APPEND text_${part} "#include \"${path}\"\n")
+  endforeach()
+  set(joined "")
+  math(EXPR last "${parts} - 1")
+  foreach(part RANGE ${last})
+    set(file "${PROJECT_BINARY_DIR}/joined/${name}_${part}.cc")
+    file(CONFIGURE OUTPUT "${file}" CONTENT "${text_${part}}")
+    # gcc takes an included .cc for a header, and warns of the private types in it.
+    set_property(SOURCE "${file}" APPEND PROPERTY COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+    list(APPEND joined "${file}")
+  endforeach()
+  set(${variable} ${joined} PARENT_SCOPE)
+endfunction()
