@@ -13,8 +13,8 @@ constexpr double chart_width = 400;
 constexpr double chart_height = 190;
 constexpr double chart_left = 46;
 constexpr double chart_right = 18;
-constexpr double top = 10;
-constexpr double bottom = 26;
+constexpr double chart_top = 10;
+constexpr double chart_bottom = 26;
 
 // Maps values to heights, and chooses the lines of the grid.
 class Scale {
@@ -43,7 +43,8 @@ class Scale {
 
   double y(double value) const {
     const double at = is_logarithmic_ ? std::log10(std::max(value, 1e-9)) : value;
-    return top + (chart_height - top - bottom) * (1 - std::clamp((at - from_) / (to_ - from_), 0.0, 1.0));
+    return chart_top +
+           (chart_height - chart_top - chart_bottom) * (1 - std::clamp((at - from_) / (to_ - from_), 0.0, 1.0));
   }
   const std::vector<double>& grid() const { return grid_; }
 
@@ -90,8 +91,8 @@ std::string chart_svg(const Chart& chart, const Story& story) {
       chart_width, chart_height, escaped(chart.title), chart.unit);
   for (const Span& span : fault_spans(story)) {
     const double from = axis.x(span.from);
-    out += fmt::format("<rect x='{:.1f}' y='{}' width='{:.1f}' height='{}' class='band'/>", from, top,
-                       std::max(axis.x(span.to) - from, 1.0), chart_height - top - bottom);
+    out += fmt::format("<rect x='{:.1f}' y='{}' width='{:.1f}' height='{}' class='band'/>", from, chart_top,
+                       std::max(axis.x(span.to) - from, 1.0), chart_height - chart_top - chart_bottom);
   }
   for (const double value : scale.grid()) {
     const double y = scale.y(value);
@@ -103,7 +104,7 @@ std::string chart_svg(const Chart& chart, const Story& story) {
     const std::string path = path_of(chart.curves[i], chart, axis, scale);
     if (!path.empty()) out += fmt::format("<path class='curve c{}' d='{}'/>", i % curves_max, path);
   }
-  return out + axis.draw(chart_height - bottom, 7) + "</svg>";
+  return out + axis.draw(chart_height - chart_bottom, 7) + "</svg>";
 }
 
 }  // namespace rift::chaos::report

@@ -11,7 +11,7 @@ namespace {
 
 constexpr double panel_width = 220;
 constexpr double panel_height = 96;
-constexpr double middle = panel_height / 2;
+constexpr double panel_middle = panel_height / 2;
 constexpr double node_x = 32;
 constexpr double panel_node_radius = 19;
 constexpr double box_x = 92;
@@ -25,8 +25,8 @@ std::string words(double x, double y, std::string_view css, std::string_view tex
 
 std::string arrow(double from, double to) {
   const double back = from < to ? -7 : 7;
-  return fmt::format("<path d='M{0:.0f} {1:.0f}H{2:.0f}m{3:.0f} -5l{4:.0f} 5l{3:.0f} 5' class='arrow'/>", from, middle,
-                     to, back, -back);
+  return fmt::format("<path d='M{0:.0f} {1:.0f}H{2:.0f}m{3:.0f} -5l{4:.0f} 5l{3:.0f} 5' class='arrow'/>", from,
+                     panel_middle, to, back, -back);
 }
 
 // What is stored, as a sheet of paper: what came, and what is missing.
@@ -35,9 +35,9 @@ std::string sheet(const Panel& panel, double left) {
                                 panel_height - 28);
   const bool has_both = !panel.label.empty() && !panel.gone.empty();
   const double x = left + box_width / 2;
-  if (!panel.label.empty()) out += words(x, has_both ? middle - 7 : middle + 5, "word", panel.label);
+  if (!panel.label.empty()) out += words(x, has_both ? panel_middle - 7 : panel_middle + 5, "word", panel.label);
   if (panel.gone.empty()) return out;
-  const double y = has_both ? middle + 19 : middle + 5;
+  const double y = has_both ? panel_middle + 19 : panel_middle + 5;
   const double half = 3.9 * static_cast<double>(std::min(panel.gone.size(), letters_max)) + 4;
   return out + words(x, y, "word gone", panel.gone) +
          fmt::format("<path d='M{:.1f} {:.1f}h{:.1f}' class='strike'/>", x - half, y - 5, 2 * half);
@@ -46,7 +46,7 @@ std::string sheet(const Panel& panel, double left) {
 // The nodes of each side, with a dashed line between the sides. A fault of another kind puts a
 // cross beside the nodes that it hit.
 std::string fault(const Panel& panel, const check::Timeline& timeline) {
-  if (panel.groups.empty()) return words(panel_width / 2, middle + 5, "word", "fault");
+  if (panel.groups.empty()) return words(panel_width / 2, panel_middle + 5, "word", "fault");
   std::string out;
   const double column = panel_width / static_cast<double>(panel.groups.size());
   for (std::size_t i = 0; i < panel.groups.size(); ++i) {
@@ -60,7 +60,7 @@ std::string fault(const Panel& panel, const check::Timeline& timeline) {
     for (std::size_t at = 0; at < shown; ++at) {
       const bool is_alone_in_row = at + 1 == shown && at % per_row == 0;
       const double x = from + column / 2 + (per_row == 1 || is_alone_in_row ? 0 : at % per_row == 0 ? -20 : 20);
-      const double y = middle + (static_cast<double>(at / per_row) - (rows - 1) / 2) * 2.2 * radius;
+      const double y = panel_middle + (static_cast<double>(at / per_row) - (rows - 1) / 2) * 2.2 * radius;
       out += node_svg(x, y, radius, timeline.side_of(nodes[at]), to_string(nodes[at]));
       if (panel.groups.size() == 1)
         out += fmt::format("<path d='M{:.1f} {:.1f}l10 10m0 -10l-10 10' class='strike'/>", x + radius + 4, y - 5);
@@ -74,7 +74,7 @@ std::string fault(const Panel& panel, const check::Timeline& timeline) {
 std::string panel_svg(const Panel& panel, const check::Timeline& timeline) {
   std::string out = fmt::format("<svg viewBox='0 0 {} {}' aria-hidden='true'>", panel_width, panel_height);
   const auto client = [&] {
-    return node_svg(node_x, middle, panel_node_radius, timeline.side_of(panel.node), to_string(panel.node));
+    return node_svg(node_x, panel_middle, panel_node_radius, timeline.side_of(panel.node), to_string(panel.node));
   };
   switch (panel.picture) {
     case Panel::Picture::write:

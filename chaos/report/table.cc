@@ -49,7 +49,7 @@ std::string stale(const check::Measured& m, std::size_t room) {
 
 std::string or_never(const std::optional<Duration>& duration) { return duration ? in_seconds(*duration) : "never"; }
 
-std::string name_of(const check::Row& row) {
+std::string row_name(const check::Row& row) {
   return fmt::format("{} {}", mode_label(row), printable(row.keyspace, 64));
 }
 
@@ -65,7 +65,7 @@ class Table {
   bool has_cut_cells() const { return has_cut_cells_; }
 
   std::string render() {
-    line("", name_of);
+    line("", row_name);
     text_ += std::string(std::min(label_width + column_ * rows_.size(), table_width), '-') + '\n';
     line("verdict", [this](const check::Row& row) {
       const std::string cell(to_string(row.verdict));
@@ -157,7 +157,7 @@ std::string table(const Story& story, const TableOptions& options) {
   std::string text = tables(story, options);
   for (const check::Row& row : story.results.rows) {
     for (const std::string& reason : row.reasons)
-      text += wrapped(fmt::format("{}: {}", name_of(row), printable(reason)), table_width, indent) + '\n';
+      text += wrapped(fmt::format("{}: {}", row_name(row), printable(reason)), table_width, indent) + '\n';
   }
   return text;
 }

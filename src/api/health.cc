@@ -17,8 +17,8 @@
 namespace rift::api {
 namespace {
 
-namespace v1 = grpc::health::v1;
-using State = v1::HealthCheckResponse::ServingStatus;
+namespace health = grpc::health::v1;
+using State = health::HealthCheckResponse::ServingStatus;
 
 constexpr std::size_t watches_max = 1024;
 constexpr auto refresh_interval = std::chrono::seconds(1);
@@ -28,17 +28,17 @@ bool is_known(const std::string& service) {
 }
 
 State state_of(bool is_ready) {
-  return is_ready ? v1::HealthCheckResponse::SERVING : v1::HealthCheckResponse::NOT_SERVING;
+  return is_ready ? health::HealthCheckResponse::SERVING : health::HealthCheckResponse::NOT_SERVING;
 }
 
-class Service final : public v1::Health::AsyncService {
+class Service final : public health::Health::AsyncService {
  public:
   std::function<void()> refresh;  // asks the node and reports the answer to all watches
 };
 
 struct HealthWatchGrpc {
   using Context = grpc::ServerContext;
-  using Stream = grpc::ServerAsyncWriter<v1::HealthCheckResponse>;
+  using Stream = grpc::ServerAsyncWriter<health::HealthCheckResponse>;
   using Status = grpc::Status;
   static constexpr auto overloaded = grpc::StatusCode::RESOURCE_EXHAUSTED;
 };
@@ -51,7 +51,7 @@ class HealthWatchCall final : public StreamCall<HealthWatchCall, HealthWatchGrpc
 
   void begin() {
     if (is_known(request_.service())) return service().refresh();
-    state_ = v1::HealthCheckResponse::SERVICE_UNKNOWN;
+    state_ = health::HealthCheckResponse::SERVICE_UNKNOWN;
     write();
   }
   void refuse() { finish({grpc::StatusCode::UNAVAILABLE, why_stopping}); }
@@ -71,12 +71,12 @@ class HealthWatchCall final : public StreamCall<HealthWatchCall, HealthWatchGrpc
   void write() {
     if (!can_write() || state_ == sent_state_) return;
     sent_state_ = state_;
-    v1::HealthCheckResponse message;
+    health::HealthCheckResponse message;
     message.set_status(*state_);
     write_message(message);
   }
 
-  v1::HealthCheckRequest request_;
+  health::HealthCheckRequest request_;
   std::optional<State> state_;  // the newest state; may wait until the current write is done
   std::optional<State> sent_state_;
 };
@@ -130,7 +130,7 @@ class HealthCalls final : public Health {
   }
   void answer(bool is_ready) {
     if (!std::exchange(has_open_check_, false)) return;
-    v1::HealthCheckResponse response;
+    health::HealthCheckResponse response;
     response.set_status(state_of(is_ready));
     writer_->Finish(response, grpc::Status::OK, static_cast<Event*>(&finished_));
   }
@@ -179,9 +179,9 @@ class HealthCalls final : public Health {
   bool has_open_check_ = false;  // a Check waits for its answer
   bool is_refreshing_ = false;
   bool is_armed_ = false;
-  v1::HealthCheckRequest request_;
+  health::HealthCheckRequest request_;
   std::optional<grpc::ServerContext> call_;
-  std::optional<grpc::ServerAsyncResponseWriter<v1::HealthCheckResponse>> writer_;
+  std::optional<grpc::ServerAsyncResponseWriter<health::HealthCheckResponse>> writer_;
   grpc::Alarm alarm_;
   Tag<HealthCalls> accepted_{this, &HealthCalls::accepted};
   Tag<HealthCalls> finished_{this, &HealthCalls::finished};

@@ -6,8 +6,6 @@
 namespace rift::cli {
 namespace {
 
-using nlohmann::json;
-
 double microseconds(Duration d) { return static_cast<double>(d.count()) / 1e3; }
 double rate(const bench::LoadResult& load) {
   return load.measured > Duration::zero() ? static_cast<double>(load.done) / to_seconds(load.measured) : 0;
@@ -15,32 +13,32 @@ double rate(const bench::LoadResult& load) {
 
 void print_json(const bench::BenchOptions& options, const bench::BenchResult& run) {
   const bench::LoadResult& load = run.load;
-  json value = {{"schema", "rift.bench/1"},
-                {"target", to_string(options.target)},
-                {"verb", std::string(options.verb == Verb::get ? "get" : "put")},
-                {"mode", std::string(to_string(options.mode))},
-                {"level", std::string(to_string(options.level))},
-                {"shape", options.shape == bench::BenchShape::pipe ? "pipe" : "unary"},
-                {"clients", std::to_string(options.clients)},
-                {"in_flight", std::to_string(options.in_flight)},
-                {"value_size", std::to_string(options.value_size)},
-                {"keys", std::to_string(options.keys)},
-                {"duration_s", to_seconds(load.measured)},
-                {"operations", std::to_string(load.done)},
-                {"ops_per_s", rate(load)},
-                {"p50_us", microseconds(load.latency.quantile(0.5))},
-                {"p99_us", microseconds(load.latency.quantile(0.99))},
-                {"max_us", microseconds(load.latency.max())},
-                {"errors",
-                 {{"not_done", std::to_string(load.not_done)},
-                  {"unknown", std::to_string(load.unknown)},
-                  {"first", load.first_error}}},
-                {"elections", std::to_string(run.elections)},
-                {"client_cpu_us", microseconds(run.client_cpu)},
-                {"counters_per_operation", json::object()}};
+  nlohmann::json value = {{"schema", "rift.bench/1"},
+                          {"target", to_string(options.target)},
+                          {"verb", std::string(options.verb == Verb::get ? "get" : "put")},
+                          {"mode", std::string(to_string(options.mode))},
+                          {"level", std::string(to_string(options.level))},
+                          {"shape", options.shape == bench::BenchShape::pipe ? "pipe" : "unary"},
+                          {"clients", std::to_string(options.clients)},
+                          {"in_flight", std::to_string(options.in_flight)},
+                          {"value_size", std::to_string(options.value_size)},
+                          {"keys", std::to_string(options.keys)},
+                          {"duration_s", to_seconds(load.measured)},
+                          {"operations", std::to_string(load.done)},
+                          {"ops_per_s", rate(load)},
+                          {"p50_us", microseconds(load.latency.quantile(0.5))},
+                          {"p99_us", microseconds(load.latency.quantile(0.99))},
+                          {"max_us", microseconds(load.latency.max())},
+                          {"errors",
+                           {{"not_done", std::to_string(load.not_done)},
+                            {"unknown", std::to_string(load.unknown)},
+                            {"first", load.first_error}}},
+                          {"elections", std::to_string(run.elections)},
+                          {"client_cpu_us", microseconds(run.client_cpu)},
+                          {"counters_per_operation", nlohmann::json::object()}};
   if (!options.server_pids.empty()) value["servers_cpu_us"] = microseconds(run.servers_cpu);
   for (const auto& [name, share] : run.per_operation) value["counters_per_operation"][name] = share;
-  write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+  write_out("{}\n", value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
 }
 
 void print_text(const bench::BenchOptions& options, const bench::BenchResult& run) {
@@ -61,8 +59,8 @@ void print_text(const bench::BenchOptions& options, const bench::BenchResult& ru
   for (const auto& [name, share] : run.per_operation) write_out("  {:<24} {:.3f} per operation\n", name, share);
 }
 
-json in_json(const bench::Figure& figure) {
-  json values = json::array();
+nlohmann::json in_json(const bench::Figure& figure) {
+  nlohmann::json values = nlohmann::json::array();
   for (const Duration value : figure.values) values.push_back(to_milliseconds(value));
   return {{"p50_ms", to_milliseconds(bench::percentile(figure.values, 0.5))},
           {"p95_ms", to_milliseconds(bench::percentile(figure.values, 0.95))},
@@ -72,18 +70,18 @@ json in_json(const bench::Figure& figure) {
 
 void print_json(std::uint32_t nodes, const bench::TrialReport& report) {
   const bench::TrialVerdict& verdict = report.verdict;
-  json value = {{"schema", report.schema},
-                {"nodes", std::to_string(nodes)},
-                {"puts_per_second", std::to_string(report.puts_per_second)},
-                {"requests", std::to_string(verdict.requests)},
-                {"failed", std::to_string(verdict.failed)},
-                {"stale", std::to_string(verdict.stale)},
-                {"lost", std::to_string(verdict.lost)},
-                {"complaints", verdict.complaints}};
+  nlohmann::json value = {{"schema", report.schema},
+                          {"nodes", std::to_string(nodes)},
+                          {"puts_per_second", std::to_string(report.puts_per_second)},
+                          {"requests", std::to_string(verdict.requests)},
+                          {"failed", std::to_string(verdict.failed)},
+                          {"stale", std::to_string(verdict.stale)},
+                          {"lost", std::to_string(verdict.lost)},
+                          {"complaints", verdict.complaints}};
   for (const bench::Figure& figure : report.figures) value[figure.name] = in_json(figure);
   for (const auto& [name, count] : report.counts) value[name] = count;
   for (const auto& [name, number] : report.numbers) value[name] = number;
-  write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+  write_out("{}\n", value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
 }
 
 void print_text(std::uint32_t nodes, const bench::TrialReport& report) {

@@ -7,7 +7,7 @@
 namespace rift::cli {
 namespace {
 
-constexpr char mark = '\0';  // no word of a command line can contain it
+constexpr char value_mark = '\0';  // no word of a command line can contain it
 constexpr std::string_view name_letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-";
 
 bool is_named(const CLI::App& verb, const std::string& name) { return verb.get_option_no_throw(name) != nullptr; }
@@ -44,7 +44,7 @@ bool is_value(const CLI::App& verb, const std::string& word, const std::string& 
 
 // To the parser, keys and values are options, too. It transforms each word before checking it.
 void take_marks_off(CLI::App& verb) {
-  const auto without_mark = [](std::string word) { return word.starts_with(mark) ? word.substr(1) : word; };
+  const auto without_mark = [](std::string word) { return word.starts_with(value_mark) ? word.substr(1) : word; };
   for (CLI::Option* option : verb.get_options()) {
     if (option->get_items_expected_max() > 0) option->transform(without_mark);
   }
@@ -68,7 +68,7 @@ std::vector<std::string> mark_values(CLI::App& app, const std::vector<std::strin
       // if it already has a key.
       if (option != nullptr && option->get_allow_extra_args()) marked.push_back(word);
     } else if (are_values || is_value(*verb, word, before)) {
-      marked.push_back(mark + word);
+      marked.push_back(value_mark + word);
     } else {
       marked.push_back(word);
       if (word.starts_with('-')) option = verb->get_option_no_throw(word.substr(0, word.find('=')));
@@ -82,7 +82,7 @@ std::vector<std::string> mark_values(CLI::App& app, const std::vector<std::strin
 std::string unexpected_words(const CLI::App& verb) {
   std::string text;
   for (std::string word : verb.remaining()) {
-    std::erase(word, mark);
+    std::erase(word, value_mark);
     text += (text.empty() ? "'" : ", '") + word + "'";
   }
   return text;

@@ -17,22 +17,21 @@ namespace rift::cli {
 namespace {
 
 using chaos::experiment::Action;
-using chaos::experiment::Step;
 using chaos::fault::DiskTrouble;
 using json = nlohmann::ordered_json;
 
 struct Fault {
   const char* name;
-  Step step;
+  chaos::experiment::Step step;
 };
 
-Step of(Action action) {
-  Step step;
+chaos::experiment::Step of(Action action) {
+  chaos::experiment::Step step;
   step.action = action;
   return step;
 }
-Step of(DiskTrouble trouble) {
-  Step step = of(Action::disk);
+chaos::experiment::Step of(DiskTrouble trouble) {
+  chaos::experiment::Step step = of(Action::disk);
   step.trouble = trouble;
   return step;
 }

@@ -11,41 +11,40 @@
 namespace rift::cli {
 namespace {
 
-using json = nlohmann::json;
-
 constexpr std::size_t ignored_max = 20;  // number of field names that are reported
-constexpr const char* advice = "JSON Lines has one object in each line: {\"key\":\"a\",\"value\":\"1\"}";
+constexpr const char* json_lines_advice = "JSON Lines has one object in each line: {\"key\":\"a\",\"value\":\"1\"}";
 
-Result<json> object_of(const std::string& line) {
+Result<nlohmann::json> object_of(const std::string& line) {
   std::set<std::string> names;
   std::string twice;
-  const auto note_names = [&](int depth, json::parse_event_t event, const json& name) {
-    if (event == json::parse_event_t::key && depth == 1 && !names.insert(name.get<std::string>()).second) twice = name;
+  const auto note_names = [&](int depth, nlohmann::json::parse_event_t event, const nlohmann::json& name) {
+    if (event == nlohmann::json::parse_event_t::key && depth == 1 && !names.insert(name.get<std::string>()).second)
+      twice = name;
     return true;
   };
   try {
-    json object = json::parse(line, note_names);
+    nlohmann::json object = nlohmann::json::parse(line, note_names);
     if (!twice.empty()) return rift::fail(Code::invalid, fmt::format("'{}' stands in this object twice", twice));
     if (object.is_object()) return object;
-    return rift::fail(Code::invalid, advice);
-  } catch (const json::out_of_range&) {
+    return rift::fail(Code::invalid, json_lines_advice);
+  } catch (const nlohmann::json::out_of_range&) {
     return rift::fail(Code::invalid, "a number in this object is too large; put it in quotes, as it is to be stored");
-  } catch (const json::parse_error& error) {
+  } catch (const nlohmann::json::parse_error& error) {
     // Drop the prefix, as in "[json.exception.parse_error.101] parse error at line 1, ...".
     const std::string_view what = error.what();
-    return rift::fail(Code::invalid, fmt::format("{}; {}", what.substr(what.find(": ") + 2), advice));
+    return rift::fail(Code::invalid, fmt::format("{}; {}", what.substr(what.find(": ") + 2), json_lines_advice));
   }
 }
 
 // An integer is stored as it is written. Another number might not be: 1.50 would become 1.5.
-Result<std::string> text_of(const std::string& name, const json& field) {
+Result<std::string> text_of(const std::string& name, const nlohmann::json& field) {
   if (field.is_string()) return field.get<std::string>();
   if (field.is_number_integer()) return field.dump();
   return rift::fail(Code::invalid,
                     fmt::format("'{}' is {}; put it in quotes, as it is to be stored", name, field.dump()));
 }
 
-Result<std::string> bytes_of(const std::string& name, const json& field) {
+Result<std::string> bytes_of(const std::string& name, const nlohmann::json& field) {
   constexpr std::string_view letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
   std::string text = TRY(text_of(name, field));
   const bool is_whole = text.size() % 4 == 0;
@@ -69,7 +68,7 @@ Result<std::string> bytes_of(const std::string& name, const json& field) {
 }  // namespace
 
 Result<Pair> pair_of_json(const std::string& line, std::set<std::string>& ignored) {
-  const json object = TRY(object_of(line));
+  const nlohmann::json object = TRY(object_of(line));
   std::map<std::string, std::string> texts;
   for (const auto& [name, field] : object.items()) {
     if (name == "ttl" && field.is_null()) continue;
@@ -83,7 +82,7 @@ Result<Pair> pair_of_json(const std::string& line, std::set<std::string>& ignore
     }
   }
   if (!texts.contains("key") || !texts.contains("value"))
-    return rift::fail(Code::invalid, fmt::format("key or value is missing; {}", advice));
+    return rift::fail(Code::invalid, fmt::format("key or value is missing; {}", json_lines_advice));
   Pair pair{.key = std::move(texts["key"]), .value = std::move(texts["value"]), .ttl = {}};
   if (texts.contains("ttl")) pair.ttl = TRY(parse_lifetime(texts["ttl"]));
   return pair;

@@ -19,7 +19,6 @@ namespace {
 
 using chaos::experiment::Action;
 using chaos::experiment::Controls;
-using chaos::experiment::Step;
 
 constexpr std::size_t costs_shown = 4;
 constexpr std::size_t columns_min = 60;
@@ -38,8 +37,8 @@ char pressed_key() {
   return ::read(STDIN_FILENO, &key, 1) == 1 ? key : 'q';
 }
 
-Step step(Action action, const char* where) {
-  Step made;
+chaos::experiment::Step step(Action action, const char* where) {
+  chaos::experiment::Step made;
   made.action = action;
   made.where = MUST(chaos::fault::parse_where(where));
   return made;
@@ -81,7 +80,7 @@ void Play::interact(const Controls& controls) {
 }
 
 std::string Play::act(const Controls& controls, char key) {
-  const auto strike = [&](Step wanted) {
+  const auto strike = [&](chaos::experiment::Step wanted) {
     const auto done = controls.strike(std::move(wanted));
     return done ? *done : done.error().detail;
   };

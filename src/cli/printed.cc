@@ -9,13 +9,14 @@
 namespace rift::cli {
 namespace {
 
-int write_error = 0;  // errno of the first failed write
+int first_write_errno = 0;  // errno of the first failed write
 
 }  // namespace
 
 // Declared in cli/output.h.
 void put_out(const std::string& text) {
-  if (std::fwrite(text.data(), 1, text.size(), stdout) != text.size() && write_error == 0) write_error = errno;
+  if (std::fwrite(text.data(), 1, text.size(), stdout) != text.size() && first_write_errno == 0)
+    first_write_errno = errno;
 }
 
 Result<void> print_now(const std::string& text) {
@@ -26,9 +27,9 @@ Result<void> print_now(const std::string& text) {
 }
 
 Exit end_output(Exit exit) {
-  if (std::fflush(stdout) != 0 && write_error == 0) write_error = errno;
-  if (write_error == 0) return exit;
-  const Exit lost = lost_output(std::strerror(write_error));
+  if (std::fflush(stdout) != 0 && first_write_errno == 0) first_write_errno = errno;
+  if (first_write_errno == 0) return exit;
+  const Exit lost = lost_output(std::strerror(first_write_errno));
   return exit == Exit::done ? lost : exit;
 }
 

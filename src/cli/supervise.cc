@@ -26,8 +26,6 @@
 namespace rift::cli {
 namespace {
 
-using nlohmann::json;
-
 // A restart waits for a clean stop and a start.
 constexpr auto answer_limit = std::chrono::seconds(60);
 
@@ -84,13 +82,13 @@ Code code_named(const std::string& name) {
 }
 
 Result<std::string> ask_supervisor(const std::string& dir, const SupervisorRequest& request) {
-  json fields = {{"do", request.verb}};
+  nlohmann::json fields = {{"do", request.verb}};
   for (const auto& [name, value] : request.fields) fields[name] = value;
   for (const auto& [name, value] : request.numbers) fields[name] = value;
   for (const auto& name : request.flags) fields[name] = true;
   const std::string answer = TRY(cluster::control_call(
-      cluster::control_path(dir), fields.dump(-1, ' ', false, json::error_handler_t::replace), answer_limit));
-  const json value = json::parse(answer, nullptr, false);
+      cluster::control_path(dir), fields.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace), answer_limit));
+  const nlohmann::json value = nlohmann::json::parse(answer, nullptr, false);
   if (!value.is_object()) return rift::fail(Code::corruption, "the supervisor's answer is no JSON object");
   if (value.value("ok", false)) return answer;
   return rift::fail(code_named(value.value("code", "")), value.value("why", ""));
@@ -99,8 +97,8 @@ Result<std::string> ask_supervisor(const std::string& dir, const SupervisorReque
 std::string restart_command_for(const ClusterChoice& cluster, const std::string& node) {
   const auto answer = ask_supervisor(cluster.folder(), {.verb = "status"});
   if (!answer) return {};
-  const json value = json::parse(*answer, nullptr, false);
-  for (const json& report : value.value("nodes", json::array())) {
+  const nlohmann::json value = nlohmann::json::parse(*answer, nullptr, false);
+  for (const nlohmann::json& report : value.value("nodes", nlohmann::json::array())) {
     if (!report.is_object() || report.value("node", "") != node) continue;
     const std::string state = report.value("state", "");
     if (state == "paused") return "rift cluster resume " + node + cluster.flag();

@@ -246,7 +246,7 @@ Result<KeyCopies> gather_copies(const InspectOptions& options) {
 
 // cp versions differ in the revision. ap versions have none, and the rest is the order in which
 // they win.
-bool is_newer(const Version& a, const Version& b) {
+bool has_later_stamp(const Version& a, const Version& b) {
   const auto rank = [](const Version& v) {
     return std::tuple(v.modify_revision, v.hlc, v.dot_node, v.dot_incarnation, v.dot_sequence);
   };
@@ -256,7 +256,7 @@ bool is_newer(const Version& a, const Version& b) {
 const KeyView* newest_of(const KeyCopies& copies) {
   const KeyView* newest = nullptr;
   for (const auto& [node, view] : copies.views) {
-    if (view.found && (newest == nullptr || is_newer(view.version, newest->version))) newest = &view;
+    if (view.found && (newest == nullptr || has_later_stamp(view.version, newest->version))) newest = &view;
   }
   return newest;
 }

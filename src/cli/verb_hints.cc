@@ -181,7 +181,7 @@ void print_json(const HintReport& report) {
   write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
 }
 
-std::string summary_of(const HintReport& report) {
+std::string hints_summary(const HintReport& report) {
   if (report.moving > 0) return counted(report.moving, "partition") + " moving";
   if (!report.handing_over.empty()) return "former owners hand over what they keep";
   std::uint64_t keys = 0;
@@ -203,7 +203,7 @@ Exit hints(const Context& context, const HintsOptions& options) {
   const auto deadline = steady_clock::now() + *limit;
   const auto endpoints = await_fresh_view(*configured);
   const auto report = await_until(
-      deadline, [&] { return look(options, endpoints); }, &HintReport::is_clear, summary_of);
+      deadline, [&] { return look(options, endpoints); }, &HintReport::is_clear, hints_summary);
   if (!report) return show_error(context.format, report.error(), "rift status" + options.target.flag());
   context.format == Format::json ? print_json(*report) : print(*report);
   return waits && !report->is_clear() ? Exit::not_done : Exit::done;

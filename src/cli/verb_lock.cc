@@ -86,21 +86,20 @@ class WaitNote {
 // Returns when no process of the job is left. If the lock is lost, the job gets SIGTERM, and
 // SIGKILL `notice` after the loss: the lease can end then, and another holder can follow.
 Exit watch_over(Job& job, const HeldLock& lock, Duration notice) {
-  using Clock = std::chrono::steady_clock;
-  auto kill_at = Clock::time_point::max();
+  auto kill_at = std::chrono::steady_clock::time_point::max();
   bool is_job_told = false;
   while (job.is_running()) {
     if (!is_job_told && lock.is_lost()) {
       is_job_told = true;
       job.tell(SIGTERM);
       // left() is negative if the loss is noticed late.
-      kill_at = Clock::now() + notice + std::min(lock.left(), Duration::zero());
+      kill_at = std::chrono::steady_clock::now() + notice + std::min(lock.left(), Duration::zero());
     }
-    if (Clock::now() >= kill_at) {
+    if (std::chrono::steady_clock::now() >= kill_at) {
       job.tell(SIGKILL);
-      kill_at = Clock::time_point::max();
+      kill_at = std::chrono::steady_clock::time_point::max();
     }
-    const int signal = next_job_signal(std::min(kill_at, Clock::now() + job_check_period));
+    const int signal = next_job_signal(std::min(kill_at, std::chrono::steady_clock::now() + job_check_period));
     if (signal != 0 && signal != SIGCHLD) job.tell(signal);
   }
   return static_cast<Exit>(job.exit_code());

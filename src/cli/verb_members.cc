@@ -68,7 +68,7 @@ json to_json(const topology::Catalog& catalog, const topology::Member& member) {
           {"copies", copies_of(catalog, member.node)}};
 }
 
-Exit show(const Context& context, std::string_view verb, const topology::Catalog& catalog) {
+Exit show_members(const Context& context, std::string_view verb, const topology::Catalog& catalog) {
   if (context.format == Format::json) {
     json value = {{"schema", fmt::format("rift.members_{}/1", verb)},
                   {"cluster", to_string(catalog.cluster)},
@@ -95,7 +95,7 @@ Exit run_members(const Context& context, const MembersOptions& options, std::str
     const std::string hint = name == "list" ? unreachable_hint(options.target, catalog.error()) : hint_of(options);
     return show_error(context.format, catalog.error(), hint);
   }
-  return show(context, name, *catalog);
+  return show_members(context, name, *catalog);
 }
 
 Exit list_members(const Context& context, const MembersOptions& options) {
@@ -174,7 +174,7 @@ Exit recover(const Context& context, const MembersOptions& options) {
   }
   const auto catalog = members->recover(*plan, [](const std::string& what) { say(stderr, what + "\n"); });
   if (!catalog) return show_error(context.format, catalog.error(), hint_of(options));
-  return show(context, "recover", *catalog);
+  return show_members(context, "recover", *catalog);
 }
 
 }  // namespace

@@ -66,7 +66,7 @@ chaos::sim::World::Narrator narrator() {
 }
 
 // Prints the events of the first seed, then its failures.
-Exit tell(chaos::sim::RunOptions options) {
+Exit tell_run(chaos::sim::RunOptions options) {
   options.narrator = narrator();
   const RunResult result = chaos::sim::run_seed(options);
   for (const std::string& failure : result.failures) write_out("failed: {}\n", failure);
@@ -74,7 +74,7 @@ Exit tell(chaos::sim::RunOptions options) {
 }
 
 // Prints the events of the row with its first seed, then its verdict.
-Exit tell(const chaos::experiment::BuiltIn& row, const Range& range) {
+Exit tell_run(const chaos::experiment::BuiltIn& row, const Range& range) {
   const SimRow result = run_sim_row(row, range.first, narrator());
   for (const std::string& reason : result.row.reasons) write_out("{}\n", reason);
   write_out("{}\n", chaos::check::to_string(result.row.verdict));
@@ -92,7 +92,7 @@ Exit rows(const Context& context, const SimOptions& options, const Range& range)
     write_out("{}\n", hash_text(run_sim_row(*rows_options.rows.front(), range.first).trace_hash));
     return Exit::done;
   }
-  if (!rows_options.rows.empty() && options.tell) return tell(*rows_options.rows.front(), range);
+  if (!rows_options.rows.empty() && options.tell) return tell_run(*rows_options.rows.front(), range);
   if (!rows_options.rows.empty()) return sim_rows(context, rows_options);
   std::string known;
   for (const auto* row : all_rows()) known += (known.empty() ? "" : ", ") + row->name;
@@ -116,7 +116,7 @@ Exit sim(const Context& context, const SimOptions& options) {
                                    .extra = options.extra,
                                    .twice = options.twice,
                                    .jobs = options.job_count()};
-  if (options.tell && !options.trace) return tell(options_of(seeds_options, seeds_options.first_seed));
+  if (options.tell && !options.trace) return tell_run(options_of(seeds_options, seeds_options.first_seed));
   if (!options.trace) return sim_seeds(context, seeds_options);
   write_out("{}\n", trace_of(seeds_options));
   return Exit::done;

@@ -11,7 +11,7 @@ namespace {
 
 constexpr auto quiet_for = std::chrono::seconds(2);
 
-void show(const std::stop_token& stop, const std::string& text) {
+void show_waiting(const std::stop_token& stop, const std::string& text) {
   // Guards no data: waiting needs a mutex. Only a stop request wakes this thread.
   std::mutex mutex;
   std::condition_variable_any ended;
@@ -27,7 +27,7 @@ void show(const std::stop_token& stop, const std::string& text) {
 }  // namespace
 
 WaitLine::WaitLine(Format format, const std::string& text) {
-  if (format != Format::json && is_terminal(STDERR_FILENO)) thread_ = std::jthread(show, text);
+  if (format != Format::json && is_terminal(STDERR_FILENO)) thread_ = std::jthread(show_waiting, text);
 }
 
 }  // namespace rift::cli

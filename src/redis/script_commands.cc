@@ -94,8 +94,9 @@ Bytes text_at(lua_State* lua, int index) {
 }
 
 // As a client of RESP2 would see the reply.
+using Kind = Reply::Kind;
+
 void push_reply(lua_State* lua, const Reply& reply) {
-  using Kind = Reply::Kind;
   if (reply.kind == Kind::null || reply.kind == Kind::null_array) return lua_pushboolean(lua, 0);
   if (reply.kind == Kind::integer) return lua_pushnumber(lua, static_cast<double>(reply.number));
   if (reply.kind == Kind::bulk || reply.kind == Kind::real) return push_text(lua, reply.text);

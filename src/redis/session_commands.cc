@@ -29,9 +29,10 @@ Result<Bytes> to_client_name(const Bytes& word) {
   return word;
 }
 
+using Keys = Command::Keys;
+
 // First key, last key and step, as COMMAND reports them.
 std::array<int, 3> key_positions(Command::Keys keys) {
-  using Keys = Command::Keys;
   if (keys == Keys::none || keys == Keys::counted) return {0, 0, 0};
   const int last = keys == Keys::first ? 1 : keys == Keys::two ? 2 : keys == Keys::all_but_last ? -2 : -1;
   return {1, last, keys == Keys::every_other ? 2 : 1};

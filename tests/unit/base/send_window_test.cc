@@ -23,12 +23,12 @@ struct Link {
   Duration round_trip;
 };
 
-struct Outcome {
+struct Transfer {
   double bytes_per_second = 0;
   Duration longest_queue{};  // in the second half
 };
 
-Outcome run(const Link& link) {
+Transfer run(const Link& link) {
   struct Sent {
     Time at;
     Time arrived;
@@ -39,7 +39,7 @@ Outcome run(const Link& link) {
   Time link_free = now;
   std::size_t arrived = 0;
   const Time end = now + seconds(20);
-  Outcome outcome;
+  Transfer outcome;
   for (; now < end; now += microseconds(250)) {
     while (!under_way.empty() && under_way.front().arrived <= now) {
       window.arrived(chunk, under_way.front().arrived - under_way.front().at);
@@ -59,7 +59,7 @@ Outcome run(const Link& link) {
 TEST(SendWindow, FillsALinkAndLeavesItsQueueToTheOthers) {
   for (const Link link : {Link{12'500'000, milliseconds(100)}, Link{12'500'000, milliseconds(1)},
                           Link{2'500'000, milliseconds(400)}, Link{1'000'000, milliseconds(20)}}) {
-    const Outcome outcome = run(link);
+    const Transfer outcome = run(link);
     EXPECT_GE(outcome.bytes_per_second, 0.9 * static_cast<double>(link.bytes_per_second))
         << link.bytes_per_second << " " << to_milliseconds(link.round_trip);
     EXPECT_LE(outcome.longest_queue, milliseconds(75))
