@@ -11,21 +11,21 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-KeyFinding check_zones(const std::vector<Operation>& ops) {
+KeyFinding zone_finding(const std::vector<Operation>& ops) {
   std::vector<const Operation*> pointers;
   for (const Operation& op : ops) pointers.push_back(&op);
   return check_key(pointers);
 }
 
-TEST(Zone, PassesAnEmptyHistory) { EXPECT_EQ(check_zones({}).answer, Linearizable::yes); }
+TEST(Zone, PassesAnEmptyHistory) { EXPECT_EQ(zone_finding({}).answer, Linearizable::yes); }
 
 TEST(Zone, PassesReadsThatOverlapTheWriteInEitherOrder) {
   const auto ops = history({write("a", {0, 10}), read(std::nullopt, {1, 9}), read("a", {2, 8}), read("a", {11, 12})});
-  EXPECT_EQ(check_zones(ops).answer, Linearizable::yes);
+  EXPECT_EQ(zone_finding(ops).answer, Linearizable::yes);
 }
 
 TEST(Zone, CallsAStaleReadByItsOperations) {
-  const auto found = check_zones(history({write("a", {0, 1}), write("b", {2, 3}), read("a", {5, 6}, 4)}));
+  const auto found = zone_finding(history({write("a", {0, 1}), write("b", {2, 3}), read("a", {5, 6}, 4)}));
   EXPECT_EQ(found.answer, Linearizable::no);
   EXPECT_THAT(found.witness, ElementsAre(10, 20, 30));
   EXPECT_EQ(found.reason,
@@ -35,14 +35,14 @@ TEST(Zone, CallsAStaleReadByItsOperations) {
 }
 
 TEST(Zone, CallsALostWriteWhenTheKeyLooksNeverWritten) {
-  const auto found = check_zones(history({write("a", {0, 1}), read(std::nullopt, {5, 6}, 2)}));
+  const auto found = zone_finding(history({write("a", {0, 1}), read(std::nullopt, {5, 6}, 2)}));
   EXPECT_EQ(found.answer, Linearizable::no);
   EXPECT_THAT(found.witness, ElementsAre(10, 20));
   EXPECT_THAT(found.reason, HasSubstr("n2's read at 0.005 s returned the initial absence"));
 }
 
 TEST(Zone, CallsANewOldInversionUnderAnOpenWrite) {
-  const auto found = check_zones(
+  const auto found = zone_finding(
       history({write("a", {0, 1}), unknown(write("b", {2, 100})), read("b", {3, 4}, 2), read("a", {5, 6}, 3)}));
   EXPECT_EQ(found.answer, Linearizable::no);
   EXPECT_THAT(found.witness, ElementsAre(10, 20, 30, 40));
@@ -51,87 +51,87 @@ TEST(Zone, CallsANewOldInversionUnderAnOpenWrite) {
 }
 
 TEST(Zone, CallsAReadFromTheFuture) {
-  const auto found = check_zones(history({read("a", {0, 1}, 5), write("a", {2, 3})}));
+  const auto found = zone_finding(history({read("a", {0, 1}, 5), write("a", {2, 3})}));
   EXPECT_EQ(found.answer, Linearizable::no);
   EXPECT_THAT(found.witness, ElementsAre(10, 20));
   EXPECT_THAT(found.reason, HasSubstr("whose write began only at 0.002 s"));
 }
 
 TEST(Zone, CallsAValueFromNowhereAndOneThatWasReportedNotDone) {
-  EXPECT_EQ(check_zones(history({read("ghost", {0, 1})})).answer, Linearizable::no);
-  const auto found = check_zones(history({not_done(write("a", {0, 1})), read("a", {5, 6})}));
+  EXPECT_EQ(zone_finding(history({read("ghost", {0, 1})})).answer, Linearizable::no);
+  const auto found = zone_finding(history({not_done(write("a", {0, 1})), read("a", {5, 6})}));
   EXPECT_EQ(found.answer, Linearizable::no);
   EXPECT_THAT(found.witness, ElementsAre(10, 20));
   EXPECT_THAT(found.reason, HasSubstr("had been reported as not done"));
 }
 
 TEST(Zone, LetsAnUnknownWriteHappenLateOrNever) {
-  EXPECT_EQ(check_zones(history({unknown(write("a", {0, 1})), read(std::nullopt, {5, 6}), read("a", {8, 9})})).answer,
+  EXPECT_EQ(zone_finding(history({unknown(write("a", {0, 1})), read(std::nullopt, {5, 6}), read("a", {8, 9})})).answer,
             Linearizable::yes);
-  EXPECT_EQ(check_zones(history({unknown(write("a", {0, 1})), read(std::nullopt, {5, 6})})).answer, Linearizable::yes);
-  EXPECT_EQ(check_zones(history({unknown(write("a", {0, 1})), read("a", {5, 6}), read(std::nullopt, {8, 9})})).answer,
+  EXPECT_EQ(zone_finding(history({unknown(write("a", {0, 1})), read(std::nullopt, {5, 6})})).answer, Linearizable::yes);
+  EXPECT_EQ(zone_finding(history({unknown(write("a", {0, 1})), read("a", {5, 6}), read(std::nullopt, {8, 9})})).answer,
             Linearizable::no);
 }
 
 TEST(Zone, CallsTwoCompareAndSetsOfOneValue) {
-  const auto found = check_zones(history({write("a", {0, 1}), cas("a", "b", {2, 5}, 1), cas("a", "c", {2, 5}, 4)}));
+  const auto found = zone_finding(history({write("a", {0, 1}), cas("a", "b", {2, 5}, 1), cas("a", "c", {2, 5}, 4)}));
   EXPECT_EQ(found.answer, Linearizable::no);
   EXPECT_THAT(found.witness, ElementsAre(10, 20, 30));
 }
 
 TEST(Zone, CallsAFailedCompareAndSetThatSawWhatItExpected) {
-  EXPECT_EQ(check_zones(history({write("a", {0, 1}), failed_cas("b", "a", "c", {2, 3})})).answer, Linearizable::yes);
-  const auto found = check_zones(history({write("a", {0, 1}), failed_cas("a", "a", "c", {2, 3}, 2)}));
+  EXPECT_EQ(zone_finding(history({write("a", {0, 1}), failed_cas("b", "a", "c", {2, 3})})).answer, Linearizable::yes);
+  const auto found = zone_finding(history({write("a", {0, 1}), failed_cas("a", "a", "c", {2, 3}, 2)}));
   EXPECT_EQ(found.answer, Linearizable::no);
   EXPECT_THAT(found.witness, ElementsAre(10, 20));
 }
 
 TEST(Zone, CallsACompareAndSetThatReplacedNothing) {
-  EXPECT_EQ(check_zones(history({cas("ghost", "b", {0, 1})})).answer, Linearizable::no);
-  EXPECT_EQ(check_zones(history({cas(std::nullopt, "b", {0, 1}), read("b", {2, 3})})).answer, Linearizable::yes);
+  EXPECT_EQ(zone_finding(history({cas("ghost", "b", {0, 1})})).answer, Linearizable::no);
+  EXPECT_EQ(zone_finding(history({cas(std::nullopt, "b", {0, 1}), read("b", {2, 3})})).answer, Linearizable::yes);
 }
 
 TEST(Zone, CallsACircleOfCompareAndSets) {
-  const auto found = check_zones(history({cas("b", "a", {0, 9}), cas("a", "b", {0, 9})}));
+  const auto found = zone_finding(history({cas("b", "a", {0, 9}), cas("a", "b", {0, 9})}));
   EXPECT_EQ(found.answer, Linearizable::no);
   EXPECT_THAT(found.witness, ElementsAre(10, 20));
 }
 
 TEST(Zone, ReadsADeleteAsAWriteOfItsTombstone) {
-  EXPECT_EQ(check_zones(history({write("a", {0, 1}), erase("t1", {2, 3}), absent("t1", {4, 5})})).answer,
+  EXPECT_EQ(zone_finding(history({write("a", {0, 1}), erase("t1", {2, 3}), absent("t1", {4, 5})})).answer,
             Linearizable::yes);
   const auto zombie =
-      check_zones(history({write("a", {0, 1}), erase("t1", {2, 3}), absent("t1", {4, 5}), read("a", {6, 7}, 2)}));
+      zone_finding(history({write("a", {0, 1}), erase("t1", {2, 3}), absent("t1", {4, 5}), read("a", {6, 7}, 2)}));
   EXPECT_EQ(zombie.answer, Linearizable::no);
-  EXPECT_EQ(check_zones(history({write("a", {0, 1}), absent("t1", {4, 5})})).answer, Linearizable::no);
+  EXPECT_EQ(zone_finding(history({write("a", {0, 1}), absent("t1", {4, 5})})).answer, Linearizable::no);
 }
 
 // A second delete changes nothing and returns the version of the first. So it confirms the absence.
 TEST(Zone, TakesASecondDeleteForAReadOfTheTombstone) {
   const auto twice = [](Operation between) {
-    return check_zones(history({write("a", {0, 1}), erase("2", {2, 3}), std::move(between), erase("2", {6, 7})}))
+    return zone_finding(history({write("a", {0, 1}), erase("2", {2, 3}), std::move(between), erase("2", {6, 7})}))
         .answer;
   };
   EXPECT_EQ(twice(absent("2", {4, 5})), Linearizable::yes);
   EXPECT_EQ(twice(write("b", {4, 5})), Linearizable::no);
   Operation nothing = erase("", {2, 3});
   nothing.has_seen = true;
-  EXPECT_EQ(check_zones(history({nothing, write("a", {4, 5})})).answer, Linearizable::yes);
-  EXPECT_EQ(check_zones(history({write("a", {0, 1}), nothing})).answer, Linearizable::no);
+  EXPECT_EQ(zone_finding(history({nothing, write("a", {4, 5})})).answer, Linearizable::yes);
+  EXPECT_EQ(zone_finding(history({write("a", {0, 1}), nothing})).answer, Linearizable::no);
 }
 
 TEST(Zone, FindsTheDeleteOfAnAbsenceWithoutAVersion) {
-  EXPECT_EQ(check_zones(history({write("a", {0, 1}), erase("t1", {2, 3}), absent("", {4, 5})})).answer,
+  EXPECT_EQ(zone_finding(history({write("a", {0, 1}), erase("t1", {2, 3}), absent("", {4, 5})})).answer,
             Linearizable::yes);
-  EXPECT_EQ(check_zones(history({erase("t1", {0, 1}), write("a", {2, 3}), absent("", {4, 5})})).answer,
+  EXPECT_EQ(zone_finding(history({erase("t1", {0, 1}), write("a", {2, 3}), absent("", {4, 5})})).answer,
             Linearizable::no);
-  EXPECT_EQ(check_zones(history({unknown(erase("", {2, 3})), absent("t9", {4, 5})})).answer, Linearizable::yes);
-  EXPECT_EQ(check_zones(history({absent("t9", {0, 1}), unknown(erase("", {2, 3}))})).answer, Linearizable::no);
+  EXPECT_EQ(zone_finding(history({unknown(erase("", {2, 3})), absent("t9", {4, 5})})).answer, Linearizable::yes);
+  EXPECT_EQ(zone_finding(history({absent("t9", {0, 1}), unknown(erase("", {2, 3}))})).answer, Linearizable::no);
 }
 
 TEST(Zone, JudgesAValueThatWasWrittenTwiceWhereTimesTellTheWritesApart) {
   const auto then = [](Operation read) {
-    return check_zones(history({write("a", {0, 1}), write("b", {2, 3}), write("a", {4, 5}), std::move(read)})).answer;
+    return zone_finding(history({write("a", {0, 1}), write("b", {2, 3}), write("a", {4, 5}), std::move(read)})).answer;
   };
   EXPECT_EQ(then(read("a", {6, 7})), Linearizable::yes);
   EXPECT_EQ(then(read("b", {6, 7})), Linearizable::no);
@@ -141,7 +141,7 @@ TEST(Zone, JudgesAValueThatWasWrittenTwiceWhereTimesTellTheWritesApart) {
 TEST(Zone, DoubtsWhatItCannotTellApart) {
   const std::vector<Operation> ops = {write("a", {0, 30}), write("a", {0, 30}), write("b", {0, 30}),
                                       read("b", {1, 2}),   read("a", {3, 4}),   read("b", {5, 6})};
-  EXPECT_EQ(check_zones(history(ops)).answer, Linearizable::inconclusive);
+  EXPECT_EQ(zone_finding(history(ops)).answer, Linearizable::inconclusive);
 }
 
 TEST(Zone, JudgesEachKeyOfOneKeyspaceAndNoOther) {
@@ -206,9 +206,9 @@ std::vector<Operation> long_history(int count) {
 
 TEST(Zone, HandlesAHundredThousandOperationsOfOneKey) {
   auto ops = long_history(100'000);
-  EXPECT_EQ(check_zones(ops).answer, Linearizable::yes);
+  EXPECT_EQ(zone_finding(ops).answer, Linearizable::yes);
   ops[90'003].value = ops[45'000].value;
-  EXPECT_EQ(check_zones(ops).answer, Linearizable::no);
+  EXPECT_EQ(zone_finding(ops).answer, Linearizable::no);
 }
 
 }  // namespace

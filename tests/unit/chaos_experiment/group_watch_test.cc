@@ -8,7 +8,7 @@ namespace {
 
 using std::chrono::seconds;
 
-constexpr PartitionId partition{7};
+constexpr PartitionId watched_partition{7};
 const std::vector<NodeId> owners = {NodeId(1), NodeId(2), NodeId(3)};
 
 // Three replicas; those that claim to lead have a term.
@@ -17,7 +17,7 @@ Statuses statuses(const std::map<std::uint32_t, std::uint64_t>& leaders,
   Statuses all;
   for (std::uint32_t n = 1; n <= 3; ++n) {
     ReplicaStatus& replica = all[NodeId(n)].replicas.emplace_back();
-    replica.partition = partition;
+    replica.partition = watched_partition;
     replica.role = leaders.contains(n) ? "leader" : "follower";
     replica.term = Term(leaders.contains(n) ? leaders.at(n) : 1);
     replica.commit = replica.applied = LogIndex(applied[n - 1]);
@@ -28,7 +28,7 @@ Statuses statuses(const std::map<std::uint32_t, std::uint64_t>& leaders,
 }
 
 TEST(GroupWatch, BelievesTheLeaderOfTheHighestTerm) {
-  GroupWatch watch(partition, owners);
+  GroupWatch watch(watched_partition, owners);
   watch.observe(Time(seconds(1)), statuses({{1, 2}}), std::nullopt);
   EXPECT_EQ(watch.leader(), NodeId(1));
   watch.observe(Time(seconds(2)), statuses({{1, 2}, {3, 4}}), std::nullopt);
@@ -39,7 +39,7 @@ TEST(GroupWatch, BelievesTheLeaderOfTheHighestTerm) {
 }
 
 TEST(GroupWatch, TellsWhenTheCutOffLeaderSteppedDown) {
-  GroupWatch watch(partition, owners);
+  GroupWatch watch(watched_partition, owners);
   watch.observe(Time(seconds(1)), statuses({{1, 2}}), std::nullopt);
   watch.begin_fault(Time(seconds(5)));
   watch.observe(Time(seconds(6)), statuses({{1, 2}, {3, 4}}), std::nullopt);
@@ -54,7 +54,7 @@ TEST(GroupWatch, TellsWhenTheCutOffLeaderSteppedDown) {
 }
 
 TEST(GroupWatch, TellsWhenAllReplicasHadCaughtUp) {
-  GroupWatch watch(partition, owners);
+  GroupWatch watch(watched_partition, owners);
   watch.observe(Time(seconds(1)), statuses({{1, 2}}), std::nullopt);
   watch.begin_fault(Time(seconds(2)));
   watch.end_fault(Time(seconds(3)));

@@ -18,7 +18,7 @@ using test::dial;
 using test::Listener;
 using test::Socket;
 
-constexpr LinkId link{NodeId(1), NodeId(2)};
+constexpr LinkId watched_link{NodeId(1), NodeId(2)};
 
 // Waits until `predicate` holds for the link's counters. Each look is a round trip to the proxies'
 // thread.
@@ -26,13 +26,13 @@ template <class Predicate>
 bool eventually(const LinkNet& net, Predicate predicate) {
   const auto limit = std::chrono::steady_clock::now() + std::chrono::seconds(60);
   while (std::chrono::steady_clock::now() < limit) {
-    if (predicate(MUST(net.counters(link)))) return true;
+    if (predicate(MUST(net.counters(watched_link)))) return true;
   }
   return false;
 }
 
 struct LinkNetTest : testing::Test {
-  LinkNetTest() : net(MUST(LinkNet::create())), address(MUST(net->add(link, server.address()))) {}
+  LinkNetTest() : net(MUST(LinkNet::create())), address(MUST(net->add(watched_link, server.address()))) {}
   Listener server;
   std::unique_ptr<LinkNet> net;
   std::string address;
@@ -49,7 +49,7 @@ TEST_F(LinkNetTest, CarriesBytesBothWaysAndPassesTheEndOn) {
   EXPECT_FALSE(far.ends_with_reset());
   far.close();
   EXPECT_TRUE(eventually(*net, [](const LinkCounters& c) { return c.open == 0; }));
-  const LinkCounters counters = MUST(net->counters(link));
+  const LinkCounters counters = MUST(net->counters(watched_link));
   EXPECT_EQ(counters.bytes_forward, 4U);
   EXPECT_EQ(counters.bytes_back, 4U);
   EXPECT_EQ(counters.bytes_held, 0U);
@@ -72,17 +72,17 @@ TEST_F(LinkNetTest, ACutHoldsBytesOfLivingConnectionsAndTheHealResetsThem) {
   near.send("a");
   EXPECT_EQ(far.receive(1), "a");
 
-  ASSERT_TRUE(net->shape(link, {.cut_forward = true, .cut_back = true}));
+  ASSERT_TRUE(net->shape(watched_link, {.cut_forward = true, .cut_back = true}));
   near.send("held");
   far.send("held too");
   EXPECT_TRUE(eventually(*net, [](const LinkCounters& c) { return c.bytes_held == 12; }));
   EXPECT_TRUE(far.is_silent());
   EXPECT_TRUE(near.is_silent());
 
-  ASSERT_TRUE(net->shape(link, {}));
+  ASSERT_TRUE(net->shape(watched_link, {}));
   EXPECT_TRUE(near.ends_with_reset());
   EXPECT_TRUE(far.ends_with_reset());
-  const LinkCounters counters = MUST(net->counters(link));
+  const LinkCounters counters = MUST(net->counters(watched_link));
   EXPECT_EQ(counters.bytes_held, 12U);
   EXPECT_EQ(counters.connections_reset, 1U);
   EXPECT_EQ(counters.open, 0U);
@@ -94,7 +94,7 @@ TEST_F(LinkNetTest, ACutHoldsBytesOfLivingConnectionsAndTheHealResetsThem) {
 }
 
 TEST_F(LinkNetTest, ACutAcceptsNewConnectionsAndAnswersNothingUntilTheHealResetsThem) {
-  ASSERT_TRUE(net->shape(link, {.cut_forward = true, .cut_back = true}));
+  ASSERT_TRUE(net->shape(watched_link, {.cut_forward = true, .cut_back = true}));
   Socket near = dial(address);
   near.send("hello");
   EXPECT_TRUE(eventually(*net, [](const LinkCounters& c) { return c.connections_held == 1 && c.bytes_held == 5; }));
@@ -102,9 +102,9 @@ TEST_F(LinkNetTest, ACutAcceptsNewConnectionsAndAnswersNothingUntilTheHealResets
   server.set_nonblocking_accept();
   EXPECT_FALSE(server.accept().is_open());
 
-  ASSERT_TRUE(net->shape(link, {}));
+  ASSERT_TRUE(net->shape(watched_link, {}));
   EXPECT_TRUE(near.ends_with_reset());
-  EXPECT_EQ(MUST(net->counters(link)).connections_reset, 1U);
+  EXPECT_EQ(MUST(net->counters(watched_link)).connections_reset, 1U);
 }
 
 TEST_F(LinkNetTest, AOneWayCutLeavesTheReturnDirectionAlone) {
@@ -113,7 +113,7 @@ TEST_F(LinkNetTest, AOneWayCutLeavesTheReturnDirectionAlone) {
   near.send("a");
   EXPECT_EQ(far.receive(1), "a");
 
-  ASSERT_TRUE(net->shape(link, {.cut_forward = true}));
+  ASSERT_TRUE(net->shape(watched_link, {.cut_forward = true}));
   near.send("held");
   far.send("through");
   EXPECT_EQ(near.receive(7), "through");
@@ -124,17 +124,17 @@ TEST_F(LinkNetTest, AOneWayCutLeavesTheReturnDirectionAlone) {
 TEST_F(LinkNetTest, TheDialledSideDoesNotLearnDuringACutThatTheDiallerHasGone) {
   Socket near = dial(address);
   Socket far = server.accept();
-  ASSERT_TRUE(net->shape(link, {.cut_forward = true, .cut_back = true}));
+  ASSERT_TRUE(net->shape(watched_link, {.cut_forward = true, .cut_back = true}));
   near.send("bye");
   near.close();
   EXPECT_TRUE(eventually(*net, [](const LinkCounters& c) { return c.bytes_held == 3; }));
   EXPECT_TRUE(far.is_silent());
-  ASSERT_TRUE(net->shape(link, {}));
+  ASSERT_TRUE(net->shape(watched_link, {}));
   EXPECT_TRUE(far.ends_with_reset());
 }
 
 TEST_F(LinkNetTest, HeldConnectionsWhoseDiallerGaveUpAreLetGoButStayCounted) {
-  ASSERT_TRUE(net->shape(link, {.cut_forward = true, .cut_back = true}));
+  ASSERT_TRUE(net->shape(watched_link, {.cut_forward = true, .cut_back = true}));
   for (int i = 0; i < 3; ++i) {
     Socket near = dial(address);
     near.send("12345");
@@ -149,12 +149,12 @@ TEST_F(LinkNetTest, ADelayIsAddedToOneDirectionOnlyAndKeepsTheOrder) {
   Socket near = dial(address);
   Socket far = server.accept();
   // The delay is longer than any receive() waits.
-  ASSERT_TRUE(net->shape(link, {.delay_forward = std::chrono::seconds(30)}));
+  ASSERT_TRUE(net->shape(watched_link, {.delay_forward = std::chrono::seconds(30)}));
   far.send("back");
   EXPECT_EQ(near.receive(4), "back");
 
   constexpr auto delay = std::chrono::milliseconds(100);
-  ASSERT_TRUE(net->shape(link, {.delay_forward = delay}));
+  ASSERT_TRUE(net->shape(watched_link, {.delay_forward = delay}));
   const auto start = steady_clock::now();
   near.send("one ");
   near.send("two");
@@ -165,7 +165,7 @@ TEST_F(LinkNetTest, ADelayIsAddedToOneDirectionOnlyAndKeepsTheOrder) {
 TEST_F(LinkNetTest, ADelayDoesNotLimitHowMuchIsUnderWay) {
   Socket near = dial(address);
   Socket far = server.accept();
-  ASSERT_TRUE(net->shape(link, {.delay_forward = std::chrono::milliseconds(300)}));
+  ASSERT_TRUE(net->shape(watched_link, {.delay_forward = std::chrono::milliseconds(300)}));
   const std::string block(1 << 20, 'x');
   const auto start = std::chrono::steady_clock::now();
   std::thread writer([&] {
@@ -179,7 +179,7 @@ TEST_F(LinkNetTest, ADelayDoesNotLimitHowMuchIsUnderWay) {
 
 TEST_F(LinkNetTest, TheHandshakeTakesARoundTripToo) {
   constexpr auto delay = std::chrono::milliseconds(100);
-  ASSERT_TRUE(net->shape(link, {.delay_forward = delay, .delay_back = delay}));
+  ASSERT_TRUE(net->shape(watched_link, {.delay_forward = delay, .delay_back = delay}));
   const auto start = std::chrono::steady_clock::now();
   Socket near = dial(address);
   near.send("x");
@@ -195,7 +195,7 @@ TEST_F(LinkNetTest, AFairLimitIsThatOfAllConnectionsTogetherAndASmallMessageWait
   Socket near = dial(address), small = dial(address);
   Socket far = server.accept(), small_far = server.accept();
   constexpr std::size_t rate = 1'000'000;
-  ASSERT_TRUE(net->shape(link, {.rate_forward = rate, .is_fair = true}));
+  ASSERT_TRUE(net->shape(watched_link, {.rate_forward = rate, .is_fair = true}));
   const auto start = std::chrono::steady_clock::now();
   std::thread writer([&] { near.send(std::string(rate, 'x')); });
   EXPECT_EQ(far.receive(rate / 10).size(), rate / 10);
@@ -211,13 +211,13 @@ TEST_F(LinkNetTest, AFairLimitIsThatOfAllConnectionsTogetherAndASmallMessageWait
 // Both messages go from n1 to n2, on connections that different sides have dialled, and share one
 // line.
 TEST_F(LinkNetTest, ASmallMessageWaitsBehindAllThatWasSentBeforeInItsDirection) {
-  const LinkId reverse{link.to, link.from};
+  const LinkId reverse{watched_link.to, watched_link.from};
   Listener other;
   const std::string second = MUST(net->add(reverse, other.address()));
   Socket near = dial(address), small = dial(address), answered = dial(second);
   Socket far = server.accept(), small_far = server.accept(), answering = other.accept();
   constexpr std::size_t rate = 1'000'000;
-  ASSERT_TRUE(net->shape(link, {.rate_forward = rate}));
+  ASSERT_TRUE(net->shape(watched_link, {.rate_forward = rate}));
   ASSERT_TRUE(net->shape(reverse, {.rate_back = rate}));
   const auto start = std::chrono::steady_clock::now();
   near.send(std::string(rate / 2, 'x'));
@@ -235,7 +235,7 @@ TEST_F(LinkNetTest, ASmallMessageWaitsBehindAllThatWasSentBeforeInItsDirection) 
 
 // Both links carry bytes from n1 to n2. The heal of one drops only the bytes of that one.
 TEST_F(LinkNetTest, AfterAHealTheLineIsStillTakenByWhatTheOtherLinkCarries) {
-  const LinkId reverse{link.to, link.from};
+  const LinkId reverse{watched_link.to, watched_link.from};
   Listener other;
   const std::string second = MUST(net->add(reverse, other.address()));
   Socket answered = dial(second);
@@ -243,14 +243,14 @@ TEST_F(LinkNetTest, AfterAHealTheLineIsStillTakenByWhatTheOtherLinkCarries) {
   answering.send("a");
   EXPECT_EQ(answered.receive(1), "a");
   constexpr std::size_t rate = 40'000;
-  ASSERT_TRUE(net->shape(link, {.rate_forward = rate}));
+  ASSERT_TRUE(net->shape(watched_link, {.rate_forward = rate}));
   ASSERT_TRUE(net->shape(reverse, {.rate_back = rate}));
   const auto start = std::chrono::steady_clock::now();
   answering.send(std::string(rate / 2, 'x'));
   // The proxy reads at least 1 KiB between two looks, so it has taken everything after 20 of them.
   for (int i = 0; i < 200; ++i) MUST(net->counters(reverse));
-  ASSERT_TRUE(net->shape(link, {.cut_forward = true, .rate_forward = rate}));
-  ASSERT_TRUE(net->shape(link, {.rate_forward = rate}));
+  ASSERT_TRUE(net->shape(watched_link, {.cut_forward = true, .rate_forward = rate}));
+  ASSERT_TRUE(net->shape(watched_link, {.rate_forward = rate}));
   Socket near = dial(address);
   Socket far = server.accept();
   near.send("y");
@@ -264,12 +264,12 @@ TEST_F(LinkNetTest, WhatWaitsForALineLeavesAsFastAsTheLineIsNow) {
   constexpr std::size_t bytes = 200'000;  // ten seconds at the first rate
   for (const LinkShape& now : {LinkShape{}, LinkShape{.rate_forward = 50 * bytes}}) {
     for (const bool is_fair : {false, true}) {
-      ASSERT_TRUE(net->shape(link, {.rate_forward = bytes / 10, .is_fair = is_fair}));
+      ASSERT_TRUE(net->shape(watched_link, {.rate_forward = bytes / 10, .is_fair = is_fair}));
       Socket near = dial(address);
       Socket far = server.accept();
       near.send(std::string(bytes, 'x'));
       EXPECT_EQ(far.receive(1), "x");
-      ASSERT_TRUE(net->shape(link, now));
+      ASSERT_TRUE(net->shape(watched_link, now));
       const auto start = std::chrono::steady_clock::now();
       EXPECT_EQ(far.receive(bytes - 1).size(), bytes - 1);
       near.send("next");
@@ -283,28 +283,28 @@ TEST_F(LinkNetTest, ADelayThatIsTakenAwayHoldsNothingBack) {
   Socket near = dial(address);
   Socket far = server.accept();
   // The delay is longer than any receive() waits.
-  ASSERT_TRUE(net->shape(link, {.delay_forward = std::chrono::seconds(30)}));
+  ASSERT_TRUE(net->shape(watched_link, {.delay_forward = std::chrono::seconds(30)}));
   near.send("sent before");
   Socket late = dial(address);
   late.send("dialled before");
   EXPECT_TRUE(eventually(*net, [](const LinkCounters& c) { return c.accepted == 2; }));
-  ASSERT_TRUE(net->shape(link, {}));
+  ASSERT_TRUE(net->shape(watched_link, {}));
   EXPECT_EQ(far.receive(11), "sent before");
   EXPECT_EQ(server.accept().receive(14), "dialled before");
 }
 
 TEST_F(LinkNetTest, AResetEndsTheConnectionsOfOneLinkAndChangesNothingElse) {
-  const LinkId reverse{link.to, link.from};
+  const LinkId reverse{watched_link.to, watched_link.from};
   Listener other;
   Socket answered = dial(MUST(net->add(reverse, other.address())));
   Socket answering = other.accept();
   Socket first = dial(address), second = dial(address);
   Socket first_far = server.accept(), second_far = server.accept();
 
-  EXPECT_EQ(MUST(net->reset(link)), 2U);
+  EXPECT_EQ(MUST(net->reset(watched_link)), 2U);
   for (Socket* socket : {&first, &second, &first_far, &second_far}) EXPECT_TRUE(socket->ends_with_reset());
-  EXPECT_EQ(MUST(net->reset(link)), 0U);
-  const LinkCounters counters = MUST(net->counters(link));
+  EXPECT_EQ(MUST(net->reset(watched_link)), 0U);
+  const LinkCounters counters = MUST(net->counters(watched_link));
   EXPECT_EQ(counters.connections_reset, 2U);
   EXPECT_EQ(counters.open, 0U);
 
@@ -317,25 +317,25 @@ TEST_F(LinkNetTest, AResetEndsTheConnectionsOfOneLinkAndChangesNothingElse) {
 
 TEST_F(LinkNetTest, WhatAResetDroppedDoesNotOccupyTheLine) {
   constexpr std::size_t rate = 40'000;
-  ASSERT_TRUE(net->shape(link, {.rate_forward = rate}));
+  ASSERT_TRUE(net->shape(watched_link, {.rate_forward = rate}));
   Socket near = dial(address);
   Socket far = server.accept();
   near.send(std::string(20 * rate, 'x'));  // longer than any receive() waits
   EXPECT_EQ(far.receive(1), "x");
-  EXPECT_EQ(MUST(net->reset(link)), 1U);
+  EXPECT_EQ(MUST(net->reset(watched_link)), 1U);
   Socket again = dial(address);
   again.send("y");
   EXPECT_EQ(server.accept().receive(1), "y");
 }
 
 TEST_F(LinkNetTest, AResetDuringACutAlsoEndsWhatTheCutHolds) {
-  ASSERT_TRUE(net->shape(link, {.cut_forward = true, .cut_back = true}));
+  ASSERT_TRUE(net->shape(watched_link, {.cut_forward = true, .cut_back = true}));
   Socket near = dial(address);
   near.send("held");
   EXPECT_TRUE(eventually(*net, [](const LinkCounters& c) { return c.bytes_held == 4; }));
-  EXPECT_EQ(MUST(net->reset(link)), 1U);
+  EXPECT_EQ(MUST(net->reset(watched_link)), 1U);
   EXPECT_TRUE(near.ends_with_reset());
-  EXPECT_EQ(MUST(net->counters(link)).bytes_held, 4U);
+  EXPECT_EQ(MUST(net->counters(watched_link)).bytes_held, 4U);
 }
 
 TEST_F(LinkNetTest, AcceptsAgainAfterTheProcessWasOutOfDescriptors) {
@@ -348,7 +348,7 @@ TEST_F(LinkNetTest, AcceptsAgainAfterTheProcessWasOutOfDescriptors) {
   near.send("x");
   // The proxy fails to accept meanwhile.
   std::this_thread::sleep_for(std::chrono::milliseconds(150));
-  EXPECT_EQ(MUST(net->counters(link)).accepted, 0U);
+  EXPECT_EQ(MUST(net->counters(watched_link)).accepted, 0U);
   ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
   Socket far = server.accept();
   EXPECT_EQ(far.receive(1), "x");
@@ -358,20 +358,20 @@ TEST_F(LinkNetTest, ATargetThatDoesNotListenResetsTheDiallerAndIsCounted) {
   server.close();
   Socket near = dial(address);
   EXPECT_TRUE(near.ends_with_reset());
-  EXPECT_EQ(MUST(net->counters(link)).connections_refused, 1U);
+  EXPECT_EQ(MUST(net->counters(watched_link)).connections_refused, 1U);
 }
 
 TEST_F(LinkNetTest, LinksAreIndependentAndUnknownOnesRefused) {
   const LinkId reverse{NodeId(2), NodeId(1)};
   Listener other;
   const std::string second = MUST(net->add(reverse, other.address()));
-  ASSERT_TRUE(net->shape(link, {.cut_forward = true, .cut_back = true}));
+  ASSERT_TRUE(net->shape(watched_link, {.cut_forward = true, .cut_back = true}));
   Socket near = dial(second);
   Socket far = other.accept();
   near.send("x");
   EXPECT_EQ(far.receive(1), "x");
 
-  EXPECT_EQ(net->add(link, other.address()).error().code, Code::already_exists);
+  EXPECT_EQ(net->add(watched_link, other.address()).error().code, Code::already_exists);
   EXPECT_EQ(net->shape({NodeId(4), NodeId(5)}, {}).error().code, Code::invalid);
   EXPECT_EQ(net->reset({NodeId(4), NodeId(5)}).error().code, Code::invalid);
   EXPECT_EQ(net->add({NodeId(7), NodeId(8)}, "nonsense").error().code, Code::invalid);

@@ -12,7 +12,7 @@ namespace {
 using kit::cas_value;
 using kit::put;
 
-constexpr int keys = 4;
+constexpr int key_count = 4;
 
 // What a client may conclude about one key. All written values are unique.
 struct KeyHistory {
@@ -73,7 +73,7 @@ class Chaos {
     const auto leader = group_.with_role("leader");
     const NodeId node = leader && random_.chance(0.8) ? *leader : any_node();
     if (!group_.at(node).running()) return;
-    const std::string key = "k" + std::to_string(random_.below(keys));
+    const std::string key = "k" + std::to_string(random_.below(key_count));
     const std::string value = std::to_string(++last_value_);
     const double kind = random_.unit();
     Request request = kind < 0.5   ? put(key, value)

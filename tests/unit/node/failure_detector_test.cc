@@ -13,14 +13,14 @@ namespace {
 using std::chrono::milliseconds;
 using Nodes = std::vector<NodeId>;
 
-constexpr Time start{std::chrono::seconds(100)};
+constexpr Time first_moment{std::chrono::seconds(100)};
 
 // Three nodes as n1 sees them. The test decides which peers answer and how late.
 class Detector : public ::testing::Test {
  protected:
   Detector() { detector.set_members(members); }
 
-  Time now() const { return start + elapsed; }
+  Time now() const { return first_moment + elapsed; }
   FailureDetector::Heard acknowledge(const FailureDetector::Ping& ping) {
     return detector.on_ack({.from = ping.to, .sequence = ping.sequence, .sent = ping.sent}, now());
   }
@@ -64,7 +64,7 @@ TEST_F(Detector, PingsEveryPeerOncePerIntervalAndNeverItself) {
   EXPECT_TRUE(detector.tick(now()).pings.empty());
   // Heartbeats are sent at multiples of their interval, and pings share their frames.
   const Time second = detector.next_tick();
-  EXPECT_LE(second, start + milliseconds(300));
+  EXPECT_LE(second, first_moment + milliseconds(300));
   EXPECT_EQ(second.time_since_epoch() % limits::heartbeat_interval, Duration::zero());
   EXPECT_EQ(detector.tick(second + milliseconds(2)).pings.size(), 2U);
   EXPECT_EQ(detector.next_tick(), second + milliseconds(300));

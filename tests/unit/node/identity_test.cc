@@ -13,7 +13,7 @@ namespace rift::node {
 namespace {
 
 constexpr NodeId self{3};
-constexpr ClusterId cluster{.high = 1, .low = 2};
+constexpr ClusterId some_cluster{.high = 1, .low = 2};
 
 struct Disk {
   Result<StartState> start(NodeId node, std::uint64_t seed) {
@@ -30,7 +30,7 @@ struct Disk {
   }
   void join() {
     NodeIdentity identity = MUST(start(self, 99)).identity;
-    identity.cluster = cluster;
+    identity.cluster = some_cluster;
     env::WriteBatch batch;
     put_identity(identity, batch);
     MUST(store.apply(batch));
@@ -98,7 +98,7 @@ TEST(Identity, RefusesTheDiskOfAnotherNodeAndWritesNothing) {
 TEST(Identity, KeepsTheClusterItHasJoined) {
   Disk disk;
   disk.join();
-  EXPECT_EQ(MUST(disk.start(self, 5)).identity.cluster, cluster);
+  EXPECT_EQ(MUST(disk.start(self, 5)).identity.cluster, some_cluster);
 }
 
 TEST(Identity, AnUncleanStopTakesANewIncarnation) {

@@ -14,6 +14,7 @@
 #include "node/node.h"
 #include "tests/kit/requests.h"
 #include "tests/unit/node/loop_world.h"
+#include "wire/keys.h"
 #include "wire/node_messages.h"
 
 namespace rift::node {

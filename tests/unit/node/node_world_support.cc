@@ -8,7 +8,7 @@
 namespace rift::node {
 namespace {
 
-constexpr Duration step = std::chrono::milliseconds(5);
+constexpr Duration world_step = std::chrono::milliseconds(5);
 
 class Collector final : public ReplySink {
  public:
@@ -124,17 +124,17 @@ void NodeWorld::settle() {
 }
 
 void NodeWorld::pass(Duration by) {
-  for (Duration left = by; left > Duration::zero(); left -= step) {
-    for (auto& [id, seat] : seats_) seat->executor.advance(std::min(left, step));
+  for (Duration left = by; left > Duration::zero(); left -= world_step) {
+    for (auto& [id, seat] : seats_) seat->executor.advance(std::min(left, world_step));
     settle();
   }
 }
 
 bool NodeWorld::pass_until(const std::function<bool()>& done, Duration most) {
   settle();
-  for (Duration left = most; !done(); left -= step) {
+  for (Duration left = most; !done(); left -= world_step) {
     if (left <= Duration::zero()) return false;
-    pass(step);
+    pass(world_step);
   }
   return true;
 }

@@ -10,8 +10,8 @@ namespace rift::transport {
 namespace {
 
 // A lane whose peer reads every message at once, and echoes the empty ones a moment later.
-struct Lane {
-  explicit Lane(bool is_paced) {
+struct PackedLane {
+  explicit PackedLane(bool is_paced) {
     queue.open();
     packer.restart(is_paced);
   }
@@ -38,7 +38,7 @@ struct Lane {
 };
 
 TEST(Packer, PacksManySmallFramesIntoOneMessage) {
-  Lane lane(false);
+  PackedLane lane(false);
   const std::vector<Bytes> frames{Bytes("a"), Bytes("b"), Bytes("c")};
   for (const Bytes& frame : frames) lane.queue.push(frame);
   EXPECT_EQ(lane.carry(), 1);
@@ -47,7 +47,7 @@ TEST(Packer, PacksManySmallFramesIntoOneMessage) {
 }
 
 TEST(Packer, SendsAnEmptyMessageBeforeAllFrames) {
-  Lane lane(false);
+  PackedLane lane(false);
   lane.queue.push(Bytes("a"));
   lane.packer.beat();
   EXPECT_EQ(lane.packer.next(lane.now).value().Length(), 0u);
@@ -56,7 +56,7 @@ TEST(Packer, SendsAnEmptyMessageBeforeAllFrames) {
 }
 
 TEST(Packer, SendsALargeFrameInPartsAndWaitsForEchoes) {
-  Lane lane(true);
+  PackedLane lane(true);
   const std::vector<Bytes> frames{Bytes(std::string(limits::mebi, 'x')), Bytes("next")};
   for (const Bytes& frame : frames) lane.queue.push(frame);
   EXPECT_GT(lane.carry(), 1);
@@ -70,7 +70,7 @@ TEST(Packer, SendsALargeFrameInPartsAndWaitsForEchoes) {
 }
 
 TEST(Packer, ForgetsTheRestOfAFrameWithItsConnection) {
-  Lane lane(true);
+  PackedLane lane(true);
   lane.queue.push(Bytes(std::string(limits::mebi, 'x')));
   lane.carry();
   lane.packer.restart(true);

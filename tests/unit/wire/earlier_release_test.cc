@@ -44,7 +44,7 @@ TEST(EarlierRelease, ItsMessagesAndRecordsAreReadAndWrittenAsTheyWere) {
   EXPECT_EQ(all.size(), 57U);
   for (const Recorded& sample : all) {
     if (sample.name == "log_durable") continue;  // a replica sent it only to itself
-    const auto written = read_and_write(sample.name, from_hex(sample.hex));
+    const auto written = read_and_write(sample.name, samples::from_hex(sample.hex));
     ASSERT_TRUE(written.has_value()) << sample.name << ": " << written.error().detail;
     EXPECT_EQ(samples::to_hex(*written), sample.hex) << sample.name;
   }

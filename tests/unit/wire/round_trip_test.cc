@@ -69,22 +69,23 @@ TEST(Messages, EveryKindSurvivesWithNothingInIt) {
 // zero is not written.
 TEST(Messages, OldBytesAreReadAndWrittenAsEver) {
   const Bytes envelope =
-      from_hex("017d5300b4ed0801121809efcdab8967452301120d0803110300000002000000184d1a077061796c6f6164");
+      samples::from_hex("017d5300b4ed0801121809efcdab8967452301120d0803110300000002000000184d1a077061796c6f6164");
   causal::Envelope bare = samples::envelope();
   bare.context.clear();
   bare.expiry = {};
   EXPECT_EQ(MUST(decode_envelope(envelope)), bare);
   EXPECT_EQ(encode(bare), envelope);
 
-  const Bytes versions_reply = from_hex("9a0220080110011a1809efcdab8967452301120d0803110300000002000000184d2001");
+  const Bytes versions_reply =
+      samples::from_hex("9a0220080110011a1809efcdab8967452301120d0803110300000002000000184d2001");
   EXPECT_EQ(encode_message(VersionsReply{.token = 1, .found = true, .stamp = bare.stamp, .tombstone = true}),
             versions_reply);
   EXPECT_FALSE(std::get<VersionsReply>(MUST(decode<ApMessage>(versions_reply))).catching_up);
   const Bytes fetch_reply =
-      from_hex("aa0229080112250801121809efcdab8967452301120d0803110300000002000000184d1a077061796c6f6164");
+      samples::from_hex("aa0229080112250801121809efcdab8967452301120d0803110300000002000000184d1a077061796c6f6164");
   EXPECT_EQ(MUST(decode_message(fetch_reply)), Message(FetchReply{.token = 1, .found = true, .envelope = bare}));
 
-  const Bytes forward = from_hex(
+  const Bytes forward = samples::from_hex(
       "82019b010a9801080b120462616e6b180c200d280430023a036b6579420576616c75654a040802100e521a090f0000000000"
       "0000111000000000000000181220112801300158c0d5870960016801724d0a026b7a100118fbffffffffffffffff012080f8"
       "82ad1628073008380142090a01631204080510094a12080612017420ffffffffffffffffff01280a520808021201651a0176"
@@ -96,7 +97,7 @@ TEST(Messages, OldBytesAreReadAndWrittenAsEver) {
   EXPECT_EQ(MUST(decode_message(forward)), Message(Forward{request}));
   EXPECT_EQ(encode_message(Forward{request}), forward);
 
-  const Bytes forward_reply = from_hex(
+  const Bytes forward_reply = samples::from_hex(
       "8a0197010a9401080b1005180120012a047365656e321c0815101618172118000000000000002819311a0000000000000038"
       "1b3a03776879420468696e744a24080310011a0301ac02201f28203021382240024800502358016001680170247825800126"
       "50015a33080112100a016b10011a0176220608151016181712001a016c20182819301a3a120803101b1a01782201792a0608"
