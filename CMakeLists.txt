@@ -9,6 +9,7 @@ endif()
 
 set(RIFT_SANITIZE "" CACHE STRING "address, thread or empty")
 option(RIFT_TESTS "Build the tests" ON)
+option(RIFT_FUZZ "Instrument for libFuzzer; needs RIFT_SANITIZE=address" OFF)
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_SOURCE_DIR}/cmake")
 include(toolchain)   # language level, warnings, linker, sanitizers
@@ -25,6 +26,7 @@ rift_room(topology)
 rift_room(raft)
 rift_room(causal)
 rift_room(kv         DEPS env topology)
+rift_room(access     DEPS topology PRIVATE OpenSSL::Crypto)
 rift_room(history    DEPS env topology kv)
 rift_room(replica    DEPS env topology kv)
 rift_room(wire       DEPS env raft causal topology kv)
@@ -32,21 +34,23 @@ rift_room(cp         DEPS env topology kv replica raft wire)
 rift_room(ap         DEPS topology kv replica causal wire)
 rift_room(caller     DEPS topology kv)
 rift_room(node       DEPS env topology causal kv replica wire cp ap)
-rift_room(redis      DEPS topology kv caller PRIVATE rift_lua OpenSSL::Crypto)
+rift_room(redis      DEPS topology kv access caller PRIVATE rift_lua OpenSSL::Crypto)
 rift_room(engine     DEPS env PRIVATE RocksDB::rocksdb)
 set(rocksdb_crc _ZN7rocksdb6crc32c6ExtendEjPKcm)  # see src/engine/checksum.cc
 target_link_options(rift_engine INTERFACE "LINKER:--wrap=${rocksdb_crc},--undefined=__wrap_${rocksdb_crc}")
 rift_room(reactor    DEPS env PRIVATE rift_asio)
 rift_room(transport  DEPS env rpc PRIVATE rift_proto_stubs)
 rift_room(rpc        DEPS topology kv PRIVATE rift_proto_stubs)
-rift_room(api        DEPS topology kv rpc PRIVATE rift_proto_stubs)
+rift_room(api        DEPS topology kv access rpc PRIVATE rift_proto_stubs)
 rift_room(client     DEPS topology kv caller rpc history PRIVATE rift_proto_stubs)
 rift_room(sdk        DEPS topology kv caller client)
 target_include_directories(rift_sdk PUBLIC include)
-rift_room(server     DEPS env topology kv rpc ap node engine reactor transport api redis
-                     PRIVATE tomlplusplus::tomlplusplus prometheus-cpp::core rift_asio)
+rift_room(server     DEPS env topology kv access wire rpc ap node engine reactor transport api redis
+                     PRIVATE tomlplusplus::tomlplusplus prometheus-cpp::core rift_asio OpenSSL::SSL)
+target_compile_definitions(rift_server PRIVATE RIFT_VERSION="${PROJECT_VERSION}")
 
-rift_room(cluster      DIR cluster DEPS env topology client PRIVATE rift_asio nlohmann_json::nlohmann_json)
+rift_room(cluster      DIR cluster DEPS env topology access client PRIVATE rift_asio nlohmann_json::nlohmann_json)
+rift_room(backup       DEPS topology kv caller client PRIVATE nlohmann_json::nlohmann_json)
 rift_room(chaos_check  DIR chaos/check DEPS history)
 rift_room(chaos_fault  DIR chaos/fault)
 rift_room(chaos_load   DIR chaos/load DEPS topology kv caller history)
@@ -69,9 +73,9 @@ rift_room(chaos_lab    DIR chaos/lab
                        DEPS topology kv caller client history cluster chaos_load chaos_check chaos_fault chaos_experiment
                             chaos_live chaos_report
                        PRIVATE rift_civetweb nlohmann_json::nlohmann_json)
-rift_room(cli DEPS env topology kv caller client server cluster bench history
+rift_room(cli DEPS env topology kv access caller client transport server cluster backup bench history
                    chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_lab
-              PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json)
+              PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json rift_edit)
 
 include(experiments)  # the files of chaos/experiment, inside the program
 include(lab)          # and those of the lab's page

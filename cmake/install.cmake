@@ -6,18 +6,25 @@ set(given "${CMAKE_SOURCE_DIR}/packaging")
 file(MAKE_DIRECTORY "${made}")
 
 # The program.
-add_custom_command(OUTPUT "${made}/rift.1.gz" "${made}/rift.bash"
+set(printed "${made}/rift.1.gz" "${made}/rift.bash" "${made}/_rift" "${made}/rift.fish" "${made}/node.toml")
+add_custom_command(OUTPUT ${printed}
   COMMAND rift manual > rift.1
   COMMAND gzip -9nf rift.1
-  COMMAND rift completion > rift.bash
+  COMMAND rift completion bash > rift.bash
+  COMMAND rift completion zsh > _rift
+  COMMAND rift completion fish > rift.fish
+  COMMAND rift config default > node.toml
   WORKING_DIRECTORY "${made}" DEPENDS rift)
-add_custom_target(manual ALL DEPENDS "${made}/rift.1.gz" "${made}/rift.bash")
+add_custom_target(manual ALL DEPENDS ${printed})
 install(TARGETS rift COMPONENT program)
 install(FILES "${made}/rift.1.gz" DESTINATION "${CMAKE_INSTALL_MANDIR}/man1" COMPONENT program)
 install(FILES "${made}/rift.bash" RENAME rift DESTINATION "${CMAKE_INSTALL_DATADIR}/bash-completion/completions"
         COMPONENT program)
 install(FILES "${given}/riftkv.service" DESTINATION lib/systemd/system COMPONENT program)
-install(FILES "${given}/node.toml" DESTINATION "${CMAKE_INSTALL_DATADIR}/riftkv" COMPONENT program)
+install(FILES "${made}/_rift" DESTINATION "${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions" COMPONENT program)
+install(FILES "${made}/rift.fish" DESTINATION "${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d" COMPONENT program)
+install(FILES "${made}/node.toml" DESTINATION "${CMAKE_INSTALL_DATADIR}/riftkv" COMPONENT program)
+install(DIRECTORY cluster/deploy DESTINATION "${CMAKE_INSTALL_DATADIR}/riftkv" COMPONENT program)
 install(DIRECTORY proto/riftkv/v1 DESTINATION "${CMAKE_INSTALL_DATADIR}/riftkv/proto/riftkv" COMPONENT program)
 # The manual. A program that is installed has no other.
 install(DIRECTORY docs/ DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT program)
@@ -44,6 +51,8 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_NAME riftkv)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SECTION database)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SHLIBDEPS ON)
+set(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS passwd)
+set(CPACK_DEBIAN_PROGRAM_PACKAGE_CONTROL_EXTRA "${given}/postinst")
 set(CPACK_DEBIAN_PROGRAM_DESCRIPTION "The program rift: nodes, local clusters, experiments and checkers.")
 set(CPACK_DEBIAN_SDK_PACKAGE_NAME libriftkv-dev)
 set(CPACK_DEBIAN_SDK_PACKAGE_SECTION libdevel)

@@ -2,7 +2,7 @@
 find_package(Protobuf MODULE REQUIRED)
 find_package(gRPC CONFIG REQUIRED)
 find_package(RocksDB CONFIG REQUIRED)
-find_package(OpenSSL REQUIRED COMPONENTS Crypto)
+find_package(OpenSSL REQUIRED COMPONENTS Crypto SSL)
 find_package(fmt CONFIG REQUIRED)
 find_package(spdlog CONFIG REQUIRED)
 find_package(tl-expected CONFIG REQUIRED)
@@ -59,3 +59,7 @@ add_library(rift_lua ALIAS PkgConfig::RIFT_LUA)
 
 # The allocator of the program: RocksDB, gRPC and the shard allocate for every operation. Nothing includes its header.
 find_library(RIFT_JEMALLOC_LIBRARY jemalloc REQUIRED)
+
+find_library(RIFT_EDIT_LIBRARY edit REQUIRED)
+add_library(rift_edit INTERFACE)
+target_link_libraries(rift_edit INTERFACE "${RIFT_EDIT_LIBRARY}")

@@ -16,7 +16,8 @@ foreach(file
     topology/catalog topology/owners topology/moves topology/verify topology/durability topology/address
     kv/map_age kv/position kv/request kv/request_id kv/token kv/weight
     history/history history/json history/record history/text history/writer
-    rpc/catalog rpc/keepalive rpc/kv_replies rpc/kv_requests rpc/loop rpc/txn_messages)
+    rpc/catalog rpc/keepalive rpc/kv_replies rpc/kv_requests rpc/loop rpc/tls
+    rpc/txn_messages)
   list(APPEND riftkv_sources "${riftkv_top}/src/${file}.cc")
 endforeach()
 

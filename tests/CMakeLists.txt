@@ -47,7 +47,7 @@ add_test(NAME unit.nodiscard COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -fsyntax-o
          "${CMAKE_CURRENT_SOURCE_DIR}/unit/base/nodiscard_refused.cc")
 set_tests_properties(unit.nodiscard PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION "ignoring return")
 
-foreach(kind contract sim integration e2e compat clients redis fuzz nightly)
+foreach(kind contract sim integration e2e compat clients redis operate fuzz nightly)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${kind}/CMakeLists.txt")
     add_subdirectory(${kind})
   endif()

@@ -52,6 +52,9 @@ struct ClientOptions {
   // ap: the client picks one node, and asks it for every key that it owns. That saves most of the
   // nodes' work. If false, all such clients ask the same owner of a key while that one answers.
   bool prefers_one_node = true;
+  // For a closed cluster. If empty, they come from RIFT_TLS, and RIFT_TOKEN or RIFT_TOKEN_FILE.
+  std::string tls{};  // a folder with ca.crt; with tls.crt and tls.key, no token is needed
+  std::string token{};
 };
 
 // Here and below, a deadline of 0 is that of the client. A request gets a minute at most.

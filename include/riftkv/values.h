@@ -57,6 +57,7 @@ enum class Code : std::uint8_t {
   compacted = 16,
   clock_skewed = 17,
   token_not_met = 18,
+  denied = 19,
   dedup_expired = 20,
   timeout = 30,
   leadership_lost = 31,

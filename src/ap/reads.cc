@@ -430,6 +430,7 @@ Result<void> Reads::on_versions(NodeId from, const wire::VersionsReply& reply, T
   // A later digest of a node that has acknowledged the merged state includes that state.
   if (!answer->answered || lacks_winner(read, *answer)) answer->digest = reply.digest;
   answer->answered = true;
+  turn.note({read.request, from, "has told its version"});
   answer->catching_up = reply.catching_up;
   if (reply.found) answer->stamp = std::max(answer->stamp, reply.stamp);
   read.purged_to = std::max(read.purged_to, reply.purged_to);
@@ -510,6 +511,7 @@ Result<void> Reads::on_ack(NodeId from, const wire::StoreAck& ack, Turn& turn) {
       answer->answered = true;
       answer->stamp = std::max(answer->stamp, ack.winner);
       answer->digest = entry->second.best_digest;
+      turn.note({entry->second.request, from, "has stored the newest version"});
       break;
     case wire::StoreResult::clock_skew:
     case wire::StoreResult::refused:

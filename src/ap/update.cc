@@ -135,12 +135,15 @@ Result<void> Update::check_size(const causal::State& before) const {
   const Merge policy = core_->placement.keyspace().merge;
   const std::size_t count = state_.entries.size() + added_.size();
   const bool adds_entries = count > before.entries.size();
+  // A restore brings such keys back.
+  const bool is_restoring = core_->placement.keyspace().is_restoring;
+  const std::size_t bytes_max = is_restoring ? limits::value_bytes_max : limits::merged_bytes_max;
   if (policy == Merge::counter && adds_entries && count > limits::counter_ids_max) {
     return fail(Code::overloaded, fmt::format("the counter remembers {} request ids, the most that it can; it forgets "
                                               "them after some minutes in which all members answer",
                                               limits::counter_ids_max));
   }
-  if (policy == Merge::siblings && adds_entries && count > limits::siblings_max) {
+  if (policy == Merge::siblings && adds_entries && count > limits::siblings_max && !is_restoring) {
     return fail(Code::too_large, fmt::format("the key has {} siblings, the limit is {}: read it, and write with the "
                                              "context of that read",
                                              before.entries.size(), limits::siblings_max));
@@ -154,10 +157,10 @@ Result<void> Update::check_size(const causal::State& before) const {
   if (std::any_of(added_.begin(), added_.end(), is_large))
     return fail(Code::too_large,
                 fmt::format("a value of this keyspace has at most {} bytes", limits::merged_bytes_max));
-  if (bytes <= limits::merged_bytes_max || bytes <= entry_bytes(before)) return {};
+  if (bytes <= bytes_max || bytes <= entry_bytes(before)) return {};
   return fail(Code::too_large,
               fmt::format("with this write the key would have {} bytes, the limit is {} (each value counts {} more)",
-                          bytes, limits::merged_bytes_max, limits::merged_entry_bytes));
+                          bytes, bytes_max, limits::merged_entry_bytes));
 }
 
 // A life may go on only while this copy holds all its writes. That is sure if it began after the

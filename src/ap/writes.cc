@@ -210,6 +210,7 @@ Result<void> Writes::begin(const Request& request, Slot slot, causal::Hlc above,
                   .value = update ? update->answer() : Bytes(),
                   .is_repeated = update && update->is_repeated()};
   send_copies(call_id, pending, envelope, issued, turn);
+  turn.note({request.id, core_.self(), "has stamped the write and sent the copies"});
   // Hint unreachable owners at once. A coordinator that is not an owner hints all of them.
   for (const NodeId owner : *core_.placement.owners()) {
     if (!core_.placement.owner() || !core_.placement.reaches(owner)) TRY(hint(pending, owner, turn));
@@ -279,6 +280,7 @@ Result<void> Writes::hint(Pending& pending, NodeId target, Turn& turn) {
     return {};
   TRY(hints_.add(turn, target, pending.key, pending.stamp));
   pending.hinted_owners.push_back(target);
+  turn.note({pending.request, target, "will get the write by a hint"});
   return {};
 }
 
@@ -318,12 +320,14 @@ Result<void> Writes::on_ack(NodeId from, const wire::StoreAck& ack, Turn& turn) 
       pending.newest = std::max(pending.newest, ack.winner);
       pending.highest_placement = std::max(pending.highest_placement, ack.placement);
       pending.quorum.acknowledge(from);
+      turn.note({pending.request, from, "has stored its copy"});
       break;
     case wire::StoreResult::clock_skew:
     case wire::StoreResult::refused:
       // Do not send the copy again as a client's write; a hint delivers it later.
       if (ack.result == wire::StoreResult::clock_skew) ++core_.counters.clock_skew_refused;
       pending.quorum.reject(from);
+      turn.note({pending.request, from, "has refused its copy"});
       TRY(hint(pending, from, turn));
       break;
   }
@@ -337,6 +341,7 @@ Result<void> Writes::on_durable(Turn& turn) {
     const auto entry = pending_.find(*call_id);
     if (entry == pending_.end()) continue;
     entry->second.quorum.acknowledge(core_.self());
+    turn.note({entry->second.request, core_.self(), "has its copy on disk"});
     TRY(answer_if_decided(entry->second, turn));
     if (finished(entry->second)) finish(entry);
   }

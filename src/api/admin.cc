@@ -5,6 +5,7 @@
 #include <grpcpp/server_context.h>
 #include <grpcpp/support/async_unary_call.h>
 
+#include "api/admission.h"
 #include "api/calls.h"
 #include "api/errors.h"
 #include "base/limits.h"
@@ -23,6 +24,37 @@ using Async = v1::AdminService::AsyncService;
 constexpr std::size_t admin_calls_max = 1024;
 // Calls that may read a page at once. A page may be as large as a gRPC message.
 constexpr std::size_t pages_max = 32;
+// Later keyspaces of the whole cluster begin above the era of a dropped one, and eras are finite.
+constexpr std::uint32_t own_era_max = 1024;
+
+template <class T, class... Those>
+constexpr bool is_one_of = (std::is_same_v<T, Those> || ...);
+
+// What each call needs. One that is not named here is for administrators of the cluster.
+template <class Message>
+Result<void> admit_call(const access::Gate& gate, const access::Caller& caller, const Message& request) {
+  if constexpr (std::is_same_v<Message, v1::CreateKeyspaceRequest>) {
+    if (request.era_min() > own_era_max) return gate.admit(caller, access::Role::admin, topology::every_keyspace);
+  }
+  if constexpr (is_one_of<Message, v1::IdentityRequest, v1::CatalogRequest, v1::StatusRequest>) {
+    return gate.admit(caller);
+  } else if constexpr (is_one_of<Message, v1::InspectRequest, v1::InspectKeyRequest, v1::ConflictsRequest,
+                                 v1::DumpRequest>) {
+    return gate.admit(caller, access::Role::read, request.keyspace());
+  } else if constexpr (is_one_of<Message, v1::CreateKeyspaceRequest, v1::AlterKeyspaceRequest,
+                                 v1::DropKeyspaceRequest>) {
+    return gate.admit(caller, access::Role::admin, request.name());
+  } else {
+    return gate.admit(caller, access::Role::admin, topology::every_keyspace);
+  }
+}
+
+// Leaves only the caller's own roles in the map, unless it administers the cluster.
+void hide_users(const access::Gate& gate, const access::Caller& caller, topology::Catalog& catalog) {
+  if (gate.allows(caller, access::Role::admin, topology::every_keyspace)) return;
+  std::erase_if(catalog.users, [&](const auto& user) { return user.first != caller.name; });
+  for (auto& [name, user] : catalog.users) user.token_hash.clear();
+}
 
 class AdminCall {
  public:
@@ -48,6 +80,7 @@ class AdminCalls final : public Services {
   }
 
   Async& async() { return service_; }
+  const access::Gate& gate() const { return *context_.gate; }
   void post(std::function<void(Admin&)> call) { context_.post_admin(std::move(call)); }
   const Addresses& addresses() const { return addresses_; }
   grpc::ServerCompletionQueue* queue() { return context_.queue; }
@@ -124,6 +157,7 @@ class TypedCall final : public AdminCall {
         auto* call = static_cast<Self*>(owner.find(id));
         if (call == nullptr || !call->is_running_) return;
         if (!result) return call->fail(result.error());
+        if constexpr (std::is_same_v<T, topology::Catalog>) hide_users(owner.gate(), call->caller_, *result);
         Answer answer;
         fill_answer(answer, result, owner.addresses());
         call->finish(answer);
@@ -136,9 +170,13 @@ class TypedCall final : public AdminCall {
     if (!ok) return owner_.remove_later(id_);
     owner_.template accept<Self>(accept_, run_);
     is_running_ = true;
+    RequestMessage asked;
+    asked.Swap(&request_);  // the answer may wait for a client that does not read
+    caller_ = identify(owner_.gate(), context_);
+    if (const auto admitted = admit_call(owner_.gate(), caller_, asked); !admitted) return fail(admitted.error());
     if (owner_.is_stopping()) return fail({Code::not_ready, "the node is stopping"});
     if (owner_.is_full()) return fail({Code::overloaded, "too many administration calls at once"});
-    run_(owner_, request_, *this);
+    run_(owner_, asked, *this);
   }
   void finished(bool) {
     if (has_page_) owner_.release_page();
@@ -151,6 +189,7 @@ class TypedCall final : public AdminCall {
   Run run_;
   bool is_running_ = false;
   bool has_page_ = false;
+  access::Caller caller_;
   grpc::ServerContext context_;
   RequestMessage request_;
   Writer writer_{&context_};
@@ -241,6 +280,15 @@ void change_members(AdminCalls& calls, const v1::ChangeMembersRequest& request,
   });
 }
 
+void change_users(AdminCalls& calls, const v1::ChangeUsersRequest& request,
+                  TypedCall<v1::ChangeUsersRequest, v1::ChangeUsersResponse>& call) {
+  auto change = rpc::to_user_change(request);
+  if (!change) return call.fail(change.error());
+  calls.post([change = std::move(*change), done = call.done<topology::Catalog>(catalog_into)](Admin& admin) {
+    admin.change_users(change, done);
+  });
+}
+
 void join(AdminCalls& calls, const v1::JoinRequest& request, TypedCall<v1::JoinRequest, v1::JoinResponse>& call) {
   auto catalog = rpc::to_catalog(request.catalog());
   if (!catalog) return call.fail(catalog.error());
@@ -308,6 +356,17 @@ void conflicts(AdminCalls& calls, const v1::ConflictsRequest& request,
               done = std::move(done)](Admin& admin) { admin.conflicts(keyspace, cursor, losses_max, done); });
 }
 
+void dump(AdminCalls& calls, const v1::DumpRequest& request, TypedCall<v1::DumpRequest, v1::DumpResponse>& call) {
+  if (!call.reserve_page()) return;
+  auto done = call.done<DumpPage>(
+      [](v1::DumpResponse& answer, Result<DumpPage>& page, const Addresses&) { rpc::fill(*page, answer); });
+  const DumpRequest asked{.keyspace = request.keyspace(),
+                          .partition = PartitionId(request.partition()),
+                          .dump = request.dump(),
+                          .cursor = request.cursor()};
+  calls.post([asked, done = std::move(done)](Admin& admin) { admin.dump(asked, done); });
+}
+
 void AdminCalls::start() {
   accept<TypedCall<v1::IdentityRequest, v1::IdentityResponse>>(&Async::RequestIdentity, &identity);
   accept<TypedCall<v1::FoundRequest, v1::FoundResponse>>(&Async::RequestFound, &found);
@@ -324,6 +383,8 @@ void AdminCalls::start() {
   accept<TypedCall<v1::InspectRequest, v1::InspectResponse>>(&Async::RequestInspect, &inspect);
   accept<TypedCall<v1::InspectKeyRequest, v1::InspectKeyResponse>>(&Async::RequestInspectKey, &inspect_key);
   accept<TypedCall<v1::ConflictsRequest, v1::ConflictsResponse>>(&Async::RequestConflicts, &conflicts);
+  accept<TypedCall<v1::ChangeUsersRequest, v1::ChangeUsersResponse>>(&Async::RequestChangeUsers, &change_users);
+  accept<TypedCall<v1::DumpRequest, v1::DumpResponse>>(&Async::RequestDump, &dump);
 }
 
 }  // namespace

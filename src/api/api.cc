@@ -27,7 +27,7 @@ constexpr auto shutdown_grace = std::chrono::milliseconds(300);
 
 class Api::Impl {
  public:
-  explicit Impl(Options options) : options_(std::move(options)) {}
+  explicit Impl(Options options) : options_(std::move(options)) { gate_.on_map(options_.catalog); }
   ~Impl() { shutdown(); }
 
   Result<void> start() {
@@ -37,7 +37,8 @@ class Api::Impl {
     grpc::reflection::InitProtoReflectionServerBuilderPlugin();  // idempotent
     grpc::ServerBuilder builder;
     configure(builder);
-    auto connections = rpc::connections_for(builder);
+    if (options_.gate.is_closed) close_to_strangers(builder);
+    auto connections = rpc::connections_for(builder, options_.tls);
     auto queue = builder.AddCompletionQueue();
     auto* const server_queue = queue.get();
     loop_ = std::make_unique<Loop>(std::move(queue), [this] { flush(); });
@@ -46,6 +47,7 @@ class Api::Impl {
                           .front = options_.front,
                           .post_admin = options_.post_admin,
                           .log = options_.log,
+                          .gate = &gate_,
                           .answers = std::make_shared<AnswerRoom>(options_.answer_bytes_max)};
     admin_ = make_admin_calls(context, addresses_);
     health_ = make_health_calls(context);
@@ -91,12 +93,17 @@ class Api::Impl {
   }
   std::uint16_t port() const { return acceptor_->port(); }
   std::uint64_t refused_connections() const { return acceptor_->refused(); }
+  std::uint64_t refused_by_address() const { return acceptor_->refused_by_address(); }
+  void on_map(std::shared_ptr<const topology::Catalog> catalog) {
+    loop_->mailbox()->post([this, catalog = std::move(catalog)] { gate_.on_map(catalog); });
+  }
 
  private:
   // gRPC's own listener would stop for good when no file descriptor is free.
   Result<void> listen() {
     const int descriptors_end = rpc::share_open_files(rpc::open_files_limit()).clients_end;
-    auto acceptor = rpc::Acceptor::create({.address = options_.listen, .descriptors_end = descriptors_end});
+    auto acceptor = rpc::Acceptor::create(
+        {.address = options_.listen, .descriptors_end = descriptors_end, .per_address_max = options_.per_address_max});
     if (!acceptor) {
       return fail(acceptor.error().code,
                   fmt::format("cannot listen on {}: {}", options_.listen, acceptor.error().detail));
@@ -130,6 +137,7 @@ class Api::Impl {
   }
 
   Options options_;
+  access::Gate gate_{options_.gate};
   Addresses addresses_;
   std::unique_ptr<rpc::Acceptor> acceptor_;
   riftkv::v1::KvService::AsyncService kv_;
@@ -157,6 +165,8 @@ Result<std::unique_ptr<Api>> Api::create(Options options) {
 
 std::uint16_t Api::port() const { return impl_->port(); }
 std::uint64_t Api::refused_connections() const { return impl_->refused_connections(); }
+std::uint64_t Api::refused_by_address() const { return impl_->refused_by_address(); }
+void Api::on_map(std::shared_ptr<const topology::Catalog> catalog) { impl_->on_map(std::move(catalog)); }
 void Api::set_ready(bool ready) { impl_->set_ready(ready); }
 void Api::set_addresses(std::string client, std::string peer) {
   impl_->set_addresses({.client = std::move(client), .peer = std::move(peer)});

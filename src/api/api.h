@@ -7,8 +7,10 @@
 #include <memory>
 #include <string>
 
+#include "access/gate.h"
 #include "base/log.h"
 #include "base/result.h"
+#include "base/tls_folder.h"
 #include "kv/admin.h"
 #include "kv/answer_room.h"
 #include "kv/request_handler.h"
@@ -25,6 +27,11 @@ struct Options {
   Log* log = nullptr;               // required; must outlive the Api
   // The memory for the unsent answers of all clients together.
   std::size_t answer_bytes_max = rift::answer_bytes_max;
+  TlsFolder tls{};
+  access::Gate::Options gate{};
+  std::shared_ptr<const topology::Catalog> catalog{};  // until the first on_map()
+  // Connections from one IP address; 0: no limit.
+  std::size_t per_address_max = 0;
 };
 
 class Api {
@@ -41,6 +48,9 @@ class Api {
   void set_addresses(std::string client, std::string peer);
   // Connections refused since the start for lack of descriptors. From any thread.
   std::uint64_t refused_connections() const;
+  std::uint64_t refused_by_address() const;  // for Options::per_address_max
+  // The users in this map decide who is admitted. From any thread.
+  void on_map(std::shared_ptr<const topology::Catalog> catalog);
   // While this is false, as at the start, the health service reports NOT_SERVING, whatever the node
   // says. From any thread.
   void set_ready(bool ready);

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "access/gate.h"
 #include "base/log.h"
 #include "kv/admin.h"
 #include "kv/answer_room.h"
@@ -32,6 +33,7 @@ struct Context {
   RequestHandler* front = nullptr;               // the node, which takes the clients' requests
   PostAdmin post_admin;                          // calls the node's Admin on the shard's thread
   Log* log = nullptr;
+  access::Gate* gate = nullptr;
   std::shared_ptr<AnswerRoom> answers;  // shared by all services
   // Used by the polling thread only. Zero: the node belongs to no cluster, or it is not known
   // yet.

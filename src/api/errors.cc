@@ -28,6 +28,8 @@ grpc::Status to_status(const Error& error) {
     case Code::wrong_node:
     case Code::refused:
       return with(grpc::StatusCode::FAILED_PRECONDITION);
+    case Code::denied:
+      return with(grpc::StatusCode::PERMISSION_DENIED);
     case Code::overloaded:
     case Code::disk_full:
       return with(grpc::StatusCode::RESOURCE_EXHAUSTED);

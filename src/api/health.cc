@@ -50,7 +50,10 @@ class HealthWatchCall final : public StreamCall<HealthWatchCall, HealthWatchGrpc
   }
 
   void begin() {
-    if (is_known(request_.service())) return service().refresh();
+    is_known_ = is_known(request_.service());
+    // Anybody may open a watch, so it must not keep a large message.
+    health::HealthCheckRequest().Swap(&request_);
+    if (is_known_) return service().refresh();
     state_ = health::HealthCheckResponse::SERVICE_UNKNOWN;
     write();
   }
@@ -61,7 +64,7 @@ class HealthWatchCall final : public StreamCall<HealthWatchCall, HealthWatchGrpc
   void wrote() { write(); }
   void deliver(const std::vector<AdmittedAnswer>&) {}  // a health watch sends the node no requests
   void report(bool is_ready) {
-    if (!is_open() || !is_known(request_.service())) return;
+    if (!is_open() || !is_known_) return;
     state_ = state_of(is_ready);
     write();
   }
@@ -77,6 +80,7 @@ class HealthWatchCall final : public StreamCall<HealthWatchCall, HealthWatchGrpc
   }
 
   health::HealthCheckRequest request_;
+  bool is_known_ = false;
   std::optional<State> state_;  // the newest state; may wait until the current write is done
   std::optional<State> sent_state_;
 };
@@ -121,7 +125,7 @@ class HealthCalls final : public Health {
   void accepted(bool ok) {
     if (!ok) return;
     if (!is_known(request_.service())) {
-      return writer_->FinishWithError({grpc::StatusCode::NOT_FOUND, "unknown service " + request_.service()},
+      return writer_->FinishWithError({grpc::StatusCode::NOT_FOUND, "unknown service"},
                                       static_cast<Event*>(&finished_));
     }
     has_open_check_ = true;

@@ -13,8 +13,10 @@
 #include <grpcpp/server_context.h>
 #include <grpcpp/support/async_stream.h>
 
+#include "api/admission.h"
 #include "api/backlog.h"
 #include "api/calls.h"
+#include "api/errors.h"
 #include "api/stream_calls.h"
 #include "base/limits.h"
 #include "base/slow_line.h"
@@ -48,9 +50,9 @@ class PipeCall final : public StreamCall<PipeCall, PipeGrpc> {
     static_cast<Kv&>(owner.service()).RequestPipe(&context_, &stream_, owner.queue(), owner.queue(), accepted_event());
   }
 
-  void begin() { owner_.find_cluster(id_); }
+  void begin();
   // Accepts the stream all the same, so that say_closing() can tell the client to end it.
-  void refuse() { owner_.find_cluster(id_); }
+  void refuse() { begin(); }
   void accept_stream(const ClusterId& cluster);
   void wrote();
   void deliver(std::vector<AdmittedAnswer> answers);
@@ -70,6 +72,7 @@ class PipeCall final : public StreamCall<PipeCall, PipeGrpc> {
     std::size_t bytes = 0;
     bool is_watch = false;
     WatchBacklog backlog{};
+    std::string keyspace{};  // of a watch
   };
 
   void read_done(bool ok);
@@ -87,6 +90,7 @@ class PipeCall final : public StreamCall<PipeCall, PipeGrpc> {
   void finish_if_idle();
   void say_closing();
 
+  access::Caller caller_;
   google::protobuf::Arena read_arena_;
   google::protobuf::Arena write_arena_;
   v1::PipeRequest* incoming_ = nullptr;
@@ -105,6 +109,12 @@ class PipeCall final : public StreamCall<PipeCall, PipeGrpc> {
   bool has_said_closing_ = false;
   Tag<PipeCall> read_done_{this, &PipeCall::read_done};
 };
+
+void PipeCall::begin() {
+  caller_ = identify(owner_.gate(), context_);
+  if (const auto known = owner_.gate().admit(caller_); !known) return finish(to_status(known.error()));
+  owner_.find_cluster(id_);
+}
 
 // Confirms the stream with the id of the cluster. The SDK sends nothing before that.
 void PipeCall::accept_stream(const ClusterId& cluster) {
@@ -133,6 +143,7 @@ void PipeCall::read_done(bool ok) {
   } else if (ok && !is_finishing_) {
     ++taken_;
     take(*incoming_);
+    read_arena_.Reset();  // the next read may have to wait
     read();
   } else {
     has_read_all_ = true;
@@ -145,6 +156,7 @@ void PipeCall::take(v1::PipeRequest& batch) {
   // An id costs the client a byte, and its refusal costs hundreds. So a batch with far too many
   // ids ends the stream instead of being refused id by id.
   if (static_cast<std::size_t>(batch.ids_size()) > refused_ids_max) {
+    ++owner_.gate().refusals().batch_size;
     return finish(
         {grpc::StatusCode::INVALID_ARGUMENT,
          fmt::format("too_large: {} ids; a batch has at most {} operations", batch.ids_size(), limits::batch_ops_max)});
@@ -161,6 +173,7 @@ void PipeCall::take(v1::PipeRequest& batch) {
   for (const v1::Operation& operation : batch.operations())
     bytes += operation.key().size() + operation.put().value().size();
   if (static_cast<std::size_t>(batch.ids_size()) > limits::batch_ops_max || bytes > limits::batch_bytes_max) {
+    ++owner_.gate().refusals().batch_size;
     return refuse_all(
         batch, Code::too_large,
         fmt::format("a batch has at most {} operations and {} bytes", limits::batch_ops_max, limits::batch_bytes_max));
@@ -177,6 +190,8 @@ void PipeCall::take(v1::PipeRequest& batch) {
 // Returns false if the stream was ended. Then nothing of the batch may be submitted.
 bool PipeCall::take_one(std::uint64_t id, v1::Operation& operation, std::vector<Request>& requests) {
   auto request = rpc::to_request(RequestId(id), operation);
+  if (const auto admitted = request ? admit(owner_.gate(), caller_, *request) : Result<void>(); !admitted)
+    request = tl::unexpected(admitted.error());
   const bool is_watch = request && request->verb == Verb::watch;
   const std::size_t bytes = request ? weight_in_flight(*request) : 0;
   // The client could not tell the answers of two operations with one id apart.
@@ -186,10 +201,12 @@ bool PipeCall::take_one(std::uint64_t id, v1::Operation& operation, std::vector<
     return false;
   }
   if (request && open_bytes_ > 0 && open_bytes_ + bytes > limits::connection_in_flight_bytes_max) {
+    ++owner_.gate().refusals().bytes_in_flight;
     request = fail(Code::overloaded,
                    fmt::format("more than {} bytes in flight in this stream", limits::connection_in_flight_bytes_max));
   }
   if (is_watch && open_watches_ >= limits::watches_per_connection_max) {
+    ++owner_.gate().refusals().streams;
     request = fail(Code::overloaded, fmt::format("{} watches are open in this stream", open_watches_));
   }
   if (!request) {
@@ -199,6 +216,7 @@ bool PipeCall::take_one(std::uint64_t id, v1::Operation& operation, std::vector<
   }
   open_bytes_ += bytes;
   if (is_watch) ++open_watches_;
+  if (is_watch) open_.at(id).keyspace = request->keyspace;
   if (is_watch && request->operands) open_.at(id).backlog = WatchBacklog(request->operands->revision);
   requests.push_back(std::move(*request));
   return true;
@@ -242,8 +260,14 @@ void PipeCall::deliver(std::vector<AdmittedAnswer> answers) {
     const auto it = open_.find(id.value());
     if (it == open_.end()) continue;
     if (!answer.response.more) {
+      const Code code = answer.response.code;
       bound_answer(answer, outbox_bytes_);
+      if (answer.response.code != code) ++owner_.gate().refusals().slow_reader;
+    } else if (auto allowed = owner_.gate().admit(caller_, access::Role::read, it->second.keyspace); !allowed) {
+      owner_.front().cancel(id_, {id});
+      answer = {.response = rift::refuse(id, Code::denied, std::move(allowed.error().detail))};
     } else if (!it->second.backlog.admit(answer, outbox_bytes_)) {
+      ++owner_.gate().refusals().slow_reader;
       owner_.front().cancel(id_, {id});
       answer = {.response = it->second.backlog.refusal(id)};
     }

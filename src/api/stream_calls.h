@@ -82,6 +82,7 @@ class StreamCalls final : public Calls {
   bool is_full() const { return calls_.size() > bounds_.calls_max + 1; }
   bool is_draining() const { return is_draining_; }
   RequestHandler& front() { return *context_.front; }
+  access::Gate& gate() { return *context_.gate; }
   grpc::Service& service() { return service_; }
   grpc::ServerCompletionQueue* queue() { return context_.queue; }
 
@@ -175,8 +176,9 @@ class StreamCall {
     is_open_ = true;
     owner_.accept();
     if (owner_.is_draining()) return self().refuse();
-    if (owner_.is_full()) return finish({Grpc::overloaded, "overloaded: too many streams"});
-    self().begin();
+    if (!owner_.is_full()) return self().begin();
+    ++owner_.gate().refusals().streams;
+    finish({Grpc::overloaded, "overloaded: too many streams"});
   }
   void write_done(bool ok) {
     --pending_;

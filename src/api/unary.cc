@@ -7,6 +7,7 @@
 #include <grpcpp/server_context.h>
 #include <grpcpp/support/async_unary_call.h>
 
+#include "api/admission.h"
 #include "api/calls.h"
 #include "base/limits.h"
 #include "kv/weight.h"
@@ -45,6 +46,7 @@ class UnaryCall {
  private:
   void charge(std::size_t bytes);
   void accepted(bool ok);
+  Result<Request> take_request();
   void finished(bool ok);
   Duration budget_within_deadline(Duration requested) const;
 
@@ -110,6 +112,7 @@ class UnaryCalls final : public Calls {
   bool is_draining() const { return is_draining_; }
   bool is_stopping() const { return is_stopping_; }
   Kv& service() { return service_; }
+  access::Gate& gate() { return *context_.gate; }
   grpc::ServerCompletionQueue* queue() { return context_.queue; }
 
  private:
@@ -151,16 +154,32 @@ void UnaryCall::accepted(bool ok) {
   owner_.slot_taken();
   id_ = (++generation_ << slot_bits) | slot_;
   is_running_ = true;
-  if (owner_.is_draining()) return answer(refuse(RequestId(id_), Code::not_ready, why_stopping));
-  auto request = rpc::to_request(RequestId(id_), *request_.mutable_operation());
+  auto request = take_request();
+  // The answer may wait for a client that does not read.
+  if (request_.ByteSizeLong() > kept_bytes_max) request_ = v1::ExecuteRequest();
   if (!request) return answer(refuse(RequestId(id_), request.error().code, std::move(request.error().detail)));
   if (request->verb == Verb::watch)
     return answer(refuse(RequestId(id_), Code::unsupported, "Execute gives one answer", "use the call Watch, or Pipe"));
   request->budget = budget_within_deadline(request->budget);
   const std::size_t bytes = weight_in_flight(*request);
-  if (!owner_.has_room(bytes)) return answer(refuse(RequestId(id_), Code::overloaded, why_full));
+  if (!owner_.has_room(bytes)) {
+    ++owner_.gate().refusals().bytes_in_flight;
+    return answer(refuse(RequestId(id_), Code::overloaded, why_full));
+  }
   charge(bytes);
   owner_.submit(std::move(*request));
+}
+
+Result<Request> UnaryCall::take_request() {
+  const access::Caller caller = identify(owner_.gate(), *context_);
+  TRY(owner_.gate().admit(caller));  // first, so that a stranger learns nothing else
+  if (owner_.is_draining()) return fail(Code::not_ready, why_stopping);
+  v1::Operation& operation = *request_.mutable_operation();
+  if (const auto parent = header_of(*context_, "traceparent"); !parent.empty() && operation.traceparent().empty())
+    operation.set_traceparent(std::string(parent));
+  Request request = TRY(rpc::to_request(RequestId(id_), operation));
+  TRY(admit(owner_.gate(), caller, request));
+  return request;
 }
 
 // The answer must arrive before gRPC's deadline, whatever budget the operation states. So the
@@ -181,8 +200,12 @@ void UnaryCall::answer(AdmittedAnswer answer) {
   is_running_ = false;
   charge(0);
   Response& response = answer.response;
-  if (!owner_.has_room(weight(response)) && may_be_refused(response))
+  if (!owner_.has_room(weight(response)) && may_be_refused(response)) {
+    ++owner_.gate().refusals().slow_reader;
     answer = {.response = refuse_for_room(response, why_full)};
+  }
+  if (response.trace && !response.trace->traceparent.empty())
+    context_->AddTrailingMetadata("traceparent", response.trace->traceparent);
   charge(weight(response));  // until gRPC has written it
   reserved_ = std::move(answer.place);
   rpc::fill(std::move(response), *response_.mutable_reply());
@@ -199,10 +222,7 @@ void UnaryCall::abandon() {
 
 void UnaryCall::finished(bool) {
   // Clear() keeps the memory of the strings, so replace large messages.
-  if (request_.ByteSizeLong() + response_.ByteSizeLong() > kept_bytes_max) {
-    request_ = v1::ExecuteRequest();
-    response_ = v1::ExecuteResponse();
-  }
+  if (response_.ByteSizeLong() > kept_bytes_max) response_ = v1::ExecuteResponse();
   response_.Clear();
   reserved_.reset();
   charge(0);

@@ -5,6 +5,7 @@
 #include <grpcpp/server_context.h>
 #include <grpcpp/support/async_stream.h>
 
+#include "api/admission.h"
 #include "api/backlog.h"
 #include "api/calls.h"
 #include "api/stream_calls.h"
@@ -49,6 +50,8 @@ class WatchCall final : public StreamCall<WatchCall, WatchGrpc> {
   void take(AdmittedAnswer answer);
   void write();
 
+  access::Caller caller_;
+  std::string keyspace_;
   v1::ExecuteRequest request_;
   v1::ExecuteResponse message_;
   std::deque<AdmittedAnswer> outbox_;
@@ -59,9 +62,16 @@ class WatchCall final : public StreamCall<WatchCall, WatchGrpc> {
 };
 
 void WatchCall::begin() {
-  auto request = rpc::to_request(only_request, *request_.mutable_operation());
+  v1::ExecuteRequest asked;
+  asked.Swap(&request_);  // a call that stays open must not keep it
+  caller_ = identify(owner_.gate(), context_);
+  if (auto known = owner_.gate().admit(caller_); !known) return end(Code::denied, std::move(known.error().detail));
+  auto request = rpc::to_request(only_request, *asked.mutable_operation());
   if (request && request->verb != Verb::watch) request = fail(Code::invalid, "Watch takes a watch operation");
   if (!request) return end(request.error().code, std::move(request.error().detail));
+  if (auto admitted = admit(owner_.gate(), caller_, *request); !admitted)
+    return end(admitted.error().code, std::move(admitted.error().detail));
+  keyspace_ = request->keyspace;
   attach();
   if (request->operands) backlog_ = WatchBacklog(request->operands->revision);
   std::vector<Request> requests;
@@ -84,7 +94,11 @@ void WatchCall::end(Code code, std::string why) {
 void WatchCall::deliver(std::vector<AdmittedAnswer> answers) {
   for (AdmittedAnswer& answer : answers) {
     if (has_last_) break;
-    if (answer.response.more && !backlog_.admit(answer, outbox_bytes_)) {
+    if (auto allowed = owner_.gate().admit(caller_, access::Role::read, keyspace_); !allowed) {
+      owner_.front().cancel(id_, {only_request});
+      answer = {.response = rift::refuse(only_request, Code::denied, std::move(allowed.error().detail))};
+    } else if (answer.response.more && !backlog_.admit(answer, outbox_bytes_)) {
+      ++owner_.gate().refusals().slow_reader;
       owner_.front().cancel(id_, {only_request});
       answer = {.response = backlog_.refusal(only_request)};
     }

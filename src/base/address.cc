@@ -74,4 +74,11 @@ bool is_ip_address(const std::string& host) {
   return ::inet_pton(AF_INET, host.c_str(), &ignored) == 1 || is_ipv6(host);
 }
 
+bool is_loopback(const std::string& address) {
+  const auto parsed = parse_address(address);
+  if (!parsed) return false;
+  const std::string& host = parsed->host;
+  return host == "localhost" || host == "::1" || (host.starts_with("127.") && is_ip_address(host));
+}
+
 }  // namespace rift

@@ -35,5 +35,7 @@ std::string with_port(const std::string& text, std::uint16_t port);
 // a host.
 bool is_wildcard(const std::string& host);
 bool is_ip_address(const std::string& host);
+// True if only this machine can reach the address: its host is in 127.0.0.0/8, ::1 or localhost.
+bool is_loopback(const std::string& address);
 
 }  // namespace rift

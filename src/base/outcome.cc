@@ -78,6 +78,8 @@ std::string_view to_string(Code code) {
       return "compacted";
     case Code::clock_skewed:
       return "clock_skewed";
+    case Code::denied:
+      return "denied";
     case Code::token_not_met:
       return "token_not_met";
     case Code::dedup_expired:
@@ -146,6 +148,7 @@ Outcome outcome_of(Code code) {
     case Code::compacted:
     case Code::clock_skewed:
     case Code::token_not_met:
+    case Code::denied:
     case Code::unreachable:
       return Outcome::not_done;
     case Code::dedup_expired:

@@ -58,6 +58,7 @@ enum class Code : std::uint8_t {
   // Another owner may accept them.
   clock_skewed = 17,
   token_not_met = 18,  // ap: no reachable node has the version in the request's token
+  denied = 19,         // the caller is unknown, or lacks the role
   // Definite or unknown: the outcome in the reply tells. It is unknown if an earlier copy was sent.
   dedup_expired = 20,
   // Unknown: may have taken effect.

@@ -40,7 +40,7 @@ std::string guess_encoding(std::string_view head) {
   return {};
 }
 
-bool is_utf8(const std::string& encoding) {
+bool names_utf8(const std::string& encoding) {
   return ::strcasecmp(encoding.c_str(), "UTF-8") == 0 || ::strcasecmp(encoding.c_str(), "UTF8") == 0;
 }
 
@@ -137,7 +137,7 @@ Result<void> TextFile::convert_to_utf8() {
     return fail(Code::invalid, name_ + " is a workbook or an archive and no text; save the sheet as CSV");
   const std::string encoding = options_.encoding.empty() ? guess_encoding(first) : options_.encoding;
   // UTF-8 is converted only to find invalid bytes, and `takes_bytes` accepts them.
-  const bool stays = options_.takes_bytes && is_utf8(encoding);
+  const bool stays = options_.takes_bytes && names_utf8(encoding);
   if (!encoding.empty() && !stays) TRY(hold(encoding));
   if (read_head().starts_with(utf8_mark)) begin_ += static_cast<std::int64_t>(utf8_mark.size());
   return {};

@@ -16,11 +16,17 @@ Result<Duration> parse_duration(const std::string& text) {
   const std::string unit(end, text.data() + text.size());
   static const std::map<std::string, double> units = {{"us", 1e3}, {"ms", 1e6}, {"s", 1e9}, {"m", 60e9}, {"h", 3600e9}};
   const auto found = units.find(unit);
-  // A million hours still fit into a Duration.
-  if (error != std::errc() || found == units.end() || !(number >= 0 && number <= 1e6)) {
+  constexpr double nanoseconds_max = 1e6 * 3600e9;  // a million hours still fit into a Duration
+  if (error != std::errc() || found == units.end() || !(number >= 0 && number * found->second <= nanoseconds_max)) {
     return fail(Code::invalid, fmt::format("'{}' is no duration; say 50ms, 1.5s, 2m or 1h", text));
   }
   return Duration(static_cast<Duration::rep>(number * found->second));
+}
+
+Result<Duration> parse_lifetime(const std::string& text) {
+  const Duration time = TRY(parse_duration(text));
+  if (time > Duration::zero()) return time;
+  return fail(Code::invalid, text + " would be over at once");
 }
 
 Result<std::uint64_t> parse_rate(const std::string& text) {

@@ -21,6 +21,11 @@ std::size_t utf8_length(std::string_view text) {
   return 0;
 }
 
+bool is_utf8(std::string_view text) {
+  for (std::size_t length = 1; !text.empty() && length > 0; text.remove_prefix(length)) length = utf8_length(text);
+  return text.empty();
+}
+
 std::string ascii_lower(std::string_view text) {
   std::string lower(text);
   for (char& letter : lower) {

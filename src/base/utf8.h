@@ -10,6 +10,7 @@ namespace rift {
 // Length of the valid character at the front of `text`, or 0 if there is none. `text` must not be
 // empty.
 std::size_t utf8_length(std::string_view text);
+bool is_utf8(std::string_view text);
 
 std::string ascii_lower(std::string_view text);
 

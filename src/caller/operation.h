@@ -49,6 +49,8 @@ struct Operation {
   Duration sure_within{};
   // cp writes and increments of an ap counter, see kv/request_id.h; empty: none.
   std::string request_id{};
+  bool restores = false;  // see Request
+  Boxed<Tracing> tracing{};
 };
 
 // A request to be sent to a node at once. `request.id` identifies the attempt; the answer carries

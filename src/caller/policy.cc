@@ -41,6 +41,7 @@ Next judge(Nature nature, const Response& response) {
     case Code::unsupported:
     case Code::condition_failed:
     case Code::compacted:
+    case Code::denied:
     case Code::already_exists:
     case Code::refused:
       return Next::finish;

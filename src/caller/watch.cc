@@ -21,6 +21,7 @@ bool is_final(Code code) {
     case Code::too_large:
     case Code::unsupported:
     case Code::compacted:
+    case Code::denied:
       return true;
     case Code::ok:
     case Code::condition_failed:

@@ -3,11 +3,13 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <sstream>
 
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
 
+#include "cli/completion.h"
 #include "cli/dash_word.h"
 #include "cli/printed.h"
 #include "cli/verbs.h"
@@ -16,6 +18,7 @@ namespace rift::cli {
 
 void add_version(CLI::App& app, Context& context) {
   CLI::App* verb = app.add_subcommand("version", "Print the version");
+  verb->footer("Example:  rift version");
   add_format(*verb, context);
   verb->callback([&context] {
     if (context.format == Format::json) {
@@ -95,6 +98,19 @@ Exit refuse_usage(const CLI::App& app, const CLI::ParseError& error, const std::
   return Exit::usage;
 }
 
+// Local clusters speak plain text. So a shell that is set up for a closed cluster can still run a
+// demo. A token also counts for a running local cluster, where roles can be tried out.
+void drop_foreign_credentials(const CLI::App& verb) {
+  const CLI::Option* endpoints = verb.get_option_no_throw("--endpoints");
+  const CLI::Option* via = verb.get_option_no_throw("--via");
+  if (via != nullptr && via->count() > 0 && via->results().front().find(':') != std::string::npos) return;
+  if ((endpoints != nullptr && endpoints->count() > 0) || command_of(verb) == "rift cluster init" ||
+      verb.get_name() == "shell")
+    return;
+  if (endpoints != nullptr && std::getenv("RIFT_TLS") == nullptr) return;
+  for (const char* name : {"RIFT_TLS", "RIFT_TOKEN", "RIFT_TOKEN_FILE"}) ::unsetenv(name);
+}
+
 // The help lists the verbs in this order. The last two calls change the verbs added before them.
 void add_verbs(CLI::App& app, Context& context) {
   add_demo(app, context);
@@ -108,7 +124,10 @@ void add_verbs(CLI::App& app, Context& context) {
   add_txn(app, context);
   add_watch(app, context);
   add_lock(app, context);
+  add_shell(app, context);
   add_status(app, context);
+  add_top(app, context);
+  add_doctor(app, context);
   add_hints(app, context);
   add_upkeep(app, context);
   add_conflicts(app, context);
@@ -118,6 +137,12 @@ void add_verbs(CLI::App& app, Context& context) {
   add_sim(app, context);
   add_bench(app, context);
   add_serve(app, context);
+  add_config(app, context);
+  add_machine_setup(app, context);
+  add_certs(app, context);
+  add_auth(app, context);
+  add_backup(app, context);
+  add_export(app, context);
   add_version(app, context);
   add_manual(app);
   check_shared_options(app);
@@ -158,6 +183,8 @@ int run(int argc, char** argv) {
   app.set_version_flag("--version", "rift " RIFT_VERSION, "Print the version, as `rift version` does");
   Context context;
   add_verbs(app, context);
+  app.parse_complete_callback([&app] { drop_foreign_credentials(chosen_verb(app)); });
+  if (argc > 1 && argv[1] == complete_word) return print_completions(app, {argv + 2, argv + argc});
   Exit exit = Exit::usage;
   try {
     exit = parse(app, context, {argv + std::min(argc, 1), argv + argc});

@@ -6,7 +6,9 @@
 namespace rift::cli {
 
 // True if the same question may be answered later: the nodes may be restarting, or paused.
-inline bool may_pass(const Error& error) { return error.code != Code::invalid && error.code != Code::unknown_keyspace; }
+inline bool may_pass(const Error& error) {
+  return error.code != Code::invalid && error.code != Code::unknown_keyspace && error.code != Code::denied;
+}
 
 // Calls `ask` until `is_awaited` accepts the answer, or until `pause`, which gets the last result,
 // returns false. Returns the last result. If the first call fails, returns its error at once: the

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/empty_word.h"
+#include "cli/json_parts.h"
 #include "cluster/folder_lock.h"
 #include "cluster/listing.h"
 #include "cluster/plan.h"
@@ -29,15 +30,13 @@ std::string flag_of(const cluster::Listed& it) {
   return it.name.empty() ? "--dir " + shell_word(it.dir) : "--name " + it.name;
 }
 
-void print_json(const json& value) { write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace)); }
-
 Exit list_clusters(const Context& context) {
   const auto clusters = cluster::list_clusters();
   if (context.format == Format::json) {
     json value = {{"schema", "rift.cluster_ls/1"}, {"clusters", json::array()}};
     for (const auto& it : clusters)
       value["clusters"].push_back({{"name", it.name}, {"dir", it.dir}, {"up", it.is_up}, {"nodes", it.nodes}});
-    print_json(value);
+    write_json(value);
     return Exit::done;
   }
   for (const auto& it : clusters) {
@@ -84,7 +83,7 @@ Exit rm(const Context& context, const RmOptions& options) {
                       has_begun ? "the same command again: the deletion may have stopped halfway" : "rift cluster ls");
   }
   if (context.format == Format::json) {
-    print_json({{"schema", "rift.cluster_rm/1"}, {"dir", dir}, {"left", *left}});
+    write_json({{"schema", "rift.cluster_rm/1"}, {"dir", dir}, {"left", *left}});
     return Exit::done;
   }
   write_out("deleted the cluster in {}\n", dir);
@@ -112,7 +111,7 @@ void add_cluster_folders(CLI::App& cluster, Context& context) {
 
   auto options = std::make_shared<RmOptions>();
   CLI::App* rm_verb = cluster.add_subcommand("rm", "Delete a cluster that is down, with its data");
-  rm_verb->footer("Example:  rift cluster rm --name class");
+  rm_verb->footer("Example:  rift cluster rm --name class --yes");
   add_cluster_choice(*rm_verb, options->cluster);
   rm_verb->add_flag("--yes", options->yes, "Do not ask: for scripts");
   add_format(*rm_verb, context);

@@ -40,6 +40,7 @@ std::string default_hint(const Target& asked, const QualifiedKey& key, const Ans
     case Code::already_exists:
     case Code::refused:
     case Code::compacted:
+    case Code::denied:
     case Code::superseded_entry:
     case Code::clock_skewed:
     case Code::token_not_met:
@@ -94,6 +95,10 @@ std::string with_remedy(const Target& target, const std::string& hint) {
 }
 
 Exit show_connect_error(const Context& context, const Target& target, const Error& error) {
+  if (error.code == Code::denied)
+    return show_error(context.format, error,
+                      "set RIFT_TOKEN to a valid token, or RIFT_TOKEN_FILE to its file; an administrator makes one "
+                      "with `rift auth add NAME`");
   const Exit exit = show_error(context.format, error, with_remedy(target, try_cluster(target)));
   return error.code == Code::invalid ? Exit::usage : exit;
 }

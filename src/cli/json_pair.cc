@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "cli/verbs.h"
+#include "base/units.h"
 
 namespace rift::cli {
 namespace {

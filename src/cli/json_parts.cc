@@ -5,6 +5,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/utf8.h"
+#include "cli/output.h"
+
 namespace rift::cli {
 namespace {
 
@@ -25,15 +28,6 @@ std::string base64(std::string_view bytes) {
     }
   }
   return text;
-}
-
-bool is_utf8(const std::string& bytes) {
-  try {
-    (void)json(bytes).dump();
-    return true;
-  } catch (const json::exception&) {
-    return false;
-  }
 }
 
 }  // namespace
@@ -60,6 +54,8 @@ json json_version(const Version& version) {
           {"dot_incarnation", json_number(version.dot_incarnation)},
           {"dot_sequence", json_number(version.dot_sequence)}};
 }
+
+void write_json(const json& value) { write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace)); }
 
 void put_bytes(json& object, const std::string& name, ByteView bytes) {
   const std::string text(bytes);

@@ -23,6 +23,7 @@ class MputLoad {
     CallOptions call{};       // ttl: of pairs without their own; deadline: ignored, see `target`
     std::uint64_t keys = 0;   // total, for the progress line
     bool is_watched = false;  // show progress
+    bool converts = false;    // adds to sets and counters, which take no put
   };
   MputLoad(Client& client, Options options, MputReport& report);
 
@@ -32,6 +33,8 @@ class MputLoad {
   void put();
 
  private:
+  std::vector<Answer> update_all(const std::vector<std::pair<std::string, std::string>>& pairs, const CallOptions& call,
+                                 topology::Merge merge);
   void show_progress_line(std::uint64_t ended);
 
   Client& client_;

@@ -96,18 +96,14 @@ void check_shared_options(CLI::App& app) {
         "");
   };
   for (CLI::App* verb : app.get_subcommands([](CLI::App*) { return true; })) {
+    if (CLI::Option* keyspace = verb->get_option_no_throw("--ks"); keyspace != nullptr && keyspace->get_required())
+      keyspace->envname("RIFT_KEYSPACE");
     if (CLI::Option* level = verb->get_option_no_throw("--level")) level->check(refuse(level_of));
     if (CLI::Option* await = verb->get_option_no_throw("--await")) await->check(refuse(parse_duration));
     if (CLI::Option* lease = verb->get_option_no_throw("--lease")) lease->check(refuse(parse_lifetime));
     if (CLI::Option* ttl = verb->get_option_no_throw("--ttl"))
       ttl->check(refuse(parse_lifetime, "; without it the key stays"));
   }
-}
-
-Result<Duration> parse_lifetime(const std::string& text) {
-  const Duration time = TRY(parse_duration(text));
-  if (time > Duration::zero()) return time;
-  return rift::fail(Code::invalid, text + " would be over at once");
 }
 
 Result<Level> level_of(const std::string& text) {

@@ -338,7 +338,7 @@ void show_json(const Show& show, const std::string& key, const Response& respons
   if (response.results) value["results"] = to_json(*response.results, show.verb == "mget");
   if (!response.why.empty()) value["why"] = response.why;
   if (!response.hint.empty()) value["hint"] = with_level_flags(response.hint);
-  write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+  write_json(value);
 }
 
 }  // namespace
@@ -404,7 +404,7 @@ Exit show_error(Format format, const Error& error, std::string_view hint) {
                   {"code", std::string(to_string(error.code))},
                   {"why", error.detail}};
     if (!hint.empty()) value["hint"] = std::string(hint);
-    write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+    write_json(value);
     return exit;
   }
   tell("{}   {}\n  why   {}\n", outcome_word(outcome_of(error.code)), to_string(error.code), error.detail);

@@ -30,14 +30,19 @@ Form form_by_name(const std::string& name) {
 }
 
 // Detects KEY=VALUE lines by their content, because such a file may have any name. "sep=;" is no
-// such line: in a CSV file for Excel it names the separator.
+// such line: in a CSV file for Excel it names the separator. Detects what `rift export` writes too,
+// because a pipe has no name.
 Result<Form> guess_form(TextFile& text) {
   const Form named = form_by_name(text.name());
-  if (named == Form::pairs) return named;
   std::string line;
   while (const auto next = TRY(text.next())) {
     line = next->text;
     if (!line.empty()) break;
+  }
+  if (named == Form::pairs) {
+    TRY(text.rewind());
+    const bool is_export = line.starts_with(R"({"key":)") || line.starts_with(R"({"key_base64":)");
+    return is_export ? Form::jsonl : line == "key,value,ttl" ? Form::csv : named;
   }
   const std::size_t equals = line.find('=');
   const std::size_t separator = named == Form::jsonl ? std::string::npos : line.find_first_of(",;\t");
@@ -94,7 +99,8 @@ Result<std::optional<Pair>> PairFile::next_line() {
     if (!is_exact_) TRY(refuse_cr(text_, text));
     const std::size_t equals = text.find('=');
     if (equals == std::string::npos)
-      return text_.refuse(fmt::format("'{}' is no pair; say KEY=VALUE", text.substr(0, 64)));
+      return text_.refuse(
+          fmt::format("'{}' is no pair; say KEY=VALUE, or --format csv, tsv or jsonl", text.substr(0, 64)));
     return std::optional(Pair{.key = text.substr(0, equals), .value = text.substr(equals + 1), .ttl = {}});
   }
   return std::optional<Pair>();

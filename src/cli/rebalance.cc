@@ -70,7 +70,7 @@ void print_json(const Rebalancing& rebalancing, const RebalanceOptions& options)
                               {"to", json_nodes(move.to)}});
   }
   for (const auto& [name, why] : rebalancing.skipped) value["skipped"].push_back({{"keyspace", name}, {"why", why}});
-  write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+  write_json(value);
 }
 
 Result<topology::Catalog> finish(const cluster::Members& members, const Rebalancing& rebalancing) {

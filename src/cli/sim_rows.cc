@@ -13,6 +13,7 @@
 #include "base/mutex.h"
 #include "chaos/experiment/run.h"
 #include "chaos/run/sim_stage.h"
+#include "cli/json_parts.h"
 #include "cli/progress.h"
 
 namespace rift::cli {
@@ -292,7 +293,7 @@ Exit sim_rows(const Context& context, const RowsOptions& options) {
                         {"rows", rows},
                         {"simulated_s", fmt::format("{:.1f}", to_seconds(simulated))},
                         {"wall_s", fmt::format("{:.1f}", wall)}};
-    write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+    write_json(value);
   }
   return verdict_exit(verdicts);
 }

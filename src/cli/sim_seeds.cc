@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/mutex.h"
+#include "cli/json_parts.h"
 #include "cli/progress.h"
 #include "cluster/child.h"
 
@@ -135,7 +136,7 @@ Exit show(const Context& context, const Tally& tally, double wall_seconds) {
                         {"operations", std::to_string(tally.operations)},
                         {"faults", counts_json(tally.faults)},
                         {"failures", tally.failures}};
-    write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+    write_json(value);
   } else {
     const char* const traces = is_inconclusive ? "not compared" : tally.is_repeatable ? "repeat" : "DO NOT REPEAT";
     write_out("{} passed, {} failed   traces {}   {} operations\n", tally.passed, tally.failed, traces,

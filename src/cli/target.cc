@@ -3,10 +3,13 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
+#include <cstdlib>
+
 #include "base/address.h"
 #include "base/limits.h"
 #include "base/slow_line.h"
 #include "chaos/live/network.h"
+#include "chaos/report/words.h"
 #include "cli/empty_word.h"
 #include "cli/wait_line.h"
 #include "client/admin.h"
@@ -65,6 +68,16 @@ Result<std::string> pin_of(const Target& target) {
   return address_of(target, TRY(chaos::live::parse_node(target.via)));
 }
 
+void print_trace(const Response& response) {
+  std::string text;
+  for (const Trace::Step& step : response.trace->steps)
+    text += fmt::format("{:>9.3f} ms  {:<4} {}\n", to_milliseconds(step.at), to_string(step.node),
+                        chaos::report::printable(step.what));
+  if (!response.trace->traceparent.empty())
+    text += "traceparent " + chaos::report::printable(response.trace->traceparent) + "\n";
+  say(stderr, text);
+}
+
 }  // namespace
 
 std::string Target::flag() const {
@@ -87,6 +100,11 @@ void add_target(CLI::App& app, Target& target) {
              "Time allowed. Unless this is given, large values have more of it on a slow line, and a refusal by "
              "the node of --via is told after 1.5 s")
           ->capture_default_str();
+  const CLI::Option* keyspace = app.get_option_no_throw("--ks");
+  const bool has_no_single_answer =
+      app.get_name() == "watch" || app.get_name() == "inspect" || app.get_name() == "export";
+  if (keyspace != nullptr && keyspace->get_required() && !has_no_single_answer)
+    app.add_flag("--explain", target.explains, "Show on stderr what each replica did for the request, and when");
   add_cluster_choice(app, target.cluster);
 }
 
@@ -114,6 +132,10 @@ Result<std::unique_ptr<Client>> connect(const Target& target) {
   // nodes refuse.
   if (!is_deadline_set) options.refusal_patience = options.pin.empty() ? deadline : pinned_patience;
   options.prefers_one_node = false;  // the next command should ask the same owner
+  const char* traceparent = std::getenv("TRACEPARENT");
+  if (target.explains || traceparent != nullptr)
+    options.tracing = Tracing{.traceparent = traceparent != nullptr ? traceparent : "", .explains = target.explains};
+  if (target.explains) options.on_trace = print_trace;
   return Client::connect(std::move(options));
 }
 
@@ -132,7 +154,10 @@ Result<std::string> admin_endpoint(const Target& target) {
   const auto endpoints = TRY(endpoints_of(target));
   if (!target.via.empty()) return endpoints.front();
   for (const std::string& endpoint : endpoints) {
-    if (AdminClient(endpoint).wait_until_reachable(reach_limit)) return endpoint;
+    const auto reached = AdminClient(endpoint).wait_until_reachable(reach_limit);
+    if (reached) return endpoint;
+    // The credentials cannot be read.
+    if (reached.error().code == Code::invalid) return tl::unexpected(reached.error());
   }
   return rift::fail(Code::unreachable, fmt::format("none of {} nodes answers", endpoints.size()));
 }

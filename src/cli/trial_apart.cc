@@ -21,7 +21,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr auto signal_poll_period = std::chrono::milliseconds(50);  // between checks for a signal to us
+// Between checks for a signal to us.
+constexpr auto signal_poll_period = std::chrono::milliseconds(50);
 
 // How the trial ended: its status from waitpid(), and the signal that asked us to stop it, or 0.
 struct TrialEnd {

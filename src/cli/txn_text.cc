@@ -4,7 +4,7 @@
 
 #include <fmt/core.h>
 
-#include "cli/verbs.h"
+#include "base/units.h"
 
 namespace rift::cli {
 namespace {

@@ -75,6 +75,7 @@ CLI::App* add_trial(CLI::App& bench, Context& context, const char* name, const c
                     bench::TrialOptions defaults, Trial trial) {
   auto options = std::make_shared<bench::TrialOptions>(defaults);
   CLI::App* verb = bench.add_subcommand(name, about);
+  verb->footer(std::string("Example:  rift bench ") + name + " --rounds 1");
   verb->add_option("--nodes", options->nodes, "Processes, each a voter")
       ->check(CLI::Range(3, 9))
       ->capture_default_str();
@@ -113,7 +114,9 @@ void add_split_trial(CLI::App& bench, Context& context) {
       ->capture_default_str();
   verb->add_option("--phase", *phase, "Time of each half of a round: calm, and cut")->capture_default_str();
   verb->add_flag("--keep", options->keep, "Keep the folder with the logs of the nodes");
-  verb->footer("Exit code 4 when a node that is alone has done less than 99 % of what it was asked.");
+  verb->footer(
+      "Example:  rift bench split --rounds 1\n"
+      "Exit code 4 when a node that is alone has done less than 99 % of what it was asked.");
   add_format(*verb, context);
   verb->callback([&context, options, phase] {
     const auto time = parse_lifetime(*phase);  // refuses 0
@@ -128,6 +131,7 @@ void add_heal_trial(CLI::App& bench, Context& context) {
   options->rounds = 1;
   auto cut = std::make_shared<std::string>("60s");
   CLI::App* verb = bench.add_subcommand("heal", "A cluster of its own: an ap keyspace, split 2 | 3 and healed");
+  verb->footer("Example:  rift bench heal --keys 1000 --cut 5s");
   verb->add_option("--rounds", options->rounds)->check(CLI::Range(1, 1000))->capture_default_str();
   verb->add_option("--keys", options->keys, "Written during the split, each with owners on both sides")
       ->check(CLI::Range(1, 10'000'000))

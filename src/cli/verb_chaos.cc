@@ -124,6 +124,7 @@ void add_reader(CLI::App& chaos, Context& context, const char* name, const char*
   CLI::App* verb = chaos.add_subcommand(name, help);
   verb->add_option("experiment", *text, "A file, or a name from `rift chaos list`")->required();
   verb->callback([&context, text, read] { context.exit = read(context, *text); });
+  verb->footer(std::string("Example:  rift chaos ") + name + " last-tea");
 }
 
 }  // namespace
@@ -136,6 +137,7 @@ void add_chaos(CLI::App& app, Context& context) {
       "All words of the file: docs/reference/experiments.md");
   add_run(*chaos, context);
   CLI::App* names = chaos->add_subcommand("list", "List the experiments that come with rift");
+  names->footer("Example:  rift chaos list");
   add_format(*names, context);
   names->callback([&context] { context.exit = list_experiments(context); });
   add_reader(*chaos, context, "show", "Print the file of an experiment", show);
@@ -146,9 +148,11 @@ void add_chaos(CLI::App& app, Context& context) {
   CLI::App* make = chaos->add_subcommand("new", "Write a file to start from, with the common words explained");
   make->add_option("file", *path, "The new file, such as mine.toml")->required();
   make->add_option("--from", *from, "Copy this experiment instead (rift chaos list)");
+  make->footer("Example:  rift chaos new mine.toml");
   make->callback([&context, path, from] { context.exit = make_new(context, *path, *from); });
 
   CLI::App* examine = chaos->add_subcommand("doctor", "Check which faults this machine can do, and why not");
+  examine->footer("Example:  rift chaos doctor");
   add_format(*examine, context);
   examine->callback([&context] { context.exit = doctor(context); });
   add_matrix(*chaos, context);

@@ -14,6 +14,7 @@
 #include "chaos/check/staleness.h"
 #include "chaos/check/zone.h"
 #include "chaos/load/recorder.h"
+#include "cli/json_parts.h"
 #include "cli/progress.h"
 #include "cli/verbs.h"
 #include "cli/verdict_exit.h"
@@ -260,7 +261,7 @@ Exit judge_all(const Context& context, const CheckOptions& options, History hist
                         {"operations", std::to_string(operations)},
                         {"keyspaces", std::move(values)},
                         {"not_checked", left_out}};
-    write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+    write_json(value);
   } else {
     for (const Judged& one : all) print(one);
     write_out("not checked:\n");
@@ -295,6 +296,7 @@ void add_check(CLI::App& app, Context& context) {
   verb->add_option("--as", options->as, "Print it for another checker instead: porcupine")
       ->check(CLI::IsMember({"porcupine"}));
   verb->footer(
+      "Example:  rift check rift-demo/history.jsonl\n"
       "Programs with the SDK write a history if RIFT_HISTORY=FILE is set. Others print the same lines:\n"
       "docs/reference/history.md\n"
       "Exit codes:  0 nothing is wrong, 2 undecided, 4 a violation");

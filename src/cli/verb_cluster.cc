@@ -14,6 +14,7 @@
 #include "chaos/live/local_cluster.h"
 #include "cli/cluster_faults.h"
 #include "cli/cluster_folders.h"
+#include "cli/json_parts.h"
 #include "cli/supervise.h"
 #include "cli/verb_lab.h"
 #include "cluster/found.h"
@@ -69,7 +70,7 @@ json ready_line(const chaos::live::LocalCluster& cluster, const cluster::Founded
 
 void print_ready(const Context& context, const ClusterChoice& cluster, const json& value) {
   if (context.format == Format::json) {
-    write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+    write_json(value);
     return;
   }
   write_out("cluster {}   {} nodes   {}\n", value.at("name").get<std::string>(), value.at("nodes").size(),
@@ -209,7 +210,7 @@ Exit status(const Context& context, const ClusterOptions& options) {
   json value = json::parse(*answer);
   value.erase("ok");
   if (context.format == Format::json) {
-    write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+    write_json(value);
     return Exit::done;
   }
   write_out("cluster {}   {}\n", value.at("name").get<std::string>(), value.at("dir").get<std::string>());

@@ -176,7 +176,7 @@ void print_json(const Losses& losses) {
     put_bytes(entry, "key", loss.key);
     value["losses"].push_back(std::move(entry));
   }
-  write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+  write_json(value);
 }
 
 Exit conflicts(const Context& context, const ConflictsOptions& options) {
@@ -380,7 +380,7 @@ void print_json(const InspectOptions& options, const KeyCopies& copies) {
     json& owner = value["owners"].emplace_back(to_json(node, view));
     if (copies.merge != topology::Merge::lww) owner["parts"] = to_json(copies.merge, view.parts);
   }
-  write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+  write_json(value);
 }
 
 Exit inspect(const Context& context, const InspectOptions& options) {

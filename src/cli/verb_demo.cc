@@ -126,7 +126,9 @@ void add_demo(CLI::App& app, Context& context) {
   auto options = std::make_shared<DemoOptions>();
   options->out = "rift-demo";
   CLI::App* verb = app.add_subcommand("demo", "Split a throw-away cluster and see what it costs");
-  verb->footer("The same in a browser:  rift lab\nMore experiments, and your own:  rift chaos --help");
+  verb->footer(
+      "Example:  rift demo --auto\n"
+      "The same in a browser:  rift lab\nMore experiments, and your own:  rift chaos --help");
   verb->add_option("--story", options->story, "The story to tell: split-brain")->capture_default_str();
   verb->add_flag("--auto", options->is_auto, "Tell it without keys, judge it, write the report");
   CLI::Option* out = verb->add_option("--out", options->out, "Folder for report.html, results.json and history.jsonl")

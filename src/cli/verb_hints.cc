@@ -178,7 +178,7 @@ void print_json(const HintReport& report) {
     value["handing_over"].push_back(
         {{"keyspace", where.first}, {"node", where.second.value()}, {"partitions", partitions}});
   for (const auto& [node, why] : report.silent) value["silent"].push_back({{"node", node.value()}, {"why", why}});
-  write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+  write_json(value);
 }
 
 std::string hints_summary(const HintReport& report) {
@@ -290,7 +290,7 @@ void print_json(const Compared& compared) {
     value["differing"].push_back({{"partition", name_of(compared.keyspace, partition)}, {"copies", held}});
   }
   for (const auto& [node, why] : copies.silent) value["silent"].push_back({{"node", node.value()}, {"why", why}});
-  write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+  write_json(value);
 }
 
 Exit converge(const Context& context, const ConvergeOptions& options) {

@@ -75,10 +75,12 @@ json to_json(const topology::Keyspace& keyspace) {
           {"merge", to_string(keyspace.merge)},
           {"purge", keyspace.grace ? "grace" : "horizon"},
           {"redis_db", keyspace.redis_db ? json(*keyspace.redis_db) : json()},
+          {"restoring", keyspace.is_restoring},
           {"partitions", partitions}};
 }
 
-void print_next_owners(const topology::Keyspace& keyspace) {
+void print_under_way(const topology::Keyspace& keyspace) {
+  if (keyspace.is_restoring) write_out("{:<16} is being restored, and closed until then\n", keyspace.name);
   for (const topology::Partition& partition : keyspace.partitions) {
     if (partition.next_owners.empty()) continue;
     write_out("{:<16} is moving from {} to {}\n", topology::partition_name(keyspace, partition),
@@ -92,7 +94,7 @@ Exit show(const Context& context, std::string_view schema, const topology::Catal
                   {"map_epoch", std::to_string(catalog.epoch.value())},
                   {"keyspaces", json::array()}};
     for (const auto& [name, keyspace] : catalog.keyspaces) value["keyspaces"].push_back(to_json(keyspace));
-    write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+    write_json(value);
     return Exit::done;
   }
   // An ap keyspace has fewer copies than it should while copies are added, and after a loss.
@@ -107,7 +109,7 @@ Exit show(const Context& context, std::string_view schema, const topology::Catal
     write_out("{:<16} {:<5} {:>6} {:>10}  {:<9} {:<9} {}\n", name, to_string(keyspace.mode), copies_of(keyspace),
               keyspace.partitions.size(), to_string(keyspace.read), to_string(keyspace.write), guarantees_of(keyspace));
   }
-  for (const auto& [name, keyspace] : catalog.keyspaces) print_next_owners(keyspace);
+  for (const auto& [name, keyspace] : catalog.keyspaces) print_under_way(keyspace);
   return Exit::done;
 }
 

@@ -1,10 +1,11 @@
-// `rift manual` and `rift completion`: the help of all verbs as a man page, and their words for a
-// shell. Both are made from the parser, so they cannot fall behind it.
+// `rift manual` and `rift completion`: the help of all verbs as a man page, which is made from the
+// parser and so cannot fall behind it, and the scripts for the shells.
 #include <sstream>
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
+#include "cli/completion.h"
 #include "cli/printed.h"
 #include "cli/verbs.h"
 
@@ -56,45 +57,19 @@ std::string manual(const CLI::App& app) {
   return page;
 }
 
-std::string completion(const CLI::App& app) {
-  std::string cases;
-  walk(app, "rift", [&cases](const CLI::App& verb, const std::string& command) {
-    std::vector<std::string> verbs;
-    std::vector<std::string> flags;
-    for (const CLI::App* below : verbs_of(verb)) verbs.push_back(below->get_name());
-    for (const CLI::Option* option : options_of(verb)) {
-      for (const std::string& name : option->get_lnames()) flags.push_back("--" + name);
-    }
-    cases += fmt::format("    '{}') verbs='{}' flags='{}' ;;\n", command, fmt::join(verbs, " "), fmt::join(flags, " "));
-  });
-  return fmt::format(R"sh(# Completes the verbs and options of rift in bash.
-_rift_words() {{
-  case "$1" in
-{}  esac
-}}
-_rift() {{
-  local command=rift verbs flags word current=${{COMP_WORDS[COMP_CWORD]}}
-  _rift_words rift
-  for word in "${{COMP_WORDS[@]:1:COMP_CWORD-1}}"; do
-    [[ -n $word && " $verbs " == *" $word "* ]] && command="$command $word" && _rift_words "$command"
-  done
-  [[ $current == -* ]] && verbs=$flags
-  mapfile -t COMPREPLY < <(compgen -W "$verbs" -- "$current")
-}}
-complete -o default -F _rift rift
-)sh",
-                     cases);
-}
-
 }  // namespace
 
 void add_manual(CLI::App& app) {
   app.add_subcommand("manual", "Print the help of all verbs as a man page")
       ->footer("Example:  rift manual | man -l -")
       ->callback([&app] { write_out("{}", manual(app)); });
-  app.add_subcommand("completion", "Print the script that lets bash complete verbs and options")
-      ->footer("Example:  source <(rift completion)")
-      ->callback([&app] { write_out("{}", completion(app)); });
+  const auto shell = std::make_shared<std::string>("bash");
+  app.add_subcommand("completion", "Print the script that lets a shell complete verbs, options, keyspaces and nodes")
+      ->footer("Example:  source <(rift completion bash)")
+      ->callback([shell] { write_out("{}", completion_script(*shell)); })
+      ->add_option("shell", *shell, "bash, zsh or fish")
+      ->check(CLI::IsMember({"bash", "zsh", "fish"}))
+      ->capture_default_str();
 }
 
 }  // namespace rift::cli

@@ -7,6 +7,7 @@
 
 #include "chaos/live/network.h"
 #include "cli/empty_word.h"
+#include "cli/json_parts.h"
 #include "cli/rebalance.h"
 #include "cli/supervise.h"
 #include "cli/target.h"
@@ -75,7 +76,7 @@ Exit show_members(const Context& context, std::string_view verb, const topology:
                   {"map_epoch", std::to_string(catalog.epoch.value())},
                   {"members", json::array()}};
     for (const auto& [node, member] : catalog.members) value["members"].push_back(to_json(catalog, member));
-    write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+    write_json(value);
     return Exit::done;
   }
   write_out("{:<6} {:<8} {:<22} {:<22} {:>6}  {}\n", "node", "map", "clients", "peers", "copies", "disk");

@@ -1,4 +1,4 @@
-// `rift mput`: puts many keys, each independently of the others.
+// `rift mput` and `rift import`: put many keys, each independently of the others.
 #include <unistd.h>
 
 #include <chrono>
@@ -25,6 +25,7 @@ struct MputOptions {
   TextOptions file;
   std::string file_format;
   std::vector<std::string> pairs;
+  bool is_import = false;
 };
 
 Result<Pair> pair_of(const std::string& text, bool is_exact) {
@@ -83,7 +84,8 @@ Exit put_all(const Context& context, const MputOptions& options, PairSource& sou
                  .keyspace = options.keyspace,
                  .call = call,
                  .keys = source.size(),
-                 .is_watched = context.format == Format::text && is_terminal(STDERR_FILENO)},
+                 .is_watched = context.format == Format::text && is_terminal(STDERR_FILENO),
+                 .converts = options.is_import},
                 report);
   const auto read = source.for_each([&](Pair pair) { load.add(std::move(pair)); });
   load.put();
@@ -113,25 +115,36 @@ Exit mput(const Context& context, const MputOptions& options) {
   return put_all(context, options, *source, call);
 }
 
+void add_loading_options(CLI::App& command, Context& context, const std::shared_ptr<MputOptions>& options) {
+  command.add_option("--ks", options->keyspace, "Keyspace")->required();
+  add_target(command, options->target);
+  add_format(command, context);
+  add_text_options(command, options->file, "Pairs, one in each line; - is stdin");
+  command
+      .add_option("--format", options->file_format,
+                  "Of the file: pairs (KEY=VALUE), csv, tsv or jsonl (default: by its name)")
+      ->check(CLI::IsMember({"pairs", "csv", "tsv", "jsonl"}))
+      ->needs("--file");
+  command.add_option("--ttl", options->ttl, "Delete them after so long: 10s, 5m");
+  command.add_option("-c,--level", options->level, "one, majority, all, or any (ap) (default: the keyspace's)");
+  command.callback([&context, options] { context.exit = mput(context, *options); });
+}
+
 }  // namespace
 
 void add_mput(CLI::App& app, Context& context) {
-  auto options = std::make_shared<MputOptions>();
+  const auto put = std::make_shared<MputOptions>();
   CLI::App* command = app.add_subcommand("mput", "Put many keys, each by itself: some may be done and others not");
   command->footer("Example:  rift mput --ks carts a=1 b=2   |   rift mput --ks carts --file stock.csv");
-  command->add_option("--ks", options->keyspace, "Keyspace")->required();
-  add_target(*command, options->target);
-  add_format(*command, context);
-  command->add_option("pairs", options->pairs, "KEY=VALUE");
-  add_text_options(*command, options->file, "Pairs, one in each line; - is stdin");
-  command
-      ->add_option("--format", options->file_format,
-                   "Of the file: pairs (KEY=VALUE), csv, tsv or jsonl (default: by its name)")
-      ->check(CLI::IsMember({"pairs", "csv", "tsv", "jsonl"}))
-      ->needs("--file");
-  command->add_option("--ttl", options->ttl, "Delete them after so long: 10s, 5m");
-  command->add_option("-c,--level", options->level, "one, majority, all, or any (ap) (default: the keyspace's)");
-  command->callback([&context, options] { context.exit = mput(context, *options); });
+  add_loading_options(*command, context, put);
+  command->add_option("pairs", put->pairs, "KEY=VALUE");
+
+  const auto imported = std::make_shared<MputOptions>();
+  imported->is_import = true;
+  command = app.add_subcommand("import", "Write the rows of a CSV or JSON Lines file; in sets and counters, add them");
+  command->footer("Example:  rift import --ks bank --file bank.csv");
+  add_loading_options(*command, context, imported);
+  command->get_option("--file")->required();
 }
 
 }  // namespace rift::cli

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/empty_word.h"
+#include "cli/json_parts.h"
 #include "cli/supervise.h"
 #include "cli/verbs.h"
 
@@ -38,7 +39,7 @@ void print_answer(std::string_view schema, const json& answer) {
   value.update(answer);
   value["schema"] = schema;
   value.erase("ok");
-  write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+  write_json(value);
 }
 
 std::string joined(const std::vector<std::string>& words) {

@@ -9,6 +9,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "access/certificates.h"
 #include "cli/fresh_view.h"
 #include "cli/json_parts.h"
 #include "cli/target.h"
@@ -109,6 +110,10 @@ json to_json(const std::string& endpoint, const Result<StatusReply>& reply) {
                 {"reaches", json_nodes(status.reachable)},
                 {"clock_skew", to_json(status.clock_skew)},
                 {"space", to_json(status.disk)},
+                {"release", status.process.release},
+                {"insecure", status.process.exposure == Exposure::insecure},
+                {"closed", status.process.exposure == Exposure::closed},
+                {"certificate_end_ms", json_moment(status.process.certificate_end)},
                 {"replicas", json::array()},
                 {"counters", to_json(status.counters)}};
   for (const ReplicaStatus& replica : status.replicas) value["replicas"].push_back(to_json(replica));
@@ -123,13 +128,19 @@ std::string node_names(const std::vector<NodeId>& nodes) {
 
 void print_node(const std::string& endpoint, const Result<StatusReply>& reply) {
   if (!reply) {
-    write_out("{:<4} {:<18} UNREACHABLE   {}\n", "?", endpoint, reply.error().detail);
+    write_out("{:<4} {:<18} {}   {}\n", "?", endpoint, reply.error().code == Code::denied ? "DENIED" : "UNREACHABLE",
+              reply.error().detail);
     return;
   }
   const NodeStatus& status = reply->status;
   write_out("{:<4} {:<18} {:<10} map {}   reaches {}\n", to_string(status.identity.node), endpoint,
             status.ready ? "ready" : "NOT READY", status.epoch.value(), node_names(status.reachable));
   if (!status.ready) write_out("     why   {}\n", status.not_ready_because);
+  if (status.process.exposure == Exposure::insecure)
+    write_out("     INSECURE: everybody who reaches this node can read and delete everything\n");
+  if (const std::string warning = access::expiry_warning(status.process.certificate_end, status.process.now);
+      !warning.empty())
+    write_out("     tls   the certificate {}: rift certs node {}\n", warning, to_string(status.identity.node));
   if (status.map_age && *status.map_age >= map_age_fresh) {
     write_out("     map   {}: keyspaces and members may have changed since\n", describe_map_age(*status.map_age));
   }
@@ -284,7 +295,7 @@ Exit status(const Context& context, const StatusOptions& options) {
   if (context.format == Format::json) {
     const json value = {
         {"schema", "rift.status/1"}, {"nodes", nodes}, {"keyspaces", survey ? to_json(*survey) : json::array()}};
-    write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+    write_json(value);
   } else if (survey) {
     print_table(*survey);
     for (const auto& [name, keyspace] : survey->catalog.keyspaces) {
@@ -364,7 +375,7 @@ Exit why_leader(const Context& context, const WhyOptions& options) {
                       "rift keyspace ls" + options.target.flag());
   if (context.format == Format::json) {
     const json value = {{"schema", "rift.why_leader/1"}, {"groups", groups}};
-    write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+    write_json(value);
   }
   return Exit::done;
 }

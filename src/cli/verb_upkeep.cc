@@ -98,7 +98,7 @@ Exit tombstones(const Context& context, const UpkeepOptions& options) {
     json value = {{"schema", "rift.tombstones/1"}, {"keyspaces", json::array()}};
     for (const topology::Keyspace* keyspace : keyspaces)
       value["keyspaces"].push_back(tombstones_json(*survey, *keyspace));
-    write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+    write_json(value);
     return Exit::done;
   }
   if (keyspaces.empty()) write_out("there is no ap keyspace\n");

@@ -33,7 +33,7 @@ void add_hints(CLI::App& app, Context& context);      // hints, converge
 void add_upkeep(CLI::App& app, Context& context);     // tombstones, advise
 void add_conflicts(CLI::App& app, Context& context);  // conflicts, inspect
 void add_keys(CLI::App& app, Context& context);       // scan, mget, incr, compact
-void add_mput(CLI::App& app, Context& context);
+void add_mput(CLI::App& app, Context& context);       // mput, import
 void add_txn(CLI::App& app, Context& context);
 void add_watch(CLI::App& app, Context& context);
 void add_lock(CLI::App& app, Context& context);  // lock, unlock
@@ -43,13 +43,23 @@ void add_chaos(CLI::App& app, Context& context);
 void add_check(CLI::App& app, Context& context);
 void add_sim(CLI::App& app, Context& context);
 void add_bench(CLI::App& app, Context& context);
+void add_certs(CLI::App& app, Context& context);
+void add_auth(CLI::App& app, Context& context);
+void add_machine_setup(CLI::App& app, Context& context);  // init, invite, join
+void add_config(CLI::App& app, Context& context);
+void add_backup(CLI::App& app, Context& context);
+void add_export(CLI::App& app, Context& context);
+void add_top(CLI::App& app, Context& context);
+void add_doctor(CLI::App& app, Context& context);
+void add_shell(CLI::App& app, Context& context);
 void add_version(CLI::App& app, Context& context);
 void add_manual(CLI::App& app);  // manual, completion
 
 // Adds `-o text|json`, and `raw` for verbs that have it.
 void add_format(CLI::App& app, Context& context, bool has_raw = false);
 
-// Makes the verbs added so far refuse invalid values of --level, --ttl, --lease and --await.
+// Makes the verbs added so far refuse invalid values of --level, --ttl, --lease and --await, and
+// take a missing --ks from RIFT_KEYSPACE.
 void check_shared_options(CLI::App& app);
 
 // Adds an option that accepts only a complete number within the range of the type. CLI11 alone
@@ -72,10 +82,6 @@ void add_cluster_choice(CLI::App& app, ClusterChoice& choice);
 
 // Quotes `text` if a shell needs that to read it as one word.
 std::string shell_word(const std::string& text);
-
-// Like parse_duration(), but refuses 0. As the time to live of a key, 0 would mean that it never
-// expires.
-Result<Duration> parse_lifetime(const std::string& text);
 
 // The level for a value of --level; empty means the keyspace's default.
 Result<Level> level_of(const std::string& text);

@@ -19,16 +19,20 @@ namespace v1 = riftkv::v1;
 
 class AdminClient::Impl {
  public:
-  Impl(const std::string& endpoint, Duration deadline)
-      : channel(client::make_channel(with_brackets(endpoint))),
+  Impl(const std::string& endpoint, Duration deadline, const Credentials& credentials)
+      : dialer(client::Dialer::create(credentials)),
+        channel(dialer.value_or(client::Dialer()).channel(with_brackets(endpoint))),
         stub(v1::AdminService::NewStub(channel)),
         health(grpc::health::v1::Health::NewStub(channel)),
+        address_(with_brackets(endpoint)),
         deadline_(client::bounded(deadline)) {}
 
   template <class Stub, class RequestMessage, class Answer>
   Result<void> call(Stub& on, grpc::Status (Stub::*method)(grpc::ClientContext*, const RequestMessage&, Answer*),
                     const RequestMessage& request, Answer& answer) {
     grpc::ClientContext context;
+    if (!dialer) return tl::unexpected<Error>(dialer.error());
+    dialer->authorize(context, address_);
     context.set_deadline(std::chrono::system_clock::now() +
                          std::chrono::duration_cast<std::chrono::microseconds>(deadline_));
     const grpc::Status status = (on.*method)(&context, request, &answer);
@@ -36,21 +40,24 @@ class AdminClient::Impl {
     return {};
   }
 
+  const Result<client::Dialer> dialer;  // each call returns its error
   std::shared_ptr<grpc::Channel> channel;
   std::unique_ptr<v1::AdminService::Stub> stub;
   std::unique_ptr<grpc::health::v1::Health::Stub> health;
 
  private:
+  std::string address_;
   Duration deadline_;
 };
 
-AdminClient::AdminClient(const std::string& endpoint, Duration deadline)
-    : impl_(std::make_unique<Impl>(endpoint, deadline)) {}
+AdminClient::AdminClient(const std::string& endpoint, Duration deadline, const Credentials& credentials)
+    : impl_(std::make_unique<Impl>(endpoint, deadline, credentials)) {}
 AdminClient::~AdminClient() = default;
 AdminClient::AdminClient(AdminClient&&) noexcept = default;
 AdminClient& AdminClient::operator=(AdminClient&&) noexcept = default;
 
 Result<void> AdminClient::wait_until_reachable(Duration limit) {
+  if (!impl_->dialer) return tl::unexpected<Error>(impl_->dialer.error());
   const auto until =
       std::chrono::system_clock::now() + std::chrono::duration_cast<std::chrono::microseconds>(client::bounded(limit));
   if (impl_->channel->WaitForConnected(until)) return {};
@@ -118,6 +125,14 @@ Result<topology::Catalog> AdminClient::change_members(const topology::MemberChan
   return client::to_catalog(answer.catalog());
 }
 
+Result<topology::Catalog> AdminClient::change_users(const topology::UserChange& change) {
+  v1::ChangeUsersRequest request;
+  v1::ChangeUsersResponse answer;
+  rpc::fill(change, request);
+  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::ChangeUsers, request, answer));
+  return client::to_catalog(answer.catalog());
+}
+
 Result<void> AdminClient::join(const topology::Catalog& catalog) {
   v1::JoinRequest request;
   v1::JoinResponse answer;
@@ -179,6 +194,17 @@ Result<LossPage> AdminClient::conflicts(const std::string& keyspace, const std::
   request.set_losses_max(losses_max);
   TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::Conflicts, request, answer));
   return rpc::to_loss_page(answer);
+}
+
+Result<DumpPage> AdminClient::dump(const DumpRequest& asked) {
+  v1::DumpRequest request;
+  v1::DumpResponse answer;
+  request.set_keyspace(asked.keyspace);
+  request.set_partition(asked.partition.value());
+  request.set_dump(asked.dump);
+  request.set_cursor(asked.cursor);
+  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::Dump, request, answer));
+  return rpc::to_dump_page(answer);
 }
 
 }  // namespace rift

@@ -10,6 +10,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "client/credentials.h"
 #include "kv/admin.h"
 #include "topology/catalog.h"
 
@@ -30,7 +31,8 @@ struct StatusReply {
 class AdminClient {
  public:
   // Does not connect yet. `deadline` applies to each call.
-  explicit AdminClient(const std::string& endpoint, Duration deadline = std::chrono::seconds(5));
+  explicit AdminClient(const std::string& endpoint, Duration deadline = std::chrono::seconds(5),
+                       const Credentials& credentials = {});
   ~AdminClient();
   AdminClient(AdminClient&&) noexcept;
   AdminClient& operator=(AdminClient&&) noexcept;
@@ -51,6 +53,7 @@ class AdminClient {
   Result<topology::Catalog> drop_keyspace(const std::string& name);
   Result<topology::Catalog> alter_keyspace(const topology::KeyspaceAlteration& change);
   Result<topology::Catalog> change_members(const topology::MemberChange& change);
+  Result<topology::Catalog> change_users(const topology::UserChange& change);
   // Call this on the node that is to become a member of the cluster described by `catalog`.
   Result<void> join(const topology::Catalog& catalog);
   // Transfers the leadership of `partition` to node `to`. Call this on the current leader; any
@@ -66,6 +69,7 @@ class AdminClient {
   Result<InspectPage> inspect(const std::string& keyspace, const std::string& cursor, std::uint32_t keys_max);
   Result<KeyView> inspect_key(const std::string& keyspace, const std::string& key);
   Result<LossPage> conflicts(const std::string& keyspace, const std::string& cursor, std::uint32_t losses_max);
+  Result<DumpPage> dump(const DumpRequest& asked);
 
  private:
   class Impl;

@@ -1,12 +1,22 @@
 #include "client/channel.h"
 
 #include <absl/synchronization/mutex.h>
+#include <fmt/core.h>
+#include <grpcpp/client_context.h>
 #include <grpcpp/create_channel.h>
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/support/channel_arguments.h>
 
+#include <algorithm>
+#include <cstring>
+#include <fstream>
+
+#include <unistd.h>
+
+#include "base/address.h"
 #include "base/limits.h"
 #include "rpc/keepalive.h"
+#include "rpc/tls.h"
 
 namespace rift::client {
 namespace {
@@ -27,9 +37,58 @@ rpc::Keepalive keepalive(Traffic traffic) {
   return {};
 }
 
+constexpr std::size_t token_bytes_max = 256;
+
+std::string variable(const char* name) {
+  const char* value = std::getenv(name);
+  return value != nullptr ? value : "";
+}
+
+Result<void> check_readable(const std::string& path, const char* what) {
+  if (std::ifstream(path)) return {};
+  return fail(Code::invalid, fmt::format("cannot read {} ({}): {}", path, what, std::strerror(errno)));
+}
+
+// Editors and shells add a line end or a byte order mark, or write UTF-16. A token is ASCII, so
+// all of that can simply be left out.
+std::string only_token(std::string text) {
+  std::erase_if(text, [](char c) { return c <= ' ' || c > '~'; });
+  return text;
+}
+
+Result<std::string> token_of_environment() {
+  const std::string path = variable("RIFT_TOKEN_FILE");
+  if (!variable("RIFT_TOKEN").empty() || path.empty()) return variable("RIFT_TOKEN");
+  TRY(check_readable(path, "RIFT_TOKEN_FILE"));
+  std::string text(4 * token_bytes_max, '\0');
+  std::ifstream(path).read(text.data(), std::ssize(text));
+  if (only_token(text).empty()) return fail(Code::invalid, path + " (RIFT_TOKEN_FILE) holds no token");
+  return text;
+}
+
 }  // namespace
 
-std::shared_ptr<grpc::Channel> make_channel(const std::string& address, Traffic traffic) {
+Result<Dialer> Dialer::create(Credentials credentials) {
+  Dialer dialer;
+  dialer.token_ = only_token(credentials.token.empty() ? TRY(token_of_environment()) : credentials.token);
+  if (dialer.token_.size() > token_bytes_max)
+    return fail(Code::invalid, "this is too long for a token; `rift auth add` prints one");
+  const TlsFolder folder{credentials.tls.empty() ? variable("RIFT_TLS") : credentials.tls};
+  if (!folder.is_set()) return dialer;
+  TRY(check_readable(folder.authority(), "the authority in the TLS folder"));
+  if (::access(folder.certificate().c_str(), F_OK) == 0) {
+    TRY(check_readable(folder.certificate(), "the certificate in the TLS folder"));
+    TRY(check_readable(folder.key(), "the key of the certificate"));
+  }
+  dialer.tls_ = rpc::channel_credentials(folder);
+  return dialer;
+}
+
+void Dialer::authorize(grpc::ClientContext& call, const std::string& address) const {
+  if (!token_.empty() && (tls_ || is_loopback(address))) call.AddMetadata("authorization", "Bearer " + token_);
+}
+
+std::shared_ptr<grpc::Channel> Dialer::channel(const std::string& address, Traffic traffic) const {
   // Debian's absl checks the order of locks. That costs 5 % of a busy polling thread: turn it off.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   grpc::ChannelArguments arguments;
@@ -44,7 +103,8 @@ std::shared_ptr<grpc::Channel> make_channel(const std::string& address, Traffic 
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetInt(GRPC_ARG_ENABLE_CHANNELZ, 0);
-  return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
+  if (tls_) rpc::expect_name(arguments, any_node_name);
+  return grpc::CreateCustomChannel(address, tls_ ? tls_ : grpc::InsecureChannelCredentials(), arguments);
 }
 
 }  // namespace rift::client

@@ -70,7 +70,8 @@ Result<std::unique_ptr<Client>> Client::connect(ClientOptions options) {
   options.pin = with_brackets(options.pin);
   for (Duration* limit : {&options.deadline, &options.connect_deadline, &options.attempt_timeout})
     *limit = client::bounded(*limit);
-  auto impl = std::make_unique<Impl>(std::move(options));
+  client::Dialer dialer = TRY(client::Dialer::create(options.credentials));
+  auto impl = std::make_unique<Impl>(std::move(options), std::move(dialer));
   TRY(impl->connect());
   return std::unique_ptr<Client>(new Client(std::move(impl)));
 }

@@ -19,6 +19,7 @@
 #include "base/time.h"
 #include "caller/operation.h"
 #include "caller/scan.h"
+#include "client/credentials.h"
 #include "client/watching.h"
 #include "kv/request.h"
 #include "topology/catalog.h"
@@ -56,6 +57,11 @@ struct ClientOptions {
   // ap: this client draws an order of the nodes, and asks the first one that owns the key. So its
   // requests travel together. If false, it asks the first owner in the cluster map.
   bool prefers_one_node = true;
+  Credentials credentials{};
+  // For each operation without a Tracing of its own. `on_trace` gets each answer that has a Trace,
+  // on the client's thread.
+  std::optional<Tracing> tracing{};
+  std::function<void(const Response&)> on_trace{};
 };
 
 struct CallOptions {
@@ -102,7 +108,7 @@ class Client {
   using Callback = std::function<void(Answer)>;
 
   // Fetches the cluster map, to check that the cluster answers. Errors: invalid, unreachable,
-  // not_ready (the cluster is not founded).
+  // not_ready (the cluster is not founded), denied.
   static Result<std::unique_ptr<Client>> connect(ClientOptions options);
   // Ends all open operations, as not done or unknown; takes about a second at most. No other thread
   // may be inside a call of this client. A callback may destroy it.

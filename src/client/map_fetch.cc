@@ -22,14 +22,16 @@ struct MapFetch::Call {
   std::unique_ptr<grpc::ClientAsyncResponseReader<v1::CatalogResponse>> reader;
 };
 
-MapFetch::MapFetch(Loop& loop, Done done) : loop_(loop), done_(std::move(done)) {}
+MapFetch::MapFetch(Loop& loop, const Dialer& dialer, Done done)
+    : loop_(loop), dialer_(dialer), done_(std::move(done)) {}
 MapFetch::~MapFetch() { ASSERT(call_ == nullptr); }
 
-void MapFetch::start(const std::shared_ptr<grpc::Channel>& channel, Duration deadline) {
+void MapFetch::start(const std::string& address, const std::shared_ptr<grpc::Channel>& channel, Duration deadline) {
   ASSERT(call_ == nullptr);
   call_ = std::make_unique<Call>();
   call_->context.set_deadline(std::chrono::system_clock::now() +
                               std::chrono::duration_cast<std::chrono::microseconds>(deadline));
+  dialer_.authorize(call_->context, address);
   call_->stub = v1::AdminService::NewStub(channel);
   call_->reader = call_->stub->AsyncCatalog(&call_->context, v1::CatalogRequest(), loop_.queue());
   call_->reader->Finish(&call_->answer, &call_->status, static_cast<Event*>(&finished_));

@@ -8,6 +8,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "client/channel.h"
 #include "rpc/loop.h"
 #include "topology/catalog.h"
 
@@ -26,12 +27,12 @@ class MapFetch {
   // The second argument is the age of the map, as reported by the node.
   using Done = std::function<void(Result<topology::Catalog>, Duration)>;
 
-  MapFetch(Loop& loop, Done done);
+  MapFetch(Loop& loop, const Dialer& dialer, Done done);
   ~MapFetch();
 
   bool is_running() const { return call_ != nullptr; }
   // Precondition: !is_running().
-  void start(const std::shared_ptr<grpc::Channel>& channel, Duration deadline);
+  void start(const std::string& address, const std::shared_ptr<grpc::Channel>& channel, Duration deadline);
   // A running fetch still calls `done`, soon. Destroy this object only after that.
   void cancel();
 
@@ -40,6 +41,7 @@ class MapFetch {
   void finished(bool ok);
 
   Loop& loop_;
+  const Dialer& dialer_;
   Done done_;
   std::unique_ptr<Call> call_;
   Tag<MapFetch> finished_{this, &MapFetch::finished};

@@ -7,13 +7,6 @@
 namespace rift::client {
 namespace {
 
-// Connects at once instead of with the first request.
-std::shared_ptr<grpc::Channel> dial(const std::string& address, Traffic traffic) {
-  auto channel = make_channel(address, traffic);
-  channel->GetState(true);
-  return channel;
-}
-
 // Silence::look() counts its calls, and takes this as the time between them.
 constexpr Duration check_interval = std::chrono::milliseconds(100);
 // A delay of the polling thread up to this is harmless: pings are still answered in time.
@@ -22,8 +15,14 @@ constexpr Duration excuse = std::chrono::milliseconds(1500);  // enough to conne
 
 }  // namespace
 
-Peers::Peers(Loop& loop, Duration patience, Listener listener)
-    : loop_(loop), patience_(patience), listener_(std::move(listener)) {}
+Peers::Peers(Loop& loop, const Dialer& dialer, Duration patience, Listener listener)
+    : loop_(loop), dialer_(dialer), patience_(patience), listener_(std::move(listener)) {}
+
+std::shared_ptr<grpc::Channel> Peers::dial(const std::string& address, Traffic traffic) const {
+  auto channel = dialer_.channel(address, traffic);
+  channel->GetState(true);
+  return channel;
+}
 
 void Peers::send(const std::string& address, caller::Send one, Time now) {
   is_check_due_ = true;
@@ -93,7 +92,8 @@ Peers::Peer& Peers::peer(const std::string& address) {
   if (it != peers_.end()) return it->second;
   Peer made;
   made.channel = dial(address, Traffic::small);
-  made.stream = std::make_unique<Stream>(loop_, address, dial(address, Traffic::any), patience_, listener_.stream);
+  made.stream =
+      std::make_unique<Stream>(loop_, dialer_, address, dial(address, Traffic::any), patience_, listener_.stream);
   return peers_.emplace(address, std::move(made)).first->second;
 }
 

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "client/channel.h"
 #include "client/stream.h"
 
 namespace rift::client {
@@ -27,7 +28,7 @@ class Peers {
     std::function<std::string(NodeId)> address_of;  // by the current cluster map
   };
   // A request that finds no connection within `patience` is answered with `unreachable`.
-  Peers(Loop& loop, Duration patience, Listener listener);
+  Peers(Loop& loop, const Dialer& dialer, Duration patience, Listener listener);
 
   // Queues the request until flush().
   void send(const std::string& address, caller::Send one, Time now);
@@ -54,9 +55,12 @@ class Peers {
     NodeId node;  // the last node that was asked at this address
   };
   Peer& peer(const std::string& address);
+  // Connects at once instead of with the first request.
+  std::shared_ptr<grpc::Channel> dial(const std::string& address, Traffic traffic) const;
 
   ClusterId cluster_;
   Loop& loop_;
+  const Dialer& dialer_;
   const Duration patience_;
   const Listener listener_;
   std::map<std::string, Peer> peers_;

@@ -50,8 +50,9 @@ Answer answer_of(Response response) {
   return answer;
 }
 
-Runner::Runner(ClientOptions options)
+Runner::Runner(ClientOptions options, Dialer dialer)
     : options_(std::move(options)),
+      dialer_(std::move(dialer)),
       loop_(std::make_unique<grpc::CompletionQueue>(), [this] { pump(); }),
       caller_({.deadline = options_.deadline,
                .attempt_timeout = options_.attempt_timeout,
@@ -63,8 +64,9 @@ Runner::Runner(ClientOptions options)
                .read_own = options_.read_own,
                .preference = options_.prefers_one_node ? random_seed() : 0},
               Rng(random_seed())),
-      map_fetch_(loop_, [this](Result<topology::Catalog> map, Duration age) { map_fetched(std::move(map), age); }),
-      peers_(loop_, options_.attempt_timeout,
+      map_fetch_(loop_, dialer_,
+                 [this](Result<topology::Catalog> map, Duration age) { map_fetched(std::move(map), age); }),
+      peers_(loop_, dialer_, options_.attempt_timeout,
              {.stream = {.deliver = [this](std::vector<Response> responses) { receive(std::move(responses)); },
                          .announce =
                              [this](const AnnouncedAnswer& coming) {
@@ -120,6 +122,13 @@ void Runner::end(std::vector<Response> responses) {
 
 void Runner::submit(caller::Operation operation, Client::Callback done) {
   if (diary_) done = diary_->follow(writer_, operation, std::move(done));
+  if (options_.tracing && !operation.tracing) operation.tracing = *options_.tracing;
+  if (options_.on_trace) {
+    done = [on_trace = options_.on_trace, inner = std::move(done)](Answer answer) {
+      if (answer.trace) on_trace(answer);
+      inner(std::move(answer));
+    };
+  }
   const Verb verb = operation.verb;
   start(std::move(done), verb, [this, operation = std::move(operation)](RequestId id) mutable {
     const Time now = steady_now();
@@ -265,13 +274,15 @@ void Runner::fetch_map() {
   fetch_begun_ = steady_now();
   const auto [address, deadline] = map_source_.next(caller_.catalog().get());
   waits_.asking(address);
-  map_fetch_.start(peers_.channel(address), deadline);
+  map_fetch_.start(address, peers_.channel(address), deadline);
 }
 
 void Runner::map_fetched(Result<topology::Catalog> map, Duration map_age) {
   const Time now = steady_now();
   map = map_source_.check(std::move(map), caller_.catalog().get(), now);
   if (!map) {
+    // Tell a client at once that its credentials are wrong. Later, it asks the other nodes too.
+    if (map.error().code == Code::denied && caller_.catalog() == nullptr) return end(waits_.refuse_all(map.error()));
     waits_.failed(map.error());
     if (waits_.wants_map()) next_fetch_ = now + connect_retry;
     return;

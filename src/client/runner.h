@@ -30,7 +30,7 @@ Answer answer_of(Response response);
 
 class Runner {
  public:
-  explicit Runner(ClientOptions options);
+  Runner(ClientOptions options, Dialer dialer);
   ~Runner();
   Runner(const Runner&) = delete;
   Runner& operator=(const Runner&) = delete;
@@ -85,6 +85,7 @@ class Runner {
   void stop();
 
   ClientOptions options_;
+  const Dialer dialer_;
   rpc::Loop loop_;
   caller::Caller caller_;
   WatchRuns watches_;

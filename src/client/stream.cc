@@ -40,9 +40,10 @@ struct Stream::Call {
   bool is_broken = false;
 };
 
-Stream::Stream(Loop& loop, std::string address, std::shared_ptr<grpc::Channel> channel, Duration patience,
-               const Listener& listener)
+Stream::Stream(Loop& loop, const Dialer& dialer, std::string address, std::shared_ptr<grpc::Channel> channel,
+               Duration patience, const Listener& listener)
     : loop_(loop),
+      dialer_(dialer),
       address_(std::move(address)),
       channel_(std::move(channel)),
       patience_(patience),
@@ -101,6 +102,7 @@ void Stream::close() {
 
 void Stream::start() {
   call_ = std::make_unique<Call>(channel_);
+  dialer_.authorize(call_->context, address_);
   call_->stream = call_->stub->PrepareAsyncPipe(&call_->context, loop_.queue());
   ++call_->pending;
   call_->stream->StartCall(static_cast<Event*>(&started_));

@@ -19,6 +19,7 @@
 #include "base/time.h"
 #include "caller/line.h"
 #include "caller/operation.h"
+#include "client/channel.h"
 #include "client/silence.h"
 #include "rpc/loop.h"
 
@@ -48,8 +49,8 @@ class Stream {
   };
   // If the node does not accept the stream within `patience`, waiting requests are answered with
   // `unreachable`: another node may be faster. `listener` must outlive the stream.
-  Stream(Loop& loop, std::string address, std::shared_ptr<grpc::Channel> channel, Duration patience,
-         const Listener& listener);
+  Stream(Loop& loop, const Dialer& dialer, std::string address, std::shared_ptr<grpc::Channel> channel,
+         Duration patience, const Listener& listener);
   ~Stream();
 
   // From the next connection on, a node of another cluster is not accepted: it may have taken over
@@ -103,6 +104,7 @@ class Stream {
   void received(bool ok);
 
   Loop& loop_;
+  const Dialer& dialer_;
   const std::string address_;  // for messages
   std::shared_ptr<grpc::Channel> channel_;
   const Duration patience_;

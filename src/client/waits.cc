@@ -52,9 +52,9 @@ std::vector<Response> Waits::expire(Time now) {
   return ended;
 }
 
-std::vector<Response> Waits::close(const std::string& why) {
+std::vector<Response> Waits::refuse_all(const Error& error) {
   std::vector<Response> ended;
-  while (!deadlines_.empty()) ended.push_back(end(deadlines_.begin()->first, refuse({}, Code::not_ready, why)));
+  while (!deadlines_.empty()) ended.push_back(end(deadlines_.begin()->first, refuse({}, error.code, error.detail)));
   return ended;
 }
 

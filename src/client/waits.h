@@ -28,7 +28,8 @@ class Waits {
   // These return the answers of the waits that have ended.
   std::vector<Response> arrived(Time fetch_begun);
   std::vector<Response> expire(Time now);
-  std::vector<Response> close(const std::string& why);
+  std::vector<Response> refuse_all(const Error& error);
+  std::vector<Response> close(const std::string& why) { return refuse_all({Code::not_ready, why}); }
 
   bool wants_map() const { return !for_map_.empty(); }
   std::optional<Time> wake_at() const;

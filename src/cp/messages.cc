@@ -26,6 +26,7 @@ bool is_same_append(const raft::Message& a, const raft::Message& b) {
 Result<void> CpReplica::log_durable(const Mark& mark, Round& round) {
   if (core_.health == Health::recovering) return {};
   const auto [writer, index, entry_term, vote] = mark;
+  writes_.note_stored(core_.options.self, Term(writer), LogIndex(index), round.turn);
   return core_.raft.log_durable({.writer = Term(writer),
                                  .index = LogIndex(index),
                                  .entry_term = Term(entry_term),
@@ -44,7 +45,13 @@ Result<void> CpReplica::handle(NodeId from, wire::CpMessage& message, Round& rou
   }
   // A recovering replica is silent (repair.h). What is handled above promises nothing to anybody.
   if (core_.health == Health::recovering) return {};
-  if (auto* raft = std::get_if<raft::Message>(&message)) return core_.raft.step(from, std::move(*raft), round.context);
+  if (auto* raft = std::get_if<raft::Message>(&message)) {
+    if (const auto* ack = std::get_if<raft::AppendAck>(raft); ack != nullptr && ack->accepted)
+      writes_.note_stored(from, ack->term, ack->match, round.turn);
+    if (const auto* ack = std::get_if<raft::HeartbeatAck>(raft))
+      reads_.note_confirmed(from, {.term = ack->term, .number = ack->read_position}, round.turn);
+    return core_.raft.step(from, std::move(*raft), round.context);
+  }
   if (const auto* query = std::get_if<wire::RemovalQuery>(&message)) {
     membership_.on_removal_query(from, *query, round);
     return {};

@@ -126,4 +126,13 @@ std::vector<Proposals::Expired> Proposals::take_expired(Time now) {
   return expired;
 }
 
+std::vector<RequestId> Proposals::up_to(Term term, LogIndex last) const {
+  std::vector<RequestId> requests;
+  for (const Proposal& proposal : table_) {
+    if (proposal.term != term || proposal.index > last) continue;
+    for (const Waiter& waiter : proposal.waiters) requests.push_back(waiter.id);
+  }
+  return requests;
+}
+
 }  // namespace rift::cp

@@ -52,6 +52,9 @@ class Proposals {
   // Returns the waiters whose deadline has passed, once each. Others of the same entry stay.
   std::vector<Expired> take_expired(Time now);
 
+  // The open requests in the entries of `term` up to `last`.
+  std::vector<RequestId> up_to(Term term, LogIndex last) const;
+
   Time next_deadline() const { return next_deadline_; }
   std::size_t waiting() const { return waiting_; }  // number of requests
 

@@ -70,6 +70,7 @@ class ReadQueue {
   std::vector<PendingRead> take_all();
   void cancel(std::span<const RequestId> ids);  // `ids` must be ascending
 
+  const std::deque<ReadBatch>& batches() const { return batches_; }
   bool waits_for_all() const { return waiting_for_all_ > 0; }
   std::size_t waiting() const { return waiting_; }  // number of reads, with those of level ONE
   std::size_t waiting_local() const { return waiting_local_; }

@@ -187,9 +187,23 @@ Result<void> Reads::on_reply(NodeId from, const wire::ReadIndexReply& reply, Rou
     MARK(round.turn.recorder(), "cp.read_passed_on");
     refuse(queue_.take_queried(), Code::not_leader, core_.why_not_leader(), round.turn);
   }
+  if (round.turn.takes_notes()) {
+    for (const ReadBatch& batch : queue_.batches()) {
+      if (batch.call_id != reply.token) continue;
+      for (const PendingRead& read : batch.reads) round.turn.note({read.id, from, "has told the index to read at"});
+    }
+  }
   queue_.answer(from, reply.token, reply.index);
   if (from != core_.raft.leader()) return {};
   return core_.raft.learn_commit(reply.term, reply.index, round.context);
+}
+
+void Reads::note_confirmed(NodeId from, raft::ReadRound read_round, Turn& turn) const {
+  if (!turn.takes_notes()) return;
+  for (const ReadBatch& batch : queue_.batches()) {
+    if (batch.read_round.term != read_round.term || batch.read_round > read_round) continue;
+    for (const PendingRead& read : batch.reads) turn.note({read.id, from, "has confirmed the leader"});
+  }
 }
 
 void Reads::confirm(const raft::ReadReady& ready) {

@@ -48,6 +48,8 @@ class Reads {
   Time next_deadline() const { return queue_.next_deadline(); }
   Time next_repeat() const { return queue_.next_repeat(); }
   bool has_more() const { return has_more_; }  // the limit of bytes left some unserved
+  // For Turn::note(): `from` has confirmed the read rounds up to this one.
+  void note_confirmed(NodeId from, raft::ReadRound read_round, Turn& turn) const;
 
  private:
   // reads.cc

@@ -160,4 +160,13 @@ std::vector<NodeId> Writes::holders_of(LogIndex index) const {
   return holders;
 }
 
+void Writes::note_stored(NodeId node, Term term, LogIndex match, Turn& turn) const {
+  if (!turn.takes_notes()) return;
+  std::vector<RequestId> requests = proposals_.up_to(term, match);
+  for (const AckWait& wait : ack_waits_) {
+    if (wait.index <= match) requests.push_back(wait.response.id);
+  }
+  for (const RequestId request : requests) turn.note({request, node, "has the log entry on disk"});
+}
+
 }  // namespace rift::cp

@@ -33,6 +33,9 @@ class Writes {
   void expire_proposed(Turn& turn);
   void expire_queued(Turn& turn);
 
+  // For Turn::note(): `node` has the entries of `term` up to `match` on disk.
+  void note_stored(NodeId node, Term term, LogIndex match, Turn& turn) const;
+
   std::size_t proposed() const { return proposals_.waiting(); }
   std::size_t waiting() const { return proposals_.waiting() + ack_waits_.size() + queue_.size(); }
   Time next_deadline() const;

@@ -9,11 +9,14 @@
 #include <vector>
 
 #include "env/storage.h"
+#include "kv/dump.h"
+#include "kv/latencies.h"
 #include "kv/request.h"
 #include "kv/status.h"
 #include "topology/catalog.h"
 #include "topology/changes.h"
 #include "topology/loss.h"
+#include "topology/users.h"
 #include "topology/view.h"
 
 namespace rift {
@@ -25,6 +28,21 @@ struct NodeIdentity {
   DiskId disk;
   std::uint64_t incarnation = 0;
   friend bool operator==(const NodeIdentity&, const NodeIdentity&) = default;
+};
+
+// Who may use a node. loopback: every program of its machine. closed: known users, over TLS.
+// insecure: everybody who reaches it. unknown: an earlier release does not say.
+enum class Exposure : std::uint8_t { unknown = 0, loopback = 1, closed = 2, insecure = 3 };
+
+// What only the process of a node knows.
+struct ProcessStatus {
+  std::string release{};  // empty: an earlier release
+  Exposure exposure = Exposure::unknown;
+  // The earlier of the ends of the node's and the authority's certificates; 0: no TLS.
+  WallTime certificate_end{};
+  std::uint64_t open_files_max = 0;
+  std::uint64_t resident_bytes = 0;
+  WallTime now{};
 };
 
 struct NodeStatus {
@@ -42,6 +60,8 @@ struct NodeStatus {
   std::vector<ReplicaStatus> replicas;
   // Rounds, syncs, frames, requests and others, by name.
   std::map<std::string, std::uint64_t> counters;
+  Latencies latencies{};
+  ProcessStatus process{};
 };
 
 // One key of a node's local state, for convergence checks and for people.
@@ -132,13 +152,14 @@ class Admin {
   virtual void found(topology::Catalog first, Done<void> done) = 0;
   virtual void catalog(Done<topology::Catalog> done) = 0;
   virtual void map_age(Done<Duration> done) = 0;  // see Receipt::map_age
-  // The next four calls change the cluster map through `_system`. Any node that reaches the leader
+  // The next five calls change the cluster map through `_system`. Any node that reaches the leader
   // of `_system` can take them. After an error, outcome_of(code) tells whether the map may have
   // changed.
   virtual void create_keyspace(topology::KeyspaceSpec spec, Done<topology::Catalog> done) = 0;
   virtual void drop_keyspace(std::string name, Done<topology::Catalog> done) = 0;
   virtual void alter_keyspace(topology::KeyspaceAlteration change, Done<topology::Catalog> done) = 0;
   virtual void change_members(topology::MemberChange change, Done<topology::Catalog> done) = 0;
+  virtual void change_users(topology::UserChange change, Done<topology::Catalog> done) = 0;
   // Makes this node a member of the cluster that `catalog` describes. The node belongs to no
   // cluster yet, and the catalog names it with its own disk. Done once that is durable. Repeating
   // the call with the same cluster is harmless.
@@ -159,6 +180,10 @@ class Admin {
   // Lists the lost writes of an ap keyspace from this node's own ledger. `losses_max` is at most
   // limits::scan_page_keys_max. A page may be empty without being the last one.
   virtual void conflicts(std::string keyspace, std::string cursor, std::uint32_t losses_max, Done<LossPage> done) = 0;
+  // Reads this node's own copy from a snapshot of the store. A dump that nobody continues ends
+  // after half a minute. Errors: wrong_node (no sound copy here), overloaded, compacted (the dump
+  // has ended).
+  virtual void dump(DumpRequest request, Done<DumpPage> done) = 0;
 };
 
 // Runs a function with the node's Admin on the shard's thread. From any thread; never blocks.

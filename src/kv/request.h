@@ -137,6 +137,26 @@ struct Version {
   friend bool operator==(const Version&, const Version&) = default;
 };
 
+// What a client wants to learn about the way of its request.
+struct Tracing {
+  std::string traceparent{};  // W3C Trace Context; empty: none
+  bool explains = false;      // fill Trace::steps
+  friend bool operator==(const Tracing&, const Tracing&) = default;
+};
+
+// The answer to a Tracing, from the node that took the request from the client.
+struct Trace {
+  struct Step {
+    Duration at{};  // since the request arrived, by that node's clock
+    NodeId node{};
+    std::string what{};
+    friend bool operator==(const Step&, const Step&) = default;
+  };
+  std::string traceparent{};  // the client's trace, with the span of this node
+  std::vector<Step> steps{};
+  friend bool operator==(const Trace&, const Trace&) = default;
+};
+
 struct Request {
   // Chosen by the submitter, and unique among the requests of its ReplySink. Inside a node, the
   // node's own id takes its place.
@@ -170,6 +190,9 @@ struct Request {
   // answered only once an owner has that version on disk: otherwise a power loss could take it,
   // and later reads would find nothing as new.
   bool mints_token = false;
+  // These two concern the node that takes the request from the client, and are not forwarded.
+  bool restores = false;  // a write into a keyspace that is being restored
+  Boxed<Tracing> tracing{};
   friend bool operator==(const Request&, const Request&) = default;
 };
 
@@ -282,6 +305,7 @@ struct Response {
   // get in a keyspace with siblings or sets. `value` is then the newest sibling, or empty.
   Boxed<Collection> collection{};
   Duration ttl{};  // ap: becomes Item::ttl inside the replica, and is never sent
+  Boxed<Trace> trace{};
   friend bool operator==(const Response&, const Response&) = default;
 };
 

@@ -77,6 +77,7 @@ void Node::status(Done<NodeStatus> done) {
   if (stopping_) status.not_ready_because = "stopping";
   for (ReplicaStatus& replica : replicas_.not_running()) status.replicas.push_back(std::move(replica));
   status.disk = env_.storage.space();
+  status.latencies = router_.meter().latencies();
   if (const Duration age = map_.age(); age != map_age_unknown) status.map_age = age;
   status.reachable_age = liveness_.reachable_age(loop_.now().steady);
   status.counters.insert(router_.counters().begin(), router_.counters().end());
@@ -157,6 +158,11 @@ Result<void> Node::write_founding(const topology::Catalog& first, const Bytes& r
   return {};
 }
 
+void Node::change_users(topology::UserChange change, Done<topology::Catalog> done) {
+  change_catalog([change](const topology::Catalog& catalog) { return topology::change_users(catalog, change); },
+                 once_heard(std::move(done)));
+}
+
 void Node::change_catalog(CatalogChange change, Done<topology::Catalog> done) {
   try_change(std::make_shared<CatalogAttempt>(CatalogAttempt{.change = std::move(change),
                                                              .done = std::move(done),
@@ -166,8 +172,13 @@ void Node::change_catalog(CatalogChange change, Done<topology::Catalog> done) {
 
 // A member of an earlier release would refuse the whole map, and never hear of a change again.
 Result<topology::Catalog> Node::readable_by_all(Result<topology::Catalog> changed) const {
-  if (!changed || !topology::names_merges_or_moves(*changed) || topology::names_merges_or_moves(*map_.catalog()))
-    return changed;
+  if (!changed) return changed;
+  if (topology::names_users_or_restores(*changed) && !topology::names_users_or_restores(*map_.catalog())) {
+    if (const auto older = peers_.without_users(*changed); !older.empty())
+      return fail(Code::invalid,
+                  names_of(older) + " must be upgraded first: earlier releases know no users and no restores");
+  }
+  if (!topology::names_merges_or_moves(*changed) || topology::names_merges_or_moves(*map_.catalog())) return changed;
   const std::vector<NodeId> older = peers_.without_merges(*changed);
   if (older.empty()) return changed;
   return fail(Code::invalid, fmt::format("{} must be upgraded first: earlier releases know no merge policy but lww "

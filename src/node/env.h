@@ -49,6 +49,7 @@ struct Options {
   cp::Tuning cp{};
   bool check_invariants = false;  // after every verb; tests and simulator
   ap::Tuning ap{};
+  Duration slow_after = Duration::max();  // a request that takes this long is logged
 };
 
 }  // namespace rift::node

@@ -72,14 +72,14 @@ void Router::forward(Origin origin, Request request, const topology::Keyspace& k
                                         partition.owners.size(), topology::partition_name(keyspace, partition))));
     return;
   }
-  const Time deadline = loop_.now().steady + request.budget;
-  const RequestId id = requests_.open(std::move(origin), request, deadline, keyspace.mode == Mode::ap);
+  const RequestId id = open_request(std::move(origin), request, keyspace, keyspace.mode == Mode::ap);
   send_forward(id, target, std::move(request));
 }
 
 void Router::send_forward(RequestId id, NodeId to, Request request) {
   OpenRequest* open = requests_.find(id);
   requests_.forward(id, to);
+  if (meter_.takes_notes()) on_note({id, to, "is sent the request"});
   request.id = id;
   request.forwarded = true;
   request.budget = budget_to_pass_on(open->deadline - loop_.now().steady);
@@ -205,7 +205,7 @@ void Router::fail_forwards(const std::vector<RequestId>& ids, Code code, const s
     Response response = refuse(id, code, why);
     response.receipt.served_by = open->forwarded_to;  // the client avoids that node, not this one
     if (!is_write(open->verb)) response.outcome = Outcome::not_done;
-    if (!forward_to_next_owner(*open, response)) requests_.finish(std::move(response));
+    if (!forward_to_next_owner(*open, response)) finish(std::move(response));
   }
 }
 

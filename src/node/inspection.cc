@@ -86,6 +86,12 @@ void Node::inspect_key(std::string keyspace, Bytes key, Done<KeyView> done) {
   done(std::move(view));
 }
 
+void Node::dump(DumpRequest request, Done<DumpPage> done) {
+  const auto known = find_keyspace(map_, request.keyspace);
+  if (!known) return done(tl::unexpected<Error>(known.error()));
+  done(dumps_.read(**known, request));
+}
+
 void Node::conflicts(std::string keyspace, std::string cursor, std::uint32_t losses_max, Done<LossPage> done) {
   const auto known = find_keyspace(map_, keyspace);
   if (!known) return done(tl::unexpected<Error>(known.error()));

@@ -75,23 +75,24 @@ void Node::listen_to_members_of(topology::Catalog catalog, Done<void> done) {
   const Time now = loop_.now().steady;
   MARK(env_.recorder, "node.introduced");
   LOG_INFO(env_.log, "node.introduced", "epoch={} known={}", catalog.epoch.value(), map_.catalog()->epoch.value());
-  if (!offered_map_ || offered_map_->catalog.epoch < catalog.epoch)
-    offered_map_ = OfferedMap{.catalog = std::move(catalog), .until = {}};
-  offered_map_->until = now + offered_map_lifetime;
-  waiting_joins_.push_back({.deadline = now + join_patience, .done = std::move(done)});
+  if (!joins_.offered_map || joins_.offered_map->catalog.epoch < catalog.epoch)
+    joins_.offered_map = OfferedMap{.catalog = std::move(catalog), .until = {}};
+  joins_.offered_map->until = now + offered_map_lifetime;
+  joins_.waiting.push_back({.deadline = now + join_patience, .done = std::move(done)});
   follow_members();
   loop_.call_at(now + join_patience, [this] { fail_late_joins(); });
-  loop_.call_at(offered_map_->until, [this] {
-    if (!offered_map_ || loop_.now().steady < offered_map_->until) return;  // it was offered again
-    offered_map_.reset();
+  loop_.call_at(joins_.offered_map->until, [this] {
+    // It was offered again.
+    if (!joins_.offered_map || loop_.now().steady < joins_.offered_map->until) return;
+    joins_.offered_map.reset();
     follow_members();
   });
 }
 
 void Node::fail_late_joins() {
-  while (!waiting_joins_.empty() && waiting_joins_.front().deadline <= loop_.now().steady) {
-    const Done<void> done = std::move(waiting_joins_.front().done);
-    waiting_joins_.pop_front();
+  while (!joins_.waiting.empty() && joins_.waiting.front().deadline <= loop_.now().steady) {
+    const Done<void> done = std::move(joins_.waiting.front().done);
+    joins_.waiting.pop_front();
     done(fail(Code::timeout, "no member of the map that this node was shown has told it of that map yet"));
   }
 }
@@ -99,9 +100,9 @@ void Node::fail_late_joins() {
 // Called with each new map. Answers the waiting calls of join() once this node has the map that it
 // was offered, or a newer one.
 void Node::finish_joins() {
-  if (!offered_map_ || offered_map_->catalog.epoch > map_.catalog()->epoch) return;
-  offered_map_.reset();
-  for (auto& join : std::exchange(waiting_joins_, {})) loop_.when_durable([done = std::move(join.done)] { done({}); });
+  if (!joins_.offered_map || joins_.offered_map->catalog.epoch > map_.catalog()->epoch) return;
+  joins_.offered_map.reset();
+  for (auto& join : std::exchange(joins_.waiting, {})) loop_.when_durable([done = std::move(join.done)] { done({}); });
 }
 
 void Node::advertise(std::string client_address, std::string peer_address) {
@@ -147,21 +148,21 @@ void Node::on_moved_member(env::ConnectionId connection, NodeId from, const topo
 }
 
 void Node::follow_members() {
-  if (!offered_map_) return peers_.follow(*map_.catalog());
+  if (!joins_.offered_map) return peers_.follow(*map_.catalog());
   topology::Catalog known = *map_.catalog();
-  for (const auto& [node, member] : offered_map_->catalog.members) known.members[node] = member;
+  for (const auto& [node, member] : joins_.offered_map->catalog.members) known.members[node] = member;
   peers_.follow(known);
 }
 
 Peers::Verdict Node::judge(const wire::Hello& hello) {
   auto verdict = peers_.judge(hello, map_.catalog().get());
-  if (!verdict.peer && offered_map_) verdict = peers_.judge(hello, &offered_map_->catalog);
+  if (!verdict.peer && joins_.offered_map) verdict = peers_.judge(hello, &joins_.offered_map->catalog);
   return verdict;
 }
 
 std::optional<NodeId> Node::peer_of(env::ConnectionId connection) const {
   const auto peer = peers_.peer_of(connection, map_.catalog().get());
-  return peer || !offered_map_ ? peer : peers_.peer_of(connection, &offered_map_->catalog);
+  return peer || !joins_.offered_map ? peer : peers_.peer_of(connection, &joins_.offered_map->catalog);
 }
 
 void Node::transfer(PartitionId partition, NodeId to, Done<void> done) {

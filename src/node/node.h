@@ -17,6 +17,7 @@
 
 #include "kv/admin.h"
 #include "kv/request_handler.h"
+#include "node/dumps.h"
 #include "node/env.h"
 #include "node/fan_out.h"
 #include "node/identity.h"
@@ -70,12 +71,14 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   void drop_keyspace(std::string name, Done<topology::Catalog> done) override;
   void alter_keyspace(topology::KeyspaceAlteration spec, Done<topology::Catalog> done) override;
   void change_members(topology::MemberChange change, Done<topology::Catalog> done) override;
+  void change_users(topology::UserChange change, Done<topology::Catalog> done) override;
   void join(topology::Catalog catalog, Done<void> done) override;
   void transfer(PartitionId partition, NodeId to, Done<void> done) override;
   void recover(topology::AcceptedLoss loss, Done<topology::Catalog> done) override;
   void inspect(std::string keyspace, std::string cursor, std::uint32_t keys_max, Done<InspectPage> done) override;
   void inspect_key(std::string keyspace, Bytes key, Done<KeyView> done) override;
   void conflicts(std::string keyspace, std::string cursor, std::uint32_t losses_max, Done<LossPage> done) override;
+  void dump(DumpRequest request, Done<DumpPage> done) override;
 
   // Shows each running replica to `look`. For tests and the simulator, on the shard's thread.
   void visit(const std::function<void(const Replica&)>& look) const { loop_.visit(look); }
@@ -95,6 +98,8 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   void on_applied(const env::WriteBatch& batch, std::size_t first) override;
   void on_stopped(PartitionId partition, const std::string& why) override { router_.on_stopped(partition, why); }
   void on_flush() override { router_.flush(); }
+  bool takes_notes() const override { return router_.meter().takes_notes(); }
+  void on_note(const Note& note) override { router_.on_note(note); }
 
   // lifecycle.cc
   Result<void> load();
@@ -198,17 +203,21 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   Peers peers_;
   ReplicaHost replicas_;
   Liveness liveness_;
+  Dumps dumps_{loop_, env_.storage, identity_.incarnation};
   // A newer map that join() was given. This node also listens to its members (members.cc).
   struct OfferedMap {
     topology::Catalog catalog;
     Time until;  // then this node drops it
   };
-  std::optional<OfferedMap> offered_map_;
   struct WaitingJoin {
     Time deadline;
     Done<void> done;
   };
-  std::deque<WaitingJoin> waiting_joins_;  // unanswered calls, oldest first
+  struct Joins {
+    std::optional<OfferedMap> offered_map;
+    std::deque<WaitingJoin> waiting;  // unanswered calls, oldest first
+  };
+  Joins joins_;
   // What this node is writing into the map.
   struct MapChanges {
     std::set<std::pair<PartitionId, NodeId>> cleared_evictions;

@@ -30,7 +30,8 @@ Turn::Inputs with(const Turn::Inputs& inputs, env::Reader& reader, Rng& random) 
           .random = random,
           .log = inputs.log,
           .recorder = inputs.recorder,
-          .places = inputs.places};
+          .places = inputs.places,
+          .takes_notes = inputs.takes_notes};
 }
 
 // What one shard uses during the round.

@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::uint32_t protocol_of_eras = 2;
 constexpr std::uint32_t protocol_of_merges = 4;
+constexpr std::uint32_t protocol_of_users = 5;
 constexpr Duration refusal_pause_min = std::chrono::minutes(1);
 constexpr Duration refusal_pause_max = std::chrono::hours(1);
 
@@ -127,11 +128,18 @@ std::vector<NodeId> Peers::unheard(const topology::Catalog& catalog) const {
 }
 
 std::vector<NodeId> Peers::without_merges(const topology::Catalog& catalog) const {
+  return older_than(protocol_of_merges, catalog);
+}
+
+std::vector<NodeId> Peers::without_users(const topology::Catalog& catalog) const {
+  return older_than(protocol_of_users, catalog);
+}
+
+std::vector<NodeId> Peers::older_than(std::uint32_t wanted, const topology::Catalog& catalog) const {
   std::vector<NodeId> older;
   for (const auto& [node, protocol] : protocols_) {
     const topology::Member* member = catalog.member(node);
-    if (member != nullptr && member->state != topology::MemberState::lost && protocol < protocol_of_merges)
-      older.push_back(node);
+    if (member != nullptr && member->state != topology::MemberState::lost && protocol < wanted) older.push_back(node);
   }
   return older;
 }

@@ -23,7 +23,8 @@ namespace rift::node {
 // PingAck, and eras (topology::Partition::era) to the map. Version 3 adds PingAck::unreached.
 // Version 4 adds merge policies and moves of ap partitions to the map, and the messages of
 // comparisons. Other new fields of ap stay zero until every member has taken part in those.
-constexpr std::uint32_t protocol_newest = 4;
+// Version 5 adds users and Keyspace::is_restoring to the map.
+constexpr std::uint32_t protocol_newest = 5;
 
 class Peers {
  public:
@@ -67,6 +68,7 @@ class Peers {
   bool has_older(const topology::Catalog& catalog) const;
   // The same for merge policies and moves: the members that last connected with version 3 or less.
   std::vector<NodeId> without_merges(const topology::Catalog& catalog) const;
+  std::vector<NodeId> without_users(const topology::Catalog& catalog) const;  // version 4 or less
   // The other members that have not connected since this node's start.
   std::vector<NodeId> unheard(const topology::Catalog& catalog) const;
   // The peer at the other end, if `catalog` names it with the disk that it has shown. If a later
@@ -87,6 +89,8 @@ class Peers {
   std::uint64_t start_of(NodeId peer, const DiskId& disk) const;
 
  private:
+  std::vector<NodeId> older_than(std::uint32_t wanted, const topology::Catalog& catalog) const;
+
   Env& env_;
   const Options& options_;
   NodeIdentity identity_;

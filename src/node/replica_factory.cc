@@ -4,6 +4,7 @@
 #include <array>
 
 #include "ap/replica.h"
+#include "ap/states.h"
 #include "base/coding.h"
 #include "base/hash.h"
 #include "base/limits.h"
@@ -291,6 +292,45 @@ Result<InspectedKey> inspect_record(Mode mode, PartitionId partition, const env:
             : inspect_ap(TRY(wire::parse_ap_data_key(record.key)), TRY(wire::decode_envelope(record.value)));
   key.partition = partition;
   return key;
+}
+
+Result<StateView> view_state(Mode mode, PartitionId partition, WallTime now, env::Reader& snapshot) {
+  StateView view{.range = TRY(data_range(mode, partition, snapshot)), .taken_at = now};
+  if (mode == Mode::ap) {
+    view.table = Table::state_ap;
+    return view;
+  }
+  const cp::Space space = TRY(cp::find_space(partition, snapshot));
+  const auto stored = TRY(snapshot.get(Table::state_cp, wire::cp_applied_key(partition, space.generation)));
+  if (!stored) return view;
+  const wire::AppliedRecord applied = TRY(wire::decode_applied(*stored));
+  view.revision = applied.revision;
+  view.log_time = applied.log_time;
+  return view;
+}
+
+Result<std::optional<DumpRecord>> dump_record(const topology::Keyspace& keyspace, const StateView& view,
+                                              const env::KeyValue& row) {
+  DumpRecord record;
+  if (keyspace.mode == Mode::ap) {
+    const causal::Envelope envelope = TRY(wire::decode_envelope(row.value));
+    record.item.key = Bytes(TRY(wire::parse_ap_data_key(row.key)));
+    record.expiry = envelope.expiry;
+    TRY(ap::fill_item(record.item, envelope, keyspace.merge, {.partition = {}, .key = record.item.key}));
+    if (!record.item.collection) return record;
+    record.item.value = {};
+    record.item.collection->context = {};
+    return record;
+  }
+  const wire::CpValue value = TRY(wire::decode_cp_value(row.value));
+  if (value.deleted || value.lock) return std::nullopt;
+  record.item = {.key = Bytes(TRY(wire::parse_cp_data_key(row.key))),
+                 .found = true,
+                 .value = value.value,
+                 .version = cp::version_of(value)};
+  if (value.expiry != Duration::zero())
+    record.expiry = view.taken_at + std::chrono::ceil<WallTime::duration>(value.expiry - view.log_time);
+  return record;
 }
 
 Version version_of(const causal::Stamp& stamp) { return ap::version_of(stamp); }

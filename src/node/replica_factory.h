@@ -74,6 +74,18 @@ Result<env::Range> data_range(Mode mode, PartitionId partition, env::Reader& rea
 Result<std::string> catalog_store_key(env::Reader& reader);
 Result<std::string> catalog_store_key(Turn& turn);
 Result<InspectedKey> inspect_record(Mode mode, PartitionId partition, const env::KeyValue& record);
+// Where the values of a partition are in one snapshot of the store.
+struct StateView {
+  env::Table table = env::Table::state_cp;
+  env::Range range{};
+  Revision revision{};  // cp
+  Duration log_time{};  // cp
+  WallTime taken_at{};
+};
+Result<StateView> view_state(Mode mode, PartitionId partition, WallTime now, env::Reader& snapshot);
+// Returns nothing for the tombstones and locks of cp.
+Result<std::optional<DumpRecord>> dump_record(const topology::Keyspace& keyspace, const StateView& view,
+                                              const env::KeyValue& row);
 // All that this disk knows of a key: its version, and the owners for which a hint is pending.
 Result<KeyView> read_key(const topology::Keyspace& keyspace, const topology::Partition& partition, ByteView key,
                          env::Reader& reader);

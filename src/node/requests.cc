@@ -4,7 +4,8 @@
 
 namespace rift::node {
 
-RequestId Requests::open(Origin origin, Request& request, Time deadline, bool may_forward, Teaching teaching) {
+RequestId Requests::open(Origin origin, Request& request, Time deadline, bool may_forward, Teaching teaching,
+                         const Arrival& arrival) {
   const RequestId id(++last_id_);
   OpenRequest open{.origin = std::move(origin),
                    .origin_id = request.id,
@@ -14,7 +15,8 @@ RequestId Requests::open(Origin origin, Request& request, Time deadline, bool ma
                    .copy = std::nullopt,
                    .forwarded_to = NodeId(),
                    .skips_greeting = request.forwarded && request.operands && request.operands->revision != Revision(),
-                   .teaching = teaching};
+                   .teaching = teaching,
+                   .arrival = arrival};
   request.id = id;
   if (may_forward) open.copy = request;
   if (const auto* from = std::get_if<FromSink>(&open.origin)) of_sinks_.emplace(from->sink, open.origin_id, id);

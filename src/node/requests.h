@@ -15,6 +15,7 @@
 
 #include "base/time.h"
 #include "kv/request_handler.h"
+#include "node/meter.h"
 
 namespace rift::node {
 
@@ -41,6 +42,7 @@ struct OpenRequest {
   NodeId forwarded_to;          // 0: not forwarded; set by Requests::forward()
   bool skips_greeting = false;  // a watch from a peer: its first answer would tell nothing new
   Teaching teaching{};          // guarantees that its keyspace gives up; every receipt names them
+  Arrival arrival{};
 };
 
 class Requests {
@@ -50,8 +52,9 @@ class Requests {
   explicit Requests(std::uint32_t id_prefix) : last_id_(std::uint64_t{id_prefix} << 32) {}
 
   // Takes the request in and gives it the node's own id, which is returned. `teaching` is that of
-  // the keyspace, if this node serves the request.
-  RequestId open(Origin origin, Request& request, Time deadline, bool may_forward, Teaching teaching = {});
+  // the keyspace.
+  RequestId open(Origin origin, Request& request, Time deadline, bool may_forward, Teaching teaching = {},
+                 const Arrival& arrival = {});
   OpenRequest* find(RequestId id);
   // Ends the request. The answer waits for the next take_sink_replies() or take_peer_replies().
   // A callback runs at once.

@@ -23,6 +23,13 @@ Teaching teaching_of(const topology::Keyspace& keyspace) {
           .grace = keyspace.grace};
 }
 
+// Clients and a restore never write at the same time, so no old value replaces a newer one.
+Response refuse_for_restore(const Request& request, const topology::Keyspace& keyspace) {
+  if (request.restores) return refuse(request.id, Code::invalid, keyspace.name + " is open: its restore has ended");
+  return refuse(request.id, Code::not_ready, keyspace.name + " is being restored from a backup",
+                "wait for `rift backup restore`; if that was interrupted, run it again");
+}
+
 }  // namespace
 
 Router::Router(Env& env, const Options& options, ShardLoop& loop, const MapFollower& map)
@@ -42,6 +49,7 @@ void Router::give_up(RequestId request) {
   const OpenRequest* open = requests_.find(request);
   if (open->forwarded_to == NodeId()) loop_.cancel(open->partition, request);
   requests_.drop(request);
+  meter_.take_trace(request);
 }
 
 void Router::submit(SinkId id, std::vector<Request> requests) {
@@ -126,6 +134,8 @@ void Router::route(Origin origin, Request request) {
   const auto found = find_keyspace(request);
   if (!found) return requests_.answer(origin, refuse_unplaced(request, found.error()));
   const topology::Keyspace& keyspace = **found;
+  if (request.restores != keyspace.is_restoring && std::holds_alternative<FromSink>(origin))
+    return requests_.answer(origin, refuse_for_restore(request, keyspace));
   const auto placed = partition_of(keyspace, request);
   // The client, or the forwarding node, has placed the key by its own map. If this map disagrees,
   // the keyspace was dropped and created again, and one of the two maps is old. A client that
@@ -164,15 +174,31 @@ void Router::route(Origin origin, Request request) {
   serve(std::move(origin), std::move(request), keyspace);
 }
 
+RequestId Router::open_request(Origin origin, Request& request, const topology::Keyspace& keyspace, bool may_forward) {
+  const Time now = loop_.now().steady;
+  const RequestId id =
+      requests_.open(std::move(origin), request, now + request.budget, may_forward, teaching_of(keyspace),
+                     {.kind = {.verb = request.verb, .mode = keyspace.mode, .level = request.level},
+                      .partition = request.partition,
+                      .at = now});
+  if (request.tracing && request.verb != Verb::watch) meter_.begin_trace(id, *request.tracing, now);
+  return id;
+}
+
+void Router::finish(Response response) {
+  const OpenRequest* open = requests_.find(response.id);
+  if (open != nullptr && std::holds_alternative<FromSink>(open->origin))
+    meter_.end(open->arrival, response, loop_.now().steady);
+  requests_.finish(std::move(response));
+}
+
 void Router::serve(Origin origin, Request request, const topology::Keyspace& keyspace) {
-  const Time deadline = loop_.now().steady + request.budget;
   const bool may_forward = keyspace.mode == Mode::cp && !request.forwarded && request.verb != Verb::watch;
-  const RequestId id = requests_.open(std::move(origin), request, deadline, may_forward, teaching_of(keyspace));
+  const RequestId id = open_request(std::move(origin), request, keyspace, may_forward);
   if (!loop_.submit(std::move(request))) {
     ++counters_["refused_overloaded"];
-    requests_.finish(refuse(id, Code::overloaded,
-                            fmt::format("{} requests wait in this node", limits::shard_inbox_requests_max),
-                            "slow down, or spread the load over more nodes"));
+    finish(refuse(id, Code::overloaded, fmt::format("{} requests wait in this node", limits::shard_inbox_requests_max),
+                  "slow down, or spread the load over more nodes"));
   }
 }
 
@@ -184,6 +210,8 @@ void Router::on_reply(Response response, bool last) {
     last = true;
   }
   if (open->forwarded_to == NodeId() && forward_to_leader(*open, response)) return;
+  if (open->forwarded_to != NodeId() && meter_.takes_notes())
+    on_note({response.id, open->forwarded_to, "has answered"});
   if (forward_to_next_owner(*open, response)) return;
   note_leader(*open, response);
   if (response.receipt.served_by == NodeId())
@@ -196,7 +224,7 @@ void Router::on_reply(Response response, bool last) {
     if (says_nothing || open->forwarded_to == NodeId()) response.receipt.map_age = map_.age();
   }
   if (last) {
-    requests_.finish(std::move(response));
+    finish(std::move(response));
   } else {
     requests_.pass_on(std::move(response));
   }
@@ -205,7 +233,7 @@ void Router::on_reply(Response response, bool last) {
 void Router::on_removed(PartitionId partition, Code code, const std::string& why) {
   for (const RequestId id : requests_.of_partition(partition)) {
     const OpenRequest* open = requests_.find(id);
-    requests_.finish(refuse(id, is_write(open->verb) ? Code::leadership_lost : code, why));
+    finish(refuse(id, is_write(open->verb) ? Code::leadership_lost : code, why));
   }
 }
 
@@ -214,7 +242,7 @@ void Router::on_stopped(PartitionId partition, const std::string& reason) {
     const OpenRequest* open = requests_.find(id);
     Response response = refuse(id, Code::corruption, "the replica has stopped: " + reason, "try another node");
     if (!is_write(open->verb)) response.outcome = Outcome::not_done;
-    requests_.finish(std::move(response));
+    finish(std::move(response));
   }
 }
 

@@ -42,6 +42,7 @@ class Router {
   void on_reply(Response response, bool last);
   // Sends what was collected: messages to peers and answers to clients.
   void flush();
+  void on_note(const Note& note) { meter_.note(note, loop_.now().steady); }
 
   void take_forward(NodeId from, Request request);
   void take_forward_reply(NodeId from, Response response);
@@ -55,11 +56,15 @@ class Router {
   void on_removed(PartitionId partition, Code code, const std::string& why);
   void on_stopped(PartitionId partition, const std::string& reason);
 
+  const Meter& meter() const { return meter_; }
   std::size_t open_requests() const { return requests_.size(); }
   bool has_forwards() const { return requests_.next_forward_deadline().has_value(); }
   const std::map<std::string, std::uint64_t>& counters() const { return counters_; }
 
  private:
+  // Requests::open() and finish(), with the meter.
+  RequestId open_request(Origin origin, Request& request, const topology::Keyspace& keyspace, bool may_forward);
+  void finish(Response response);
   void give_up(RequestId request);
   bool ends_forwarded_watch(OpenRequest& open, const Response& response);
   Result<const topology::Keyspace*> find_keyspace(const Request& request) const;
@@ -91,6 +96,7 @@ class Router {
   bool has_started_ = false;
   bool is_stopping_ = false;
   Requests requests_;
+  Meter meter_{options_.self, options_.slow_after, env_.log};
   std::map<SinkId, std::unique_ptr<ReplySink>> sinks_;
   ForwardWindow taken_forwards_;
   // As answers have named them, or the owner to ask next if the last one could name nobody. May be

@@ -186,7 +186,8 @@ void ShardLoop::round() {
                             .random = random_,
                             .log = env_.log,
                             .recorder = env_.recorder,
-                            .places = &transfer_slots_};
+                            .places = &transfer_slots_,
+                            .takes_notes = events_.takes_notes()};
   Turn turn(inputs, output_);
   ++counters_.rounds;
   for (const Job& job : jobs) {

@@ -45,6 +45,9 @@ class LoopEvents {
   // The replica has failed and gets no more Turns. The owner must answer its open requests.
   virtual void on_stopped(PartitionId partition, const std::string& reason) = 0;
   virtual void on_flush() = 0;  // the collected frames and replies may leave
+  // See Turn::note(). The notes of a round come before its replies.
+  virtual bool takes_notes() const { return false; }
+  virtual void on_note(const Note&) {}
 };
 
 struct LoopCounters {

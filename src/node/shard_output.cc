@@ -31,6 +31,7 @@ void ShardLoop::carry_out() {
   }
   const std::size_t first = pending_.take_new();
   if (output_.batch.size() > first) events_.on_applied(output_.batch, first);
+  for (const Note& note : output_.notes) events_.on_note(note);
   for (Reply& reply : output_.reply_now) events_.on_reply(std::move(reply.response), reply.last);
   events_.on_flush();  // what may overtake the disk leaves before the store is touched
   if (!may_store_later() && !store()) return keep_waiting_output();

@@ -4,14 +4,16 @@
 
 namespace rift::redis {
 
-SessionId Gateway::open() {
+SessionId Gateway::open(std::string host) {
   ++last_id_;
   sessions_[last_id_] = std::make_shared<Session>(last_id_, shared_);
+  sessions_[last_id_]->meet({.host = std::move(host)});
   return last_id_;
 }
 
 void Gateway::on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older_members) {
   shared_.catalog = std::move(catalog);
+  shared_.gate.on_map(shared_.catalog);
   shared_.older_members = std::move(older_members);
   std::erase_if(shared_.queues, [this](const auto& it) {
     return it.second.is_idle() && shared_.catalog->partition(it.first.partition) == nullptr;

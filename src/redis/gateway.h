@@ -18,9 +18,10 @@ class Gateway {
     std::vector<SessionId> changed;         // they may have output, want input, or be finished
     Time wake_at = Time::max();             // call advance() then at the latest
   };
-  Gateway(NodeId node, std::uint64_t seed) : shared_(node, seed) {}
+  Gateway(NodeId node, std::uint64_t seed, access::Gate::Options access = {})
+      : shared_(node, seed, std::move(access)) {}
 
-  SessionId open();
+  SessionId open(std::string host = {});  // the IP address of the client
   // Writes that have begun go on.
   void close(SessionId id) { sessions_.erase(id); }
   Session& session(SessionId id) { return *sessions_.at(id); }

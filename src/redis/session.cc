@@ -51,6 +51,7 @@ Session::~Session() {
 }
 
 void Session::receive(ByteView bytes) {
+  if (!shared_.gate.knows(visitor_.caller)) visitor_.bytes_as_stranger += bytes.size();
   if (!is_closing_) parser_.add(bytes);
   wake();
 }
@@ -83,6 +84,7 @@ void Session::wake() {
 
 void Session::advance() {
   is_awake_ = false;
+  is_overrun_ = is_overrun_ || must_end_stranger();
   while (true) {
     for (; !replies_.empty() && replies_.front().reply; replies_.pop_front(), ++first_reply_) {
       output_ += *replies_.front().reply;
@@ -97,11 +99,13 @@ void Session::advance() {
       next_ = std::move(*parsed);
     }
     if (weight_ >= weight_max || unsent_bytes() >= unsent_bytes_soft) return;
-    const auto has_begun = begin(*next_);
+    const auto admitted = admit_next();
+    const auto has_begun = admitted ? begin(*next_) : tl::unexpected(admitted.error());
     if (has_begun && !*has_begun) return;
     if (!has_begun) answer(Reply::error(has_begun.error().detail));
     ++shared_.commands;
     next_.reset();
+    visitor_.is_next_admitted = false;
   }
 }
 
@@ -135,12 +139,14 @@ std::function<void(const Reply&)> Session::reserve_alone() {
   };
 }
 
-Result<const topology::Keyspace*> Session::keyspace() const {
+Result<const topology::Keyspace*> Session::keyspace(access::Role role) const {
   if (!shared_.catalog)
     return fail(Code::not_ready, "REFUSED nothing was changed: this node is not part of a cluster yet");
   for (const auto& [name, each] : shared_.catalog->keyspaces) {
-    if (settings_.user.empty() ? each.redis_db == settings_.db : name == settings_.user && !name.starts_with('_'))
-      return &each;
+    if (settings_.user.empty() ? each.redis_db != settings_.db : name != settings_.user || name.starts_with('_'))
+      continue;
+    TRY(check_role(role, name));
+    return &each;
   }
   if (!settings_.user.empty()) return error("there is no keyspace " + quoted(settings_.user));
   return error(fmt::format(
@@ -149,7 +155,7 @@ Result<const topology::Keyspace*> Session::keyspace() const {
 
 Result<bool> Session::begin(const Words& words) {
   if (!is_subscribed() && !transaction_.queued && HotKeys::is_plain(words)) {
-    const topology::Keyspace& chosen = *TRY(keyspace());
+    const topology::Keyspace& chosen = *TRY(keyspace(words.size() == 3 ? access::Role::write : access::Role::read));
     if (chosen.mode == Mode::ap && chosen.merge == topology::Merge::lww) return begin_plain(words, chosen);
   }
   const std::string name = lower(words[0]);
@@ -186,6 +192,7 @@ Result<Invocation> Session::to_invocation(const std::string& name, const Words& 
   if (found == nullptr)
     return error(fmt::format("unknown command {}; docs/redis.md of RiftKV lists the known ones", quoted(words[0])));
   if (!fits_arity(found->arity, words.size())) return arity_error(name);
+  if (found->name == "eval") TRY(check_may_script());
   Invocation invocation = TRY(invocation_of(*found, words));
   if (name == "eval") shared_.scripts.add(words[1]);
   if (name != "evalsha") return invocation;
@@ -211,7 +218,7 @@ Result<bool> Session::begin_job(Job job) {
     job.has_script ? shared_.store.call_at(shared_.store.now().steady + Duration(1), std::move(fill)) : fill();
     return true;
   }
-  const topology::Keyspace& chosen = *TRY(keyspace());
+  const topology::Keyspace& chosen = *TRY(keyspace(job.writes ? access::Role::write : access::Role::read));
   if (chosen.mode == Mode::ap) {
     if (job.is_exec) return tl::unexpected(needs_agreement("multi", chosen));
     TRY(check_for_ap(job.invocations.front(), chosen));
@@ -288,6 +295,8 @@ Result<void> Session::begin_blocking(Job job, CpQueue::Options queue) {
 
 void Session::try_blocking(Job job, const CpQueue::Options& queue, Time end, Duration pause) {
   if (has_input_ended_) return job.finish(Reply::null_array());  // nobody might read an element
+  if (const auto allowed = check_role(access::Role::write, queue.keyspace); !allowed)
+    return job.finish(Reply::error(allowed.error().detail));
   Job attempt = job;
   attempt.deadline = shared_.store.now().steady + command_budget;
   attempt.done = [weak = weak_from_this(), &store = shared_.store, job, queue, end, pause](std::string reply) {

@@ -25,6 +25,11 @@ class Session : public std::enable_shared_from_this<Session> {
   Session& operator=(const Session&) = delete;
 
   // For the listener.
+  // What the connection itself says of the client. Call it before the first receive().
+  void meet(access::Proof proof);
+  void meet_certified(std::vector<std::string> names) {
+    meet({.certified_names = std::move(names), .host = visitor_.proof.host});
+  }
   void receive(ByteView bytes);
   // The client sends no more. It still gets its replies, but no command blocks for it.
   void end_input();
@@ -33,7 +38,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::string take_output();
   bool on_sent();
   bool is_finished() const { return is_closing_ && replies_.empty() && unsent_bytes() == 0; }
-  bool is_overrun() const { return is_overrun_; }  // a subscriber that does not read: close at once
+  bool is_overrun() const { return is_overrun_; }  // the listener must close it at once
 
   // Begins the commands that may begin. The Gateway calls it for Shared::awake.
   void advance();
@@ -65,6 +70,13 @@ class Session : public std::enable_shared_from_this<Session> {
     std::map<Bytes, Revision> watched{};
     KeyspaceId watched_in{};
   };
+  struct Visitor {
+    access::Proof proof{};  // without a token
+    access::Caller caller{};
+    std::size_t bytes_as_stranger = 0;
+    bool has_time_limit = false;
+    bool is_next_admitted = false;  // of `next_`
+  };
   struct Settings {
     Protocol protocol = Protocol::resp2;
     std::uint32_t db = 0;
@@ -79,7 +91,7 @@ class Session : public std::enable_shared_from_this<Session> {
   void answer(const Reply& reply);
   std::function<void(std::string)> reserve(Slot slot);
   std::function<void(const Reply&)> reserve_alone();
-  Result<const topology::Keyspace*> keyspace() const;
+  Result<const topology::Keyspace*> keyspace(access::Role role = access::Role::read) const;
   Result<bool> begin(const Words& words);
   Result<Invocation> to_invocation(const std::string& name, const Words& words);
   Result<bool> begin_job(Job job);
@@ -105,10 +117,16 @@ class Session : public std::enable_shared_from_this<Session> {
   Answer unsubscribe(const Words& words);
   Answer publish(const Words& words);
 
-  // session_commands.cc
-  Result<void> log_in(ByteView user);
-  Answer select(const Words& words);
+  // session_access.cc
+  bool must_end_stranger();
+  Result<void> admit_next();
+  Result<void> check_role(access::Role role, std::string_view keyspace_name) const;
+  Result<void> check_may_script() const;
+  Result<void> log_in(ByteView user, ByteView password);
   Answer auth(const Words& words);
+
+  // session_commands.cc
+  Answer select(const Words& words);
   Answer hello(const Words& words);
   Answer client(const Words& words);
   Answer level(const Words& words);
@@ -131,6 +149,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::string output_;
   std::size_t sending_bytes_ = 0;
   Settings settings_;
+  Visitor visitor_;
   Transaction transaction_;
   std::set<Bytes> channels_;
   std::set<Bytes> patterns_;

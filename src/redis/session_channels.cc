@@ -8,6 +8,9 @@
 namespace rift::redis {
 namespace {
 
+// The roles of this name decide about channels, whether or not such a keyspace exists.
+constexpr std::string_view channels_name = "pubsub";
+
 void leave(Shared::Subscribers& subscribers, const Bytes& name, Session* session) {
   const auto found = subscribers.find(name);
   if (found != subscribers.end() && found->second.erase(session) > 0 && found->second.empty()) subscribers.erase(found);
@@ -42,7 +45,11 @@ std::size_t Session::deliver(Shared& shared, const Publication& publication) {
 }
 
 void Session::push(const std::vector<Bytes>& parts) {
-  is_overrun_ = is_overrun_ || unsent_bytes() > subscriber_unsent_bytes_max;
+  if (!is_overrun_ && unsent_bytes() > subscriber_unsent_bytes_max) {
+    is_overrun_ = true;
+    ++shared_.gate.refusals().slow_reader;
+  }
+  is_overrun_ = is_overrun_ || !check_role(access::Role::read, channels_name);
   if (!is_overrun_ && !is_closing_) output_ += encode(Reply::bulks(parts, Reply::Kind::push), settings_.protocol);
   wake();
 }
@@ -53,6 +60,7 @@ void Session::leave_all() {
 }
 
 Session::Answer Session::subscribe(const Words& words) {
+  TRY(check_role(access::Role::read, channels_name));
   const bool has_patterns = is_for_patterns(words);
   const auto names = std::span(words).subspan(1);
   if (channels_.size() + patterns_.size() + names.size() > subscriptions_max)
@@ -81,6 +89,7 @@ Session::Answer Session::unsubscribe(const Words& words) {
 
 // As in Redis Cluster, the reply counts the subscribers of this node only.
 Session::Answer Session::publish(const Words& words) {
+  TRY(check_role(access::Role::write, channels_name));
   TRY(check_channel(words[1]));
   if (words[2].size() > limits::value_bytes_max)
     return error(fmt::format("a message has at most {} bytes", limits::value_bytes_max));

@@ -93,24 +93,6 @@ Session::Answer Session::select(const Words& words) {
   return Reply::ok();
 }
 
-// A wrong name stays chosen, as with SELECT: some clients go on after the error.
-Result<void> Session::log_in(ByteView user) {
-  settings_.user = user == "default" ? "" : user.substr(0, name_bytes_max);
-  if (user.empty()) settings_.user = "?";  // an empty name would choose by number
-  if (user == "default" || keyspace()) return {};
-  return fail(Code::invalid, "WRONGPASS the user name chooses the keyspace, and none is called " + quoted(user));
-}
-
-Session::Answer Session::auth(const Words& words) {
-  if (words.size() > 3) return syntax_error();
-  if (words.size() == 2)
-    return error(
-        "AUTH <password> called without any password configured for the default user. Are you sure your configuration "
-        "is correct?");
-  TRY(log_in(words[1]));
-  return Reply::ok();
-}
-
 Session::Answer Session::hello(const Words& words) {
   Settings next = settings_;
   if (words.size() > 1) {
@@ -120,7 +102,8 @@ Session::Answer Session::hello(const Words& words) {
   }
   for (std::size_t i = 2; i < words.size(); i += 2) {
     if (is_word(words[i], "auth") && i + 2 < words.size()) {
-      TRY(log_in(words[++i]));
+      TRY(log_in(words[i + 1], words[i + 2]));
+      ++i;
       next.user = settings_.user;
     } else if (is_word(words[i], "setname") && i + 1 < words.size()) {
       next.name = TRY(to_client_name(words[i + 1]));
@@ -162,6 +145,7 @@ Session::Answer Session::reset(const Words&) {
   leave_all();
   settings_ = {};
   transaction_ = {};
+  meet(visitor_.proof);
   return Reply::status("RESET");
 }
 
@@ -245,8 +229,10 @@ Session::Answer Session::command(const Words& words) {
 }
 
 Session::Answer Session::script(const Words& words) {
+  TRY(check_may_script());
   if (is_subcommand(words, "load", 3)) return Reply::bulk(shared_.scripts.add(words[2]));
   if (is_subcommand(words, "flush", -2)) {
+    TRY(check_role(access::Role::admin, topology::every_keyspace));  // all users share the scripts
     shared_.scripts.clear();
     return Reply::ok();
   }
@@ -258,7 +244,8 @@ Session::Answer Session::script(const Words& words) {
 }
 
 Session::Answer Session::walk(const Words& words) {
-  const topology::Keyspace& chosen = *TRY(keyspace());
+  const topology::Keyspace& chosen =
+      *TRY(keyspace(is_word(words[0], "flushdb") ? access::Role::write : access::Role::read));
   const Walks::Order order{.words = words, .keyspace = chosen, .level = settings_.level, .done = reserve_alone()};
   Walks& walks = shared_.walks;
   const auto begun = is_word(words[0], "scan")      ? walks.scan(order)

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "access/gate.h"
 #include "redis/cp_queue.h"
 #include "redis/hot_keys.h"
 #include "redis/script_cache.h"
@@ -23,10 +24,12 @@ struct Publication {
 };
 
 struct Shared {
-  Shared(NodeId self, std::uint64_t seed) : node(self), random(seed) {}
+  Shared(NodeId self, std::uint64_t seed, access::Gate::Options access)
+      : node(self), random(seed), gate(std::move(access)) {}
 
   const NodeId node;
   Rng random;
+  access::Gate gate;
   StoreCalls store;
   std::map<CpQueue::Options, CpQueue> queues;
   HotKeys hot_keys;

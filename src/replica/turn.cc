@@ -30,6 +30,7 @@ void TurnOutput::append(TurnOutput later) {
   move_to_end(later.reply_when_durable, reply_when_durable);
   move_to_end(later.wakes, wakes);
   move_to_end(later.failures, failures);
+  move_to_end(later.notes, notes);
   must_store = must_store || later.must_store;
 }
 
@@ -43,6 +44,7 @@ void TurnOutput::clear_immediate() {
   reply_now.clear();
   wakes.clear();
   failures.clear();
+  notes.clear();
 }
 
 void TurnOutput::clear_effects() {

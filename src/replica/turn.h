@@ -49,6 +49,13 @@ struct Reply {
   bool last = true;  // false: more replies to the same request follow
 };
 
+// A step of a request at some replica, for Trace::steps.
+struct Note {
+  RequestId request;
+  NodeId node;            // 0: this node
+  std::string_view what;  // a literal
+};
+
 // What the shard loop carries out after the round.
 struct TurnOutput {
   env::WriteBatch batch;
@@ -59,6 +66,7 @@ struct TurnOutput {
   std::vector<Reply> reply_when_durable;
   std::vector<std::pair<PartitionId, Time>> wakes;
   std::vector<std::pair<PartitionId, std::string>> failures;
+  std::vector<Note> notes;
   bool must_store = false;  // the batch holds writes that store_later() does not cover
 
   void append(TurnOutput later);
@@ -92,6 +100,7 @@ class Turn {
     Log& log;
     Recorder* recorder = nullptr;  // for MARK: tests check that rare branches were reached
     TransferSlots* places = nullptr;
+    bool takes_notes = false;  // some client has asked for the steps of its request
   };
   Turn(Inputs inputs, TurnOutput& output);
 
@@ -146,6 +155,10 @@ class Turn {
   // the answer reports, though a power loss can.
   void reply_when_stored(Response response, bool last = true);
   void reply_when_durable(Response response, bool last = true);
+  bool takes_notes() const { return inputs_.takes_notes; }
+  void note(const Note& note) {
+    if (takes_notes()) output_.notes.push_back(note);
+  }
   // The replica could repeat its writes of this round from what is durable. So they may be stored
   // with a later round, unless something waits for the disk. Readers see them at once.
   void store_later() { may_wait_ = true; }

@@ -10,6 +10,8 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/steady.h"
+
 namespace rift::rpc {
 namespace {
 
@@ -134,16 +136,17 @@ void Acceptor::accept(int listener) {
     return;
   }
   // The kernel assigns the lowest free descriptor, so its number tells how many are open.
-  if (connection.get() < descriptors_end_) return take_(connection.release());
-  ++refused_;
+  const bool has_descriptors = connection.get() < descriptors_end_;
+  if (has_descriptors && limit_.admit(connection.get(), steady_now())) return take_(connection.release());
+  ++(has_descriptors ? refused_by_address_ : refused_);
   const linger reset{.l_onoff = 1, .l_linger = 0};
   ::setsockopt(connection.get(), SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
 }
 
-Acceptor::Take connections_for(grpc::ServerBuilder& builder) {
+Acceptor::Take connections_for(grpc::ServerBuilder& builder, const TlsFolder& tls, ClientCertificate wanted) {
   const std::shared_ptr<grpc::experimental::ExternalConnectionAcceptor> server =
       builder.experimental().AddExternalConnectionAcceptor(
-          grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD, grpc::InsecureServerCredentials());
+          grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD, server_credentials(tls, wanted));
   return [server](int descriptor) {
     grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
     connection.fd = descriptor;

@@ -10,7 +10,9 @@
 #include <thread>
 #include <vector>
 
+#include "rpc/connection_limit.h"
 #include "rpc/socket.h"
+#include "rpc/tls.h"
 
 namespace grpc {
 class ServerBuilder;
@@ -24,8 +26,10 @@ class Acceptor {
   using Take = std::function<void(int descriptor)>;
 
   struct Options {
-    std::string address;      // port 0 picks a free one
-    int descriptors_end = 0;  // accept only descriptors below this; 0: refuse all connections
+    std::string address;  // port 0 picks a free one
+    // Accept only descriptors below this; 0: refuse all connections.
+    int descriptors_end = 0;
+    std::size_t per_address_max = 0;  // open connections from one IP address; 0: no limit
   };
   // Listens at once, on every address of a name. Connections wait until start(). Returns
   // `invalid` if there is no such address, and `io` if the port is busy or not permitted, with
@@ -40,24 +44,30 @@ class Acceptor {
   void stop();
 
   std::uint16_t port() const { return port_; }
-  std::uint64_t refused() const { return refused_; }  // connections refused since the start
+  // Connections refused since the start.
+  std::uint64_t refused() const { return refused_; }
+  std::uint64_t refused_by_address() const { return refused_by_address_; }  // not part of refused()
 
  private:
-  explicit Acceptor(const Options& options) : descriptors_end_(options.descriptors_end) {}
+  explicit Acceptor(const Options& options)
+      : descriptors_end_(options.descriptors_end), limit_(options.per_address_max) {}
   Result<void> listen(const Address& address);
   void run();
   void accept(int listener);
 
   const int descriptors_end_;
+  ConnectionLimit limit_;
   std::vector<Socket> listeners_;
   std::uint16_t port_ = 0;
   Socket stop_;  // an eventfd that ends the thread
   Take take_;
   std::atomic<std::uint64_t> refused_{0};
+  std::atomic<std::uint64_t> refused_by_address_{0};
   std::thread thread_;
 };
 
 // Call this before builder.BuildAndStart(). Once the server runs, pass the result to start().
-Acceptor::Take connections_for(grpc::ServerBuilder& builder);
+Acceptor::Take connections_for(grpc::ServerBuilder& builder, const TlsFolder& tls = {},
+                               ClientCertificate wanted = ClientCertificate::optional);
 
 }  // namespace rift::rpc

@@ -23,6 +23,8 @@ void fill(const topology::KeyspaceSpec& spec, v1::CreateKeyspaceRequest& message
   message.set_wall_clock(spec.wall_clock);
   message.set_merge(static_cast<v1::Merge>(spec.merge));
   message.set_grace(spec.grace);
+  message.set_restoring(spec.is_restoring);
+  message.set_era_min(spec.era_min);
   if (spec.redis_db) message.set_redis_db(*spec.redis_db);
 }
 
@@ -40,6 +42,8 @@ Result<topology::KeyspaceSpec> to_keyspace_spec(const v1::CreateKeyspaceRequest&
   spec.wall_clock = message.wall_clock();
   spec.merge = TRY(to_merge(message.merge()));
   spec.grace = message.grace();
+  spec.is_restoring = message.restoring();
+  spec.era_min = message.era_min();
   if (message.has_redis_db()) spec.redis_db = message.redis_db();
   return spec;
 }
@@ -52,6 +56,7 @@ void fill(const topology::KeyspaceAlteration& change, v1::AlterKeyspaceRequest& 
   message.set_moves(static_cast<v1::AlterKeyspaceRequest::Moves>(change.moves));
   if (change.redis_db) message.set_redis_db(*change.redis_db);
   message.set_drops_redis_db(change.drops_redis_db);
+  message.set_ends_restore(change.ends_restore);
 }
 
 Result<topology::KeyspaceAlteration> to_alteration(const v1::AlterKeyspaceRequest& message) {
@@ -65,6 +70,7 @@ Result<topology::KeyspaceAlteration> to_alteration(const v1::AlterKeyspaceReques
   change.moves = static_cast<topology::KeyspaceAlteration::Moves>(message.moves());
   if (message.has_redis_db()) change.redis_db = message.redis_db();
   change.drops_redis_db = message.drops_redis_db();
+  change.ends_restore = message.ends_restore();
   return change;
 }
 
@@ -85,6 +91,19 @@ Result<topology::MemberChange> to_change(const v1::MemberChange& message) {
   change.instead_of = NodeId(message.instead_of());
   if (change.kind == Kind::add || change.kind == Kind::replace) change.member = TRY(to_member(message.member()));
   return change;
+}
+
+void fill(const topology::UserChange& change, v1::ChangeUsersRequest& message) {
+  message.set_kind(static_cast<v1::ChangeUsersRequest::Kind>(change.kind));
+  fill(change.user, *message.mutable_user());
+}
+
+Result<topology::UserChange> to_user_change(const v1::ChangeUsersRequest& message) {
+  if (message.kind() == v1::ChangeUsersRequest::KIND_UNSPECIFIED ||
+      !v1::ChangeUsersRequest::Kind_IsValid(message.kind()))
+    return fail(Code::invalid, fmt::format("unknown change {} of the users", static_cast<int>(message.kind())));
+  return topology::UserChange{.kind = static_cast<topology::UserChange::Kind>(message.kind()),
+                              .user = TRY(to_user(message.user()))};
 }
 
 void fill(const NodeIdentity& identity, v1::IdentityResponse& message) {
@@ -212,6 +231,53 @@ ReplicaStatus to_replica(const v1::ReplicaStatus& message) {
   return status;
 }
 
+void fill_latencies(const Latencies& latencies, v1::StatusResponse& message) {
+  for (const auto& [kind, latency] : latencies) {
+    v1::Latency& made = *message.add_latencies();
+    made.set_verb(static_cast<std::uint32_t>(kind.verb));
+    made.set_mode(static_cast<v1::Mode>(kind.mode));
+    made.set_level(static_cast<v1::Level>(kind.level));
+    made.mutable_buckets()->Add(latency.buckets.begin(), latency.buckets.end());
+    made.set_sum_ns(static_cast<std::uint64_t>(latency.sum.count()));
+    made.mutable_outcomes()->Add(latency.outcomes.begin(), latency.outcomes.end());
+  }
+}
+
+// Leaves out histograms with other buckets, which a later release may have.
+Latencies to_latencies(const v1::StatusResponse& message) {
+  Latencies latencies;
+  for (const v1::Latency& given : message.latencies()) {
+    Latency latency{.sum = Duration(given.sum_ns())};
+    if (std::ssize(latency.buckets) != given.buckets_size() || std::ssize(latency.outcomes) != given.outcomes_size())
+      continue;
+    std::ranges::copy(given.buckets(), latency.buckets.begin());
+    std::ranges::copy(given.outcomes(), latency.outcomes.begin());
+    latencies[{.verb = static_cast<Verb>(given.verb()),
+               .mode = to_mode(given.mode()).value_or(Mode::cp),
+               .level = to_level(given.level()).value_or(Level::unspecified)}] = latency;
+  }
+  return latencies;
+}
+
+void fill_process(const ProcessStatus& process, v1::Process& message) {
+  message.set_release(process.release);
+  message.set_exposure(static_cast<v1::Exposure>(process.exposure));
+  message.set_certificate_end_ms(static_cast<std::uint64_t>(process.certificate_end.time_since_epoch().count()));
+  message.set_open_files_max(process.open_files_max);
+  message.set_resident_bytes(process.resident_bytes);
+  message.set_now_ms(static_cast<std::uint64_t>(process.now.time_since_epoch().count()));
+}
+
+ProcessStatus to_process(const v1::Process& message) {
+  return {.release = message.release(),
+          .exposure =
+              v1::Exposure_IsValid(message.exposure()) ? static_cast<Exposure>(message.exposure()) : Exposure::unknown,
+          .certificate_end = WallTime(std::chrono::milliseconds(message.certificate_end_ms())),
+          .open_files_max = message.open_files_max(),
+          .resident_bytes = message.resident_bytes(),
+          .now = WallTime(std::chrono::milliseconds(message.now_ms()))};
+}
+
 }  // namespace
 
 void fill(const NodeStatus& status, v1::StatusResponse& message) {
@@ -228,6 +294,8 @@ void fill(const NodeStatus& status, v1::StatusResponse& message) {
   }
   if (status.map_age) message.set_map_age_ms(whole_milliseconds(*status.map_age));
   if (status.reachable_age) message.set_reachable_age_ms(whole_milliseconds(*status.reachable_age));
+  fill_latencies(status.latencies, message);
+  fill_process(status.process, *message.mutable_process());
   if (!status.clock_skew) return;
   v1::ClockSkew& skew = *message.mutable_clock_skew();
   skew.set_ahead_ms(status.clock_skew->ahead.count());
@@ -252,6 +320,8 @@ NodeStatus to_node_status(const v1::StatusResponse& message) {
     status.disk =
         env::Space{.free_bytes = message.disk().free_bytes(), .reserve_bytes = message.disk().reserve_bytes()};
   }
+  status.latencies = to_latencies(message);
+  status.process = to_process(message.process());
   if (message.has_map_age_ms()) status.map_age = to_duration(message.map_age_ms());
   if (message.has_reachable_age_ms()) status.reachable_age = to_duration(message.reachable_age_ms());
   return status;

@@ -8,6 +8,8 @@
 
 namespace riftkv::v1 {
 class AlterKeyspaceRequest;
+class ChangeUsersRequest;
+class DumpResponse;
 class CreateKeyspaceRequest;
 class MemberChange;
 class IdentityResponse;
@@ -27,6 +29,8 @@ void fill(const topology::KeyspaceAlteration& change, riftkv::v1::AlterKeyspaceR
 Result<topology::KeyspaceAlteration> to_alteration(const riftkv::v1::AlterKeyspaceRequest& message);
 void fill(const topology::MemberChange& change, riftkv::v1::MemberChange& message);
 Result<topology::MemberChange> to_change(const riftkv::v1::MemberChange& message);
+void fill(const topology::UserChange& change, riftkv::v1::ChangeUsersRequest& message);
+Result<topology::UserChange> to_user_change(const riftkv::v1::ChangeUsersRequest& message);
 
 // What a node answers.
 void fill(const NodeIdentity& identity, riftkv::v1::IdentityResponse& message);
@@ -41,5 +45,7 @@ void fill(const KeyView& view, riftkv::v1::InspectKeyResponse& message);
 KeyView to_key_view(const riftkv::v1::InspectKeyResponse& message);
 void fill(const LossPage& page, riftkv::v1::ConflictsResponse& message);
 LossPage to_loss_page(const riftkv::v1::ConflictsResponse& message);
+void fill(const DumpPage& page, riftkv::v1::DumpResponse& message);
+DumpPage to_dump_page(riftkv::v1::DumpResponse& message);
 
 }  // namespace rift::rpc

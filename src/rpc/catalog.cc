@@ -56,6 +56,7 @@ Result<topology::Keyspace> to_keyspace(const v1::Keyspace& message) {
   keyspace.wall_clock = message.wall_clock();
   keyspace.merge = TRY(to_merge(message.merge()));
   keyspace.grace = message.grace();
+  keyspace.is_restoring = message.restoring();
   if (message.has_redis_db()) keyspace.redis_db = message.redis_db();
   if (message.partitions().empty()) return fail(Code::invalid, "keyspace " + message.name() + " has no partition");
   for (const v1::Partition& p : message.partitions()) {
@@ -90,6 +91,7 @@ void fill_keyspace(const topology::Keyspace& keyspace, v1::Keyspace& message) {
   message.set_wall_clock(keyspace.wall_clock);
   message.set_merge(static_cast<v1::Merge>(keyspace.merge));
   message.set_grace(keyspace.grace);
+  message.set_restoring(keyspace.is_restoring);
   if (keyspace.redis_db) message.set_redis_db(*keyspace.redis_db);
   for (const topology::Partition& partition : keyspace.partitions) {
     v1::Partition& p = *message.add_partitions();
@@ -120,6 +122,16 @@ Result<topology::Member> to_member(const v1::Member& message) {
                           .first_partition = PartitionId(message.first_partition())};
 }
 
+Result<topology::User> to_user(const v1::User& message) {
+  topology::User user{.name = message.name(), .token_hash = message.token_hash()};
+  for (const v1::Grant& grant : message.grants()) {
+    if (grant.role() == v1::ROLE_UNSPECIFIED || !v1::Role_IsValid(grant.role()))
+      return fail(Code::invalid, fmt::format("unknown role {}", static_cast<int>(grant.role())));
+    user.grants.push_back({.keyspace = grant.keyspace(), .role = static_cast<topology::Role>(grant.role())});
+  }
+  return user;
+}
+
 Result<topology::Catalog> to_catalog(const v1::Catalog& message) {
   topology::Catalog catalog;
   catalog.cluster = to_uuid(message.cluster());
@@ -140,6 +152,7 @@ Result<topology::Catalog> to_catalog(const v1::Catalog& message) {
     if (!catalog.keyspaces.emplace(name, std::move(keyspace)).second)
       return fail(Code::invalid, "two keyspaces are called " + name);
   }
+  for (const v1::User& user : message.users()) catalog.users[user.name()] = TRY(to_user(user));
   return catalog;
 }
 
@@ -157,6 +170,16 @@ void fill(const topology::Member& member, v1::Member& message) {
   message.set_first_partition(member.first_partition.value());
 }
 
+void fill(const topology::User& user, v1::User& message) {
+  message.set_name(user.name);
+  message.set_token_hash(user.token_hash);
+  for (const topology::Grant& grant : user.grants) {
+    v1::Grant& made = *message.add_grants();
+    made.set_keyspace(grant.keyspace);
+    made.set_role(static_cast<v1::Role>(grant.role));
+  }
+}
+
 void fill(const topology::Catalog& catalog, v1::Catalog& message) {
   fill(catalog.cluster, *message.mutable_cluster());
   message.set_epoch(catalog.epoch.value());
@@ -166,6 +189,7 @@ void fill(const topology::Catalog& catalog, v1::Catalog& message) {
   message.set_next_era(catalog.next_era);
   for (const auto& [node, member] : catalog.members) fill(member, *message.add_members());
   for (const auto& [name, keyspace] : catalog.keyspaces) fill_keyspace(keyspace, *message.add_keyspaces());
+  for (const auto& [name, user] : catalog.users) fill(user, *message.add_users());
 }
 
 }  // namespace rift::rpc

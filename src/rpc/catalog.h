@@ -9,6 +9,7 @@
 namespace riftkv::v1 {
 class Catalog;
 class Member;
+class User;
 class Uuid;
 enum Durability : int;
 enum Level : int;
@@ -25,12 +26,14 @@ Result<topology::Durability> to_durability(riftkv::v1::Durability durability);
 Result<topology::Merge> to_merge(riftkv::v1::Merge merge);
 Uuid to_uuid(const riftkv::v1::Uuid& message);
 Result<topology::Member> to_member(const riftkv::v1::Member& message);
+Result<topology::User> to_user(const riftkv::v1::User& message);
 // Also returns Code::invalid for a contradiction: a repeated name, a keyspace without partitions,
 // a partition without owners, or node id 0.
 Result<topology::Catalog> to_catalog(const riftkv::v1::Catalog& message);
 
 void fill(const Uuid& uuid, riftkv::v1::Uuid& message);
 void fill(const topology::Member& member, riftkv::v1::Member& message);
+void fill(const topology::User& user, riftkv::v1::User& message);
 void fill(const topology::Catalog& catalog, riftkv::v1::Catalog& message);
 
 }  // namespace rift::rpc

@@ -131,4 +131,23 @@ LossPage to_loss_page(const v1::ConflictsResponse& message) {
   return page;
 }
 
+void fill(const DumpPage& page, v1::DumpResponse& message) {
+  message.set_dump(page.dump);
+  message.set_revision(page.revision.value());
+  message.set_next(page.next);
+  for (const DumpRecord& record : page.records) {
+    v1::DumpRecord& made = *message.add_records();
+    made.set_expiry_ms(static_cast<std::uint64_t>(record.expiry.time_since_epoch().count()));
+    fill(record.item, *made.mutable_item());
+  }
+}
+
+DumpPage to_dump_page(v1::DumpResponse& message) {
+  DumpPage page{.dump = message.dump(), .revision = Revision(message.revision()), .next = message.next()};
+  for (v1::DumpRecord& record : *message.mutable_records())
+    page.records.push_back(
+        {.item = to_item(*record.mutable_item()), .expiry = WallTime(std::chrono::milliseconds(record.expiry_ms()))});
+  return page;
+}
+
 }  // namespace rift::rpc

@@ -9,6 +9,7 @@
 #include "kv/request.h"
 
 namespace riftkv::v1 {
+class Item;
 class Operation;
 class Reply;
 class Version;
@@ -26,6 +27,8 @@ void fill(Response&& response, riftkv::v1::Reply& reply);
 // such a code becomes one that fits the outcome.
 Response to_response(RequestId id, riftkv::v1::Reply& reply);
 
+void fill(const Item& item, riftkv::v1::Item& message);
+Item to_item(riftkv::v1::Item& message);  // moves key and value out
 void fill(const Version& version, riftkv::v1::Version& message);
 Version to_version(const riftkv::v1::Version& message);
 

@@ -127,14 +127,7 @@ Collection to_collection(v1::Collection& message) {
 
 void fill_results(const Results& results, v1::Results& message) {
   message.set_succeeded(results.succeeded);
-  for (const Item& item : results.items) {
-    v1::Item& out = *message.add_items();
-    out.set_key(item.key.data(), item.key.size());
-    out.set_found(item.found);
-    out.set_value(item.value.data(), item.value.size());
-    if (item.version != Version{}) fill(item.version, *out.mutable_version());
-    if (item.collection) fill_collection(*item.collection, *out.mutable_collection());
-  }
+  for (const Item& item : results.items) fill(item, *message.add_items());
   message.set_next_key(results.next_key.data(), results.next_key.size());
   message.set_revision(results.revision.value());
   message.set_compacted(results.compacted.value());
@@ -153,13 +146,7 @@ void fill_results(const Results& results, v1::Results& message) {
 Results to_results(v1::Results& message) {
   Results results;
   results.succeeded = message.succeeded();
-  for (v1::Item& item : *message.mutable_items()) {
-    results.items.push_back(Item{.key = Bytes(std::move(*item.mutable_key())),
-                                 .found = item.found(),
-                                 .value = Bytes(std::move(*item.mutable_value())),
-                                 .version = to_version(item.version())});
-    if (item.has_collection()) results.items.back().collection = to_collection(*item.mutable_collection());
-  }
+  for (v1::Item& item : *message.mutable_items()) results.items.push_back(to_item(item));
   results.next_key = Bytes(std::move(*message.mutable_next_key()));
   results.revision = Revision(message.revision());
   results.compacted = Revision(message.compacted());
@@ -177,7 +164,41 @@ Results to_results(v1::Results& message) {
   return results;
 }
 
+void fill_trace(const Trace& trace, v1::Trace& message) {
+  message.set_traceparent(trace.traceparent);
+  for (const Trace::Step& step : trace.steps) {
+    v1::Trace::Step& made = *message.add_steps();
+    made.set_at_ns(static_cast<std::uint64_t>(step.at.count()));
+    made.set_node(step.node.value());
+    made.set_what(step.what);
+  }
+}
+
+Trace to_trace(const v1::Trace& message) {
+  Trace trace{.traceparent = message.traceparent()};
+  for (const v1::Trace::Step& step : message.steps())
+    trace.steps.push_back({.at = Duration(step.at_ns()), .node = NodeId(step.node()), .what = step.what()});
+  return trace;
+}
+
 }  // namespace
+
+void fill(const Item& item, v1::Item& message) {
+  message.set_key(item.key.data(), item.key.size());
+  message.set_found(item.found);
+  message.set_value(item.value.data(), item.value.size());
+  if (item.version != Version{}) fill(item.version, *message.mutable_version());
+  if (item.collection) fill_collection(*item.collection, *message.mutable_collection());
+}
+
+Item to_item(v1::Item& message) {
+  Item item{.key = Bytes(std::move(*message.mutable_key())),
+            .found = message.found(),
+            .value = Bytes(std::move(*message.mutable_value())),
+            .version = to_version(message.version())};
+  if (message.has_collection()) item.collection = to_collection(*message.mutable_collection());
+  return item;
+}
 
 void fill(Response&& response, v1::Reply& reply) {
   const std::string_view code = to_string(response.code);
@@ -192,6 +213,7 @@ void fill(Response&& response, v1::Reply& reply) {
   reply.set_more(response.more);
   if (response.results) fill_results(*response.results, *reply.mutable_results());
   if (response.collection) fill_collection(*response.collection, *reply.mutable_collection());
+  if (response.trace) fill_trace(*response.trace, *reply.mutable_trace());
 }
 
 Response to_response(RequestId id, v1::Reply& reply) {
@@ -208,6 +230,7 @@ Response to_response(RequestId id, v1::Reply& reply) {
   response.more = reply.more();
   if (reply.has_results()) response.results = Boxed<Results>(to_results(*reply.mutable_results()));
   if (reply.has_collection()) response.collection = to_collection(*reply.mutable_collection());
+  if (reply.has_trace()) response.trace = to_trace(reply.trace());
   return response;
 }
 

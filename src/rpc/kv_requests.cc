@@ -12,6 +12,7 @@
 namespace rift::rpc {
 namespace {
 
+constexpr std::size_t traceparent_bytes_max = 64;  // the node reads the first 56
 namespace v1 = riftkv::v1;
 
 constexpr std::uint64_t budget_ms_max = static_cast<std::uint64_t>(limits::request_budget_max.count()) / 1'000'000;
@@ -245,6 +246,11 @@ void fill(const Request& request, v1::Operation& operation) {
   if (request.op) fill_op(*request.op, *operation.mutable_op());
   if (request.seen != Version{}) fill(request.seen, *operation.mutable_seen());
   operation.set_mints_token(request.mints_token);
+  operation.set_restores(request.restores);
+  if (request.tracing) {
+    operation.set_traceparent(request.tracing->traceparent);
+    operation.set_explain(request.tracing->explains);
+  }
   if (request.operands && !request.operands->context.empty())
     operation.set_context(request.operands->context.to_string());
   fill_verb(request, operation);
@@ -275,6 +281,10 @@ Result<Request> to_request(RequestId id, v1::Operation& operation) {
   if (!operation.request_id().empty()) request.op = TRY(op_of_request_id(operation.request_id(), request));
   if (operation.has_seen()) request.seen = to_version(operation.seen());
   request.mints_token = operation.mints_token();
+  request.restores = operation.restores();
+  if (operation.explain() || !operation.traceparent().empty())
+    request.tracing = Tracing{.traceparent = operation.traceparent().substr(0, traceparent_bytes_max),
+                              .explains = operation.explain()};
   if (!operation.context().empty()) request.operands.ensure().context = Bytes(std::move(*operation.mutable_context()));
   return request;
 }

@@ -118,7 +118,8 @@ Answer<Client> Client::connect(const ClientOptions& options) {
                                           .connect_deadline = options.deadline,
                                           .read_own = options.read_own,
                                           .retry_policy = detail::policy_of(options.retry),
-                                          .prefers_one_node = options.prefers_one_node});
+                                          .prefers_one_node = options.prefers_one_node,
+                                          .credentials = {.tls = options.tls, .token = options.token}});
   if (!connected) return refused(connected.error());
   return Access::done(Client(std::make_shared<detail::Core>(detail::Core{std::move(*connected)})));
 }

@@ -18,12 +18,6 @@ extern char** environ;
 namespace rift::server {
 namespace {
 
-constexpr std::array known_keys = {
-    "node.id",          "node.data",          "node.listen",      "node.peer_listen",    "node.http",
-    "node.log",         "node.log_level",     "node.advertise",   "node.peer_advertise", "node.faults",
-    "node.shards",      "node.compare_every", "node.purge_after", "node.repair_rate",    "node.scrub_every",
-    "node.redis_listen"};
-
 constexpr std::size_t file_bytes_max = 1 * limits::mebi;
 constexpr std::size_t shards_max = 64;
 // More do not pay, because one thread still routes the requests and writes the batch.
@@ -46,13 +40,14 @@ std::optional<NodeId> parse_node(std::string_view text) {
 // Returns the key as it stands in Settings. Users may write a node as n2, 2 or 02, and a later
 // source must override an earlier one whichever they use.
 Result<std::string> canonical_key(const std::string& key, const std::string& where) {
+  const std::vector<std::string> known_keys = config_keys();
   if (std::find(known_keys.begin(), known_keys.end(), key) != known_keys.end()) return key;
   if (key.starts_with("dial.")) {
     if (const auto node = parse_node(std::string_view(key).substr(5))) return "dial." + to_string(*node);
     return fail(Code::invalid, fmt::format("{}: '{}' names no node; write [dial] n2 = \"host:port\"", where, key));
   }
-  return fail(Code::invalid, fmt::format("{}: unknown key '{}'; did you mean '{}'?", where, key,
-                                         nearest(key, {known_keys.begin(), known_keys.end()})));
+  return fail(Code::invalid,
+              fmt::format("{}: unknown key '{}'; did you mean '{}'?", where, key, nearest(key, known_keys)));
 }
 
 Result<void> flatten(const toml::table& table, const std::string& prefix, const std::string& path, Settings& settings) {
@@ -71,6 +66,8 @@ Result<void> flatten(const toml::table& table, const std::string& prefix, const 
       settings[key] = *text;
     } else if (const auto number = node.value_exact<std::int64_t>()) {
       settings[key] = std::to_string(*number);
+    } else if (const auto flag = node.value_exact<bool>(); flag && key == "node.insecure") {
+      settings[key] = *flag ? "true" : "false";
     } else {
       return fail(Code::invalid, fmt::format("{}: '{}' must be a string or a whole number", where, key));
     }
@@ -101,13 +98,14 @@ bool is_from_kubernetes(const std::string& name, const std::string& value) {
 // Reads only the variables of node keys; others, such as RIFT_ENDPOINTS, are for clients. An
 // unknown RIFT_NODE_* is an error, because it is probably misspelt.
 Result<void> read_environment(const ConfigSource& source, Settings& settings, Config::Environment& report) {
+  const std::vector<std::string> known_keys = config_keys();
   for (const auto& [name, value] : source.environment) {
     if (!name.starts_with("RIFT_NODE_")) continue;
-    const auto* key = std::find_if(known_keys.begin(), known_keys.end(),
-                                   [&name = name](const char* k) { return variable_of(k) == name; });
+    const auto key = std::find_if(known_keys.begin(), known_keys.end(),
+                                  [&name = name](const std::string& k) { return variable_of(k) == name; });
     if (key != known_keys.end()) {
       settings[*key] = value;
-      const std::string flag = std::string(*key) + "=";
+      const std::string flag = *key + "=";
       const bool is_overridden = std::any_of(source.overrides.begin(), source.overrides.end(),
                                              [&](const std::string& text) { return text.starts_with(flag); });
       if (!is_overridden) report.taken.push_back(name + "=" + value);
@@ -115,7 +113,7 @@ Result<void> read_environment(const ConfigSource& source, Settings& settings, Co
       report.ignored.push_back(name);
     } else {
       std::vector<std::string> known;
-      for (const char* one : known_keys) known.push_back(variable_of(one));
+      for (const std::string& one : known_keys) known.push_back(variable_of(one));
       return fail(Code::invalid,
                   fmt::format("environment: {} sets no known key; did you mean {}?", name, nearest(name, known)));
     }
@@ -148,6 +146,22 @@ Result<std::size_t> parse_shards(const std::string& text) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), shards);
   if (error == std::errc() && end == text.data() + text.size() && shards >= 1 && shards <= shards_max) return shards;
   return fail(Code::invalid, fmt::format("node.shards is '{}'; use auto, or a number from 1 to {}", text, shards_max));
+}
+
+Result<bool> parse_switch(const std::string& key, const std::string& text) {
+  const std::string word = ascii_lower(text);
+  if (word == "true" || word == "1") return true;
+  if (word == "false" || word == "0") return false;
+  return fail(Code::invalid, fmt::format("{} is '{}'; use true or false", key, text));
+}
+
+Result<std::uint32_t> parse_limit(const std::string& key, const std::string& text) {
+  constexpr std::uint32_t most = 1'000'000'000;
+  std::uint32_t limit = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), limit);
+  if (error == std::errc() && end == text.data() + text.size() && limit <= most) return limit;
+  return fail(Code::invalid,
+              fmt::format("{} is '{}'; use a whole number up to {}, or 0 for no limit", key, text, most));
 }
 
 // Accepts what parse_duration() does, and days: "7d".
@@ -221,6 +235,16 @@ Result<Config> interpret(const Settings& settings, const std::string& path) {
       config.ap.scrub_every = TRY(parse_period(key, value));
     } else if (key == "node.repair_rate") {
       config.ap.repair_bytes_per_second = TRY(parse_repair_rate(value));
+    } else if (key == "node.tls") {
+      config.tls.path = value;
+    } else if (key == "node.insecure") {
+      config.is_insecure = TRY(parse_switch(key, value));
+    } else if (key == "node.client_rate") {
+      config.client_rate = TRY(parse_limit(key, value));
+    } else if (key == "node.client_connections") {
+      config.client_connections = TRY(parse_limit(key, value));
+    } else if (key == "node.slow_after") {
+      config.slow_after = TRY(parse_period(key, value));
     } else if (key == "node.log_level") {
       config.log_level = TRY(parse_log_level(value));
     } else {
@@ -243,6 +267,9 @@ Result<Config> interpret(const Settings& settings, const std::string& path) {
   if (config.data.empty()) return missing("node.data", "name a directory for this node's data");
   if (config.listen.empty() || config.peer_listen.empty())
     return fail(Code::invalid, "node.listen and node.peer_listen cannot be empty");
+  if (const auto exposed = exposed_listeners(config); !config.faults.empty() && !exposed.empty())
+    return fail(Code::invalid, fmt::format("node.faults is for experiments on one machine, but {} is not on loopback",
+                                           exposed.front()));
   return config;
 }
 
@@ -253,7 +280,28 @@ std::size_t shards_of(const Config& config, std::size_t cores) {
   return config.shards != 0 ? config.shards : std::clamp<std::size_t>(cores / 2, 1, default_shards_max);
 }
 
-std::vector<std::string> config_keys() { return {known_keys.begin(), known_keys.end()}; }
+std::vector<std::pair<const char*, std::string>> listeners_of(const Config& config) {
+  std::vector<std::pair<const char*, std::string>> all = {{"node.listen", config.listen},
+                                                          {"node.peer_listen", config.peer_listen},
+                                                          {"node.http", config.http},
+                                                          {"node.redis_listen", config.redis_listen}};
+  std::erase_if(all, [](const auto& listener) { return listener.second.empty(); });
+  return all;
+}
+
+std::vector<std::string> exposed_listeners(const Config& config) {
+  std::vector<std::string> exposed;
+  for (const auto& [key, address] : listeners_of(config)) {
+    if (!is_loopback(address)) exposed.emplace_back(key);
+  }
+  return exposed;
+}
+
+std::vector<std::string> config_keys() {
+  std::vector<std::string> names;
+  for (const ConfigKey& key : described_keys()) names.emplace_back(key.name);
+  return names;
+}
 
 std::string variable_of(std::string_view key) {
   std::string name = "RIFT_";

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/result.h"
+#include "base/tls_folder.h"
 
 namespace rift::server {
 
@@ -34,6 +36,11 @@ struct Config {
   std::string peer_advertise;
   std::map<NodeId, std::string> dial;  // addresses to use instead of the advertised ones
   ap::Tuning ap;
+  TlsFolder tls;             // set: the node is closed to strangers
+  bool is_insecure = false;  // it may listen beyond loopback without TLS
+  std::uint32_t client_rate = 0;
+  std::uint32_t client_connections = 4096;
+  Duration slow_after = std::chrono::seconds(1);
 
   // What the server logs about the RIFT_* variables.
   struct Environment {
@@ -53,7 +60,20 @@ struct ConfigSource {
 std::size_t shards_of(const Config& config, std::size_t cores);
 
 Result<Config> load_config(const ConfigSource& source);
-// All keys except those of [dial], such as "node.listen". For tests.
+// The key and the address of each port that is not off.
+std::vector<std::pair<const char*, std::string>> listeners_of(const Config& config);
+// The settings with an address that other machines can reach, such as "node.listen".
+std::vector<std::string> exposed_listeners(const Config& config);
+
+struct ConfigKey {
+  std::string_view name;    // "node.listen"
+  std::string_view preset;  // as TOML: the default, or an example if there is none
+  bool has_default = true;
+  std::string_view meaning;
+};
+// All keys except those of [dial]. Defined in config_keys.cc.
+std::span<const ConfigKey> described_keys();
+// Their names.
 std::vector<std::string> config_keys();
 // The environment variable that sets a key.
 std::string variable_of(std::string_view key);

@@ -1,5 +1,6 @@
 #include "server/http.h"
 
+#include <algorithm>
 #include <array>
 #include <map>
 #include <thread>
@@ -7,13 +8,14 @@
 #include <fmt/format.h>
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
-#include <asio/read_until.hpp>
+#include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
-#include <asio/streambuf.hpp>
-#include <asio/write.hpp>
 
+#include "access/token.h"
 #include "base/address.h"
+#include "rpc/connection_limit.h"
 #include "rpc/open_files.h"
+#include "server/byte_stream.h"
 #include "server/http_request.h"
 #include "server/metrics.h"
 
@@ -34,8 +36,11 @@ constexpr std::chrono::milliseconds accept_backoff{200};
 // gone.
 class Http::Impl {
  public:
-  Impl(tcp::endpoint endpoint, PostAdmin post_admin)
-      : acceptor_(context_, endpoint), post_admin_(std::move(post_admin)) {
+  Impl(tcp::endpoint endpoint, const Options& options, StreamMaker streams)
+      : acceptor_(context_, endpoint),
+        post_admin_(options.post_admin),
+        streams_(std::move(streams)),
+        gate_(options.gate) {
     accept();
     thread_ = std::thread([this] { context_.run(); });
   }
@@ -47,14 +52,13 @@ class Http::Impl {
 
  private:
   struct Connection {
-    Connection(tcp::socket s, asio::io_context& context)
-        : socket(std::move(s)), timer(context), buffer(request_bytes_max) {}
     tcp::socket socket;
+    ByteStream stream;
     asio::steady_timer timer;
-    asio::streambuf buffer;
-    std::string out;
+    std::string host{};
+    std::string head{};
+    std::string out{};  // what is left to send
     bool is_head = false;
-    std::array<char, 4096> leftovers{};
     std::size_t leftover_bytes = 0;
   };
   using Number = std::uint64_t;
@@ -62,11 +66,19 @@ class Http::Impl {
   void accept() {
     acceptor_.async_accept([this](const std::error_code& error, tcp::socket socket) {
       if (error) return accept_later();
-      // The oldest connection is probably idle, because a request takes milliseconds.
-      if (connections_.size() == connections_max_) finish(connections_.begin()->first);
+      if (connections_.size() == connections_max_) make_room();
       serve(std::move(socket));
       accept();
     });
+  }
+
+  // Ends the oldest connection of the address that has most. It is probably idle, because a request
+  // takes milliseconds. So a flood from one machine does not end the health checks of another.
+  void make_room() {
+    std::map<std::string, std::size_t> counts;
+    for (const auto& [number, connection] : connections_) ++counts[connection.host];
+    finish(
+        std::ranges::max_element(connections_, {}, [&](const auto& open) { return counts[open.second.host]; })->first);
   }
 
   // Probably no descriptor is free. Retrying at once would spin.
@@ -78,21 +90,37 @@ class Http::Impl {
   }
 
   void serve(tcp::socket socket) {
+    std::error_code error;
+    socket.non_blocking(true, error);
+    auto stream = streams_.accept(socket.native_handle());
+    if (error || !stream) return;
     const Number number = ++last_number_;
-    const auto connection = std::make_shared<Connection>(std::move(socket), context_);
-    connections_.emplace(number, connection);
-    connection->timer.expires_after(connection_time_max);
-    connection->timer.async_wait([this, number](const std::error_code& error) {
-      if (!error) finish(number);
+    Connection& connection =
+        connections_.emplace(number, Connection{std::move(socket), std::move(*stream), asio::steady_timer(context_)})
+            .first->second;
+    connection.host = rpc::peer_host(connection.socket.native_handle());
+    connection.timer.expires_after(connection_time_max);
+    connection.timer.async_wait([this, number](const std::error_code& cancelled) {
+      if (!cancelled) finish(number);
     });
-    asio::async_read_until(connection->socket, connection->buffer, "\r\n\r\n",
-                           [this, number, connection](const std::error_code& error, std::size_t) {
-                             const bool is_too_long = error == asio::error::not_found;
-                             if (error && !is_too_long) return finish(number);
-                             const auto data = connection->buffer.data();
-                             const std::string head(asio::buffers_begin(data), asio::buffers_end(data));
-                             is_too_long ? refuse_length(number, head) : respond(number, *connection, head);
-                           });
+    read_head(number, connection);
+  }
+
+  // Takes the step when the socket is ready, unless the connection has ended by then.
+  void wait(Number number, tcp::socket::wait_type what, void (Impl::*step)(Number, Connection&)) {
+    connections_.at(number).socket.async_wait(what, [this, number, step](const std::error_code& error) {
+      if (!error && connections_.contains(number)) (this->*step)(number, connections_.at(number));
+    });
+  }
+
+  void read_head(Number number, Connection& connection) {
+    const auto [bytes, state] = connection.stream.read(buffer_);
+    std::string& head = connection.head;
+    head.append(buffer_.data(), std::min(bytes, request_bytes_max - head.size()));
+    if (head.find("\r\n\r\n") != std::string::npos) return respond(number, connection);
+    if (head.size() == request_bytes_max) return refuse_length(number, head);
+    if (state != ByteStream::Progress::State::open) return finish(number);
+    wait(number, tcp::socket::wait_read, &Impl::read_head);
   }
 
   void refuse_length(Number number, const std::string& head) {
@@ -101,7 +129,8 @@ class Http::Impl {
                              .body = fmt::format("a request has at most {} bytes\n", request_bytes_max)});
   }
 
-  void respond(Number number, Connection& connection, const std::string& head) {
+  void respond(Number number, Connection& connection) {
+    const std::string& head = connection.head;
     const auto parsed = parse_http_request(std::string_view(head).substr(0, head.find("\r\n")));
     if (const auto* refusal = std::get_if<HttpAnswer>(&parsed)) return write(number, *refusal);
     const auto& [path, is_head] = std::get<HttpRequest>(parsed);
@@ -110,11 +139,28 @@ class Http::Impl {
     if (path != "/readyz" && path != "/metrics" && path != "/status")
       return write(number, HttpAnswer{.status = 404, .body = "try /livez, /readyz, /metrics or /status\n"});
     post_admin_([this, number, path = path](Admin& admin) {
-      admin.status([this, number, path](Result<NodeStatus> status) {
-        asio::post(context_,
-                   [this, number, path, status = std::move(status)] { write(number, answer_of(path, status)); });
+      admin.catalog([this, number, path, &admin](Result<topology::Catalog> catalog) {
+        admin.status([this, number, path, catalog = std::move(catalog)](Result<NodeStatus> status) {
+          asio::post(context_, [=, this] { answer(number, path, catalog, status); });
+        });
       });
     });
+  }
+
+  void answer(Number number, const std::string& path, const Result<topology::Catalog>& catalog,
+              const Result<NodeStatus>& status) {
+    const auto found = connections_.find(number);
+    if (found == connections_.end()) return;  // it has timed out
+    if (!gate_.is_closed()) return write(number, answer_of(path, status));
+    if (catalog) gate_.on_map(std::make_shared<const topology::Catalog>(*catalog));
+    const access::Caller caller =
+        gate_.identify({.certified_names = found->second.stream.certified_names(),
+                        .token = access::bearer_token(header_in(found->second.head, "authorization"))});
+    if (path == "/readyz" && !gate_.knows(caller))
+      return write(number, status && status->ready ? HttpAnswer{.body = "ready\n"}
+                                                   : HttpAnswer{.status = 503, .body = "not ready\n"});
+    const auto known = gate_.admit(caller);
+    write(number, known ? answer_of(path, status) : HttpAnswer{.status = 401, .body = known.error().detail + "\n"});
   }
 
   static HttpAnswer answer_of(const std::string& path, const Result<NodeStatus>& status) {
@@ -126,48 +172,41 @@ class Http::Impl {
   }
 
   void write(Number number, const HttpAnswer& answer) {
-    const auto it = connections_.find(number);
-    if (it == connections_.end()) return;  // it has timed out
-    const auto connection = it->second;
-    connection->out = render(answer, connection->is_head);
-    asio::async_write(connection->socket, asio::buffer(connection->out),
-                      [this, number, connection](const std::error_code& error, std::size_t) {
-                        if (error) return finish(number);
-                        std::error_code ignored;
-                        connection->socket.shutdown(tcp::socket::shutdown_send, ignored);
-                        read_leftovers(number, connection);
-                      });
+    Connection& connection = connections_.at(number);
+    connection.out = render(answer, connection.is_head);
+    write_rest(number, connection);
+  }
+
+  void write_rest(Number number, Connection& connection) {
+    const auto [bytes, state] = connection.stream.write(connection.out);
+    if (state != ByteStream::Progress::State::open) return finish(number);
+    if (!connection.out.erase(0, bytes).empty()) return wait(number, tcp::socket::wait_write, &Impl::write_rest);
+    connection.stream.end_output();
+    read_leftovers(number, connection);
   }
 
   // Reads until the client closes. Closing a socket with unread bytes resets the connection, and
   // the client could lose the answer.
-  void read_leftovers(Number number, const std::shared_ptr<Connection>& connection) {
-    connection->socket.async_read_some(asio::buffer(connection->leftovers),
-                                       [this, number, connection](const std::error_code& error, std::size_t bytes) {
-                                         connection->leftover_bytes += bytes;
-                                         if (error || connection->leftover_bytes > leftover_bytes_max)
-                                           return finish(number);
-                                         read_leftovers(number, connection);
-                                       });
+  void read_leftovers(Number number, Connection& connection) {
+    const auto [bytes, state] = connection.stream.read(buffer_);
+    connection.leftover_bytes += bytes;
+    if (state != ByteStream::Progress::State::open || connection.leftover_bytes > leftover_bytes_max)
+      return finish(number);
+    wait(number, tcp::socket::wait_read, &Impl::read_leftovers);
   }
 
-  void finish(Number number) {
-    const auto node = connections_.extract(number);
-    if (node.empty()) return;
-    Connection& connection = *node.mapped();
-    connection.timer.cancel();
-    std::error_code ignored;
-    connection.socket.shutdown(tcp::socket::shutdown_both, ignored);
-    connection.socket.close(ignored);
-  }
+  void finish(Number number) { connections_.erase(number); }
 
   asio::io_context context_;
   tcp::acceptor acceptor_;
   asio::steady_timer backoff_{context_};
   const PostAdmin post_admin_;
+  StreamMaker streams_;
+  access::Gate gate_;
+  std::array<char, ByteStream::read_bytes_min> buffer_{};
   const std::size_t connections_max_ = rpc::share_open_files(rpc::open_files_limit()).http;
   std::uint16_t port_ = acceptor_.local_endpoint().port();
-  std::map<Number, std::shared_ptr<Connection>> connections_;
+  std::map<Number, Connection> connections_;
   Number last_number_ = 0;
   std::thread thread_;
 };
@@ -180,7 +219,8 @@ Result<std::unique_ptr<Http>> Http::create(const Options& options) {
   try {
     const Address address = TRY(parse_address(options.listen));
     const tcp::endpoint endpoint(asio::ip::make_address(address.host), address.port);
-    return std::unique_ptr<Http>(new Http(std::make_unique<Impl>(endpoint, options.post_admin)));
+    StreamMaker streams = TRY(StreamMaker::create(options.tls));
+    return std::unique_ptr<Http>(new Http(std::make_unique<Impl>(endpoint, options, std::move(streams))));
   } catch (const std::exception& e) {
     return fail(Code::io, fmt::format("cannot listen for HTTP on {}: {}", options.listen, e.what()));
   }

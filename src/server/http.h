@@ -7,7 +7,9 @@
 #include <memory>
 #include <string>
 
+#include "access/gate.h"
 #include "base/result.h"
+#include "base/tls_folder.h"
 #include "kv/admin.h"
 
 namespace rift::server {
@@ -17,6 +19,9 @@ class Http {
   struct Options {
     std::string listen;  // an IP address and a port; names are not resolved
     PostAdmin post_admin;
+    TlsFolder tls{};
+    // If it is closed, a stranger learns only whether the node is alive and ready.
+    access::Gate::Options gate{};
   };
   static Result<std::unique_ptr<Http>> create(const Options& options);
   // Closes the listener and joins the thread. Stop the shard's thread before: its answers to

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/utf8.h"
+
 namespace rift::server {
 namespace {
 
@@ -11,6 +13,8 @@ std::string_view reason_of(int status) {
   switch (status) {
     case 200:
       return "OK";
+    case 401:
+      return "Unauthorized";
     case 404:
       return "Not Found";
     case 405:
@@ -56,9 +60,20 @@ std::variant<HttpRequest, HttpAnswer> parse_http_request(std::string_view line) 
   return HttpRequest{.path = std::string(path_of(target)), .is_head = method == "HEAD"};
 }
 
+std::string_view header_in(std::string_view head, std::string_view name) {
+  head = head.substr(0, head.find("\r\n\r\n"));
+  const std::size_t found = ascii_lower(std::string(head)).find(fmt::format("\r\n{}:", name));
+  if (found == head.npos) return {};
+  head.remove_prefix(std::min(head.find_first_not_of(" \t", found + name.size() + 3), head.size()));
+  return head.substr(0, head.find("\r\n"));
+}
+
 std::string render(const HttpAnswer& answer, bool is_head) {
   return fmt::format("HTTP/1.1 {} {}\r\n{}Content-Type: {}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{}",
-                     answer.status, reason_of(answer.status), answer.status == 405 ? "Allow: GET, HEAD\r\n" : "",
+                     answer.status, reason_of(answer.status),
+                     answer.status == 405   ? "Allow: GET, HEAD\r\n"
+                     : answer.status == 401 ? "WWW-Authenticate: Bearer\r\n"
+                                            : "",
                      answer.type, answer.body.size(), is_head ? "" : answer.body);
 }
 

@@ -23,6 +23,9 @@ struct HttpAnswer {
 // line is invalid or has another method.
 std::variant<HttpRequest, HttpAnswer> parse_http_request(std::string_view line);
 
+// The value of the first header with this name, which is in lower case. Empty if there is none.
+std::string_view header_in(std::string_view head, std::string_view name);
+
 // Returns the complete response. For HEAD, it has the length of the body, but not the body.
 std::string render(const HttpAnswer& answer, bool is_head);
 

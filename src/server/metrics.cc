@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>
+#include <prometheus/histogram.h>
 #include <prometheus/registry.h>
 #include <prometheus/text_serializer.h>
 
@@ -120,6 +121,64 @@ void add_ap_replica(prometheus::Registry& registry, const ReplicaStatus& replica
   if (counter_of(replica, "reads_sampled") > 0) add_staleness(registry, replica, labels);
 }
 
+void add_latencies(prometheus::Registry& registry, const Latencies& latencies) {
+  prometheus::Histogram::BucketBoundaries bounds;
+  for (const std::int64_t bound : latency_bounds_us) bounds.push_back(static_cast<double>(bound) / 1e6);
+  for (const auto& [kind, latency] : latencies) {
+    const Labels labels = {{"verb", std::string(rift::name_of(kind.verb))},
+                           {"mode", std::string(to_string(kind.mode))},
+                           {"level", std::string(to_string(kind.level))}};
+    prometheus::BuildHistogram()
+        .Name("rift_request_duration_seconds")
+        .Help("from the arrival of a client's request in the node to its answer")
+        .Register(registry)
+        .Add(labels, bounds)
+        .ObserveMultiple({latency.buckets.begin(), latency.buckets.end()}, to_seconds(latency.sum));
+    for (const auto& [outcome, name] :
+         {std::pair{Outcome::done, "done"}, {Outcome::not_done, "not_done"}, {Outcome::unknown, "unknown"}}) {
+      add_total(registry, "rift_requests_total", "answered requests of clients", with(labels, "outcome", name),
+                static_cast<double>(latency.outcomes[static_cast<std::size_t>(outcome)]));
+    }
+  }
+}
+
+void add_machine(prometheus::Registry& registry, const NodeStatus& status) {
+  const auto add = [&](const char* name, const char* help, auto value) {
+    add_gauge(registry, name, help, {}, static_cast<double>(value));
+  };
+  const ProcessStatus& process = status.process;
+  add_gauge(registry, "rift_build_info", "always 1; the label names the release", {{"version", process.release}}, 1);
+  add("rift_insecure", "1 if everybody who reaches this node can use it", process.exposure == Exposure::insecure);
+  add("process_resident_memory_bytes", "memory of the process", process.resident_bytes);
+  add("process_max_fds", "the limit of open files", process.open_files_max);
+  if (process.certificate_end != WallTime())
+    add("rift_certificate_expiry_timestamp_seconds", "when the certificate of this node or its authority ends",
+        process.certificate_end.time_since_epoch().count() / 1000);
+  if (!status.disk) return;
+  add("rift_disk_free_bytes", "free space on the disk of the store", status.disk->free_bytes);
+  add("rift_disk_reserve_bytes", "with less free space than this, puts are refused", status.disk->reserve_bytes);
+}
+
+void add_cp_replica(prometheus::Registry& registry, const ReplicaStatus& replica, const Labels& labels) {
+  const auto behind = [](LogIndex from, LogIndex to) {
+    return static_cast<double>(std::max(from, to).value() - from.value());
+  };
+  add_gauge(registry, "rift_raft_term", "current term", labels, static_cast<double>(replica.term.value()));
+  add_gauge(registry, "rift_raft_commit_index", "last committed log index", labels,
+            static_cast<double>(replica.commit.value()));
+  add_gauge(registry, "rift_raft_is_leader", "1 on the leader", labels, replica.role == "leader" ? 1 : 0);
+  add_gauge(registry, "rift_raft_has_leader", "1 while this replica knows a leader", labels,
+            replica.leader == NodeId() ? 0 : 1);
+  add_gauge(registry, "rift_raft_apply_lag_entries", "committed entries that are not applied yet", labels,
+            behind(replica.applied, replica.commit));
+  add_total(registry, "rift_raft_role_changes_total", "changes of role or leader, as in elections", labels,
+            counter_of(replica, "role_changes"));
+  for (const PeerProgress& peer : replica.peers) {
+    add_gauge(registry, "rift_raft_peer_lag_entries", "on the leader: entries that the peer lacks",
+              with(labels, "peer", to_string(peer.node)), behind(peer.match, replica.last));
+  }
+}
+
 }  // namespace
 
 std::string_view name_of(Holdup::Why why) {
@@ -153,6 +212,8 @@ std::string metrics_text(const NodeStatus& status) {
       registry, "rift_clock_skew_seconds",
       "how far this node's clock is ahead of most members' (negative: behind), beyond the drift bound; 0: it is within",
       {}, status.clock_skew ? to_seconds(status.clock_skew->ahead) : 0);
+  add_machine(registry, status);
+  add_latencies(registry, status.latencies);
   for (const auto& [name, value] : status.counters) add_node_counter(registry, name, value);
   for (const ReplicaStatus& replica : status.replicas) {
     const auto labels = labels_of(replica);
@@ -161,10 +222,7 @@ std::string metrics_text(const NodeStatus& status) {
     add_gauge(registry, "rift_replica_hints", "keys kept for owners that have not acknowledged them", labels,
               static_cast<double>(replica.hints));
     if (replica.mode == Mode::cp) {
-      add_gauge(registry, "rift_raft_term", "current term", labels, static_cast<double>(replica.term.value()));
-      add_gauge(registry, "rift_raft_commit_index", "last committed log index", labels,
-                static_cast<double>(replica.commit.value()));
-      add_gauge(registry, "rift_raft_is_leader", "1 on the leader", labels, replica.role == "leader" ? 1 : 0);
+      add_cp_replica(registry, replica, labels);
     } else {
       add_ap_replica(registry, replica);
     }

@@ -98,8 +98,8 @@ std::string PortWatch::dial(Dialled& port) const {
   return last.trouble;
 }
 
-// Waits for the first byte: a gRPC server speaks first. If there is no room for the connection,
-// rpc::Acceptor closes it before that.
+// Waits for the first byte: a gRPC server speaks first. With TLS it does not, so we end our half of
+// the connection and wait for the end of the other. If there is no room, rpc::Acceptor resets it.
 PortWatch::Attempt PortWatch::dial(const rpc::Endpoint& endpoint) const {
   const rpc::Socket socket(::socket(endpoint.address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (socket.get() < 0) return {.trouble = std::strerror(errno)};
@@ -107,6 +107,12 @@ PortWatch::Attempt PortWatch::dial(const rpc::Endpoint& endpoint) const {
     return {.trouble = std::strerror(errno)};
   std::array<pollfd, 2> entries = {pollfd{.fd = socket.get(), .events = POLLIN, .revents = 0},
                                    pollfd{.fd = stop_.get(), .events = POLLIN, .revents = 0}};
+  if (options_.has_tls) {
+    entries[0].events = POLLOUT;
+    ::poll(entries.data(), entries.size(), to_ms(options_.patience));
+    if (entries[0].revents == POLLOUT) ::shutdown(socket.get(), SHUT_WR);
+    entries[0].events = POLLIN;
+  }
   ::poll(entries.data(), entries.size(), to_ms(options_.patience));
   if (entries[1].revents != 0) return {};  // the watch must stop, so run() ignores the result
   if (entries[0].revents == 0) {
@@ -117,7 +123,7 @@ PortWatch::Attempt PortWatch::dial(const rpc::Endpoint& endpoint) const {
   }
   char greeting = 0;
   const ssize_t received = ::recv(socket.get(), &greeting, 1, 0);
-  if (received > 0) return {.is_reached = true, .trouble = ""};
+  if (received > 0 || (received == 0 && options_.has_tls)) return {.is_reached = true, .trouble = ""};
   if (received < 0 && errno != ECONNRESET) return {.trouble = std::strerror(errno)};
   return {.is_reached = true,
           .trouble = "it has no room for another connection; close some, or raise the limit of open files (ulimit -n)"};

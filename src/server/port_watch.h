@@ -39,6 +39,7 @@ class PortWatch {
     std::function<void()> before_each{};  // called before each round, for other regular checks
     Duration period = std::chrono::seconds(2);
     Duration patience = std::chrono::seconds(5);  // a busy machine may answer late
+    bool has_tls = false;
   };
   explicit PortWatch(Options options);
   ~PortWatch();

@@ -17,7 +17,9 @@
 #include "base/address.h"
 #include "base/limits.h"
 #include "redis/gateway.h"
+#include "rpc/connection_limit.h"
 #include "rpc/open_files.h"
+#include "server/byte_stream.h"
 
 namespace rift::server {
 namespace {
@@ -39,8 +41,11 @@ std::size_t size_of(const redis::Publication& publication) {
 
 class RedisListener::Impl {
  public:
-  Impl(const Options& options, const tcp::endpoint& endpoint)
-      : options_(options), acceptor_(context_, endpoint), gateway_(options.node, options.seed) {}
+  Impl(const Options& options, const tcp::endpoint& endpoint, StreamMaker streams)
+      : options_(options),
+        streams_(std::move(streams)),
+        acceptor_(context_, endpoint),
+        gateway_(options.node, options.seed, options.gate) {}
   ~Impl() { stop(); }
 
   std::uint16_t port() const { return port_; }
@@ -84,10 +89,12 @@ class RedisListener::Impl {
  private:
   struct Connection {
     tcp::socket socket;
+    ByteStream stream;
     std::string out{};
     std::size_t sent = 0;  // of `out`
     bool awaits_input = false;
     bool awaits_room = false;
+    bool has_spoken = false;
   };
 
   struct Sink final : ReplySink {
@@ -122,14 +129,20 @@ class RedisListener::Impl {
     std::error_code error;
     socket.non_blocking(true, error);
     if (error) return;
-    if (socket.native_handle() >= descriptors_end_) {
+    const int descriptor = socket.native_handle();
+    if (descriptor >= descriptors_end_ || !limit_.admit(descriptor, options_.clock.now().steady)) {
+      if (descriptor < descriptors_end_) ++options_.gate.refusals->client_connections;
       socket.write_some(asio::buffer(ByteView("-ERR max number of clients reached\r\n")), error);
       return;
     }
     socket.set_option(tcp::no_delay(true), error);
     socket.set_option(tcp::socket::keep_alive(true), error);
-    const SessionId id = gateway_.open();
-    serve(id, connections_.emplace(id, Connection{.socket = std::move(socket)}).first->second);
+    auto stream = streams_.accept(descriptor);
+    if (!stream) return;
+    const SessionId id = gateway_.open(rpc::peer_host(descriptor));
+    serve(
+        id,
+        connections_.emplace(id, Connection{.socket = std::move(socket), .stream = std::move(*stream)}).first->second);
   }
 
   void close(SessionId id) {
@@ -175,11 +188,13 @@ class RedisListener::Impl {
   // All connections share one buffer, so an idle one costs next to nothing.
   void read(SessionId id, Connection& connection) {
     connection.awaits_input = false;
-    std::error_code error;
-    const std::size_t bytes = connection.socket.read_some(asio::buffer(buffer_), error);
-    if (error == asio::error::eof) return gateway_.session(id).end_input();
-    if (error && error != asio::error::would_block) return close(id);
-    gateway_.session(id).receive(ByteView(buffer_.data(), bytes));
+    const auto [bytes, state] = connection.stream.read(buffer_);
+    if (state == ByteStream::Progress::State::broken) return close(id);
+    redis::Session& session = gateway_.session(id);
+    if (bytes > 0 && !std::exchange(connection.has_spoken, true))
+      session.meet_certified(connection.stream.certified_names());
+    session.receive(ByteView(buffer_.data(), bytes));
+    if (state == ByteStream::Progress::State::ended) session.end_input();
   }
 
   // Returns false if the connection is broken.
@@ -187,10 +202,9 @@ class RedisListener::Impl {
     if (connection.awaits_room) return true;
     if (connection.out.empty()) connection.out = session.take_output();
     if (connection.out.empty()) return true;
-    std::error_code error;
-    connection.sent +=
-        connection.socket.write_some(asio::buffer(ByteView(connection.out).substr(connection.sent)), error);
-    if (error && error != asio::error::would_block) return false;
+    const auto [bytes, state] = connection.stream.write(ByteView(connection.out).substr(connection.sent));
+    if (state != ByteStream::Progress::State::open) return false;
+    connection.sent += bytes;
     if (connection.sent == connection.out.size()) {
       std::string().swap(connection.out);
       connection.sent = 0;
@@ -207,6 +221,8 @@ class RedisListener::Impl {
   }
 
   const Options options_;
+  StreamMaker streams_;
+  rpc::ConnectionLimit limit_{options_.per_address_max};
   std::optional<Backend> backend_;
   asio::io_context context_{1};
   tcp::acceptor acceptor_;
@@ -229,7 +245,9 @@ Result<std::unique_ptr<RedisListener>> RedisListener::create(const Options& opti
   try {
     const Address address = TRY(parse_address(options.listen));
     const tcp::endpoint endpoint(asio::ip::make_address(address.host), address.port);
-    return std::unique_ptr<RedisListener>(new RedisListener(std::make_unique<Impl>(options, endpoint)));
+    StreamMaker streams = TRY(StreamMaker::create(options.tls));
+    return std::unique_ptr<RedisListener>(
+        new RedisListener(std::make_unique<Impl>(options, endpoint, std::move(streams))));
   } catch (const std::exception& e) {
     return fail(Code::io, fmt::format("cannot listen for Redis clients on {}: {}; change node.redis_listen",
                                       options.listen, e.what()));

@@ -8,7 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "access/gate.h"
 #include "base/result.h"
+#include "base/tls_folder.h"
 #include "env/clock.h"
 #include "env/executor.h"
 #include "kv/request_handler.h"
@@ -24,6 +26,9 @@ class RedisListener {
     env::Clock& clock;
     env::Executor& shard;
     std::uint64_t seed = 0;
+    TlsFolder tls{};
+    access::Gate::Options gate{};
+    std::size_t per_address_max = 0;  // connections from one IP address; 0: no limit
   };
   // The node, for the shard's thread.
   struct Backend {

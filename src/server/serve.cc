@@ -4,6 +4,7 @@
 
 #include <csignal>
 #include <cstdlib>
+#include <fstream>
 #include <future>
 #include <random>
 #include <thread>
@@ -19,13 +20,16 @@
 #include "reactor/shard_pool.h"
 #include "rpc/open_files.h"
 #include "server/advertise.h"
+#include "server/certificate_watch.h"
 #include "server/config.h"
 #include "server/http.h"
 #include "server/port_watch.h"
 #include "server/posted_request_handler.h"
+#include "server/preflight.h"
 #include "server/redis_listener.h"
 #include "server/shifted_clock.h"
 #include "transport/transport.h"
+#include "wire/node_messages.h"
 
 namespace rift::server {
 namespace {
@@ -73,8 +77,11 @@ struct Process {
   std::unique_ptr<Log> log;
   std::unique_ptr<const env::FaultBoard> faults;  // null, except in experiments
   Advertised clients, peers;                      // used by the watch's thread once it runs
-  PortReport ports;                               // used by the shard's thread only
-  std::shared_ptr<const topology::Catalog> map;   // the same, while it runs
+  Preflight preflight;
+  std::unique_ptr<CertificateWatch> certificate;
+  access::Gate::Options gate;
+  PortReport ports;                              // used by the shard's thread only
+  std::shared_ptr<const topology::Catalog> map;  // the same, while it runs
   std::unique_ptr<reactor::ShardPool> shards;
   std::unique_ptr<reactor::Reactor> reactor;
   std::unique_ptr<ShiftedClock> shifted_clock;  // null without `faults`
@@ -84,6 +91,7 @@ struct Process {
   std::unique_ptr<node::Node> node;
   std::unique_ptr<PostedRequestHandler> request_handler;
   std::unique_ptr<api::Api> api;
+  api::Api* api_of_shard = nullptr;  // the same, once the shard's thread may use it
   std::unique_ptr<Http> http;
   std::unique_ptr<PortWatch> watch;
 };
@@ -120,42 +128,74 @@ Result<void> make_redis_listener(const Config& config, Process& process) {
                                              .listen = config.redis_listen,
                                              .clock = clock_of(process),
                                              .shard = process.reactor->executor(),
-                                             .seed = random_seed()}));
+                                             .seed = random_seed(),
+                                             .tls = config.tls,
+                                             .gate = process.gate,
+                                             .per_address_max = config.client_connections}));
   return {};
+}
+
+std::uint64_t resident_bytes() {
+  std::uint64_t all_pages = 0;
+  std::uint64_t resident_pages = 0;
+  std::ifstream("/proc/self/statm") >> all_pages >> resident_pages;
+  return resident_pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+}
+
+// Adds what the node itself cannot know. Runs on the shard's thread.
+void complete_status(const Process& process, NodeStatus& status) {
+  status = with_ports(std::move(status), process.ports);
+  status.counters.merge(process.gate.refusals->counters());
+  if (process.api_of_shard != nullptr)
+    status.counters["refused_client_connections"] += process.api_of_shard->refused_by_address();
+  status.process = {.release = RIFT_VERSION,
+                    .exposure = process.preflight.exposure,
+                    .certificate_end = process.certificate->end(),
+                    .open_files_max = static_cast<std::uint64_t>(rpc::open_files_limit()),
+                    .resident_bytes = resident_bytes(),
+                    .now = clock_of(process).now().wall};
+}
+
+NodeId sender_of(ByteView hello) {
+  const auto decoded = wire::decode_hello(hello);
+  return decoded ? decoded->node : NodeId();
 }
 
 Result<void> make_node(const Config& config, Process& process) {
   process.transport = TRY(transport::Transport::create({.self = config.node,
                                                         .listen = config.peer_listen,
                                                         .executor = process.reactor->executor(),
-                                                        .log = *process.log}));
+                                                        .log = *process.log,
+                                                        .tls = config.tls,
+                                                        .sender_of = sender_of,
+                                                        .per_address_max = config.client_connections}));
   // When the store fails, memory and disk differ. So `fatal` ends the process at once.
   process.node = TRY(node::Node::create(
-      {.self = config.node, .dial = config.dial, .ap = config.ap},
-      node::Env{
-          .clock = clock_of(process),
-          .executor = process.reactor->executor(),
-          .storage = *process.engine,
-          .network = *process.transport,
-          .log = *process.log,
-          .seed = random_seed(),
-          .recorder = nullptr,
-          .fatal =
-              [&log = *process.log](const Error& error) {
-                LOG_ERROR(log, "node.store_failed", "{}", error.detail);
-                std::_Exit(1);
-              },
-          .complete_status = [&process](NodeStatus& status) { status = with_ports(std::move(status), process.ports); },
-          .shards = process.shards.get(),
-          .on_map =
-              [&process](auto catalog, auto older) {
-                process.map = catalog;
-                if (process.redis) process.redis->on_map(std::move(catalog), std::move(older));
-              },
-          .on_publication =
-              [&process](Bytes channel, Bytes message) {
-                if (process.redis) process.redis->on_publication(std::move(channel), std::move(message));
-              }}));
+      {.self = config.node, .dial = config.dial, .ap = config.ap, .slow_after = config.slow_after},
+      node::Env{.clock = clock_of(process),
+                .executor = process.reactor->executor(),
+                .storage = *process.engine,
+                .network = *process.transport,
+                .log = *process.log,
+                .seed = random_seed(),
+                .recorder = nullptr,
+                .fatal =
+                    [&log = *process.log](const Error& error) {
+                      LOG_ERROR(log, "node.store_failed", "{}", error.detail);
+                      std::_Exit(1);
+                    },
+                .complete_status = [&process](NodeStatus& status) { complete_status(process, status); },
+                .shards = process.shards.get(),
+                .on_map =
+                    [&process](auto catalog, auto older) {
+                      process.map = catalog;
+                      if (process.api_of_shard != nullptr) process.api_of_shard->on_map(catalog);
+                      if (process.redis) process.redis->on_map(std::move(catalog), std::move(older));
+                    },
+                .on_publication =
+                    [&process](Bytes channel, Bytes message) {
+                      if (process.redis) process.redis->on_publication(std::move(channel), std::move(message));
+                    }}));
   process.request_handler = std::make_unique<PostedRequestHandler>(process.reactor->executor(), *process.node);
   return {};
 }
@@ -170,6 +210,20 @@ void advertise(Process& process) {
   process.reactor->executor().post([&process, client, peer] { process.node->advertise(client, peer); });
 }
 
+// The API gets its first map before it accepts anybody, so it never takes a user for a stranger.
+std::shared_ptr<const topology::Catalog> map_of(Process& process) {
+  std::promise<std::shared_ptr<const topology::Catalog>> map;
+  auto coming = map.get_future();
+  process.reactor->executor().post([&process, map = std::move(map)]() mutable { map.set_value(process.map); });
+  return coming.get();
+}
+
+// On loopback, metrics stay readable for a collector on the same machine.
+Http::Options http_options(const Config& config, const Process& process, const PostAdmin& post_admin) {
+  if (is_loopback(config.http)) return {.listen = config.http, .post_admin = post_admin};
+  return {.listen = config.http, .post_admin = post_admin, .tls = config.tls, .gate = process.gate};
+}
+
 // The client's address may still have port 0 here: the API puts in the port that it gets.
 Result<void> make_servers(const Config& config, Process& process) {
   const PostAdmin post_admin = [&process](std::function<void(Admin&)> call) {
@@ -180,9 +234,17 @@ Result<void> make_servers(const Config& config, Process& process) {
                                       .peer_address = with_port(process.peers.address(), process.transport->port()),
                                       .front = process.request_handler.get(),
                                       .post_admin = post_admin,
-                                      .log = process.log.get()}));
+                                      .log = process.log.get(),
+                                      .tls = config.tls,
+                                      .gate = process.gate,
+                                      .catalog = map_of(process),
+                                      .per_address_max = config.client_connections}));
+  process.reactor->executor().post([&process, api = process.api.get()] {
+    process.api_of_shard = api;
+    api->on_map(process.map);
+  });
   advertise(process);
-  if (!config.http.empty()) process.http = TRY(Http::create({.listen = config.http, .post_admin = post_admin}));
+  if (!config.http.empty()) process.http = TRY(Http::create(http_options(config, process, post_admin)));
   if (!process.redis) return {};
   process.redis->start(
       {.handler = *process.node, .publish = [&node = *process.node](const Bytes& channel, const Bytes& message) {
@@ -250,7 +312,12 @@ void watch_ports(const Config& config, Process& process) {
           [&process](const PortReport& ports) {
             process.reactor->executor().post([&process, ports] { process.ports = ports; });
           },
-      .before_each = [&process] { follow_addresses(process); }});
+      .before_each =
+          [&process] {
+            follow_addresses(process);
+            process.certificate->look(process.reactor->clock().now().wall);
+          },
+      .has_tls = config.tls.is_set()});
 }
 
 // The node comes to rest before the connections close, so that open requests still get an answer.
@@ -298,6 +365,19 @@ void log_open_files(Log& log) {
            rpc::share_open_files(limit).clients_end - open_files_at_rest);
 }
 
+Result<void> decide_access(const Config& config, Process& process) {
+  process.preflight = TRY(check_before_start(config));
+  process.certificate = std::make_unique<CertificateWatch>(config, *process.log, process.preflight.certificate_end);
+  process.gate = {.is_closed = config.tls.is_set(), .requests_per_second_max = config.client_rate};
+  if (process.preflight.exposure != Exposure::insecure) return {};
+  LOG_WARN(*process.log, "server.insecure", "everybody who reaches {} can read and delete everything{}",
+           fmt::join(exposed_listeners(config), " or "),
+           process.preflight.is_inherited
+               ? "; set node.tls, or node.insecure = true: a new data folder needs one of them"
+               : "");
+  return {};
+}
+
 // For experiments: lets the fault board disturb the wall clock, and later the store.
 Result<void> accept_faults(const Config& config, Process& process) {
   if (config.faults.empty()) return {};
@@ -324,6 +404,7 @@ Result<std::optional<Start>> run(const Start& start, const sigset_t& signals) {
   process.log = TRY(make_process_log(config.log_level, to_string(config.node), config.log_path));
   log_environment(config.environment, *process.log);
   log_open_files(*process.log);
+  TRY(decide_access(config, process));
   process.clients = TRY(
       choose_address({.setting = "node.listen", .listen = config.listen, .advertise = config.advertise}, *process.log));
   process.peers = TRY(choose_address(
@@ -332,6 +413,9 @@ Result<std::optional<Start>> run(const Start& start, const sigset_t& signals) {
   process.reactor = TRY(reactor::Reactor::create("rift-shard-0"));
   TRY(accept_faults(config, process));
   TRY(make_store(start, process));
+  // A node must start on a full disk too, so that its users can delete something.
+  if (const auto marked = mark_data_folder(config, process.preflight); !marked)
+    LOG_WARN(*process.log, "server.format", "{}", marked.error().detail);
   TRY(make_redis_listener(config, process));
   TRY(make_node(config, process));
   TRY(process.reactor->start());
@@ -361,11 +445,16 @@ Result<std::optional<Start>> run(const Start& start, const sigset_t& signals) {
 // GRPC_POLL_STRATEGY=epoll1 and run `rift bench --clients`.
 void choose_grpc_polling() { ::setenv("GRPC_POLL_STRATEGY", "poll", /*overwrite=*/0); }
 
+// gRPC 1.51 has no setting for the lowest version of TLS. But this list is only for TLS 1.2, and
+// its one cipher needs a pre-shared key, which no node has. So only TLS 1.3 succeeds.
+void refuse_tls_1_2() { ::setenv("GRPC_SSL_CIPHER_SUITES", "PSK-AES256-GCM-SHA384", /*overwrite=*/1); }
+
 }  // namespace
 
 int serve(const ServeOptions& options) {
   const sigset_t signals = block_stop_signals();
   choose_grpc_polling();  // before gRPC and the first thread start
+  refuse_tls_1_2();
   rpc::raise_open_files_limit();
   const auto config =
       load_config({.path = options.config_path, .overrides = options.overrides, .environment = rift_environment()});

@@ -9,17 +9,10 @@
 #include "topology/address.h"
 #include "topology/loss.h"
 #include "topology/owners.h"
+#include "topology/verify.h"
 
 namespace rift::topology {
 namespace {
-
-bool is_name(std::string_view name) {
-  if (name.empty() || name.size() > limits::keyspace_name_bytes_max || name.front() == '_') return false;
-  return std::all_of(name.begin(), name.end(), [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_' ||
-           c == '.';
-  });
-}
 
 std::uint32_t default_partitions(Mode mode) { return mode == Mode::cp ? 1 : 16; }
 Level default_level(const KeyspaceSpec& spec) {
@@ -33,6 +26,7 @@ Result<void> check_spec(const Catalog& catalog, const KeyspaceSpec& spec, std::u
                 fmt::format("a keyspace name has 1 to {} letters, digits, '-', '_' or '.', and no leading '_'",
                             limits::keyspace_name_bytes_max));
   }
+  if (spec.era_min > era_max / 2) return fail(Code::invalid, "an era that nobody has counted to");
   if (catalog.find(spec.name) != nullptr)
     return fail(Code::already_exists, "keyspace " + spec.name + " exists already");
   if (const auto nodes = active_members(catalog).size(); copies > nodes) {
@@ -205,7 +199,8 @@ Result<Catalog> create_keyspace(const Catalog& catalog, const KeyspaceSpec& spec
                     .partitions = {},
                     .merge = spec.merge,
                     .grace = spec.grace,
-                    .redis_db = spec.redis_db};
+                    .redis_db = spec.redis_db,
+                    .is_restoring = spec.is_restoring};
   TRY(check_promises(catalog, keyspace));
   result.next_keyspace = KeyspaceId(keyspace.id.value() + 1);
   Keyspace& made = result.keyspaces.emplace(keyspace.name, std::move(keyspace)).first->second;
@@ -214,11 +209,25 @@ Result<Catalog> create_keyspace(const Catalog& catalog, const KeyspaceSpec& spec
     partition.id = result.next_partition;
     partition.owners = choose_owners(result, made.mode, partition.id, copies);
     partition.founders = partition.owners;
-    if (made.mode == Mode::cp) partition.era = era_for_new_groups(catalog, spec.has_older_members);
+    if (made.mode == Mode::cp)
+      partition.era = std::max(spec.era_min, era_for_new_groups(catalog, spec.has_older_members));
     result.next_partition = PartitionId(partition.id.value() + 1);
     made.partitions.push_back(std::move(partition));
   }
   return result;
+}
+
+bool is_name(std::string_view name) {
+  if (name.empty() || name.size() > limits::keyspace_name_bytes_max || name.front() == '_') return false;
+  return std::all_of(name.begin(), name.end(), [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_' ||
+           c == '.';
+  });
+}
+
+bool names_users_or_restores(const Catalog& catalog) {
+  const auto is_restoring = [](const auto& named) { return named.second.is_restoring; };
+  return !catalog.users.empty() || std::any_of(catalog.keyspaces.begin(), catalog.keyspaces.end(), is_restoring);
 }
 
 bool is_teaching(const Keyspace& keyspace) {

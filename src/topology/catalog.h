@@ -87,6 +87,8 @@ struct Keyspace {
   bool grace = false;
   // The number by which Redis clients select the keyspace. No two keyspaces have the same.
   std::optional<std::uint32_t> redis_db{};
+  // A backup is being written into it. Until that is complete, it refuses all other requests.
+  bool is_restoring = false;
   friend bool operator==(const Keyspace&, const Keyspace&) = default;
 };
 
@@ -106,6 +108,22 @@ struct Member {
   friend bool operator==(const Member&, const Member&) = default;
 };
 
+// Each role includes those before it.
+enum class Role : std::uint8_t { read = 1, write = 2, admin = 3 };
+
+struct Grant {
+  std::string keyspace;  // "*": every keyspace; with Role::admin, the cluster too
+  Role role = Role::read;
+  friend bool operator==(const Grant&, const Grant&) = default;
+};
+
+struct User {
+  std::string name;
+  std::string token_hash{};     // SHA-256; empty: only a certificate identifies this user
+  std::vector<Grant> grants{};  // at most one for each keyspace
+  friend bool operator==(const User&, const User&) = default;
+};
+
 struct Catalog {
   ClusterId cluster;
   MapEpoch epoch;
@@ -118,6 +136,7 @@ struct Catalog {
   // partition ids already show that a group was dropped, and members of an earlier release
   // refuse a map that contains eras.
   std::uint32_t next_era = 0;
+  std::map<std::string, User> users{};
 
   const Keyspace* find(std::string_view name) const;
   const Member* member(NodeId node) const;
@@ -143,6 +162,10 @@ struct KeyspaceSpec {
   Merge merge = Merge::lww;
   bool grace = false;
   std::optional<std::uint32_t> redis_db{};
+  bool is_restoring = false;
+  // cp: the first era that the revisions may have. With it, the fences of a restored keyspace lie
+  // above those of the original.
+  std::uint32_t era_min = 0;
 };
 using KeyspaceWish = KeyspaceSpec;  // an earlier name, for programs that use it
 
@@ -175,6 +198,10 @@ bool names_eras(const Catalog& catalog);
 // Whether the map contains a merge policy, a grace period, a move of an ap partition or a Redis
 // database. Members of earlier releases refuse such a map too.
 bool names_merges_or_moves(const Catalog& catalog);
+// The same for users, and for keyspaces that are being restored.
+bool names_users_or_restores(const Catalog& catalog);
+// Whether the text may be the name of a keyspace.
+bool is_name(std::string_view name);
 
 // The partition of a key: its XXH3-64 hash modulo the number of partitions. If the key has a
 // non-empty `{tag}`, only the tag is hashed.

@@ -197,6 +197,7 @@ Result<Catalog> alter_keyspace(const Catalog& catalog, const KeyspaceAlteration&
   if (change.read) keyspace.read = *change.read;
   if (change.write) keyspace.write = *change.write;
   if (change.redis_db || change.drops_redis_db) keyspace.redis_db = change.redis_db;
+  if (change.ends_restore) keyspace.is_restoring = false;
   TRY(check_promises(result, keyspace));
   TRY(alter_owners(result, keyspace, change));
   if (result.keyspaces == catalog.keyspaces) return catalog;

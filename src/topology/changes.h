@@ -22,6 +22,7 @@ struct KeyspaceAlteration {
   Moves moves = Moves::none;
   std::optional<std::uint32_t> redis_db{};  // absent: unchanged
   bool drops_redis_db = false;
+  bool ends_restore = false;  // opens the keyspace to clients
 };
 Result<Catalog> alter_keyspace(const Catalog& catalog, const KeyspaceAlteration& change);
 

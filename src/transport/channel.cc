@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "env/network.h"
 #include "rpc/keepalive.h"
+#include "rpc/tls.h"
 
 namespace rift::transport {
 namespace {
@@ -21,7 +22,8 @@ constexpr int streams_per_connection_max =
 
 // Leave the flow-control windows to gRPC. Without its bandwidth probes, the connection's window
 // would stay at 64 KiB, whatever the streams have.
-std::shared_ptr<grpc::Channel> make_channel(const std::string& address) {
+std::shared_ptr<grpc::Channel> make_channel(const std::string& address, NodeId peer,
+                                            const std::shared_ptr<grpc::ChannelCredentials>& tls) {
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 100);
   // Despite its name, this is only the time limit of one attempt. link.cc ends attempts earlier.
@@ -38,7 +40,8 @@ std::shared_ptr<grpc::Channel> make_channel(const std::string& address) {
   arguments.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);
   arguments.SetMaxReceiveMessageSize(message_bytes_max);
   arguments.SetMaxSendMessageSize(message_bytes_max);
-  return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
+  if (tls) rpc::expect_name(arguments, certified_name(peer));
+  return grpc::CreateCustomChannel(address, tls ? tls : grpc::InsecureChannelCredentials(), arguments);
 }
 
 void configure(grpc::ServerBuilder& builder) {

@@ -7,8 +7,11 @@
 #include <memory>
 #include <string>
 
+#include "base/ids.h"
+
 namespace grpc {
 class Channel;
+class ChannelCredentials;
 class ServerBuilder;
 }  // namespace grpc
 
@@ -22,8 +25,10 @@ inline constexpr const char* to_key = "rift-to";
 // releases do neither, and are sent neither.
 inline constexpr const char* parts_key = "rift-parts";
 
-// Creates a channel with a connection of its own.
-std::shared_ptr<grpc::Channel> make_channel(const std::string& address);
+// Creates a channel with a connection of its own. `tls` is null for plain text. With it, the
+// certificate at the other end must name `peer`.
+std::shared_ptr<grpc::Channel> make_channel(const std::string& address, NodeId peer,
+                                            const std::shared_ptr<grpc::ChannelCredentials>& tls);
 void configure(grpc::ServerBuilder& builder);
 // Silences gRPC's log on stderr, which says less than our own errors. Setting GRPC_VERBOSITY
 // restores it.

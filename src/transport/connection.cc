@@ -3,7 +3,10 @@
 #include <grpcpp/generic/async_generic_service.h>
 #include <grpcpp/grpcpp.h>
 
+#include <algorithm>
+
 #include "base/limits.h"
+#include "rpc/tls.h"
 #include "transport/channel.h"
 #include "transport/codec.h"
 #include "transport/completion.h"
@@ -65,6 +68,10 @@ class StreamConnection final : public Connection {
  private:
   ReceiveCounters& counters() { return options_.counters[static_cast<std::size_t>(lane_)]; }
 
+  bool is_certified(const std::string& name) const {
+    return std::ranges::count(rpc::certified_names(context_), name) > 0;
+  }
+
   void on_requested(bool ok) {
     if (!ok) {  // the server has shut down
       options_.loop.defer(options_.on_closed);
@@ -75,6 +82,8 @@ class StreamConnection final : public Connection {
     const std::string expected_node = metadata(context_, to_key);  // empty from older nodes
     if (context_.method() != connect_method) {
       finish({grpc::StatusCode::UNIMPLEMENTED, "this port is for other nodes: clients use the node's client address"});
+    } else if (options_.sender_of && !is_certified(any_node_name)) {
+      finish({grpc::StatusCode::PERMISSION_DENIED, "the certificate is not that of a node"});
     } else if (!lane) {
       finish({grpc::StatusCode::INVALID_ARGUMENT, "unknown lane"});
     } else if (options_.self != NodeId() && !expected_node.empty() && expected_node != to_string(options_.self)) {
@@ -131,6 +140,10 @@ class StreamConnection final : public Connection {
 
   // Asks the shard whether to accept the peer. Reads nothing more until it has decided.
   void ask_shard(Bytes hello) {
+    if (options_.sender_of && !is_certified(certified_name(options_.sender_of(hello)))) {
+      ++counters().turned_away;
+      return finish({grpc::StatusCode::PERMISSION_DENIED, "the certificate is that of another node"});
+    }
     auto answer = [id = options_.id, mailbox = options_.loop.mailbox(), delivery = options_.delivery,
                    with_self = options_.with_self](bool accepted) {
       mailbox->post([=] {

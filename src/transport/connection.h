@@ -43,6 +43,8 @@ class Connection {
     // The time limit for being accepted. The number of connections is limited, so an idle one
     // must not stay.
     Duration hello_patience{};
+    // If set, the peer's certificate must name the node that this finds in its hello.
+    std::function<NodeId(ByteView)> sender_of{};
     // A peer has opened the connection, so the owner should wait for the next one. Returns false
     // if there are too many connections.
     std::function<bool()> on_opened;

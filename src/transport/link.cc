@@ -62,7 +62,7 @@ class StreamLink final : public Link {
   }
 
   void dial() {
-    if (!stub_) stub_.emplace(make_channel(options_.address));
+    if (!stub_) stub_.emplace(make_channel(options_.address, options_.peer, options_.tls));
     patience_.dialled(steady_now());
     arm_watch_timer();
     context_ = std::make_unique<grpc::ClientContext>();

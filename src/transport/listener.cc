@@ -27,15 +27,20 @@ Listener::~Listener() = default;
 Result<std::unique_ptr<Listener>> Listener::create(const Options& options, std::shared_ptr<Delivery> delivery) {
   quiet_grpc_log();
   const int descriptors_end = rpc::share_open_files(rpc::open_files_limit()).peers_end;
-  auto acceptor = rpc::Acceptor::create({.address = options.listen, .descriptors_end = descriptors_end});
+  auto acceptor = rpc::Acceptor::create(
+      {.address = options.listen, .descriptors_end = descriptors_end, .per_address_max = options.per_address_max});
   if (!acceptor) return cannot_listen(options.listen, acceptor.error().detail);
   std::unique_ptr<Listener> listener(new Listener());
   listener->delivery_ = std::move(delivery);
   listener->hello_patience_ = options.hello_patience;
   listener->self_ = options.self;
+  if (options.tls.is_set()) {
+    ASSERT(options.sender_of != nullptr);
+    listener->sender_of_ = options.sender_of;
+  }
   grpc::ServerBuilder builder;
   configure(builder);
-  auto connections = rpc::connections_for(builder);
+  auto connections = rpc::connections_for(builder, options.tls, rpc::ClientCertificate::required);
   builder.RegisterAsyncGenericService(listener->service_.get());
   auto queue = builder.AddCompletionQueue();
   listener->queue_ = queue.get();
@@ -66,6 +71,7 @@ void Listener::await_next() {
       .delivery = delivery_,
       .counters = counters_,
       .hello_patience = hello_patience_,
+      .sender_of = sender_of_,
       .on_opened = [this] { return opened(); },
       .on_closed = [this, id] { closed(id); },
       .with_self =

@@ -58,6 +58,7 @@ class Listener {
   std::shared_ptr<Delivery> delivery_;
   Duration hello_patience_{};
   NodeId self_;
+  std::function<NodeId(ByteView)> sender_of_;  // set only with TLS
   LaneCounters counters_;
 
   std::map<env::ConnectionId, std::unique_ptr<Connection>> connections_;

@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "rpc/tls.h"
 #include "transport/delivery.h"
 #include "transport/lane_queue.h"
 #include "transport/link.h"
@@ -14,7 +15,11 @@ namespace rift::transport {
 class Transport::Impl {
  public:
   Impl(const Options& options, std::shared_ptr<Delivery> delivery, std::unique_ptr<Listener> listener)
-      : log_(options.log), delivery_(std::move(delivery)), listener_(std::move(listener)), loop_(listener_->loop()) {
+      : log_(options.log),
+        tls_(options.tls.is_set() ? rpc::channel_credentials(options.tls) : nullptr),
+        delivery_(std::move(delivery)),
+        listener_(std::move(listener)),
+        loop_(listener_->loop()) {
     post([] { pthread_setname_np(pthread_self(), "rift-peers"); });
     loop_.start();
   }
@@ -139,6 +144,7 @@ class Transport::Impl {
     links_[id] = Link::open(Link::Options{.peer = peer,
                                           .lane = lane,
                                           .address = address,
+                                          .tls = tls_,
                                           .queue = std::move(queue),
                                           .delivery = delivery_,
                                           .loop = loop_,
@@ -182,6 +188,7 @@ class Transport::Impl {
   }
 
   Log& log_;
+  const std::shared_ptr<grpc::ChannelCredentials> tls_;  // null: plain text
   std::shared_ptr<Delivery> delivery_;
   std::unique_ptr<Listener> listener_;
   rpc::Loop& loop_;

@@ -7,12 +7,14 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "base/log.h"
 #include "base/result.h"
+#include "base/tls_folder.h"
 #include "env/executor.h"
 #include "env/network.h"
 
@@ -25,6 +27,10 @@ struct Options {
   Log& log;
   // The time limit for a new connection to send its first message and be accepted.
   Duration hello_patience = std::chrono::seconds(5);
+  // With TLS, the certificate of a peer must name the node that `sender_of` finds in its hello.
+  TlsFolder tls{};
+  std::function<NodeId(ByteView hello)> sender_of{};
+  std::size_t per_address_max = 0;  // connections from one IP address; 0: no limit
 };
 
 // Counters since the start. Those of a link restart when dial() gives the peer another address.

@@ -1,6 +1,7 @@
 // The part of records.h for the cluster map. Nodes also send each other these bytes, so a new field
 // needs a new protocol version (node/peers.h).
 #include "base/limits.h"
+#include "topology/users.h"
 #include "topology/verify.h"
 #include "wire/client_fields.h"
 #include "wire/records.h"
@@ -19,6 +20,7 @@ struct StoredCatalog {
   PartitionId next_partition;
   bool allow_teaching = false;
   std::uint32_t next_era = 0;
+  std::vector<topology::User> users{};
 };
 
 constexpr std::size_t keyspaces_max = 65536;
@@ -60,6 +62,18 @@ void fields(auto& io, Is<topology::Keyspace> auto& m) {
   io.enumeration(12, m.merge);
   io.scalar(13, m.grace);
   io.maybe(14, m.redis_db);
+  io.scalar(15, m.is_restoring);
+}
+
+void fields(auto& io, Is<topology::Grant> auto& m) {
+  io.required(1, m.keyspace);
+  io.enumeration(2, m.role);
+}
+
+void fields(auto& io, Is<topology::User> auto& m) {
+  io.required(1, m.name);
+  io.bytes(2, m.token_hash);
+  io.messages(3, m.grants, topology::grants_max);
 }
 
 void fields(auto& io, Is<StoredCatalog> auto& m) {
@@ -71,6 +85,7 @@ void fields(auto& io, Is<StoredCatalog> auto& m) {
   io.scalar(6, m.next_partition);
   io.scalar(7, m.allow_teaching);
   io.scalar(8, m.next_era);
+  io.messages(9, m.users, topology::users_max);
 }
 
 }  // namespace proto
@@ -86,6 +101,7 @@ Bytes encode(const topology::Catalog& catalog) {
                               .next_era = catalog.next_era};
   for (const auto& [node, member] : catalog.members) stored.members.push_back(member);
   for (const auto& [name, keyspace] : catalog.keyspaces) stored.keyspaces.push_back(keyspace);
+  for (const auto& [name, user] : catalog.users) stored.users.push_back(user);
   return proto::store(stored);
 }
 
@@ -111,6 +127,10 @@ Result<topology::Catalog> decode_catalog(ByteView bytes) {
     const std::string name = keyspace.name;
     if (!catalog.keyspaces.emplace(name, std::move(keyspace)).second)
       return fail(Code::corruption, "catalog: two keyspaces with one name");
+  }
+  for (const auto& user : stored.users) {
+    if (!catalog.users.emplace(user.name, user).second)
+      return fail(Code::corruption, "catalog: two users with one name");
   }
   if (const auto sound = topology::verify(catalog); !sound)
     return fail(Code::corruption, "catalog: " + sound.error().detail);

@@ -25,9 +25,8 @@ constexpr bool is_valid(Outcome v) { return within(v, Outcome::done, Outcome::un
 constexpr bool is_valid(Mode v) { return within(v, Mode::cp, Mode::ap); }
 constexpr bool is_valid(ReadPath v) { return within(v, ReadPath::none, ReadPath::quorum_repaired); }
 constexpr bool is_valid(Code v) {
-  return within(v, Code::ok, Code::token_not_met) || v == Code::dedup_expired ||
-         within(v, Code::timeout, Code::disconnected) || within(v, Code::corruption, Code::io) ||
-         v == Code::unreachable;
+  return within(v, Code::ok, Code::dedup_expired) || within(v, Code::timeout, Code::disconnected) ||
+         within(v, Code::corruption, Code::io) || v == Code::unreachable;
 }
 constexpr bool is_valid(raft::EntryKind v) { return within(v, raft::EntryKind::noop, raft::EntryKind::config); }
 constexpr bool is_valid(causal::Kind v) { return within(v, causal::Kind::value, causal::Kind::tombstone); }
@@ -39,6 +38,7 @@ constexpr bool is_valid(topology::MemberState v) {
   return within(v, topology::MemberState::active, topology::MemberState::lost);
 }
 constexpr bool is_valid(StoreReason v) { return within(v, StoreReason::write, StoreReason::stand_in); }
+constexpr bool is_valid(topology::Role v) { return within(v, topology::Role::read, topology::Role::admin); }
 constexpr bool is_valid(StoreResult v) { return within(v, StoreResult::stored, StoreResult::refused); }
 
 }  // namespace rift::wire::proto

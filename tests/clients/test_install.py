@@ -51,7 +51,8 @@ def test_a_result_cannot_be_dropped_and_a_version_is_no_number(prefix: Path) -> 
 
 def test_the_shell_completes_verbs_and_options(prefix: Path) -> None:
     def offered(line: str) -> list[str]:
-        script = f'source "$0"; COMP_WORDS=({line}); COMP_CWORD={len(line.split()) - 1}; _rift; echo "${{COMPREPLY[@]}}"'
+        script = f'PATH={prefix}/bin; source "$0"; COMP_WORDS=({line}); COMP_CWORD={len(line.split()) - 1}; _rift; '
+        script += 'echo "${COMPREPLY[@]}"'
         return run("bash", "-c", script, prefix / "share/bash-completion/completions/rift").split()
     assert offered("rift clu") == ["cluster"]
     assert offered("rift cluster res") == ["resume", "restart"]

@@ -1,8 +1,19 @@
-# For scripts/fuzz. The room is compiled again, so that libFuzzer sees which branches an input takes.
-if(RIFT_SANITIZE STREQUAL "address")
-  file(GLOB redis_sources CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/src/redis/*.cc")
-  add_executable(redis_fuzzer EXCLUDE_FROM_ALL redis_fuzzer.cc ../unit/redis/port_support.cc ${redis_sources})
-  target_compile_options(redis_fuzzer PRIVATE -fsanitize=fuzzer)
-  target_link_options(redis_fuzzer PRIVATE -fsanitize=fuzzer)
-  target_link_libraries(redis_fuzzer PRIVATE rift_caller rift_flags rift_lua OpenSSL::Crypto)
+set(fuzzed_rooms wire rpc history access redis chaos_experiment)
+set(targets "${CMAKE_CURRENT_SOURCE_DIR}/targets.cc" "${CMAKE_SOURCE_DIR}/tests/unit/redis/port_support.cc")
+
+if(NOT RIFT_FUZZ)
+  rift_test(fuzz_test LABEL unit DEPS ${fuzzed_rooms} server backup cli PRIVATE rift_proto_stubs
+            SOURCES "${CMAKE_CURRENT_SOURCE_DIR}/seeded_test.cc" ${targets})
+  return()
 endif()
+
+# Of the large rooms, only the files with parsers are compiled.
+set(parsers server/config server/config_keys server/http_request backup/layer_file backup/manifest backup/records
+            cli/context_text cli/csv_row cli/invitation cli/json_pair cli/txn_text)
+list(TRANSFORM parsers REPLACE ".+" "${CMAKE_SOURCE_DIR}/src/\\0.cc")
+rift_join(parsers fuzzed)
+list(TRANSFORM fuzzed_rooms PREPEND rift_)
+add_executable(fuzzer fuzzer.cc ${targets} ${parsers})
+target_link_options(fuzzer PRIVATE -fsanitize=fuzzer)
+target_link_libraries(fuzzer PRIVATE ${fuzzed_rooms} rift_places rift_flags rift_proto_stubs tomlplusplus::tomlplusplus
+                                     nlohmann_json::nlohmann_json)

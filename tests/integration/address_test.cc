@@ -56,7 +56,7 @@ TEST(Ipv6, ServesClientsPeersAndNewcomers) {
 // Starts a node with these settings, and keeps the line in which it reports where it listens.
 struct Announced {
   explicit Announced(const std::vector<std::string>& settings) {
-    std::vector<std::string> command = {places::rift_binary(), "serve"};
+    std::vector<std::string> command = {places::rift_binary(), "serve", "--insecure"};
     for (const std::string& setting : settings) command.insert(command.end(), {"--set", setting});
     command.insert(command.end(), {"--set", "node.id=1", "--set", "node.data=" + folder.path() + "/data"});
     node.emplace(MUST(cluster::Child::start({.command = command, .stderr_path = folder.path() + "/log"})));
@@ -95,7 +95,7 @@ TEST(Wildcard, IsRefusedWhereNoAddressIsTheClearOne) {
   const cluster::test::Folder folder;
   const std::string preload = "LD_PRELOAD=" + places::binary_dir() + "/tests/libtwo_networks.so";
   auto node = MUST(cluster::Child::start(
-      {.command = {"/usr/bin/env", preload, places::rift_binary(), "serve", "--set", "node.id=1", "--set",
+      {.command = {"/usr/bin/env", preload, places::rift_binary(), "serve", "--insecure", "--set", "node.id=1", "--set",
                    "node.data=" + folder.path() + "/data", "--set", "node.listen=0.0.0.0:0"},
        .stderr_path = folder.path() + "/log"}));
   ASSERT_TRUE(node.wait(test::patience)) << "it serves";

@@ -106,10 +106,11 @@ def _blocking(method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]) -> 
 
 
 def connect(endpoints: str | Sequence[str], *, pinned: bool = False, deadline: float = 5.0, retry: Retry = Retry(),
-            read_own: bool = False) -> Client:
+            read_own: bool = False, tls: str | os.PathLike[str] | None = None, token: str | None = None) -> Client:
     loop = _Loop()
     try:
-        return Client(loop, loop.run(aio.connect(endpoints, pinned=pinned, deadline=deadline, retry=retry, read_own=read_own)))
+        return Client(loop, loop.run(aio.connect(endpoints, pinned=pinned, deadline=deadline, retry=retry, read_own=read_own,
+                                                 tls=tls, token=token)))
     except BaseException:
         loop.close()
         raise

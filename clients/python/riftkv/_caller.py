@@ -27,7 +27,7 @@ ATTEMPT_TIMEOUT = 1.0  # then an operation that is safe to repeat is sent to ano
 SLOW_LINE_BYTES_PER_SECOND = 125_000
 REFUSAL_TIME = 0.05  # with less time left, one more copy would only make a known outcome unknown
 READS = {"get", "multi_get", "scan"}
-FINAL = {"invalid", "too_large", "unsupported", "unknown_keyspace", "compacted", "dedup_expired"}
+FINAL = {"invalid", "too_large", "unsupported", "unknown_keyspace", "compacted", "dedup_expired", "denied"}
 # Another ap owner may serve after these.
 ELSEWHERE = {"level_unreachable", "disk_full", "clock_skewed", "token_not_met"}
 ABSENT = {"unreachable", "disconnected", "not_ready", "timeout"}

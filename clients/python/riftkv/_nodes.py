@@ -14,6 +14,7 @@ from typing import Any, Callable, Sequence
 
 import grpc
 
+from riftkv._credentials import Credentials
 from riftkv._errors import NotDone
 from riftkv.v1 import admin_pb2 as admin
 from riftkv.v1 import kv_pb2 as kv
@@ -51,12 +52,14 @@ def closing() -> NotDone:
 
 
 def reply_of(address: str, error: Any) -> kv.Reply:
-    """What an error of gRPC says about a request. Only one proves that nothing was sent."""
+    """What an error of gRPC says about a request. Few of them prove that nothing was done."""
     status, details = error.code(), error.details() or ""
     if status == grpc.StatusCode.UNAVAILABLE and re.match("failed to connect|DNS resolution failed|errors resolving", details):
         cause = ("no such host" if not details.startswith("failed") else
                  "no connection: nothing listens on this port" if "refused" in details else "no connection")
         return refusal("unreachable", f"{address}: {cause}")
+    if status == grpc.StatusCode.PERMISSION_DENIED:
+        return refusal("denied", f"{address}: {details.removeprefix('denied: ')}")
     if status == grpc.StatusCode.UNIMPLEMENTED:
         return refusal("not_ready", f"{address}: this is not the port for clients of a node")
     if status == grpc.StatusCode.DEADLINE_EXCEEDED:
@@ -100,7 +103,8 @@ class Stream:
 
 
 class Nodes:
-    def __init__(self, endpoints: Sequence[str], pinned: bool) -> None:
+    def __init__(self, endpoints: Sequence[str], pinned: bool, credentials: Credentials) -> None:
+        self._credentials = credentials
         self._endpoints = list(endpoints)
         self.is_pinned = pinned
         self._channels: dict[str, Any] = {}
@@ -172,7 +176,8 @@ class Nodes:
                 await asyncio.sleep(min(MAP_RETRY, left))
             try:
                 call = self._channel(address).unary_unary("/riftkv.v1.AdminService/Catalog", *_coders(admin.CatalogResponse))
-                fetched = (await _ended(call.future(admin.CatalogRequest(), timeout=min(patience, left)))).catalog
+                asked = call.future(admin.CatalogRequest(), min(patience, left), self._credentials.metadata(address))
+                fetched = (await _ended(asked)).catalog
                 why_not = self._why_not(fetched)
                 if not why_not:
                     self._take_map(fetched)
@@ -181,6 +186,8 @@ class Nodes:
                 errors[address] = refusal("not_ready", f"{address}: {why_not}")
             except grpc.RpcError as error:
                 reply = reply_of(address, error)
+                if reply.code == "denied" and not self.map.members:
+                    raise NotDone("denied", reply.why, "pass token=, or set RIFT_TOKEN or RIFT_TOKEN_FILE") from None
                 if reply.code == "timeout":
                     patience *= 2 ** (1 / len(self.addresses()))  # the nodes may be far away
                 if reply.code != "timeout" or address not in errors:
@@ -213,20 +220,21 @@ class Nodes:
             return refusal(closing().code, closing().why)
         call = self._channel(address).unary_unary("/riftkv.v1.KvService/Execute", *_coders(kv.ExecuteResponse))
         try:
-            reply: kv.Reply = (await _ended(call.future(kv.ExecuteRequest(operation=operation), timeout=timeout))).reply
+            asked = call.future(kv.ExecuteRequest(operation=operation), timeout, self._credentials.metadata(address))
+            reply: kv.Reply = (await _ended(asked)).reply
         except grpc.RpcError as error:
             return reply_of(address, error)
         return reply
 
     def watch(self, address: str, operation: kv.Operation) -> Stream:
         call = self._channel(address).unary_stream("/riftkv.v1.KvService/Watch", *_coders(kv.ExecuteResponse))
-        return Stream(address, call(kv.ExecuteRequest(operation=operation)))
+        return Stream(address, call(kv.ExecuteRequest(operation=operation), metadata=self._credentials.metadata(address)))
 
     def _channel(self, address: str) -> Any:
         if self.is_closed:
             raise closing()
         if address not in self._channels:
-            self._channels[address] = grpc.insecure_channel(address, CHANNEL_OPTIONS)
+            self._channels[address] = self._credentials.channel(address, CHANNEL_OPTIONS)
         return self._channels[address]
 
     def close(self) -> None:

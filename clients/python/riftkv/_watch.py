@@ -16,7 +16,7 @@ SILENCE_MAX = 5.0  # nodes report progress every two seconds
 GREETING_PATIENCE = 1.0  # they answer a watch from now at once
 BACK_OFF_MIN = 0.02
 BACK_OFF_MAX = 0.5
-FINAL = {"invalid", "too_large", "unsupported", "compacted", "unknown_keyspace"}
+FINAL = {"invalid", "too_large", "unsupported", "compacted", "unknown_keyspace", "denied"}
 KINDS: dict[int, Literal["put", "deleted", "expired"]] = {
     kv.EVENT_KIND_PUT: "put", kv.EVENT_KIND_DELETE: "deleted", kv.EVENT_KIND_EXPIRED: "expired"}
 

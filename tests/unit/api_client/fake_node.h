@@ -258,6 +258,13 @@ class MapAdmin final : public Admin {
     if (next) catalog_ = *next;
     done(std::move(next));
   }
+  void change_users(topology::UserChange change, Done<topology::Catalog> done) override {
+    Lock lock(mutex_);
+    auto next = topology::change_users(catalog_, change);
+    if (next) catalog_ = *next;
+    done(std::move(next));
+  }
+  void dump(DumpRequest, Done<DumpPage> done) override { done(DumpPage()); }
   void drop_keyspace(std::string name, Done<topology::Catalog> done) override {
     Lock lock(mutex_);
     auto next = topology::drop_keyspace(catalog_, name);

@@ -219,6 +219,7 @@ TEST(ParseDuration, NeedsAUnit) {
   EXPECT_EQ(MUST(parse_duration("1.5s")), 1500ms);
   EXPECT_EQ(MUST(parse_duration("2m")), 2min);
   EXPECT_EQ(MUST(parse_duration("1h")), 1h);
+  EXPECT_EQ(MUST(parse_duration("31622399999ms")), 366 * 24h - 1ms);
   EXPECT_EQ(MUST(parse_duration("0s")), 0s);
   for (const char* wrong : {"", "5", "s", "-1s", "1d", "1 s", "nan s", "infs", "9999999999s", "1ss"}) {
     EXPECT_FALSE(parse_duration(wrong)) << wrong;

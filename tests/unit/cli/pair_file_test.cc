@@ -74,6 +74,12 @@ TEST_F(PairFileTest, LinesWithALikelyMistakeAreRefusedUnlessTheyAreMeant) {
   EXPECT_THAT(refusal("pairs", "=1\n"), HasSubstr("pairs:1: the key is empty"));
 }
 
+TEST_F(PairFileTest, AnExportIsKnownWithoutAName) {
+  EXPECT_EQ(pairs("piped", R"({"key":"k","value":"a=b"})"), (Pairs{{"k", "a=b"}}));
+  EXPECT_EQ(pairs("piped", R"({"key_base64":"/w==","value":"v"})"), (Pairs{{"\xFF", "v"}}));
+  EXPECT_EQ(pairs("piped", "key,value,ttl\r\nk,a=b,\r\n"), (Pairs{{"k", "a=b"}}));
+}
+
 TEST_F(PairFileTest, TellsOfBlanksThatItStores) {
   PairFile file = MUST(open("pairs", "a=1\nb=2 \nc= 3\n"));
   while (MUST(file.next())) continue;

@@ -33,7 +33,8 @@ TEST(Freshness, AnAnswerToAnotherQuestionOrOfAnotherNodeDatesNothing) {
   freshness.answered(NodeId(3), 7, LogIndex(9));
   freshness.confirmed({.term = Term(1), .number = 0}, LogIndex(9));
   EXPECT_FALSE(freshness.bound(LogIndex(9), first_moment).has_value());
-  freshness.sent({.term = Term(4), .number = 2}, first_moment + 2s);  // the node is the leader by now
+  // The node is the leader by now.
+  freshness.sent({.term = Term(4), .number = 2}, first_moment + 2s);
   freshness.answered(NodeId(2), 7, LogIndex(9));
   freshness.answered(NodeId(0), 0, LogIndex(9));
   freshness.confirmed({.term = Term(3), .number = 2}, LogIndex(9));

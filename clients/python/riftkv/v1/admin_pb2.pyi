@@ -10,6 +10,10 @@ DURABILITY_FSYNC: Durability
 DURABILITY_NONE: Durability
 DURABILITY_UNSPECIFIED: Durability
 DURABILITY_WAL: Durability
+EXPOSURE_CLOSED: Exposure
+EXPOSURE_INSECURE: Exposure
+EXPOSURE_LOOPBACK: Exposure
+EXPOSURE_UNSPECIFIED: Exposure
 MEMBER_STATE_ACTIVE: MemberState
 MEMBER_STATE_LEAVING: MemberState
 MEMBER_STATE_LOST: MemberState
@@ -20,13 +24,18 @@ MERGE_SIBLINGS: Merge
 MODE_AP: Mode
 MODE_CP: Mode
 MODE_UNSPECIFIED: Mode
+ROLE_ADMIN: Role
+ROLE_READ: Role
+ROLE_UNSPECIFIED: Role
+ROLE_WRITE: Role
 
 class AlterKeyspaceRequest(_message.Message):
-    __slots__ = ["copies", "drops_redis_db", "moves", "name", "read", "redis_db", "write"]
+    __slots__ = ["copies", "drops_redis_db", "ends_restore", "moves", "name", "read", "redis_db", "write"]
     class Moves(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     COPIES_FIELD_NUMBER: _ClassVar[int]
     DROPS_REDIS_DB_FIELD_NUMBER: _ClassVar[int]
+    ENDS_RESTORE_FIELD_NUMBER: _ClassVar[int]
     MOVES_ABORT: AlterKeyspaceRequest.Moves
     MOVES_FIELD_NUMBER: _ClassVar[int]
     MOVES_NONE: AlterKeyspaceRequest.Moves
@@ -37,12 +46,13 @@ class AlterKeyspaceRequest(_message.Message):
     WRITE_FIELD_NUMBER: _ClassVar[int]
     copies: int
     drops_redis_db: bool
+    ends_restore: bool
     moves: AlterKeyspaceRequest.Moves
     name: str
     read: _kv_pb2.Level
     redis_db: int
     write: _kv_pb2.Level
-    def __init__(self, name: _Optional[str] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., copies: _Optional[int] = ..., moves: _Optional[_Union[AlterKeyspaceRequest.Moves, str]] = ..., redis_db: _Optional[int] = ..., drops_redis_db: bool = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., copies: _Optional[int] = ..., moves: _Optional[_Union[AlterKeyspaceRequest.Moves, str]] = ..., redis_db: _Optional[int] = ..., drops_redis_db: bool = ..., ends_restore: bool = ...) -> None: ...
 
 class AlterKeyspaceResponse(_message.Message):
     __slots__ = ["catalog"]
@@ -51,7 +61,7 @@ class AlterKeyspaceResponse(_message.Message):
     def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ...) -> None: ...
 
 class Catalog(_message.Message):
-    __slots__ = ["allow_teaching", "cluster", "epoch", "keyspaces", "members", "next_era", "next_keyspace", "next_partition"]
+    __slots__ = ["allow_teaching", "cluster", "epoch", "keyspaces", "members", "next_era", "next_keyspace", "next_partition", "users"]
     ALLOW_TEACHING_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_FIELD_NUMBER: _ClassVar[int]
     EPOCH_FIELD_NUMBER: _ClassVar[int]
@@ -60,6 +70,7 @@ class Catalog(_message.Message):
     NEXT_ERA_FIELD_NUMBER: _ClassVar[int]
     NEXT_KEYSPACE_FIELD_NUMBER: _ClassVar[int]
     NEXT_PARTITION_FIELD_NUMBER: _ClassVar[int]
+    USERS_FIELD_NUMBER: _ClassVar[int]
     allow_teaching: bool
     cluster: Uuid
     epoch: int
@@ -68,7 +79,8 @@ class Catalog(_message.Message):
     next_era: int
     next_keyspace: int
     next_partition: int
-    def __init__(self, cluster: _Optional[_Union[Uuid, _Mapping]] = ..., epoch: _Optional[int] = ..., members: _Optional[_Iterable[_Union[Member, _Mapping]]] = ..., keyspaces: _Optional[_Iterable[_Union[Keyspace, _Mapping]]] = ..., next_keyspace: _Optional[int] = ..., next_partition: _Optional[int] = ..., allow_teaching: bool = ..., next_era: _Optional[int] = ...) -> None: ...
+    users: _containers.RepeatedCompositeFieldContainer[User]
+    def __init__(self, cluster: _Optional[_Union[Uuid, _Mapping]] = ..., epoch: _Optional[int] = ..., members: _Optional[_Iterable[_Union[Member, _Mapping]]] = ..., keyspaces: _Optional[_Iterable[_Union[Keyspace, _Mapping]]] = ..., next_keyspace: _Optional[int] = ..., next_partition: _Optional[int] = ..., allow_teaching: bool = ..., next_era: _Optional[int] = ..., users: _Optional[_Iterable[_Union[User, _Mapping]]] = ...) -> None: ...
 
 class CatalogRequest(_message.Message):
     __slots__ = []
@@ -89,6 +101,28 @@ class ChangeMembersRequest(_message.Message):
     def __init__(self, change: _Optional[_Union[MemberChange, _Mapping]] = ...) -> None: ...
 
 class ChangeMembersResponse(_message.Message):
+    __slots__ = ["catalog"]
+    CATALOG_FIELD_NUMBER: _ClassVar[int]
+    catalog: Catalog
+    def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ...) -> None: ...
+
+class ChangeUsersRequest(_message.Message):
+    __slots__ = ["kind", "user"]
+    class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    ADD: ChangeUsersRequest.Kind
+    GRANT: ChangeUsersRequest.Kind
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    KIND_UNSPECIFIED: ChangeUsersRequest.Kind
+    REMOVE: ChangeUsersRequest.Kind
+    REVOKE: ChangeUsersRequest.Kind
+    ROTATE: ChangeUsersRequest.Kind
+    USER_FIELD_NUMBER: _ClassVar[int]
+    kind: ChangeUsersRequest.Kind
+    user: User
+    def __init__(self, kind: _Optional[_Union[ChangeUsersRequest.Kind, str]] = ..., user: _Optional[_Union[User, _Mapping]] = ...) -> None: ...
+
+class ChangeUsersResponse(_message.Message):
     __slots__ = ["catalog"]
     CATALOG_FIELD_NUMBER: _ClassVar[int]
     catalog: Catalog
@@ -149,10 +183,11 @@ class ConflictsResponse(_message.Message):
     def __init__(self, losses: _Optional[_Iterable[_Union[ConcurrentLoss, _Mapping]]] = ..., next: _Optional[bytes] = ...) -> None: ...
 
 class CreateKeyspaceRequest(_message.Message):
-    __slots__ = ["atomic", "copies", "durability", "grace", "merge", "mode", "name", "partitions", "read", "redis_db", "sloppy", "wall_clock", "write"]
+    __slots__ = ["atomic", "copies", "durability", "era_min", "grace", "merge", "mode", "name", "partitions", "read", "redis_db", "restoring", "sloppy", "wall_clock", "write"]
     ATOMIC_FIELD_NUMBER: _ClassVar[int]
     COPIES_FIELD_NUMBER: _ClassVar[int]
     DURABILITY_FIELD_NUMBER: _ClassVar[int]
+    ERA_MIN_FIELD_NUMBER: _ClassVar[int]
     GRACE_FIELD_NUMBER: _ClassVar[int]
     MERGE_FIELD_NUMBER: _ClassVar[int]
     MODE_FIELD_NUMBER: _ClassVar[int]
@@ -160,12 +195,14 @@ class CreateKeyspaceRequest(_message.Message):
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     READ_FIELD_NUMBER: _ClassVar[int]
     REDIS_DB_FIELD_NUMBER: _ClassVar[int]
+    RESTORING_FIELD_NUMBER: _ClassVar[int]
     SLOPPY_FIELD_NUMBER: _ClassVar[int]
     WALL_CLOCK_FIELD_NUMBER: _ClassVar[int]
     WRITE_FIELD_NUMBER: _ClassVar[int]
     atomic: bool
     copies: int
     durability: Durability
+    era_min: int
     grace: bool
     merge: Merge
     mode: Mode
@@ -173,10 +210,11 @@ class CreateKeyspaceRequest(_message.Message):
     partitions: int
     read: _kv_pb2.Level
     redis_db: int
+    restoring: bool
     sloppy: bool
     wall_clock: bool
     write: _kv_pb2.Level
-    def __init__(self, name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., partitions: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ..., redis_db: _Optional[int] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., partitions: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ..., redis_db: _Optional[int] = ..., restoring: bool = ..., era_min: _Optional[int] = ...) -> None: ...
 
 class CreateKeyspaceResponse(_message.Message):
     __slots__ = ["catalog"]
@@ -204,6 +242,38 @@ class DropKeyspaceResponse(_message.Message):
     catalog: Catalog
     def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ...) -> None: ...
 
+class DumpRecord(_message.Message):
+    __slots__ = ["expiry_ms", "item"]
+    EXPIRY_MS_FIELD_NUMBER: _ClassVar[int]
+    ITEM_FIELD_NUMBER: _ClassVar[int]
+    expiry_ms: int
+    item: _kv_pb2.Item
+    def __init__(self, item: _Optional[_Union[_kv_pb2.Item, _Mapping]] = ..., expiry_ms: _Optional[int] = ...) -> None: ...
+
+class DumpRequest(_message.Message):
+    __slots__ = ["cursor", "dump", "keyspace", "partition"]
+    CURSOR_FIELD_NUMBER: _ClassVar[int]
+    DUMP_FIELD_NUMBER: _ClassVar[int]
+    KEYSPACE_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    cursor: bytes
+    dump: int
+    keyspace: str
+    partition: int
+    def __init__(self, keyspace: _Optional[str] = ..., partition: _Optional[int] = ..., dump: _Optional[int] = ..., cursor: _Optional[bytes] = ...) -> None: ...
+
+class DumpResponse(_message.Message):
+    __slots__ = ["dump", "next", "records", "revision"]
+    DUMP_FIELD_NUMBER: _ClassVar[int]
+    NEXT_FIELD_NUMBER: _ClassVar[int]
+    RECORDS_FIELD_NUMBER: _ClassVar[int]
+    REVISION_FIELD_NUMBER: _ClassVar[int]
+    dump: int
+    next: bytes
+    records: _containers.RepeatedCompositeFieldContainer[DumpRecord]
+    revision: int
+    def __init__(self, dump: _Optional[int] = ..., revision: _Optional[int] = ..., records: _Optional[_Iterable[_Union[DumpRecord, _Mapping]]] = ..., next: _Optional[bytes] = ...) -> None: ...
+
 class FoundRequest(_message.Message):
     __slots__ = ["allow_teaching", "cluster", "members"]
     ALLOW_TEACHING_FIELD_NUMBER: _ClassVar[int]
@@ -217,6 +287,14 @@ class FoundRequest(_message.Message):
 class FoundResponse(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
+
+class Grant(_message.Message):
+    __slots__ = ["keyspace", "role"]
+    KEYSPACE_FIELD_NUMBER: _ClassVar[int]
+    ROLE_FIELD_NUMBER: _ClassVar[int]
+    keyspace: str
+    role: Role
+    def __init__(self, keyspace: _Optional[str] = ..., role: _Optional[_Union[Role, str]] = ...) -> None: ...
 
 class HintDebt(_message.Message):
     __slots__ = ["bytes", "dirty_since_ms", "keys", "oldest_ms", "target"]
@@ -379,7 +457,7 @@ class KeyPart(_message.Message):
     def __init__(self, node: _Optional[int] = ..., hlc: _Optional[int] = ..., value: _Optional[bytes] = ..., delta: _Optional[int] = ...) -> None: ...
 
 class Keyspace(_message.Message):
-    __slots__ = ["atomic", "copies", "durability", "grace", "id", "merge", "mode", "name", "partitions", "read", "redis_db", "sloppy", "wall_clock", "write"]
+    __slots__ = ["atomic", "copies", "durability", "grace", "id", "merge", "mode", "name", "partitions", "read", "redis_db", "restoring", "sloppy", "wall_clock", "write"]
     ATOMIC_FIELD_NUMBER: _ClassVar[int]
     COPIES_FIELD_NUMBER: _ClassVar[int]
     DURABILITY_FIELD_NUMBER: _ClassVar[int]
@@ -391,6 +469,7 @@ class Keyspace(_message.Message):
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     READ_FIELD_NUMBER: _ClassVar[int]
     REDIS_DB_FIELD_NUMBER: _ClassVar[int]
+    RESTORING_FIELD_NUMBER: _ClassVar[int]
     SLOPPY_FIELD_NUMBER: _ClassVar[int]
     WALL_CLOCK_FIELD_NUMBER: _ClassVar[int]
     WRITE_FIELD_NUMBER: _ClassVar[int]
@@ -405,10 +484,27 @@ class Keyspace(_message.Message):
     partitions: _containers.RepeatedCompositeFieldContainer[Partition]
     read: _kv_pb2.Level
     redis_db: int
+    restoring: bool
     sloppy: bool
     wall_clock: bool
     write: _kv_pb2.Level
-    def __init__(self, id: _Optional[int] = ..., name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., partitions: _Optional[_Iterable[_Union[Partition, _Mapping]]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ..., redis_db: _Optional[int] = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., partitions: _Optional[_Iterable[_Union[Partition, _Mapping]]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ..., redis_db: _Optional[int] = ..., restoring: bool = ...) -> None: ...
+
+class Latency(_message.Message):
+    __slots__ = ["buckets", "level", "mode", "outcomes", "sum_ns", "verb"]
+    BUCKETS_FIELD_NUMBER: _ClassVar[int]
+    LEVEL_FIELD_NUMBER: _ClassVar[int]
+    MODE_FIELD_NUMBER: _ClassVar[int]
+    OUTCOMES_FIELD_NUMBER: _ClassVar[int]
+    SUM_NS_FIELD_NUMBER: _ClassVar[int]
+    VERB_FIELD_NUMBER: _ClassVar[int]
+    buckets: _containers.RepeatedScalarFieldContainer[int]
+    level: _kv_pb2.Level
+    mode: Mode
+    outcomes: _containers.RepeatedScalarFieldContainer[int]
+    sum_ns: int
+    verb: int
+    def __init__(self, verb: _Optional[int] = ..., mode: _Optional[_Union[Mode, str]] = ..., level: _Optional[_Union[_kv_pb2.Level, str]] = ..., buckets: _Optional[_Iterable[int]] = ..., sum_ns: _Optional[int] = ..., outcomes: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class Member(_message.Message):
     __slots__ = ["client_address", "disk", "first_partition", "node", "peer_address", "state"]
@@ -479,6 +575,22 @@ class PeerProgress(_message.Message):
     match: int
     node: int
     def __init__(self, node: _Optional[int] = ..., match: _Optional[int] = ..., lives: bool = ...) -> None: ...
+
+class Process(_message.Message):
+    __slots__ = ["certificate_end_ms", "exposure", "now_ms", "open_files_max", "release", "resident_bytes"]
+    CERTIFICATE_END_MS_FIELD_NUMBER: _ClassVar[int]
+    EXPOSURE_FIELD_NUMBER: _ClassVar[int]
+    NOW_MS_FIELD_NUMBER: _ClassVar[int]
+    OPEN_FILES_MAX_FIELD_NUMBER: _ClassVar[int]
+    RELEASE_FIELD_NUMBER: _ClassVar[int]
+    RESIDENT_BYTES_FIELD_NUMBER: _ClassVar[int]
+    certificate_end_ms: int
+    exposure: Exposure
+    now_ms: int
+    open_files_max: int
+    release: str
+    resident_bytes: int
+    def __init__(self, release: _Optional[str] = ..., exposure: _Optional[_Union[Exposure, str]] = ..., certificate_end_ms: _Optional[int] = ..., open_files_max: _Optional[int] = ..., resident_bytes: _Optional[int] = ..., now_ms: _Optional[int] = ...) -> None: ...
 
 class RecoverRequest(_message.Message):
     __slots__ = ["epoch", "lost", "survivors"]
@@ -585,7 +697,7 @@ class StatusRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class StatusResponse(_message.Message):
-    __slots__ = ["clock_skew", "counters", "disk", "epoch", "identity", "map_age_ms", "not_ready_because", "reachable", "reachable_age_ms", "ready", "replicas"]
+    __slots__ = ["clock_skew", "counters", "disk", "epoch", "identity", "latencies", "map_age_ms", "not_ready_because", "process", "reachable", "reachable_age_ms", "ready", "replicas"]
     class CountersEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -598,8 +710,10 @@ class StatusResponse(_message.Message):
     DISK_FIELD_NUMBER: _ClassVar[int]
     EPOCH_FIELD_NUMBER: _ClassVar[int]
     IDENTITY_FIELD_NUMBER: _ClassVar[int]
+    LATENCIES_FIELD_NUMBER: _ClassVar[int]
     MAP_AGE_MS_FIELD_NUMBER: _ClassVar[int]
     NOT_READY_BECAUSE_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_FIELD_NUMBER: _ClassVar[int]
     REACHABLE_AGE_MS_FIELD_NUMBER: _ClassVar[int]
     REACHABLE_FIELD_NUMBER: _ClassVar[int]
     READY_FIELD_NUMBER: _ClassVar[int]
@@ -609,13 +723,15 @@ class StatusResponse(_message.Message):
     disk: Disk
     epoch: int
     identity: IdentityResponse
+    latencies: _containers.RepeatedCompositeFieldContainer[Latency]
     map_age_ms: int
     not_ready_because: str
+    process: Process
     reachable: _containers.RepeatedScalarFieldContainer[int]
     reachable_age_ms: int
     ready: bool
     replicas: _containers.RepeatedCompositeFieldContainer[ReplicaStatus]
-    def __init__(self, identity: _Optional[_Union[IdentityResponse, _Mapping]] = ..., ready: bool = ..., not_ready_because: _Optional[str] = ..., epoch: _Optional[int] = ..., reachable: _Optional[_Iterable[int]] = ..., replicas: _Optional[_Iterable[_Union[ReplicaStatus, _Mapping]]] = ..., counters: _Optional[_Mapping[str, int]] = ..., clock_skew: _Optional[_Union[ClockSkew, _Mapping]] = ..., disk: _Optional[_Union[Disk, _Mapping]] = ..., map_age_ms: _Optional[int] = ..., reachable_age_ms: _Optional[int] = ...) -> None: ...
+    def __init__(self, identity: _Optional[_Union[IdentityResponse, _Mapping]] = ..., ready: bool = ..., not_ready_because: _Optional[str] = ..., epoch: _Optional[int] = ..., reachable: _Optional[_Iterable[int]] = ..., replicas: _Optional[_Iterable[_Union[ReplicaStatus, _Mapping]]] = ..., counters: _Optional[_Mapping[str, int]] = ..., clock_skew: _Optional[_Union[ClockSkew, _Mapping]] = ..., disk: _Optional[_Union[Disk, _Mapping]] = ..., map_age_ms: _Optional[int] = ..., reachable_age_ms: _Optional[int] = ..., latencies: _Optional[_Iterable[_Union[Latency, _Mapping]]] = ..., process: _Optional[_Union[Process, _Mapping]] = ...) -> None: ...
 
 class TransferRequest(_message.Message):
     __slots__ = ["partition", "to"]
@@ -628,6 +744,16 @@ class TransferRequest(_message.Message):
 class TransferResponse(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
+
+class User(_message.Message):
+    __slots__ = ["grants", "name", "token_hash"]
+    GRANTS_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    TOKEN_HASH_FIELD_NUMBER: _ClassVar[int]
+    grants: _containers.RepeatedCompositeFieldContainer[Grant]
+    name: str
+    token_hash: bytes
+    def __init__(self, name: _Optional[str] = ..., token_hash: _Optional[bytes] = ..., grants: _Optional[_Iterable[_Union[Grant, _Mapping]]] = ...) -> None: ...
 
 class Uuid(_message.Message):
     __slots__ = ["high", "low"]
@@ -647,4 +773,10 @@ class Merge(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class MemberState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class Role(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class Exposure(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

@@ -193,7 +193,7 @@ class OpId(_message.Message):
     def __init__(self, client_high: _Optional[int] = ..., client_low: _Optional[int] = ..., sequence: _Optional[int] = ..., floor: _Optional[int] = ..., first: bool = ..., retry: bool = ...) -> None: ...
 
 class Operation(_message.Message):
-    __slots__ = ["add", "budget_ms", "compact", "compare_and_set", "context", "delete", "delete_range", "get", "increment", "key", "keyspace", "level", "lock", "map_epoch", "mints_token", "multi_get", "no_write_back", "op", "partition", "put", "remove", "request_id", "resolve", "scan", "seen", "token", "txn", "unlock", "watch"]
+    __slots__ = ["add", "budget_ms", "compact", "compare_and_set", "context", "delete", "delete_range", "explain", "get", "increment", "key", "keyspace", "level", "lock", "map_epoch", "mints_token", "multi_get", "no_write_back", "op", "partition", "put", "remove", "request_id", "resolve", "restores", "scan", "seen", "token", "traceparent", "txn", "unlock", "watch"]
     ADD_FIELD_NUMBER: _ClassVar[int]
     BUDGET_MS_FIELD_NUMBER: _ClassVar[int]
     COMPACT_FIELD_NUMBER: _ClassVar[int]
@@ -201,6 +201,7 @@ class Operation(_message.Message):
     CONTEXT_FIELD_NUMBER: _ClassVar[int]
     DELETE_FIELD_NUMBER: _ClassVar[int]
     DELETE_RANGE_FIELD_NUMBER: _ClassVar[int]
+    EXPLAIN_FIELD_NUMBER: _ClassVar[int]
     GET_FIELD_NUMBER: _ClassVar[int]
     INCREMENT_FIELD_NUMBER: _ClassVar[int]
     KEYSPACE_FIELD_NUMBER: _ClassVar[int]
@@ -217,9 +218,11 @@ class Operation(_message.Message):
     REMOVE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     RESOLVE_FIELD_NUMBER: _ClassVar[int]
+    RESTORES_FIELD_NUMBER: _ClassVar[int]
     SCAN_FIELD_NUMBER: _ClassVar[int]
     SEEN_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
+    TRACEPARENT_FIELD_NUMBER: _ClassVar[int]
     TXN_FIELD_NUMBER: _ClassVar[int]
     UNLOCK_FIELD_NUMBER: _ClassVar[int]
     WATCH_FIELD_NUMBER: _ClassVar[int]
@@ -230,6 +233,7 @@ class Operation(_message.Message):
     context: bytes
     delete: DeleteOperation
     delete_range: DeleteRangeOperation
+    explain: bool
     get: GetOperation
     increment: IncrementOperation
     key: bytes
@@ -246,13 +250,15 @@ class Operation(_message.Message):
     remove: RemoveOperation
     request_id: str
     resolve: ResolveOperation
+    restores: bool
     scan: ScanOperation
     seen: Version
     token: int
+    traceparent: str
     txn: TxnOperation
     unlock: UnlockOperation
     watch: WatchOperation
-    def __init__(self, keyspace: _Optional[str] = ..., key: _Optional[bytes] = ..., level: _Optional[_Union[Level, str]] = ..., budget_ms: _Optional[int] = ..., op: _Optional[_Union[OpId, _Mapping]] = ..., map_epoch: _Optional[int] = ..., no_write_back: bool = ..., token: _Optional[int] = ..., partition: _Optional[int] = ..., seen: _Optional[_Union[Version, _Mapping]] = ..., mints_token: bool = ..., request_id: _Optional[str] = ..., context: _Optional[bytes] = ..., get: _Optional[_Union[GetOperation, _Mapping]] = ..., put: _Optional[_Union[PutOperation, _Mapping]] = ..., delete: _Optional[_Union[DeleteOperation, _Mapping]] = ..., compare_and_set: _Optional[_Union[CompareAndSetOperation, _Mapping]] = ..., resolve: _Optional[_Union[ResolveOperation, _Mapping]] = ..., increment: _Optional[_Union[IncrementOperation, _Mapping]] = ..., delete_range: _Optional[_Union[DeleteRangeOperation, _Mapping]] = ..., txn: _Optional[_Union[TxnOperation, _Mapping]] = ..., lock: _Optional[_Union[LockOperation, _Mapping]] = ..., unlock: _Optional[_Union[UnlockOperation, _Mapping]] = ..., multi_get: _Optional[_Union[MultiGetOperation, _Mapping]] = ..., scan: _Optional[_Union[ScanOperation, _Mapping]] = ..., watch: _Optional[_Union[WatchOperation, _Mapping]] = ..., compact: _Optional[_Union[CompactOperation, _Mapping]] = ..., add: _Optional[_Union[AddOperation, _Mapping]] = ..., remove: _Optional[_Union[RemoveOperation, _Mapping]] = ...) -> None: ...
+    def __init__(self, keyspace: _Optional[str] = ..., key: _Optional[bytes] = ..., level: _Optional[_Union[Level, str]] = ..., budget_ms: _Optional[int] = ..., op: _Optional[_Union[OpId, _Mapping]] = ..., map_epoch: _Optional[int] = ..., no_write_back: bool = ..., token: _Optional[int] = ..., partition: _Optional[int] = ..., seen: _Optional[_Union[Version, _Mapping]] = ..., mints_token: bool = ..., request_id: _Optional[str] = ..., context: _Optional[bytes] = ..., traceparent: _Optional[str] = ..., explain: bool = ..., restores: bool = ..., get: _Optional[_Union[GetOperation, _Mapping]] = ..., put: _Optional[_Union[PutOperation, _Mapping]] = ..., delete: _Optional[_Union[DeleteOperation, _Mapping]] = ..., compare_and_set: _Optional[_Union[CompareAndSetOperation, _Mapping]] = ..., resolve: _Optional[_Union[ResolveOperation, _Mapping]] = ..., increment: _Optional[_Union[IncrementOperation, _Mapping]] = ..., delete_range: _Optional[_Union[DeleteRangeOperation, _Mapping]] = ..., txn: _Optional[_Union[TxnOperation, _Mapping]] = ..., lock: _Optional[_Union[LockOperation, _Mapping]] = ..., unlock: _Optional[_Union[UnlockOperation, _Mapping]] = ..., multi_get: _Optional[_Union[MultiGetOperation, _Mapping]] = ..., scan: _Optional[_Union[ScanOperation, _Mapping]] = ..., watch: _Optional[_Union[WatchOperation, _Mapping]] = ..., compact: _Optional[_Union[CompactOperation, _Mapping]] = ..., add: _Optional[_Union[AddOperation, _Mapping]] = ..., remove: _Optional[_Union[RemoveOperation, _Mapping]] = ...) -> None: ...
 
 class PipeRequest(_message.Message):
     __slots__ = ["cancels", "ids", "operations"]
@@ -337,7 +343,7 @@ class RemoveOperation(_message.Message):
     def __init__(self, elements: _Optional[_Iterable[bytes]] = ...) -> None: ...
 
 class Reply(_message.Message):
-    __slots__ = ["code", "collection", "found", "hint", "more", "outcome", "receipt", "results", "value", "version", "why"]
+    __slots__ = ["code", "collection", "found", "hint", "more", "outcome", "receipt", "results", "trace", "value", "version", "why"]
     CODE_FIELD_NUMBER: _ClassVar[int]
     COLLECTION_FIELD_NUMBER: _ClassVar[int]
     FOUND_FIELD_NUMBER: _ClassVar[int]
@@ -346,6 +352,7 @@ class Reply(_message.Message):
     OUTCOME_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     RESULTS_FIELD_NUMBER: _ClassVar[int]
+    TRACE_FIELD_NUMBER: _ClassVar[int]
     VALUE_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     WHY_FIELD_NUMBER: _ClassVar[int]
@@ -357,10 +364,11 @@ class Reply(_message.Message):
     outcome: Outcome
     receipt: Receipt
     results: Results
+    trace: Trace
     value: bytes
     version: Version
     why: str
-    def __init__(self, code: _Optional[str] = ..., outcome: _Optional[_Union[Outcome, str]] = ..., found: bool = ..., value: _Optional[bytes] = ..., version: _Optional[_Union[Version, _Mapping]] = ..., why: _Optional[str] = ..., hint: _Optional[str] = ..., receipt: _Optional[_Union[Receipt, _Mapping]] = ..., more: bool = ..., results: _Optional[_Union[Results, _Mapping]] = ..., collection: _Optional[_Union[Collection, _Mapping]] = ...) -> None: ...
+    def __init__(self, code: _Optional[str] = ..., outcome: _Optional[_Union[Outcome, str]] = ..., found: bool = ..., value: _Optional[bytes] = ..., version: _Optional[_Union[Version, _Mapping]] = ..., why: _Optional[str] = ..., hint: _Optional[str] = ..., receipt: _Optional[_Union[Receipt, _Mapping]] = ..., more: bool = ..., results: _Optional[_Union[Results, _Mapping]] = ..., collection: _Optional[_Union[Collection, _Mapping]] = ..., trace: _Optional[_Union[Trace, _Mapping]] = ...) -> None: ...
 
 class ResolveOperation(_message.Message):
     __slots__ = []
@@ -423,6 +431,23 @@ class Teaching(_message.Message):
     sloppy: bool
     wall_clock: bool
     def __init__(self, sloppy: bool = ..., wall_clock: bool = ..., no_durability: bool = ..., grace: bool = ...) -> None: ...
+
+class Trace(_message.Message):
+    __slots__ = ["steps", "traceparent"]
+    class Step(_message.Message):
+        __slots__ = ["at_ns", "node", "what"]
+        AT_NS_FIELD_NUMBER: _ClassVar[int]
+        NODE_FIELD_NUMBER: _ClassVar[int]
+        WHAT_FIELD_NUMBER: _ClassVar[int]
+        at_ns: int
+        node: int
+        what: str
+        def __init__(self, at_ns: _Optional[int] = ..., node: _Optional[int] = ..., what: _Optional[str] = ...) -> None: ...
+    STEPS_FIELD_NUMBER: _ClassVar[int]
+    TRACEPARENT_FIELD_NUMBER: _ClassVar[int]
+    steps: _containers.RepeatedCompositeFieldContainer[Trace.Step]
+    traceparent: str
+    def __init__(self, traceparent: _Optional[str] = ..., steps: _Optional[_Iterable[_Union[Trace.Step, _Mapping]]] = ...) -> None: ...
 
 class TxnOperation(_message.Message):
     __slots__ = ["compares", "else_steps", "then_steps"]

@@ -1,0 +1,52 @@
+"""What a client shows to a closed cluster: TLS, and a token or a certificate."""
+from __future__ import annotations
+
+import ipaddress
+import os
+from pathlib import Path
+from typing import Any, Sequence
+
+import grpc
+
+from riftkv._errors import NotDone
+
+NODE_NAME = "riftkv"  # in the certificate of every node, whatever its address
+
+
+def _read(path: Path) -> bytes:
+    try:
+        return path.read_bytes()
+    except OSError as error:
+        raise NotDone("invalid", f"cannot read {path}: {error.strerror}") from None
+
+
+def _is_loopback(address: str) -> bool:
+    host = address.rpartition(":")[0].strip("[]")
+    try:
+        return ipaddress.ip_address(host).is_loopback
+    except ValueError:
+        return host == "localhost"
+
+
+class Credentials:
+    def __init__(self, tls: str | os.PathLike[str] | None, token: str | None) -> None:
+        token = token or os.environ.get("RIFT_TOKEN") or ""
+        if not token and os.environ.get("RIFT_TOKEN_FILE"):
+            token = _read(Path(os.environ["RIFT_TOKEN_FILE"])).decode("latin-1")
+        # A token is ASCII. So this removes line ends, a byte order mark and the zeros of UTF-16.
+        self._token = "".join(letter for letter in token if " " < letter <= "~")
+        self._tls = None
+        if tls := tls or os.environ.get("RIFT_TLS"):
+            folder = Path(tls)
+            own = [_read(folder / name) for name in ("tls.key", "tls.crt") if (folder / "tls.crt").exists()]
+            self._tls = grpc.ssl_channel_credentials(_read(folder / "ca.crt"), *own)
+
+    def channel(self, address: str, options: Sequence[tuple[str, Any]]) -> Any:
+        if self._tls is None:
+            return grpc.insecure_channel(address, options)
+        return grpc.secure_channel(address, self._tls, [*options, ("grpc.ssl_target_name_override", NODE_NAME)])
+
+    def metadata(self, address: str) -> list[tuple[str, str]]:
+        """Without TLS, the token does not leave this machine."""
+        is_sent = self._token and (self._tls is not None or _is_loopback(address))
+        return [("authorization", f"Bearer {self._token}")] if is_sent else []

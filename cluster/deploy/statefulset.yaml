@@ -1,0 +1,96 @@
+# Three closed nodes, from the image of the Containerfile. The pod riftkv-0 is n1.
+#   rift certs init && for n in n1 n2 n3; do rift certs node $n; done
+#   kubectl create secret generic riftkv-tls --from-file=n1-tls/ca.crt $(for n in n1 n2 n3; do
+#     echo --from-file=$n.crt=$n-tls/tls.crt --from-file=$n.key=$n-tls/tls.key; done)
+#   kubectl apply -f statefulset.yaml
+#   kubectl exec riftkv-0 -- rift cluster init riftkv-{0,1,2}.riftkv:7001
+# Each pod can read the keys of all three nodes. For one key in each pod, mount /tls by a CSI driver
+# such as that of cert-manager; docs/reference/security.md lists the names that it must certify.
+apiVersion: v1
+kind: Service
+metadata:
+  name: riftkv
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true  # a node is ready only after it has found the others
+  selector: {app: riftkv}
+  ports:
+    - {name: client, port: 7001}
+    - {name: peer, port: 7101}
+    - {name: http, port: 8001}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: riftkv
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: riftkv}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: riftkv
+spec:
+  serviceName: riftkv
+  replicas: 3
+  podManagementPolicy: Parallel
+  minReadySeconds: 15  # an upgraded node catches up before the next one stops
+  selector:
+    matchLabels: {app: riftkv}
+  template:
+    metadata:
+      labels: {app: riftkv}
+    spec:
+      securityContext: {runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app: riftkv}
+      containers:
+        - name: node
+          image: riftkv
+          # The links follow the secret, so a renewed certificate needs no restart.
+          command:
+            - sh
+            - -ec
+            - |
+              export RIFT_NODE_ID=`expr "${POD##*-}" + 1`
+              ln -sf /secret/ca.crt /tls/ca.crt
+              ln -sf /secret/n$RIFT_NODE_ID.crt /tls/tls.crt
+              ln -sf /secret/n$RIFT_NODE_ID.key /tls/tls.key
+              exec rift serve
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: RIFT_NODE_ADVERTISE, value: "$(POD).riftkv.$(NAMESPACE).svc:7001"}
+            - {name: RIFT_NODE_PEER_ADVERTISE, value: "$(POD).riftkv.$(NAMESPACE).svc:7101"}
+            - {name: RIFT_NODE_TLS, value: /tls}
+            - {name: RIFT_NODE_SHARDS, value: "1"}
+            - {name: RIFT_TLS, value: /tls}
+            - {name: RIFT_ENDPOINTS, value: "127.0.0.1:7001"}
+          resources:
+            requests: {cpu: "2", memory: 2Gi}
+          livenessProbe:
+            httpGet: {path: /livez, port: 8001, scheme: HTTPS}
+            initialDelaySeconds: 60
+          readinessProbe:
+            httpGet: {path: /readyz, port: 8001, scheme: HTTPS}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/riftkv}
+            - {name: secret, mountPath: /secret, readOnly: true}
+            - {name: tls, mountPath: /tls}
+      volumes:
+        - {name: secret, secret: {secretName: riftkv-tls}}
+        - {name: tls, emptyDir: {}}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 20Gi}

@@ -1,0 +1,175 @@
+#include "cluster/diagnosis.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "access/certificates.h"
+#include "base/node_list.h"
+
+namespace rift::cluster {
+namespace {
+
+using Severity = Diagnosis::Severity;
+
+constexpr std::uint64_t open_files_advised = 4096;
+constexpr std::uint64_t free_bytes_advised = std::uint64_t{1} << 30;  // above the reserve
+
+// Collects the findings of one topic.
+class Examination {
+ public:
+  Examination(const Survey& surveyed, std::string topic, std::vector<Diagnosis>& all)
+      : survey(surveyed), topic_(std::move(topic)), all_(all) {
+    for (const auto& [node, reply] : survey.nodes) {
+      if (reply) nodes.emplace_back(to_string(node), &reply->status);
+    }
+  }
+  void report(Severity severity, std::string cause, std::string remedy) {
+    all_.push_back({.topic = topic_, .severity = severity, .cause = std::move(cause), .remedy = std::move(remedy)});
+  }
+  void otherwise(std::string fine) {
+    if (all_.empty() || all_.back().topic != topic_) report(Severity::ok, std::move(fine), "");
+  }
+
+  const Survey& survey;
+  std::vector<std::pair<std::string, const NodeStatus*>> nodes;  // those that answer, by name
+
+ private:
+  std::string topic_;
+  std::vector<Diagnosis>& all_;
+};
+
+void examine_ports(Examination it) {
+  for (const auto& [node, reply] : it.survey.nodes) {
+    const topology::Member& member = *it.survey.catalog.member(node);
+    if (!reply) {
+      it.report(
+          Severity::problem,
+          fmt::format("{} does not answer at {}: {}", to_string(node), member.client_address, reply.error().detail),
+          "start it, or open that port; if its disk is gone, see docs/operate.md");
+      continue;
+    }
+    if (!reply->status.ready)
+      it.report(Severity::problem, fmt::format("{} is not ready: {}", to_string(node), reply->status.not_ready_because),
+                "read its log");
+    std::vector<NodeId> cut_off;
+    for (const auto& [other, answer] : it.survey.nodes) {
+      if (answer && other != node && std::ranges::count(answer->status.reachable, node) == 0) cut_off.push_back(other);
+    }
+    if (!cut_off.empty())
+      it.report(Severity::problem,
+                fmt::format("{} runs, but is out of reach for {}", to_string(node), names_of(cut_off)),
+                fmt::format("let the nodes reach each other; it listens at {}", member.peer_address));
+  }
+  it.otherwise(fmt::format("all {} nodes answer, and reach each other", it.nodes.size()));
+}
+
+void examine_clocks(Examination it) {
+  for (const auto& [name, status] : it.nodes) {
+    if (status->clock_skew)
+      it.report(Severity::problem,
+                fmt::format("the clock of {} is {}, so it takes no ap writes", name,
+                            topology::to_string(*status->clock_skew)),
+                "run chrony or systemd-timesyncd there");
+  }
+  it.otherwise("no node finds its clock off");
+}
+
+void examine_disks(Examination it) {
+  for (const auto& [name, status] : it.nodes) {
+    if (!status->disk || *status->disk == env::Space{}) continue;
+    const std::string room = fmt::format("{} has {} MB free, and keeps {} MB for its own work", name,
+                                         status->disk->free_bytes / 1'000'000, status->disk->reserve_bytes / 1'000'000);
+    if (status->disk->is_full()) {
+      it.report(Severity::problem, room + ": it refuses puts", "delete keys, or give the disk more room");
+    } else if (status->disk->free_bytes < status->disk->reserve_bytes + free_bytes_advised) {
+      it.report(Severity::warning, room, "give the disk more room before it refuses puts");
+    }
+  }
+  it.otherwise("every disk has room");
+}
+
+void examine_limits(Examination it) {
+  for (const auto& [name, status] : it.nodes) {
+    const std::uint64_t files = status->process.open_files_max;
+    if (files != 0 && files < open_files_advised)
+      it.report(Severity::warning, fmt::format("{} may open only {} files, which limits its clients", name, files),
+                "raise LimitNOFILE= or ulimit -n to 16384");
+    for (const auto& [counter_name, what, remedy] :
+         {std::tuple{"connections_refused", "connections for lack of files",
+                     "raise LimitNOFILE=, or share clients between threads"},
+          {"refused_client_connections", "connections from a crowded address",
+           "find that client, or raise node.client_connections"},
+          {"refused_client_rate", "requests above a client's rate", "slow that client down, or raise node.client_rate"},
+          {"refused_overloaded", "requests as overloaded", "slow the clients down, or add nodes"}}) {
+      const auto found = status->counters.find(counter_name);
+      if (found != status->counters.end() && found->second > 0)
+        it.report(Severity::warning, fmt::format("{} has refused {} {} since its start", name, found->second, what),
+                  remedy);
+    }
+  }
+  it.otherwise("no limit was reached");
+}
+
+void examine_versions(Examination it) {
+  std::set<std::string> releases;
+  std::vector<std::string> each;
+  for (const auto& [name, status] : it.nodes) {
+    const std::string release = status->process.release.empty() ? "an earlier release" : status->process.release;
+    releases.insert(release);
+    each.push_back(fmt::format("{} runs {}", name, release));
+  }
+  if (releases.size() > 1)
+    it.report(Severity::warning, fmt::format("{}", fmt::join(each, ", ")),
+              "finish the upgrade, one node after the other");
+  it.otherwise(fmt::format("all nodes run {}", fmt::join(releases, "")));
+}
+
+void examine_certificates(Examination it) {
+  bool is_closed = false;
+  for (const auto& [name, status] : it.nodes) {
+    const ProcessStatus& process = status->process;
+    is_closed = is_closed || process.exposure == Exposure::closed;
+    if (process.exposure == Exposure::insecure)
+      it.report(Severity::warning, name + " is INSECURE: everybody who reaches it can read and delete everything",
+                "set node.tls; see docs/reference/security.md");
+    if (const std::string warning = access::expiry_warning(process.certificate_end, process.now); !warning.empty())
+      it.report(process.certificate_end <= process.now ? Severity::problem : Severity::warning,
+                fmt::format("the certificate of {} {}", name, warning),
+                fmt::format("rift certs node {}, and copy the files into its node.tls", name));
+  }
+  it.otherwise(is_closed ? fmt::format("all are valid for more than {} days", access::expiry_notice.count())
+                         : "none are needed: the nodes listen on loopback only");
+}
+
+void examine_data(Examination it) {
+  for (const Group& group : it.survey.groups) {
+    if (group.mode == Mode::cp && group.leader == NodeId())
+      it.report(Severity::problem, group.name + " has no leader", "rift why-leader " + group.keyspace);
+  }
+  for (const auto& [name, keyspace] : it.survey.catalog.keyspaces) {
+    if (keyspace.is_restoring)
+      it.report(Severity::warning, name + " is closed, because its restore has not ended",
+                "wait for `rift backup restore`, or run it again");
+    if (keyspace.copies == 1 && it.survey.catalog.members.size() >= 3 && !name.starts_with('_'))
+      it.report(Severity::warning, name + " has only one copy", fmt::format("rift keyspace alter {} --copies 3", name));
+  }
+  it.otherwise("every cp partition has a leader");
+}
+
+}  // namespace
+
+std::vector<Diagnosis> diagnose(const Survey& survey) {
+  std::vector<Diagnosis> all;
+  examine_ports({survey, "ports", all});
+  examine_clocks({survey, "clocks", all});
+  examine_disks({survey, "disks", all});
+  examine_limits({survey, "limits", all});
+  examine_versions({survey, "versions", all});
+  examine_certificates({survey, "certificates", all});
+  examine_data({survey, "data", all});
+  return all;
+}
+
+}  // namespace rift::cluster

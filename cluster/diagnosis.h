@@ -1,0 +1,22 @@
+// What is wrong with a cluster and what to do about it, for `rift doctor`. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cluster/members.h"
+
+namespace rift::cluster {
+
+struct Diagnosis {
+  enum class Severity : std::uint8_t { ok, warning, problem };
+  std::string topic;  // ports, clocks, disks, limits, versions, certificates or data
+  Severity severity = Severity::ok;
+  std::string cause;
+  std::string remedy{};
+};
+
+// At least one for each topic.
+std::vector<Diagnosis> diagnose(const Survey& survey);
+
+}  // namespace rift::cluster

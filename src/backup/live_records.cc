@@ -1,0 +1,174 @@
+#include "backup/live_records.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/steady.h"
+#include "client/admin.h"
+
+namespace rift::backup {
+namespace {
+
+constexpr Duration page_deadline = std::chrono::seconds(20);  // a page has about a megabyte
+constexpr Duration connect_limit = std::chrono::seconds(2);
+constexpr Duration silent_connect_limit = std::chrono::milliseconds(100);
+constexpr Duration keep_alive_interval = std::chrono::seconds(10);
+
+// One node's dump.
+class NodeDump {
+ public:
+  static Result<std::shared_ptr<NodeDump>> begin(const Client& client, NodeId node, DumpRequest request,
+                                                 std::set<NodeId>& silent) {
+    const auto catalog = client.catalog();
+    const topology::Member* member = catalog->member(node);
+    if (member == nullptr) return fail(Code::wrong_node, to_string(node) + " is no member any more");
+    auto dump =
+        std::make_shared<NodeDump>(node, AdminClient(member->client_address, page_deadline), std::move(request));
+    if (!dump->admin_.wait_until_reachable(silent.contains(node) ? silent_connect_limit : connect_limit)) {
+      silent.insert(node);
+      return fail(Code::unreachable, to_string(node) + " does not answer");
+    }
+    TRY(dump->fetch());
+    return dump;
+  }
+  NodeDump(NodeId node, AdminClient admin, DumpRequest request)
+      : node_(node), admin_(std::move(admin)), request_(std::move(request)) {}
+
+  Revision revision() const { return page_.revision; }
+  Result<std::optional<Record>> next() {
+    while (taken_ == page_.records.size()) {
+      if (page_.next.empty()) return std::nullopt;
+      TRY(fetch());
+    }
+    return std::move(page_.records[taken_++]);
+  }
+
+  // The page of an owner with few keys lasts long, and its node ends a dump that nobody reads. So
+  // read the first page again. A failure shows in the next fetch.
+  void keep_alive(Time now) {
+    if (page_.next.empty() || now - fetched_at_ < keep_alive_interval) return;
+    fetched_at_ = now;
+    DumpRequest again = request_;
+    again.cursor.clear();
+    static_cast<void>(admin_.dump(again));
+  }
+
+ private:
+  Result<void> fetch() {
+    auto page = admin_.dump(request_);
+    if (!page) return fail(page.error().code, fmt::format("{}: {}", to_string(node_), page.error().detail));
+    page_ = std::move(*page);
+    taken_ = 0;
+    fetched_at_ = steady_now();
+    request_.dump = page_.dump;
+    request_.cursor = page_.next;
+    return {};
+  }
+
+  NodeId node_;
+  AdminClient admin_;
+  DumpRequest request_;
+  DumpPage page_;
+  std::size_t taken_ = 0;
+  Time fetched_at_{};
+};
+
+Records records_of(std::shared_ptr<NodeDump> dump) {
+  return [dump = std::move(dump)] { return dump->next(); };
+}
+
+caller::Operation read_by_majority(const topology::Keyspace& keyspace, Verb verb) {
+  return {.keyspace = keyspace.name, .verb = verb, .level = Level::majority, .restores = keyspace.is_restoring};
+}
+
+// A linearizable read tells the revision that the dump must have reached, and a node that has.
+Result<LiveRecords> read_cp(Client& client, const topology::Keyspace& keyspace, const topology::Partition& partition,
+                            std::set<NodeId>& silent) {
+  caller::Operation scan = read_by_majority(keyspace, Verb::scan);
+  scan.partition = partition.id;
+  scan.operands = Operands{.keys_max = 1, .keys_only = true};
+  const Answer read = client.execute(std::move(scan));
+  if (!read.is_done()) return fail(read.code, read.why);
+  std::vector<NodeId> nodes = partition.owners;
+  std::erase(nodes, read.receipt.served_by);
+  nodes.insert(nodes.begin(), read.receipt.served_by);
+  std::optional<Error> first_error;
+  for (const NodeId node : nodes) {
+    const auto dump = NodeDump::begin(client, node, {.keyspace = keyspace.name, .partition = partition.id}, silent);
+    if (dump && read.results && (*dump)->revision() >= read.results->revision)
+      return LiveRecords{.records = records_of(*dump), .revision = (*dump)->revision()};
+    if (!first_error) first_error = dump ? Error{Code::not_ready, to_string(node) + " lags behind"} : dump.error();
+  }
+  return tl::unexpected(*first_error);
+}
+
+auto rank_of(const std::optional<Record>& record) {
+  const Version version = record ? record->item.version : Version();
+  return std::tuple(record.has_value(), version.hlc, version.dot_node, version.dot_incarnation, version.dot_sequence);
+}
+
+// Only a node can merge siblings, sets and counters. So a key on which the owners differ is read.
+Result<std::optional<Record>> choose_among_owners(Client& client, const topology::Keyspace& keyspace, Level level,
+                                                  std::span<std::optional<Record>> copies) {
+  Record newest = **std::ranges::max_element(copies, {}, rank_of);
+  const auto agrees = [&](const std::optional<Record>& copy) { return copy && copy->item == newest.item; };
+  if (keyspace.merge != topology::Merge::lww && !std::ranges::all_of(copies, agrees)) {
+    caller::Operation get = read_by_majority(keyspace, Verb::get);
+    get.key = newest.item.key;
+    get.level = level;
+    Answer read = client.execute(std::move(get));
+    if (!read.is_done()) return fail(read.code, read.why);
+    newest.item = {
+        .key = newest.item.key, .found = read.found, .value = read.value, .collection = std::move(read.collection)};
+  }
+  const bool has_expired = newest.expiry != WallTime() && newest.expiry <= wall_clock_now();
+  if (values_of(newest).empty() || has_expired) return std::nullopt;
+  return newest;
+}
+
+Result<LiveRecords> read_ap(Client& client, const topology::Keyspace& keyspace, const topology::Partition& partition,
+                            std::set<NodeId>& silent) {
+  LiveRecords live;
+  std::vector<std::shared_ptr<NodeDump>> dumps;
+  std::vector<Records> copies;
+  std::vector<std::string> reasons;
+  for (const NodeId owner : partition.owners) {
+    const auto dump = NodeDump::begin(client, owner, {.keyspace = keyspace.name, .partition = partition.id}, silent);
+    if (!dump && dump.error().code == Code::denied) return tl::unexpected(dump.error());
+    if (dump) {
+      dumps.push_back(*dump);
+      copies.push_back(records_of(*dump));
+    } else {
+      live.unread.push_back(owner);
+      reasons.push_back(dump.error().detail);
+    }
+  }
+  if (copies.size() < topology::majority(static_cast<std::uint32_t>(partition.owners.size())))
+    return fail(Code::level_unreachable,
+                fmt::format("no majority of its owners can be read: {}", fmt::join(reasons, "; ")));
+  const Level level = live.unread.empty() ? Level::all : Level::majority;
+  live.records =
+      merge(Mode::ap, std::move(copies), [&client, &keyspace, dumps, level](std::span<std::optional<Record>> of_key) {
+        for (const auto& dump : dumps) dump->keep_alive(steady_now());
+        return choose_among_owners(client, keyspace, level, of_key);
+      });
+  return live;
+}
+
+}  // namespace
+
+Result<LiveRecords> read_live(Client& client, const topology::Keyspace& keyspace, const topology::Partition& partition,
+                              std::set<NodeId>& silent) {
+  auto live = keyspace.mode == Mode::cp ? read_cp(client, keyspace, partition, silent)
+                                        : read_ap(client, keyspace, partition, silent);
+  if (!live)
+    live.error().detail = fmt::format("{}: {}", topology::partition_name(keyspace, partition), live.error().detail);
+  return live;
+}
+
+WallTime wall_clock_now() {
+  return WallTime(std::chrono::floor<WallTime::duration>(std::chrono::system_clock::now().time_since_epoch()));
+}
+
+}  // namespace rift::backup

@@ -1,0 +1,106 @@
+#include "backup/records.h"
+
+#include <algorithm>
+
+#include "base/coding.h"
+#include "base/hash.h"
+
+namespace rift::backup {
+namespace {
+
+// A cp node derives the expiry from its log's time, so it differs a little in each dump.
+constexpr auto expiry_tolerance = std::chrono::seconds(1);
+
+using Position = std::pair<std::uint64_t, Bytes>;
+
+class Merger {
+ public:
+  Merger(Mode mode, std::vector<Records> streams, Choose choose)
+      : mode_(mode),
+        streams_(std::move(streams)),
+        choose_(std::move(choose)),
+        heads_(streams_.size()),
+        has_ended_(streams_.size()) {}
+
+  Result<std::optional<Record>> operator()() {
+    while (true) {
+      const std::optional<Position> first = TRY(fill_heads());
+      if (!first) return std::nullopt;
+      if (last_ && *first <= *last_) return fail(Code::corruption, "the keys are out of order");
+      last_ = first;
+      std::vector<std::optional<Record>> of_key(heads_.size());
+      for (std::size_t i = 0; i < heads_.size(); ++i) {
+        if (heads_[i] && heads_[i]->item.key == first->second) of_key[i].swap(heads_[i]);
+      }
+      if (auto chosen = TRY(choose_(of_key))) return chosen;
+    }
+  }
+
+ private:
+  // Returns the position of the first head.
+  Result<std::optional<Position>> fill_heads() {
+    std::optional<Position> first;
+    for (std::size_t i = 0; i < heads_.size(); ++i) {
+      if (!heads_[i] && !has_ended_[i]) heads_[i] = TRY(streams_[i]());
+      has_ended_[i] = !heads_[i];
+      if (!heads_[i]) continue;
+      const Bytes& key = heads_[i]->item.key;
+      Position position(mode_ == Mode::ap ? xxh3_64(key) >> 32U : 0, key);
+      if (!first || position < *first) first = std::move(position);
+    }
+    return first;
+  }
+
+  Mode mode_;
+  std::vector<Records> streams_;
+  Choose choose_;
+  std::vector<std::optional<Record>> heads_;
+  std::vector<bool> has_ended_;
+  std::optional<Position> last_;
+};
+
+bool is_unchanged(const Record& a, const Record& b) {
+  return std::ranges::equal(values_of(a), values_of(b)) && std::chrono::abs(a.expiry - b.expiry) < expiry_tolerance;
+}
+
+}  // namespace
+
+Records merge(Mode mode, std::vector<Records> streams, Choose choose) {
+  return Merger(mode, std::move(streams), std::move(choose));
+}
+
+Records overlay(Mode mode, std::vector<Records> layers) {
+  return merge(mode, std::move(layers), [](std::span<std::optional<Record>> all) -> Result<std::optional<Record>> {
+    auto& newest = *std::find_if(all.rbegin(), all.rend(), [](const auto& record) { return record.has_value(); });
+    if (!newest->item.found) return std::nullopt;
+    return std::move(newest);
+  });
+}
+
+Records difference(Mode mode, Records before, Records after) {
+  return merge(mode, {std::move(before), std::move(after)},
+               [](std::span<std::optional<Record>> both) -> Result<std::optional<Record>> {
+                 if (!both[1]) return Record{.item = {.key = both[0]->item.key}};
+                 if (both[0] && is_unchanged(*both[0], *both[1])) return std::nullopt;
+                 return std::move(both[1]);
+               });
+}
+
+std::span<const Bytes> values_of(const Record& record) {
+  if (!record.item.found) return {};
+  if (record.item.collection) return record.item.collection->values;
+  return {&record.item.value, 1};
+}
+
+void Digest::add(const Record& record) {
+  ++keys;
+  if (record.expiry != WallTime()) return;
+  for (const Bytes& value : values_of(record)) {
+    std::string both;
+    put_u64(both, xxh3_64(record.item.key));
+    put_u64(both, xxh3_64(value));
+    hash += xxh3_64(both);
+  }
+}
+
+}  // namespace rift::backup

@@ -1,0 +1,187 @@
+// The part of backup.h that reads backups.
+#include <algorithm>
+#include <thread>
+
+#include <fmt/format.h>
+
+#include "backup/backup.h"
+#include "backup/filler.h"
+#include "backup/live_records.h"
+#include "base/steady.h"
+
+namespace rift::backup {
+namespace {
+
+constexpr Duration owners_limit = std::chrono::seconds(20);
+constexpr Duration owners_poll_period = std::chrono::milliseconds(50);
+
+// Returns the manifest of what is to be restored, as it is to be.
+Result<Manifest> select(Manifest manifest, const RestoreOptions& options) {
+  for (const std::string& name : options.keyspaces) {
+    if (std::ranges::none_of(manifest.keyspaces, [&](const SavedKeyspace& saved) { return saved.spec.name == name; }))
+      return fail(Code::unknown_keyspace, fmt::format("backup {} holds no keyspace '{}'", manifest.number, name));
+  }
+  if (!options.keyspaces.empty())
+    std::erase_if(manifest.keyspaces, [&](const SavedKeyspace& saved) {
+      return std::ranges::count(options.keyspaces, saved.spec.name) == 0;
+    });
+  if (!options.keyspaces.empty() || !options.new_name.empty()) manifest.users.clear();
+  if (!options.new_name.empty() && manifest.keyspaces.size() != 1)
+    return fail(Code::invalid, "a new name is for one keyspace; choose it with --ks");
+  for (SavedKeyspace& saved : manifest.keyspaces) {
+    topology::KeyspaceSpec& spec = saved.spec;
+    if (!options.new_name.empty()) spec.name = options.new_name;
+    if (!options.new_name.empty()) spec.redis_db.reset();
+    if (options.copies != 0) spec.copies = options.copies;
+    spec.is_restoring = true;
+    for (const SavedPartition& partition : saved.partitions) {
+      const auto era = static_cast<std::uint32_t>(partition.revision.value() / topology::revisions_per_era);
+      if (spec.mode == Mode::cp) spec.era_min = std::max(spec.era_min, era + 1);
+    }
+  }
+  return manifest;
+}
+
+// Finds what would stop the restore half way, by making its changes on a copy of the map.
+Result<void> rehearse(topology::Catalog catalog, const Manifest& manifest) {
+  for (const SavedKeyspace& saved : manifest.keyspaces) {
+    const std::string& name = saved.spec.name;
+    const topology::Keyspace* present = catalog.find(name);
+    if (present != nullptr && !present->is_restoring)
+      return fail(Code::already_exists, fmt::format("the keyspace {0} exists. Restore beside it (--ks {0} --as NAME), "
+                                                    "restore only the others (--ks), or drop it",
+                                                    name));
+    if (present != nullptr) catalog = TRY(topology::drop_keyspace(catalog, name));
+    auto next = topology::create_keyspace(catalog, saved.spec);
+    if (!next) return fail(next.error().code, fmt::format("{}: {}", name, next.error().detail));
+    catalog = std::move(*next);
+  }
+  return {};
+}
+
+bool has_all_copies(NodeId node, const std::vector<ReplicaStatus>& replicas, const topology::Keyspace& keyspace) {
+  return std::ranges::all_of(keyspace.partitions, [&](const topology::Partition& partition) {
+    const auto replica = std::ranges::find(replicas, partition.id, &ReplicaStatus::partition);
+    const bool is_owner = std::ranges::count(partition.owners, node) > 0;
+    return !is_owner || (replica != replicas.end() && replica->role == "owner");
+  });
+}
+
+// An owner that has not heard of a new ap keyspace yet would make a write at ALL miss its level.
+Result<void> await_owners(const topology::Catalog& catalog, const topology::Keyspace& keyspace) {
+  const Time end = steady_now() + owners_limit;
+  for (const auto& [node, member] : catalog.members) {
+    if (has_all_copies(node, {}, keyspace)) continue;  // it owns nothing
+    AdminClient admin(member.client_address);
+    for (auto reply = admin.status(); !reply || !has_all_copies(node, reply->status.replicas, keyspace);
+         reply = admin.status()) {
+      if (steady_now() > end)
+        return fail(
+            Code::level_unreachable,
+            fmt::format("an ap keyspace is restored on all its owners, but {} does not answer", to_string(node)));
+      std::this_thread::sleep_for(owners_poll_period);
+    }
+  }
+  return {};
+}
+
+Result<void> fill(Client& client, const std::string& folder, const SavedKeyspace& saved,
+                  const topology::Keyspace& keyspace, const Reporter& reporter) {
+  Filler filler(client, keyspace);
+  std::uint64_t keys = 0;
+  const std::string what = fmt::format("restoring the {} keys of {}", saved.digest().keys, keyspace.name);
+  const auto write = [&](const Record& record) {
+    reporter.progress(what, ++keys);
+    return filler.add(record);
+  };
+  for (const SavedPartition& partition : saved.partitions)
+    TRY(for_each(read_saved(folder, keyspace.mode, partition), write));
+  return filler.flush();
+}
+
+Result<void> add_to(Digest& digest, const Records& records, const std::string& what, const Reporter& reporter) {
+  return for_each(records, [&](const Record& record) {
+    digest.add(record);
+    reporter.progress(what, digest.keys);
+    return Result<void>();
+  });
+}
+
+Result<void> compare(Client& client, const SavedKeyspace& saved, const topology::Keyspace& keyspace,
+                     const Reporter& reporter) {
+  Digest found;
+  for (const topology::Partition& partition : keyspace.partitions) {
+    std::set<NodeId> silent;
+    const LiveRecords live = TRY(read_live(client, keyspace, partition, silent));
+    TRY(add_to(found, live.records, "comparing " + keyspace.name, reporter));
+  }
+  if (found.hash != saved.digest().hash)
+    return fail(Code::corruption, "what the nodes hold has another hash than the backup");
+  if (found.keys < saved.digest().keys)
+    reporter.warn(fmt::format("{}: the time to live of {} keys has ended since the backup", keyspace.name,
+                              saved.digest().keys - found.keys));
+  return {};
+}
+
+Result<void> restore_keyspace(Client& client, AdminClient& admin, const std::string& folder, const SavedKeyspace& saved,
+                              const Reporter& reporter) {
+  const std::string& name = saved.spec.name;
+  const topology::Catalog before = TRY(admin.catalog());
+  if (const topology::Keyspace* left = before.find(name); left != nullptr && left->is_restoring)
+    TRY(admin.drop_keyspace(name));
+  const topology::Catalog catalog = TRY(admin.create_keyspace(saved.spec));
+  const topology::Keyspace* keyspace = catalog.find(name);
+  if (keyspace == nullptr || !keyspace->is_restoring) {
+    TRY(admin.drop_keyspace(name));
+    return fail(Code::unsupported, "this node runs an earlier release, which cannot restore; upgrade all nodes first");
+  }
+  if (keyspace->mode == Mode::ap) TRY(await_owners(catalog, *keyspace));
+  auto filled = fill(client, folder, saved, *keyspace, reporter);
+  if (filled) filled = compare(client, saved, *keyspace, reporter);
+  // Whatever has become of the last writes, no client sees them.
+  if (!filled)
+    return fail(took_no_effect(filled.error().code) ? filled.error().code : Code::not_ready, filled.error().detail);
+  TRY(admin.alter_keyspace({.name = name, .read = {}, .write = {}, .ends_restore = true}));
+  return {};
+}
+
+}  // namespace
+
+Result<void> verify(const std::string& folder, const std::vector<SavedKeyspace>& keyspaces, const Reporter& reporter) {
+  for (const SavedKeyspace& saved : keyspaces) {
+    Digest found;
+    for (const SavedPartition& partition : saved.partitions)
+      TRY(add_to(found, read_saved(folder, saved.spec.mode, partition), "verifying " + saved.spec.name, reporter));
+    if (found != saved.digest())
+      return fail(Code::corruption,
+                  fmt::format("the files of {} have another hash than the manifest", saved.spec.name));
+  }
+  return {};
+}
+
+Result<Manifest> restore(Client& client, AdminClient& admin, const RestoreOptions& options, const Reporter& reporter) {
+  Manifest whole = TRY(read_manifest(options.folder, options.number));
+  const Manifest manifest = TRY(select(std::move(whole), options));
+  const topology::Catalog before = TRY(admin.catalog());
+  TRY(rehearse(before, manifest));
+  TRY(verify(options.folder, manifest.keyspaces, reporter));
+  for (const topology::User& user : manifest.users) {
+    if (before.users.contains(user.name) && before.users.at(user.name) != user) {
+      reporter.warn(fmt::format("the user {} exists, and stays as it is", user.name));
+    } else {
+      TRY(admin.change_users({.kind = topology::UserChange::Kind::add, .user = user}));
+    }
+  }
+  std::vector<std::string> left;
+  for (const SavedKeyspace& saved : manifest.keyspaces) left.push_back(saved.spec.name);
+  for (const SavedKeyspace& saved : manifest.keyspaces) {
+    if (const auto restored = restore_keyspace(client, admin, options.folder, saved, reporter); !restored) {
+      return fail(restored.error().code, fmt::format("{}: {}. Left to restore: {}", saved.spec.name,
+                                                     restored.error().detail, fmt::join(left, ",")));
+    }
+    left.erase(left.begin());
+  }
+  return manifest;
+}
+
+}  // namespace rift::backup

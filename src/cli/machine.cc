@@ -1,0 +1,192 @@
+#include "cli/machine.h"
+
+#include <fcntl.h>
+#include <pwd.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+
+#include <fmt/format.h>
+
+#include "base/address.h"
+#include "base/durable_file.h"
+#include "base/private_folder.h"
+#include "base/text_file.h"
+#include "cli/verbs.h"
+#include "cli/wait_line.h"
+#include "client/admin.h"
+#include "server/advertise.h"
+#include "server/config_text.h"
+
+namespace rift::cli {
+namespace {
+
+constexpr std::uint32_t peer_port_offset = 100;
+constexpr std::uint32_t http_port_offset = 1000;
+constexpr Duration service_start_limit = std::chrono::seconds(30);
+
+bool is_there(const std::string& path) {
+  std::error_code ignored;
+  return std::filesystem::exists(path, ignored);
+}
+
+std::string address_at(const std::string& host, std::uint32_t port) {
+  return to_string(Address{.host = host, .port = static_cast<std::uint16_t>(port)});
+}
+
+std::map<std::string, std::string> closed_settings(const Machine& machine, NodeId node) {
+  auto settings = loopback_settings(machine);
+  settings["node.id"] = std::to_string(node.value());
+  settings["node.tls"] = server::toml_string(machine.tls().path);
+  // A DNS name may stand for an address that this machine does not have itself.
+  const std::string bound =
+      is_ip_address(machine.host) && is_loopback(address_at(machine.host, 1)) ? machine.host : "0.0.0.0";
+  for (const auto& [prefix, port] :
+       {std::pair{"node.", machine.port}, {"node.peer_", machine.port + peer_port_offset}}) {
+    settings[prefix + std::string("listen")] = server::toml_string(address_at(bound, port));
+    if (!machine.host.empty())
+      settings[prefix + std::string("advertise")] = server::toml_string(address_at(machine.host, port));
+  }
+  return settings;
+}
+
+Result<server::Config> config_of(const Machine& machine) {
+  return server::load_config({.path = machine.config_path(), .overrides = {}, .environment = {}});
+}
+
+// The service of the package runs as the user riftkv.
+Result<void> make_tls_folder(const Machine& machine) {
+  std::error_code error;
+  std::filesystem::create_directories(machine.folder, error);
+  if (error)
+    return rift::fail(Code::invalid, fmt::format("cannot create {}: {}; run this as root, or name another --etc",
+                                                 machine.folder, error.message()));
+  TRY(make_private_folder(machine.tls().path));
+  const passwd* user = ::geteuid() == 0 && machine.folder == Machine::usual_folder ? ::getpwnam("riftkv") : nullptr;
+  if (user == nullptr || ::chown(machine.tls().path.c_str(), user->pw_uid, user->pw_gid) == 0) return {};
+  return rift::fail(Code::invalid,
+                    fmt::format("cannot give {} to the user riftkv: {}", machine.tls().path, std::strerror(errno)));
+}
+
+// In a session of its own. With `log`, its output goes there.
+Result<pid_t> spawn_apart(std::vector<std::string> words, const std::string& log) {
+  std::vector<char*> arguments;
+  for (std::string& word : words) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  posix_spawn_file_actions_t files{};
+  posix_spawnattr_t attributes{};
+  ::posix_spawn_file_actions_init(&files);
+  ::posix_spawnattr_init(&attributes);
+  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
+  ::posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+  if (!log.empty())
+    ::posix_spawn_file_actions_addopen(&files, STDERR_FILENO, log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
+  ::posix_spawn_file_actions_adddup2(&files, STDERR_FILENO, STDOUT_FILENO);
+  ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+  pid_t pid = 0;
+  const int error = ::posix_spawnp(&pid, arguments.front(), &files, &attributes, arguments.data(), environ);
+  ::posix_spawn_file_actions_destroy(&files);
+  ::posix_spawnattr_destroy(&attributes);
+  if (error != 0)
+    return rift::fail(Code::not_ready, fmt::format("cannot start {}: {}", words.front(), std::strerror(error)));
+  return pid;
+}
+
+// Returns where the node's log is.
+Result<std::string> start_service(const Machine& machine, const std::string& data) {
+  if (machine.folder == Machine::usual_folder && is_there("/run/systemd/system")) {
+    for (const char* verb : {"enable", "restart"}) {
+      int status = 0;
+      ::waitpid(TRY(spawn_apart({"systemctl", verb, "riftkv"}, "")), &status, 0);
+      if (status != 0)
+        return rift::fail(Code::not_ready,
+                          fmt::format("`systemctl {} riftkv` has failed; is the package riftkv installed?", verb));
+    }
+    return std::string("journalctl -u riftkv");
+  }
+  TRY(make_outer_folder(data));
+  const std::string log = data + "/serve.log";
+  const pid_t pid = TRY(
+      spawn_apart({std::filesystem::read_symlink("/proc/self/exe"), "serve", "--config", machine.config_path()}, log));
+  TRY(write_durably(data + "/serve.pid", fmt::format("{}\n", pid), Readers::everybody));
+  tell("The node runs as process {}, without systemd. After a reboot, start it with: rift serve --config {}\n", pid,
+       shell_word(machine.config_path()));
+  return log;
+}
+
+}  // namespace
+
+std::map<std::string, std::string> loopback_settings(const Machine& machine) {
+  const auto at = [&](std::uint32_t offset) {
+    return server::toml_string(address_at("127.0.0.1", machine.port + offset));
+  };
+  return {{"node.id", "1"},
+          {"node.data", server::toml_string(machine.data)},
+          {"node.listen", at(0)},
+          {"node.peer_listen", at(peer_port_offset)},
+          {"node.http", at(http_port_offset)}};
+}
+
+Result<Machine> prepare_machine(Machine machine, NodeId node) {
+  if (machine.port == 0 || machine.port + http_port_offset > UINT16_MAX || machine.port > UINT16_MAX)
+    return rift::fail(Code::invalid, fmt::format("--port is from 1 to {}", UINT16_MAX - http_port_offset));
+  machine.folder = std::filesystem::absolute(machine.folder);
+  machine.data = std::filesystem::absolute(machine.data);
+  const auto present = config_of(machine);
+  // An earlier run has written it.
+  if (present && present->tls.is_set() && present->node == node) return machine;
+  const bool is_as_installed =
+      !is_there(machine.config_path()) ||
+      read_text(machine.config_path(), limits::mebi) == server::config_text(loopback_settings(Machine()));
+  if (!is_as_installed)
+    return rift::fail(Code::already_exists,
+                      fmt::format("{} holds other settings; move it away if this machine is to be a new {}",
+                                  machine.config_path(), to_string(node)));
+  if (is_there(machine.data + "/store"))
+    return rift::fail(
+        Code::already_exists,
+        fmt::format("{} holds the data of a node; stop that node and move its data away, or name another --data",
+                    machine.data));
+  return machine;
+}
+
+Result<std::string> set_up_node(const Machine& machine, NodeId node, const access::Identity& identity) {
+  TRY(access::check_node_identity(identity, node));
+  TRY(make_tls_folder(machine));
+  TRY(access::write_identity(machine.tls(), identity));
+  if (const auto present = config_of(machine); !present || !present->tls.is_set())
+    TRY(write_durably(machine.config_path(), server::config_text(closed_settings(machine, node)), Readers::everybody));
+  const server::Config config = TRY(config_of(machine));
+  ::setenv("RIFT_TLS", config.tls.path.c_str(), /*overwrite=*/1);
+  const Address listen = TRY(parse_address(config.listen));
+  AdminClient admin(address_at(is_wildcard(listen.host) ? "127.0.0.1" : listen.host, listen.port));
+  if (!admin.identity()) {
+    const std::string log = TRY(start_service(machine, config.data));
+    if (!wait_for(Format::text, to_string(node), [&] { return admin.wait_until_reachable(service_start_limit); }))
+      return rift::fail(Code::not_ready, "the node does not start; the reason is in " + log);
+  }
+  const IdentityReply running = TRY(admin.identity());
+  if (running.identity.node != node)
+    return rift::fail(Code::invalid,
+                      fmt::format("{} has this port already; name another --port", to_string(running.identity.node)));
+  const bool has_authority = is_there(machine.authority_folder());
+  TRY(write_durably(machine.folder + "/env",
+                    fmt::format("export RIFT_ENDPOINTS={} RIFT_TLS={}{}\n", shell_word(running.client_address),
+                                shell_word(config.tls.path),
+                                has_authority ? " RIFT_CA=" + shell_word(machine.authority_folder()) : ""),
+                    Readers::everybody));
+  return running.client_address;
+}
+
+std::vector<std::string> own_hosts(const Machine& machine) {
+  std::vector<std::string> hosts;
+  if (!machine.host.empty()) hosts.push_back(machine.host);
+  for (const server::HostAddress& address : server::host_addresses()) hosts.push_back(address.host);
+  return hosts;
+}
+
+}  // namespace rift::cli

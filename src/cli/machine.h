@@ -1,0 +1,38 @@
+// Sets up the node of this machine, for `rift init` and `rift join`: its files in /etc/riftkv, and
+// its service. Main thread only; blocks.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "access/certificates.h"
+
+namespace rift::cli {
+
+struct Machine {
+  static constexpr const char* usual_folder = "/etc/riftkv";
+  std::string folder = usual_folder;
+  std::string data = "/var/lib/riftkv";
+  std::string host{};         // by which others reach it; empty: the node chooses
+  std::uint32_t port = 7001;  // for clients. Peers use the one 100 above, HTTP the one 1000 above.
+
+  std::string config_path() const { return folder + "/node.toml"; }
+  std::string authority_folder() const { return folder + "/ca"; }
+  TlsFolder tls() const { return {folder + "/tls"}; }
+};
+
+// What the package installs: one node that only this machine can reach.
+std::map<std::string, std::string> loopback_settings(const Machine& machine);
+
+// Checks that set_up_node() would overwrite nothing that somebody has set up, and makes the paths
+// absolute.
+Result<Machine> prepare_machine(Machine machine, NodeId node);
+// Writes the node's files, starts it unless it runs, and waits until it answers. Returns the
+// address that it advertises. From then on, this process uses the node's certificate. May be
+// repeated.
+Result<std::string> set_up_node(const Machine& machine, NodeId node, const access::Identity& identity);
+
+// The addresses of this machine, for its certificate.
+std::vector<std::string> own_hosts(const Machine& machine);
+
+}  // namespace rift::cli

@@ -1,0 +1,24 @@
+#include "server/certificate_watch.h"
+
+#include "access/certificates.h"
+#include "server/preflight.h"
+
+namespace rift::server {
+
+void CertificateWatch::look(WallTime now) {
+  if (!config_.tls.is_set()) return;
+  const auto found = check_certificate(config_);
+  const std::string trouble = found ? "" : found.error().detail;
+  if (std::exchange(trouble_, trouble) != trouble && !found) LOG_ERROR(log_, "server.certificate", "{}", trouble);
+  if (found && end_.exchange(*found) != *found) {
+    LOG_INFO(log_, "server.certificate", "renewed; new connections use the new one");
+    next_warning_ = {};
+  }
+  const std::string warning = access::expiry_warning(end_, now);
+  if (warning.empty() || now < next_warning_) return;
+  next_warning_ = now + std::chrono::days(1);
+  LOG_WARN(log_, "server.certificate", "the certificate {}; renew it: rift certs node {} --out {}", warning,
+           to_string(config_.node), config_.tls.path);
+}
+
+}  // namespace rift::server

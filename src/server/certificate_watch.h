@@ -1,0 +1,26 @@
+// Reads a node's TLS folder again and again. It logs a renewal, files that do not fit, and once a
+// day that the certificate ends soon. One thread calls look(); any may call end().
+#pragma once
+
+#include <atomic>
+
+#include "server/config.h"
+
+namespace rift::server {
+
+class CertificateWatch {
+ public:
+  CertificateWatch(const Config& config, Log& log, WallTime end) : config_(config), log_(log), end_(end) {}
+
+  void look(WallTime now);
+  WallTime end() const { return end_; }  // of the last files that were in order; 0: no TLS
+
+ private:
+  const Config& config_;
+  Log& log_;
+  std::atomic<WallTime> end_;
+  std::string trouble_;
+  WallTime next_warning_{};
+};
+
+}  // namespace rift::server

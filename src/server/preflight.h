@@ -1,0 +1,30 @@
+// What a node checks before it opens its store: that no newer release has written the data, that
+// its certificate is its own, and that it is open to strangers only if somebody has said so.
+// `rift config check` makes the same checks. Blocks.
+#pragma once
+
+#include "kv/admin.h"
+#include "server/config.h"
+
+namespace rift::server {
+
+// The number of the stored format that this release writes (tests/compat).
+constexpr int stored_format = 4;
+
+struct Preflight {
+  Exposure exposure = Exposure::loopback;
+  WallTime certificate_end{};
+  // A release without TLS has run this node on exposed addresses. It goes on without
+  // node.insecure, so that an upgrade does not stop it.
+  bool is_inherited = false;
+};
+
+// Changes nothing. Errors: invalid, with the remedy.
+Result<Preflight> check_before_start(const Config& config);
+// Writes the file `format` of the data folder. Call it once the store is open.
+Result<void> mark_data_folder(const Config& config, const Preflight& checked);
+
+// Reads the node's TLS folder again. Returns the end of its certificate.
+Result<WallTime> check_certificate(const Config& config);
+
+}  // namespace rift::server

@@ -1,0 +1,320 @@
+#include "tests/fuzz/targets.h"
+
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+
+#include "access/token.h"
+#include "backup/manifest.h"
+#include "base/address.h"
+#include "base/assert.h"
+#include "base/hash.h"
+#include "base/units.h"
+#include "chaos/experiment/file.h"
+#include "chaos/fault/where.h"
+#include "cli/context_text.h"
+#include "cli/csv_row.h"
+#include "cli/invitation.h"
+#include "cli/json_pair.h"
+#include "cli/txn_text.h"
+#include "history/lines.h"
+#include "kv/position.h"
+#include "kv/token.h"
+#include "redis/value.h"
+#include "riftkv/v1/admin.pb.h"
+#include "rpc/admin_messages.h"
+#include "rpc/catalog.h"
+#include "rpc/kv_messages.h"
+#include "server/config_text.h"
+#include "server/http_request.h"
+#include "tests/places.h"
+#include "tests/unit/redis/port.h"
+#include "wire/ap_messages.h"
+#include "wire/cp_messages.h"
+#include "wire/frame.h"
+#include "wire/keys.h"
+#include "wire/node_messages.h"
+#include "wire/records.h"
+
+namespace rift::fuzz {
+namespace {
+
+namespace v1 = riftkv::v1;
+using Seeds = std::vector<std::string>;
+
+bool any(std::initializer_list<bool> accepted) { return std::ranges::count(accepted, true) > 0; }
+
+Seeds lines_in(const std::string& text) {
+  Seeds lines;
+  std::istringstream stream(text);
+  for (std::string line; std::getline(stream, line);) lines.push_back(line);
+  return lines;
+}
+
+std::string source_file(const std::string& path) {
+  std::ifstream file(places::source_dir() + "/" + path);
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
+// No mutation would find a valid checksum. It is the first field, at the start of a frame or
+// behind the format byte of a record (wire/checksum.h).
+Bytes with_checksum(ByteView given) {
+  std::string bytes(given);
+  const std::size_t tag = bytes.substr(0, 2).find('\x7d');
+  if (tag == bytes.npos || bytes.size() < tag + 5) return Bytes(given);
+  const std::uint32_t crc = crc32c(ByteView(bytes).substr(tag + 5));
+  std::memcpy(bytes.data() + tag + 1, &crc, sizeof crc);
+  return Bytes(std::move(bytes));
+}
+
+Seeds golden_bytes() {
+  Seeds seeds;
+  for (const std::string& line : lines_in(source_file("tests/unit/wire/golden.txt"))) {
+    if (line.empty() || line.find_first_not_of("0123456789abcdef") != line.npos) continue;
+    std::string& bytes = seeds.emplace_back();
+    for (std::size_t i = 0; i + 1 < line.size(); i += 2)
+      bytes += static_cast<char>(std::stoi(line.substr(i, 2), nullptr, 16));
+  }
+  return seeds;
+}
+
+bool frames(ByteView given) {
+  const Bytes bytes = with_checksum(given);
+  const auto frame = wire::decode_frame(bytes);
+  ASSERT(!frame || wire::decode_frame(wire::encode_frame(*frame)) == *frame);
+  return any({frame.has_value(), wire::decode_hello(bytes).has_value(),
+              wire::decode<wire::NodeMessage>(bytes).has_value(), wire::decode<wire::CpMessage>(bytes).has_value(),
+              wire::decode<wire::ApMessage>(bytes).has_value()});
+}
+
+template <class T>
+bool survives(const Result<T>& decoded, const auto& decode) {
+  ASSERT(!decoded || decode(wire::encode(*decoded)) == *decoded);
+  return decoded.has_value();
+}
+
+bool records(ByteView given) {
+  using namespace wire;
+  const Bytes bytes = with_checksum(given);
+  const auto both_ways = [&](const auto& decode) { return survives(decode(bytes), decode); };
+  return any({both_ways(decode_identity),
+              both_ways(decode_catalog),
+              both_ways(decode_hard_state),
+              both_ways(decode_cp_value),
+              both_ways(decode_dedup_row),
+              both_ways(decode_applied),
+              both_ways(decode_envelope),
+              both_ways(decode_state),
+              both_ways(decode_leaf),
+              both_ways(decode_horizon),
+              both_ways(decode_hint),
+              decode_ledger(bytes).has_value(),
+              decode_config(bytes).has_value(),
+              decode_snapshot_meta(bytes).has_value(),
+              decode_starts(bytes).has_value(),
+              decode_config_indexes(bytes).has_value(),
+              decode_log_record(bytes, LogIndex(1)).has_value(),
+              decode_commands(bytes).has_value(),
+              decode_history(bytes).has_value(),
+              parse_cp_data_key(bytes).has_value(),
+              parse_cp_expiry_key(bytes).has_value(),
+              parse_ap_data_key(bytes).has_value(),
+              parse_hint_key(bytes).has_value(),
+              parse_ledger_key(bytes).has_value()});
+}
+
+topology::Catalog some_catalog() {
+  const topology::Member member{.node = NodeId(1), .client_address = "a:1", .peer_address = "a:2", .disk = {1, 2}};
+  return *topology::create_keyspace(*topology::found({1, 2}, {member}),
+                                    {.name = "carts", .mode = Mode::ap, .partitions = 2});
+}
+
+// A map that an administrator's request has led to must be one that every node can read.
+bool changes(const auto& change, const auto& apply) {
+  static const topology::Catalog before = some_catalog();
+  const auto after = change ? apply(before, *change) : tl::unexpected(change.error());
+  ASSERT(!after || wire::decode_catalog(wire::encode(*after)) == *after);
+  return after.has_value();
+}
+
+bool requests(ByteView bytes) {
+  const auto as = [bytes](auto message) {
+    if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) message.Clear();
+    return message;
+  };
+  v1::Operation operation = as(v1::Operation());
+  const auto request = rpc::to_request(RequestId(1), operation);
+  v1::Reply reply = as(v1::Reply());
+  rpc::to_response(RequestId(1), reply);
+  rpc::to_node_status(as(v1::StatusResponse()));
+  return any({request && validate(*request), rpc::to_catalog(as(v1::Catalog())).has_value() && !bytes.empty(),
+              changes(rpc::to_keyspace_spec(as(v1::CreateKeyspaceRequest())), topology::create_keyspace),
+              changes(rpc::to_alteration(as(v1::AlterKeyspaceRequest())), topology::alter_keyspace),
+              changes(rpc::to_change(as(v1::MemberChange())), topology::change_members),
+              changes(rpc::to_user_change(as(v1::ChangeUsersRequest())), topology::change_users)});
+}
+
+Seeds request_seeds() {
+  Seeds seeds;
+  const auto add = [&](const auto& value, auto message) {
+    rpc::fill(value, message);
+    seeds.push_back(message.SerializeAsString());
+  };
+  for (int verb = 1; verb <= static_cast<int>(Verb::remove); ++verb) {
+    Request request;
+    request.keyspace = "bank";
+    request.verb = static_cast<Verb>(verb);
+    request.key = "k";
+    request.operands =
+        Operands{.ttl = std::chrono::seconds(1), .then_steps = {{.verb = Verb::put, .key = "k"}}, .elements = {"e"}};
+    add(request, v1::Operation());
+  }
+  add(some_catalog(), v1::Catalog());
+  add(topology::KeyspaceSpec{.name = "bank", .copies = 1, .redis_db = 1, .era_min = 2}, v1::CreateKeyspaceRequest());
+  add(topology::KeyspaceAlteration{.name = "carts", .read = Level::one, .write = {}}, v1::AlterKeyspaceRequest());
+  add(
+      topology::MemberChange{
+          .member = {.node = NodeId(2), .client_address = "b:1", .peer_address = "b:2", .disk = {3, 4}}},
+      v1::MemberChange());
+  add(topology::UserChange{.user = {.name = "shop", .token_hash = std::string(32, 'h'), .grants = {{.keyspace = "*"}}}},
+      v1::ChangeUsersRequest());
+  return seeds;
+}
+
+// Through a file, so that the detection of encodings takes part.
+bool toml(ByteView bytes) {
+  static const int file = ::memfd_create("settings", MFD_CLOEXEC);
+  ASSERT(::ftruncate(file, 0) == 0 && ::pwrite(file, bytes.data(), bytes.size(), 0) == std::ssize(bytes));
+  return any({server::load_config({.path = "/proc/self/fd/" + std::to_string(file), .overrides = {}, .environment = {}})
+                  .has_value(),
+              chaos::experiment::parse_experiment(std::string(bytes), "fuzz.toml").has_value()});
+}
+
+Seeds toml_seeds() {
+  Seeds seeds = {
+      "[node]\nid = 1\ndata = \"d\"\ninsecure = true\nrepair_rate = \"1MiB\"\npurge_after = \"7d\"\n[dial]\nn2 = "
+      "\"[::1]:1\"\n"};
+  for (const char* name : {"A1", "A10-bridge"})
+    seeds.push_back(source_file(std::string("chaos/experiment/files/") + name + ".toml"));
+  return seeds;
+}
+
+bool http(ByteView head) {
+  const std::string_view token = access::bearer_token(server::header_in(head, "authorization"));
+  ASSERT(token.empty() || head.find(token) != head.npos);
+  return std::holds_alternative<server::HttpRequest>(server::parse_http_request(head.substr(0, head.find("\r\n"))));
+}
+
+Seeds http_seeds() { return {"GET http://a/metrics?x HTTP/1.1\r\nAuthorization:  Bearer rift_00\r\n\r\n"}; }
+
+bool histories(ByteView text) {
+  const auto history = history::read_history(text);
+  ASSERT(!history || history::read_history(history::write_history(*history)).has_value());
+  return history.has_value();
+}
+
+Seeds history_seeds() {
+  Seeds seeds = lines_in(source_file("docs/reference/history.md"));
+  std::erase_if(
+      seeds, [](const std::string& line) { return line.find("{\"") != line.find_first_not_of(' ') || line.empty(); });
+  seeds.push_back(seeds.at(0) + "\n" + seeds.at(1) + "\n");
+  return seeds;
+}
+
+bool expressions(ByteView bytes) {
+  const std::string text(bytes);
+  std::vector<cli::Statement> statements;
+  for (const std::string& line : lines_in(text)) statements.push_back({.text = line});
+  std::set<std::string> ignored;
+  const auto address = parse_address(text);
+  ASSERT(!address || parse_address(to_string(*address)) == *address);
+  static_cast<void>(cli::CsvRow(',').add(text, "\n"));
+  return any({cli::parse_txn(statements).has_value(), cli::pair_of_json(text, ignored).has_value(),
+              cli::parse_context(text).has_value(), cli::parse_invitation(text).has_value(),
+              parse_token(text).has_value(), parse_watch_position(text).has_value(), parse_duration(text).has_value(),
+              parse_rate(text).has_value(), address.has_value(), chaos::fault::parse_where(text).has_value()});
+}
+
+Seeds expression_seeds() {
+  return {"if a = \"1 2\"\nthen put a 2 ttl 5s\nelse get a",
+          "then get a",
+          R"({"key":"a","value_base64":"AA==","ttl":"1s"})",
+          "1.5s",
+          "2mbit",
+          "[fe80::1%eth0]:7001",
+          "n1,n2 / rest",
+          "a,\"b\"\"\"",
+          "2:17",
+          cli::invitation_text({.node = NodeId(2), .endpoints = {"a:1"}, .identity = {}})};
+}
+
+bool backups(ByteView bytes) {
+  const auto record = backup::decode_record(Bytes(bytes));
+  ASSERT(!record || ByteView(backup::encode(*record)).substr(4) == bytes);
+  return any({record.has_value(), backup::parse_manifest(std::string(bytes)).has_value()});
+}
+
+Seeds backup_seeds() {
+  const backup::SavedPartition partition{.id = PartitionId(2), .layers = {{.path = "000001/2.layer"}}};
+  return {backup::encode({.item = {.key = "k", .found = true, .value = "v"}}).substr(4),
+          backup::to_text({.number = 1,
+                           .keyspaces = {{.spec = {.name = "bank"}, .partitions = {partition}}},
+                           .users = {{.name = "shop"}}})};
+}
+
+// The bytes as a stored value, and from a client in pieces of any size. They reach the parser,
+// every command and the interpreter of scripts.
+bool redis_port(ByteView bytes) {
+  const Bytes stored = "\xffRIFT" + std::string(bytes);
+  const redis::Value value = redis::decode_value(stored);
+  ASSERT(redis::decode_value(redis::encode_value(value)) == value);
+
+  redis::Port port;
+  port.keys["stored"].value = stored;
+  const redis::SessionId id = port.open();
+  const std::size_t piece = bytes.size() % 61 + 1;
+  for (std::size_t at = 0; at < bytes.size() && port.gateway.session(id).wants_input(); at += piece) {
+    port.send(id, bytes.substr(at, piece));
+    port.run(std::chrono::milliseconds(10));
+    port.read(id);
+  }
+  // Whatever was sent, the session ends once its client does.
+  port.gateway.session(id).end_input();
+  do {
+    port.run(std::chrono::seconds(1));
+  } while (!port.read(id).empty());
+  ASSERT(port.gateway.session(id).is_finished());
+  return !port.requests.empty();
+}
+
+// Each line of the file is one connection, and a semicolon ends a command.
+Seeds redis_seeds() {
+  Seeds seeds = lines_in(source_file("tests/fuzz/redis_seeds.txt"));
+  for (std::string& seed : seeds) std::ranges::replace(seed += ';', ';', '\n');
+  using namespace std::string_literals;
+  seeds.insert(seeds.end(), {"*2\r\n$3\r\nget\r\n$6\r\nstored\r\n", "z\0\0\0\1m\077\360\0\0\0\0\0\0"s});
+  return seeds;
+}
+
+}  // namespace
+
+std::span<const Target> targets() {
+  static constexpr auto all = std::to_array<Target>({{"frames", frames, golden_bytes},
+                                                     {"records", records, golden_bytes},
+                                                     {"requests", requests, request_seeds},
+                                                     {"toml", toml, toml_seeds},
+                                                     {"http", http, http_seeds},
+                                                     {"histories", histories, history_seeds},
+                                                     {"expressions", expressions, expression_seeds},
+                                                     {"backups", backups, backup_seeds},
+                                                     {"redis", redis_port, redis_seeds}});
+  return all;
+}
+
+}  // namespace rift::fuzz

@@ -1,0 +1,183 @@
+"""Backups of a running cluster, and what comes back from them."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import random
+import shutil
+import time
+from pathlib import Path
+from typing import Any, Iterator
+
+import pytest
+from conftest import Cluster, Shell, eventually, running
+from riftkv import aio
+
+
+def content(rift: Shell, keyspace: str) -> list[tuple[str, str]]:
+    """By a scan, which shares no code with backups."""
+    lines = rift(f"scan --ks {keyspace} --limit 1000000").splitlines()
+    return sorted((line.split()[0], line.split()[1]) for line in lines)
+
+
+def keyspace_in(answer: Any, name: str) -> Any:
+    return next(keyspace for keyspace in answer["backups"][-1]["keyspaces"] if keyspace["name"] == name)
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+    with running(tmp_path_factory.mktemp("backup")) as nodes:
+        yield nodes
+
+
+async def write_during(cluster: Cluster, commands: list[str]) -> tuple[list[Any], list[tuple[int, str, str | None]], float]:
+    """Runs the commands under 1,000 writes a second. Returns their answers, the writes, and the rate."""
+    writes: list[tuple[int, str, str | None]] = []
+    draw = random.Random(23)
+    async with await aio.connect(cluster.endpoints, deadline=30) as client:
+
+        async def write(number: int) -> None:
+            txn, changes = client.keyspace("bank").txn(), {}
+            for key in draw.sample(range(20_000), 20):
+                changes[f"k{key}"] = None if draw.random() < 0.1 else f"v{number}"
+                txn = txn.delete(f"k{key}") if changes[f"k{key}"] is None else txn.put(f"k{key}", f"v{number}")
+            steps = await txn.commit()
+            revision = max(steps.step(index).version.revision for index in range(20) if steps.step(index).found)
+            writes.extend((revision, key, value) for key, value in changes.items())
+
+        began, tasks = time.monotonic(), list[asyncio.Task[None]]()
+        answers = asyncio.create_task(asyncio.to_thread(lambda: [cluster.rift.json(words) for words in commands]))
+        while not answers.done():
+            tasks.append(asyncio.create_task(write(len(tasks))))
+            await asyncio.sleep(began + len(tasks) / 50 - time.monotonic())
+        seconds = time.monotonic() - began
+        await asyncio.gather(*tasks)
+        return answers.result(), sorted(writes, key=lambda write: write[0]), len(writes) / seconds
+
+
+def test_backups_under_load_survive_all_nodes_and_are_of_the_revision_they_name(tmp_path: Path) -> None:
+    first = {f"k{number}": "first" + "." * 100 for number in range(20_000)}
+    with running(tmp_path / "old") as old:
+        old.rift("keyspace create bank --mode cp --redis-db 3")
+        old.rift("mput --ks bank --file -", input="".join(f"{key}={value}\n" for key, value in first.items()))
+        token = old.user("shop", "--read bank").variables["RIFT_TOKEN"]
+        answers, writes, rate = asyncio.run(write_during(old, [f"backup create {tmp_path}/backups"] * 6))
+    shutil.rmtree(tmp_path / "old")
+    saved = [keyspace_in(answer, "bank") for answer in answers]
+    print(f"{rate:.0f} writes a second; revisions and new bytes:", [(one["revisions"][0], one["new_bytes"]) for one in saved])
+    assert int(saved[0]["revisions"][0]) < int(saved[-1]["revisions"][0]) < writes[-1][0] + 1
+    assert int(saved[-1]["new_bytes"]) < int(saved[0]["new_bytes"]) / 4
+    with running(tmp_path / "new") as new:
+        for number, words, name in ((6, "", "bank"), (2, "--ks bank --as earlier", "earlier")):
+            restored = keyspace_in(new.rift.json(f"backup restore ../backups --number {number} {words}"), name)
+            expected = {**first, **{key: value for revision, key, value in writes if revision <= int(restored["revisions"][0])}}
+            assert content(new.rift, name) == sorted((key, value) for key, value in expected.items() if value is not None)
+            assert restored["hash"] == saved[number - 1]["hash"]
+        new.rift.setting(RIFT_TOKEN=token)("get --ks bank k1")
+        assert [keyspace["redis_db"] for keyspace in new.rift.json("keyspace ls")["keyspaces"]] == [None, 3, None]
+        assert int(new.rift.json("put --ks bank fence 1")["version"]["modify_revision"]) > writes[-1][0]
+        assert "the keyspace bank exists" in new.rift.refused("backup restore ../backups")
+
+
+def test_every_kind_of_keyspace_comes_back(cluster: Cluster) -> None:
+    rift = cluster.rift
+    kinds = {
+        "ledger": "cp --partitions 3",
+        "plain": "ap --partitions 2",
+        "seats": "ap --atomic --partitions 1",
+        **{merge: f"ap --partitions 2 --merge {merge}" for merge in ("siblings", "set", "counter")},
+    }
+    for name, mode in kinds.items():
+        rift(f"keyspace create {name} --mode {mode}")
+    for name in ("ledger", "plain"):
+        for words in ("put {} stays ''", "put {} gone 1", "del {} gone", "put {} long 1 --ttl 60m", "put {} short 1 --ttl 3s"):
+            rift(words.format(f"--ks {name} -c majority"))
+    ends = time.monotonic() + 3
+    for words in (
+        "put --ks seats 12A ann",
+        "put --ks siblings k a",
+        "put --ks siblings k b",
+        "add --ks set k a b c",
+        "remove --ks set k b",
+        "incr --ks counter k --by -7",
+        "incr --ks counter zero --by 0",
+    ):
+        rift(words + " -c majority")
+    rift("lock --ks ledger job --holder me --lease 10m")
+    rift(f"backup create kinds --ks {','.join(kinds)}")
+    eventually(lambda: time.monotonic() > ends + 1, "the short time to live ends")
+    for name in kinds:
+        rift(f"backup restore kinds --ks {name} --as {name}2")
+    for name in ("ledger2", "plain2"):
+        exported = {line["key"]: line for line in map(json.loads, rift(f"export --ks {name}").splitlines())}
+        assert sorted(exported) == ["long", "stays"] and exported["stays"] == {"key": "stays", "value": ""}
+        assert 3_400_000 < int(exported["long"]["ttl"].removesuffix("ms")) < 3_600_000
+    assert rift("get --ks seats2 12A") == "ann\n"
+    assert rift.json("get --ks siblings2 k")["siblings"] == [{"value": "a"}, {"value": "b"}]
+    assert rift("get --ks set2 k") == "a\nc\n"
+    assert content(rift, "counter2") == [("k", "-7"), ("zero", "0")]
+
+
+def test_damage_anywhere_is_found_before_anything_is_restored(cluster: Cluster) -> None:
+    rift = cluster.rift
+    rift("keyspace create small --mode cp")
+    for value in ("1", "2"):
+        rift(f"mput --ks small a={value} b{value}=x")
+        rift("backup create damaged --ks small")
+    assert len(rift.json("backup ls damaged")["backups"]) == 2
+    for path in sorted(
+        path for path in (cluster.folder / "damaged").glob("*/*") if path.parts[-2:] != ("000001", "manifest.json")
+    ):
+        whole = path.read_bytes()
+        at = whole.index(b"small") if path.suffix == ".json" else len(whole) - 1
+        for damaged in (whole[:at] + b"t" + whole[at:][1:], whole[: len(whole) // 2], b""):
+            path.write_bytes(damaged)
+            assert path.name in rift.refused("backup verify damaged")
+            assert path.name in rift.refused("backup restore damaged --as never")
+        path.write_bytes(whole)
+    rift("backup verify damaged")
+    assert "never" not in rift("keyspace ls")
+    shutil.rmtree(cluster.folder / "damaged/000001")
+    assert "--full" in rift.refused("backup create damaged --ks small")
+    rift("backup create damaged --ks small --full")
+    rift("backup verify damaged")
+
+
+def test_no_old_value_wins_in_ap(tmp_path: Path) -> None:
+    with running(tmp_path) as cluster:
+        rift, (n1, _, n3) = cluster.rift, cluster.nodes
+        rift("keyspace create carts --mode ap --partitions 2")
+        rift("mput --ks carts -c all changed=old deleted=old")
+        n3.stop()
+        shutil.copytree(n3.data, tmp_path / "image")
+        for words in ("put --ks carts changed new", "del --ks carts deleted"):
+            rift(words + " -c majority")
+        assert "n3 could not be read" in rift.attempt("backup create backups").stderr
+        n3.start()
+        rift("backup create backups")  # n3 may still hold the old values
+        cluster.await_health()
+
+        # One node alone from the old image of its disk.
+        n3.stop()
+        shutil.rmtree(n3.data)
+        shutil.copytree(tmp_path / "image", n3.data)
+        n3.start()
+        eventually(lambda: "link_refused peer=n1" in n3.log.read_text(), "n1 refuses the old disk")
+        assert rift(f"get --ks carts changed -c majority --via {n1.address}") == "new\n"
+        assert rift.attempt(f"get --ks carts changed -c majority --via {n3.address}").returncode != 0
+
+        # A restore that cannot reach an owner leaves its keyspace closed, and can be repeated.
+        n3.stop()
+        assert "Left to restore: copy" in rift.refused("backup restore backups --as copy")
+        assert "being restored" in rift.refused("put --ks copy changed mine --deadline 1s")
+        shutil.rmtree(n3.data)
+        n3.start()
+        rift("members replace n3")
+        rift("converge carts")
+        rift("backup restore backups --as copy")
+        for node in cluster.nodes:
+            via = rift.setting(RIFT_ENDPOINTS=node.address)
+            for keyspace in ("carts", "copy"):
+                assert via(f"mget --ks {keyspace} changed deleted -c one --via {node.address}").split()[:2] == ["changed", "new"]
+                assert not via.json(f"get --ks {keyspace} deleted -c one --via {node.address}")["found"]

@@ -1,0 +1,91 @@
+"""rift export and rift import: what goes out comes in again, byte for byte."""
+
+from __future__ import annotations
+
+import csv
+import json
+import os
+from pathlib import Path
+from typing import Iterator
+
+import pytest
+from conftest import Shell, running
+
+PAIRS = {
+    "plain": "1",
+    "comma,semi;tab\t": 'a "quote"',
+    "lines": "one\ntwo\r\nthree\r",
+    "empty": "",
+    "#hash": " blank ",
+    "Grüße": "世界 🙂",
+    "formula": "=1+1",
+    "sep=;": "key",
+}
+
+
+@pytest.fixture(scope="module")
+def rift(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shell]:
+    with running(tmp_path_factory.mktemp("export"), 1) as cluster:
+        cluster.rift("keyspace create text --mode cp")
+        lines = "".join(json.dumps({"key": key, "value": value}) + "\n" for key, value in PAIRS.items())
+        cluster.rift("import --ks text --file - --format jsonl --exact", input=lines)
+        yield cluster.rift
+
+
+def exported(rift: Shell, keyspace: str) -> list[str]:
+    return sorted(rift(f"export --ks {keyspace}").splitlines())
+
+
+@pytest.mark.parametrize("file, mode", [("out.jsonl", "ap"), ("out.CSV", "cp"), ("marked.csv", "cp")])
+def test_text_survives_the_round_trip(rift: Shell, file: str, mode: str) -> None:
+    rift(f"export --ks text --file {file}" + (" --bom" if "marked" in file else ""))
+    rift(f"keyspace create {file} --mode {mode} --partitions 2")
+    rift(f"import --ks {file} --file {file} --exact")
+    assert {line["key"]: line["value"] for line in map(json.loads, exported(rift, file))} == PAIRS
+
+
+@pytest.mark.parametrize("form", ["jsonl", "csv"])
+def test_a_pipe_copies_a_keyspace_with_its_times_to_live(rift: Shell, form: str) -> None:
+    for name in ("from", "to"):
+        rift(f"keyspace create {name}-{form} --mode cp")
+    rift(f"put --ks from-{form} k a=b --ttl 8000h")
+    rift(f"import --ks to-{form} --file -", input=rift(f"export --ks from-{form} --format {form}"))
+    (line,) = map(json.loads, exported(rift, f"to-{form}"))
+    assert (line["key"], line["value"]) == ("k", "a=b") and round(int(line["ttl"][:-2]) / 3_600_000) == 8000
+
+
+def test_no_file_gets_a_name_that_lies(rift: Shell) -> None:
+    assert "no .xlsx file" in rift.refused("export --ks text --file out.XLSX") and not (rift.folder / "out.XLSX").exists()
+
+
+def test_another_program_reads_the_csv_and_is_warned_of_formulas(rift: Shell) -> None:
+    assert "1 cell begins with =" in rift.attempt("export --ks text --file other.csv").stderr
+    with Path(rift.folder, "other.csv").open(newline="", encoding="utf-8") as file:
+        assert {row["key"]: row["value"] for row in csv.DictReader(file)} == PAIRS
+
+
+@pytest.mark.parametrize("encoding, flag", [("utf-16", ""), ("utf-8-sig", ""), ("cp1252", "--encoding windows-1252")])
+def test_import_reads_what_a_spreadsheet_saves(rift: Shell, encoding: str, flag: str) -> None:
+    Path(rift.folder, "sheet.csv").write_bytes("Key;Value\r\nKäse;5 €\r\n".encode(encoding))
+    rift(f"keyspace create {encoding} --mode cp")
+    rift(f"import --ks {encoding} --file sheet.csv {flag}")
+    assert rift(f"get --ks {encoding} Käse") == "5 €\n"
+
+
+def test_bytes_that_are_no_text_need_json(rift: Shell) -> None:
+    line = '{"key":"raw","value_base64":"/wA="}'
+    rift("keyspace create raw --mode cp")
+    rift("import --ks raw --file - --format jsonl", input=line)
+    assert exported(rift, "raw") == [line]
+    assert "--format jsonl" in rift.refused("export --ks raw --file raw.csv")
+    assert not list(rift.folder.glob("raw.csv*"))
+    os.mkfifo(rift.folder / "pipe")
+    assert "no ordinary file" in rift.refused("export --ks raw --file pipe")
+
+
+@pytest.mark.parametrize("merge, values", [("set", ["a", "b"]), ("siblings", ["a", "b"]), ("counter", ["-5"])])
+def test_merging_keyspaces_have_a_line_for_each_value(rift: Shell, merge: str, values: list[str]) -> None:
+    lines = [f'{{"key":"k","value":"{value}"}}' for value in values]
+    rift(f"keyspace create {merge} --mode ap --merge {merge} --partitions 1")
+    rift(f"import --ks {merge} --file - --format jsonl", input="\n".join(lines))
+    assert exported(rift, merge) == lines

@@ -1,0 +1,145 @@
+"""What a cluster tells: metrics in a real Prometheus, traces, top and doctor."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import re
+import signal
+import subprocess
+import urllib.parse
+import urllib.request
+from pathlib import Path
+from typing import Any
+
+import grpc
+from conftest import TOP, Cluster, eventually
+from riftkv.v1 import kv_pb2
+
+TOOLS = TOP / "build/tools/usr/bin"
+DEPLOY = TOP / "cluster/deploy"
+TRACE = "4bf92f3577b34da6a3ce929d0e0e4736"
+PARENT = f"00-{TRACE}-00f067aa0ba902b7-01"
+
+
+def fetch(url: str) -> str:
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=10) as answer:
+        return str(answer.read().decode())
+
+
+def work(cluster: Cluster) -> None:
+    for keyspace in ("bank", "carts"):
+        cluster.rift(f"mput --ks {keyspace} " + " ".join(f"k{number}=v" for number in range(50)))
+
+
+def test_promtool_finds_nothing(closed: Cluster) -> None:
+    work(closed)
+    for node in closed.nodes:
+        done = closed.rift.call(
+            str(TOOLS / "promtool"), "check", "metrics", input=fetch(f"http://{node.settings['http']}/metrics")
+        )
+        assert (done.returncode, done.stdout + done.stderr) == (0, "")
+
+
+def test_prometheus_loads_the_rules_and_answers_every_panel(closed: Cluster, tmp_path: Path) -> None:
+    targets = [node.settings["http"] for node in closed.nodes]
+    (tmp_path / "prometheus.yml").write_text(
+        json.dumps(
+            {
+                "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
+                "rule_files": [str(DEPLOY / "alerts.yaml")],
+                "scrape_configs": [{"job_name": "rift", "static_configs": [{"targets": targets}]}],
+            }
+        )
+    )
+    log = tmp_path / "log"
+    prometheus = subprocess.Popen(
+        [TOOLS / "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data", "--web.listen-address=127.0.0.1:0"],
+        cwd=tmp_path,
+        stderr=log.open("w"),
+    )
+    try:
+        eventually(lambda: "Server is ready" in log.read_text(), "Prometheus starts")
+        address = re.findall(r'"Listening on" address=(\S+)', log.read_text())[0]
+
+        def api(path: str, **query: str) -> Any:
+            return json.loads(fetch(f"http://{address}/api/v1/{path}?{urllib.parse.urlencode(query)}"))["data"]
+
+        def has_numbers(expression: str) -> bool:
+            work(closed)  # a rate needs requests between two scrapes
+            return any(series["value"][1] != "NaN" for series in api("query", query=expression)["result"])
+
+        for panel in json.loads((DEPLOY / "dashboard.json").read_text())["panels"]:
+            for target in panel["targets"]:
+                eventually(lambda: has_numbers(target["expr"]), target["expr"])
+        rules = api("rules")["groups"][0]["rules"]
+        assert {rule["health"] for rule in rules} == {"ok"} and not [rule["name"] for rule in rules if rule["state"] == "firing"]
+        for name in {name for rule in rules for name in re.findall(r"rift_\w+", rule["query"])}:
+            assert has_numbers(name), name
+        closed.rift("certs node n3 --days 10")
+        eventually(
+            lambda: [
+                alert
+                for alert in api("alerts")["alerts"]
+                if (alert["labels"]["alertname"], alert["state"]) == ("RiftCertificateEnds", "firing")
+            ],
+            "the alert fires",
+        )
+    finally:
+        prometheus.kill()
+        prometheus.wait()
+        closed.rift("certs node n3")
+
+
+def test_explain_shows_each_replica_with_its_time(closed: Cluster) -> None:
+    for words, step, nodes in (
+        ("put --ks bank a 1 -c all", "has the log entry on disk", 3),
+        ("get --ks bank a -c all", "has confirmed the leader", 2),
+        ("put --ks carts a 1 -c all", "has (stored )?its copy", 3),
+        ("get --ks carts a -c all", "has told its version", 2),
+    ):
+        told = closed.rift.attempt(words + " --explain").stderr
+        times = [float(time) for time in re.findall(r"([\d.]+) ms  n", told)]
+        assert times == sorted(times) and times[0] == 0 < times[-1], told
+        assert len({match[1] for match in re.finditer(rf"ms  (n\d) +{step}", told)}) == nodes, told
+
+
+def test_a_traceparent_comes_back_with_the_span_of_the_node(closed: Cluster) -> None:
+    files = [(closed.folder / "root-tls" / name).read_bytes() for name in ("ca.crt", "tls.key", "tls.crt")]
+    request = kv_pb2.ExecuteRequest(operation=kv_pb2.Operation(keyspace="carts", key=b"k", get={})).SerializeToString()
+    with grpc.secure_channel(closed.nodes[0].address, grpc.ssl_channel_credentials(*files)) as channel:
+
+        def answered(parent: str) -> str:
+            call = channel.unary_unary("/riftkv.v1.KvService/Execute").with_call(request, metadata=[("traceparent", parent)])[1]
+            return str(dict(call.trailing_metadata()).get("traceparent", ""))
+
+        assert re.fullmatch(f"00-{TRACE}-(?!00f067aa0ba902b7)[0-9a-f]{{16}}-01", answered(PARENT))
+        assert [answered(wrong) for wrong in (PARENT.upper(), PARENT + "x", PARENT.replace(TRACE, "0" * 32))] == [""] * 3
+
+
+def test_a_paused_node_shows_in_the_log_in_top_and_in_doctor(closed: Cluster) -> None:
+    paused = closed.nodes[2].process
+    assert paused is not None
+    assert [node["state"] for node in closed.rift.json("top")["nodes"]] == ["ready"] * 3
+    assert {finding["topic"] for finding in closed.rift.json("doctor")["findings"]} >= {
+        "clocks",
+        "disks",
+        "ports",
+        "limits",
+        "versions",
+        "certificates",
+    }
+    with contextlib.ExitStack() as later:
+        later.callback(closed.await_health)
+        later.callback(paused.send_signal, signal.SIGCONT)
+        paused.send_signal(signal.SIGSTOP)
+        closed.rift.setting(TRACEPARENT=PARENT).attempt(
+            f"put --ks carts slow 1 -c all --via {closed.nodes[0].address} --deadline 1s"
+        )
+        eventually(
+            lambda: re.search(f"slow_request.*verb=put mode=ap level=all.*{TRACE}", closed.nodes[0].log.read_text()),
+            "it is logged",
+        )
+        assert re.search(r"problem +ports +n3 does not answer.*\n +try ", closed.rift.refused("doctor"))
+        lines = closed.rift("top").splitlines()
+        assert lines[3].split() == ["n3", "down"] and max(map(len, lines)) < 80
