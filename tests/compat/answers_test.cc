@@ -201,5 +201,14 @@ TEST_F(CompatCluster, AFolderWithRedisKeysOpensWhole) {
   EXPECT_EQ(ask({"-n", "7", "get", "k"}), "v\n");
 }
 
+// All nodes were killed after `bank` had been backed up, and restored as `restored`.
+TEST_F(CompatCluster, AFolderWithUsersAndItsBackupOpenWhole) {
+  open(places::source_dir() + "/tests/compat/f9bf431/cluster.tar.xz");
+  ASSERT_EQ(run({"get", "--ks", "restored", "a", "--deadline", "20s"}).out, "1\n");
+  EXPECT_THAT(run({"auth", "ls"}).out, ::testing::ContainsRegex("shop +read bank, write carts"));
+  ASSERT_EQ(run({"backup", "restore", folder().path() + "/backups", "--ks", "carts", "--as", "again"}).exit, 0);
+  EXPECT_EQ(run({"get", "--ks", "again", "k", "-c", "all"}).out, "milk\n");
+}
+
 }  // namespace
 }  // namespace rift::test
