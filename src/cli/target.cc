@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
+#include <atomic>
 #include <cstdlib>
 
 #include "base/address.h"
@@ -78,6 +79,20 @@ void print_trace(const Response& response) {
   say(stderr, text);
 }
 
+// Reads each partition of a cp keyspace once, so that the next request goes to its leader. Only the
+// leader knows the steps of the replicas.
+void learn_leaders(Client& client, const std::string& name) {
+  const auto catalog = client.catalog();
+  const topology::Keyspace* keyspace = catalog->find(name);
+  if (keyspace == nullptr || keyspace->mode != Mode::cp) return;
+  for (const topology::Partition& partition : keyspace->partitions) {
+    caller::Operation scan{.keyspace = name, .verb = Verb::scan, .level = Level::majority};
+    scan.partition = partition.id;
+    scan.operands = Operands{.keys_max = 1, .keys_only = true};
+    if (!client.execute(std::move(scan)).is_done()) return;
+  }
+}
+
 }  // namespace
 
 std::string Target::flag() const {
@@ -103,8 +118,10 @@ void add_target(CLI::App& app, Target& target) {
   const CLI::Option* keyspace = app.get_option_no_throw("--ks");
   const bool has_no_single_answer =
       app.get_name() == "watch" || app.get_name() == "inspect" || app.get_name() == "export";
-  if (keyspace != nullptr && keyspace->get_required() && !has_no_single_answer)
+  if (keyspace != nullptr && keyspace->get_required() && !has_no_single_answer) {
     app.add_flag("--explain", target.explains, "Show on stderr what each replica did for the request, and when");
+    target.keyspace_option = keyspace;
+  }
   add_cluster_choice(app, target.cluster);
 }
 
@@ -135,8 +152,15 @@ Result<std::unique_ptr<Client>> connect(const Target& target) {
   const char* traceparent = std::getenv("TRACEPARENT");
   if (target.explains || traceparent != nullptr)
     options.tracing = Tracing{.traceparent = traceparent != nullptr ? traceparent : "", .explains = target.explains};
-  if (target.explains) options.on_trace = print_trace;
-  return Client::connect(std::move(options));
+  if (!target.explains) return Client::connect(std::move(options));
+  const auto is_shown = std::make_shared<std::atomic<bool>>(false);
+  options.on_trace = [is_shown](const auto& trace) {
+    if (*is_shown) print_trace(trace);
+  };
+  auto client = TRY(Client::connect(std::move(options)));
+  if (target.via.empty()) learn_leaders(*client, target.keyspace_option->as<std::string>());
+  *is_shown = true;
+  return client;
 }
 
 Result<std::unique_ptr<Client>> connect(const Target& target, Format format) {

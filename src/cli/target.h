@@ -22,7 +22,8 @@ struct Target {
   std::string via;  // "n3" or "host:port"; empty: any node
   std::string deadline = "5s";
   bool explains = false;
-  CLI::Option* deadline_option = nullptr;  // tells whether the user has set --deadline
+  const CLI::Option* keyspace_option = nullptr;  // set if the verb has --explain
+  CLI::Option* deadline_option = nullptr;        // tells whether the user has set --deadline
   // " --endpoints A,B", or the flag of the local cluster, for the commands that we print.
   std::string flag() const;
 };

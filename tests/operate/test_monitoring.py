@@ -104,6 +104,13 @@ def test_explain_shows_each_replica_with_its_time(closed: Cluster) -> None:
         assert len({match[1] for match in re.finditer(rf"ms  (n\d) +{step}", told)}) == nodes, told
 
 
+def test_explain_finds_a_leader_that_has_moved(closed: Cluster) -> None:
+    for node in ("n1", "n2", "n3"):
+        closed.rift(f"members transfer bank {node}")
+        told = closed.rift.attempt("put --ks bank a 1 -c all --explain").stderr
+        assert told.count("has taken the request") == 1 and told.count("has the log entry on disk") == 3, told
+
+
 def test_a_traceparent_comes_back_with_the_span_of_the_node(closed: Cluster) -> None:
     files = [(closed.folder / "root-tls" / name).read_bytes() for name in ("ca.crt", "tls.key", "tls.crt")]
     request = kv_pb2.ExecuteRequest(operation=kv_pb2.Operation(keyspace="carts", key=b"k", get={})).SerializeToString()
