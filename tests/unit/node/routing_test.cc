@@ -665,8 +665,8 @@ struct Owner : NodeWorld {
     play(n2);
     found(catalog);
   }
-  static Request forward(Request request, std::uint32_t life, std::uint32_t number) {
-    return kit::with_id(std::move(request), (std::uint64_t{life} << 32) | number);
+  static Request forward(Request request, std::uint32_t run, std::uint32_t number) {
+    return kit::with_id(std::move(request), (std::uint64_t{run} << 32) | number);
   }
   std::vector<Response> replies() {
     std::vector<Response> list;

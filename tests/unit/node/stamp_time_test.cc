@@ -21,9 +21,9 @@ using std::chrono::seconds;
 constexpr WallTime epoch{milliseconds(1'700'000'000'000)};
 constexpr milliseconds drift = std::chrono::duration_cast<milliseconds>(limits::clock_drift_max);
 
-class Members {
+class WatchedNodes {
  public:
-  explicit Members(std::uint32_t count) {
+  explicit WatchedNodes(std::uint32_t count) {
     for (std::uint32_t n = 1; n <= count; ++n) start(n);
   }
   void start(std::uint32_t n) {
@@ -116,7 +116,7 @@ class Members {
 // How much a time that is ahead of the clocks may fall back during `by`.
 milliseconds lost_in(Duration by) { return std::chrono::ceil<milliseconds>(by / topology::StampLead::loses_one_in); }
 
-void expect_right(Members& members, std::uint32_t count, milliseconds behind_most = {},
+void expect_right(WatchedNodes& members, std::uint32_t count, milliseconds behind_most = {},
                   milliseconds within = milliseconds(10)) {
   for (std::uint32_t n = 1; n <= count; ++n) {
     const auto ahead = members.stamp(n);
@@ -128,7 +128,7 @@ void expect_right(Members& members, std::uint32_t count, milliseconds behind_mos
 
 TEST(StampTime, ClocksThatAreSetBackAlikeStopNobodyAndMakeNoEarlierStamps) {
   for (const std::uint32_t count : {1U, 2U, 3U, 4U, 5U}) {
-    Members members(count);
+    WatchedNodes members(count);
     members.pass(seconds(1));
     expect_right(members, count);
     members.step_all(-hours(1));
@@ -143,7 +143,7 @@ TEST(StampTime, ClocksThatAreSetBackAlikeStopNobodyAndMakeNoEarlierStamps) {
 // An administrator corrects the clocks one machine after the other. At each moment a majority must
 // agree and accept writes.
 TEST(StampTime, ClocksThatAreSetBackOneAfterTheOtherLeaveAMajorityThatStamps) {
-  Members members(3);
+  WatchedNodes members(3);
   members.pass(seconds(1));
   for (std::uint32_t n = 1; n <= 3; ++n) {
     members.step(n, -hours(1));
@@ -162,7 +162,7 @@ TEST(StampTime, ClocksThatAreSetBackOneAfterTheOtherLeaveAMajorityThatStamps) {
 }
 
 TEST(StampTime, WhenTheClocksAreRightAgainTheyDecideAlone) {
-  Members members(3);
+  WatchedNodes members(3);
   members.pass(seconds(1));
   members.step_all(-hours(1));
   members.pass(seconds(10));
@@ -184,7 +184,7 @@ TEST(StampTime, WhenTheClocksAreRightAgainTheyDecideAlone) {
 // must wait, or its stamps would hide later writes of the others.
 TEST(StampTime, T02TheOddOneThatWasSetRightWaitsUntilItsStampsAreReached) {
   for (const std::uint32_t count : {2U, 3U, 5U}) {
-    Members members(count);
+    WatchedNodes members(count);
     members.pass(seconds(1));
     members.step(1, seconds(60));
     members.restart(1);
@@ -199,7 +199,7 @@ TEST(StampTime, T02TheOddOneThatWasSetRightWaitsUntilItsStampsAreReached) {
 }
 
 TEST(StampTime, AStepForwardOfAllAndBackGoesOnFromTheFrontUntilTheClocksAreThere) {
-  Members members(3);
+  WatchedNodes members(3);
   members.pass(seconds(1));
   members.step_all(seconds(60));
   members.pass(seconds(10));
@@ -225,7 +225,7 @@ TEST(StampTime, AStepForwardOfAllAndBackGoesOnFromTheFrontUntilTheClocksAreThere
 // not add up.
 TEST(StampTime, SmallStepsToOneSideAddUpToNothing) {
   for (const milliseconds by : {milliseconds(5), milliseconds(-5)}) {
-    Members members(3);
+    WatchedNodes members(3);
     for (int minute = 0; minute < 60; ++minute) {
       for (int i = 0; i < 10; ++i) {
         members.step_all(by);
@@ -242,7 +242,7 @@ TEST(StampTime, SmallStepsToOneSideAddUpToNothing) {
 // A restarted member that is alone relies on the time on its disk, and accepts writes.
 TEST(StampTime, WhoIsRestartedAndCutOffStampsNothingEarlierThanWasStampedBefore) {
   for (const milliseconds by : {milliseconds(hours(1)), milliseconds(-hours(1))}) {
-    Members members(3);
+    WatchedNodes members(3);
     members.pass(seconds(100));
     members.step_all(by);
     members.pass(seconds(5));
@@ -278,7 +278,7 @@ TEST(StampTime, WhoDoesNotKnowTheMembersYetAgreesWithNobody) {
 // After a restart, a member must not take the time of its own lonely stamps for the time of the
 // cluster.
 TEST(StampTime, T02WhoRanAheadAloneIsNotBelievedByItselfAfterARestart) {
-  Members members(3);
+  WatchedNodes members(3);
   members.pass(seconds(5));
   members.cut_off(1);
   members.step(1, seconds(60));
@@ -294,7 +294,7 @@ TEST(StampTime, T02WhoRanAheadAloneIsNotBelievedByItselfAfterARestart) {
 }
 
 TEST(StampTime, WhoIsRestartedInBetweenLearnsItFromTheOthers) {
-  Members members(3);
+  WatchedNodes members(3);
   members.pass(seconds(1));
   members.step_all(-hours(1));
   members.pass(seconds(10));
@@ -308,7 +308,7 @@ TEST(StampTime, WhoIsRestartedInBetweenLearnsItFromTheOthers) {
 // One of two members has just restarted and knows nothing. The other must not conclude from the
 // clocks alone that it is earlier than it was.
 TEST(StampTime, ARestartOfOneOfTwoForgetsNothing) {
-  Members members(2);
+  WatchedNodes members(2);
   members.pass(seconds(1));
   members.step_all(-hours(1));
   members.pass(seconds(10));
@@ -322,7 +322,7 @@ TEST(StampTime, ARestartOfOneOfTwoForgetsNothing) {
 // All members restart long after their last stamp. The times stored on their disks tell how late it
 // is.
 TEST(StampTime, WhenAllAreRestartedTheirDisksTell) {
-  Members members(3);
+  WatchedNodes members(3);
   members.pass(seconds(1));
   expect_right(members, 3);
   members.pass(seconds(59));
@@ -339,7 +339,7 @@ TEST(StampTime, WhenAllAreRestartedTheirDisksTell) {
 RC_GTEST_PROP(StampTime, SmallStepsAddUpToNothing, ()) {
   const auto steps = *rc::gen::container<std::vector<std::pair<int, int>>>(
       rc::gen::pair(rc::gen::inRange(1, 4), rc::gen::inRange(-120, 121)));
-  Members members(3);
+  WatchedNodes members(3);
   for (const auto& [node, offset] : steps) {
     members.step(static_cast<std::uint32_t>(node), milliseconds(offset));
     members.pass(milliseconds(300));

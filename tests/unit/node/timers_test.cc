@@ -5,7 +5,7 @@
 namespace rift::node {
 namespace {
 
-Time at(int seconds) { return Time(std::chrono::seconds(seconds)); }
+Time at(int second) { return Time(std::chrono::seconds(second)); }
 
 TEST(Timers, WakesAReplicaOnceAtTheEarliestTime) {
   Timers timers;
