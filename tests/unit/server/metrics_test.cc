@@ -107,7 +107,9 @@ struct Exposition {
 TEST(MetricsText, FollowsTheExpositionFormat) {
   const Exposition metrics(metrics_text(full_status()));
   for (const auto& [name, type] : metrics.types) {
-    EXPECT_TRUE(name.starts_with("rift_")) << name;
+    // Prometheus prescribes these two names for every program.
+    const bool is_standard = name == "process_max_fds" || name == "process_resident_memory_bytes";
+    EXPECT_TRUE(is_standard || name.starts_with("rift_")) << name;
     EXPECT_EQ(name.ends_with("_total"), type == "counter") << name;
   }
   EXPECT_FALSE(Exposition(metrics_text(NodeStatus())).samples.empty()) << "a node that has just started";

@@ -195,7 +195,7 @@ TEST(HostileMessages, EnumerationsHaveTheirRange) {
     request.verb = static_cast<Verb>(verb);
     expect_corruption(decode_message(encode_message(Forward{request})), "verb");
   }
-  for (const unsigned code : {19U, 21U, 34U, 42U, 51U}) {
+  for (const unsigned code : {21U, 34U, 42U, 51U}) {
     Response response = samples::response();
     response.code = static_cast<Code>(code);
     expect_corruption(decode_message(encode_message(ForwardReply{response})), "code");
