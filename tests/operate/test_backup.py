@@ -71,7 +71,8 @@ def test_backups_under_load_survive_all_nodes_and_are_of_the_revision_they_name(
     with running(tmp_path / "new") as new:
         for number, words, name in ((6, "", "bank"), (2, "--ks bank --as earlier", "earlier")):
             restored = keyspace_in(new.rift.json(f"backup restore ../backups --number {number} {words}"), name)
-            expected = {**first, **{key: value for revision, key, value in writes if revision <= int(restored["revisions"][0])}}
+            changes = [(key, value) for revision, key, value in writes if revision <= int(restored["revisions"][0])]
+            expected = dict([*first.items(), *changes])
             assert content(new.rift, name) == sorted((key, value) for key, value in expected.items() if value is not None)
             assert restored["hash"] == saved[number - 1]["hash"]
         new.rift.setting(RIFT_TOKEN=token)("get --ks bank k1")

@@ -60,7 +60,7 @@ def test_one_address_cannot_take_all_connections(tmp_path: Path, port: str, gree
 
 def test_headers_and_messages_have_a_size_limit(tmp_path: Path) -> None:
     with running(tmp_path, 1) as cluster:
-        for request, metadata in ((GET, [("padding", "x" * 9000)]), (GET + bytes(7 << 20), [])):
+        for request, metadata in ((GET, [("padding", "x" * 9000)]), (GET + bytes(7 << 20), [("padding", "")])):
             with pytest.raises(grpc.RpcError) as error:
                 execute(cluster, request, metadata)
             assert error.value.code() == grpc.StatusCode.RESOURCE_EXHAUSTED
