@@ -139,7 +139,8 @@ TEST_F(Serve, AConfigurationWithMistakes) {
   EXPECT_THAT(refused_config("[node]\nid = 1\n" + data + "listen = \"nowhere\"\n"), HasSubstr("host:port"));
   EXPECT_THAT(refused_config("[node]\nid = 1\n" + data + "listen = \"127.0.0.1:99999\"\n"),
               HasSubstr("127.0.0.1:99999"));
-  EXPECT_THAT(refused_config("[node]\nid = 1\n" + data + "log_level = \"error\"\nlisten = \"192.0.2.1:7001\"\n"),
+  EXPECT_THAT(refused_config("[node]\nid = 1\n" + data +
+                             "log_level = \"error\"\ninsecure = true\nlisten = \"192.0.2.1:7001\"\n"),
               HasSubstr("192.0.2.1:7001"));
   EXPECT_THAT(refused_config("[node]\nid = 1\n" + data + "[dial]\nx = \"127.0.0.1:1\"\n"), HasSubstr("dial.x"));
 }

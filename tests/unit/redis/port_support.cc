@@ -5,8 +5,9 @@
 #include "redis/words.h"
 
 namespace rift::redis {
+namespace {
 
-Port::Port() {
+std::shared_ptr<const topology::Catalog> make_port_map() {
   const topology::Member self{
       .node = NodeId(1), .client_address = {}, .peer_address = {}, .disk = {.high = 1, .low = 1}};
   auto map = MUST(topology::found({.high = 1, .low = 2}, {self}));
@@ -16,7 +17,15 @@ Port::Port() {
       {.name = "hits", .mode = Mode::ap, .merge = topology::Merge::counter, .redis_db = 2},
       {.name = "wide", .partitions = 8, .redis_db = 3}};
   for (const auto& spec : specs) map = MUST(topology::create_keyspace(map, spec));
-  gateway.on_map(std::make_shared<const topology::Catalog>(map), {});
+  return std::make_shared<const topology::Catalog>(map);
+}
+
+}  // namespace
+
+// The map is made once: the fuzzer makes a port for each input.
+Port::Port() {
+  static const auto map = make_port_map();
+  gateway.on_map(map, {});
 }
 
 void Port::run(Duration span) {
