@@ -71,7 +71,7 @@ Result<std::vector<std::string>> remove_cluster(const std::string& dir) {
   Removal removal(lock.files(), dir);
   for (const NodePlan& node : plan.nodes) {
     const fs::path folder = to_string(node.node);
-    TRY(removal.clear(folder / "data", {"store"}));
+    TRY(removal.clear(folder / "data", {"store", "format"}));
     TRY(removal.clear(folder, {"node.toml", "log", "log.1"}));
   }
   // Delete the plan last, so that an interrupted removal can be repeated.

@@ -6,6 +6,7 @@
 namespace rift {
 
 std::string nearest(std::string_view word, const std::vector<std::string>& candidates) {
+  word = word.substr(0, 64);  // the rest of a long word would only cost time
   const auto distance = [word](std::string_view other) {
     std::vector<std::size_t> row(other.size() + 1);
     for (std::size_t j = 0; j <= other.size(); ++j) row[j] = j;
@@ -18,9 +19,10 @@ std::string nearest(std::string_view word, const std::vector<std::string>& candi
     }
     return row[other.size()];
   };
-  const auto best = std::min_element(candidates.begin(), candidates.end(),
-                                     [&](const auto& a, const auto& b) { return distance(a) < distance(b); });
-  return best == candidates.end() ? std::string() : *best;
+  std::vector<std::size_t> distances(candidates.size());
+  std::ranges::transform(candidates, distances.begin(), distance);
+  const auto best = std::ranges::min_element(distances);
+  return candidates.empty() ? std::string() : candidates[static_cast<std::size_t>(best - distances.begin())];
 }
 
 }  // namespace rift
