@@ -3,7 +3,7 @@
 # twelve files, which makes a first build about three times as fast. The price: a name that is
 # private to a file must be unique in its room.
 #
-# CMake's own UNITY_BUILD writes absolute paths, so a clone would find nothing in the compiler cache.
+# CMake's own UNITY_BUILD writes absolute paths, so a clone would miss the compiler cache.
 option(RIFT_JOIN "Compile several files of a room as one" ON)
 
 function(rift_join variable name)

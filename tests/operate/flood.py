@@ -118,7 +118,8 @@ class Flood:
     async def slow(self) -> None:
         async with self.connection(has_tls=False) as (_, writer):
             sent["slow connections"] += 1
-            for byte in b"\x16\x03\x01\x3f\xff\x01\x00\x3f\xfb" + bytes(100):  # a long ClientHello begins
+            # A long ClientHello begins.
+            for byte in b"\x16\x03\x01\x3f\xff\x01\x00\x3f\xfb" + bytes(100):
                 writer.write(bytes([byte]))
                 await writer.drain()
                 await asyncio.sleep(1)

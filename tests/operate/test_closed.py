@@ -190,7 +190,8 @@ def test_a_peer_must_be_the_node_that_it_says(closed: Cluster) -> None:
     assert answer_to_n2(None).startswith("UNAVAILABLE")
     assert answer_to_n2("root-tls") == "PERMISSION_DENIED: the certificate is not that of a node"
     assert answer_to_n2("n3-tls") == "PERMISSION_DENIED: the certificate is that of another node"
-    assert answer_to_n2("n2-tls") == "PERMISSION_DENIED: the node does not accept this peer"  # it has another disk
+    # It has another disk.
+    assert answer_to_n2("n2-tls") == "PERMISSION_DENIED: the node does not accept this peer"
     assert "is no host" in closed.rift.refused("certs node n4 --host n1.riftkv")
     assert "not the certificate of n2" in closed.rift.refused("serve --set node.id=2 --set node.data=x --set node.tls=n3-tls", 1)
 
@@ -231,7 +232,8 @@ def test_a_renewed_certificate_needs_no_restart_and_its_end_is_announced(closed:
         for port in ports:
 
             def is_renewed() -> bool:
-                with contextlib.suppress(OSError):  # gRPC may have read the key of one and the certificate of the other
+                # gRPC may have read the key of one and the certificate of the other.
+                with contextlib.suppress(OSError):
                     return bool(handshake(tls_context(closed, "n1-tls"), port)[1]["serialNumber"] != before)
                 return False
 

@@ -47,7 +47,8 @@ def test_every_recipe_works(tmp_path: Path) -> None:
     with network_of(tmp_path, names) as machines:
         for name in names:
             shutil.copy(package, tmp_path / name / "home")
-            machines.run(name, "rm -rf /var/lib/apt/lists/* /etc/apt/sources.list*")  # the network has no mirror
+            # The network has no mirror.
+            machines.run(name, "rm -rf /var/lib/apt/lists/* /etc/apt/sources.list*")
         began = time.monotonic()
         for section in page.split("\n## ")[1:]:
             title = section.partition("\n")[0]
