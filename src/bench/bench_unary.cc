@@ -22,8 +22,8 @@ struct CallResult {
   std::string why;
 };
 
-// The way to the server.
-struct Door {
+// The server under load.
+struct LoadedServer {
   std::string address;
   std::optional<client::Dialer> dialer;  // only for a closed cluster
 };
@@ -45,14 +45,14 @@ class TypedSlot final : public Slot {
   using Fill = void (*)(RpcRequest&, const LoadPlan&, const std::string& key);
   using Judge = CallResult (*)(const Answer&);
 
-  TypedSlot(Stub& stub, Ask ask, Fill fill, Judge judge_answer, const LoadPlan& plan, const Door& door)
-      : stub_(stub), ask_(ask), fill_(fill), judge_(judge_answer), plan_(plan), door_(door) {}
+  TypedSlot(Stub& stub, Ask ask, Fill fill, Judge judge_answer, const LoadPlan& plan, const LoadedServer& server)
+      : stub_(stub), ask_(ask), fill_(fill), judge_(judge_answer), plan_(plan), server_(server) {}
 
   void start(const std::string& key, grpc::CompletionQueue& queue) override {
     request_.Clear();
     fill_(request_, plan_, key);
     context_.emplace();
-    if (door_.dialer) door_.dialer->authorize(*context_, door_.address);
+    if (server_.dialer) server_.dialer->authorize(*context_, server_.address);
     context_->set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(5));
     reader_ = (stub_.*ask_)(&*context_, request_, &queue);
     reader_->Finish(&answer_, &status_, static_cast<Slot*>(this));
@@ -68,7 +68,7 @@ class TypedSlot final : public Slot {
   Fill fill_;
   Judge judge_;
   const LoadPlan& plan_;
-  const Door& door_;
+  const LoadedServer& server_;
   RpcRequest request_;
   Answer answer_;
   grpc::Status status_;
@@ -113,7 +113,8 @@ CallResult judge_etcd(const Answer&) {
 
 class UnaryLoad {
  public:
-  UnaryLoad(const LoadPlan& plan, const Door& door) : plan_(plan), door_(door), pacer_(plan, 0, 1, steady_now()) {
+  UnaryLoad(const LoadPlan& plan, const LoadedServer& server)
+      : plan_(plan), server_(server), pacer_(plan, 0, 1, steady_now()) {
     for (std::uint32_t c = 0; c < plan.options->clients; ++c) connect();
     for (std::uint32_t i = 0; i < plan.options->in_flight; ++i) slots_.push_back(make_slot(i % plan.options->clients));
   }
@@ -145,9 +146,9 @@ class UnaryLoad {
     arguments.SetInt(GRPC_ARG_ENABLE_CHANNELZ, 0);
     absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
     arguments.SetMaxReceiveMessageSize(static_cast<int>(limits::grpc_message_bytes_max));
-    const auto channel = door_.dialer
-                             ? door_.dialer->channel(door_.address)
-                             : grpc::CreateCustomChannel(door_.address, grpc::InsecureChannelCredentials(), arguments);
+    const auto channel =
+        server_.dialer ? server_.dialer->channel(server_.address)
+                       : grpc::CreateCustomChannel(server_.address, grpc::InsecureChannelCredentials(), arguments);
     rift_.push_back(v1::KvService::NewStub(channel));
     etcd_.push_back(etcdserverpb::KV::NewStub(channel));
   }
@@ -156,17 +157,17 @@ class UnaryLoad {
     if (plan_.options->target != BenchTarget::etcd) {
       using T = TypedSlot<v1::KvService::Stub, v1::ExecuteRequest, v1::ExecuteResponse>;
       return std::make_unique<T>(*rift_[client], &v1::KvService::Stub::AsyncExecute, fill_rift, judge_rift, plan_,
-                                 door_);
+                                 server_);
     }
     using etcdserverpb::KV;
     if (plan_.options->verb == Verb::get && !plan_.fill) {
       using T = TypedSlot<KV::Stub, etcdserverpb::RangeRequest, etcdserverpb::RangeResponse>;
       return std::make_unique<T>(*etcd_[client], &KV::Stub::AsyncRange, fill_etcd_range,
-                                 judge_etcd<etcdserverpb::RangeResponse>, plan_, door_);
+                                 judge_etcd<etcdserverpb::RangeResponse>, plan_, server_);
     }
     using T = TypedSlot<KV::Stub, etcdserverpb::PutRequest, etcdserverpb::PutResponse>;
     return std::make_unique<T>(*etcd_[client], &KV::Stub::AsyncPut, fill_etcd_put,
-                               judge_etcd<etcdserverpb::PutResponse>, plan_, door_);
+                               judge_etcd<etcdserverpb::PutResponse>, plan_, server_);
   }
 
   // Returns false if the load is over.
@@ -178,7 +179,7 @@ class UnaryLoad {
   }
 
   const LoadPlan& plan_;
-  const Door& door_;
+  const LoadedServer& server_;
   Pacer pacer_;  // one for all connections: number 0 of 1
   std::vector<std::unique_ptr<v1::KvService::Stub>> rift_;
   std::vector<std::unique_ptr<etcdserverpb::KV::Stub>> etcd_;
@@ -189,11 +190,11 @@ class UnaryLoad {
 }  // namespace
 
 Result<LoadResult> run_unary_load(const LoadPlan& plan, const std::string& address) {
-  Door door{.address = address, .dialer = {}};
+  LoadedServer server{.address = address, .dialer = {}};
   const char* tls = std::getenv("RIFT_TLS");
   if (plan.options->target == BenchTarget::rift && tls != nullptr && *tls != '\0')
-    door.dialer = TRY(client::Dialer::create({}));
-  return UnaryLoad(plan, door).run();
+    server.dialer = TRY(client::Dialer::create({}));
+  return UnaryLoad(plan, server).run();
 }
 
 }  // namespace rift::bench
