@@ -2,7 +2,7 @@
 
 moves  Five nodes under a steady load at MAJORITY: n6 joins, n2 leaves, n3 dies and is replaced. No request
        may be refused, nothing lost, and the p99 meanwhile may be twice that of the calm time before.
-       The six nodes share this machine's cores, so each gets an eighth of the default node.repair_rate.
+       The cores are kept awake meanwhile.
 idle   Three nodes with equal keys and no load: the CPU time and the TCP payload that each node sends and
        receives, above those of the same cluster with comparisons an hour apart. Limits: 1 % of a core, 10 kB/s.
 size   Three nodes after many puts and deletes of few keys, once the tombstones are gone. The limit, twice the
@@ -49,9 +49,9 @@ class Cluster:
         nodes.until_it_works(lambda: self.write(100, 100))
 
     def ask(self, *words: object) -> Any:
-        """An operator's commands would run on another machine, so here they get only idle time."""
+        """An operator's commands would run on another machine, so here they get a low priority."""
         command = [self.options.rift, *words, "-o", "json", "--endpoints", self.nodes.endpoints[0]]
-        return json.loads(run("chrt", "--idle", 0, *command))
+        return json.loads(run("nice", "-n", 10, *command))
 
     def write(self, keys: int, operations: int, delete_percent: int = 0) -> Figures:
         written: Figures = json.loads(run(self.options.load, "write", ",".join(self.nodes.endpoints), KEYSPACE, keys,
@@ -98,7 +98,8 @@ def measure_moves(options: argparse.Namespace) -> Figures:
         cluster = Cluster(nodes, options)
         cluster.write(options.move_keys, options.move_keys)
         command = [options.load, "steady", ",".join(nodes.endpoints[:5]), KEYSPACE, str(options.rate)]
-        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as load:
+        with (servers.cores_awake(),
+              subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as load):
             def begin_phase(name: str) -> None:
                 print(name, file=load.stdin, flush=True)
             time.sleep(options.seconds / 10)  # the warm-up
@@ -209,7 +210,7 @@ def main() -> int:
                                  ("--value-size", 100, "bytes of a value"),
                                  ("--seconds", 60, "of each idle measurement; the calm time of moves is half of it")):
         parser.add_argument(flag, type=positive, default=default, help=f"{about}; default: {default}")
-    parser.add_argument("--repair-rate", default="2MiB", help="moves: node.repair_rate; default: 2MiB")
+    parser.add_argument("--repair-rate", default="16MiB", help="moves: node.repair_rate; default: 16MiB")
     parser.add_argument("--purge-after", default="5s", help="size: node.purge_after; default: 5s")
     parser.add_argument("-o", dest="output", type=Path, help="write all figures as JSON")
     options = parser.parse_args()

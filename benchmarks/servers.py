@@ -117,6 +117,22 @@ class Servers:
 
 
 @contextlib.contextmanager
+def cores_awake() -> Iterator[None]:
+    """Spins on each core at idle priority, like the kernel's idle=poll.
+
+    A virtual core that sleeps may wait tens of milliseconds for its host, which would decide every p99.
+    """
+    spin = ["setpriv", "--pdeathsig", "KILL", "chrt", "--idle", "0", "sh", "-c", "while :; do :; done"]
+    spinners = [subprocess.Popen(["taskset", "-c", str(core), *spin]) for core in os.sched_getaffinity(0)]
+    try:
+        yield
+    finally:
+        for spinner in spinners:
+            spinner.kill()
+            spinner.wait()
+
+
+@contextlib.contextmanager
 def running(bring_up: Callable[[Servers], None]) -> Iterator[Servers]:
     """The servers and their data are gone when the block ends."""
     WORK.mkdir(parents=True, exist_ok=True)

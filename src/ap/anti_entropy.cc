@@ -167,6 +167,7 @@ void AntiEntropy::begin_session(Turn& turn) {
 
 void AntiEntropy::wait_for_reply(Turn& turn) {
   session_->is_throttled = false;
+  session_->asked_at = turn.now().steady;
   session_->question_id = 0;
   session_->patience = core_.options.timers.delivery_stall;
   session_->due = turn.now().steady + session_->patience;
@@ -208,7 +209,8 @@ Result<void> AntiEntropy::on_page(NodeId from, const wire::PullReply& reply, std
     return {};
   }
   session_->question_id = 0;
-  session_->due = core_.options.repair->charge(turn.now().steady, *cost);
+  const Duration queued = session_->queue.of_page(turn.now().steady - session_->asked_at);
+  session_->due = core_.options.repair->charge(turn.now().steady, *cost, queued);
   if (session_->due <= turn.now().steady) return next_page(turn);
   MARK(turn.recorder(), "ap.comparison_throttled");
   session_->is_throttled = true;

@@ -49,6 +49,8 @@ class AntiEntropy {
     bool is_throttled = false;      // `due` is for the next page; otherwise for the question
     Time due{};
     Duration patience{};
+    Time asked_at{};
+    QueueTime queue{};
     std::uint64_t bytes = 0;
     std::uint64_t losses = 0;  // Counters::damaged_records at the beginning
   };

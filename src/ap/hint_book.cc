@@ -193,6 +193,11 @@ Result<void> HintBook::settle(Turn& turn, NodeId target, ByteView key, const wir
   return drop_if_delivered(turn, key);
 }
 
+Result<bool> HintBook::has_hint(Turn& turn, NodeId target, ByteView key) const {
+  if (bulk_hint(target)) return true;
+  return TRY(turn.get(env::Table::hint, row_key(target, key))).has_value();
+}
+
 void HintBook::erase(Turn& turn, NodeId target, ByteView key) {
   const std::string disk_key = row_key(target, key);
   turn.erase(env::Table::hint, disk_key);

@@ -71,6 +71,8 @@ class HintBook {
   std::uint64_t passed(NodeId target) const;
 
   bool has_hints(NodeId target) const;
+  // Whether a row or the bulk hint may stand for the key.
+  Result<bool> has_hint(Turn& turn, NodeId target, ByteView key) const;
   std::uint64_t rows(NodeId target) const;
   // Returns the next rows from the disk key `from` on; an empty `from` means from the first row.
   // Begin each scan there, and each further page where the last one ended: RowNames gathers the

@@ -72,7 +72,8 @@ void HintDelivery::abandon(OwnerDelivery& delivery, Time again) {
 bool HintDelivery::may_go_on(OwnerDelivery& delivery, std::uint64_t bytes, Turn& turn) {
   const Time now = turn.now().steady;
   if (delivery.repair_bytes > 0) {  // holds up only the bulk pass
-    const Time paid = core_.options.repair->charge(now, std::exchange(delivery.repair_bytes, 0));
+    const Time paid = core_.options.repair->charge(now, std::exchange(delivery.repair_bytes, 0),
+                                                   std::exchange(delivery.page_queued, {}));
     delivery.bulk.due = std::max(delivery.bulk.due, paid);
   }
   const Time next = core_.options.handoff->charge(now, bytes);
@@ -151,17 +152,19 @@ Result<bool> HintDelivery::take_bulk(NodeId target, OwnerDelivery& delivery, Tur
   if (delivery.bulk.cursor.empty()) {
     begin_pass(delivery.bulk, turn.now().steady);
     delivery.bulk.cursor = core_.records.range().first;
+    delivery.offer_queue = delivery.copy_queue = QueueTime();
     delivery.bulk_generation = book_.begin_pass(target);
   }
   const env::Range range{.first = delivery.bulk.cursor, .last = core_.records.range().last};
   const std::size_t keys_max =
-      delivery.is_of_whole_copy ? std::min(keys_per_page(core_.options.tuning), batch_keys_max) : batch_keys_max;
+      delivery.is_of_whole_copy ? std::min(keys_per_page(core_, turn.now().steady), batch_keys_max) : batch_keys_max;
   const auto page = TRY(turn.scan(env::Table::state_ap, range, keys_max, limits::scan_page_bytes_max));
   if (page.empty()) return false;
   delivery.page_end = page.back().key + '\0';
   delivery.page_bytes = bytes_of(page);
   // No level waits for a former owner, so even its offers can take their time.
-  if (delivery.is_of_whole_copy && !core_.placement.owner()) delivery.repair_bytes += delivery.page_bytes;
+  if (delivery.is_of_whole_copy && !core_.placement.owner())
+    delivery.repair_bytes += delivery.page_bytes + page.size() * look_cost_bytes;
   for (const env::KeyValue& row : page) {
     const Slot slot = TRY(core_.records.read(turn, row));
     if (!slot.held) continue;
@@ -207,6 +210,7 @@ Result<void> HintDelivery::finish_pass(NodeId target, OwnerDelivery& delivery, T
 Result<void> HintDelivery::start_batch(NodeId target, OwnerDelivery& delivery, Turn& turn) {
   delivery.call_id = core_.new_call_id(1 + delivery.batch.size());
   delivery.open = delivery.batch.size();
+  delivery.page_begun = turn.now().steady;
   delivery.next_wanted = 0;
   delivery.in_flight_bytes = 0;
   delivery.due = turn.now().steady + core_.options.timers.delivery_stall;
@@ -354,6 +358,9 @@ Result<void> HintDelivery::progressed(NodeId target, OwnerDelivery& delivery, Tu
   if (delivery.open > 0) TRY(send_wanted(target, delivery, turn));
   if (delivery.open > 0) return {};
   delivery.pass().cursor = delivery.page_end;
+  const bool had_copies = std::ranges::any_of(delivery.batch, [](const Item& item) { return item.bytes > 0; });
+  QueueTime& queue = had_copies ? delivery.copy_queue : delivery.offer_queue;
+  if (delivery.is_of_whole_copy) delivery.page_queued = queue.of_page(turn.now().steady - delivery.page_begun);
   const std::uint64_t page_bytes = delivery.page_bytes;
   abandon(delivery, Time::max());
   return may_go_on(delivery, page_bytes, turn) ? proceed(target, delivery, turn) : Result<void>();

@@ -85,6 +85,10 @@ class HintDelivery {
     bool is_bulk_page = false;
     bool is_of_whole_copy = false;   // the bulk hint of this page stands for all records
     std::uint64_t repair_bytes = 0;  // of a whole copy, and not yet charged to the repair throttle
+    Time page_begun{};
+    Duration page_queued{};
+    QueueTime offer_queue;  // pages without copies take fewer round trips
+    QueueTime copy_queue;
     Pass rows;
     Pass bulk;
     std::uint64_t bulk_generation = 0;  // from HintBook::begin_pass()

@@ -40,7 +40,7 @@ struct Timers {
   // pauses.
   Duration delivery_stall = std::chrono::milliseconds(500);
   Duration delivery_backoff_max = std::chrono::seconds(2);
-  // Owners that have not answered a read are asked again.
+  // Owners that have not answered a read are asked again. Overdue writes look for lost copies.
   Duration read_retry = std::chrono::milliseconds(200);
   // How long a read looks for a version that the client has seen and no reachable owner holds.
   // Longer than read_retry, because one request may be lost.

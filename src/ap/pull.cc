@@ -51,9 +51,10 @@ bool adds_to(const Slot& slot, const Theirs& theirs) {
 
 }  // namespace
 
-std::size_t keys_per_page(const Tuning& tuning) {
-  return std::clamp<std::size_t>(tuning.repair_bytes_per_second / 100 / copy_cost_bytes, page_keys_min,
-                                 wire::pull_keys_max);
+std::size_t keys_per_page(const Core& core, Time now) {
+  const std::size_t pages_per_second = core.options.repair->has_clients(now) ? 400 : 100;
+  return std::clamp<std::size_t>(core.options.tuning.repair_bytes_per_second / pages_per_second / copy_cost_bytes,
+                                 page_keys_min, wire::pull_keys_max);
 }
 
 Result<void> answer_pull(Core& core, NodeId from, const wire::Pull& pull, Turn& turn) {
@@ -66,7 +67,7 @@ Result<void> answer_pull(Core& core, NodeId from, const wire::Pull& pull, Turn& 
     ++core.counters.messages_dropped;
     return {};
   }
-  const auto page = TRY(core.records.page(turn, {pull.first, pull.last}, keys_per_page(core.options.tuning)));
+  const auto page = TRY(core.records.page(turn, {pull.first, pull.last}, keys_per_page(core, turn.now().steady)));
   wire::PullReply reply{.token = pull.token, .next = page.end};
   std::size_t bytes = 0;
   for (const env::KeyValue& row : page.rows) {
@@ -113,7 +114,7 @@ Result<bool> Pull::ask(Turn& turn) {
   bytes_read_ = 0;
   std::string held;
   const std::size_t keys_max =
-      std::min(window_.bytes() / (2 * copy_overhead_bytes), keys_per_page(core_.options.tuning));
+      std::min(window_.bytes() / (2 * copy_overhead_bytes), keys_per_page(core_, turn.now().steady));
   const auto page = TRY(core_.records.page(turn, {cursor_, sums.begin_of(end_of_run())}, keys_max));
   last_ = page.end;
   for (const env::KeyValue& row : page.rows) {
@@ -154,7 +155,8 @@ Result<std::optional<std::uint64_t>> Pull::on_reply(const wire::PullReply& reply
   // A complete copy holds no value that was deleted below the horizon. A copy that is behind takes
   // what it can get, and drops such values when it compares with a complete one.
   const bool is_trusted = core_.horizon.is_behind() || reply.standing.complete >= core_.horizon.known();
-  std::size_t bytes = held_.size() * held_bytes;
+  const auto compared = std::ranges::count_if(held_, [&](const Held& held) { return held.disk_key < reply.next; });
+  std::size_t bytes = static_cast<std::size_t>(compared) * look_cost_bytes;
   for (const wire::PullReply::Copy& copy : reply.copies) {
     bytes += copy.key.size() + copy.envelope.payload.size() + copy_cost_bytes;
     if (!TRY(take(copy, is_trusted, turn))) return Cost();

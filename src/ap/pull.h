@@ -14,9 +14,12 @@ namespace rift::ap {
 // What the repair throttle charges for each key that is copied, beside its bytes. Small keys would
 // otherwise take all of a node's CPU long before they reach the rate.
 constexpr std::size_t copy_cost_bytes = limits::kibi;
-// The keys of one page: what the throttle allows in 10 ms, within bounds. Clients wait while the
-// shard's thread works on a page, so a lower rate must mean smaller pages, not only fewer.
-std::size_t keys_per_page(const Tuning& tuning);
+// The same for each key that is only compared or offered.
+constexpr std::size_t look_cost_bytes = 256;
+// The keys of one page: what the throttle allows in 10 ms, or in 2.5 ms while the node has clients.
+// They wait while the shard's thread works on a page, so a lower rate must mean smaller pages, not
+// only fewer.
+std::size_t keys_per_page(const Core& core, Time now);
 
 // The other owner's part.
 Result<void> answer_pull(Core& core, NodeId from, const wire::Pull& pull, Turn& turn);

@@ -74,6 +74,12 @@ bool is_for_fallbacks(const wire::ApMessage& message) {
          std::holds_alternative<wire::Fetch>(message) || std::holds_alternative<wire::FetchReply>(message);
 }
 
+// A coordinator sends these for a client that waits.
+bool is_for_client(const wire::ApMessage& message) {
+  const auto* store = std::get_if<wire::Store>(&message);
+  return store != nullptr ? store->reason == wire::StoreReason::write : std::holds_alternative<wire::Versions>(message);
+}
+
 }  // namespace
 
 ApReplica::ApReplica(const Options& options)
@@ -145,6 +151,7 @@ void ApReplica::hint_everything(Turn& turn) {
 }
 
 void ApReplica::submit(std::span<Request> requests, Turn& turn) {
+  core_.options.repair->note_client(turn.now().steady);
   Result<void> result;
   // An error stops the replica. The node then answers all requests that are still open.
   for (const Request& request : requests) {
@@ -242,6 +249,7 @@ Result<void> ApReplica::handle(NodeId from, const wire::ApMessage& message, std:
     return {};
   };
   if (!core_.placement.owner() && !is_for_fallbacks(message)) return drop();
+  if (is_for_client(message)) core_.options.repair->note_client(turn.now().steady);
   return std::visit(overloaded{
                         [&](const wire::Store& store) { return on_store(from, store, turn); },
                         [&](const wire::StoreAck& ack) { return on_ack(from, ack, turn); },

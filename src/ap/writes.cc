@@ -208,7 +208,8 @@ Result<void> Writes::begin(const Request& request, Slot slot, causal::Hlc above,
                   .hinted_owners = {},
                   .placement = core_.placement.number(),
                   .value = update ? update->answer() : Bytes(),
-                  .is_repeated = update && update->is_repeated()};
+                  .is_repeated = update && update->is_repeated(),
+                  .losses = core_.counters.damaged_records};
   send_copies(call_id, pending, envelope, issued, turn);
   turn.note({request.id, core_.self(), "has stamped the write and sent the copies"});
   // Hint unreachable owners at once. A coordinator that is not an owner hints all of them.
@@ -243,18 +244,40 @@ void Writes::send_copies(std::uint64_t call_id, const Pending& pending, const ca
   }
 }
 
+// The stored version stands for the write, unless this copy has lost records since.
+Result<std::size_t> Writes::send_held(std::uint64_t call_id, const Pending& pending, NodeId node, Turn& turn) {
+  const auto slot = TRY(core_.records.load(turn, pending.key));
+  if (!slot.held || pending.losses != core_.counters.damaged_records) return std::size_t{0};
+  const auto reason = core_.placement.owns(node) ? wire::StoreReason::repair : wire::StoreReason::stand_in;
+  const Bytes message =
+      wire::encode_message(wire::Store{.token = call_id, .reason = reason, .key = pending.key, .envelope = *slot.held});
+  core_.synced(pending.key) ? turn.send(node, env::Lane::data, message)
+                            : turn.send_when_durable(node, env::Lane::data, message);
+  return message.size();
+}
+
+// A lane is a queue. If the hint has been delivered and the owner is still silent, the copy or its
+// acknowledgement was lost. The replies to hints do not name the owner's map, so they cannot count.
+Result<void> Writes::send_lost_copies(std::uint64_t call_id, Pending& pending, Turn& turn) {
+  for (const NodeId owner : pending.hinted_owners) {
+    if (turn.now().steady < next_lost_copy_) break;
+    if (pending.quorum.has(owner) || holds(pending.sent_again, owner) || !core_.placement.reaches(owner)) continue;
+    if (!core_.placement.owns(owner) || TRY(hints_.has_hint(turn, owner, pending.key))) continue;
+    MARK(turn.recorder(), "ap.copy_sent_again");
+    pending.sent_again.push_back(owner);
+    const std::size_t bytes = TRY(send_held(call_id, pending, owner, turn));
+    next_lost_copy_ = core_.options.handoff->charge(turn.now().steady, bytes);
+  }
+  return {};
+}
+
 // In a sloppy keyspace, asks one more fallback replica per acknowledgement that the level lacks.
 Result<void> Writes::ask_fallbacks(std::uint64_t call_id, Pending& pending, Turn& turn) {
   if (!core_.placement.sloppy() || !pending.client_waits) return {};
-  const auto slot = TRY(core_.records.load(turn, pending.key));
-  if (!slot.held) return {};
-  const Bytes message = wire::encode_message(
-      wire::Store{.token = call_id, .reason = wire::StoreReason::stand_in, .key = pending.key, .envelope = *slot.held});
   const std::size_t missing = pending.quorum.needed() - std::min(pending.quorum.needed(), pending.quorum.count());
   for (const NodeId node : core_.placement.fallbacks_beside(pending.quorum.nodes(), missing)) {
     pending.quorum.add_fallback(node);
-    core_.synced(pending.key) ? turn.send(node, env::Lane::data, message)
-                              : turn.send_when_durable(node, env::Lane::data, message);
+    TRY(send_held(call_id, pending, node, turn));
   }
   return {};
 }
@@ -353,7 +376,7 @@ Result<void> Writes::on_deadline(std::uint64_t call_id, Turn& turn) {
   if (entry == pending_.end()) return {};
   Pending& pending = entry->second;
   TRY(hint_missing(pending, turn));
-  TRY(ask_fallbacks(call_id, pending, turn));
+  if (!std::exchange(pending.is_overdue, true)) TRY(ask_fallbacks(call_id, pending, turn));
   if (pending.client_waits && turn.now().steady >= pending.deadline) {
     TRY(answer(
         pending, Code::level_missed,
@@ -364,10 +387,10 @@ Result<void> Writes::on_deadline(std::uint64_t call_id, Turn& turn) {
   }
   if (finished(pending)) {
     finish(entry);
-  } else {
-    core_.deadlines.add(pending.deadline, call_id);
+    return {};
   }
-  return {};
+  core_.deadlines.add(std::min(pending.deadline, turn.now().steady + core_.options.timers.read_retry), call_id);
+  return send_lost_copies(call_id, pending, turn);
 }
 
 // An owner that knows of a later move may have been left out of it. The write then waits for the
@@ -467,14 +490,10 @@ Result<void> Writes::follow_move(std::uint64_t call_id, Pending& pending, Turn& 
   const PutQuorum before = std::exchange(pending.quorum, new_quorum(pending.level));
   pending.placement = core_.placement.number();
   for (const NodeId node : before.acknowledged()) pending.quorum.acknowledge(node);
-  const auto slot = TRY(core_.records.load(turn, pending.key));
   for (const NodeId owner : *core_.placement.owners()) {
     if (holds(before.nodes(), owner) || owner == core_.self()) continue;
     TRY(hint(pending, owner, turn));  // the time for hints may have passed
-    if (!slot.held || !core_.placement.reaches(owner)) continue;
-    const wire::Store store{
-        .token = call_id, .reason = wire::StoreReason::repair, .key = pending.key, .envelope = *slot.held};
-    turn.send_when_durable(owner, env::Lane::data, wire::encode_message(store));
+    if (core_.placement.reaches(owner)) TRY(send_held(call_id, pending, owner, turn));
   }
   return answer_if_decided(pending, turn);
 }

@@ -29,7 +29,7 @@ class Writes {
   Result<void> on_ack(NodeId from, const wire::StoreAck& ack, Turn& turn);
   // Call when more of Core::rounds are durable.
   Result<void> on_durable(Turn& turn);
-  // Runs when `hint_after` has passed, and again at the client's deadline.
+  // Runs when `hint_after` has passed, and from then on every `read_retry` while the client waits.
   Result<void> on_deadline(std::uint64_t call_id, Turn& turn);
   void cancel(Cancelled cancelled);
   // Call when the owners may have changed. Writes stop waiting for nodes that are not owners. After
@@ -67,6 +67,9 @@ class Writes {
     std::uint32_t highest_placement = 0;  // that an acknowledgement has named
     Bytes value{};                        // for the answer: that of a counter
     bool is_repeated = false;
+    bool is_overdue = false;           // `hint_after` has passed
+    std::vector<NodeId> sent_again{};  // see send_lost_copies()
+    std::uint64_t losses = 0;          // Counters::damaged_records, when it was written here
   };
   using Entry = std::map<std::uint64_t, Pending>::iterator;
 
@@ -88,6 +91,9 @@ class Writes {
   Result<void> follow_move(std::uint64_t call_id, Pending& pending, Turn& turn);
   void send_copies(std::uint64_t call_id, const Pending& pending, const causal::Envelope& envelope,
                    const causal::Stamper::Issued& issued, Turn& turn);
+  // Returns the size of the message; 0: none was sent.
+  Result<std::size_t> send_held(std::uint64_t call_id, const Pending& pending, NodeId node, Turn& turn);
+  Result<void> send_lost_copies(std::uint64_t call_id, Pending& pending, Turn& turn);
   Result<void> ask_fallbacks(std::uint64_t call_id, Pending& pending, Turn& turn);
   Result<void> admit(std::uint64_t call_id, Pending pending, Duration budget, Turn& turn);
   Result<void> hint(Pending& pending, NodeId target, Turn& turn);
@@ -104,6 +110,7 @@ class Writes {
   std::map<std::uint64_t, Pending> pending_;
   std::size_t bytes_ = 0;
   DiskWaits own_disk_;
+  Time next_lost_copy_{};  // as the throttle of hints allows
 };
 
 }  // namespace rift::ap

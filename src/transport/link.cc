@@ -51,7 +51,14 @@ class StreamLink final : public Link {
 
   void reconnect() override {
     stub_.reset();
+    channel_.reset();
     cancel_stream();
+  }
+
+  void hurry() override {
+    if (up_ || closing_) return;
+    redial_timer_.cancel();  // it then fires at once
+    if (stub_) grpc::experimental::ChannelResetConnectionBackoff(channel_.get());
   }
 
  private:
@@ -62,7 +69,7 @@ class StreamLink final : public Link {
   }
 
   void dial() {
-    if (!stub_) stub_.emplace(make_channel(options_.address, options_.peer, options_.tls));
+    if (!stub_) stub_.emplace(channel_ = make_channel(options_.address, options_.peer, options_.tls));
     patience_.dialled(steady_now());
     arm_watch_timer();
     context_ = std::make_unique<grpc::ClientContext>();
@@ -123,6 +130,9 @@ class StreamLink final : public Link {
     LOG_INFO(options_.log, "transport.link_up", "peer={} lane={} address={}", to_string(options_.peer),
              lane_name(options_.lane), options_.address);
     options_.delivery->link_up(options_.peer, options_.lane);
+    // Pings use the control lane, so the peer will soon count as reachable. A data lane that is
+    // still down would then lose what is sent to it.
+    if (is_control()) options_.on_up();
   }
 
   bool is_control() const { return options_.lane == env::Lane::control; }
@@ -214,6 +224,7 @@ class StreamLink final : public Link {
   }
 
   const Options options_;
+  std::shared_ptr<grpc::Channel> channel_;
   std::optional<grpc::GenericStub> stub_;  // empty: the next stream needs a new connection
   std::unique_ptr<grpc::ClientContext> context_;
   std::unique_ptr<grpc::GenericClientAsyncReaderWriter> stream_;

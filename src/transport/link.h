@@ -29,6 +29,7 @@ class Link {
     Log& log;
     std::function<Bytes()> hello;     // returns the current hello
     std::function<void()> on_silent;  // nothing arrives from the peer: reconnect all its lanes
+    std::function<void()> on_up;      // the control lane is up: hurry the others
     std::function<void()> on_closed;  // close() has finished: destroy the link
   };
   static std::unique_ptr<Link> open(Options options);
@@ -36,6 +37,7 @@ class Link {
 
   virtual void pump() = 0;       // sends frames; call it when LaneQueue::push() has returned `wake`
   virtual void reconnect() = 0;  // drops the connection and dials a new one
+  virtual void hurry() = 0;      // ends a pause between two attempts to connect
   virtual void close() = 0;      // calls on_closed when it has finished
 };
 

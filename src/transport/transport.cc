@@ -150,7 +150,8 @@ class Transport::Impl {
                                           .loop = loop_,
                                           .log = log_,
                                           .hello = [this] { return hello_; },
-                                          .on_silent = [this, peer] { reconnect(peer); },
+                                          .on_silent = [this, peer] { for_each_link(peer, &Link::reconnect); },
+                                          .on_up = [this, peer] { for_each_link(peer, &Link::hurry); },
                                           .on_closed =
                                               [this, id] {
                                                 links_.erase(id);
@@ -158,7 +159,7 @@ class Transport::Impl {
                                               }});
   }
 
-  void reconnect(NodeId peer) {
+  void for_each_link(NodeId peer, void (Link::*command)()) {
     std::vector<std::uint64_t> lanes;
     {
       const Lock lock(mutex_);
@@ -167,7 +168,7 @@ class Transport::Impl {
       }
     }
     for (const std::uint64_t id : lanes) {
-      if (const auto link = links_.find(id); link != links_.end()) link->second->reconnect();
+      if (const auto link = links_.find(id); link != links_.end()) (*link->second.*command)();
     }
   }
 

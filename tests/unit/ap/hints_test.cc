@@ -188,6 +188,25 @@ TEST(HandoffThrottle, ARestEarnsABurstAndNoMore) {
   EXPECT_EQ(budget.charge(Time(seconds(100)), 50), Time(seconds(100) + milliseconds(50)));
 }
 
+TEST(HandoffThrottle, YieldsToClientsWhilePagesWaitInQueues) {
+  HandoffThrottle budget(1'000'000);
+  const Time start = Time(seconds(100));
+  EXPECT_LE(budget.charge(start, 1000, milliseconds(5)), start) << "nobody else waits";
+  const Time later = start + seconds(10);
+  budget.note_client(later);
+  EXPECT_EQ(budget.charge(later, 1000), later + milliseconds(1)) << "no burst";
+  EXPECT_EQ(budget.charge(later, 1000, milliseconds(2)), later + milliseconds(21));
+  EXPECT_EQ(budget.charge(later, 1000, seconds(60)), later + milliseconds(21 + HandoffThrottle::slowdown_max));
+  EXPECT_FALSE(budget.has_clients(later + HandoffThrottle::client_memory));
+}
+
+TEST(QueueTime, LeavesTheDistanceOut) {
+  QueueTime queue;
+  EXPECT_EQ(queue.of_page(milliseconds(90)), Duration::zero());
+  EXPECT_EQ(queue.of_page(milliseconds(80)), Duration::zero());
+  EXPECT_EQ(queue.of_page(milliseconds(83)), milliseconds(3));
+}
+
 TEST(ApHints, T30ARowRenewedDuringItsDeliveryIsKept) {
   ApCluster c;
   c.split(nodes_of({1, 2}), nodes_of({3}));

@@ -217,6 +217,18 @@ TEST(ApSet, AFullSetTakesRemovesAndAnEmptyOneIsAbsent) {
   EXPECT_FALSE(c.must(1, get("k")).found);
 }
 
+TEST(ApCounter, AFallbackCannotAcknowledgeAnIncrementThatHasRottedAway) {
+  RepairingCluster c(Merge::counter, 4);
+  c.change([](topology::Keyspace& keyspace) { keyspace.sloppy = true; });
+  c.split(kit::nodes_of({1}), kit::nodes_of({2, 3}), false);
+  const auto id = c.submit(NodeId(1), kit::with_budget(at_level(increment(1), Level::majority), seconds(2)));
+  c.run_for(milliseconds(100));
+  c.at(1).store().poke(env::Table::state_ap, c.disk_key("k"), Bytes("rot"));
+  c.must(1, increment(10));
+  c.run_for(seconds(3));
+  EXPECT_EQ(c.take_reply(NodeId(1), id)->outcome, Outcome::unknown);
+}
+
 TEST(ApCounter, T13AnIncrementCountsOnceWhicheverNodesItGoesThrough) {
   RepairingCluster c(Merge::counter, 4);
   for (const NodeId node : c.nodes()) c.isolate(node), c.observe(node, {node});

@@ -7,7 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "tests/unit/ap/ap_cluster.h"
+#include "tests/unit/ap/repairing_cluster.h"
 
 namespace rift::ap {
 namespace {
@@ -142,6 +142,30 @@ TEST(ApResync, ARepeatedQuestionMakesNoNewDebt) {
   ASSERT_TRUE(c.rest_within(seconds(2)));
   c.at(2).receive(NodeId(1), env::Lane::data, question);
   EXPECT_EQ(c.hints(2), 0U);
+}
+
+TEST(ApResync, AnEmptyDiskIsRefilledAtThePaceOfTheThrottle) {
+  std::map<NodeId, HandoffThrottle> slow;
+  bool is_replaced = false;
+  RepairingCluster c(topology::Merge::lww, 3, [&](NodeId node, Options& options) {
+    options.tuning.repair_bytes_per_second = 100'000;
+    options.repair = &slow.try_emplace(node, options.tuning.repair_bytes_per_second).first->second;
+    options.recovering = is_replaced;
+  });
+  c.fill(1, 1000, 1000);
+  c.run_for(seconds(3));
+  c.crash(NodeId(3));
+  env::WriteBatch lost;
+  for (const env::Table table : {env::Table::meta, env::Table::state_ap})
+    lost.erase_range(table, std::string_view("\0", 1), "\xff");
+  MUST(c.at(3).store().apply(lost));
+  is_replaced = true;
+  ASSERT_TRUE(c.restart(NodeId(3)));
+  c.run_for(seconds(4));
+  // Two owners send, and n3 fetches. A key counts 2 kB, so each of them copies 50 keys a second.
+  EXPECT_GT(c.contents(3).size(), 150U);
+  EXPECT_LT(c.contents(3).size(), 3 * 4 * 50U + 3 * 16U);
+  EXPECT_TRUE(c.rest_within(seconds(30)));
 }
 
 // Owners that lose their disks. hold() suppresses the hint offers of some nodes.

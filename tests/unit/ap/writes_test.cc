@@ -88,6 +88,50 @@ TEST(ApWrites, MajorityIsNotReachedByCopiesThatAreNotOnDisk) {
   EXPECT_TRUE(c.take_reply(NodeId(1), id));
 }
 
+// As when a connection is replaced, or a peer has yet to hear that the coordinator is a member.
+TEST(ApWrites, AWriteWhoseCopiesWereLostEndsOnceAHintHasArrived) {
+  ApCluster c;
+  c.split(nodes_of({1}), nodes_of({2, 3}), false);
+  const auto id = c.submit(NodeId(1), kit::with_budget(at_level(put("k", "v"), Level::all), seconds(5)));
+  c.run_for(milliseconds(50));
+  c.heal();
+  c.run_for(milliseconds(1500));
+  const auto reply = c.take_reply(NodeId(1), id);
+  ASSERT_TRUE(reply);
+  EXPECT_EQ(reply->outcome, Outcome::done) << reply->why;
+  EXPECT_EQ(sorted(reply->receipt.acknowledged_by), nodes_of({1, 2, 3}));
+}
+
+// Each of them is sent again as the newest version of the key.
+TEST(ApWrites, LostCopiesAreSentAgainAtThePaceOfHints) {
+  ApCluster c;
+  c.split(nodes_of({1}), nodes_of({2, 3}), false);
+  for (int i = 0; i < 50; ++i) c.submit(NodeId(1), kit::with_budget(at_level(put("k", "v"), Level::all), seconds(30)));
+  c.call(NodeId(1), put("k", std::string(1'000'000, 'v')));
+  c.heal();
+  int copies = 0;
+  c.set_filter([&](NodeId, const Outgoing& message) {
+    copies += is<wire::Store>(message) ? 1 : 0;
+    return false;
+  });
+  c.run_for(milliseconds(1500));
+  EXPECT_LT(copies, 20) << "two hints, and a burst of 3 MiB for each look";
+  c.run_for(seconds(10));
+  EXPECT_EQ(c.ap(1).status().pending, 0U);
+}
+
+TEST(ApWrites, ACopyThatMayStillBeOnItsWayIsNotSentAgain) {
+  ApCluster c;
+  int copies = 0;
+  c.set_filter([&](NodeId from, const Outgoing& message) {
+    copies += from == NodeId(1) && is<wire::Store>(message) ? 1 : 0;
+    return from == NodeId(1);
+  });
+  const auto reply = c.call(NodeId(1), kit::with_budget(at_level(put("k", "v"), Level::all), seconds(4)));
+  EXPECT_EQ(reply->outcome, Outcome::unknown);
+  EXPECT_EQ(copies, 2);
+}
+
 TEST(ApWrites, AllNeedsEveryOwner) {
   ApCluster c;
   const auto reply = c.call(NodeId(1), at_level(put("k", "v"), Level::all));
