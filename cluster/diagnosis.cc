@@ -134,6 +134,12 @@ void examine_certificates(Examination it) {
     if (process.exposure == Exposure::insecure)
       it.report(Severity::warning, name + " is INSECURE: everybody who reaches it can read and delete everything",
                 "set node.tls; see docs/reference/security.md");
+    // One failure may have met a renewal that was half done.
+    if (const auto failed = status->counters.find("certificate_failures");
+        failed != status->counters.end() && failed->second > 1)
+      it.report(Severity::problem,
+                fmt::format("the files in node.tls of {} are not in order: it could not start again", name),
+                fmt::format("its log names the cause (server.certificate); rift certs node {} makes new ones", name));
     if (const std::string warning = access::expiry_warning(process.certificate_end, process.now); !warning.empty())
       it.report(process.certificate_end <= process.now ? Severity::problem : Severity::warning,
                 fmt::format("the certificate of {} {}", name, warning),

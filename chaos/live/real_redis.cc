@@ -10,6 +10,7 @@
 
 #include <fmt/core.h>
 
+#include "base/address.h"
 #include "cluster/ports.h"
 
 namespace rift::chaos::live {
@@ -23,8 +24,6 @@ constexpr auto look_again = std::chrono::milliseconds(20);
 bool is_primary(const RedisReply& role) { return role.items.size() == 3 && role.items[0].text == "master"; }
 bool is_connected(const RedisReply& role) { return role.items.size() == 5 && role.items[3].text == "connected"; }
 std::int64_t offset_in(const RedisReply& role) { return is_primary(role) ? role.items[1].number : 0; }
-
-std::string port_of(const std::string& address) { return address.substr(address.rfind(':') + 1); }
 
 Result<std::map<std::string, std::string>> read_copy(RedisCalls& calls, const std::string& address) {
   std::map<std::string, std::string> copy;
@@ -175,7 +174,8 @@ Result<void> RealRedis::follow_primary(Time now) {
   for (auto& [node, server] : servers_) {
     if (node == primary() || server.is_in_step || !reaches(node, primary())) continue;
     if (server.follows != primary()) {
-      TRY(calls_->ask(server.address, {"REPLICAOF", "127.0.0.1", port_of(server.to_servers.at(primary()))}));
+      const std::uint16_t port = TRY(parse_address(server.to_servers.at(primary()))).port;
+      TRY(calls_->ask(server.address, {"REPLICAOF", "127.0.0.1", std::to_string(port)}));
       if (std::exchange(server.follows, primary()) == node)
         failovers_.push_back(fmt::format("at {:.1f} s {} became a replica and dropped its own writes",
                                          to_seconds(now.time_since_epoch()), to_string(node)));

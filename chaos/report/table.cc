@@ -125,7 +125,7 @@ class Table {
     if (has_fault)
       line("copies equal after the last fault", [](const check::Row& row) { return agreement(row.measured); });
     if (std::any_of(rows_.begin(), rows_.end(), [](const check::Row& row) { return !row.links.empty(); }))
-      line("fault proof (weakest link)", [](const check::Row& row) { return grouped(row.measured.fault_proof); });
+      line("held back by each cut, at least", [](const check::Row& row) { return grouped(row.measured.fault_proof); });
   }
 
   const Story& story_;

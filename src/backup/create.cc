@@ -14,6 +14,7 @@
 #include "base/durable_file.h"
 #include "base/node_list.h"
 #include "base/private_folder.h"
+#include "base/wall.h"
 
 namespace rift::backup {
 namespace {
@@ -85,9 +86,10 @@ class Writer {
     unread_.clear();
     for (const topology::Partition& partition : keyspace.partitions)
       saved.partitions.push_back(TRY(save(keyspace, partition)));
+    saved.unread.assign(unread_.begin(), unread_.end());
     if (!unread_.empty())
       reporter_.warn(fmt::format("{}: {} could not be read; writes at level ONE that no other owner has are missing",
-                                 keyspace.name, names_of({unread_.begin(), unread_.end()})));
+                                 keyspace.name, names_of(saved.unread)));
     return saved;
   }
 
@@ -175,9 +177,8 @@ Result<Manifest> create_locked(Client& client, const CreateOptions& options, con
   const topology::Catalog catalog = newest_map(client);
   const auto keyspaces = TRY(choose_keyspaces(catalog, options.keyspaces, reporter));
   const std::vector<std::uint32_t> numbers = numbers_in(options.folder);
-  Manifest manifest{.number = numbers.empty() ? 1 : numbers.back() + 1,
-                    .cluster = to_string(catalog.cluster),
-                    .made_at = wall_clock_now()};
+  Manifest manifest{
+      .number = numbers.empty() ? 1 : numbers.back() + 1, .cluster = to_string(catalog.cluster), .made_at = wall_now()};
   std::optional<Manifest> earlier;
   if (!options.is_full && !numbers.empty()) earlier = TRY(read_manifest(options.folder, numbers.back()));
   if (earlier && earlier->cluster != manifest.cluster) earlier.reset();

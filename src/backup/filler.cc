@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "backup/live_records.h"
+#include "base/wall.h"
 
 namespace rift::backup {
 namespace {
@@ -39,7 +40,7 @@ Result<std::vector<caller::Operation>> Filler::writes_for(const Record& record) 
                           .deadline = write_deadline,
                           .restores = true};
   if (record.expiry != WallTime()) {
-    const auto left = record.expiry - wall_clock_now();
+    const auto left = record.expiry - wall_now();
     if (left <= left.zero()) return std::vector<caller::Operation>();
     write.operands.ensure().ttl = std::min<Duration>(left, limits::ttl_max);
   }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/steady.h"
+#include "base/wall.h"
 #include "client/admin.h"
 
 namespace rift::backup {
@@ -122,7 +123,7 @@ Result<std::optional<Record>> choose_among_owners(Client& client, const topology
     newest.item = {
         .key = newest.item.key, .found = read.found, .value = read.value, .collection = std::move(read.collection)};
   }
-  const bool has_expired = newest.expiry != WallTime() && newest.expiry <= wall_clock_now();
+  const bool has_expired = newest.expiry != WallTime() && newest.expiry <= wall_now();
   if (values_of(newest).empty() || has_expired) return std::nullopt;
   return newest;
 }
@@ -165,10 +166,6 @@ Result<LiveRecords> read_live(Client& client, const topology::Keyspace& keyspace
   if (!live)
     live.error().detail = fmt::format("{}: {}", topology::partition_name(keyspace, partition), live.error().detail);
   return live;
-}
-
-WallTime wall_clock_now() {
-  return WallTime(std::chrono::floor<WallTime::duration>(std::chrono::system_clock::now().time_since_epoch()));
 }
 
 }  // namespace rift::backup

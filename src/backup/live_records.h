@@ -21,6 +21,4 @@ struct LiveRecords {
 Result<LiveRecords> read_live(Client& client, const topology::Keyspace& keyspace, const topology::Partition& partition,
                               std::set<NodeId>& silent);
 
-WallTime wall_clock_now();
-
 }  // namespace rift::backup

@@ -76,6 +76,7 @@ SavedKeyspace to_keyspace(const json& given) {
                                   .grace = given.at("grace")}};
   if (!given.at("redis_db").is_null()) keyspace.spec.redis_db = given.at("redis_db").get<std::uint32_t>();
   for (const json& partition : given.at("partitions")) keyspace.partitions.push_back(to_partition(partition));
+  for (const json& node : given.value("unread", json::array())) keyspace.unread.emplace_back(node.get<std::uint32_t>());
   keyspace.spec.partitions = static_cast<std::uint32_t>(keyspace.partitions.size());
   return keyspace;
 }
@@ -138,6 +139,7 @@ std::string to_text(const Manifest& manifest) {
   for (const SavedKeyspace& keyspace : manifest.keyspaces) {
     json one = to_json(keyspace.spec);
     for (const SavedPartition& partition : keyspace.partitions) one["partitions"].push_back(to_json(partition));
+    for (const NodeId node : keyspace.unread) one["unread"].push_back(node.value());
     made["keyspaces"].push_back(std::move(one));
   }
   for (const topology::User& user : manifest.users) made["users"].push_back(to_json(user));

@@ -21,6 +21,8 @@ struct SavedPartition {
 struct SavedKeyspace {
   topology::KeyspaceSpec spec;
   std::vector<SavedPartition> partitions{};
+  // ap: owners that could not be read. Writes at level ONE that only they held are missing.
+  std::vector<NodeId> unread{};
   Digest digest() const;
 };
 

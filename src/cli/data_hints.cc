@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <cstdlib>
+
 #include "cli/supervise.h"
 
 namespace rift::cli {
@@ -83,6 +85,9 @@ void add_fitting_verb(const Target& target, const Client& client, const caller::
 }
 
 std::string try_cluster(const Target& target) {
+  // A local cluster has no TLS, so starting one would not help.
+  if (const char* tls = std::getenv("RIFT_TLS"); tls != nullptr && *tls != '\0')
+    return "check the endpoints, and that RIFT_TLS names a folder with the ca.crt of this cluster";
   return fmt::format("rift cluster up{0}   |   rift cluster status{0}   |   --endpoints host:port",
                      target.cluster.flag());
 }

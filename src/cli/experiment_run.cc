@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/address.h"
 #include "chaos/live/live_stage.h"
 #include "chaos/report/story.h"
 #include "chaos/run/sim_stage.h"
@@ -70,8 +71,8 @@ void invite_redis_cli(std::uint32_t nodes, chaos::live::LiveStage::Options& opti
                          .write = Level::one,
                          .redis_db = 1}};
   options.on_ready = [](const cluster::Plan& plan) {
-    const std::string& address = plan.nodes.front().redis;
-    tell("try it at n1: redis-cli -p {}   (cp; with -n 1: ap)\n", address.substr(address.rfind(':') + 1));
+    if (const auto address = parse_address(plan.nodes.front().redis))
+      tell("try it at n1: redis-cli -p {}   (cp; with -n 1: ap)\n", address->port);
   };
 }
 

@@ -11,10 +11,6 @@ namespace rift::cli {
 
 using json = nlohmann::ordered_json;
 
-WallTime wall_now() {
-  return WallTime(std::chrono::duration_cast<WallTime::duration>(std::chrono::system_clock::now().time_since_epoch()));
-}
-
 std::string counted(std::uint64_t count, const std::string& noun) {
   return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
 }

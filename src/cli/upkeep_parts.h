@@ -9,7 +9,6 @@
 
 namespace rift::cli {
 
-WallTime wall_now();
 // Returns "1 tombstone" or "12 tombstones".
 std::string counted(std::uint64_t count, const std::string& noun);
 nlohmann::ordered_json json_staleness(const cluster::Staleness& staleness);

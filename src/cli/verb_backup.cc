@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "backup/backup.h"
+#include "base/node_list.h"
 #include "cli/data_hints.h"
 #include "cli/empty_word.h"
 #include "cli/json_parts.h"
@@ -58,7 +59,8 @@ json backup_json(const backup::Manifest& manifest) {
                          {"keys", json_number(keyspace.digest().keys)},
                          {"hash", fmt::format("{:016x}", keyspace.digest().hash)},
                          {"new_bytes", json_number(new_bytes(manifest, keyspace))},
-                         {"revisions", revisions_of(keyspace)}});
+                         {"revisions", revisions_of(keyspace)},
+                         {"unread", json_nodes(keyspace.unread)}});
   }
   return {{"number", manifest.number},
           {"made_at_ms", json_moment(manifest.made_at)},
@@ -77,6 +79,8 @@ void print_backup(const backup::Manifest& manifest, std::string_view state) {
     write_out("  {:<16} {} {:>9} keys {:>11} new bytes   hash {:016x}{}\n", keyspace.spec.name,
               to_string(keyspace.spec.mode), keyspace.digest().keys, new_bytes(manifest, keyspace),
               keyspace.digest().hash, at);
+    if (!keyspace.unread.empty())
+      write_out("    without {}: writes at level ONE that no other owner had are missing\n", names_of(keyspace.unread));
   }
   if (!manifest.users.empty()) write_out("  {} user{}\n", manifest.users.size(), manifest.users.size() == 1 ? "" : "s");
 }

@@ -7,6 +7,7 @@
 #include "base/durable_file.h"
 #include "base/node_list.h"
 #include "base/utf8.h"
+#include "base/wall.h"
 #include "chaos/report/words.h"
 #include "cli/data_hints.h"
 #include "cli/empty_word.h"

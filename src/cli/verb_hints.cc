@@ -10,6 +10,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "base/wall.h"
 #include "cli/await_answer.h"
 #include "cli/fresh_view.h"
 #include "cli/json_parts.h"

@@ -34,6 +34,7 @@ struct KeyspaceOptions {
   bool sloppy = false;
   std::string clock = "hlc";
   std::string merge = "lww";
+  std::string fixed;  // alter: the value of a setting that cannot change
   std::string purge = "horizon";
   std::string redis_db;  // a number, or "none"; empty: not set
   // 0: not set. `create` then leaves the number to the cluster, and `alter` does not change it.
@@ -169,6 +170,10 @@ Exit create(const Context& context, const KeyspaceOptions& options) {
 }
 
 Result<topology::KeyspaceAlteration> alteration_of(const KeyspaceOptions& options) {
+  if (!options.fixed.empty())
+    return rift::fail(Code::invalid,
+                      "the mode, the merge policy and the partitions of a keyspace cannot change; create another, and "
+                      "move the keys with `rift export` and `rift import`");
   topology::KeyspaceAlteration alteration{.name = options.name, .read = {}, .write = {}, .copies = options.copies};
   const Level read = TRY(level_named(options.read));
   const Level write = TRY(level_named(options.write));
@@ -291,6 +296,9 @@ void add_keyspace(CLI::App& app, Context& context) {
       ->add_option("--copies", altered->copies, "Copies of each partition; the nodes make or drop them under load")
       ->check(at_least_one(fmt::format("there are 1 to {} copies, and no more than nodes", limits::members_max)));
   alter_verb->add_option("--redis-db", altered->redis_db, "The number by which Redis clients select it, or none");
+  // Not in the help: they only lead to a better message than "not expected".
+  for (const char* fixed : {"--mode", "--merge", "--partitions"})
+    alter_verb->add_option(fixed, altered->fixed)->group("");
   alter_verb->add_flag("--wait", altered->wait, "Wait until every partition has its copies");
   alter_verb->add_option("--limit", altered->limit, limit_without_progress)->capture_default_str();
   add_rebalance(*keyspace, context);

@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "access/certificates.h"
+#include "base/wall.h"
 #include "cli/fresh_view.h"
 #include "cli/json_parts.h"
 #include "cli/target.h"
@@ -278,10 +279,12 @@ Exit status(const Context& context, const StatusOptions& options) {
   // The same endpoints, newest cluster map first: Members takes the map of the first that answers.
   const auto fresh_endpoints = await_fresh_view(*endpoints);
   std::size_t reached = 0;
+  bool is_denied = false;
   json nodes = json::array();
   for (const std::string& endpoint : *endpoints) {
     const auto reply = AdminClient(endpoint, node_limit).status();
     reached += reply ? 1U : 0U;
+    is_denied = is_denied || (!reply && reply.error().code == Code::denied);
     if (context.format == Format::json) {
       nodes.push_back(to_json(endpoint, reply));
     } else {
@@ -302,7 +305,8 @@ Exit status(const Context& context, const StatusOptions& options) {
       if (options.partitions && keyspace.mode == Mode::ap) print_partitions(*survey, name);
     }
   }
-  return reached == 0 ? Exit::unreachable : Exit::done;
+  if (reached > 0) return Exit::done;
+  return is_denied ? Exit::not_done : Exit::unreachable;
 }
 
 struct WhyOptions {

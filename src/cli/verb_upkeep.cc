@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "base/wall.h"
 #include "cli/empty_word.h"
 #include "cli/fresh_view.h"
 #include "cli/json_parts.h"

@@ -8,6 +8,7 @@ namespace rift::server {
 void CertificateWatch::look(WallTime now) {
   if (!config_.tls.is_set()) return;
   const auto found = check_certificate(config_);
+  failures_ = found ? 0 : failures_ + 1;
   const std::string trouble = found ? "" : found.error().detail;
   if (std::exchange(trouble_, trouble) != trouble && !found) LOG_ERROR(log_, "server.certificate", "{}", trouble);
   if (found && end_.exchange(*found) != *found) {

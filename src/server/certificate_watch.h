@@ -1,5 +1,5 @@
 // Reads a node's TLS folder again and again. It logs a renewal, files that do not fit, and once a
-// day that the certificate ends soon. One thread calls look(); any may call end().
+// day that the certificate ends soon. One thread calls look(); any may call the getters.
 #pragma once
 
 #include <atomic>
@@ -13,12 +13,14 @@ class CertificateWatch {
   CertificateWatch(const Config& config, Log& log, WallTime end) : config_(config), log_(log), end_(end) {}
 
   void look(WallTime now);
-  WallTime end() const { return end_; }  // of the last files that were in order; 0: no TLS
+  WallTime end() const { return end_; }                 // of the last files that were in order; 0: no TLS
+  std::uint64_t failures() const { return failures_; }  // the looks since then
 
  private:
   const Config& config_;
   Log& log_;
   std::atomic<WallTime> end_;
+  std::atomic<std::uint64_t> failures_{0};
   std::string trouble_;
   WallTime next_warning_{};
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <filesystem>
 
 #include <fmt/format.h>
 #include <toml++/toml.h>
@@ -212,6 +213,14 @@ Result<std::string> read_address(const std::string& key, const std::string& text
   return to_string(*address);
 }
 
+// Only a shell expands the tilde. An earlier release has made a folder of that name, which stays in
+// use.
+Result<std::string> read_data_path(const std::string& path) {
+  std::error_code ignored;
+  if ((path != "~" && !path.starts_with("~/")) || std::filesystem::exists(path, ignored)) return path;
+  return fail(Code::invalid, fmt::format("node.data is '{}'; write the whole path: only a shell knows ~", path));
+}
+
 Result<Config> interpret(const Settings& settings, const std::string& path) {
   Config config;
   for (const auto& [key, value] : settings) {
@@ -220,7 +229,7 @@ Result<Config> interpret(const Settings& settings, const std::string& path) {
       if (!node) return fail(Code::invalid, fmt::format("node.id is '{}'; it is a number from 1", value));
       config.node = *node;
     } else if (key == "node.data") {
-      config.data = value;
+      config.data = TRY(read_data_path(value));
     } else if (key == "node.log") {
       config.log_path = value;
     } else if (key == "node.faults") {

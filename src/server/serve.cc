@@ -148,6 +148,7 @@ void complete_status(const Process& process, NodeStatus& status) {
   status.counters.merge(process.gate.refusals->counters());
   if (process.api_of_shard != nullptr)
     status.counters["refused_client_connections"] += process.api_of_shard->refused_by_address();
+  if (process.gate.is_closed) status.counters["certificate_failures"] = process.certificate->failures();
   status.process = {.release = RIFT_VERSION,
                     .exposure = process.preflight.exposure,
                     .certificate_end = process.certificate->end(),

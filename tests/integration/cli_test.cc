@@ -331,6 +331,7 @@ TEST_F(CliTest, AltersAKeyspace) {
     EXPECT_EQ(keyspace.at("read"), "one");
   }
   EXPECT_EQ(run({"keyspace", "alter", "loose"}).exit, usage);
+  EXPECT_NE(run({"keyspace", "alter", "loose", "--merge", "set"}).err.find("cannot change"), std::string::npos);
   run_json({"keyspace", "drop", "loose"}, done, "keyspaces");
 }
 

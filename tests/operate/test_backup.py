@@ -182,3 +182,15 @@ def test_no_old_value_wins_in_ap(tmp_path: Path) -> None:
             for keyspace in ("carts", "copy"):
                 assert via(f"mget --ks {keyspace} changed deleted -c one --via {node.address}").split()[:2] == ["changed", "new"]
                 assert not via.json(f"get --ks {keyspace} deleted -c one --via {node.address}")["found"]
+
+
+def test_a_dead_owner_is_waited_for_once_and_named_in_the_backup(tmp_path: Path) -> None:
+    with running(tmp_path) as cluster:
+        cluster.rift("keyspace create carts --mode ap --partitions 48")
+        cluster.rift("put --ks carts k v -c all")
+        cluster.nodes[2].stop(kill=True)
+        begun = time.monotonic()
+        cluster.rift("backup create backups")
+        assert time.monotonic() - begun < 48 * 2 / 2, "the first wait for a node takes 2 s"
+        assert cluster.rift.json("backup ls backups")["backups"][0]["keyspaces"][0]["unread"] == [3]
+        assert "without n3" in cluster.rift("backup verify backups")

@@ -88,6 +88,8 @@ def test_a_client_is_told_what_it_lacks(closed: Cluster) -> None:
     assert "nowhere/ca.crt" in closed.stranger.setting(RIFT_TLS="nowhere").refused("get --ks bank a", 1)
     closed.rift("certs init --ca other")
     assert "another authority" in closed.stranger.setting(RIFT_TLS="other").refused("get --ks bank a --deadline 1s", 5)
+    assert "cluster up" not in closed.stranger.setting(RIFT_TLS="other").refused("get --ks bank a --deadline 1s", 5)
+    assert "token" in closed.stranger.refused("status")
 
 
 def test_roles_hold_for_each_keyspace(closed: Cluster) -> None:
@@ -245,6 +247,16 @@ def test_a_renewed_certificate_needs_no_restart_and_its_end_is_announced(closed:
     closed.nodes[0].start()
     closed.await_health()
     closed.rift("put --ks bank renewed 1 -c all")
+
+
+def test_the_doctor_finds_files_with_which_a_node_could_not_start_again(tmp_path: Path) -> None:
+    with running(tmp_path, 1, is_closed=True) as cluster:
+        certificate = tmp_path / "n1-tls/tls.crt"
+        right = certificate.read_bytes()
+        certificate.write_bytes((tmp_path / "root-tls/tls.crt").read_bytes())
+        eventually(lambda: "node.tls of n1 are not in order" in cluster.rift.attempt("doctor").stdout, "the doctor tells")
+        certificate.write_bytes(right)
+        cluster.await_health()
 
 
 def test_a_renewal_keeps_the_hosts_and_a_second_authority(tmp_path: Path) -> None:

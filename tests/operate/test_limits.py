@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 import socket
+import threading
 from pathlib import Path
+from typing import Any, Iterable, Iterator
 
 import grpc
 import pytest
-from conftest import Cluster, eventually, running
+from conftest import PATIENCE, Cluster, eventually, running
 from riftkv.v1 import kv_pb2
 
 GET = kv_pb2.ExecuteRequest(operation=kv_pb2.Operation(keyspace="bank", key=b"k", get={})).SerializeToString()
@@ -18,6 +21,73 @@ def execute(cluster: Cluster, request: bytes, metadata: list[tuple[str, str]], t
     with grpc.insecure_channel(cluster.nodes[0].address) as channel:
         calls = [channel.unary_unary("/riftkv.v1.KvService/Execute").future(request, metadata=metadata) for _ in range(times)]
         return [kv_pb2.ExecuteResponse.FromString(call.result()).reply for call in calls]
+
+
+@contextlib.contextmanager
+def pipe(cluster: Cluster, batches: Iterable[list[kv_pb2.Operation]]) -> Iterator[Iterator[kv_pb2.Reply]]:
+    """Sends the batches in one stream, which stays open. Its replies are read only on demand."""
+    ids, is_over = itertools.count(1), threading.Event()
+
+    def requests() -> Iterator[bytes]:
+        for batch in batches:
+            yield kv_pb2.PipeRequest(ids=[next(ids) for _ in batch], operations=batch).SerializeToString()
+        is_over.wait()
+
+    options = [("grpc.max_receive_message_length", -1), ("grpc.http2.bdp_probe", 0)]
+    with grpc.insecure_channel(cluster.nodes[0].address, options) as channel:
+        stream = channel.stream_stream("/riftkv.v1.KvService/Pipe")(requests(), timeout=PATIENCE)
+        try:
+            yield (reply for message in stream for reply in kv_pb2.PipeResponse.FromString(message).replies)
+        finally:
+            is_over.set()
+            stream.cancel()
+
+
+def first_refusal(replies: Iterator[kv_pb2.Reply]) -> tuple[str, str]:
+    return next((reply.code, reply.why) for reply in replies if reply.code != "ok")
+
+
+@pytest.fixture
+def lone(tmp_path: Path) -> Iterator[Cluster]:
+    """One node with the keyspace `bank`. It must still serve others after the test."""
+    with running(tmp_path, 1) as cluster:
+        cluster.rift("keyspace create bank --mode cp")
+        cluster.rift("put --ks bank k v")
+        yield cluster
+        assert [reply.code for reply in execute(cluster, GET, [])] == ["ok"]
+
+
+def on_bank(**verb: Any) -> kv_pb2.Operation:
+    return kv_pb2.Operation(keyspace="bank", key=b"large", **verb)
+
+
+def test_a_batch_has_a_size_limit(lone: Cluster) -> None:
+    with pipe(lone, [[on_bank(get={})] * 1025]) as replies:
+        code, why = first_refusal(replies)
+    assert (code, lone.counter("refused_batch_size")) == ("too_large", 1)
+    assert "at most 1024 operations" in why
+
+
+def test_a_stream_has_a_limit_of_watches(lone: Cluster) -> None:
+    with pipe(lone, [[on_bank(watch={})] * 1024, [on_bank(watch={})]]) as replies:
+        assert first_refusal(replies) == ("overloaded", "1024 watches are open in this stream")
+    assert lone.counter("refused_streams") == 1
+
+
+def test_a_stream_has_a_limit_of_bytes_in_flight(lone: Cluster) -> None:
+    # The limit of a batch does not count the values of a transaction.
+    step = {"key": b"large", "put": {"value": bytes(1_000_000)}}
+    with pipe(lone, [[on_bank(txn={"then_steps": [step]})] * 5]) as replies:
+        assert first_refusal(replies) == ("overloaded", "more than 4194304 bytes in flight in this stream")
+    assert lone.counter("refused_bytes_in_flight") == 1
+
+
+def test_a_client_that_does_not_read_is_refused(lone: Cluster) -> None:
+    put = kv_pb2.ExecuteRequest(operation=on_bank(put={"value": bytes(1_000_000)}))
+    assert execute(lone, put.SerializeToString(), [])[0].code == "ok"
+    with pipe(lone, [[on_bank(get={})] * 200]) as replies:
+        eventually(lambda: lone.counter("refused_slow_reader"), "the refusals are counted")
+        assert first_refusal(replies)[0] == "overloaded"
 
 
 def test_each_user_has_its_own_rate(tmp_path: Path) -> None:

@@ -151,6 +151,7 @@ TEST(Config, RefusesWhatItCannotMean) {
   EXPECT_THAT(refusal({.path = {}, .overrides = {"node.data=x"}, .environment = {}}), HasSubstr("node.id is missing"));
   EXPECT_THAT(refusal({.path = {}, .overrides = {"node.id=1"}, .environment = {}}), HasSubstr("node.data is missing"));
   EXPECT_THAT(refusal(with({"node.id=0"})), HasSubstr("node.id is '0'"));
+  EXPECT_THAT(refusal(with({"node.data=~/d"})), HasSubstr("only a shell knows ~"));
   EXPECT_THAT(refusal(with({"node.id=-3"})), HasSubstr("node.id is '-3'"));
   EXPECT_THAT(refusal(with({"node.listen=nowhere"})), HasSubstr("node.listen is 'nowhere'; write host:port"));
   EXPECT_THAT(refusal(with({"node.listen=h:65536"})), HasSubstr("write host:port"));
