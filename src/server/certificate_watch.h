@@ -13,7 +13,7 @@ class CertificateWatch {
   CertificateWatch(const Config& config, Log& log, WallTime end) : config_(config), log_(log), end_(end) {}
 
   void look(WallTime now);
-  WallTime end() const { return end_; }                 // of the last files that were in order; 0: no TLS
+  WallTime end() const { return end_; }                 // of the last sound files; 0: no TLS
   std::uint64_t failures() const { return failures_; }  // the looks since then
 
  private:

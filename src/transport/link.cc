@@ -4,7 +4,6 @@
 #include <grpcpp/grpcpp.h>
 
 #include <chrono>
-#include <optional>
 
 #include "base/steady.h"
 #include "transport/channel.h"
@@ -50,7 +49,6 @@ class StreamLink final : public Link {
   }
 
   void reconnect() override {
-    stub_.reset();
     channel_.reset();
     cancel_stream();
   }
@@ -58,7 +56,7 @@ class StreamLink final : public Link {
   void hurry() override {
     if (up_ || closing_) return;
     redial_timer_.cancel();  // it then fires at once
-    if (stub_) grpc::experimental::ChannelResetConnectionBackoff(channel_.get());
+    if (channel_) grpc::experimental::ChannelResetConnectionBackoff(channel_.get());
   }
 
  private:
@@ -69,14 +67,14 @@ class StreamLink final : public Link {
   }
 
   void dial() {
-    if (!stub_) stub_.emplace(channel_ = make_channel(options_.address, options_.peer, options_.tls));
+    if (!channel_) channel_ = make_channel(options_.address, options_.peer, options_.tls);
     patience_.dialled(steady_now());
     arm_watch_timer();
     context_ = std::make_unique<grpc::ClientContext>();
     context_->AddMetadata(lane_key, std::to_string(static_cast<int>(options_.lane)));
     context_->AddMetadata(to_key, to_string(options_.peer));
     context_->set_wait_for_ready(true);
-    stream_ = stub_->PrepareCall(context_.get(), connect_method, options_.loop.queue());
+    stream_ = grpc::GenericStub(channel_).PrepareCall(context_.get(), connect_method, options_.loop.queue());
     broken_ = false;
     stream_->StartCall(started_.await());
   }
@@ -224,8 +222,7 @@ class StreamLink final : public Link {
   }
 
   const Options options_;
-  std::shared_ptr<grpc::Channel> channel_;
-  std::optional<grpc::GenericStub> stub_;  // empty: the next stream needs a new connection
+  std::shared_ptr<grpc::Channel> channel_;  // null: the next stream needs a new connection
   std::unique_ptr<grpc::ClientContext> context_;
   std::unique_ptr<grpc::GenericClientAsyncReaderWriter> stream_;
   grpc::ByteBuffer incoming_;

@@ -253,7 +253,7 @@ def test_the_doctor_finds_files_with_which_a_node_could_not_start_again(tmp_path
     with running(tmp_path, 1, is_closed=True) as cluster:
         certificate = tmp_path / "n1-tls/tls.crt"
         right = certificate.read_bytes()
-        certificate.write_bytes((tmp_path / "root-tls/tls.crt").read_bytes())
+        certificate.unlink()
         eventually(lambda: "node.tls of n1 are not in order" in cluster.rift.attempt("doctor").stdout, "the doctor tells")
         certificate.write_bytes(right)
         cluster.await_health()
