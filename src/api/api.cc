@@ -102,8 +102,10 @@ class Api::Impl {
   // gRPC's own listener would stop for good when no file descriptor is free.
   Result<void> listen() {
     const int descriptors_end = rpc::share_open_files(rpc::open_files_limit()).clients_end;
-    auto acceptor = rpc::Acceptor::create(
-        {.address = options_.listen, .descriptors_end = descriptors_end, .per_address_max = options_.per_address_max});
+    auto acceptor = rpc::Acceptor::create({.address = options_.listen,
+                                           .descriptors_end = descriptors_end,
+                                           .per_address_max = options_.per_address_max,
+                                           .has_tls = options_.tls.is_set()});
     if (!acceptor) {
       return fail(acceptor.error().code,
                   fmt::format("cannot listen on {}: {}", options_.listen, acceptor.error().detail));

@@ -110,6 +110,7 @@ void Acceptor::start(Take take) {
 void Acceptor::stop() {
   ::eventfd_write(stop_.get(), 1);
   if (thread_.joinable()) thread_.join();
+  held_.clear();
   listeners_.clear();
 }
 
@@ -117,12 +118,21 @@ void Acceptor::run() {
   std::vector<pollfd> entries = {{.fd = stop_.get(), .events = POLLIN, .revents = 0}};
   for (const Socket& listener : listeners_) entries.push_back({.fd = listener.get(), .events = POLLIN, .revents = 0});
   while (true) {
-    ::poll(entries.data(), entries.size(), -1);
+    ::poll(entries.data(), entries.size(), pass_on_held());
     if (entries.front().revents != 0) return;
     for (const pollfd& entry : entries) {
       if (entry.revents != 0) accept(entry.fd);
     }
   }
+}
+
+int Acceptor::pass_on_held() {
+  while (!held_.empty()) {
+    const Duration wait = held_.begin()->first - steady_now();
+    if (wait > Duration::zero()) return static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(wait).count());
+    take_(held_.extract(held_.begin()).mapped().release());
+  }
+  return -1;
 }
 
 void Acceptor::accept(int listener) {
@@ -137,7 +147,13 @@ void Acceptor::accept(int listener) {
   }
   // The kernel assigns the lowest free descriptor, so its number tells how many are open.
   const bool has_descriptors = connection.get() < descriptors_end_;
-  if (has_descriptors && limit_.admit(connection.get(), steady_now())) return take_(connection.release());
+  const Time now = steady_now();
+  if (has_descriptors && limit_.admit(connection.get(), now)) {
+    if (const auto begin = has_tls_ ? pace_.book(peer_host(connection.get()), now) : now) {
+      held_.emplace(*begin, std::move(connection));
+      return;
+    }
+  }
   ++(has_descriptors ? refused_by_address_ : refused_);
   const linger reset{.l_onoff = 1, .l_linger = 0};
   ::setsockopt(connection.get(), SOL_SOCKET, SO_LINGER, &reset, sizeof reset);

@@ -6,11 +6,13 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <thread>
 #include <vector>
 
 #include "rpc/connection_limit.h"
+#include "rpc/handshake_pace.h"
 #include "rpc/socket.h"
 #include "rpc/tls.h"
 
@@ -30,6 +32,7 @@ class Acceptor {
     // Accept only descriptors below this; 0: refuse all connections.
     int descriptors_end = 0;
     std::size_t per_address_max = 0;  // open connections from one IP address; 0: no limit
+    bool has_tls = false;             // then HandshakePace may hold a connection back
   };
   // Listens at once, on every address of a name. Connections wait until start(). Returns
   // `invalid` if there is no such address, and `io` if the port is busy or not permitted, with
@@ -50,13 +53,18 @@ class Acceptor {
 
  private:
   explicit Acceptor(const Options& options)
-      : descriptors_end_(options.descriptors_end), limit_(options.per_address_max) {}
+      : descriptors_end_(options.descriptors_end), has_tls_(options.has_tls), limit_(options.per_address_max) {}
   Result<void> listen(const Address& address);
   void run();
   void accept(int listener);
+  // Passes on the held connections that are due. Returns the milliseconds until the next; -1: none.
+  int pass_on_held();
 
   const int descriptors_end_;
+  const bool has_tls_;
   ConnectionLimit limit_;
+  HandshakePace pace_;
+  std::multimap<Time, Socket> held_;
   std::vector<Socket> listeners_;
   std::uint16_t port_ = 0;
   Socket stop_;  // an eventfd that ends the thread

@@ -27,8 +27,10 @@ Listener::~Listener() = default;
 Result<std::unique_ptr<Listener>> Listener::create(const Options& options, std::shared_ptr<Delivery> delivery) {
   quiet_grpc_log();
   const int descriptors_end = rpc::share_open_files(rpc::open_files_limit()).peers_end;
-  auto acceptor = rpc::Acceptor::create(
-      {.address = options.listen, .descriptors_end = descriptors_end, .per_address_max = options.per_address_max});
+  auto acceptor = rpc::Acceptor::create({.address = options.listen,
+                                         .descriptors_end = descriptors_end,
+                                         .per_address_max = options.per_address_max,
+                                         .has_tls = options.tls.is_set()});
   if (!acceptor) return cannot_listen(options.listen, acceptor.error().detail);
   std::unique_ptr<Listener> listener(new Listener());
   listener->delivery_ = std::move(delivery);

@@ -9,6 +9,7 @@ import asyncio
 import collections
 import contextlib
 import json
+import logging
 import os
 import random
 import resource
@@ -172,5 +173,6 @@ async def main(ca_file: str, seconds: str, *ports: str) -> None:
 
 
 if __name__ == "__main__":
+    logging.getLogger("asyncio").setLevel(logging.ERROR)  # it warns of each write after the node has closed
     resource.setrlimit(resource.RLIMIT_NOFILE, (8192, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
     asyncio.run(main(*sys.argv[1:]))

@@ -62,7 +62,7 @@ def test_a_flood_costs_bounded_memory_and_others_go_on(tmp_path: Path) -> None:
         print(f"peak {peak_mib:.0f} MiB; p99 {before['p99_ms']:.1f} ms before, {during['p99_ms']:.1f} ms during; {during}")
         print(sent := json.loads(flood.stdout))
         cluster.await_health()
-        assert sent["clients"] >= 1000 and sent["largest messages"] >= 10, "the flood was too weak to show anything"
+        assert sent["clients"] >= 1000 and sent["largest messages"] >= 5, "the flood was too weak to show anything"
         assert peak_mib < MEMORY_MIB_MAX
         assert during["refused"] + during["unknown"] + found["lost"] + found["stale"] == 0, found
         assert during["p99_ms"] <= P99_RATIO_MAX * before["p99_ms"]

@@ -199,5 +199,17 @@ TEST(Acceptor, RefusesAPortThatAnotherProgramHasInOneFamily) {
   EXPECT_FALSE(ours.has_value()) << "clients of `localhost` would reach the other program";
 }
 
+TEST(HandshakePace, SpacesOneAddressAndLeavesOthersAlone) {
+  HandshakePace pace;
+  const Time now(std::chrono::hours(1));
+  for (int i = 0; i < HandshakePace::burst; ++i) EXPECT_EQ(pace.book("a", now), now);
+  for (Duration wait = HandshakePace::gap; wait <= HandshakePace::wait_max; wait += HandshakePace::gap)
+    ASSERT_EQ(pace.book("a", now), now + wait);
+  EXPECT_EQ(pace.book("a", now), std::nullopt);
+  EXPECT_EQ(pace.book("b", now), now);
+  const Time later = now + 2 * HandshakePace::wait_max;
+  EXPECT_EQ(pace.book("a", later), later);
+}
+
 }  // namespace
 }  // namespace rift::rpc
