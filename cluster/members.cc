@@ -12,6 +12,7 @@
 #include "base/address.h"
 #include "base/limits.h"
 #include "base/node_list.h"
+#include "cluster/kept_connections.h"
 #include "cluster/moves.h"
 #include "topology/changes.h"
 #include "topology/owners.h"
@@ -67,12 +68,11 @@ void await_contact(const topology::Catalog& map, NodeId newcomer) {
 
 bool is_forgotten(const Result<topology::Catalog>& map, NodeId node) { return map && map->member(node) == nullptr; }
 
-template <class T, class Ask>
-Result<T> ask_any(const std::vector<std::string>& endpoints, Ask ask) {
-  Result<T> last = rift::fail(Code::unreachable, "no endpoint was named");
+template <class Ask>
+Result<topology::Catalog> ask_any(const std::vector<std::string>& endpoints, Ask ask) {
+  Result<topology::Catalog> last = rift::fail(Code::unreachable, "no endpoint was named");
   for (const std::string& endpoint : endpoints) {
-    AdminClient admin(endpoint, call_limit);
-    last = ask(admin);
+    last = ask(endpoint);
     if (last || !is_worth_another_node(last.error().code)) return last;
   }
   return last;
@@ -104,16 +104,24 @@ Result<void> check_identity(const NodeIdentity& identity, const topology::Member
                   is_other_cluster ? " of another cluster" : ""));
 }
 
+Members::Members(std::vector<std::string> endpoints, Duration limit)
+    : endpoints_(std::move(endpoints)),
+      limit_(limit),
+      for_maps_(std::make_shared<KeptConnections>(call_limit)),
+      for_statuses_(std::make_shared<KeptConnections>(status_limit)) {}
+
 Result<topology::Catalog> Members::catalog() const {
-  return ask_any<topology::Catalog>(endpoints_, [](AdminClient& admin) { return admin.catalog(); });
+  return ask_any(endpoints_, [this](const std::string& at) { return for_maps_->ask(at, &AdminClient::catalog); });
 }
 
 Result<topology::Catalog> Members::change(const MemberChange& request) const {
-  return ask_any<topology::Catalog>(endpoints_, [&](AdminClient& admin) { return admin.change_members(request); });
+  return ask_any(endpoints_,
+                 [&](const std::string& at) { return AdminClient(at, call_limit).change_members(request); });
 }
 
 Result<topology::Catalog> Members::alter(const topology::KeyspaceAlteration& request) const {
-  return ask_any<topology::Catalog>(endpoints_, [&](AdminClient& admin) { return admin.alter_keyspace(request); });
+  return ask_any(endpoints_,
+                 [&](const std::string& at) { return AdminClient(at, call_limit).alter_keyspace(request); });
 }
 
 Result<Survey> Members::survey() const { return survey_of(TRY(catalog())); }
@@ -124,7 +132,7 @@ Result<Survey> Members::survey_since(const topology::Catalog& changed) const {
   Survey seen = TRY(survey_of(first.epoch < changed.epoch ? changed : first));
   for (const auto& [node, reply] : seen.nodes) {
     if (!reply || reply->status.epoch <= seen.catalog.epoch) continue;
-    if (auto newer = AdminClient(seen.catalog.member(node)->client_address, status_limit).catalog())
+    if (auto newer = for_statuses_->ask(seen.catalog.member(node)->client_address, &AdminClient::catalog))
       return survey_of(std::move(*newer));
   }
   return seen;
@@ -147,7 +155,7 @@ Result<Survey> Members::survey_of(topology::Catalog map) const {
     }
   }
   for (const auto& [node, member] : survey.catalog.members) {
-    auto asked = AdminClient(member.client_address, status_limit).status();
+    auto asked = for_statuses_->ask(member.client_address, &AdminClient::status);
     if (asked) {
       if (const auto known = check_identity(asked->status.identity, member, survey.catalog.cluster); !known)
         asked = tl::unexpected<Error>(known.error());

@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
@@ -68,6 +69,8 @@ struct LossPlan {
 // Whether a command may give up acknowledged writes of which no copy is known to be left.
 enum class OnLoss { refuse, accept };
 
+class KeptConnections;
+
 class Members {
  public:
   // Receives a line for the user.
@@ -75,8 +78,7 @@ class Members {
 
   // `endpoints` may be any nodes of the cluster. The cluster map names the others. `limit` bounds
   // the wait of transfer(). The other commands give up after this time without progress.
-  explicit Members(std::vector<std::string> endpoints, Duration limit = std::chrono::seconds(30))
-      : endpoints_(std::move(endpoints)), limit_(limit) {}
+  explicit Members(std::vector<std::string> endpoints, Duration limit = std::chrono::seconds(30));
 
   Result<topology::Catalog> catalog() const;
   Result<topology::Catalog> change(const topology::MemberChange& change) const;
@@ -118,6 +120,8 @@ class Members {
 
   std::vector<std::string> endpoints_;
   Duration limit_;
+  std::shared_ptr<KeptConnections> for_maps_;
+  std::shared_ptr<KeptConnections> for_statuses_;
 };
 
 // Checks that the member itself answers at its address, and not another node that has taken it

@@ -62,6 +62,7 @@ void Node::receive(env::ConnectionId connection, env::Lane lane, Bytes frame) {
     return;
   }
   map_.note_epoch(*from, decoded->epoch);
+  pull_map();
   for (wire::FramePart& part : decoded->parts) {
     if (part.partition == PartitionId()) {
       on_node_message(connection, *from, part.message);

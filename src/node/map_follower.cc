@@ -13,8 +13,8 @@
 namespace rift::node {
 namespace {
 
-// How long to wait for the log to bring a map that frames already name, and the time between two
-// pulls.
+// How long to wait for the log to bring a map that frames already name, and for the answer to a
+// pull.
 constexpr Duration map_lag_patience = std::chrono::milliseconds(500);
 constexpr Duration map_pull_interval = std::chrono::milliseconds(500);
 
@@ -94,6 +94,8 @@ void MapFollower::limit_forgotten(Turn& turn) {
 
 void MapFollower::adopt(topology::Catalog catalog) {
   catalog_ = std::make_shared<const topology::Catalog>(std::move(catalog));
+  if (lag_.epoch <= catalog_->epoch) lag_ = Lag{};
+  next_pull_ = Time();
 }
 
 bool MapFollower::set_view(topology::View next) {
@@ -139,7 +141,8 @@ Duration MapFollower::age() const {
 void MapFollower::note_epoch(NodeId from, MapEpoch epoch) {
   heard_epochs_[from] = epoch;
   if (!catalog_ || epoch <= catalog_->epoch) return;
-  if (lag_.since == Time::max()) lag_.since = loop_.now().steady;
+  // Without a leader of `_system`, no log will bring the map. Requests may be waiting for it.
+  if (lag_.since == Time::max()) lag_.since = knows_leader() ? loop_.now().steady : Time();
   // A cut may leave only an older one of the newer maps in reach.
   const auto rank = [this](NodeId peer, MapEpoch map) { return std::pair(view_ && view_->reaches(peer), map); };
   if (rank(from, epoch) < rank(lag_.from, lag_.epoch)) return;
@@ -153,10 +156,7 @@ void MapFollower::note_unknown_partition(NodeId from, PartitionId partition) {
 }
 
 std::optional<NodeId> MapFollower::next_pull() {
-  if (!catalog_ || lag_.epoch <= catalog_->epoch) {
-    lag_ = Lag{};
-    return std::nullopt;
-  }
+  if (!catalog_ || lag_.epoch <= catalog_->epoch) return std::nullopt;
   const Time now = loop_.now().steady;
   if (now < next_pull_ || now < lag_.since + map_lag_patience) return std::nullopt;
   next_pull_ = now + map_pull_interval;

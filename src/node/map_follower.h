@@ -62,8 +62,8 @@ class MapFollower {
   // A peer speaks of a partition that is not hosted here, so one of the two maps is old. If the
   // peer's is newer, the next pull does not wait for the log.
   void note_unknown_partition(NodeId from, PartitionId partition);
-  // The peer that must be asked for its newer map now. A pull waits for map_lag_patience
-  // (map_follower.cc), because the log usually brings the map.
+  // The peer that must be asked for its newer map now. While this node knows a leader of
+  // `_system`, a pull waits for map_lag_patience (map_follower.cc): the log usually brings the map.
   std::optional<NodeId> next_pull();
   void note_pulled(std::uint64_t revision) { revision_ = std::max(revision_, revision); }
   // This map as a message: for a peer that pulls it, and for the disk.

@@ -99,6 +99,33 @@ TEST_F(Grown, GetsADiskReplacedAndShrinksUnderLoad) {
       << why("bank");
 }
 
+std::set<std::string> own_sockets() {
+  std::set<std::string> sockets;
+  for (const auto& descriptor : std::filesystem::directory_iterator("/proc/self/fd")) {
+    std::error_code has_closed;
+    const std::string target = std::filesystem::read_symlink(descriptor, has_closed);
+    if (target.starts_with("socket:")) sockets.insert(target);
+  }
+  return sockets;
+}
+
+TEST_F(Grown, SurveysKeepTheirConnectionsAndFindANodeThatHasRestarted) {
+  const auto before = own_sockets();
+  ASSERT_TRUE(members.survey().has_value());
+  auto kept = own_sockets();
+  std::erase_if(kept, [&](const std::string& socket) { return before.contains(socket); });
+  EXPECT_GE(kept.size(), 3U);
+  ASSERT_TRUE(members.survey().has_value());
+  EXPECT_THAT(own_sockets(), testing::IsSupersetOf(kept));
+
+  ASSERT_TRUE(nodes.supervisor().kill(n3));
+  ASSERT_TRUE(nodes.supervisor().start(n3));
+  ASSERT_TRUE(eventually([&] { return status(n3).has_value(); }));
+  const auto survey = members.survey();
+  ASSERT_TRUE(survey.has_value()) << survey.error().detail;
+  EXPECT_TRUE(survey->nodes.at(n3).has_value()) << survey->nodes.at(n3).error().detail;
+}
+
 TEST_F(Grown, TheDiskWithTheOnlyCopyIsReplacedWhenTheLossIsAccepted) {
   nodes.create({.name = "carts", .mode = Mode::ap, .copies = 1, .partitions = 3});
   nodes.create({.name = "bank", .mode = Mode::cp, .copies = 1, .partitions = 3});

@@ -153,11 +153,13 @@ class ObedientReplica final : public Replica {
     ReplicaStatus status;
     status.partition = partition_;
     status.role = "owner";
+    status.leader = leader;
     return status;
   }
   bool shares_state() const override { return is_sharing; }
 
   bool is_sharing = false;
+  NodeId leader;
   std::vector<std::size_t> batches;
   std::vector<std::pair<NodeId, std::string>> received;
   std::vector<Mark> marks;

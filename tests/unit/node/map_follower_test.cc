@@ -23,6 +23,7 @@ struct Follower : LoopWorld {
 
 TEST(MapFollower, PullsFromThePeerWithTheNewestMapIfTheLogDoesNotBringIt) {
   Follower f;
+  f.host(topology::system_partition.value()).leader = n2;
   f.map.note_epoch(n2, MapEpoch(5));
   f.executor.pause(milliseconds(500));
   EXPECT_EQ(f.map.next_pull(), std::nullopt);
@@ -32,6 +33,17 @@ TEST(MapFollower, PullsFromThePeerWithTheNewestMapIfTheLogDoesNotBringIt) {
   f.executor.pause(milliseconds(500));
   EXPECT_EQ(f.map.next_pull(), n2);
   EXPECT_EQ(f.map.next_pull(), std::nullopt) << "asked a moment ago";
+}
+
+TEST(MapFollower, PullsEachMapAtOnceWithoutALeaderOfSystem) {
+  Follower f;
+  f.executor.pause(milliseconds(500));
+  for (const std::uint64_t epoch : {6U, 7U}) {
+    f.map.note_epoch(n2, MapEpoch(epoch));
+    EXPECT_EQ(f.map.next_pull(), n2);
+    EXPECT_EQ(f.map.next_pull(), std::nullopt) << "asked a moment ago";
+    f.map.adopt(Follower::with_epoch(epoch));
+  }
 }
 
 // n2 has the newest map. The cut lets its frames through, but no request for the map.

@@ -99,6 +99,23 @@ TEST_F(Maps, WhoComesBackToSystemFollowsItAgain) {
   EXPECT_EQ(world.counter("map_pulls", 3), pulled) << "by its own log, not by asking a peer";
 }
 
+// A leaving node gets no log of `_system`, but still coordinates requests. Those of a partition
+// that has moved wait for the map, so the node must not wait for the log.
+TEST_F(Maps, WhoSystemLetGoPullsEachMapAtOnce) {
+  ASSERT_TRUE(add(4).has_value());
+  ASSERT_TRUE(world.pass_until([&] { return voters(system).size() == 4; }));
+  ASSERT_TRUE(change({.kind = MemberChange::Kind::remove, .node = n3}).has_value());
+  ASSERT_TRUE(world.pass_until([&] { return has_meta(3, bank, "tombstone") && has_meta(3, system, "tombstone"); }));
+  for (const std::string name : {"a", "b", "c"}) {
+    const Time began = world.seat(3).executor.now().steady;
+    const auto map = create_keyspace({.name = name, .mode = Mode::ap, .copies = 3, .partitions = 1});
+    ASSERT_TRUE(map.has_value()) << map.error().detail;
+    ASSERT_TRUE(world.pass_until([&] { return catalog(3).epoch >= map->epoch; }));
+    EXPECT_LT(to_milliseconds(world.seat(3).executor.now().steady - began), 400)
+        << "an idle node hears of it with the next ping, in 300 ms";
+  }
+}
+
 TEST_F(Maps, AMemberIsNotFoundedIntoAnotherCluster) {
   ASSERT_TRUE(add(4).has_value());
   const ClusterId cluster = catalog(4).cluster;
