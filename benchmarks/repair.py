@@ -2,7 +2,7 @@
 
 moves  Five nodes under a steady load at MAJORITY: n6 joins, n2 leaves, n3 dies and is replaced. No request
        may be refused, nothing lost, and the p99 meanwhile may be twice that of the calm time before.
-       The cores are kept awake meanwhile.
+       Each node is pinned to a core, in turn.
 idle   Three nodes with equal keys and no load: the CPU time and the TCP payload that each node sends and
        receives, above those of the same cluster with comparisons an hour apart. Limits: 1 % of a core, 10 kB/s.
 size   Three nodes after many puts and deletes of few keys, once the tombstones are gone. The limit, twice the
@@ -88,6 +88,7 @@ def change_members(cluster: Cluster, newcomer: str, begin_phase: Callable[[str],
     shutil.rmtree(nodes.folder / "n3")
     nodes.resume(2)
     cluster.wait_until("n3 listens", lambda: servers.listens(nodes.endpoints[2]))
+    nodes.pin()
     cluster.ask("members", "replace", "n3")
     cluster.wait_until("n3 has caught up", cluster.are_all_owners)
 
@@ -98,8 +99,8 @@ def measure_moves(options: argparse.Namespace) -> Figures:
         cluster = Cluster(nodes, options)
         cluster.write(options.move_keys, options.move_keys)
         command = [options.load, "steady", ",".join(nodes.endpoints[:5]), KEYSPACE, str(options.rate)]
-        with (servers.cores_awake(),
-              subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as load):
+        nodes.pin()
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as load:
             def begin_phase(name: str) -> None:
                 print(name, file=load.stdin, flush=True)
             time.sleep(options.seconds / 10)  # the warm-up

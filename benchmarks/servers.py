@@ -76,6 +76,14 @@ class Servers:
             command = ["setpriv", "--pdeathsig", "KILL", *self._commands[index], *flags]
             return subprocess.Popen(command, stdout=log, stderr=log, stdin=subprocess.DEVNULL)
 
+    def pin(self) -> None:
+        """Spreads the running processes over the cores. A kernel may otherwise crowd them all onto one."""
+        cores = sorted(os.sched_getaffinity(0))
+        for index, process in enumerate(self.processes):
+            for thread in Path(f"/proc/{process.pid}/task").glob("*"):
+                with contextlib.suppress(ProcessLookupError):  # the thread has ended
+                    os.sched_setaffinity(int(thread.name), {cores[index % len(cores)]})
+
     def check_alive(self) -> None:
         for index, process in enumerate(self.processes):
             if process.poll() is not None:
@@ -114,22 +122,6 @@ class Servers:
         """The resident memory of the largest process."""
         pages = max(int(Path(f"/proc/{process.pid}/statm").read_text().split()[1]) for process in self.processes)
         return pages * os.sysconf("SC_PAGE_SIZE") / 1e6
-
-
-@contextlib.contextmanager
-def cores_awake() -> Iterator[None]:
-    """Spins on each core at idle priority, like the kernel's idle=poll.
-
-    A virtual core that sleeps may wait tens of milliseconds for its host, which would decide every p99.
-    """
-    spin = ["setpriv", "--pdeathsig", "KILL", "chrt", "--idle", "0", "sh", "-c", "while :; do :; done"]
-    spinners = [subprocess.Popen(["taskset", "-c", str(core), *spin]) for core in os.sched_getaffinity(0)]
-    try:
-        yield
-    finally:
-        for spinner in spinners:
-            spinner.kill()
-            spinner.wait()
 
 
 @contextlib.contextmanager

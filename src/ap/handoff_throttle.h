@@ -14,7 +14,7 @@ namespace rift::ap {
 
 class HandoffThrottle {
  public:
-  static constexpr int yield_factor = 10;
+  static constexpr int yield_factor = 20;
   static constexpr int slowdown_max = 32;  // an overloaded cluster must be able to grow
   static constexpr Duration client_memory = std::chrono::seconds(1);
 

@@ -52,7 +52,7 @@ bool adds_to(const Slot& slot, const Theirs& theirs) {
 }  // namespace
 
 std::size_t keys_per_page(const Core& core, Time now) {
-  const std::size_t pages_per_second = core.options.repair->has_clients(now) ? 400 : 100;
+  const std::size_t pages_per_second = core.options.repair->has_clients(now) ? 1000 : 100;
   return std::clamp<std::size_t>(core.options.tuning.repair_bytes_per_second / pages_per_second / copy_cost_bytes,
                                  page_keys_min, wire::pull_keys_max);
 }

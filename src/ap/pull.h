@@ -16,7 +16,7 @@ namespace rift::ap {
 constexpr std::size_t copy_cost_bytes = limits::kibi;
 // The same for each key that is only compared or offered.
 constexpr std::size_t look_cost_bytes = 256;
-// The keys of one page: what the throttle allows in 10 ms, or in 2.5 ms while the node has clients.
+// The keys of one page: what the throttle allows in 10 ms, or in 1 ms while the node has clients.
 // They wait while the shard's thread works on a page, so a lower rate must mean smaller pages, not
 // only fewer.
 std::size_t keys_per_page(const Core& core, Time now);

@@ -195,7 +195,7 @@ TEST(HandoffThrottle, YieldsToClientsWhilePagesWaitInQueues) {
   const Time later = start + seconds(10);
   budget.note_client(later);
   EXPECT_EQ(budget.charge(later, 1000), later + milliseconds(1)) << "no burst";
-  EXPECT_EQ(budget.charge(later, 1000, milliseconds(2)), later + milliseconds(21));
+  EXPECT_EQ(budget.charge(later, 1000, milliseconds(1)), later + milliseconds(21));
   EXPECT_EQ(budget.charge(later, 1000, seconds(60)), later + milliseconds(21 + HandoffThrottle::slowdown_max));
   EXPECT_FALSE(budget.has_clients(later + HandoffThrottle::client_memory));
 }
