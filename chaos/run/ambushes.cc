@@ -100,6 +100,22 @@ std::optional<std::string> Storm::new_key_on(NodeId owner) {
   return std::nullopt;
 }
 
+// A client writes through a node whose clock is ahead, and at once through another owner. The copy
+// is lost, so only the client's token tells that owner of the stamp.
+void Storm::carry_token_from(NodeId ahead) {
+  const auto key = is_usable(ahead) ? new_key_on(ahead) : std::nullopt;
+  if (!key) return;
+  auto others = cluster_.owners(options_.ap_keyspace, *key);
+  std::erase(others, ahead);
+  if (others.empty()) return;
+  note("token_carried");
+  cut_outgoing(ahead);
+  heal_later(milliseconds(100), milliseconds(300));
+  prober_.put(options_.ap_keyspace, ahead, *key, [this, ahead, key, other = others.front()](bool acknowledged) {
+    if (acknowledged && !is_over_) prober_.put_abroad(options_.ap_keyspace, ahead, other, *key);
+  });
+}
+
 void Storm::cut_outgoing(NodeId id) {
   for (const NodeId other : cluster_.ids()) {
     if (other != id) cluster_.network().cut(id, other);

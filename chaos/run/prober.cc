@@ -20,21 +20,30 @@ load::Clients Prober::clients(const std::string& keyspace, Level level) {
   return clients;
 }
 
+caller::Operation Prober::next_put(const load::Clients& shape, NodeId home, const std::string& key) {
+  caller::Operation request = load::request_of(shape, Verb::put, key);
+  request.value = Bytes(fmt::format("c{},{}", first_client + home.value(), sequences_[home] + 1));
+  return request;
+}
+
 void Prober::put(const std::string& keyspace, NodeId through, const std::string& key, Level level, Done done) {
   const load::Clients shape = clients(keyspace, level);
-  caller::Operation request = load::request_of(shape, Verb::put, key);
-  request.value = Bytes(fmt::format("c{},{}", first_client + through.value(), sequences_[through] + 1));
-  submit(shape, through, std::move(request), std::move(done));
+  submit(shape, through, through, next_put(shape, through, key), std::move(done));
+}
+
+void Prober::put_abroad(const std::string& keyspace, NodeId home, NodeId through, const std::string& key) {
+  const load::Clients shape = clients(keyspace, Level::one);
+  submit(shape, home, through, next_put(shape, home, key), [](bool) {});
 }
 
 void Prober::get(const std::string& keyspace, NodeId through, const std::string& key) {
   const load::Clients shape = clients(keyspace, Level::one);
-  submit(shape, through, load::request_of(shape, Verb::get, key), [](bool) {});
+  submit(shape, through, through, load::request_of(shape, Verb::get, key), [](bool) {});
 }
 
-void Prober::submit(const load::Clients& shape, NodeId through, caller::Operation request, Done done) {
-  load::Client client{.id = first_client + through.value(), .node = through, .rng = Rng(1)};
-  client.sequence = ++sequences_[through];
+void Prober::submit(const load::Clients& shape, NodeId home, NodeId through, caller::Operation request, Done done) {
+  load::Client client{.id = first_client + home.value(), .node = through, .rng = Rng(1)};
+  client.sequence = ++sequences_[home];
   const auto action = std::make_shared<load::Action>(load::single(shape, client, std::move(request)));
   const Time now(world_.now() - start_);
   const auto ticket = recorder_.begin(action->record, now, now);

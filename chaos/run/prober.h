@@ -23,12 +23,15 @@ class Prober {
     put(keyspace, through, key, Level::one, std::move(done));
   }
   void put(const std::string& keyspace, NodeId through, const std::string& key, Level level, Done done);
+  // The client of `home` writes at level ONE through another node, with its token if it has one.
+  void put_abroad(const std::string& keyspace, NodeId home, NodeId through, const std::string& key);
   // Reads at level ONE.
   void get(const std::string& keyspace, NodeId through, const std::string& key);
 
  private:
   static load::Clients clients(const std::string& keyspace, Level level);
-  void submit(const load::Clients& shape, NodeId through, caller::Operation request, Done done);
+  caller::Operation next_put(const load::Clients& shape, NodeId home, const std::string& key);
+  void submit(const load::Clients& shape, NodeId home, NodeId through, caller::Operation request, Done done);
 
   World& world_;
   load::Recorder& recorder_;

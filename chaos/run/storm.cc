@@ -1,6 +1,7 @@
 #include "chaos/run/storm.h"
 
 #include "base/assert.h"
+#include "base/limits.h"
 #include "chaos/fault/where.h"
 
 namespace rift::chaos::sim {
@@ -314,6 +315,7 @@ void Storm::step_wall_clock() {
   // Every fourth step moves all clocks, and twelve times as far.
   if (step % 4 == 0) return step_all_wall_clocks(12 * std::chrono::milliseconds(step));
   cluster_.node(id).executor().step_wall(std::chrono::milliseconds(step));
+  if (std::chrono::milliseconds(step) > limits::token_ahead_max) carry_token_from(id);
 }
 
 // Simulates an administrator who sets all clocks to a wrong time. Each stays wrong until its node

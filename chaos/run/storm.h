@@ -135,6 +135,7 @@ class Storm {
   // ambushes.cc
   void on_frame_in_duel(NodeId from, NodeId to, const Bytes& frame);
   void end_duel();
+  void carry_token_from(NodeId ahead);
   std::optional<std::string> new_key_on(NodeId owner);  // a key that `owner` owns
   void cut_outgoing(NodeId id);
   void lose_power_after(NodeId id, Duration delay);

@@ -112,6 +112,7 @@ TEST(Sim, SeedsPassRepeatAndReachTheRareBranches) {
                             "orphaned_write",
                             "stop_with_debts",
                             "twin_writes",
+                            "token_carried",
                             "lost_copies",
                             "lost_appends",
                             "slept_through_an_election",
