@@ -84,7 +84,7 @@ class Members {
   Result<topology::Catalog> change(const topology::MemberChange& change) const;
   Result<topology::Catalog> alter(const topology::KeyspaceAlteration& change) const;
   // Asks all members, one after the other. One that does not answer takes up to two seconds
-  // (status_limit in members.cc).
+  // (status_limit in members.cc), and twice that if it had answered the last time.
   Result<Survey> survey() const;
 
   // Adds the node at `address`, which belongs to no cluster yet. If a member answers there, records
