@@ -1,5 +1,5 @@
-// Keeps the connection to each node that answers, for commands that ask again and again. To dial
-// costs both sides more than a status does, and the node's clients feel that. Blocking; any thread.
+// Keeps the connection to each node that answers, for commands that ask again and again. A new
+// connection costs CPU time on both sides, which the node's clients feel. Blocking; any thread.
 #pragma once
 
 #include <map>
