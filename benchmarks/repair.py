@@ -2,6 +2,7 @@
 
 moves  Five nodes under a steady load at MAJORITY: n6 joins, n2 leaves, n3 dies and is replaced. No request
        may be refused, nothing lost, and the p99 meanwhile may be twice that of the calm time before.
+       For the calm time, the median of five parts counts, so that one stall cannot flatter the ratio.
        Each node is pinned to a core, in turn.
 idle   Three nodes with equal keys and no load: the CPU time and the TCP payload that each node sends and
        receives, above those of the same cluster with comparisons an hour apart. Limits: 1 % of a core, 10 kB/s.
@@ -112,7 +113,7 @@ def measure_moves(options: argparse.Namespace) -> Figures:
             raise Failed("the load has failed")
     found: Figures = json.loads(out)
     before, during = found["phases"]["before"], found["during"]
-    found["p99_ratio"] = during["p99_ms"] / before["p99_ms"]
+    found["p99_ratio"] = during["p99_ms"] / found["calm_p99_ms"]
     # Only a put that was on its way to n3 when it died may be left without an answer.
     unknown = sum(found["phases"][name]["unknown"] for name in PHASES[:-1])
     refused = before["refused"] + during["refused"]
@@ -120,8 +121,8 @@ def measure_moves(options: argparse.Namespace) -> Figures:
     for name in PHASES:
         print("moves  {:<15} p99 {p99_ms:6.2f} ms of {operations} operations, {refused} refused, {unknown} unknown"
               .format(name, **found["phases"][name]))
-    print(f"moves  p99 {during['p99_ms']:.2f} ms during the changes, {found['p99_ratio']:.2f} times that before; "
-          f"{found['lost']} lost, {found['stale']} stale", *found["complaints"], sep="\n       ")
+    print(f"moves  p99 {during['p99_ms']:.2f} ms during the changes, {found['p99_ratio']:.2f} times the usual "
+          f"{found['calm_p99_ms']:.2f} ms; {found['lost']} lost, {found['stale']} stale", *found["complaints"], sep="\n       ")
     return found
 
 

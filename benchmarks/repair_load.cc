@@ -6,6 +6,7 @@
 //   repair_load tables STORE
 //       The size of each table of a node that has stopped.
 #include <algorithm>
+#include <array>
 #include <iostream>
 #include <numeric>
 #include <sstream>
@@ -47,7 +48,20 @@ json phase_of(const std::vector<bench::Sample>& samples, Time from, Time to) {
   return {{"operations", latencies.size()}, {"p99_ms", p99}, {"refused", refused}, {"unknown", unknown}};
 }
 
-// "during" covers all phases after the first.
+// The median of the p99s of five equal parts of a time. One stall of the disk or the host would
+// raise the p99 of the whole time, and any comparison with it would pass.
+double usual_p99_of(const std::vector<bench::Sample>& samples, Time from, Time to) {
+  std::array<double, 5> parts{};
+  const Duration part = (to - from) / parts.size();
+  for (double& p99 : parts) {
+    p99 = phase_of(samples, from, from + part)["p99_ms"];
+    from += part;
+  }
+  std::sort(parts.begin(), parts.end());
+  return parts[parts.size() / 2];
+}
+
+// The first phase is the calm one; "during" covers all others.
 Result<json> steady(const Words& words) {
   const auto half = static_cast<std::uint32_t>(std::stoul(words[3]) / 2);
   const auto load = TRY(TrialLoad::start(
@@ -62,6 +76,7 @@ Result<json> steady(const Words& words) {
     const Time end = i + 1 < phases.size() ? phases[i + 1].second : Time::max();
     result["phases"][phases[i].first] = phase_of(samples, phases[i].second, end);
   }
+  result["calm_p99_ms"] = usual_p99_of(samples, phases[0].second, phases[1].second);
   result["lost"] = TRY(load->count_lost());
   result["complaints"] = load->complaints();
   return result;

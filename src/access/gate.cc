@@ -77,11 +77,12 @@ Result<void> Gate::admit(const Caller& caller, Role role, std::string_view keysp
 
 Result<void> Gate::charge(const Caller& caller, Time now) {
   if (!limits_rate()) return {};
-  if (now >= next_cleaning_) {
-    std::erase_if(paid_until_, [now](const auto& paid) { return paid.second <= now; });
-    next_cleaning_ = now + burst;
+  const Lock lock(rates_->mutex);
+  if (now >= rates_->next_cleaning) {
+    std::erase_if(rates_->paid_until, [now](const auto& paid) { return paid.second <= now; });
+    rates_->next_cleaning = now + burst;
   }
-  Time& paid_until = paid_until_[caller.name];
+  Time& paid_until = rates_->paid_until[caller.name];
   const Time next = std::max(paid_until, now) + burst / options_.requests_per_second_max;
   if (next > now + burst) {
     ++refusals().client_rate;

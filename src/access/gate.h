@@ -1,6 +1,6 @@
 // Decides who a caller is, what it may do, and how often. It goes by the users in the node's own
-// cluster map, so it asks no other node, and works during a split. Each port has its own Gate and
-// uses it from one thread. No clock and no I/O.
+// cluster map, so it asks no other node, and works during a split. Each thread that serves
+// clients has its own Gate. Copies of a Gate count the callers' rates together. No clock and no I/O.
 #pragma once
 
 #include <map>
@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "access/refusals.h"
+#include "base/mutex.h"
 #include "base/time.h"
 #include "topology/users.h"
 
@@ -62,13 +63,18 @@ class Gate {
   Refusals& refusals() const { return *options_.refusals; }
 
  private:
+  struct Rates {
+    Mutex mutex;                                               // the copies of a Gate are on different threads
+    std::map<std::string, Time> paid_until GUARDED_BY(mutex);  // by caller
+    Time next_cleaning GUARDED_BY(mutex){};
+  };
+
   const topology::User* user_of(const Caller& caller) const;
 
   Options options_;
   std::shared_ptr<const topology::Catalog> catalog_;
   std::map<std::string, std::string> names_by_hash_;
-  std::map<std::string, Time> paid_until_;  // by caller
-  Time next_cleaning_{};
+  std::shared_ptr<Rates> rates_ = std::make_shared<Rates>();
 };
 
 }  // namespace rift::access

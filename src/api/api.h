@@ -1,7 +1,10 @@
 // The public gRPC server of a node: KvService (unary calls and the Pipe stream), AdminService,
 // health and reflection. It converts messages and passes them on: requests to `front`, which is the
-// node, and administration to `post_admin`. Both are called on the polling thread of this class,
+// node, and administration to `post_admin`. Both are called on the polling threads of this class,
 // must not block, and may answer on any thread. Created by the server.
+//
+// Several Servers share the port, each with a polling thread and memory of its own. All connections
+// from one IP address go to the same one. So a flood delays only the addresses of its server.
 #pragma once
 
 #include <memory>
@@ -45,12 +48,12 @@ class Api {
 
   std::uint16_t port() const;
   // Changes the advertised addresses. From any thread.
-  void set_addresses(std::string client, std::string peer);
+  void set_addresses(const std::string& client, const std::string& peer);
   // Connections refused since the start for lack of descriptors. From any thread.
   std::uint64_t refused_connections() const;
   std::uint64_t refused_by_address() const;  // for Options::per_address_max
   // The users in this map decide who is admitted. From any thread.
-  void on_map(std::shared_ptr<const topology::Catalog> catalog);
+  void on_map(const std::shared_ptr<const topology::Catalog>& catalog);
   // While this is false, as at the start, the health service reports NOT_SERVING, whatever the node
   // says. From any thread.
   void set_ready(bool ready);

@@ -1,8 +1,9 @@
-// The interface between Api and the parts of the public server, one for each kind of call. The
+// The interface between a Server and its parts, one for each kind of call. The
 // functions of Calls run on the polling thread, except start(), which is called before the thread
 // exists.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -34,7 +35,10 @@ struct Context {
   PostAdmin post_admin;                          // calls the node's Admin on the shard's thread
   Log* log = nullptr;
   access::Gate* gate = nullptr;
-  std::shared_ptr<AnswerRoom> answers;  // shared by all services
+  std::shared_ptr<AnswerRoom> answers;  // shared by all services and servers
+  // The requests and answers of the unary calls of all servers.
+  std::shared_ptr<std::atomic<std::size_t>> unary_bytes;
+  std::uint64_t sink_offset = 0;  // keeps the sinks of this server apart from another's
   // Used by the polling thread only. Zero: the node belongs to no cluster, or it is not known
   // yet.
   std::shared_ptr<ClusterId> cluster = std::make_shared<ClusterId>();
@@ -49,7 +53,7 @@ class Calls {
   virtual void flush() {}
   // The node is stopping. Refuses new requests as `not_ready`; open ones may still be answered.
   virtual void drain() {}
-  // Whether no request waits for an answer. Api does not wait for calls that keep this default.
+  // Whether no request waits for an answer. Server does not wait for calls that keep this default.
   virtual bool is_drained() const { return true; }
   // Accepts no more calls and ends the open ones without an answer.
   virtual void stop() = 0;

@@ -15,7 +15,8 @@ constexpr int streams_per_connection_max = 4096;
 constexpr int metadata_bytes_max = 8 * 1024;
 constexpr int handshake_ms_max = 10'000;  // TLS, and the first frame of HTTP/2
 constexpr int idle_ms_max = 60'000;       // without a call
-// For messages that gRPC is still receiving. Beyond it, gRPC ends calls to free memory.
+// For messages that gRPC is still receiving. Beyond it, gRPC ends calls and connections to free
+// memory, whoever has used it up. So the servers must not share it.
 constexpr std::size_t receiving_bytes_max = 256 * limits::mebi;
 
 class WithoutReflection final : public grpc::ServerBuilderOption {

@@ -27,7 +27,10 @@ class StreamCalls final : public Calls {
     std::size_t calls_max = 0;  // more calls are ended as `overloaded`
   };
   StreamCalls(const Context& context, grpc::Service& service, Bounds bounds)
-      : context_(context), service_(service), bounds_(bounds), next_sink_(bounds.first_sink.value()) {}
+      : context_(context),
+        service_(service),
+        bounds_(bounds),
+        next_sink_(bounds.first_sink.value() + context.sink_offset) {}
 
   void start() override { accept(); }
   void flush() override {

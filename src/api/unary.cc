@@ -20,7 +20,7 @@ namespace {
 namespace v1 = riftkv::v1;
 using Kv = v1::KvService::AsyncService;
 
-constexpr SinkId unary_sink{1};
+constexpr std::uint64_t unary_sink = 1;
 constexpr std::size_t accepts_posted = 128;                     // that may arrive in one drain
 constexpr std::size_t unary_calls_max = 16 * limits::kibi;      // further calls wait in gRPC
 constexpr std::size_t in_flight_bytes_max = 64 * limits::mebi;  // of requests and answers
@@ -70,14 +70,14 @@ class UnaryCalls final : public Calls {
   UnaryCalls(const Context& context, Kv& service) : context_(context), service_(service) {}
 
   void start() override {
-    context_.front->attach(unary_sink,
-                           std::make_unique<PostingSink>(
-                               context_, [this](std::vector<AdmittedAnswer> answers) { deliver(std::move(answers)); }));
+    context_.front->attach(sink_, std::make_unique<PostingSink>(context_, [this](std::vector<AdmittedAnswer> answers) {
+                             deliver(std::move(answers));
+                           }));
     for (std::size_t i = 0; i < accepts_posted; ++i) add_slot();
   }
 
   void flush() override {
-    if (!batch_.empty()) context_.front->submit(unary_sink, std::exchange(batch_, {}));
+    if (!batch_.empty()) context_.front->submit(sink_, std::exchange(batch_, {}));
   }
 
   void drain() override { is_draining_ = true; }
@@ -88,7 +88,7 @@ class UnaryCalls final : public Calls {
   void stop() override {
     is_stopping_ = true;
     batch_.clear();
-    context_.front->detach(unary_sink);
+    context_.front->detach(sink_);
     for (const auto& call : calls_) {
       if (call->is_running()) call->abandon();
     }
@@ -96,10 +96,11 @@ class UnaryCalls final : public Calls {
 
   void submit(Request&& request) { batch_.push_back(std::move(request)); }
   bool has_room(std::size_t bytes) const {
-    return in_flight_bytes_ == 0 || in_flight_bytes_ + bytes <= in_flight_bytes_max;
+    const std::size_t in_flight = *context_.unary_bytes;
+    return in_flight == 0 || in_flight + bytes <= in_flight_bytes_max;
   }
-  void charge(std::size_t bytes) { in_flight_bytes_ += bytes; }
-  void release(std::size_t bytes) { in_flight_bytes_ -= bytes; }
+  void charge(std::size_t bytes) { *context_.unary_bytes += bytes; }
+  void release(std::size_t bytes) { *context_.unary_bytes -= bytes; }
   void slot_taken() {
     --posted_;
     if (posted_ < accepts_posted && calls_.size() < unary_calls_max) add_slot();
@@ -131,11 +132,11 @@ class UnaryCalls final : public Calls {
   }
 
   Context context_;
+  const SinkId sink_{unary_sink + context_.sink_offset};
   Kv& service_;
   std::vector<std::unique_ptr<UnaryCall>> calls_;
   std::vector<Request> batch_;
   std::size_t posted_ = 0;  // calls that wait for a client
-  std::size_t in_flight_bytes_ = 0;
   bool is_draining_ = false;
   bool is_stopping_ = false;
 };

@@ -1,6 +1,7 @@
 #include "rpc/connection_limit.h"
 
 #include <netdb.h>
+#include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <array>
@@ -28,6 +29,14 @@ std::string peer_host(int descriptor) {
   if (::getpeername(descriptor, any, &size) == 0)
     ::getnameinfo(any, size, host.data(), host.size(), nullptr, 0, NI_NUMERICHOST);
   return host.data();
+}
+
+std::uint8_t peer_last_byte(int descriptor) {
+  sockaddr_storage address{};
+  socklen_t size = sizeof address;
+  if (::getpeername(descriptor, reinterpret_cast<sockaddr*>(&address), &size) != 0) return 0;
+  if (address.ss_family == AF_INET6) return reinterpret_cast<const sockaddr_in6&>(address).sin6_addr.s6_addr[15];
+  return static_cast<std::uint8_t>(ntohl(reinterpret_cast<const sockaddr_in&>(address).sin_addr.s_addr));
 }
 
 bool ConnectionLimit::admit(int descriptor, Time now) {

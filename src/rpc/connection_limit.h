@@ -14,6 +14,8 @@ namespace rift::rpc {
 
 // The IP address at the other end of a connection; empty if it has ended.
 std::string peer_host(int descriptor);
+// The last byte of that address; 0 if the connection has ended.
+std::uint8_t peer_last_byte(int descriptor);
 
 class ConnectionLimit {
  public:

@@ -1,5 +1,5 @@
 // Spaces the TLS handshakes of each IP address. gRPC runs them on the thread that also serves
-// requests, so many at once would hold up all clients. One address never delays another. No clock
+// requests, so many at once would hold up other clients. One address never delays another. No clock
 // and no I/O; used by Acceptor on its thread.
 #pragma once
 

@@ -7,7 +7,7 @@ function(operate_test name label timeout)
 endfunction()
 
 if(TARGET riftkv_client)
-  operate_test(closed operate 600 test_closed.py test_limits.py test_monitoring.py)
+  operate_test(closed operate 600 test_closed.py test_limits.py test_addresses.py test_monitoring.py)
   operate_test(data operate 600 test_backup.py test_export.py test_comfort.py test_examples.py)
   operate_test(manual operate 600 test_manual.py)
   operate_test(flood nightly 900 test_flood.py)

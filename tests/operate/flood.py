@@ -1,6 +1,7 @@
 """Floods one closed node on loopback for a time, then prints what it has sent. For test_flood.py.
 
-usage: flood.py CA_FILE SECONDS PORT OTHER_PORT...      The token of the 1,000 clients is in RIFT_TOKEN.
+usage: flood.py CA_FILE SECONDS SOURCES PORT OTHER_PORT...
+The flood comes from SOURCES addresses, 127.0.0.2 and up. The token of the 1,000 clients is in RIFT_TOKEN.
 """
 
 from __future__ import annotations
@@ -8,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import collections
 import contextlib
+import functools
 import json
 import logging
 import os
@@ -20,7 +22,6 @@ from typing import AsyncIterator, Awaitable, Callable
 
 from riftkv.v1 import kv_pb2
 
-SOURCE = ("127.0.0.2", 0)
 LARGEST = 6 * 2**20 - 16
 DATA, HEADERS, SETTINGS, PING, WINDOW_UPDATE = 0, 1, 4, 6, 8  # RFC 9113
 ACK = END_STREAM = 1
@@ -34,6 +35,7 @@ class Http2:
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self.reader, self.writer = reader, writer
         self.stream, self.initial_window = -1, 65535
+        self.payload = b""  # of the last frame received
         self.credit: collections.Counter[int] = collections.Counter({0: 65535})
         writer.write(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
         self.send(SETTINGS, 0, 0, b"")
@@ -43,7 +45,7 @@ class Http2:
 
     async def receive(self) -> int:
         head = await self.reader.readexactly(9)
-        payload = await self.reader.readexactly(int.from_bytes(head[:3], "big"))
+        self.payload = payload = await self.reader.readexactly(int.from_bytes(head[:3], "big"))
         if head[3] == WINDOW_UPDATE:
             self.credit[int.from_bytes(head[5:], "big")] += int.from_bytes(payload, "big")
         if head[3] in (SETTINGS, PING) and not head[4] & ACK:
@@ -87,8 +89,8 @@ class Http2:
 
 
 class Flood:
-    def __init__(self, ca_file: str, ports: list[int]) -> None:
-        self.ports = ports
+    def __init__(self, ca_file: str, source: str, ports: list[int]) -> None:
+        self.source, self.ports = (source, 0), ports
         self.tls = ssl.create_default_context(cafile=ca_file)
         self.tls.set_alpn_protocols(["h2"])
         self.put = kv_pb2.ExecuteRequest(operation={"keyspace": "junk", "key": b"k", "put": {"value": b"v"}}).SerializeToString()
@@ -99,7 +101,9 @@ class Flood:
     @contextlib.asynccontextmanager
     async def connection(self, has_tls: bool) -> AsyncIterator[tuple[asyncio.StreamReader, asyncio.StreamWriter]]:
         port = self.ports[0] if has_tls else random.choice(self.ports)
-        reader, writer = await asyncio.open_connection("127.0.0.1", port, local_addr=SOURCE, ssl=self.tls if has_tls else None)
+        reader, writer = await asyncio.open_connection(
+            "127.0.0.1", port, local_addr=self.source, ssl=self.tls if has_tls else None
+        )
         try:
             yield reader, writer
         finally:
@@ -154,17 +158,15 @@ async def again_and_again(attack: Callable[[], Awaitable[None]]) -> None:
         await asyncio.sleep(0.1)
 
 
-async def main(ca_file: str, seconds: str, *ports: str) -> None:
-    flood = Flood(ca_file, [int(port) for port in ports])
-    attacks = {
-        flood.garbage: 10,
-        flood.half_open: 500,
-        flood.slow: 200,
-        flood.client: 1000,
-        lambda: flood.large(0): 1,
-        lambda: flood.large(1): 4,
-    }
-    tasks = [asyncio.create_task(again_and_again(attack)) for attack, count in attacks.items() for _ in range(count)]
+async def main(ca_file: str, seconds: str, sources: str, *ports: str) -> None:
+    tasks = []
+    for number in range(int(sources)):
+        flood = Flood(ca_file, f"127.0.0.{2 + number}", [int(port) for port in ports])
+        # Each address sends the large messages, and its share of the rest.
+        attacks = {functools.partial(flood.large, 0): 1, functools.partial(flood.large, 1): 4}
+        for attack, count in {flood.garbage: 10, flood.half_open: 500, flood.slow: 200, flood.client: 1000}.items():
+            attacks[functools.partial(attack)] = count // int(sources)
+        tasks += [asyncio.create_task(again_and_again(attack)) for attack, count in attacks.items() for _ in range(count)]
     ended, _ = await asyncio.wait(tasks, timeout=float(seconds), return_when=asyncio.FIRST_COMPLETED)
     for task in ended:
         task.result()

@@ -31,5 +31,6 @@ class SteadyLoad:
         print(phase, file=self._process.stdin, flush=True)
 
     def end(self) -> Any:
-        """`phases` has the figures of each phase, and `during` those of all but the first."""
+        """`phases` has the figures of each phase, `during` those of all but the first, and `calm_p99_ms` the usual
+        p99 of the first."""
         return json.loads(self._process.communicate()[0])

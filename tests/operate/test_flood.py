@@ -9,18 +9,22 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+from typing import Any
 
 from conftest import running
 from steady import SteadyLoad
 
 SECONDS = int(os.environ.get("FLOOD_SECONDS", 120))
-MEMORY_MIB_MAX = 1024  # docs/reference/security.md states it
+# docs/reference/security.md states both.
+MEMORY_MIB_MAX = 1024
+ALL_THREADS_MEMORY_MIB_MAX = 2048
 P99_RATIO_MAX = 3
 OTHERS_PER_SECOND = 100  # few, so that the flood gets most of a small machine
 
 
-def test_a_flood_costs_bounded_memory_and_others_go_on(tmp_path: Path) -> None:
-    with running(tmp_path, is_closed=True, redis_listen="127.0.0.1:0", client_rate="600") as cluster:
+def flood(folder: Path, sources: int) -> tuple[float, Any]:
+    """Returns the node's peak memory in MiB, and what the others have found."""
+    with running(folder, is_closed=True, redis_listen="127.0.0.1:0", client_rate="600") as cluster:
         cluster.rift("keyspace create junk --mode ap --partitions 4")
         for number in range(3):
             cluster.rift(f"keyspace create bank{number} --mode cp")
@@ -40,7 +44,7 @@ def test_a_flood_costs_bounded_memory_and_others_go_on(tmp_path: Path) -> None:
             time.sleep(SECONDS / 4)
             load.begin("flood")
             ports = [str(node.port(key)) for key in ("listen", "peer_listen", "redis_listen", "http")]
-            flood = subprocess.run(
+            flooder = subprocess.run(
                 [
                     "chrt",
                     "--idle",
@@ -48,8 +52,9 @@ def test_a_flood_costs_bounded_memory_and_others_go_on(tmp_path: Path) -> None:
                     sys.executable,
                     "-B",
                     Path(__file__).with_name("flood.py"),
-                    tmp_path / "authority/ca.crt",
+                    folder / "authority/ca.crt",
                     str(SECONDS),
+                    str(sources),
                     *ports,
                 ],
                 env={**os.environ, "RIFT_TOKEN": token},
@@ -58,11 +63,23 @@ def test_a_flood_costs_bounded_memory_and_others_go_on(tmp_path: Path) -> None:
             )
             found = load.end()
         peak_mib = int(re.findall(r"VmHWM:\s+(\d+)", Path(f"/proc/{node.process.pid}/status").read_text())[0]) / 1024
-        before, during = found["phases"]["before"], found["during"]
-        print(f"peak {peak_mib:.0f} MiB; p99 {before['p99_ms']:.1f} ms before, {during['p99_ms']:.1f} ms during; {during}")
-        print(sent := json.loads(flood.stdout))
+        before, during = found["calm_p99_ms"], found["during"]
+        print(f"peak {peak_mib:.0f} MiB; p99 {before:.1f} ms before, {during['p99_ms']:.1f} ms during; {during}")
+        print(sent := json.loads(flooder.stdout))
         cluster.await_health()
         assert sent["clients"] >= 1000 and sent["largest messages"] >= 5, "the flood was too weak to show anything"
-        assert peak_mib < MEMORY_MIB_MAX
-        assert during["refused"] + during["unknown"] + found["lost"] + found["stale"] == 0, found
-        assert during["p99_ms"] <= P99_RATIO_MAX * before["p99_ms"]
+        return peak_mib, found
+
+
+def test_a_flood_costs_bounded_memory_and_others_go_on(tmp_path: Path) -> None:
+    peak_mib, found = flood(tmp_path, sources=1)
+    during = found["during"]
+    assert peak_mib < MEMORY_MIB_MAX
+    assert during["refused"] + during["unknown"] + found["lost"] + found["stale"] == 0, found
+    assert during["p99_ms"] <= P99_RATIO_MAX * found["calm_p99_ms"]
+
+
+def test_a_flood_of_all_threads_costs_bounded_memory_and_loses_nothing(tmp_path: Path) -> None:
+    peak_mib, found = flood(tmp_path, sources=4)
+    assert peak_mib < ALL_THREADS_MEMORY_MIB_MAX
+    assert found["lost"] + found["stale"] == 0, found

@@ -1,0 +1,47 @@
+// One gRPC server with all public services, and the thread that polls its connections. It has no
+// port: Api passes it connections. The functions may be called from any other thread.
+#pragma once
+
+#include <chrono>
+#include <future>
+#include <memory>
+
+#include "api/calls.h"
+#include "base/tls_folder.h"
+
+namespace rift::api {
+
+class Server {
+ public:
+  struct Options {
+    Context context;  // the server sets `loop`, `queue` and `gate`
+    access::Gate gate;
+    Addresses addresses;
+    TlsFolder tls;
+  };
+  // Errors: io.
+  static Result<std::unique_ptr<Server>> create(Options options);
+  ~Server();  // calls end_calls() and stop(), if the server still runs
+  Server(const Server&) = delete;
+  Server& operator=(const Server&) = delete;
+
+  // Takes ownership of a new connection. Do not call this during or after stop().
+  void take(int descriptor);
+  void set_addresses(Addresses addresses);
+  void on_map(std::shared_ptr<const topology::Catalog> catalog);
+  void set_ready(bool ready);
+
+  // Refuses new requests. The future is ready once all open ones are answered.
+  std::future<void> drain();
+  // Ends every call without an answer, and detaches the sinks.
+  void end_calls();
+  // Call after end_calls(). Waits for slow readers until `deadline`, and joins the thread.
+  void stop(std::chrono::system_clock::time_point deadline);
+
+ private:
+  class Impl;
+  explicit Server(std::unique_ptr<Impl> impl);
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace rift::api

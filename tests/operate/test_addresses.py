@@ -1,0 +1,80 @@
+"""A node serves neighbouring IP addresses on different threads. They share the limits, but not a flood."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import time
+from pathlib import Path
+
+from conftest import PATIENCE, Cluster, running
+from flood import DATA, LARGEST, Http2, sent
+from riftkv.v1 import kv_pb2
+
+ADDRESSES = [f"127.0.0.{number}" for number in range(1, 5)]
+ARRIVING_BYTES_MAX = 256 * 2**20  # of one thread
+
+
+async def connect(cluster: Cluster, source: str) -> Http2:
+    return Http2(*await asyncio.open_connection("127.0.0.1", cluster.nodes[0].port("listen"), local_addr=(source, 0)))
+
+
+async def get(http: Http2, key: str, token: str = "") -> kv_pb2.Reply:
+    request = kv_pb2.ExecuteRequest(operation=kv_pb2.Operation(keyspace="bank", key=key.encode(), get={}))
+    await http.call(request.SerializeToString(), token)
+    while await asyncio.wait_for(http.receive(), PATIENCE) != DATA:
+        pass
+    return kv_pb2.ExecuteResponse.FromString(http.payload[5:]).reply
+
+
+def test_each_address_gets_its_own_answers(tmp_path: Path) -> None:
+    async def read_own_key(source: str) -> None:
+        http = await connect(cluster, source)
+        for _ in range(20):
+            assert (await get(http, source)).value == source.encode()
+
+    async def all_at_once() -> None:
+        await asyncio.gather(*map(read_own_key, ADDRESSES))
+
+    with running(tmp_path, 1) as cluster:
+        cluster.rift("keyspace create bank --mode cp")
+        for source in ADDRESSES:
+            cluster.rift(f"put --ks bank {source} {source}")
+        asyncio.run(all_at_once())
+
+
+def test_the_rate_of_a_user_counts_all_its_addresses(tmp_path: Path) -> None:
+    rate = 20
+
+    async def admitted(source: str) -> int:
+        http = await connect(cluster, source)
+        return [(await get(http, "k", token)).code != "overloaded" for _ in range(rate)].count(True)
+
+    with running(tmp_path, 1, client_rate=str(rate)) as cluster:
+        cluster.rift("keyspace create bank --mode cp")
+        token = cluster.user("reader", "--read bank").variables["RIFT_TOKEN"]
+        begun = time.monotonic()
+        count = sum(asyncio.run(admitted(source)) for source in ADDRESSES)
+        assert rate <= count <= rate * (1 + time.monotonic() - begun)
+
+
+def test_unfinished_messages_of_one_address_end_no_connection_of_another(tmp_path: Path) -> None:
+    async def send_unfinished() -> None:
+        http = await connect(cluster, ADDRESSES[1])
+        with contextlib.suppress(OSError, asyncio.IncompleteReadError, asyncio.TimeoutError):
+            await http.call(bytes(LARGEST), withheld=1)
+        flooders.append(http)
+
+    async def story() -> None:
+        other = await connect(cluster, ADDRESSES[0])
+        assert (await get(other, "k")).value == b"v"
+        goal = sent["bytes of messages"] + 2 * ARRIVING_BYTES_MAX
+        while sent["bytes of messages"] < goal:
+            await asyncio.gather(*(send_unfinished() for _ in range(8)))
+        assert (await get(other, "k")).value == b"v"
+
+    flooders: list[Http2] = []  # keeps their connections open
+    with running(tmp_path, 1) as cluster:
+        cluster.rift("keyspace create bank --mode cp")
+        cluster.rift("put --ks bank k v")
+        asyncio.run(asyncio.wait_for(story(), 4 * PATIENCE))
