@@ -21,7 +21,7 @@ namespace {
 namespace v1 = riftkv::v1;
 using Async = v1::AdminService::AsyncService;
 
-constexpr std::size_t admin_calls_max = 1024;
+constexpr std::size_t admin_calls_max = 1024;  // of one server
 // Calls that may read a page at once. A page may be as large as a gRPC message.
 constexpr std::size_t pages_max = 32;
 // Later keyspaces of the whole cluster begin above the era of a dropped one, and eras are finite.
@@ -87,8 +87,8 @@ class AdminCalls final : public Services {
   const std::shared_ptr<Mailbox>& mailbox() { return context_.loop->mailbox(); }
   bool is_stopping() const { return is_stopping_; }
   bool is_full() const { return calls_.size() > admin_calls_max; }
-  bool reserve_page() { return pages_ < pages_max && ++pages_ > 0; }
-  void release_page() { --pages_; }
+  bool reserve_page() { return context_.usage->pages < pages_max && ++context_.usage->pages > 0; }
+  void release_page() { --context_.usage->pages; }
 
   // Creates the call that waits for the next request of its kind.
   template <class Call, class... Args>
@@ -110,7 +110,6 @@ class AdminCalls final : public Services {
   std::map<std::uint64_t, std::unique_ptr<AdminCall>> calls_;
   std::vector<std::uint64_t> ended_;
   std::uint64_t next_id_ = 1;
-  std::size_t pages_ = 0;
   bool is_stopping_ = false;
 };
 

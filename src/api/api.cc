@@ -1,6 +1,7 @@
 #include "api/api.h"
 
 #include <algorithm>
+#include <thread>
 #include <vector>
 
 #include <fmt/format.h>
@@ -13,9 +14,8 @@
 namespace rift::api {
 namespace {
 
-// The time for the node's last answers, and for slow readers. Api::shutdown() documents it.
+// The time for the node's last answers. Api::shutdown() documents it.
 constexpr auto drain_patience = std::chrono::milliseconds(500);
-constexpr auto shutdown_grace = std::chrono::milliseconds(300);
 
 constexpr std::size_t server_count = 4;  // docs/reference/security.md states it
 constexpr int sink_bits = 56;            // a server's number stands above these, and below the bit of watches
@@ -32,7 +32,6 @@ class Api::Impl {
     const std::string& advertised = options_.client_address.empty() ? options_.listen : options_.client_address;
     const Addresses addresses{.client = with_port(advertised, port()), .peer = options_.peer_address};
     const auto answers = std::make_shared<AnswerRoom>(options_.answer_bytes_max);
-    const auto unary_bytes = std::make_shared<std::atomic<std::size_t>>(0);
     access::Gate gate(options_.gate);
     gate.on_map(options_.catalog);
     for (std::uint64_t number = 0; number < server_count; ++number) {
@@ -40,7 +39,7 @@ class Api::Impl {
                             .post_admin = options_.post_admin,
                             .log = options_.log,
                             .answers = answers,
-                            .unary_bytes = unary_bytes,
+                            .usage = &usage_,
                             .sink_offset = number << sink_bits};
       servers_.push_back(
           TRY(Server::create({.context = context, .gate = gate, .addresses = addresses, .tls = options_.tls})));
@@ -55,12 +54,25 @@ class Api::Impl {
 
   void shutdown() {
     if (!std::exchange(is_running_, false)) return;
-    drain();
+    if (!ask_all(&Server::drain, drain_patience))
+      LOG_WARN(*options_.log, "api.not_drained", "some requests end without an answer");
     acceptor_->stop();
-    for (const auto& server : servers_) server->end_calls();
-    const auto deadline = std::chrono::system_clock::now() + shutdown_grace;
-    for (const auto& server : servers_) server->stop(deadline);
+    {
+      std::vector<std::jthread> stopping;  // all at once, because each may wait for slow readers
+      stopping.reserve(servers_.size());
+      for (const auto& server : servers_) stopping.emplace_back(&Server::stop, server.get());
+    }
     LOG_INFO(*options_.log, "api.stopped", "port={}", port());
+  }
+
+  // Returns true if all servers have done it in time.
+  bool ask_all(std::future<void> (Server::*request)(), Duration patience) {
+    const auto deadline = std::chrono::steady_clock::now() + patience;
+    std::vector<std::future<void>> answers;
+    answers.reserve(servers_.size());
+    for (const auto& server : servers_) answers.push_back((*server.*request)());
+    return std::ranges::all_of(
+        answers, [&](const auto& answer) { return answer.wait_until(deadline) == std::future_status::ready; });
   }
 
   const std::vector<std::unique_ptr<Server>>& servers() const { return servers_; }
@@ -84,18 +96,8 @@ class Api::Impl {
     return {};
   }
 
-  // Refuses new requests and waits until all open ones are answered, or the time is up.
-  void drain() {
-    const auto deadline = std::chrono::steady_clock::now() + drain_patience;
-    std::vector<std::future<void>> drains;
-    drains.reserve(servers_.size());
-    for (const auto& server : servers_) drains.push_back(server->drain());
-    const auto is_late = [&](const auto& drained) { return drained.wait_until(deadline) != std::future_status::ready; };
-    if (std::ranges::any_of(drains, is_late))
-      LOG_WARN(*options_.log, "api.not_drained", "some requests end without an answer");
-  }
-
   const Options options_;
+  Usage usage_;  // outlives the servers
   std::unique_ptr<rpc::Acceptor> acceptor_;
   std::vector<std::unique_ptr<Server>> servers_;
   bool is_running_ = false;
@@ -116,6 +118,7 @@ Result<std::unique_ptr<Api>> Api::create(Options options) {
 std::uint16_t Api::port() const { return impl_->port(); }
 std::uint64_t Api::refused_connections() const { return impl_->refused_connections(); }
 std::uint64_t Api::refused_by_address() const { return impl_->refused_by_address(); }
+bool Api::all_threads_answer(Duration patience) { return impl_->ask_all(&Server::ping, patience); }
 void Api::shutdown() { impl_->shutdown(); }
 
 void Api::on_map(const std::shared_ptr<const topology::Catalog>& catalog) {

@@ -3,8 +3,10 @@
 // node, and administration to `post_admin`. Both are called on the polling threads of this class,
 // must not block, and may answer on any thread. Created by the server.
 //
-// Several Servers share the port, each with a polling thread and memory of its own. All connections
-// from one IP address go to the same one. So a flood delays only the addresses of its server.
+// Several Servers share the port. Each has its own polling thread, and its own memory for messages
+// that are arriving. All connections from one IP address go to the same server, so a flood of
+// connections or messages spares the addresses of the others. The servers share the node's limits
+// for requests, streams and answers.
 #pragma once
 
 #include <memory>
@@ -52,6 +54,8 @@ class Api {
   // Connections refused since the start for lack of descriptors. From any thread.
   std::uint64_t refused_connections() const;
   std::uint64_t refused_by_address() const;  // for Options::per_address_max
+  // Blocks until every polling thread has run, or the time is up. Not on a polling thread.
+  bool all_threads_answer(Duration patience);
   // The users in this map decide who is admitted. From any thread.
   void on_map(const std::shared_ptr<const topology::Catalog>& catalog);
   // While this is false, as at the start, the health service reports NOT_SERVING, whatever the node
@@ -59,7 +63,7 @@ class Api {
   void set_ready(bool ready);
   // Refuses new requests as `not_ready`, waits half a second for answers to open ones, then ends
   // every call; a request without an answer has an unknown outcome. Detaches the sinks and joins
-  // the thread. Takes about a second. Stop the node first, so that open requests get an answer.
+  // the threads. Takes about a second. Stop the node first, so that open requests get an answer.
   void shutdown();
 
  private:

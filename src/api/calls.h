@@ -28,6 +28,16 @@ using rpc::Loop;
 using rpc::Mailbox;
 using rpc::Tag;
 
+// What the servers of a node hold together, so that each limit is for the whole node. Servers check
+// and count in two steps, so each may pass a limit by one call.
+struct Usage {
+  std::atomic<std::size_t> unary_bytes{0};  // of requests and answers
+  std::atomic<std::size_t> pages{0};
+  std::atomic<std::size_t> pipes{0};
+  std::atomic<std::size_t> watches{0};
+  std::atomic<std::size_t> health_watches{0};
+};
+
 struct Context {
   Loop* loop = nullptr;
   grpc::ServerCompletionQueue* queue = nullptr;  // the queue of `loop`
@@ -36,8 +46,7 @@ struct Context {
   Log* log = nullptr;
   access::Gate* gate = nullptr;
   std::shared_ptr<AnswerRoom> answers;  // shared by all services and servers
-  // The requests and answers of the unary calls of all servers.
-  std::shared_ptr<std::atomic<std::size_t>> unary_bytes;
+  Usage* usage = nullptr;
   std::uint64_t sink_offset = 0;  // keeps the sinks of this server apart from another's
   // Used by the polling thread only. Zero: the node belongs to no cluster, or it is not known
   // yet.

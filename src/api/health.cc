@@ -1,6 +1,6 @@
 // The standard gRPC health service. It reports SERVING while the node is ready, like /readyz.
-// Check answers once, Watch reports every change. The node is asked once a second for all watches
-// together.
+// Check answers once, Watch reports every change. Each server asks the node once a second, for all
+// its watches together.
 #include <functional>
 #include <optional>
 #include <utility>
@@ -89,7 +89,9 @@ class HealthCalls final : public Health {
  public:
   // The watches attach no sinks, so their ids may equal those of other streams.
   explicit HealthCalls(const Context& context)
-      : context_(context), watches_(context, service_, {.first_sink = SinkId(1), .calls_max = watches_max}) {
+      : context_(context),
+        watches_(context, service_,
+                 {.first_sink = SinkId(1), .calls = context.usage->health_watches, .calls_max = watches_max}) {
     service_.refresh = [this] { refresh(); };
   }
 

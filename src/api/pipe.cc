@@ -31,7 +31,7 @@ namespace {
 namespace v1 = riftkv::v1;
 using Kv = v1::KvService::AsyncService;
 
-constexpr SinkId first_pipe_sink{2};  // the unary calls use 1
+constexpr SinkId first_pipe_sink{2};  // after that of the unary calls
 constexpr std::size_t streams_max = 4096;
 // How many ids of a batch that is too large are refused one by one.
 constexpr std::size_t refused_ids_max = 4 * limits::batch_ops_max;
@@ -358,7 +358,9 @@ void PipeCall::say_closing() {
 
 std::unique_ptr<Calls> make_pipe_calls(const Context& context, grpc::Service& kv) {
   return std::make_unique<StreamCalls<PipeCall>>(
-      context, kv, StreamCalls<PipeCall>::Bounds{.first_sink = first_pipe_sink, .calls_max = streams_max});
+      context, kv,
+      StreamCalls<PipeCall>::Bounds{
+          .first_sink = first_pipe_sink, .calls = context.usage->pipes, .calls_max = streams_max});
 }
 
 }  // namespace rift::api

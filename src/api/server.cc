@@ -15,15 +15,16 @@
 #include "rpc/acceptor.h"
 
 namespace rift::api {
+namespace {
+
+constexpr auto shutdown_grace = std::chrono::milliseconds(300);  // for slow readers
+
+}  // namespace
 
 class Server::Impl {
  public:
   explicit Impl(Options options) : options_(std::move(options)) {}
-  ~Impl() {
-    if (server_ == nullptr) return;
-    end_calls();
-    stop(std::chrono::system_clock::now());
-  }
+  ~Impl() { stop(); }
 
   Result<void> start() {
     // Debian's absl checks the order of locks. That costs 5 % of a busy polling thread.
@@ -69,6 +70,13 @@ class Server::Impl {
     post([this, ready] { health_->set_ready(ready); });
   }
 
+  std::future<void> ping() {
+    std::promise<void> answer;
+    auto future = answer.get_future();
+    post([answer = std::move(answer)]() mutable { answer.set_value(); });
+    return future;
+  }
+
   std::future<void> drain() {
     const auto drained = std::make_shared<std::promise<void>>();
     auto future = drained->get_future();
@@ -79,17 +87,15 @@ class Server::Impl {
     return future;
   }
 
-  void end_calls() {
+  void stop() {
+    if (server_ == nullptr) return;
     std::promise<void> stopped;
     post([this, &stopped] {
       for (Calls* calls : all()) calls->stop();
       stopped.set_value();
     });
     stopped.get_future().wait();
-  }
-
-  void stop(std::chrono::system_clock::time_point deadline) {
-    server_->Shutdown(deadline);
+    server_->Shutdown(std::chrono::system_clock::now() + shutdown_grace);
     loop_->drop_and_stop();
     server_.reset();
   }
@@ -134,8 +140,8 @@ void Server::take(int descriptor) { impl_->take(descriptor); }
 void Server::set_addresses(Addresses addresses) { impl_->set_addresses(std::move(addresses)); }
 void Server::on_map(std::shared_ptr<const topology::Catalog> catalog) { impl_->on_map(std::move(catalog)); }
 void Server::set_ready(bool ready) { impl_->set_ready(ready); }
+std::future<void> Server::ping() { return impl_->ping(); }
 std::future<void> Server::drain() { return impl_->drain(); }
-void Server::end_calls() { impl_->end_calls(); }
-void Server::stop(std::chrono::system_clock::time_point deadline) { impl_->stop(deadline); }
+void Server::stop() { impl_->stop(); }
 
 }  // namespace rift::api

@@ -2,7 +2,6 @@
 // port: Api passes it connections. The functions may be called from any other thread.
 #pragma once
 
-#include <chrono>
 #include <future>
 #include <memory>
 
@@ -21,7 +20,7 @@ class Server {
   };
   // Errors: io.
   static Result<std::unique_ptr<Server>> create(Options options);
-  ~Server();  // calls end_calls() and stop(), if the server still runs
+  ~Server();  // calls stop()
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
@@ -31,12 +30,12 @@ class Server {
   void on_map(std::shared_ptr<const topology::Catalog> catalog);
   void set_ready(bool ready);
 
+  // The future is ready once the polling thread has run.
+  std::future<void> ping();
   // Refuses new requests. The future is ready once all open ones are answered.
   std::future<void> drain();
-  // Ends every call without an answer, and detaches the sinks.
-  void end_calls();
-  // Call after end_calls(). Waits for slow readers until `deadline`, and joins the thread.
-  void stop(std::chrono::system_clock::time_point deadline);
+  // Ends every call, detaches the sinks, waits a moment for slow readers and joins the thread.
+  void stop();
 
  private:
   class Impl;

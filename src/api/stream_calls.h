@@ -24,7 +24,8 @@ class StreamCalls final : public Calls {
  public:
   struct Bounds {
     SinkId first_sink;
-    std::size_t calls_max = 0;  // more calls are ended as `overloaded`
+    std::atomic<std::size_t>& calls;  // of this kind, in all servers
+    std::size_t calls_max = 0;        // more calls are ended as `overloaded`
   };
   StreamCalls(const Context& context, grpc::Service& service, Bounds bounds)
       : context_(context),
@@ -81,8 +82,9 @@ class StreamCalls final : public Calls {
     const auto is_open = [](const auto& call) { return call.second->is_open(); };
     return static_cast<std::size_t>(std::count_if(calls_.begin(), calls_.end(), is_open));
   }
-  // One call more than the limit, because one waits for the next client.
-  bool is_full() const { return calls_.size() > bounds_.calls_max + 1; }
+  // Counts a call that has arrived. Returns false if it is one too many.
+  bool count_call() { return ++bounds_.calls <= bounds_.calls_max; }
+  void forget_call() { --bounds_.calls; }
   bool is_draining() const { return is_draining_; }
   RequestHandler& front() { return *context_.front; }
   access::Gate& gate() { return *context_.gate; }
@@ -120,7 +122,9 @@ class StreamCall {
     ++pending_;  // accepted
     context_.AsyncNotifyWhenDone(static_cast<Event*>(&call_done_));
   }
-  ~StreamCall() = default;
+  ~StreamCall() {
+    if (has_arrived_) owner_.forget_call();
+  }
 
   Event* accepted_event() { return &accepted_; }
   // Call this before the first request is submitted: its answers go to the sink.
@@ -176,10 +180,11 @@ class StreamCall {
     --pending_;
     if (!ok) return owner_.remove_later(id_);  // the server shuts down; call_done() never follows
     ++pending_;                                // call_done
-    is_open_ = true;
+    has_arrived_ = is_open_ = true;
+    const bool has_room = owner_.count_call();
     owner_.accept();
     if (owner_.is_draining()) return self().refuse();
-    if (!owner_.is_full()) return self().begin();
+    if (has_room) return self().begin();
     ++owner_.gate().refusals().streams;
     finish({Grpc::overloaded, "overloaded: too many streams"});
   }
@@ -209,6 +214,7 @@ class StreamCall {
     remove_if_ended();
   }
 
+  bool has_arrived_ = false;
   bool is_open_ = false;
   bool is_attached_ = false;
   bool is_writing_ = false;

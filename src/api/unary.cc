@@ -22,7 +22,7 @@ using Kv = v1::KvService::AsyncService;
 
 constexpr std::uint64_t unary_sink = 1;
 constexpr std::size_t accepts_posted = 128;                     // that may arrive in one drain
-constexpr std::size_t unary_calls_max = 16 * limits::kibi;      // further calls wait in gRPC
+constexpr std::size_t unary_calls_max = 16 * limits::kibi;      // of one server; more wait in gRPC
 constexpr std::size_t in_flight_bytes_max = 64 * limits::mebi;  // of requests and answers
 constexpr std::size_t kept_bytes_max = 16 * limits::kibi;       // by a slot between two calls
 constexpr const char* why_full = "too many bytes in flight in unary calls";
@@ -96,11 +96,11 @@ class UnaryCalls final : public Calls {
 
   void submit(Request&& request) { batch_.push_back(std::move(request)); }
   bool has_room(std::size_t bytes) const {
-    const std::size_t in_flight = *context_.unary_bytes;
+    const std::size_t in_flight = context_.usage->unary_bytes;
     return in_flight == 0 || in_flight + bytes <= in_flight_bytes_max;
   }
-  void charge(std::size_t bytes) { *context_.unary_bytes += bytes; }
-  void release(std::size_t bytes) { *context_.unary_bytes -= bytes; }
+  void charge(std::size_t bytes) { context_.usage->unary_bytes += bytes; }
+  void release(std::size_t bytes) { context_.usage->unary_bytes -= bytes; }
   void slot_taken() {
     --posted_;
     if (posted_ < accepts_posted && calls_.size() < unary_calls_max) add_slot();

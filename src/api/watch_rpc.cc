@@ -131,7 +131,9 @@ void WatchCall::write() {
 
 std::unique_ptr<Calls> make_watch_calls(const Context& context, grpc::Service& kv) {
   return std::make_unique<StreamCalls<WatchCall>>(
-      context, kv, StreamCalls<WatchCall>::Bounds{.first_sink = first_watch_sink, .calls_max = watch_calls_max});
+      context, kv,
+      StreamCalls<WatchCall>::Bounds{
+          .first_sink = first_watch_sink, .calls = context.usage->watches, .calls_max = watch_calls_max});
 }
 
 }  // namespace rift::api

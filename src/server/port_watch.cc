@@ -43,7 +43,10 @@ PortWatch::PortWatch(Options options) : options_(std::move(options)), stop_(::ev
   // Resolve names only once: an unreachable DNS server says nothing about the port.
   for (const Port& port : options_.ports) {
     auto endpoints = endpoints_of(port.address);
-    if (endpoints) ports_.push_back({.name = port.setting + " " + port.address, .endpoints = std::move(*endpoints)});
+    if (!endpoints) continue;
+    ports_.push_back({.name = port.setting + " " + port.address,
+                      .endpoints = std::move(*endpoints),
+                      .all_threads_answer = port.all_threads_answer});
   }
   thread_ = std::thread([this] { run(); });
 }
@@ -95,7 +98,9 @@ std::string PortWatch::dial(Dialled& port) const {
     port.was_reached = port.was_reached || last.is_reached;
     if (last.trouble.empty()) break;
   }
-  return last.trouble;
+  if (!last.trouble.empty() || !port.all_threads_answer || port.all_threads_answer(options_.patience))
+    return last.trouble;
+  return fmt::format("one of its threads is silent for {} s", to_seconds(options_.patience));
 }
 
 // Waits for the first byte: a gRPC server speaks first. With TLS it does not, so we end our half of

@@ -29,6 +29,8 @@ class PortWatch {
   struct Port {
     std::string setting;  // "node.listen"
     std::string address;  // where the gRPC server listens
+    // A dial reaches only one thread. If the port has more, this asks all of them.
+    std::function<bool(Duration patience)> all_threads_answer{};
   };
   struct Options {  // the functions are called on the thread of the watch
     Log& log;
@@ -50,6 +52,7 @@ class PortWatch {
   struct Dialled {
     std::string name;
     std::vector<rpc::Endpoint> endpoints;
+    std::function<bool(Duration)> all_threads_answer;
     bool was_reached = false;  // while false, a firewall may block only this machine
     bool is_logged = false;    // it was logged that the port cannot be reached
   };

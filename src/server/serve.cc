@@ -5,6 +5,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <fstream>
+#include <functional>
 #include <future>
 #include <random>
 #include <thread>
@@ -37,7 +38,7 @@ namespace {
 constexpr std::chrono::seconds stop_patience{5};
 // The error text of wait_until_started() says "a minute".
 constexpr std::chrono::seconds ready_patience{60};
-constexpr int open_files_at_rest = 44;  // measured on a node with two peers
+constexpr int open_files_at_rest = 47;  // measured on a node with two peers
 // The node sends it to itself, to stop and start again within the process.
 constexpr int reopen_signal = SIGUSR1;
 constexpr int salvages_max = 3;  // of one process; a disk that needs more must be replaced
@@ -306,7 +307,9 @@ void follow_addresses(Process& process) {
 void watch_ports(const Config& config, Process& process) {
   process.watch = std::make_unique<PortWatch>(PortWatch::Options{
       .log = *process.log,
-      .ports = {{.setting = "node.listen", .address = with_port(config.listen, process.api->port())},
+      .ports = {{.setting = "node.listen",
+                 .address = with_port(config.listen, process.api->port()),
+                 .all_threads_answer = std::bind_front(&api::Api::all_threads_answer, process.api.get())},
                 {.setting = "node.peer_listen", .address = with_port(config.peer_listen, process.transport->port())}},
       .refused = [api = process.api.get()] { return api->refused_connections(); },
       .on_change =

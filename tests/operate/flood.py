@@ -23,7 +23,7 @@ from typing import AsyncIterator, Awaitable, Callable
 from riftkv.v1 import kv_pb2
 
 LARGEST = 6 * 2**20 - 16
-DATA, HEADERS, SETTINGS, PING, WINDOW_UPDATE = 0, 1, 4, 6, 8  # RFC 9113
+DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6, 7, 8  # RFC 9113
 ACK = END_STREAM = 1
 END_HEADERS = INITIAL_WINDOW_SIZE = 4
 sent: collections.Counter[str] = collections.Counter()
@@ -55,12 +55,12 @@ class Http2:
                 self.initial_window = value
         return head[3]
 
-    async def call(self, message: bytes, token: str = "", withheld: int = 0) -> None:
+    async def call(self, message: bytes, token: str = "", withheld: int = 0, method: str = "Execute") -> None:
         self.stream += 2
         headers = {
             ":method": "POST",
             ":scheme": "https",
-            ":path": "/riftkv.v1.KvService/Execute",
+            ":path": f"/riftkv.v1.KvService/{method}",
             ":authority": "riftkv",
             "content-type": "application/grpc",
             "te": "trailers",

@@ -1,4 +1,4 @@
-"""A node serves neighbouring IP addresses on different threads. They share the limits, but not a flood."""
+"""A node serves neighbouring IP addresses on different threads. They share the rates, but not a flood."""
 
 from __future__ import annotations
 
@@ -6,9 +6,10 @@ import asyncio
 import contextlib
 import time
 from pathlib import Path
+from typing import Any
 
 from conftest import PATIENCE, Cluster, running
-from flood import DATA, LARGEST, Http2, sent
+from flood import DATA, GOAWAY, HEADERS, LARGEST, RST_STREAM, Http2, sent
 from riftkv.v1 import kv_pb2
 
 ADDRESSES = [f"127.0.0.{number}" for number in range(1, 5)]
@@ -19,12 +20,19 @@ async def connect(cluster: Cluster, source: str) -> Http2:
     return Http2(*await asyncio.open_connection("127.0.0.1", cluster.nodes[0].port("listen"), local_addr=(source, 0)))
 
 
-async def get(http: Http2, key: str, token: str = "") -> kv_pb2.Reply:
-    request = kv_pb2.ExecuteRequest(operation=kv_pb2.Operation(keyspace="bank", key=key.encode(), get={}))
-    await http.call(request.SerializeToString(), token)
+async def next_reply(http: Http2) -> kv_pb2.Reply:
     while await asyncio.wait_for(http.receive(), PATIENCE) != DATA:
         pass
     return kv_pb2.ExecuteResponse.FromString(http.payload[5:]).reply
+
+
+def on_bank(key: str, **verb: Any) -> bytes:
+    return kv_pb2.ExecuteRequest(operation=kv_pb2.Operation(keyspace="bank", key=key.encode(), **verb)).SerializeToString()
+
+
+async def get(http: Http2, key: str, token: str = "") -> kv_pb2.Reply:
+    await http.call(on_bank(key, get={}), token)
+    return await next_reply(http)
 
 
 def test_each_address_gets_its_own_answers(tmp_path: Path) -> None:
@@ -43,8 +51,24 @@ def test_each_address_gets_its_own_answers(tmp_path: Path) -> None:
         asyncio.run(all_at_once())
 
 
+def test_each_address_gets_the_changes_of_its_own_watch(tmp_path: Path) -> None:
+    async def story() -> None:
+        watchers = {source: await connect(cluster, source) for source in ADDRESSES}
+        for source, http in watchers.items():
+            await http.call(on_bank(source, watch={}), method="Watch")
+            assert (await next_reply(http)).code == "ok"
+        for source, http in watchers.items():
+            cluster.rift(f"put --ks bank {source} for-{source}")
+            assert f"for-{source}" in str(await next_reply(http))
+
+    with running(tmp_path, 1) as cluster:
+        cluster.rift("keyspace create bank --mode cp")
+        cluster.rift("put --ks bank k v")
+        asyncio.run(story())
+
+
 def test_the_rate_of_a_user_counts_all_its_addresses(tmp_path: Path) -> None:
-    rate = 20
+    rate = 2
 
     async def admitted(source: str) -> int:
         http = await connect(cluster, source)
@@ -65,13 +89,24 @@ def test_unfinished_messages_of_one_address_end_no_connection_of_another(tmp_pat
             await http.call(bytes(LARGEST), withheld=1)
         flooders.append(http)
 
+    async def has_lost_its_call(http: Http2) -> bool:
+        try:
+            while await asyncio.wait_for(http.receive(), 0.1) not in (HEADERS, RST_STREAM, GOAWAY):
+                pass
+        except asyncio.TimeoutError:
+            return False
+        except (OSError, asyncio.IncompleteReadError):
+            pass
+        return True
+
     async def story() -> None:
         other = await connect(cluster, ADDRESSES[0])
-        assert (await get(other, "k")).value == b"v"
         goal = sent["bytes of messages"] + 2 * ARRIVING_BYTES_MAX
         while sent["bytes of messages"] < goal:
+            assert (await get(other, "k")).value == b"v"
             await asyncio.gather(*(send_unfinished() for _ in range(8)))
         assert (await get(other, "k")).value == b"v"
+        assert any(await asyncio.gather(*map(has_lost_its_call, flooders))), "the memory was not used up"
 
     flooders: list[Http2] = []  # keeps their connections open
     with running(tmp_path, 1) as cluster:

@@ -135,6 +135,7 @@ TEST_F(Sdk, ALoadGetsItsAnswerWhenTheClientGoesAway) {
 }
 
 TEST_F(Sdk, ALoadEndsOnceIfItsProgressEndsTheClient) {
+  const std::size_t sinks = cluster_.front().sinks();
   const auto last = std::make_shared<std::optional<riftkv::Keyspace>>(keyspace("bank"));
   std::promise<void> may_end;
   const std::shared_future<void> is_begun = may_end.get_future();
@@ -145,8 +146,8 @@ TEST_F(Sdk, ALoadEndsOnceIfItsProgressEndsTheClient) {
   auto future = (*last)->async_put_all(riftkv::Pairs(1000, {"k", "v"}), {}, end_client).future();
   may_end.set_value();
   EXPECT_FALSE(future.get().is_done());
-  for (int i = 0; i < 6000 && cluster_.front().sinks() > 1; ++i) std::this_thread::sleep_for(milliseconds(10));
-  EXPECT_EQ(cluster_.front().sinks(), 1U) << "the stream has ended";
+  for (int i = 0; i < 6000 && cluster_.front().sinks() > sinks; ++i) std::this_thread::sleep_for(milliseconds(10));
+  EXPECT_EQ(cluster_.front().sinks(), sinks) << "the stream has ended";
 }
 
 TEST_F(Sdk, AWriteStaysUnknownIfItsResolveIsRefused) {

@@ -87,6 +87,21 @@ TEST(PortWatch, TellsOfAPortThatFallsSilentAndOfItsReturn) {
   EXPECT_EQ(reports.last().trouble, "node.listen " + clients.address() + " does not answer: Connection refused");
 }
 
+TEST(PortWatch, TellsOfASilentThreadThatItsDialsDoNotReach) {
+  Port port;
+  Reports reports;
+  const auto log = make_null_log();
+  const PortWatch watch({.log = *log,
+                         .ports = {{.setting = "node.listen",
+                                    .address = port.address(),
+                                    .all_threads_answer = [](Duration) { return false; }}},
+                         .refused = [] { return 0; },
+                         .on_change = reports.take(),
+                         .period = milliseconds(5)});
+  ASSERT_TRUE(eventually([&] { return !reports.last().trouble.empty(); }));
+  EXPECT_THAT(reports.last().trouble, testing::EndsWith("one of its threads is silent for 5 s"));
+}
+
 // A process that is paused while it dials finds its time over when it resumes. This says nothing
 // about the port.
 TEST(PortWatch, TakesOneMissedAnswerForAnAccident) {
