@@ -1,6 +1,6 @@
 // Decides who a caller is, what it may do, and how often. It goes by the users in the node's own
 // cluster map, so it asks no other node, and works during a split. Each thread that serves
-// clients has its own Gate. Copies of a Gate count the callers' rates together. No clock and no I/O.
+// clients has its own Gate. Copies of a Gate count the callers' rates together. No clock, no I/O.
 #pragma once
 
 #include <map>
@@ -64,7 +64,8 @@ class Gate {
 
  private:
   struct Rates {
-    Mutex mutex;                                               // the copies of a Gate are on different threads
+    // The copies of a Gate are on different threads.
+    Mutex mutex;
     std::map<std::string, Time> paid_until GUARDED_BY(mutex);  // by caller
     Time next_cleaning GUARDED_BY(mutex){};
   };

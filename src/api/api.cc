@@ -18,7 +18,8 @@ namespace {
 constexpr auto drain_patience = std::chrono::milliseconds(500);
 
 constexpr std::size_t server_count = 4;  // docs/reference/security.md states it
-constexpr int sink_bits = 56;            // a server's number stands above these, and below the bit of watches
+// In a SinkId, a server's number stands above these bits, and below the bit of watches.
+constexpr int sink_bits = 56;
 
 }  // namespace
 

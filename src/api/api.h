@@ -1,12 +1,12 @@
 // The public gRPC server of a node: KvService (unary calls and the Pipe stream), AdminService,
 // health and reflection. It converts messages and passes them on: requests to `front`, which is the
 // node, and administration to `post_admin`. Both are called on the polling threads of this class,
-// must not block, and may answer on any thread. Created by the server.
+// must not block, and may answer on any thread. Created by `rift serve`.
 //
 // Several Servers share the port. Each has its own polling thread, and its own memory for messages
 // that are arriving. All connections from one IP address go to the same server, so a flood of
 // connections or messages spares the addresses of the others. The servers share the node's limits
-// for requests, streams and answers.
+// for streams, and for the bytes of requests and answers.
 #pragma once
 
 #include <memory>

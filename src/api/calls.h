@@ -28,11 +28,11 @@ using rpc::Loop;
 using rpc::Mailbox;
 using rpc::Tag;
 
-// What the servers of a node hold together, so that each limit is for the whole node. Servers check
-// and count in two steps, so each may pass a limit by one call.
+// What the servers of a node hold together, so that each limit is for the whole node. Bytes and
+// pages are checked first and counted then, so each server may pass their limits by one call.
 struct Usage {
   std::atomic<std::size_t> unary_bytes{0};  // of requests and answers
-  std::atomic<std::size_t> pages{0};
+  std::atomic<std::size_t> pages{0};        // of keys, which administrative calls are reading
   std::atomic<std::size_t> pipes{0};
   std::atomic<std::size_t> watches{0};
   std::atomic<std::size_t> health_watches{0};
