@@ -1,4 +1,4 @@
-"""A node serves neighbouring IP addresses on different threads. They share the rates, but not a flood."""
+"""A node serves neighbouring IP addresses on different threads. They share rates and streams, but not a flood."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from riftkv.v1 import kv_pb2
 
 ADDRESSES = [f"127.0.0.{number}" for number in range(1, 5)]
 ARRIVING_BYTES_MAX = 256 * 2**20  # of one thread
+STREAMS_MAX = 4096  # of the node
 
 
 async def connect(cluster: Cluster, source: str) -> Http2:
@@ -60,6 +61,24 @@ def test_each_address_gets_the_changes_of_its_own_watch(tmp_path: Path) -> None:
         for source, http in watchers.items():
             cluster.rift(f"put --ks bank {source} for-{source}")
             assert f"for-{source}" in str(await next_reply(http))
+
+    with running(tmp_path, 1) as cluster:
+        cluster.rift("keyspace create bank --mode cp")
+        cluster.rift("put --ks bank k v")
+        asyncio.run(story())
+
+
+def test_the_limit_of_streams_counts_all_addresses(tmp_path: Path) -> None:
+    async def story() -> None:
+        watchers = [await connect(cluster, source) for source in ADDRESSES]
+        for http in watchers * (STREAMS_MAX // len(watchers)):
+            await http.call(on_bank("k", watch={}), method="Watch")
+            assert (await next_reply(http)).code == "ok"
+        assert cluster.counter("refused_streams") == 0
+        await watchers[0].call(on_bank("k", watch={}), method="Watch")
+        while await asyncio.wait_for(watchers[0].receive(), PATIENCE) != HEADERS:
+            pass
+        assert cluster.counter("refused_streams") == 1
 
     with running(tmp_path, 1) as cluster:
         cluster.rift("keyspace create bank --mode cp")
