@@ -28,8 +28,6 @@ constexpr auto call_limit = std::chrono::seconds(6);
 constexpr auto status_limit = std::chrono::seconds(2);
 // Other processes cannot wake this one, so poll them.
 constexpr auto poll_period = std::chrono::milliseconds(100);
-// A transfer succeeds within an election timeout, or is given up.
-constexpr auto transfer_limit = std::chrono::seconds(5);
 
 Time steady_now() { return Time(std::chrono::steady_clock::now().time_since_epoch()); }
 
@@ -48,9 +46,6 @@ bool is_worth_another_node(Code code) { return code == Code::unreachable || code
 tl::unexpected<Error> half_done(std::string done, const Error& error, const std::string& finish) {
   return rift::fail(Code::timeout, fmt::format("{}, but {}; {}", std::move(done), error.detail, finish));
 }
-
-// `which` is a keyspace such as "bank", or a partition such as "bank/0".
-bool is_meant(const Group& group, const std::string& which) { return group.keyspace == which || group.name == which; }
 
 // Waits until every other member that answers can reach the new one, which learns of later changes
 // only from then on. Nothing is lost if that takes longer than the limit.
@@ -324,65 +319,6 @@ Result<topology::Catalog> Members::forget_when_free(NodeId node, const topology:
   if (auto map = rest.catalog(); is_forgotten(map, node)) return map;
   return half_done(fmt::format("{} takes part in nothing any more", to_string(node)), forgotten.error(),
                    "repeat the command");
-}
-
-Result<void> Members::transfer(const std::string& which, NodeId to) const {
-  const Survey seen = TRY(survey());
-  const auto concerned = TRY(groups_to_transfer(seen, which, to));
-  std::size_t asked = 0;
-  for (const Group& group : concerned) {
-    AdminClient leader(seen.catalog.member(group.leader)->client_address, call_limit);
-    if (const auto begun = leader.transfer(group.partition, to); !begun) {
-      if (asked == 0) return begun;
-      return half_done(fmt::format("{} groups were told", asked), begun.error(), "repeat the command");
-    }
-    ++asked;
-  }
-  return asked == 0 ? Result<void>() : wait_until_leads(which, to);
-}
-
-// A transfer has only begun when the old leader answers.
-Result<void> Members::wait_until_leads(const std::string& which, NodeId to) const {
-  const auto deadline = std::chrono::steady_clock::now() + std::min<Duration>(limit_, transfer_limit);
-  while (true) {
-    const auto seen = survey();
-    std::vector<std::string> others;
-    for (const Group& group : seen ? seen->groups : std::vector<Group>()) {
-      if (is_meant(group, which) && group.leader != to) others.push_back(group.name);
-    }
-    if (seen && others.empty()) return {};
-    if (!seen && std::chrono::steady_clock::now() >= deadline) {
-      return half_done(fmt::format("{} was asked to lead", to_string(to)), seen.error(),
-                       fmt::format("`rift why-leader {}` says who leads", which));
-    }
-    if (std::chrono::steady_clock::now() >= deadline)
-      return rift::fail(Code::timeout,
-                        fmt::format("{} was asked to lead, and does not lead {} yet; `rift why-leader {}` says why",
-                                    to_string(to), fmt::join(others, ", "), which));
-    std::this_thread::sleep_for(poll_period);
-  }
-}
-
-Result<std::vector<Group>> groups_to_transfer(const Survey& survey, const std::string& which, NodeId to) {
-  std::vector<Group> concerned;
-  std::vector<std::string> without_vote;
-  std::size_t meant = 0;
-  for (const Group& group : survey.groups) {
-    if (!is_meant(group, which)) continue;
-    ++meant;
-    if (group.mode == Mode::ap) return rift::fail(Code::invalid, "an ap keyspace has no leaders");
-    if (group.leader == NodeId()) return rift::fail(Code::no_leader, group.name + " has no leader at the moment");
-    if (!holds(group.owners, to) || !holds(group.voters, to)) without_vote.push_back(group.name);
-    if (group.leader != to) concerned.push_back(group);
-  }
-  if (meant == 0) return rift::fail(Code::unknown_keyspace, "no keyspace is called " + which + ", and no partition");
-  if (!without_vote.empty()) {
-    return rift::fail(
-        Code::invalid,
-        fmt::format("{} has no vote in {}, so nobody was told; name a partition where it has one, as {}/0",
-                    to_string(to), fmt::join(without_vote, ", "), which.substr(0, which.find('/'))));
-  }
-  return concerned;
 }
 
 // Whether `node` may still keep writes for the owners, which must receive them before it is

@@ -76,8 +76,8 @@ class Members {
   // Receives a line for the user.
   using Tell = std::function<void(const std::string&)>;
 
-  // `endpoints` may be any nodes of the cluster. The cluster map names the others. `limit` bounds
-  // the wait of transfer(). The other commands give up after this time without progress.
+  // `endpoints` may be any nodes of the cluster. The cluster map names the others. A command gives
+  // up after `limit` without progress.
   explicit Members(std::vector<std::string> endpoints, Duration limit = std::chrono::seconds(30));
 
   Result<topology::Catalog> catalog() const;
@@ -101,15 +101,15 @@ class Members {
   Result<topology::Catalog> await_moves(const topology::Catalog& changed, const std::set<std::string>& keyspaces,
                                         const Tell& show) const;
   // Transfers the leadership of all partitions of a keyspace, or of one partition such as "bank/0",
-  // to `to`. Returns when it leads.
-  Result<void> transfer(const std::string& which, NodeId to) const;
+  // to `to`. Returns when it leads. It hands over to the first owner again ten seconds later, at
+  // the earliest.
+  Result<topology::Catalog> transfer(const std::string& which, NodeId to) const;
   // Carries out `plan`, names new owners for the keyspaces that need them, then forgets the lost
   // nodes once no group names them. The lost nodes must not run any more: they would still serve
   // clients that reach only them.
   Result<topology::Catalog> recover(const LossPlan& plan, const Tell& tell) const;
 
  private:
-  Result<void> wait_until_leads(const std::string& which, NodeId to) const;
   Result<topology::Catalog> accept(const LossPlan& plan) const;
   Result<Survey> survey_since(const topology::Catalog& changed) const;
   Result<Survey> survey_of(topology::Catalog map) const;
@@ -128,7 +128,7 @@ class Members {
 // over. Errors: unreachable.
 Result<void> check_identity(const NodeIdentity& identity, const topology::Member& member, const ClusterId& cluster);
 
-// Returns the groups that `to` does not lead yet, in the keyspace or partition that `which` names.
+// Returns the groups of the keyspace or partition that `which` names.
 // Errors: unknown_keyspace; no_leader; invalid, if `to` has no vote in one of the groups.
 Result<std::vector<Group>> groups_to_transfer(const Survey& survey, const std::string& which, NodeId to);
 

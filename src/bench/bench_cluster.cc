@@ -8,6 +8,7 @@
 #include "base/steady.h"
 #include "client/admin.h"
 #include "client/client.h"
+#include "cluster/members.h"
 #include "etcd/rpc.grpc.pb.h"
 
 namespace rift::bench {
@@ -38,6 +39,7 @@ Result<void> prepare_keyspace(const BenchOptions& options) {
   AdminClient admin(options.endpoints.front(), settle_limit);
   const topology::KeyspaceSpec spec{.name = options.keyspace, .mode = options.mode};
   auto catalog = admin.create_keyspace(spec);
+  const bool is_new = catalog.has_value();
   if (!catalog && catalog.error().code == Code::already_exists) catalog = admin.catalog();
   if (!catalog) return tl::unexpected<Error>(catalog.error());
   const topology::Keyspace* keyspace = catalog->find(options.keyspace);
@@ -49,6 +51,10 @@ Result<void> prepare_keyspace(const BenchOptions& options) {
   const auto client = TRY(Client::connect({.endpoints = options.endpoints, .deadline = settle_limit}));
   const Answer first = client->put(options.keyspace, "bench/start", "x");
   if (!first.is_done()) return fail(first.code, "the keyspace takes no writes: " + first.why);
+  // Leadership would move to the first owner by itself, in the middle of the run. It still does if
+  // this transfer fails.
+  if (is_new && keyspace != nullptr && options.mode == Mode::cp)
+    (void)cluster::Members(options.endpoints).transfer(options.keyspace, keyspace->partitions.front().owners.front());
   return {};
 }
 

@@ -148,8 +148,7 @@ Exit replace(const Context& context, const MembersOptions& options) {
 Exit transfer(const Context& context, const MembersOptions& options) {
   return run_members(context, options, "transfer", [&](const Members& members) -> Result<topology::Catalog> {
     const NodeId to = TRY(chaos::live::parse_node(options.to));
-    TRY(members.transfer(options.keyspace, to));
-    return members.catalog();
+    return members.transfer(options.keyspace, to);
   });
 }
 

@@ -15,7 +15,7 @@ class GroupMembership {
   GroupMembership(Core& core, const OutgoingSnapshots& snapshots, Upkeep& upkeep);
 
   void observe(const topology::View& view, Time now);
-  void elected(Time now) { reconciler_.elected(now); }  // this replica has become leader
+  void restart_calm(Time now) { reconciler_.restart_calm(now); }
   // On a leader: takes the next step towards the group's spec, if one is due.
   void reconcile(Round& round);
 

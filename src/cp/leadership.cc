@@ -90,8 +90,8 @@ Result<void> Leadership::transfer_to(NodeId to, Round& round) {
   if (!core_.raft.is_leader())
     return fail(Code::not_leader,
                 core_.raft.leader() == NodeId() ? core_.why_no_leader(round.context.now) : core_.why_not_leader());
-  if (to == core_.options.self) return {};
   if (core_.raft.is_transferring()) return fail(Code::overloaded, core_.why_not_leader());
+  if (to == core_.options.self) return {};
   if (!core_.raft.config()->stays_voter(to))
     return fail(Code::invalid, fmt::format("{} does not vote in {}", to_string(to), core_.options.name));
   return core_.raft.transfer(to, round.context, raft::Reason::asked);

@@ -124,7 +124,7 @@ bool MembershipReconciler::check_due(Time now) {
 // has more urgent work then.
 std::optional<NodeId> MembershipReconciler::successor(const GroupState& state, Time now) const {
   if (preferred_ == NodeId() || preferred_ == options_.self || preferred_since_ == Time::max()) return std::nullopt;
-  if (now < elected_ + options_.calm || now < preferred_since_ + options_.calm || now < next_spread_)
+  if (now < calm_since_ + options_.calm || now < preferred_since_ + options_.calm || now < next_spread_)
     return std::nullopt;
   if (!state.config.is_voter(preferred_) || !is_caught_up(state, preferred_)) return std::nullopt;
   return preferred_;

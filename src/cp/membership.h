@@ -60,7 +60,8 @@ class MembershipReconciler {
   explicit MembershipReconciler(const Options& options) : options_(options), spread_pause_(options.calm) {}
 
   void observe(const topology::View& view, Time now);
-  void elected(Time now) { elected_ = now; }  // this replica has become leader
+  // Call this when this replica becomes leader, and when an administrator asks it to stay.
+  void restart_calm(Time now) { calm_since_ = now; }
 
   // The group's spec in the newest cluster map. Nothing: the map does not name the partition.
   const std::optional<topology::GroupSpec>& spec() const { return spec_; }
@@ -90,7 +91,7 @@ class MembershipReconciler {
   NodeId preferred_;
   // The preferred leader has been able to lead without a break since then.
   Time preferred_since_ = Time::max();
-  Time elected_{};
+  Time calm_since_{};
   Time next_check_{};
   Time next_ask_{};
   Time next_spread_{};

@@ -173,9 +173,11 @@ void CpReplica::cancel(std::span<const RequestId> requests, Turn&) {
 }
 
 Result<void> CpReplica::transfer(NodeId to, Turn& turn) {
+  if (stopped_) return fail(Code::not_ready, core_.options.name + " has stopped on this node");
   Result<void> transferred;
   run(turn, [&](Round& round) -> Result<void> {
     transferred = leadership_.transfer_to(to, round);
+    if (transferred && to == core_.options.self) membership_.restart_calm(round.context.now);
     return {};
   });
   return transferred;
@@ -234,7 +236,7 @@ void CpReplica::follow_change(const raft::RoleChange& change, Turn& turn) {
            raft::to_string(change.role), change.term.value(),
            change.leader == NodeId(0) ? "none" : to_string(change.leader), core_.roles.last_reason());
   if (change.role == raft::Role::leader) {
-    membership_.elected(turn.now().steady);
+    membership_.restart_calm(turn.now().steady);
     core_.log_clock.lead(core_.raft, turn.now().steady);
   } else {
     // If this replica did not lead before, there is nothing to refuse.

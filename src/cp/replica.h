@@ -63,7 +63,8 @@ class CpReplica final : public Replica {
   void hand_over(Turn& turn);
 
   // Transfers leadership to `to`. Errors: not_leader, invalid (`to` has no vote), overloaded
-  // (another transfer is under way).
+  // (another transfer is under way), not_ready (this replica has stopped). If `to` is this replica,
+  // its wait before it hands over to the preferred leader begins again.
   Result<void> transfer(NodeId to, Turn& turn);
   // True when neither the cluster map nor the group's configuration names this replica any more,
   // so that its records may be deleted.

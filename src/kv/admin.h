@@ -166,7 +166,7 @@ class Admin {
   virtual void join(topology::Catalog catalog, Done<void> done) = 0;
   // Transfers the leadership of the partition from this node to `to`. Done once the transfer has
   // begun, not when it ends. If this node does not lead, the error is `not_leader` and names the
-  // leader.
+  // leader. If `to` is this node, it restarts its wait before it hands over to the first owner.
   virtual void transfer(PartitionId partition, NodeId to, Done<void> done) = 0;
   // Quorum recovery, after an operator has accepted that writes held only by the lost members are
   // gone: each group without a majority starts again from one survivor. If `_system` is such a

@@ -36,6 +36,7 @@ class Burst : public testing::Test {
   static void SetUpTestSuite() {
     nodes_ = std::make_unique<Nodes>(3);
     nodes_->create({.name = "bank", .mode = Mode::cp});
+    nodes_->lead_from_first_owner("bank");
     nodes_->create({.name = "carts", .mode = Mode::ap, .partitions = 1});
     const auto client = nodes_->client();
     for (const std::string keyspace : {"bank", "carts"}) {

@@ -25,6 +25,7 @@ class Limit : public testing::Test {
   static void SetUpTestSuite() {
     nodes_ = std::make_unique<Nodes>(3);
     nodes_->create({.name = "bank", .mode = Mode::cp});
+    nodes_->lead_from_first_owner("bank");
     nodes_->create({.name = "carts", .mode = Mode::ap});
     nodes_->create({.name = "lone_cp", .mode = Mode::cp, .copies = 1});
     nodes_->create({.name = "lone_ap", .mode = Mode::ap, .copies = 1, .partitions = 1});

@@ -190,6 +190,34 @@ TEST_F(Grown, LeadershipMovesAndSaysWhy) {
   EXPECT_EQ(members.transfer("nothing", to).error().code, Code::unknown_keyspace);
 }
 
+// Without the command's request, the leader would hand over to the first owner after ten seconds.
+TEST_F(Grown, ALeaderThatIsAskedToLeadStays) {
+  nodes.create({.name = "bank", .mode = Mode::cp});
+  const NodeId to = nodes.keyspace("bank")->partitions.front().owners.back();
+  MUST(members.transfer("bank", to));
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(12);
+  while (std::chrono::steady_clock::now() < until) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(500));
+    MUST(members.transfer("bank", to));
+  }
+  const cluster::Group bank = MUST(members.survey()).groups.back();
+  ASSERT_EQ(bank.name, "bank/0");
+  EXPECT_THAT(bank.replicas.at(to).history,
+              testing::Not(testing::Contains(testing::Field(&RoleEvent::reason, "preferred"))));
+}
+
+// The leader tries to hand over to a node that is down, for one election timeout.
+TEST_F(Grown, ATransferWaitsForOneThatIsUnderWay) {
+  nodes.create({.name = "bank", .mode = Mode::cp});
+  const PartitionId bank = nodes.keyspace("bank")->partitions.front().id;
+  MUST(members.transfer("bank", n1));
+  ASSERT_TRUE(nodes.supervisor().stop(n3));
+  MUST(AdminClient(nodes.node(n1).listen).transfer(bank, n3));
+  const auto moved = members.transfer("bank", n2);
+  ASSERT_TRUE(moved.has_value()) << moved.error().detail;
+  EXPECT_EQ(nodes.leader("bank"), n2);
+}
+
 // Two of three disks are lost for good. The third node goes on with what it holds, and two new
 // nodes bring the cluster back to three copies.
 TEST_F(Grown, GoesOnFromOneSurvivorAndIsThreeAgain) {

@@ -17,6 +17,7 @@
 #include "client/admin.h"
 #include "client/client.h"
 #include "cluster/found.h"
+#include "cluster/members.h"
 #include "cluster/supervisor.h"
 #include "tests/places.h"
 #include "tests/unit/cluster/folder.h"
@@ -88,6 +89,12 @@ class Nodes {
     if (spec.mode == Mode::cp) {
       ASSERT_TRUE(eventually([&] { return leader(spec.name).has_value(); })) << spec.name;
     }
+  }
+
+  // Makes the first owner the leader. Otherwise leadership may move there by itself, ten seconds
+  // after the first election, and a request that is sent only once may be refused.
+  void lead_from_first_owner(const std::string& name) {
+    MUST(cluster::Members(addresses()).transfer(name, keyspace(name).value().partitions.front().owners.front()));
   }
 
   std::optional<topology::Keyspace> keyspace(const std::string& name) const {

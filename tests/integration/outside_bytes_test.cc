@@ -33,6 +33,7 @@ class OutsideBytes : public testing::Test {
   static void SetUpTestSuite() {
     nodes_ = std::make_unique<Nodes>(3);
     nodes_->create({.name = "bank", .mode = Mode::cp});
+    nodes_->lead_from_first_owner("bank");
     nodes_->create({.name = "carts", .mode = Mode::ap});
     const auto client = nodes_->client();
     ASSERT_TRUE(client->put("bank", "before", "kept", {.level = Level::all}).is_done());

@@ -179,7 +179,7 @@ TEST(Transfer, TellsNobodyWhereTheTargetHasNoVoteInOneOfThem) {
   EXPECT_EQ(handed_over(spread(), "bank", NodeId(2)),
             "invalid: n2 has no vote in bank/1, so nobody was told; name a partition where it has one, as bank/0");
   EXPECT_EQ(handed_over(spread(), "bank/0", NodeId(2)), "bank/0 ");
-  EXPECT_EQ(handed_over(spread(), "bank", NodeId(3)), "bank/0 ") << "it leads the other already";
+  EXPECT_EQ(handed_over(spread(), "bank", NodeId(3)), "bank/0 bank/1 ") << "it leads one, and is asked to stay";
   Survey learning = spread();
   learning.groups[0].voters = {NodeId(1), NodeId(3)};
   EXPECT_EQ(handed_over(learning, "bank/0", NodeId(2)).substr(0, 26), "invalid: n2 has no vote in");

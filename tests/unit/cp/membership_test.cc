@@ -154,7 +154,7 @@ struct Spread {
   Spread() {
     catalog.keyspaces.at("k").partitions[0].owners = nodes({2, 1, 3});
     see(nodes({1, 2, 3}));
-    stewardship.elected(now);
+    stewardship.restart_calm(now);
   }
   void see(Nodes reachable, std::set<NodeId> full = {}, std::set<NodeId> worse_connected = {}) {
     stewardship.observe(topology::View{.catalog = std::make_shared<const topology::Catalog>(catalog),
@@ -186,7 +186,7 @@ TEST(MembershipReconciler, LeadershipGoesToThePreferredNodeAfterACalmTime) {
 TEST(MembershipReconciler, NotSoonAfterAnElection) {
   Spread spread;
   EXPECT_EQ(spread.after(seconds(9)), std::nullopt);
-  spread.stewardship.elected(spread.now);
+  spread.stewardship.restart_calm(spread.now);
   EXPECT_EQ(spread.after(milliseconds(9999)), std::nullopt);
   EXPECT_EQ(spread.after(milliseconds(1)), NodeId(2));
 }

@@ -333,6 +333,27 @@ TEST_F(Spreading, OverALongLineTheLeaderStays) {
   EXPECT_EQ(group->replica(leader).status().term, term);
 }
 
+TEST_F(Spreading, ALeaderThatIsAskedToLeadStaysForAWholeCalmTime) {
+  const auto group = led_by_another({});
+  const NodeId leader = group->elect();
+  for (int i = 0; i < 10; ++i) {
+    group->move_leadership(leader);
+    group->run_for(900ms);
+    ASSERT_EQ(group->with_role("leader"), leader) << "after request " << i;
+  }
+  EXPECT_TRUE(group->run_until([&] { return group->with_role("leader") == preferred(*group); }, 1s));
+}
+
+TEST_F(Spreading, ALeaderThatIsHandingOverDoesNotPromiseToStay) {
+  const auto group = led_by_another({});
+  const NodeId leader = group->elect();
+  group->at(leader).round([&](Replica&, Turn& turn) {
+    MUST(group->replica(leader).transfer(preferred(*group), turn));
+    const auto stays = group->replica(leader).transfer(leader, turn);
+    EXPECT_EQ(stays ? Code::ok : stays.error().code, Code::overloaded);
+  });
+}
+
 TEST_F(Spreading, OneSlowWriteOfAQuietGroupIsNotHeldAgainstItForEver) {
   const auto group = led_by_another({});
   const NodeId leader = group->elect();
