@@ -9,6 +9,7 @@
 #include "api/calls.h"
 #include "api/errors.h"
 #include "base/limits.h"
+#include "base/steady.h"
 #include "kv/map_age.h"
 #include "riftkv/v1/admin.grpc.pb.h"
 #include "rpc/admin_messages.h"
@@ -80,7 +81,7 @@ class AdminCalls final : public Services {
   }
 
   Async& async() { return service_; }
-  const access::Gate& gate() const { return *context_.gate; }
+  access::Gate& gate() { return *context_.gate; }
   void post(std::function<void(Admin&)> call) { context_.post_admin(std::move(call)); }
   const Addresses& addresses() const { return addresses_; }
   grpc::ServerCompletionQueue* queue() { return context_.queue; }
@@ -173,6 +174,8 @@ class TypedCall final : public AdminCall {
     asked.Swap(&request_);  // the answer may wait for a client that does not read
     caller_ = identify(owner_.gate(), context_);
     if (const auto admitted = admit_call(owner_.gate(), caller_, asked); !admitted) return fail(admitted.error());
+    if (const auto charged = owner_.gate().charge(caller_, access::Traffic::administration, steady_now()); !charged)
+      return fail(charged.error());
     if (owner_.is_stopping()) return fail({Code::not_ready, "the node is stopping"});
     if (owner_.is_full()) return fail({Code::overloaded, "too many administration calls at once"});
     run_(owner_, asked, *this);

@@ -1,10 +1,13 @@
 #include "client/admin.h"
 
+#include <thread>
+
 #include <grpcpp/channel.h>
 #include <grpcpp/client_context.h>
 
 #include "base/address.h"
 #include "base/assert.h"
+#include "base/steady.h"
 #include "client/channel.h"
 #include "client/errors.h"
 #include "client/time_limit.h"
@@ -16,6 +19,8 @@
 namespace rift {
 
 namespace v1 = riftkv::v1;
+
+constexpr Duration overload_pause = std::chrono::milliseconds(20);
 
 class AdminClient::Impl {
  public:
@@ -29,15 +34,28 @@ class AdminClient::Impl {
 
   template <class Stub, class RequestMessage, class Answer>
   Result<void> call(Stub& on, grpc::Status (Stub::*method)(grpc::ClientContext*, const RequestMessage&, Answer*),
-                    const RequestMessage& request, Answer& answer) {
+                    const RequestMessage& request, Answer& answer, Duration elapsed = {}) {
     grpc::ClientContext context;
     if (!dialer) return tl::unexpected<Error>(dialer.error());
     dialer->authorize(context, address_);
     context.set_deadline(std::chrono::system_clock::now() +
-                         std::chrono::duration_cast<std::chrono::microseconds>(deadline_));
+                         std::chrono::duration_cast<std::chrono::microseconds>(deadline_ - elapsed));
     const grpc::Status status = (on.*method)(&context, request, &answer);
     if (!status.ok()) return tl::unexpected<Error>(client::to_error(status));
     return {};
+  }
+
+  // For calls that change nothing. It asks an overloaded node again for half of the deadline, which
+  // leaves the last call the time to be answered.
+  template <class Method, class RequestMessage, class Answer>
+  Result<void> read(Method method, const RequestMessage& request, Answer& answer) {
+    const Time begun = steady_now();
+    while (true) {
+      auto called = call(*stub, method, request, answer, steady_now() - begun);
+      const bool has_time = steady_now() + overload_pause - begun < deadline_ / 2;
+      if (called || called.error().code != Code::overloaded || !has_time) return called;
+      std::this_thread::sleep_for(overload_pause);
+    }
   }
 
   const Result<client::Dialer> dialer;  // each call returns its error
@@ -73,7 +91,7 @@ Result<bool> AdminClient::healthy() {
 
 Result<IdentityReply> AdminClient::identity() {
   v1::IdentityResponse answer;
-  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::Identity, v1::IdentityRequest(), answer));
+  TRY(impl_->read(&v1::AdminService::Stub::Identity, v1::IdentityRequest(), answer));
   return IdentityReply{rpc::to_identity(answer), answer.client_address(), answer.peer_address()};
 }
 
@@ -89,7 +107,7 @@ Result<void> AdminClient::found(const ClusterId& cluster, const std::vector<topo
 
 Result<topology::Catalog> AdminClient::catalog() {
   v1::CatalogResponse answer;
-  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::Catalog, v1::CatalogRequest(), answer));
+  TRY(impl_->read(&v1::AdminService::Stub::Catalog, v1::CatalogRequest(), answer));
   return client::to_catalog(answer.catalog());
 }
 
@@ -161,7 +179,7 @@ Result<topology::Catalog> AdminClient::recover(const topology::AcceptedLoss& los
 
 Result<StatusReply> AdminClient::status() {
   v1::StatusResponse answer;
-  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::Status, v1::StatusRequest(), answer));
+  TRY(impl_->read(&v1::AdminService::Stub::Status, v1::StatusRequest(), answer));
   return StatusReply{rpc::to_node_status(answer), answer.identity().client_address(), answer.identity().peer_address()};
 }
 
@@ -172,7 +190,7 @@ Result<InspectPage> AdminClient::inspect(const std::string& keyspace, const std:
   request.set_keyspace(keyspace);
   request.set_cursor(cursor);
   request.set_keys_max(keys_max);
-  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::Inspect, request, answer));
+  TRY(impl_->read(&v1::AdminService::Stub::Inspect, request, answer));
   return rpc::to_page(answer);
 }
 
@@ -181,7 +199,7 @@ Result<KeyView> AdminClient::inspect_key(const std::string& keyspace, const std:
   v1::InspectKeyResponse answer;
   request.set_keyspace(keyspace);
   request.set_key(key);
-  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::InspectKey, request, answer));
+  TRY(impl_->read(&v1::AdminService::Stub::InspectKey, request, answer));
   return rpc::to_key_view(answer);
 }
 
@@ -192,7 +210,7 @@ Result<LossPage> AdminClient::conflicts(const std::string& keyspace, const std::
   request.set_keyspace(keyspace);
   request.set_cursor(cursor);
   request.set_losses_max(losses_max);
-  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::Conflicts, request, answer));
+  TRY(impl_->read(&v1::AdminService::Stub::Conflicts, request, answer));
   return rpc::to_loss_page(answer);
 }
 
@@ -203,7 +221,7 @@ Result<DumpPage> AdminClient::dump(const DumpRequest& asked) {
   request.set_partition(asked.partition.value());
   request.set_dump(asked.dump);
   request.set_cursor(asked.cursor);
-  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::Dump, request, answer));
+  TRY(impl_->read(&v1::AdminService::Stub::Dump, request, answer));
   return rpc::to_dump_page(answer);
 }
 

@@ -1,7 +1,7 @@
 // Administration of one node: founding a cluster, keyspaces, members, status, inspection. Every
 // call blocks until the node has answered or the deadline has passed, and may come from any thread.
-// outcome_of() tells what an error's code says about the outcome. This header needs neither gRPC
-// nor protobuf.
+// A call that only reads asks an overloaded node again. outcome_of() tells what an error's code
+// says about the outcome. This header needs neither gRPC nor protobuf.
 #pragma once
 
 #include <memory>

@@ -6,13 +6,14 @@ import contextlib
 import itertools
 import socket
 import threading
+import time
 from pathlib import Path
 from typing import Any, Iterable, Iterator
 
 import grpc
 import pytest
 from conftest import PATIENCE, Cluster, eventually, running
-from riftkv.v1 import kv_pb2
+from riftkv.v1 import admin_pb2, kv_pb2
 
 GET = kv_pb2.ExecuteRequest(operation=kv_pb2.Operation(keyspace="bank", key=b"k", get={})).SerializeToString()
 
@@ -75,7 +76,7 @@ def test_a_stream_has_a_limit_of_watches(lone: Cluster) -> None:
 
 
 def test_a_stream_has_a_limit_of_bytes_in_flight(lone: Cluster) -> None:
-    # The limit of a batch does not count the values of a transaction.
+#The limit of a batch does not count the values of a transaction.
     step = {"key": b"large", "put": {"value": bytes(1_000_000)}}
     with pipe(lone, [[on_bank(txn={"then_steps": [step]})] * 5]) as replies:
         assert first_refusal(replies) == ("overloaded", "more than 4194304 bytes in flight in this stream")
@@ -100,12 +101,43 @@ def test_each_user_has_its_own_rate(tmp_path: Path) -> None:
         )
         refused = [reply for reply in execute(cluster, GET, greedy, 500) if reply.code != "ok"]
         assert 250 < len(refused) <= 490
-        assert {(reply.code, reply.why) for reply in refused} == {
+        assert {(reply.code, reply.why) for reply in refused
+  } == {
             ("overloaded", "more than 10 requests a second from greedy (node.client_rate)")
         }
         assert [reply.code for reply in execute(cluster, GET, modest, 10)] == ["ok"] * 10
         assert cluster.counter("refused_client_rate") == len(refused)
         assert "node.client_rate" in cluster.rift("doctor")
+
+
+@pytest.mark.parametrize(
+    "method, asked", [("InspectKey", admin_pb2.InspectKeyRequest(keyspace="bank", key=b"k")), ("Status", admin_pb2.StatusRequest())]
+)
+def test_administration_calls_have_a_rate_of_their_own(tmp_path: Path, method: str, asked: Any) -> None:
+    with running(tmp_path, 1, client_rate="10") as cluster, grpc.insecure_channel(cluster.nodes[0].address) as channel:
+        cluster.rift("keyspace create bank --mode cp")
+        cluster.rift("put --ks bank k v")
+        reader = [("authorization", "Bearer " + cluster.user("reader", "--read bank").variables["RIFT_TOKEN"])]
+        call = channel.unary_unary(f"/riftkv.v1.AdminService/{method}")
+        begun = time.monotonic()
+        calls = [call.future(asked.SerializeToString(), metadata=reader) for _ in range(1000)]
+        refusals = [one.details() for one in calls if one.code() != grpc.StatusCode.OK]
+        assert set(refusals) == {"overloaded: more than 100 administration calls a second from reader (node.client_rate)"}
+        assert 100 <= len(calls) - len(refusals) <= 100 * (1 + time.monotonic() - begun)
+        assert [reply.code for reply in execute(cluster, GET, reader, 10)] == ["ok"] * 10
+        assert cluster.counter("refused_client_rate") == len(refusals)
+
+
+def test_bulk_commands_keep_to_the_rate_and_finish(tmp_path: Path) -> None:
+    lines = "".join(f'{{"key": "k{number}", "value": "{number}"}}\n' for number in range(600))
+    (tmp_path / "keys.jsonl").write_text(lines)
+    with running(tmp_path, 1, client_rate="100") as cluster:
+        for name in "abcd":
+            cluster.rift(f"keyspace create {name} --mode ap --partitions 64")
+        cluster.rift("import --file keys.jsonl --ks a --deadline 60s")
+        cluster.rift("backup create backups")
+        cluster.rift("backup restore backups --ks a --as restored")
+        assert len(cluster.rift("export --ks restored").splitlines()) == 600
 
 
 @pytest.mark.parametrize("port, greeting", [("listen", b""), ("redis_listen", b"PING\r\n")])

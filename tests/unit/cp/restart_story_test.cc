@@ -268,6 +268,18 @@ TEST_F(Damaged, ADamagedValueStopsTheReplicaThatReadsIt) {
   EXPECT_EQ(group.replica(NodeId(1)).status().leader, NodeId()) << "it would not hear of a later one";
 }
 
+TEST_F(Damaged, AStoppedReplicaConfirmsNoTransfer) {
+  MUST(group.restart(NodeId(1)));
+  group.expect_convergence();
+  store().poke(env::Table::state_cp, wire::cp_data_key(group.partition(), Generation(1), "k"), Bytes("\x7f???"));
+  group.at(1).round([&](Replica& replica, Turn& turn) {
+    std::vector<Request> reads = {kit::with_level(get("k"), Level::one)};
+    replica.submit(reads, turn);
+    const auto confirmed = group.replica(NodeId(1)).transfer(NodeId(1), turn);
+    EXPECT_EQ(confirmed ? Code::ok : confirmed.error().code, Code::not_ready);
+  });
+}
+
 TEST(CpReplica, GarbageFromAPeerIsDroppedAndCounted) {
   Group group;
   const NodeId leader = group.elect();
