@@ -287,6 +287,7 @@ Result<LossPlan> plan_loss(const Survey& survey, const Nodes& lost) {
     if (reply->second)
       return rift::fail(Code::invalid,
                         to_string(node) + " answers: it is not lost; stop it for good first, or remove it");
+    TRY(check_not_overloaded(survey, node));
   }
   for (const Group& group : survey.groups) {
     if (group.mode == Mode::ap) {

@@ -99,6 +99,12 @@ Result<void> check_identity(const NodeIdentity& identity, const topology::Member
                   is_other_cluster ? " of another cluster" : ""));
 }
 
+Result<void> check_not_overloaded(const Survey& survey, NodeId node) {
+  const auto reply = survey.nodes.find(node);
+  if (reply == survey.nodes.end() || reply->second || reply->second.error().code != Code::overloaded) return {};
+  return rift::fail(Code::overloaded, to_string(node) + " runs, but is too busy to give its status; ask again");
+}
+
 Members::Members(std::vector<std::string> endpoints, Duration limit)
     : endpoints_(std::move(endpoints)),
       limit_(limit),
@@ -228,6 +234,7 @@ Result<topology::Catalog> Members::replace(NodeId node, std::string address, OnL
     TRY(topology::replace_member(map, renewed));
     if (on_loss == OnLoss::refuse) {
       const Survey seen = TRY(survey());
+      TRY(check_not_overloaded(seen, node));
       const auto old = seen.nodes.find(node);
       if (old != seen.nodes.end() && old->second && old->second->status.identity.disk == known->disk)
         return rift::fail(Code::invalid, to_string(node) +

@@ -128,13 +128,17 @@ class Members {
 // over. Errors: unreachable.
 Result<void> check_identity(const NodeIdentity& identity, const topology::Member& member, const ClusterId& cluster);
 
+// A node that refuses its status because it is overloaded still runs, so no command may give up its
+// disk. Errors: overloaded.
+Result<void> check_not_overloaded(const Survey& survey, NodeId node);
+
 // Returns the groups of the keyspace or partition that `which` names.
 // Errors: unknown_keyspace; no_leader; invalid, if `to` has no vote in one of the groups.
 Result<std::vector<Group>> groups_to_transfer(const Survey& survey, const std::string& which, NodeId to);
 
 // Errors: invalid, if a lost node is not a member or still answers, or if a node that is not named
 // lost does not answer and may hold more than the survivor; not_ready, if a group is changing its
-// members.
+// members; overloaded, from check_not_overloaded().
 Result<LossPlan> plan_loss(const Survey& survey, const std::vector<NodeId>& lost);
 
 // Checks that every write that a majority has acknowledged in the partitions of `node` outlives its

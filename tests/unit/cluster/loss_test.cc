@@ -34,6 +34,16 @@ TEST(PlanLoss, SaysWhatWouldBeLostAndGoesOnFromTheLogThatWouldBeElected) {
                   "n3 held after that is lost"));
 }
 
+TEST(PlanLoss, TakesNoOverloadedNodeForLost) {
+  Cluster cluster({n1});
+  cluster.holds({.node = 1, .last_term = 3, .last = 90});
+  cluster.survey.nodes.at(n3) = rift::fail(Code::overloaded, "too many administration calls at once");
+  const auto plan = plan_loss(cluster.survey, {n2, n3});
+  ASSERT_FALSE(plan.has_value());
+  EXPECT_EQ(plan.error().code, Code::overloaded);
+  EXPECT_THAT(plan.error().detail, HasSubstr("n3 runs"));
+}
+
 // The node with the shorter log deletes its copy before it has that of the survivor.
 TEST(PlanLoss, AdvisesToBackUpTheOtherCopies) {
   Cluster cluster({n1, n2, n3}, {n1, n2, n3, n4, n5, NodeId(6)});
