@@ -75,21 +75,19 @@ Result<void> Gate::admit(const Caller& caller, Role role, std::string_view keysp
                           is_cluster ? "the cluster" : keyspace, is_cluster ? "'*'" : keyspace));
 }
 
-Result<void> Gate::charge(const Caller& caller, Traffic traffic, Time now) {
+Result<void> Gate::charge(const Caller& caller, Time now) {
   if (!limits_rate()) return {};
-  const bool is_for_keys = traffic == Traffic::keys;
-  const std::uint32_t rate = std::max(options_.requests_per_second_max, is_for_keys ? 0 : administration_rate_min);
   const Lock lock(rates_->mutex);
   if (now >= rates_->next_cleaning) {
     std::erase_if(rates_->paid_until, [now](const auto& paid) { return paid.second <= now; });
     rates_->next_cleaning = now + burst;
   }
-  Time& paid_until = rates_->paid_until[{caller.name, traffic}];
-  const Time next = std::max(paid_until, now) + burst / rate;
+  Time& paid_until = rates_->paid_until[caller.name];
+  const Time next = std::max(paid_until, now) + burst / options_.requests_per_second_max;
   if (next > now + burst) {
     ++refusals().client_rate;
-    return fail(Code::overloaded, fmt::format("more than {} {} a second from {} (node.client_rate)", rate,
-                                              is_for_keys ? "requests" : "administration calls", caller.name));
+    return fail(Code::overloaded, fmt::format("more than {} requests a second from {} (node.client_rate)",
+                                              options_.requests_per_second_max, caller.name));
   }
   paid_until = next;
   return {};

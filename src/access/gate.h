@@ -6,7 +6,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "access/refusals.h"
@@ -35,15 +34,8 @@ struct Caller {
   std::string token_hash{};  // empty: it has shown a certificate
 };
 
-// A caller has one rate for each kind. So a caller that sends too many requests for keys can still
-// fetch the cluster map and the status.
-enum class Traffic : std::uint8_t { keys, administration };
-
 class Gate {
  public:
-  // Commands that watch a cluster need this many calls, however low the rate for keys is.
-  static constexpr std::uint32_t administration_rate_min = 100;
-
   struct Options {
     bool is_closed = false;
     std::uint32_t requests_per_second_max = 0;  // of each caller; 0: no limit
@@ -64,7 +56,7 @@ class Gate {
   Result<void> admit(const Caller& caller) const;
   Result<void> admit(const Caller& caller, Role role, std::string_view keyspace) const;
   // Counts one request. A caller may use up a second's share at once. Errors: overloaded.
-  Result<void> charge(const Caller& caller, Traffic traffic, Time now);
+  Result<void> charge(const Caller& caller, Time now);
 
   bool is_closed() const { return options_.is_closed; }
   bool limits_rate() const { return options_.requests_per_second_max != 0; }
@@ -74,7 +66,7 @@ class Gate {
   struct Rates {
     // The copies of a Gate are on different threads.
     Mutex mutex;
-    std::map<std::pair<std::string, Traffic>, Time> paid_until GUARDED_BY(mutex);  // by caller
+    std::map<std::string, Time> paid_until GUARDED_BY(mutex);  // by caller
     Time next_cleaning GUARDED_BY(mutex){};
   };
 

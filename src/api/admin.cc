@@ -31,9 +31,10 @@ constexpr std::uint32_t own_era_max = 1024;
 template <class T, class... Those>
 constexpr bool is_one_of = (std::is_same_v<T, Those> || ...);
 
-// What each call needs. One that is not named here is for administrators of the cluster.
+// What each call needs. One that is not named here is for administrators of the cluster. Only calls
+// that read keys count towards the caller's rate: a node that refused its status would look dead.
 template <class Message>
-Result<void> admit_call(const access::Gate& gate, const access::Caller& caller, const Message& request) {
+Result<void> admit_call(access::Gate& gate, const access::Caller& caller, const Message& request) {
   if constexpr (std::is_same_v<Message, v1::CreateKeyspaceRequest>) {
     if (request.era_min() > own_era_max) return gate.admit(caller, access::Role::admin, topology::every_keyspace);
   }
@@ -41,7 +42,8 @@ Result<void> admit_call(const access::Gate& gate, const access::Caller& caller, 
     return gate.admit(caller);
   } else if constexpr (is_one_of<Message, v1::InspectRequest, v1::InspectKeyRequest, v1::ConflictsRequest,
                                  v1::DumpRequest>) {
-    return gate.admit(caller, access::Role::read, request.keyspace());
+    TRY(gate.admit(caller, access::Role::read, request.keyspace()));
+    return gate.charge(caller, steady_now());
   } else if constexpr (is_one_of<Message, v1::CreateKeyspaceRequest, v1::AlterKeyspaceRequest,
                                  v1::DropKeyspaceRequest>) {
     return gate.admit(caller, access::Role::admin, request.name());
@@ -174,8 +176,6 @@ class TypedCall final : public AdminCall {
     asked.Swap(&request_);  // the answer may wait for a client that does not read
     caller_ = identify(owner_.gate(), context_);
     if (const auto admitted = admit_call(owner_.gate(), caller_, asked); !admitted) return fail(admitted.error());
-    if (const auto charged = owner_.gate().charge(caller_, access::Traffic::administration, steady_now()); !charged)
-      return fail(charged.error());
     if (owner_.is_stopping()) return fail({Code::not_ready, "the node is stopping"});
     if (owner_.is_full()) return fail({Code::overloaded, "too many administration calls at once"});
     run_(owner_, asked, *this);

@@ -36,7 +36,7 @@ access::Caller identify(const access::Gate& gate, const grpc::ServerContext& cal
 
 Result<void> admit(access::Gate& gate, const access::Caller& caller, const Request& request) {
   TRY(gate.admit(caller, role_for(request), request.keyspace));
-  return gate.limits_rate() ? gate.charge(caller, access::Traffic::keys, steady_now()) : Result<void>();
+  return gate.limits_rate() ? gate.charge(caller, steady_now()) : Result<void>();
 }
 
 }  // namespace rift::api

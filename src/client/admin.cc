@@ -45,7 +45,7 @@ class AdminClient::Impl {
     return {};
   }
 
-  // For calls that change nothing. It asks an overloaded node again for half of the deadline, which
+  // For calls that read keys. It asks an overloaded node again for half of the deadline, which
   // leaves the last call the time to be answered.
   template <class Method, class RequestMessage, class Answer>
   Result<void> read(Method method, const RequestMessage& request, Answer& answer) {
@@ -91,7 +91,7 @@ Result<bool> AdminClient::healthy() {
 
 Result<IdentityReply> AdminClient::identity() {
   v1::IdentityResponse answer;
-  TRY(impl_->read(&v1::AdminService::Stub::Identity, v1::IdentityRequest(), answer));
+  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::Identity, v1::IdentityRequest(), answer));
   return IdentityReply{rpc::to_identity(answer), answer.client_address(), answer.peer_address()};
 }
 
@@ -107,7 +107,7 @@ Result<void> AdminClient::found(const ClusterId& cluster, const std::vector<topo
 
 Result<topology::Catalog> AdminClient::catalog() {
   v1::CatalogResponse answer;
-  TRY(impl_->read(&v1::AdminService::Stub::Catalog, v1::CatalogRequest(), answer));
+  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::Catalog, v1::CatalogRequest(), answer));
   return client::to_catalog(answer.catalog());
 }
 
@@ -179,7 +179,7 @@ Result<topology::Catalog> AdminClient::recover(const topology::AcceptedLoss& los
 
 Result<StatusReply> AdminClient::status() {
   v1::StatusResponse answer;
-  TRY(impl_->read(&v1::AdminService::Stub::Status, v1::StatusRequest(), answer));
+  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::Status, v1::StatusRequest(), answer));
   return StatusReply{rpc::to_node_status(answer), answer.identity().client_address(), answer.identity().peer_address()};
 }
 

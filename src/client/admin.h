@@ -1,6 +1,6 @@
 // Administration of one node: founding a cluster, keyspaces, members, status, inspection. Every
 // call blocks until the node has answered or the deadline has passed, and may come from any thread.
-// A call that only reads asks an overloaded node again. outcome_of() tells what an error's code
+// A call that reads keys asks an overloaded node again. outcome_of() tells what an error's code
 // says about the outcome. This header needs neither gRPC nor protobuf.
 #pragma once
 

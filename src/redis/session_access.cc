@@ -55,8 +55,7 @@ Result<void> Session::admit_next() {
   if (std::exchange(visitor_.is_next_admitted, true) || is_for_strangers(*next_)) return {};
   const auto known = shared_.gate.admit(visitor_.caller);
   const bool is_free = !known || !shared_.gate.limits_rate() || changes_session(*next_);
-  const auto charged =
-      is_free ? known : shared_.gate.charge(visitor_.caller, access::Traffic::keys, shared_.store.now().steady);
+  const auto charged = is_free ? known : shared_.gate.charge(visitor_.caller, shared_.store.now().steady);
   if (charged) return {};
   transaction_.has_failed = transaction_.has_failed || transaction_.queued || is_word(next_->front(), "watch");
   if (!known) return fail(Code::denied, "NOAUTH Authentication required.");

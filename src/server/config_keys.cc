@@ -30,7 +30,8 @@ std::span<const ConfigKey> described_keys() {
        "Allows addresses beyond loopback without tls. Everybody who reaches them can read, change and delete "
        "everything."},
       {"node.client_rate", "0", true,
-       "The most requests a second from one user, or from one IP address of anonymous clients. 0: no limit."},
+       "The most requests for keys in a second from one user, or from one IP address of anonymous clients. "
+       "0: no limit."},
       {"node.client_connections", "4096", true, "The most connections from one IP address to each port. 0: no limit."},
       {"node.log", R"("/var/lib/riftkv/node.log")", false,
        "The log file, rotated at 16 MiB. Without it, the log goes to standard error."},

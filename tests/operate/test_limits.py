@@ -76,7 +76,7 @@ def test_a_stream_has_a_limit_of_watches(lone: Cluster) -> None:
 
 
 def test_a_stream_has_a_limit_of_bytes_in_flight(lone: Cluster) -> None:
-#The limit of a batch does not count the values of a transaction.
+    # The limit of a batch does not count the values of a transaction.
     step = {"key": b"large", "put": {"value": bytes(1_000_000)}}
     with pipe(lone, [[on_bank(txn={"then_steps": [step]})] * 5]) as replies:
         assert first_refusal(replies) == ("overloaded", "more than 4194304 bytes in flight in this stream")
@@ -101,8 +101,7 @@ def test_each_user_has_its_own_rate(tmp_path: Path) -> None:
         )
         refused = [reply for reply in execute(cluster, GET, greedy, 500) if reply.code != "ok"]
         assert 250 < len(refused) <= 490
-        assert {(reply.code, reply.why) for reply in refused
-  } == {
+        assert {(reply.code, reply.why) for reply in refused} == {
             ("overloaded", "more than 10 requests a second from greedy (node.client_rate)")
         }
         assert [reply.code for reply in execute(cluster, GET, modest, 10)] == ["ok"] * 10
@@ -110,34 +109,38 @@ def test_each_user_has_its_own_rate(tmp_path: Path) -> None:
         assert "node.client_rate" in cluster.rift("doctor")
 
 
-@pytest.mark.parametrize(
-    "method, asked", [("InspectKey", admin_pb2.InspectKeyRequest(keyspace="bank", key=b"k")), ("Status", admin_pb2.StatusRequest())]
-)
-def test_administration_calls_have_a_rate_of_their_own(tmp_path: Path, method: str, asked: Any) -> None:
-    with running(tmp_path, 1, client_rate="10") as cluster, grpc.insecure_channel(cluster.nodes[0].address) as channel:
-        cluster.rift("keyspace create bank --mode cp")
-        cluster.rift("put --ks bank k v")
-        reader = [("authorization", "Bearer " + cluster.user("reader", "--read bank").variables["RIFT_TOKEN"])]
+@pytest.mark.parametrize("method", ["Inspect", "InspectKey", "Conflicts", "Dump"])
+def test_administration_calls_that_read_keys_count_towards_the_rate(tmp_path: Path, method: str) -> None:
+    with running(tmp_path, 1, client_rate="2") as cluster, grpc.insecure_channel(cluster.nodes[0].address) as channel:
+        cluster.rift("keyspace create carts --mode ap")
+        reader = [("authorization", "Bearer " + cluster.user("reader", "--read carts").variables["RIFT_TOKEN"])]
         call = channel.unary_unary(f"/riftkv.v1.AdminService/{method}")
+        asked = getattr(admin_pb2, method + "Request")(keyspace="carts").SerializeToString()
         begun = time.monotonic()
-        calls = [call.future(asked.SerializeToString(), metadata=reader) for _ in range(1000)]
-        refusals = [one.details() for one in calls if one.code() != grpc.StatusCode.OK]
-        assert set(refusals) == {"overloaded: more than 100 administration calls a second from reader (node.client_rate)"}
-        assert 100 <= len(calls) - len(refusals) <= 100 * (1 + time.monotonic() - begun)
-        assert [reply.code for reply in execute(cluster, GET, reader, 10)] == ["ok"] * 10
-        assert cluster.counter("refused_client_rate") == len(refusals)
+        calls = [call.future(asked, metadata=reader) for _ in range(500)]
+        refusal = "overloaded: more than 2 requests a second from reader (node.client_rate)"
+        refused = [one.details() for one in calls].count(refusal)
+        assert 2 <= len(calls) - refused <= 2 * (1 + time.monotonic() - begun)
+        assert cluster.counter("refused_client_rate") == refused
 
 
-def test_bulk_commands_keep_to_the_rate_and_finish(tmp_path: Path) -> None:
-    lines = "".join(f'{{"key": "k{number}", "value": "{number}"}}\n' for number in range(600))
-    (tmp_path / "keys.jsonl").write_text(lines)
-    with running(tmp_path, 1, client_rate="100") as cluster:
-        for name in "abcd":
-            cluster.rift(f"keyspace create {name} --mode ap --partitions 64")
-        cluster.rift("import --file keys.jsonl --ks a --deadline 60s")
+# Commands take a node for dead if it gives no status, and clients need the map to find a node.
+@pytest.mark.parametrize("method", ["Identity", "Catalog", "Status"])
+def test_the_rate_does_not_hide_a_node(tmp_path: Path, method: str) -> None:
+    with running(tmp_path, 1, client_rate="2") as cluster, grpc.insecure_channel(cluster.nodes[0].address) as channel:
+        call = channel.unary_unary(f"/riftkv.v1.AdminService/{method}")
+        calls = [call.future(b"") for _ in range(500)]
+        assert {one.code() for one in calls} == {grpc.StatusCode.OK}
+
+
+def test_bulk_commands_finish_under_a_rate(tmp_path: Path) -> None:
+    (tmp_path / "keys.csv").write_text("".join(f"k{number},{number}\n" for number in range(10)))
+    with running(tmp_path, 1, client_rate="30") as cluster:
+        cluster.rift("keyspace create carts --mode ap --partitions 64")  # a call for each partition
+        cluster.rift("import --file keys.csv --ks carts")
         cluster.rift("backup create backups")
-        cluster.rift("backup restore backups --ks a --as restored")
-        assert len(cluster.rift("export --ks restored").splitlines()) == 600
+        cluster.rift("backup restore backups --ks carts --as restored")
+        assert len(cluster.rift("export --ks restored").splitlines()) == 10
 
 
 @pytest.mark.parametrize("port, greeting", [("listen", b""), ("redis_listen", b"PING\r\n")])

@@ -50,26 +50,13 @@ TEST(Gate, EachCallerHasASecondsBurstAndThenItsRate) {
   Gate gate({.requests_per_second_max = 100});
   const auto admitted = [&](const char* host, int ms) {
     int count = 0;
-    while (gate.charge(gate.identify({.host = host}), Traffic::keys, Time(std::chrono::milliseconds(ms)))) ++count;
+    while (gate.charge(gate.identify({.host = host}), Time(std::chrono::milliseconds(ms)))) ++count;
     return count;
   };
   EXPECT_EQ(admitted("a", 1000), 100);
   EXPECT_EQ(admitted("a", 1250), 25);
   EXPECT_EQ(admitted("b", 1250), 100);
   EXPECT_EQ(admitted("a", 60'000), 100);
-}
-
-TEST(Gate, AdministrationHasARateOfItsOwnWithAMinimum) {
-  const auto admitted = [](Gate& gate, Traffic traffic) {
-    int count = 0;
-    while (gate.charge(gate.identify({.host = "a"}), traffic, Time(std::chrono::seconds(1)))) ++count;
-    return count;
-  };
-  for (const auto& [rate, calls] : {std::pair(2, 100), std::pair(500, 500)}) {
-    Gate gate({.requests_per_second_max = static_cast<std::uint32_t>(rate)});
-    EXPECT_EQ(admitted(gate, Traffic::keys), rate);
-    EXPECT_EQ(admitted(gate, Traffic::administration), calls);
-  }
 }
 
 TEST(Token, IsNewEachTimeAndFoundInItsHeader) {

@@ -37,6 +37,16 @@ TEST(AdminClient, AsksForIdentityStatusAndState) {
   EXPECT_EQ(admin.inspect("nowhere", "", 10).error().code, Code::unknown_keyspace);
 }
 
+TEST(AdminClient, RepeatsAnOverloadedReadWhileItHasTime) {
+  FakeCluster cluster;
+  AdminClient admin(cluster.address(), seconds(4));
+  const DumpRequest request{.keyspace = "bank", .partition = PartitionId(2)};
+  cluster.admin().overload_dumps(3);
+  EXPECT_TRUE(admin.dump(request).has_value());
+  cluster.admin().overload_dumps(1'000'000);
+  EXPECT_EQ(admin.dump(request).error().code, Code::overloaded) << "a refusal, not a timeout";
+}
+
 TEST(AdminClient, AKeyAndALossSurviveTheWay) {
   FakeCluster cluster;
   AdminClient admin(cluster.address());

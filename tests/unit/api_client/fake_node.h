@@ -214,6 +214,10 @@ class MapAdmin final : public Admin {
     Lock lock(mutex_);
     is_ready_ = ready;
   }
+  void overload_dumps(std::size_t count) {
+    Lock lock(mutex_);
+    overloaded_dumps_ = count;
+  }
   void identity(Done<NodeIdentity> done) override {
     Lock lock(mutex_);
     done(NodeIdentity{.node = self_, .cluster = catalog_.cluster, .disk = {7, 7}, .incarnation = 5});
@@ -264,7 +268,12 @@ class MapAdmin final : public Admin {
     if (next) catalog_ = *next;
     done(std::move(next));
   }
-  void dump(DumpRequest, Done<DumpPage> done) override { done(DumpPage()); }
+  void dump(DumpRequest, Done<DumpPage> done) override {
+    Lock lock(mutex_);
+    if (overloaded_dumps_ == 0) return done(DumpPage());
+    --overloaded_dumps_;
+    done(fail(Code::overloaded, "too many"));
+  }
   void drop_keyspace(std::string name, Done<topology::Catalog> done) override {
     Lock lock(mutex_);
     auto next = topology::drop_keyspace(catalog_, name);
@@ -346,6 +355,7 @@ class MapAdmin final : public Admin {
   std::optional<std::promise<Task>> held_map_ GUARDED_BY(mutex_);
   Duration map_age_ GUARDED_BY(mutex_){};
   bool is_ready_ GUARDED_BY(mutex_) = true;
+  std::size_t overloaded_dumps_ GUARDED_BY(mutex_) = 0;
 };
 
 // `nodes` fake nodes with the keyspaces bank (cp) and carts (ap).
