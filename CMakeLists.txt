@@ -40,7 +40,7 @@ set(rocksdb_crc _ZN7rocksdb6crc32c6ExtendEjPKcm)  # see src/engine/checksum.cc
 target_link_options(rift_engine INTERFACE "LINKER:--wrap=${rocksdb_crc},--undefined=__wrap_${rocksdb_crc}")
 rift_room(reactor    DEPS env PRIVATE rift_asio)
 rift_room(transport  DEPS env rpc PRIVATE rift_proto_stubs)
-rift_room(rpc        DEPS topology kv PRIVATE rift_proto_stubs)
+rift_room(rpc        DEPS topology kv PRIVATE rift_proto_stubs OpenSSL::Crypto)
 rift_room(api        DEPS topology kv access rpc PRIVATE rift_proto_stubs)
 rift_room(client     DEPS topology kv caller rpc history PRIVATE rift_proto_stubs)
 rift_room(sdk        DEPS topology kv caller client)

@@ -6,6 +6,7 @@
 #include <grpcpp/security/tls_credentials_options.h>
 #include <grpcpp/server_context.h>
 #include <grpcpp/support/channel_arguments.h>
+#include <openssl/crypto.h>
 #include <unistd.h>
 
 namespace rift::rpc {
@@ -14,6 +15,10 @@ namespace {
 namespace tls = grpc::experimental;
 
 constexpr unsigned reread_seconds = 2;
+
+// OpenSSL frees its tables at exit, and crashes a thread of gRPC that still uses them. Only the
+// first call to OpenSSL can turn that off, so this one comes before main().
+__attribute__((constructor)) void keep_openssl_at_exit() { OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr); }
 
 std::shared_ptr<tls::CertificateProviderInterface> watch_all(const TlsFolder& folder) {
   return std::make_shared<tls::FileWatcherCertificateProvider>(folder.key(), folder.certificate(), folder.authority(),

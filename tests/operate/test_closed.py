@@ -92,6 +92,23 @@ def test_a_client_is_told_what_it_lacks(closed: Cluster) -> None:
     assert "token" in closed.stranger.refused("status")
 
 
+# Preloaded, this runs after the exit handlers, as a thread of gRPC may.
+LATE_USER = """
+#include <openssl/crypto.h>
+#include <unistd.h>
+__attribute__((destructor)) static void use_openssl() {
+  if (OPENSSL_init_crypto(0, nullptr) != 1) _exit(99);
+}
+"""
+
+
+def test_openssl_stays_usable_while_a_client_exits(closed: Cluster, tmp_path: Path) -> None:
+    library = str(tmp_path / "late.so")
+    subprocess.run(["g++", "-shared", "-fPIC", "-xc++", "-", "-lcrypto", "-o", library], input=LATE_USER, text=True, check=True)
+    assert "RIFT_TOKEN" in closed.stranger.setting(LD_PRELOAD=library).refused("get --ks bank a")
+    closed.rift.setting(LD_PRELOAD=library)("certs client late")  # uses OpenSSL before any channel
+
+
 def test_roles_hold_for_each_keyspace(closed: Cluster) -> None:
     shop = closed.user("shop", "--write carts --read bank --admin scratch")
     for words in (
