@@ -128,8 +128,8 @@ class Members {
 // over. Errors: unreachable.
 Result<void> check_identity(const NodeIdentity& identity, const topology::Member& member, const ClusterId& cluster);
 
-// A node that refuses its status because it is overloaded still runs, so no command may give up its
-// disk. Errors: overloaded.
+// A node that refuses its status because it is overloaded still runs, so it must not count as
+// dead. Errors: overloaded.
 Result<void> check_not_overloaded(const Survey& survey, NodeId node);
 
 // Returns the groups of the keyspace or partition that `which` names.
