@@ -9,17 +9,19 @@ endif()
 
 set(RIFT_SANITIZE "" CACHE STRING "address, thread or empty")
 option(RIFT_TESTS "Build the tests" ON)
+option(RIFT_WERROR "Treat warnings as errors" OFF)
 option(RIFT_FUZZ "Instrument for libFuzzer; needs RIFT_SANITIZE=address" OFF)
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_SOURCE_DIR}/cmake")
 include(toolchain)   # language level, warnings, linker, sanitizers
-include(packages)    # Debian's packages, found once
-include(rift_room)   # rift_room(), rift_test()
+include(packages)    # the libraries
+include(rift_room)   # rift_room(), rift_link_optimized_first()
 enable_testing()
 
 add_subdirectory(proto)
 
-# The rooms, lowest layer first. DEPS are the direct includes (base is implied); the linker and scripts/tidy hold them to it.
+# The rooms, lowest layer first. DEPS are the direct includes (base is implied); the linker and
+# scripts/tidy hold them to it.
 rift_room(base       PUBLIC tl::expected fmt::fmt PRIVATE spdlog::spdlog rift_xxhash)
 rift_room(env)
 rift_room(topology)
@@ -35,29 +37,29 @@ rift_room(ap         DEPS topology kv replica causal wire)
 rift_room(caller     DEPS topology kv)
 rift_room(node       DEPS env topology causal kv replica wire cp ap)
 rift_room(redis      DEPS topology kv access caller PRIVATE rift_lua OpenSSL::Crypto)
-rift_room(engine     DEPS env PRIVATE RocksDB::rocksdb)
-set(rocksdb_crc _ZN7rocksdb6crc32c6ExtendEjPKcm)  # see src/engine/checksum.cc
-target_link_options(rift_engine INTERFACE "LINKER:--wrap=${rocksdb_crc},--undefined=__wrap_${rocksdb_crc}")
+rift_room(engine     DEPS env PRIVATE rift_rocksdb)
 rift_room(reactor    DEPS env PRIVATE rift_asio)
-rift_room(transport  DEPS env rpc PRIVATE rift_proto_stubs)
 rift_room(rpc        DEPS topology kv PRIVATE rift_proto_stubs OpenSSL::Crypto)
+rift_room(transport  DEPS env rpc PRIVATE rift_proto_stubs)
 rift_room(api        DEPS topology kv access rpc PRIVATE rift_proto_stubs)
 rift_room(client     DEPS topology kv caller rpc history PRIVATE rift_proto_stubs)
-rift_room(sdk        DEPS topology kv caller client)
-target_include_directories(rift_sdk PUBLIC include)
+add_library(rift_public_headers INTERFACE)
+target_include_directories(rift_public_headers INTERFACE include)
+rift_room(sdk        DEPS topology kv caller client PUBLIC rift_public_headers)
 rift_room(server     DEPS env topology kv access wire rpc ap node engine reactor transport api redis
                      PRIVATE tomlplusplus::tomlplusplus prometheus-cpp::core rift_asio OpenSSL::SSL)
 target_compile_definitions(rift_server PRIVATE RIFT_VERSION="${PROJECT_VERSION}")
 
-rift_room(cluster      DIR cluster DEPS env topology access client PRIVATE rift_asio nlohmann_json::nlohmann_json)
-rift_room(backup       DEPS topology kv caller client PRIVATE nlohmann_json::nlohmann_json)
+rift_room(cluster      COLD DIR cluster DEPS env topology access client PRIVATE rift_asio nlohmann_json::nlohmann_json)
+rift_room(backup       COLD HOT layer_file records
+                       DEPS topology kv caller client PRIVATE nlohmann_json::nlohmann_json)
 rift_room(chaos_check  DIR chaos/check DEPS history)
 rift_room(chaos_fault  DIR chaos/fault)
 rift_room(chaos_load   DIR chaos/load DEPS topology kv caller history)
-rift_room(chaos_experiment DIR chaos/experiment
+rift_room(chaos_experiment COLD DIR chaos/experiment
                        DEPS topology kv caller history chaos_check chaos_fault chaos_load
                        PRIVATE tomlplusplus::tomlplusplus)
-rift_room(chaos_report DIR chaos/report
+rift_room(chaos_report COLD DIR chaos/report
                        DEPS history chaos_check chaos_fault chaos_experiment
                        PRIVATE nlohmann_json::nlohmann_json)
 rift_room(chaos_sim    DIR chaos/sim DEPS env topology causal wire node caller)
@@ -69,34 +71,40 @@ rift_room(chaos_live   DIR chaos/live
                        PRIVATE rift_asio rift_hiredis nlohmann_json::nlohmann_json)
 
 rift_room(bench DEPS topology kv client cluster chaos_live PRIVATE rift_proto_stubs)
-rift_room(chaos_lab    DIR chaos/lab
+rift_room(chaos_lab    COLD DIR chaos/lab
                        DEPS topology kv caller client history cluster chaos_load chaos_check chaos_fault chaos_experiment
-                            chaos_live chaos_report
-                       PRIVATE rift_civetweb nlohmann_json::nlohmann_json)
-rift_room(cli DEPS env topology kv access caller client transport server cluster backup bench history
+                            chaos_live chaos_report rpc server
+                       PRIVATE nlohmann_json::nlohmann_json)
+rift_room(cli COLD HOT csv_row json_pair pair_file pair_table read_text
+              DEPS env topology kv access caller client transport server cluster backup bench history
                    chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_lab
               PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json rift_edit)
 
 include(experiments)  # the files of chaos/experiment, inside the program
 include(lab)          # and those of the lab's page
 target_compile_definitions(rift_cli PRIVATE RIFT_VERSION="${PROJECT_VERSION}")
-rift_program(rift cli)
+add_executable(rift src/cli/rift_main.cc)
+rift_link_optimized_first(rift cli)
 if(NOT RIFT_SANITIZE)  # the sanitizers bring an allocator of their own
-  target_link_libraries(rift PRIVATE "${RIFT_JEMALLOC_LIBRARY}")
+  target_link_libraries(rift PRIVATE "${RIFT_JEMALLOC_LIBRARY}" RocksDB::rocksdb ${rift_static_rpc} rift_proto_stubs)
   set_property(TARGET rift PROPERTY RIFT_STATIC_RPC ON)
 endif()
+target_link_libraries(rift PRIVATE rift_cli rift_flags)  # last, because it is cold
 
 if(NOT RIFT_SANITIZE)
-  include(sdk)      # libriftkv, as other projects get it
+  get_property(sdk_objects GLOBAL PROPERTY RIFT_SDK_OBJECTS)
+  rift_sdk_library(${sdk_objects})
   include(install)  # cmake --install, cpack
   add_subdirectory(examples)
 endif()
 
 # A program against client/client.h, the SDK of earlier releases.
 add_executable(example_outcomes tests/compat/outcomes.cc)
+target_compile_options(example_outcomes PRIVATE -O0)
 target_link_libraries(example_outcomes PRIVATE rift_client rift_flags)
 
 if(RIFT_TESTS)
+  include(rift_test)
   add_subdirectory(tests)
   if(NOT RIFT_SANITIZE)
     add_subdirectory(benchmarks)

@@ -3,8 +3,9 @@ add_executable(floors floors.cc)
 target_link_libraries(floors PRIVATE rift_api rift_engine rift_flags rift_proto_stubs RocksDB::rocksdb "${RIFT_JEMALLOC_LIBRARY}")
 set_property(TARGET floors PROPERTY RIFT_STATIC_RPC ON)
 
-add_executable(repair_load repair_load.cc)
-target_link_libraries(repair_load PRIVATE rift_bench rift_flags RocksDB::rocksdb nlohmann_json::nlohmann_json
+add_executable(repair_load EXCLUDE_FROM_ALL repair_load.cc)
+rift_link_optimized_first(repair_load bench)
+target_link_libraries(repair_load PRIVATE rift_bench rift_engine rift_flags RocksDB::rocksdb nlohmann_json::nlohmann_json
                                           "${RIFT_JEMALLOC_LIBRARY}")
 
 find_package(benchmark CONFIG REQUIRED)
@@ -13,8 +14,7 @@ target_link_libraries(micro PRIVATE rift_node rift_engine rift_caller rift_kit r
                                     GTest::gtest "${RIFT_JEMALLOC_LIBRARY}")
 
 # The tests only keep them working: they judge no speed.
-add_test(NAME benchmarks.micro COMMAND micro --benchmark_min_time=0.01)
-add_test(NAME benchmarks.compare COMMAND "${CMAKE_SOURCE_DIR}/scripts/bench_compare" --rift $<TARGET_FILE:rift> --rounds 1
-         --seconds 0.4 --no-thresholds --only "^(rift|empty|rocksdb) (get_unary|ap16_put_pipe|put_pipe)$")
-set_tests_properties(benchmarks.micro benchmarks.compare PROPERTIES LABELS e2e TIMEOUT 300)
-add_dependencies(tests_e2e floors micro)
+rift_entry(e2e.micro_benchmarks COMMAND micro --benchmark_min_time=0.01 NEEDS micro BUSY)
+rift_entry(e2e.bench_compare COMMAND "${CMAKE_SOURCE_DIR}/scripts/bench_compare" --rift $<TARGET_FILE:rift> --rounds 1
+           --seconds 0.4 --no-thresholds --only "^(rift|empty|rocksdb) (get_unary|ap16_put_pipe|put_pipe)$" NEEDS floors rift)
+add_dependencies(tests_nightly repair_load)

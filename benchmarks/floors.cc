@@ -14,6 +14,7 @@
 
 #include "api/settings.h"
 #include "base/rng.h"
+#include "engine/open.h"
 #include "riftkv/v1/kv.grpc.pb.h"
 #include "server/allocator.h"
 
@@ -68,9 +69,11 @@ int serve_empty(const std::string& address) {
 int write_batches(const std::string& folder, std::size_t batch_size, std::chrono::duration<double> duration) {
   rocksdb::Options options;
   options.create_if_missing = true;
-  rocksdb::DB* opened = nullptr;
-  rocksdb::Status status = rocksdb::DB::Open(options, folder, &opened);
-  const std::unique_ptr<rocksdb::DB> db(opened);
+  std::vector<rocksdb::ColumnFamilyHandle*> handles;
+  std::unique_ptr<rocksdb::DB> db;
+  rocksdb::Status status =
+      rift::engine::open_rocksdb({options, folder, {{rocksdb::kDefaultColumnFamilyName, options}}}, handles, db);
+  for (auto* handle : handles) db->DestroyColumnFamilyHandle(handle);
   rocksdb::WriteOptions synced;
   synced.sync = true;
   rift::Rng rng(1);

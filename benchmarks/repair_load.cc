@@ -17,6 +17,7 @@
 
 #include "base/rng.h"
 #include "bench/trial_load.h"
+#include "engine/open.h"
 #include "server/allocator.h"
 
 namespace rift {
@@ -136,10 +137,11 @@ Result<json> tables(const std::string& store) {
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
   for (const std::string& name : names) families.emplace_back(name, rocksdb::ColumnFamilyOptions());
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
-  rocksdb::DB* opened = nullptr;
-  if (status.ok()) status = rocksdb::DB::OpenForReadOnly({}, store, families, &handles, &opened);
+  std::unique_ptr<rocksdb::DB> db;
+  if (status.ok())
+    status =
+        engine::open_rocksdb({.options = {}, .path = store, .families = families, .is_read_only = true}, handles, db);
   if (!status.ok()) return fail(Code::io, status.ToString());
-  const std::unique_ptr<rocksdb::DB> db(opened);
   json result;
   for (rocksdb::ColumnFamilyHandle* table : handles) {
     result[table->GetName()] = size_of(*db, table);

@@ -22,14 +22,16 @@ using nlohmann::json;
 std::string loopback(unsigned port) { return fmt::format("127.0.0.1:{}", port); }
 
 // Strings in TOML and JSON have the same escapes.
-std::string quoted(const std::string& text) { return json(text).dump(-1, ' ', false, json::error_handler_t::replace); }
+std::string json_string(const std::string& text) {
+  return json(text).dump(-1, ' ', false, json::error_handler_t::replace);
+}
 
 // node.toml and the JSON that `rift` prints contain the path. If it is not UTF-8, they would name
 // another one.
 Result<void> check_folder(const std::string& dir) {
-  if (json::parse(quoted(dir)) == json(dir)) return {};
+  if (json::parse(json_string(dir)) == json(dir)) return {};
   return rift::fail(Code::invalid,
-                    fmt::format("the folder of a local cluster must be UTF-8, and {} is not", quoted(dir)));
+                    fmt::format("the folder of a local cluster must be UTF-8, and {} is not", json_string(dir)));
 }
 
 constexpr std::size_t name_max = 64;
@@ -83,7 +85,7 @@ Result<void> check_name(const std::string& name) {
   return rift::fail(Code::invalid,
                     fmt::format("{} cannot name a local cluster: a name is 1 to {} of the letters a-z, A-Z, digits, "
                                 "'.', '_' and '-', and does not start with '.'",
-                                quoted(name), name_max));
+                                json_string(name), name_max));
 }
 
 Result<Plan> make_plan(std::string name, std::string dir, std::uint32_t nodes) {
@@ -114,13 +116,13 @@ std::string faults_path(const Plan& plan, NodeId node) { return node_folder(plan
 std::string config_text(const Plan& plan, const NodePlan& node, const NodeSettings& settings) {
   std::string text =
       fmt::format("[node]\nid = {}\ndata = {}\nlisten = {}\npeer_listen = {}\nhttp = {}\nlog_level = {}\n",
-                  node.node.value(), quoted(node_folder(plan, node.node) + "/data"), quoted(node.listen),
-                  quoted(node.peer_listen), quoted(node.http), quoted(settings.log_level));
-  if (!node.redis.empty()) text += fmt::format("redis_listen = {}\n", quoted(node.redis));
-  if (settings.has_faults) text += fmt::format("faults = {}\n", quoted(faults_path(plan, node.node)));
+                  node.node.value(), json_string(node_folder(plan, node.node) + "/data"), json_string(node.listen),
+                  json_string(node.peer_listen), json_string(node.http), json_string(settings.log_level));
+  if (!node.redis.empty()) text += fmt::format("redis_listen = {}\n", json_string(node.redis));
+  if (settings.has_faults) text += fmt::format("faults = {}\n", json_string(faults_path(plan, node.node)));
   if (node.dial.empty()) return text;
   text += "\n[dial]\n";
-  for (const auto& [peer, address] : node.dial) text += fmt::format("{} = {}\n", to_string(peer), quoted(address));
+  for (const auto& [peer, address] : node.dial) text += fmt::format("{} = {}\n", to_string(peer), json_string(address));
   return text;
 }
 

@@ -1,13 +1,13 @@
 # rift_join(VARIABLE NAME) replaces the list of .cc files in VARIABLE by a few generated files that
-# include them (a unity build). The headers and templates of a room are then compiled once per
-# twelve files, which makes a first build about three times as fast. The price: a name that is
-# private to a file must be unique in its room.
+# include them (a unity build). Headers and templates are then compiled once for up to 40 files,
+# which makes a first build several times as fast. The price: a name that is private to a file must
+# be unique in its room.
 #
 # CMake's own UNITY_BUILD writes absolute paths, so a clone would miss the compiler cache.
 option(RIFT_JOIN "Compile several files of a room as one" ON)
 
 function(rift_join variable name)
-  set(files_max 12)
+  set(files_max 40)
   list(LENGTH ${variable} count)
   if(NOT RIFT_JOIN OR count LESS 2)
     return()

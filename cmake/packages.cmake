@@ -1,9 +1,7 @@
-# Debian 12's packages, found once. Protobuf by find module, and before gRPC: gRPC's config would pull a broken one.
-find_package(Protobuf MODULE REQUIRED)
-find_package(gRPC CONFIG REQUIRED)
+# The libraries, found once: Debian's or conda-forge's.
+include(sdk_packages)  # gRPC, protobuf, fmt and xxHash
 find_package(RocksDB CONFIG REQUIRED)
 find_package(OpenSSL REQUIRED COMPONENTS Crypto SSL)
-find_package(fmt CONFIG REQUIRED)
 find_package(spdlog CONFIG REQUIRED)
 find_package(tl-expected CONFIG REQUIRED)
 find_package(tomlplusplus CONFIG REQUIRED)
@@ -15,22 +13,52 @@ if(RIFT_TESTS)
   find_package(rapidcheck CONFIG REQUIRED)
 endif()
 
-# A program with the property RIFT_STATIC_RPC links gRPC, protobuf and absl statically. In their shared libraries, each
-# call and each thread-local variable goes through a table: that is a quarter of the CPU of a gRPC call. OpenSSL and the
-# other libraries beneath gRPC stay shared, so that the system's updates reach them.
+# A program with the property RIFT_STATIC_RPC links gRPC, protobuf and absl statically, where their
+# archives are installed. In their shared libraries, each call and each thread-local variable goes
+# through a table: that is a quarter of the CPU of a gRPC call. OpenSSL and the other libraries
+# beneath gRPC stay shared, so that the system's updates reach them.
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(RIFT_RPC REQUIRED QUIET grpc++ protobuf)
-set(static_rpc grpc++_reflection ${RIFT_RPC_STATIC_LIBRARIES})
-list(REMOVE_DUPLICATES static_rpc)
-list(TRANSFORM static_rpc REPLACE "^((grpc|gpr|upb|absl|address_sorting|protobuf).*)" ":lib\\1.a")
-list(TRANSFORM static_rpc PREPEND "-l")
-list(JOIN static_rpc " " static_rpc)
-set(is_static "$<BOOL:$<TARGET_PROPERTY:RIFT_STATIC_RPC>>")
+get_target_property(grpc_library gRPC::grpc++ LOCATION)
+cmake_path(GET grpc_library PARENT_PATH grpc_folder)
+set(is_static 0)
+if(EXISTS "${grpc_folder}/libgrpc++.a")
+  pkg_check_modules(RIFT_RPC REQUIRED QUIET grpc++ protobuf)
+  set(static_rpc "")
+  foreach(library grpc++_reflection ${RIFT_RPC_STATIC_LIBRARIES})
+    if(library MATCHES "^(grpc|gpr|upb|utf8_|absl|address_sorting|protobuf)" AND EXISTS "${grpc_folder}/lib${library}.a")
+      set(library ":lib${library}.a")
+    endif()
+    list(APPEND static_rpc "-l${library}")
+  endforeach()
+  list(REMOVE_DUPLICATES static_rpc)
+  list(JOIN static_rpc " " static_rpc)
+  set(rift_static_rpc "-Wl,--start-group ${static_rpc} -Wl,--end-group")
+  set(is_static "$<BOOL:$<TARGET_PROPERTY:RIFT_STATIC_RPC>>")
+endif()
 add_library(rift_protobuf INTERFACE)
 target_link_libraries(rift_protobuf INTERFACE "$<$<NOT:${is_static}>:protobuf::libprotobuf>"
-                      "$<${is_static}:-Wl,--start-group ${static_rpc} -Wl,--end-group>")
+                      "$<${is_static}:${rift_static_rpc}>")
 add_library(rift_grpc INTERFACE)
 target_link_libraries(rift_grpc INTERFACE rift_protobuf "$<$<NOT:${is_static}>:gRPC::grpc++;gRPC::grpc++_reflection>")
+
+if(gRPC_VERSION VERSION_GREATER_EQUAL 1.65)
+  target_compile_definitions(rift_grpc INTERFACE RIFT_GRPC_LOGS_WITH_ABSEIL)
+  target_link_libraries(rift_grpc INTERFACE absl::log_globals)
+endif()
+
+# Only for speed: see src/engine/checksum.cc.
+add_library(rift_rocksdb INTERFACE)
+target_link_libraries(rift_rocksdb INTERFACE RocksDB::rocksdb)
+set(crc _ZN7rocksdb6crc32c6ExtendEjPKcm)
+include(CheckCXXSourceCompiles)
+include(CMakePushCheckState)
+cmake_push_check_state(RESET)
+set(CMAKE_REQUIRED_LIBRARIES RocksDB::rocksdb)
+check_cxx_source_compiles("extern \"C\" void ${crc}(); int main() { ${crc}(); }" RIFT_WRAPS_ROCKSDB_CRC)
+cmake_pop_check_state()
+if(RIFT_WRAPS_ROCKSDB_CRC)
+  target_link_options(rift_rocksdb INTERFACE "LINKER:--wrap=${crc},--undefined=__wrap_${crc}")
+endif()
 
 find_path(RIFT_ASIO_INCLUDE asio.hpp REQUIRED)
 add_library(rift_asio INTERFACE)
@@ -38,23 +66,19 @@ target_include_directories(rift_asio SYSTEM INTERFACE "${RIFT_ASIO_INCLUDE}")
 target_compile_definitions(rift_asio INTERFACE ASIO_STANDALONE ASIO_NO_DEPRECATED)
 
 find_path(RIFT_XXHASH_INCLUDE xxhash.h REQUIRED)
-find_library(RIFT_XXHASH_LIBRARY xxhash REQUIRED)
 add_library(rift_xxhash INTERFACE)
 target_include_directories(rift_xxhash SYSTEM INTERFACE "${RIFT_XXHASH_INCLUDE}")
-target_link_libraries(rift_xxhash INTERFACE "${RIFT_XXHASH_LIBRARY}")
-
-find_path(RIFT_CIVETWEB_INCLUDE civetweb.h REQUIRED)
-find_library(RIFT_CIVETWEB_LIBRARY civetweb REQUIRED)
-add_library(rift_civetweb INTERFACE)
-target_include_directories(rift_civetweb SYSTEM INTERFACE "${RIFT_CIVETWEB_INCLUDE}")
-target_link_libraries(rift_civetweb INTERFACE "${RIFT_CIVETWEB_LIBRARY}")
+target_link_libraries(rift_xxhash INTERFACE riftkv::xxhash)
 
 # The Redis client of experiments.
-pkg_check_modules(RIFT_HIREDIS REQUIRED QUIET IMPORTED_TARGET hiredis)
-add_library(rift_hiredis ALIAS PkgConfig::RIFT_HIREDIS)
+find_path(RIFT_HIREDIS_INCLUDE hiredis/hiredis.h REQUIRED)
+find_library(RIFT_HIREDIS_LIBRARY hiredis REQUIRED)
+add_library(rift_hiredis INTERFACE)
+target_include_directories(rift_hiredis SYSTEM INTERFACE "${RIFT_HIREDIS_INCLUDE}")
+target_link_libraries(rift_hiredis INTERFACE "${RIFT_HIREDIS_LIBRARY}")
 
-# The version of Lua that Redis scripts are written in, built as C++: its errors unwind the stack.
-pkg_check_modules(RIFT_LUA REQUIRED QUIET IMPORTED_TARGET lua5.1-c++)
+# Redis scripts are written in Lua 5.1.
+pkg_search_module(RIFT_LUA REQUIRED QUIET IMPORTED_TARGET lua5.1 lua-5.1 lua<5.2)
 add_library(rift_lua ALIAS PkgConfig::RIFT_LUA)
 
 # The allocator of the program: RocksDB, gRPC and the shard allocate for every operation. Nothing includes its header.

@@ -1,96 +1,109 @@
-# rift_room(NAME [DIR folder] [DEPS room...] [PUBLIC target...] [PRIVATE target...])
+# rift_room(NAME [COLD [HOT file...]] [DIR folder] [DEPS room...] [PUBLIC target...] [PRIVATE target...])
 #
-# A room is a static library rift_NAME (alias rift::NAME) from DIR (src/NAME unless said) /*.cc, or an INTERFACE library
-# while it has no .cc. DEPS are the rooms whose headers it includes; PRIVATE are third-party targets that only its .cc may
-# include. Each room also gets
-#   - a link test: the whole archive linked against its declared dependencies and an empty main, so that an undeclared
-#     room is an undefined symbol;
-#   - NAME_test from tests/unit/NAME/*_test.cc, linked with that room (and tests/kit where the room is above replica).
+# A room is a static library rift_NAME (alias rift::NAME) from the .cc files of DIR (default:
+# src/NAME). DEPS are the rooms whose headers it includes. PRIVATE are third-party targets that only
+# its .cc files may include. A COLD room is on no path whose speed matters, and is hardly optimized,
+# except for its HOT files.
+#
+# Each room also gets a link test: the whole archive, linked against its declared dependencies and
+# an empty main(). An undeclared room is an undefined symbol there.
 include(join)
-define_property(GLOBAL PROPERTY RIFT_ROOMS BRIEF_DOCS "all rooms" FULL_DOCS "all rooms, lowest layer first")
+include(sdk_library)
+file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/link_test_main.cc" CONTENT "int main() { return 0; }\n")
+
+# rift_precompile(NAME OPTIONS flag... HEADERS header... LIBRARIES target...) adds a target whose
+# precompiled header other targets reuse. They must have the same OPTIONS. It holds no header of
+# ours, so no edit outdates it.
+function(rift_precompile name)
+  cmake_parse_arguments(PCH "" "" "OPTIONS;HEADERS;LIBRARIES" ${ARGN})
+  file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/empty.cc" CONTENT "")
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL "${CMAKE_BINARY_DIR}/empty.cc")
+  target_link_libraries(${name} PRIVATE rift_flags tl::expected fmt::fmt ${PCH_LIBRARIES})
+  target_compile_options(${name} PRIVATE ${PCH_OPTIONS})
+  set(headers algorithm array atomic charconv chrono deque filesystem fstream functional map memory mutex optional set
+      span string thread unordered_map variant vector fmt/format.h tl/expected.hpp ${PCH_HEADERS})
+  list(TRANSFORM headers REPLACE ".+" "<\\0>")
+  target_precompile_headers(${name} PRIVATE ${headers})
+endfunction()
+rift_precompile(rift_pch)
+
+# Moves those files of the list SOURCES that are in the list CHOSEN to an object library NAME, which
+# is compiled like a room. Leaves the objects in the variable `objects`.
+function(rift_room_part name sources_variable chosen_variable)
+  set(rest ${${sources_variable}})
+  list(REMOVE_ITEM rest ${${chosen_variable}})
+  set(part ${${sources_variable}})
+  list(REMOVE_ITEM part ${rest})
+  if(NOT part)
+    return()
+  endif()
+  rift_join(part ${name})
+  add_library(rift_${name} OBJECT ${part})
+  target_link_libraries(rift_${name} PRIVATE ${dep_targets} ${ROOM_PUBLIC} rift_flags ${ROOM_PRIVATE})
+  target_precompile_headers(rift_${name} REUSE_FROM rift_pch)
+  set(${sources_variable} ${rest} PARENT_SCOPE)
+  set(objects $<TARGET_OBJECTS:rift_${name}> PARENT_SCOPE)
+endfunction()
 
 function(rift_room name)
-  cmake_parse_arguments(ROOM "" "DIR" "DEPS;PUBLIC;PRIVATE" ${ARGN})
+  cmake_parse_arguments(ROOM "COLD" "DIR" "HOT;DEPS;PUBLIC;PRIVATE" ${ARGN})
   if(NOT ROOM_DIR)
     set(ROOM_DIR "src/${name}")
   endif()
   file(GLOB sources CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/${ROOM_DIR}/*.cc")
   list(FILTER sources EXCLUDE REGEX "_main\\.cc$")
-  list(TRANSFORM ROOM_DEPS PREPEND "rift_" OUTPUT_VARIABLE dep_targets)
   if(NOT name STREQUAL "base")
-    list(APPEND dep_targets rift_base)
+    list(APPEND ROOM_DEPS base)
   endif()
+  list(TRANSFORM ROOM_DEPS PREPEND "rift_" OUTPUT_VARIABLE dep_targets)
   set_property(GLOBAL APPEND PROPERTY RIFT_ROOMS ${name})
 
-  if(NOT sources)
-    add_library(rift_${name} INTERFACE)
-    target_link_libraries(rift_${name} INTERFACE rift_flags ${dep_targets} ${ROOM_PUBLIC})
+  set(objects "")
+  if(ROOM_HOT)
+    list(TRANSFORM ROOM_HOT REPLACE ".+" "${CMAKE_SOURCE_DIR}/${ROOM_DIR}/\\0.cc")
+    rift_room_part(${name}_hot sources ROOM_HOT)
   else()
-    rift_join(sources ${name})
-    add_library(rift_${name} STATIC ${sources})
-    target_link_libraries(rift_${name} PUBLIC ${dep_targets} ${ROOM_PUBLIC} PRIVATE rift_flags ${ROOM_PRIVATE})
-    target_include_directories(rift_${name} PUBLIC "${CMAKE_SOURCE_DIR}/src" "${CMAKE_SOURCE_DIR}")
-    if(RIFT_TESTS AND NOT RIFT_SANITIZE)  # a sanitizer adds nothing to a question about symbols
-      file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/link_test_main.cc" CONTENT "int main() { return 0; }\n")
-      add_executable(${name}_link_test "${CMAKE_BINARY_DIR}/link_test_main.cc")
-      target_link_libraries(${name}_link_test PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,rift_${name}>")
-      add_test(NAME link.${name} COMMAND ${name}_link_test)
-      set_tests_properties(link.${name} PROPERTIES LABELS unit)
-    endif()
+    rift_room_part(${name}_sdk sources riftkv_sources)
+    set_property(GLOBAL APPEND PROPERTY RIFT_SDK_OBJECTS ${objects})
   endif()
-  add_library(rift::${name} ALIAS rift_${name})
-endfunction()
-
-# rift_program(NAME room): the executable from <room's folder>/NAME_main.cc.
-function(rift_program name room)
-  file(GLOB main CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/src/${room}/${name}_main.cc")
-  if(main)
-    add_executable(${name} ${main})
-    target_link_libraries(${name} PRIVATE rift_${room} rift_flags)
-  endif()
-endfunction()
-
-# Targets tests_LABEL build what `ctest -L LABEL` runs: the sanitizer presets need neither the programs nor the link tests.
-if(RIFT_TESTS)
-  foreach(label unit contract sim integration e2e compat nightly threads)
-    add_custom_target(tests_${label})
-  endforeach()
-endif()
-
-# rift_test(NAME LABEL label SOURCES glob... DEPS room... [PRIVATE target...] [TIMEOUT seconds] [THREADS]): one GoogleTest
-# binary. THREADS adds the label threads: the test runs threads of ours, so the thread sanitizer has something to see.
-function(rift_test name)
-  cmake_parse_arguments(T "THREADS" "LABEL;TIMEOUT" "SOURCES;DEPS;PRIVATE" ${ARGN})
-  file(GLOB sources CONFIGURE_DEPENDS ${T_SOURCES})
-  if(NOT sources)
-    return()
-  endif()
-  if(NOT T_TIMEOUT)
-    set(T_TIMEOUT 120)
-  endif()
-  if(RIFT_SANITIZE)  # unoptimised and instrumented; the limit is there to end what hangs
-    math(EXPR T_TIMEOUT "${T_TIMEOUT} * 4")
-  endif()
-  list(TRANSFORM T_DEPS PREPEND "rift_")
   rift_join(sources ${name})
-  add_executable(${name} ${sources})
-  # Half of what a test file costs is optimising gtest's templates in it; what has to be fast is in the rooms.
-  # Simulations are the exception: the linker would give the rooms the test's unoptimised copy of
-  # each inline function.
-  if(NOT T_LABEL STREQUAL "sim")
-    set_property(SOURCE ${sources} APPEND PROPERTY COMPILE_OPTIONS -O0)
+  add_library(rift_${name} STATIC ${objects} ${sources})
+  add_library(rift::${name} ALIAS rift_${name})
+  target_link_libraries(rift_${name} PUBLIC ${dep_targets} ${ROOM_PUBLIC} PRIVATE rift_flags ${ROOM_PRIVATE})
+  target_include_directories(rift_${name} PUBLIC "${CMAKE_SOURCE_DIR}/src" "${CMAKE_SOURCE_DIR}")
+  if(ROOM_COLD)
+    target_compile_options(rift_${name} PRIVATE ${rift_cold})
   endif()
-  target_link_libraries(${name} PRIVATE ${T_DEPS} rift_places rift_flags GTest::gtest GTest::gmock GTest::gtest_main ${T_PRIVATE})
-  add_test(NAME ${T_LABEL}.${name} COMMAND ${name})
-  set(labels ${T_LABEL})
-  if(T_THREADS OR T_LABEL STREQUAL "integration")  # whole servers have them all
-    list(APPEND labels threads)
+  if(sources AND (NOT ROOM_COLD OR NOT RIFT_JOIN))  # only the debug preset has one level for both
+    target_precompile_headers(rift_${name} REUSE_FROM rift_pch)
   endif()
-  set_tests_properties(${T_LABEL}.${name} PROPERTIES LABELS "${labels}" TIMEOUT ${T_TIMEOUT})
-  if(T_LABEL MATCHES "^(integration|e2e)$")  # they look for the folders of throw-away clusters there
-    set_tests_properties(${T_LABEL}.${name} PROPERTIES ENVIRONMENT TMPDIR=/tmp)
+
+  # The optimized rooms that a user of this room links.
+  set(optimized "")
+  if(NOT ROOM_COLD)
+    set(optimized rift_${name})
   endif()
-  foreach(label IN LISTS labels)
-    add_dependencies(tests_${label} ${name})
+  foreach(dep IN LISTS dep_targets)
+    get_target_property(below ${dep} RIFT_OPTIMIZED)
+    list(APPEND optimized ${below})
+  endforeach()
+  list(REMOVE_DUPLICATES optimized)
+  set_property(TARGET rift_${name} PROPERTY RIFT_OPTIMIZED ${optimized})
+
+  if(RIFT_TESTS AND NOT RIFT_SANITIZE)  # a sanitizer adds nothing to a question about symbols
+    add_executable(${name}_link_test "${CMAKE_BINARY_DIR}/link_test_main.cc")
+    target_link_libraries(${name}_link_test PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,rift_${name}>")
+    add_test(NAME link.${name} COMMAND ${name}_link_test)
+    set_tests_properties(link.${name} PROPERTIES LABELS unit)
+  endif()
+endfunction()
+
+# rift_link_optimized_first(PROGRAM room...) links the optimized rooms among and beneath these first.
+# Of each inline function, mold keeps the copy of the first library. So hot code does not call the
+# slow copy of a cold room or of a test.
+function(rift_link_optimized_first program)
+  foreach(room IN LISTS ARGN)
+    get_target_property(optimized rift_${room} RIFT_OPTIMIZED)
+    target_link_libraries(${program} PRIVATE ${optimized})
   endforeach()
 endfunction()

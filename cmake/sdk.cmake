@@ -1,25 +1,9 @@
-# libriftkv, the C++ SDK, as the target riftkv::client. This file is all that another project runs,
-# so it sets nothing global, and asks only for gRPC, protobuf and fmt.
+# libriftkv, the C++ SDK, as the target riftkv::client inside another project. This file is all that
+# such a project runs, so it sets nothing global, and asks only for gRPC, protobuf and fmt.
 include("${CMAKE_CURRENT_LIST_DIR}/sdk_packages.cmake")
+include("${CMAKE_CURRENT_LIST_DIR}/sdk_library.cmake")
 include("${CMAKE_CURRENT_LIST_DIR}/join.cmake")
-set(riftkv_top "${PROJECT_SOURCE_DIR}")
 set(riftkv_generated "${PROJECT_BINARY_DIR}/sdk_gen")
-
-# The rooms of the client whole, and of the lower ones what they use. The test link.libriftkv fails
-# if a file is missing here.
-file(GLOB riftkv_sources CONFIGURE_DEPENDS "${riftkv_top}/src/sdk/*.cc" "${riftkv_top}/src/client/*.cc"
-     "${riftkv_top}/src/caller/*.cc")
-# AdminClient would bring gRPC's health protocol, which clashes with a program's own copy of it.
-list(REMOVE_ITEM riftkv_sources "${riftkv_top}/src/client/admin.cc")
-foreach(file
-    base/address base/assert base/coding base/hash base/ids base/node_list base/outcome base/rng base/utf8
-    topology/catalog topology/owners topology/moves topology/verify topology/durability topology/address
-    kv/map_age kv/position kv/request kv/request_id kv/token kv/weight
-    history/history history/json history/record history/text history/writer
-    rpc/catalog rpc/keepalive rpc/kv_replies rpc/kv_requests rpc/loop rpc/tls
-    rpc/txn_messages)
-  list(APPEND riftkv_sources "${riftkv_top}/src/${file}.cc")
-endforeach()
 
 rift_join(riftkv_sources riftkv)
 
@@ -33,16 +17,11 @@ add_custom_command(OUTPUT ${riftkv_stubs} ${riftkv_stub_headers}
           "--plugin=protoc-gen-grpc=$<TARGET_FILE:gRPC::grpc_cpp_plugin>" ${riftkv_protos}
   DEPENDS ${riftkv_protos} VERBATIM)
 
-add_library(riftkv_client STATIC ${riftkv_sources} ${riftkv_stubs})
-add_library(riftkv::client ALIAS riftkv_client)
-set_target_properties(riftkv_client PROPERTIES OUTPUT_NAME riftkv EXPORT_NAME client POSITION_INDEPENDENT_CODE ON)
-target_compile_features(riftkv_client PUBLIC cxx_std_20)
+rift_sdk_library(${riftkv_sources} ${riftkv_stubs})
 # BEFORE: the other project's include_directories() may have a base/time.h of its own.
 target_include_directories(riftkv_client BEFORE PRIVATE "${riftkv_top}/src" "${riftkv_top}")
-target_include_directories(riftkv_client PUBLIC "$<BUILD_INTERFACE:${riftkv_top}/include>")
 target_include_directories(riftkv_client SYSTEM PRIVATE "${riftkv_generated}")
 target_compile_options(riftkv_client PRIVATE -w)  # the rooms are built with all warnings
-target_link_libraries(riftkv_client PRIVATE gRPC::grpc++ protobuf::libprotobuf fmt::fmt riftkv::xxhash Threads::Threads)
 
 find_path(RIFT_XXHASH_INCLUDE xxhash.h)
 if(RIFT_XXHASH_INCLUDE)
@@ -65,7 +44,7 @@ else()
 endif()
 
 # client/client.h, the SDK of earlier releases. Its headers need tl-expected, as they always did.
-if(RIFT_EXPECTED_INCLUDE AND NOT PROJECT_IS_TOP_LEVEL)
+if(RIFT_EXPECTED_INCLUDE)
   add_library(rift_client INTERFACE)
   add_library(rift::client ALIAS rift_client)
   target_include_directories(rift_client INTERFACE "${riftkv_top}/src" "${RIFT_EXPECTED_INCLUDE}")

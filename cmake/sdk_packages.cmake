@@ -1,7 +1,12 @@
 # What libriftkv links. Its build and its installed package both run this.
 find_package(Threads REQUIRED)
 if(NOT TARGET protobuf::libprotobuf)
-  find_package(Protobuf MODULE REQUIRED)  # before gRPC, whose config would look for another one
+  # Before gRPC, whose config would look for another one. Since version 22, protobuf needs Abseil,
+  # which only its own config says. Debian's protobuf has no config.
+  find_package(Protobuf CONFIG QUIET)
+  if(NOT TARGET protobuf::libprotobuf)
+    find_package(Protobuf MODULE REQUIRED)
+  endif()
 endif()
 if(NOT TARGET gRPC::grpc++)
   find_package(gRPC CONFIG REQUIRED)

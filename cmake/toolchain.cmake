@@ -2,16 +2,22 @@
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
+set(CMAKE_CXX_FLAGS_RELEASE "-O2")
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")
+if(RIFT_SANITIZE)
+  set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g1")
+endif()
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "" FORCE)
 endif()
 
 find_program(RIFT_CCACHE ccache)
 if(RIFT_CCACHE)
-  set(CMAKE_CXX_COMPILER_LAUNCHER "${RIFT_CCACHE}")
-  set(CMAKE_C_COMPILER_LAUNCHER "${RIFT_CCACHE}")
+  # With these settings, ccache caches units that use a precompiled header, and a clone in another
+  # folder finds what this one has compiled.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env "CCACHE_SLOPPINESS=pch_defines,time_macros"
+      "CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}" CCACHE_NOHASHDIR=1 "${RIFT_CCACHE}")
 endif()
 find_program(RIFT_MOLD mold)
 if(RIFT_MOLD)
@@ -19,10 +25,12 @@ if(RIFT_MOLD)
 endif()
 
 find_package(Threads REQUIRED)
+set(rift_warnings -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wswitch-enum $<$<BOOL:${RIFT_WERROR}>:-Werror>)
 add_library(rift_flags INTERFACE)
-target_compile_options(rift_flags INTERFACE
-  -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wswitch-enum -Werror
-  $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)
+# libriftkv takes objects from the rooms, and users may link it into a shared library.
+# Some libraries add -pthread, and a precompiled header must have the same flags as its users.
+target_compile_options(rift_flags INTERFACE ${rift_warnings} -pthread -fPIC -fno-semantic-interposition
+  $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety> "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
 target_link_libraries(rift_flags INTERFACE Threads::Threads)
 target_include_directories(rift_flags INTERFACE "${CMAKE_SOURCE_DIR}/src" "${CMAKE_SOURCE_DIR}")
 if(CMAKE_BUILD_TYPE STREQUAL "Debug")
@@ -34,11 +42,11 @@ add_library(rift_sanitize INTERFACE)
 if(RIFT_SANITIZE STREQUAL "address")
   # Not vptr: it opens a pipe to look at an object, and calls a sound one broken in a process that has no descriptor left.
   target_compile_options(rift_sanitize INTERFACE -fsanitize=address,undefined -fno-sanitize=vptr
-    -fno-sanitize-recover=undefined -O1 -fno-omit-frame-pointer)
+    -fno-sanitize-recover=undefined -fno-omit-frame-pointer)
   add_link_options(-fsanitize=address,undefined)
 elseif(RIFT_SANITIZE STREQUAL "thread")
   # asio's fences are an error under tsan's -Wtsan; Debian's gRPC is not instrumented (see scripts/test).
-  target_compile_options(rift_sanitize INTERFACE -fsanitize=thread -O1 -fno-omit-frame-pointer
+  target_compile_options(rift_sanitize INTERFACE -fsanitize=thread -fno-omit-frame-pointer
     $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)
   target_compile_definitions(rift_sanitize INTERFACE ASIO_DISABLE_FENCED_BLOCK)
   add_link_options(-fsanitize=thread)
@@ -47,3 +55,10 @@ if(RIFT_FUZZ)
   target_compile_options(rift_sanitize INTERFACE -fsanitize=fuzzer-no-link)
 endif()
 target_link_libraries(rift_flags INTERFACE rift_sanitize)
+
+# For code whose speed does not matter. It compiles in about half the time of -O2.
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+  set(rift_cold -Og)
+else()
+  set(rift_cold -O0)
+endif()

@@ -6,55 +6,59 @@ std::string source_dir() { return "@CMAKE_SOURCE_DIR@"; }
 std::string binary_dir() { return "@CMAKE_BINARY_DIR@"; }
 }
 ]] @ONLY)
-add_library(rift_places STATIC "${CMAKE_BINARY_DIR}/places.cc")
-target_link_libraries(rift_places PRIVATE rift_flags)
+add_library(rift_test_support STATIC "${CMAKE_BINARY_DIR}/places.cc" json_schema.cc)
+target_link_libraries(rift_test_support PRIVATE rift_flags nlohmann_json::nlohmann_json)
+add_library(rift_test_main STATIC main.cc)
+target_link_libraries(rift_test_main PRIVATE rift_flags GTest::gmock)
+foreach(library rift_test_support rift_test_main)
+  target_compile_options(${library} PRIVATE -O0)
+endforeach()
 
 # tests/kit: the Turn over a map and message builders that every unit test may use.
 rift_room(kit DIR tests/kit DEPS env topology kv replica wire)
 
-# One unit-test binary per room, from tests/unit/<room>/*_test.cc; *_support.cc is shared between the tests of a room.
+# One program for each room, from tests/unit/ROOM. The tests of a room share its *_support.cc.
 get_property(rooms GLOBAL PROPERTY RIFT_ROOMS)
 set(with_kit kv replica cp ap node caller)
 set(with_threads reactor engine transport rpc api client server cluster chaos_live chaos_lab)
+set(libraries_of_wire rift_proto_internal)  # the oracle for what wire encodes by hand
+set(libraries_of_node rift_proto_internal)
+set(libraries_of_rpc rift_proto_stubs)
 foreach(room IN LISTS rooms)
+  if(NOT EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/unit/${room}")
+    continue()
+  endif()
   set(deps ${room})
   if(room IN_LIST with_kit)
     list(APPEND deps kit)
   endif()
-  set(threads "")
+  set(kind BUSY)
   if(room IN_LIST with_threads)
-    set(threads THREADS)
+    set(kind THREADS)
   endif()
-  rift_test(${room}_test ${threads} LABEL unit DEPS ${deps} PRIVATE rapidcheck
-            SOURCES "${CMAKE_CURRENT_SOURCE_DIR}/unit/${room}/*_test.cc" "${CMAKE_CURRENT_SOURCE_DIR}/unit/${room}/*_support.cc")
+  if(room STREQUAL "chaos_live")  # it judges the delays of its proxies
+    list(APPEND kind ALONE)
+  endif()
+  rift_test_program(${room}_test DEPS ${deps} PRIVATE rapidcheck ${libraries_of_${room}}
+                    SOURCES "unit/${room}/*_test.cc" "unit/${room}/*_support.cc")
+  rift_entry(unit.${room}_test COMMAND ${room}_test NEEDS ${room}_test ${kind})
 endforeach()
-if(TARGET wire_test)
-  target_link_libraries(wire_test PRIVATE rift_proto_messages)  # the oracle of what wire writes by hand
-endif()
-if(TARGET node_test)
-  target_link_libraries(node_test PRIVATE rift_proto_messages)
-endif()
-if(TARGET rpc_test)
-  target_link_libraries(rpc_test PRIVATE rift_proto_stubs)
-endif()
 
 # The public server and the SDK against each other, over loopback, with a map behind them.
-rift_test(api_client_test THREADS LABEL unit DEPS api client sdk PRIVATE rift_proto_stubs rift_asio
-          SOURCES "${CMAKE_CURRENT_SOURCE_DIR}/unit/api_client/*_test.cc")
-
-# A dropped Result must not compile.
-add_test(NAME unit.nodiscard COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -fsyntax-only -Werror -I "${CMAKE_SOURCE_DIR}/src"
-         "${CMAKE_CURRENT_SOURCE_DIR}/unit/base/nodiscard_refused.cc")
-set_tests_properties(unit.nodiscard PROPERTIES LABELS unit PASS_REGULAR_EXPRESSION "ignoring return")
-
-foreach(kind contract sim integration e2e compat clients redis operate fuzz nightly)
-  if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${kind}/CMakeLists.txt")
-    add_subdirectory(${kind})
-  endif()
+rift_test_program(api_client_test DEPS api client sdk PRIVATE rift_proto_stubs rift_asio SOURCES "unit/api_client/*_test.cc")
+file(GLOB files CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}/unit/api_client" unit/api_client/*_test.cc)
+foreach(file IN LISTS files)
+  string(REPLACE "_test.cc" "" name "${file}")
+  rift_test_file(unit.api_client.${name} api_client_test ${file} THREADS)
 endforeach()
 
-find_program(RIFT_PYTHON NAMES /usr/bin/python3 python3)
-if(EXISTS "${CMAKE_SOURCE_DIR}/scripts/tidy")
-  add_test(NAME tidy COMMAND "${CMAKE_SOURCE_DIR}/scripts/tidy" WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
-  set_tests_properties(tidy PROPERTIES LABELS unit)
-endif()
+# A dropped Result must not compile.
+rift_entry(unit.nodiscard BUSY COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -fsyntax-only -Werror -I "${CMAKE_SOURCE_DIR}/src"
+           "${CMAKE_CURRENT_SOURCE_DIR}/unit/base/nodiscard_refused.cc")
+set_tests_properties(unit.nodiscard PROPERTIES PASS_REGULAR_EXPRESSION "ignoring return")
+
+rift_entry(unit.tidy BUSY COMMAND "${RIFT_PYTHON}" "${CMAKE_SOURCE_DIR}/scripts/tidy")
+
+foreach(kind contract sim integration compat clients redis operate fuzz nightly)
+  add_subdirectory(${kind})
+endforeach()

@@ -1,5 +1,5 @@
-// An HTTP server on loopback, on CivetWeb. Every connection serves one request, on one of a fixed
-// number of threads. Sizes and times are bounded (docs/reference/lab.md). It serves no files.
+// An HTTP server on loopback. Every connection serves one request, on one of a fixed number of
+// threads. Sizes and times are bounded (docs/reference/lab.md). It serves no files.
 #pragma once
 
 #include <functional>
@@ -7,10 +7,11 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
+#include <vector>
 
 #include "base/result.h"
-
-struct mg_context;
+#include "rpc/socket.h"
 
 namespace rift::chaos::lab {
 
@@ -50,13 +51,17 @@ class Web {
   Web(const Web&) = delete;
   Web& operator=(const Web&) = delete;
 
-  std::uint16_t port() const;
+  std::uint16_t port() const { return options_.port; }
 
  private:
   explicit Web(Options options) : options_(std::move(options)) {}
 
+  void accept_until_stopped() const;
+
   Options options_;
-  mg_context* context_ = nullptr;
+  rpc::Socket listener_;
+  rpc::Socket stop_;  // an eventfd; it becomes readable when the server stops
+  std::vector<std::thread> threads_;
 };
 
 }  // namespace rift::chaos::lab

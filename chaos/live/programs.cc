@@ -24,7 +24,7 @@ constexpr std::string_view script =
 ({}
 ) 3>&1 >{})sh";
 
-std::string quoted(const std::string& text) {
+std::string shell_quoted(const std::string& text) {
   std::string out = "'";
   for (const char symbol : text) out += symbol == '\'' ? "'\\''" : std::string(1, symbol);
   return out + '\'';
@@ -86,10 +86,11 @@ Result<void> Programs::start(const std::string& command, const std::map<NodeId, 
     // An earlier run may have left these, and they are appended to.
     for (const char* old : {".jsonl", ".out", ".err"}) std::filesystem::remove(path + old, error);
     // A child has its own process group, so what it starts can be ended with it.
-    auto child = cluster::Child::start({.command = {"/bin/sh", "-c",
-                                                    fmt::format(script, quoted(path + ".jsonl"), to_string(node),
-                                                                quoted(endpoint), words, quoted(path + ".out"))},
-                                        .stderr_path = path + ".err"});
+    auto child =
+        cluster::Child::start({.command = {"/bin/sh", "-c",
+                                           fmt::format(script, shell_quoted(path + ".jsonl"), to_string(node),
+                                                       shell_quoted(endpoint), words, shell_quoted(path + ".out"))},
+                               .stderr_path = path + ".err"});
     if (!child) return tl::unexpected(child.error());
     running_.push_back({.node = node, .keyspace = keyspace, .path = path, .child = std::move(*child)});
   }

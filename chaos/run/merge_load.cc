@@ -10,7 +10,7 @@ using topology::Merge;
 
 constexpr std::uint64_t first_merge_sink = 600'000;  // no other client uses these
 constexpr Duration merge_period = milliseconds(12);
-constexpr Duration timeout = milliseconds(800);
+constexpr Duration merge_timeout = milliseconds(800);
 constexpr Duration last_read_timeout = std::chrono::seconds(10);
 constexpr std::uint64_t shared_keys = 12;
 // The increments of a counter are the powers of four. So each digit of its value tells how often
@@ -87,7 +87,7 @@ caller::Operation MergeLoad::operation(const Keyspace& keyspace, Verb verb, cons
   constexpr Level levels[] = {Level::one, Level::one, Level::majority, Level::majority, Level::all, Level::any};
   const Level level = levels[random().below(std::size(levels) - (is_write(verb) ? 0 : 1))];
   if (is_write(verb)) keys_[keyspace.name].insert(key);
-  return {.keyspace = keyspace.name, .verb = verb, .level = level, .key = Bytes(key), .deadline = timeout};
+  return {.keyspace = keyspace.name, .verb = verb, .level = level, .key = Bytes(key), .deadline = merge_timeout};
 }
 
 void MergeLoad::ask(const caller::Operation& operation, SimClient& client, Answer answer) {

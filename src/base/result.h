@@ -29,7 +29,8 @@ class [[nodiscard]] Result : public tl::expected<T, Error> {
   Result(tl::expected<T, Error> base) : tl::expected<T, Error>(std::move(base)) {}
 };
 
-inline tl::unexpected<Error> fail(Code code, std::string detail) {
+// Not inlined: that keeps error paths small, and spares GCC 12 false warnings about array bounds.
+[[gnu::cold, gnu::noinline]] inline tl::unexpected<Error> fail(Code code, std::string detail) {
   return tl::unexpected<Error>(Error{code, std::move(detail)});
 }
 

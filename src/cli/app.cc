@@ -11,6 +11,7 @@
 
 #include "cli/completion.h"
 #include "cli/dash_word.h"
+#include "cli/help.h"
 #include "cli/printed.h"
 #include "cli/verbs.h"
 
@@ -174,6 +175,7 @@ int run(int argc, char** argv) {
   CLI::App app(
       "RiftKV: a replicated key-value store whose keyspaces choose their side of CAP, and a network that you can cut.",
       "rift");
+  use_own_help(app);
   app.require_subcommand(1);
   app.set_help_all_flag("--help-all", "Help for every verb");
   app.footer(

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/json_parts.h"
+#include "cli/output.h"
 
 namespace rift::cli {
 

@@ -6,25 +6,18 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/completion.h"
+#include "cli/help.h"
 #include "cli/printed.h"
 #include "cli/verbs.h"
 
 namespace rift::cli {
 namespace {
 
-// An empty group hides a verb or an option from the help.
-std::vector<const CLI::App*> verbs_of(const CLI::App& app) {
-  return app.get_subcommands([](const CLI::App* verb) { return !verb->get_group().empty(); });
-}
-std::vector<const CLI::Option*> options_of(const CLI::App& app) {
-  return app.get_options([](const CLI::Option* option) { return !option->get_group().empty(); });
-}
-
 // Calls `visit` with each verb and its whole command, such as "rift cluster up".
 template <class Visit>
 void walk(const CLI::App& app, const std::string& command, const Visit& visit) {
   visit(app, command);
-  for (const CLI::App* verb : verbs_of(app)) walk(*verb, command + " " + verb->get_name(), visit);
+  for (const CLI::App* verb : shown_verbs(app)) walk(*verb, command + " " + verb->get_name(), visit);
 }
 
 // Text stays text: no line is taken as a request to roff.
@@ -39,7 +32,7 @@ std::string roff(const std::string& text) {
 std::string manual_of(const CLI::App& verb, const std::string& command) {
   std::string page = verb.get_parent() == nullptr ? ".SH DESCRIPTION\n" : fmt::format(".SS \"{}\"\n", command);
   page += roff(verb.get_description());
-  for (const CLI::Option* option : options_of(verb)) {
+  for (const CLI::Option* option : shown_options(verb)) {
     const bool is_help = option == verb.get_help_ptr() || option == verb.get_help_all_ptr();
     if (is_help && verb.get_parent() != nullptr) continue;
     const std::string preset = option->get_default_str().empty() ? "" : " (default: " + option->get_default_str() + ")";

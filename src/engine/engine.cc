@@ -16,6 +16,7 @@
 #include "engine/failure.h"
 #include "engine/hooks.h"
 #include "engine/inspect.h"
+#include "engine/open.h"
 #include "engine/reclaimer.h"
 #include "engine/room.h"
 #include "engine/salvage.h"
@@ -243,10 +244,9 @@ Result<void> open_database(const Options& options, Database& database, std::uint
     families.emplace_back(table_name(table), family_options(options, table, cache));
     families.back().options.disable_auto_compactions = database.salvage.due() == table;
   }
-  rocksdb::DB* raw = nullptr;
-  const auto opened = rocksdb::DB::Open(db_options, options.path, families, &database.handles, &raw);
+  const auto opened = open_rocksdb({db_options, options.path, families}, database.handles, database.db);
   if (!opened.ok()) return tl::unexpected(to_error(opened, "store " + options.path + " cannot be opened"));
-  database.db.reset(raw);
+  rocksdb::DB* const raw = database.db.get();
 
   std::string stored;
   const auto read = raw->Get(rocksdb::ReadOptions(), raw->DefaultColumnFamily(), marker_key, &stored);

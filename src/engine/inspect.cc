@@ -8,6 +8,7 @@
 #include <algorithm>
 
 #include "engine/failure.h"
+#include "engine/open.h"
 
 namespace rift::engine {
 namespace {
@@ -144,15 +145,15 @@ Result<Findings> inspect(const Options& options, std::uint64_t recorded) {
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
   for (const auto& name : names) families.emplace_back(name, default_family_options());
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
-  rocksdb::DB* raw = nullptr;
-  const auto opened = rocksdb::DB::OpenForReadOnly(db_options, options.path, families, &handles, &raw);
+  std::unique_ptr<rocksdb::DB> db;
+  const auto opened = open_rocksdb(
+      {.options = db_options, .path = options.path, .families = families, .is_read_only = true}, handles, db);
   const std::string where = "store " + options.path;
   if (!opened.ok()) {
     Error error = to_error(opened, where + " cannot be read");
     error.detail += std::string("; ") + advice;
     return tl::unexpected(error);
   }
-  const std::unique_ptr<rocksdb::DB> db(raw);
   std::string stored;
   const auto read = db->Get(rocksdb::ReadOptions(), db->DefaultColumnFamily(), marker_key, &stored);
   for (auto* handle : handles) db->DestroyColumnFamilyHandle(handle);

@@ -90,6 +90,8 @@ rocksdb::ColumnFamilyOptions family_options(const Options& options, env::Table t
   rocksdb::ColumnFamilyOptions family;
   family.write_buffer_size = table == env::Table::log ? options.log_memtable_bytes : options.memtable_bytes;
   family.max_bytes_for_level_base = options.level_bytes;
+  // The default since RocksDB 8.4 is true. hooks.cc expects level 0 to be merged into level 1.
+  family.level_compaction_dynamic_level_bytes = false;
   family.target_file_size_base = options.level_bytes / 4;
   // These limits are far above normal operation. When a slow flush or compaction reaches them,
   // pressure() reports it.

@@ -95,7 +95,7 @@ Result<void> Run::load(const Item& item) {
   if (merge == Merge::set || values.size() == 1 || job.writes) return {};
   return tl::unexpected(unsupported(
       fmt::format("{} has {} siblings, and Redis has no reply for that; read them with `rift get` or an SDK",
-                  quoted(item.key), values.size())));
+                  in_quotes(item.key), values.size())));
 }
 
 // The reply counts what the read has found. The writes go out whatever that was: another owner may

@@ -44,7 +44,7 @@ Result<bool> allows(std::span<const Bytes> words, Duration held, Duration wanted
   for (const Bytes& word : words) {
     const std::string option = *options.insert(lower(word)).first;
     if (option != "nx" && option != "xx" && option != "gt" && option != "lt")
-      return error("Unsupported option " + quoted(word));
+      return error("Unsupported option " + in_quotes(word));
   }
   const auto has = [&](const char* option) { return options.contains(option); };
   if (has("nx") && options.size() > 1) return error("NX and XX, GT or LT options at the same time are not compatible");

@@ -125,7 +125,7 @@ Result<bool> Parser::read_word() {
 Result<std::optional<std::int64_t>> Parser::read_header(char type) {
   const ByteView head = rest().substr(0, header_bytes_max);
   if (head.front() != type)
-    return protocol_error(fmt::format("expected '{}', got {}", type, quoted(head.substr(0, 1))));
+    return protocol_error(fmt::format("expected '{}', got {}", type, in_quotes(head.substr(0, 1))));
   const std::size_t end = head.find("\r\n");
   if (end == ByteView::npos && head.size() < header_bytes_max) return std::optional<std::int64_t>();
   std::int64_t number = 0;

@@ -99,7 +99,7 @@ Reply error_of(const Response& response) {
   return Reply::error(fmt::format("{} {}", is_mistake ? "ERR" : "REFUSED nothing was changed:", response.why));
 }
 
-std::string quoted(ByteView text) {
+std::string in_quotes(ByteView text) {
   constexpr std::size_t shown_max = 64;
   std::string shown(text.substr(0, shown_max));
   std::replace_if(

@@ -57,6 +57,6 @@ inline Reply reply_of(Result<Reply> result) {
 Reply error_of(const Response& response);
 
 // Shortens a client's text for an error message.
-std::string quoted(ByteView text);
+std::string in_quotes(ByteView text);
 
 }  // namespace rift::redis

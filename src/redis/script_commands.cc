@@ -1,9 +1,16 @@
 // EVAL: runs a Lua script on the keys that it names. The locks of the client libraries need it.
 //
 // A script gets a new interpreter, without anything that reaches files, loads code, or cannot be
-// interrupted. This is Lua built as C++: its errors unwind our frames as exceptions, up to
-// lua_cpcall().
-#include <lua.hpp>
+// interrupted.
+//
+// Lua raises an error with longjmp(), which runs no destructors on its way to lua_cpcall(). So no
+// local object with a destructor may be alive during a call that can raise, and any call that
+// allocates can. Script owns such objects instead.
+extern "C" {
+#include <lauxlib.h>
+#include <lua.h>
+#include <lualib.h>
+}
 
 #include <algorithm>
 #include <array>
@@ -56,6 +63,7 @@ struct Script {
   std::size_t calls = 0;
   std::size_t reply_bytes = 0;
   bool is_over_limit = false;
+  Reply pushed{};  // the value that push_reply() is copying into Lua
   Reply reply{};
 };
 
@@ -119,33 +127,40 @@ std::optional<Bytes> text_in_field(lua_State* lua, const char* field) {
   return text;
 }
 
-// Converts the value on top of the stack. A table may contain itself, or one string many times.
-Reply to_reply(lua_State* lua, int depth) {
-  script_of(lua).reply_bytes += sizeof(Reply) + (lua_type(lua, -1) == LUA_TSTRING ? lua_objlen(lua, -1) : 0);
-  check_limits(lua, nullptr);
+// Converts the value on top of the stack, which is not a table. Cannot raise.
+Reply scalar_reply(lua_State* lua) {
   const int type = lua_type(lua, -1);
   if (type == LUA_TSTRING) return Reply::bulk(text_at(lua, -1));
   if (type == LUA_TBOOLEAN && lua_toboolean(lua, -1) != 0) return Reply::integer(1);
-  if (type == LUA_TNUMBER) {
-    const double number = lua_tonumber(lua, -1);
-    return Reply::integer(number > -0x1p63 && number < 0x1p63 ? static_cast<std::int64_t>(number) : INT64_MIN);
+  if (type != LUA_TNUMBER) return Reply::null();
+  const double number = lua_tonumber(lua, -1);
+  return Reply::integer(number > -0x1p63 && number < 0x1p63 ? static_cast<std::int64_t>(number) : INT64_MIN);
+}
+
+// Converts the value on top of the stack into `reply`, which is a part of Script::reply. A table
+// may contain itself, or one string many times.
+void fill_reply(lua_State* lua, Reply& reply, int depth) {
+  script_of(lua).reply_bytes += sizeof(Reply) + (lua_type(lua, -1) == LUA_TSTRING ? lua_objlen(lua, -1) : 0);
+  check_limits(lua, nullptr);
+  if (!lua_istable(lua, -1) || depth > depth_max) {
+    reply = lua_istable(lua, -1) ? Reply::error("ERR reached lua stack limit") : scalar_reply(lua);
+    return;
   }
-  if (type != LUA_TTABLE) return Reply::null();
-  if (depth > depth_max) return Reply::error("ERR reached lua stack limit");
   luaL_checkstack(lua, 2, "reply");
   for (const char* field : {"err", "ok"}) {
     const auto text = text_in_field(lua, field);
     if (!text) continue;
     script_of(lua).reply_bytes += text->size();
-    return *field == 'e' ? Reply::error(*text) : Reply::status(*text);
+    reply = *field == 'e' ? Reply::error(*text) : Reply::status(*text);
+    return;
   }
-  std::vector<Reply> elements;
+  reply = Reply::array({});
   for (int index = 1; lua_rawgeti(lua, -1, index), !lua_isnil(lua, -1); ++index, lua_pop(lua, 1))
-    elements.push_back(to_reply(lua, depth + 1));
+    fill_reply(lua, reply.elements.emplace_back(), depth + 1);
   lua_pop(lua, 1);
-  return Reply::array(std::move(elements));
 }
 
+// Only reads the arguments, which cannot raise.
 Result<Reply> run_command(lua_State* lua) {
   Script& script = script_of(lua);
   Words words;
@@ -163,18 +178,19 @@ Result<Reply> run_command(lua_State* lua) {
   const Invocation invocation = TRY(invocation_of(*command, std::move(words)));
   for (const Bytes& key : invocation.keys) {
     if (std::ranges::find(script.keys, key) == script.keys.end())
-      return error("the script uses the key " + quoted(key) + ", which is not in KEYS; pass it there");
+      return error("the script uses the key " + in_quotes(key) + ", which is not in KEYS; pass it there");
   }
   return run(invocation, script.call);
 }
 
 template <bool raises>
 int call_command(lua_State* lua) {
-  ++script_of(lua).calls;
+  Script& script = script_of(lua);
+  ++script.calls;
   check_limits(lua, nullptr);
-  const Reply reply = reply_of(run_command(lua));
-  push_reply(lua, reply);
-  return raises && reply.kind == Reply::Kind::error ? lua_error(lua) : 1;
+  script.pushed = reply_of(run_command(lua));
+  push_reply(lua, script.pushed);
+  return raises && script.pushed.kind == Reply::Kind::error ? lua_error(lua) : 1;
 }
 
 // Compiling can take long too, so the compiler gets the source in pieces.
@@ -201,14 +217,16 @@ int run_script(lua_State* lua) {
   }
   const std::array<luaL_Reg, 3> functions{{{"call", call_command<true>}, {"pcall", call_command<false>}, {}}};
   luaL_register(lua, "redis", functions.data());
-  push_reply(lua, Reply::bulks(script.keys));
+  script.pushed = Reply::bulks(script.keys);
+  push_reply(lua, script.pushed);
   lua_setglobal(lua, "KEYS");
-  push_reply(lua, Reply::bulks(script.call.from(3 + script.keys.size())));
+  script.pushed = Reply::bulks(script.call.from(3 + script.keys.size()));
+  push_reply(lua, script.pushed);
   lua_setglobal(lua, "ARGV");
   run_source(lua, prelude);
   lua_sethook(lua, check_limits, LUA_MASKCOUNT, instructions_between_looks);
   run_source(lua, script.call.words[1]);
-  script.reply = to_reply(lua, 0);
+  fill_reply(lua, script.reply, 0);
   return 0;
 }
 

@@ -148,7 +148,7 @@ Result<const topology::Keyspace*> Session::keyspace(access::Role role) const {
     TRY(check_role(role, name));
     return &each;
   }
-  if (!settings_.user.empty()) return error("there is no keyspace " + quoted(settings_.user));
+  if (!settings_.user.empty()) return error("there is no keyspace " + in_quotes(settings_.user));
   return error(fmt::format(
       "no keyspace is database {0}; create one: rift keyspace create NAME --mode cp --redis-db {0}", settings_.db));
 }
@@ -163,13 +163,14 @@ Result<bool> Session::begin(const Words& words) {
     if (name != "ping")
       return error(fmt::format(
           "Can't execute {}: only (P)SUBSCRIBE / (P)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context",
-          quoted(name)));
+          in_quotes(name)));
     answer(Reply::bulks(Words{"pong", words.size() > 1 ? words[1] : ""}));
     return true;
   }
   const Own* own = find_command(name) == nullptr ? find_own(name) : nullptr;
   if (transaction_.queued && !is_allowed_in_multi(name)) {
-    auto invocation = own != nullptr ? error(quoted(name) + " cannot be part of a MULTI") : to_invocation(name, words);
+    auto invocation =
+        own != nullptr ? error(in_quotes(name) + " cannot be part of a MULTI") : to_invocation(name, words);
     const auto queued = invocation ? enqueue(std::move(*invocation)) : tl::unexpected(invocation.error());
     transaction_.has_failed = transaction_.has_failed || !queued;
     TRY(queued);
@@ -190,7 +191,7 @@ Result<bool> Session::begin(const Words& words) {
 Result<Invocation> Session::to_invocation(const std::string& name, const Words& words) {
   const Command* found = find_command(name == "evalsha" ? "eval" : name);
   if (found == nullptr)
-    return error(fmt::format("unknown command {}; docs/redis.md of RiftKV lists the known ones", quoted(words[0])));
+    return error(fmt::format("unknown command {}; docs/redis.md of RiftKV lists the known ones", in_quotes(words[0])));
   if (!fits_arity(found->arity, words.size())) return arity_error(name);
   if (found->name == "eval") TRY(check_may_script());
   Invocation invocation = TRY(invocation_of(*found, words));

@@ -14,8 +14,8 @@ namespace {
 constexpr const char* redis_version = "7.0.15";
 
 auto unknown_subcommand(const Words& words) {
-  return error(
-      fmt::format("unknown subcommand {} of {}, or wrong number of arguments", quoted(words[1]), quoted(words[0])));
+  return error(fmt::format("unknown subcommand {} of {}, or wrong number of arguments", in_quotes(words[1]),
+                           in_quotes(words[0])));
 }
 
 bool is_subcommand(const Words& words, ByteView name, int arity) {
@@ -108,7 +108,7 @@ Session::Answer Session::hello(const Words& words) {
     } else if (is_word(words[i], "setname") && i + 1 < words.size()) {
       next.name = TRY(to_client_name(words[i + 1]));
     } else {
-      return error("Syntax error in HELLO option " + quoted(words[i]));
+      return error("Syntax error in HELLO option " + in_quotes(words[i]));
     }
   }
   settings_ = std::move(next);

@@ -13,6 +13,7 @@ namespace rift::rpc {
 namespace {
 
 namespace tls = grpc::experimental;
+using Provider = std::shared_ptr<tls::CertificateProviderInterface>;
 
 constexpr unsigned reread_seconds = 2;
 
@@ -20,18 +21,47 @@ constexpr unsigned reread_seconds = 2;
 // first call to OpenSSL can turn that off, so this one comes before main().
 __attribute__((constructor)) void keep_openssl_at_exit() { OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr); }
 
-std::shared_ptr<tls::CertificateProviderInterface> watch_all(const TlsFolder& folder) {
+Provider watch_all(const TlsFolder& folder) {
   return std::make_shared<tls::FileWatcherCertificateProvider>(folder.key(), folder.certificate(), folder.authority(),
                                                                reread_seconds);
+}
+
+// The next three are templates, so that each compiles only the calls that this gRPC has.
+template <class Options>
+Options options_with_identity(const Provider& files) {
+  if constexpr (requires { Options::Create(files); }) {
+    return *Options::Create(files);  // fails only without a provider
+  } else {
+    return Options(files);
+  }
+}
+
+template <class Options>
+void watch_files(Options& options, const Provider& files, bool has_identity) {
+  if constexpr (requires { options.set_root_certificate_provider(files); }) {
+    options.set_root_certificate_provider(files);
+    if (has_identity) options.set_identity_certificate_provider(files);
+  } else {
+    options.set_certificate_provider(files);
+    options.watch_root_certs();
+    if (has_identity) options.watch_identity_key_cert_pairs();
+  }
+}
+
+// For a gRPC without this setting, see refuse_tls_1_2() in server/serve.cc.
+template <class Options>
+void require_tls_1_3(Options& options) {
+  if constexpr (requires { options.set_min_tls_version(TLS1_3); }) options.set_min_tls_version(TLS1_3);
 }
 
 }  // namespace
 
 std::shared_ptr<grpc::ServerCredentials> server_credentials(const TlsFolder& folder, ClientCertificate wanted) {
   if (!folder.is_set()) return grpc::InsecureServerCredentials();
-  tls::TlsServerCredentialsOptions options(watch_all(folder));
-  options.watch_root_certs();
-  options.watch_identity_key_cert_pairs();
+  const Provider files = watch_all(folder);
+  auto options = options_with_identity<tls::TlsServerCredentialsOptions>(files);
+  watch_files(options, files, true);
+  require_tls_1_3(options);
   options.set_cert_request_type(wanted == ClientCertificate::required
                                     ? GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY
                                     : GRPC_SSL_REQUEST_CLIENT_CERTIFICATE_AND_VERIFY);
@@ -41,14 +71,11 @@ std::shared_ptr<grpc::ServerCredentials> server_credentials(const TlsFolder& fol
 std::shared_ptr<grpc::ChannelCredentials> channel_credentials(const TlsFolder& folder) {
   if (!folder.is_set()) return grpc::InsecureChannelCredentials();
   tls::TlsChannelCredentialsOptions options;
-  if (::access(folder.certificate().c_str(), F_OK) == 0) {
-    options.set_certificate_provider(watch_all(folder));
-    options.watch_identity_key_cert_pairs();
-  } else {
-    options.set_certificate_provider(
-        std::make_shared<tls::FileWatcherCertificateProvider>(folder.authority(), reread_seconds));
-  }
-  options.watch_root_certs();
+  const bool has_identity = ::access(folder.certificate().c_str(), F_OK) == 0;
+  const Provider files =
+      has_identity ? watch_all(folder)
+                   : std::make_shared<tls::FileWatcherCertificateProvider>(folder.authority(), reread_seconds);
+  watch_files(options, files, has_identity);
   options.set_certificate_verifier(std::make_shared<tls::HostNameCertificateVerifier>());
   return tls::TlsCredentials(options);
 }

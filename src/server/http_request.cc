@@ -9,26 +9,21 @@
 namespace rift::server {
 namespace {
 
-std::string_view reason_of(int status) {
-  switch (status) {
-    case 200:
-      return "OK";
-    case 401:
-      return "Unauthorized";
-    case 404:
-      return "Not Found";
-    case 405:
-      return "Method Not Allowed";
-    case 414:
-      return "URI Too Long";
-    case 431:
-      return "Request Header Fields Too Large";
-    case 503:
-      return "Service Unavailable";
-    default:
-      return "Bad Request";
-  }
-}
+constexpr std::pair<int, std::string_view> reasons[] = {
+    {200, "OK"},
+    {303, "See Other"},
+    {401, "Unauthorized"},
+    {403, "Forbidden"},
+    {404, "Not Found"},
+    {405, "Method Not Allowed"},
+    {408, "Request Timeout"},
+    {411, "Length Required"},
+    {413, "Content Too Large"},
+    {414, "URI Too Long"},
+    {415, "Unsupported Media Type"},
+    {431, "Request Header Fields Too Large"},
+    {503, "Service Unavailable"},
+};
 
 // Returns the text before the next space, and removes both from `line`.
 std::string_view take_word(std::string_view& line) {
@@ -38,26 +33,38 @@ std::string_view take_word(std::string_view& line) {
 }
 
 // The target may include the server, as in a request to a proxy: http://127.0.0.1:8001/metrics
-std::string_view path_of(std::string_view target) {
+std::string_view without_server(std::string_view target) {
   constexpr std::string_view scheme = "http://";
-  if (target.starts_with(scheme)) {
-    target.remove_prefix(scheme.size());
-    target.remove_prefix(std::min(target.find('/'), target.size()));
-  }
-  return target.substr(0, target.find('?'));
+  if (!target.starts_with(scheme)) return target;
+  return target.substr(std::min(target.find('/', scheme.size()), target.size()));
 }
 
 }  // namespace
 
-std::variant<HttpRequest, HttpAnswer> parse_http_request(std::string_view line) {
+std::optional<RequestLine> parse_request_line(std::string_view line) {
   const std::string_view method = take_word(line);
   const std::string_view target = take_word(line);
   // A probe written by hand may lack the HTTP version.
   const bool is_by_hand = method == "GET" && line.empty();
-  if (method.empty() || target.empty() || (!is_by_hand && !line.starts_with("HTTP/1.")))
-    return HttpAnswer{.status = 400, .body = "no request of HTTP/1.1\n"};
-  if (method != "GET" && method != "HEAD") return HttpAnswer{.status = 405, .body = "only GET and HEAD\n"};
-  return HttpRequest{.path = std::string(path_of(target)), .is_head = method == "HEAD"};
+  if (method.empty() || target.empty() || (!is_by_hand && !line.starts_with("HTTP/1."))) return std::nullopt;
+  const std::string_view local = without_server(target);
+  const std::string_view path = local.substr(0, local.find('?'));
+  return RequestLine{.method = method, .path = path, .query = local.substr(std::min(path.size() + 1, local.size()))};
+}
+
+std::variant<HttpRequest, HttpAnswer> parse_http_request(std::string_view line) {
+  const auto request = parse_request_line(line);
+  if (!request) return HttpAnswer{.status = 400, .body = "no request of HTTP/1.1\n"};
+  if (request->method != "GET" && request->method != "HEAD")
+    return HttpAnswer{.status = 405, .body = "only GET and HEAD\n"};
+  return HttpRequest{.path = std::string(request->path), .is_head = request->method == "HEAD"};
+}
+
+std::string_view reason_of(int status) {
+  for (const auto& [known, reason] : reasons) {
+    if (known == status) return reason;
+  }
+  return "Bad Request";
 }
 
 std::string_view header_in(std::string_view head, std::string_view name) {

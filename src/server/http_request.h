@@ -1,12 +1,25 @@
-// Parses requests to `node.http` and formats the answers. Used by http.cc. The input is
+// Parses HTTP requests and formats the answers, for `node.http` and for the lab. The input is
 // untrusted.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
 
 namespace rift::server {
+
+struct RequestLine {
+  std::string_view method;
+  std::string_view path;
+  std::string_view query;  // without the question mark
+};
+
+// Splits the first line of a request, given without its "\r\n". Returns nothing if it is invalid.
+std::optional<RequestLine> parse_request_line(std::string_view line);
+
+// The reason phrase of a status code, such as "Not Found".
+std::string_view reason_of(int status);
 
 struct HttpRequest {
   std::string path;      // without the query
@@ -19,8 +32,8 @@ struct HttpAnswer {
   std::string body;
 };
 
-// Parses the first line of a request, given without its "\r\n". Returns the error answer if the
-// line is invalid or has another method.
+// Parses the first line of a request to a node. Returns the error answer if the line is invalid or
+// has another method.
 std::variant<HttpRequest, HttpAnswer> parse_http_request(std::string_view line);
 
 // The value of the first header with this name, which is in lower case. Empty if there is none.

@@ -2,6 +2,9 @@
 
 #include <grpc/support/log.h>
 #include <grpcpp/grpcpp.h>
+#ifdef RIFT_GRPC_LOGS_WITH_ABSEIL
+#include <absl/log/globals.h>
+#endif
 
 #include <cstdlib>
 
@@ -56,8 +59,12 @@ void configure(grpc::ServerBuilder& builder) {
 }
 
 void quiet_grpc_log() {
-  constexpr int silent = GPR_LOG_SEVERITY_ERROR + 1;
-  if (std::getenv("GRPC_VERBOSITY") == nullptr) gpr_set_log_verbosity(static_cast<gpr_log_severity>(silent));
+  if (std::getenv("GRPC_VERBOSITY") != nullptr) return;
+#ifdef RIFT_GRPC_LOGS_WITH_ABSEIL
+  absl::SetMinLogLevel(absl::LogSeverityAtLeast::kFatal);
+#else
+  gpr_set_log_function([](gpr_log_func_args*) {});
+#endif
 }
 
 }  // namespace rift::transport

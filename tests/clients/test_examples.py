@@ -9,7 +9,9 @@ import pytest
 
 from conftest import BUILD, TOP, Cluster, run, running
 
-EXAMPLES = TOP / "examples"
+#: The sources, and the name of each built program: today's, and those that a release came with.
+EXAMPLES = {"today": (TOP / "examples", "examples/{}"),
+            "80f9542": (TOP / "tests/compat/80f9542/examples", "tests/compat/{}_80f9542")}
 
 
 @pytest.fixture(scope="module")
@@ -18,10 +20,12 @@ def clusters() -> Iterator[tuple[Cluster, Cluster]]:
         yield one, other
 
 
-@pytest.mark.parametrize("name", sorted(source.stem for source in EXAMPLES.glob("*.cc")))
-def test_example(clusters: tuple[Cluster, Cluster], name: str) -> None:
-    commands = [[BUILD / "examples" / name], [sys.executable, EXAMPLES / f"{name}.py"]]
+@pytest.mark.parametrize("release, name", sorted(
+    (release, source.stem) for release, (folder, _) in EXAMPLES.items() for source in folder.glob("*.cc")))
+def test_example(clusters: tuple[Cluster, Cluster], release: str, name: str) -> None:
+    folder, program = EXAMPLES[release]
+    commands = [[BUILD / program.format(name)], [sys.executable, "-B", folder / f"{name}.py"]]
     with concurrent.futures.ThreadPoolExecutor() as pool:
         printed = list(pool.map(lambda command, cluster: run(*command, env=cluster.environment), commands, clusters))
-    assert printed == [(EXAMPLES / "expected" / f"{name}.txt").read_text()] * 2
-    assert all(len((EXAMPLES / (name + suffix)).read_text().splitlines()) < 80 for suffix in (".cc", ".py"))
+    assert printed == [(folder / "expected" / f"{name}.txt").read_text()] * 2
+    assert all(len((folder / (name + suffix)).read_text().splitlines()) < 80 for suffix in (".cc", ".py"))

@@ -75,6 +75,23 @@ void add_fields(const json& value, const std::string& path, Lines& lines) {
   }
 }
 
+struct Stored {
+  std::string keyspace;
+  std::string key;
+  std::string value;
+};
+
+std::vector<Stored> stored_rows(const std::string& release) {
+  std::vector<Stored> rows;
+  for (const std::string& line : read_lines(baseline_path("cluster.txt", release))) {
+    const std::size_t key = line.find(' ') + 1;
+    const std::size_t value = line.find(' ', key) + 1;
+    rows.push_back({line.substr(0, key - 1), line.substr(key, value - 1 - key), line.substr(value)});
+  }
+  EXPECT_FALSE(rows.empty());
+  return rows;
+}
+
 // A local cluster in a temporary folder, driven by the command line only.
 class CompatCluster : public testing::Test {
  protected:
@@ -100,6 +117,26 @@ class CompatCluster : public testing::Test {
     const cluster::Plan plan = MUST(cluster::make_plan("default", dir(), 3));
     MUST(cluster::write_plan(plan));
     up({});
+  }
+  std::string ask_redis(std::vector<std::string> words) const {
+    const std::string url = "redis://" + MUST(cluster::read_plan(dir())).nodes.front().redis;
+    words.insert(words.begin(), {"/usr/bin/env", "redis-cli", "-u", url});
+    return program_.run_program(words).out;
+  }
+  // For the keyspace "redis", the key of a row is a command, with commas between its words.
+  void expect_stored(const std::vector<Stored>& rows) const {
+    const Finished converged = run({"converge", "carts", "--within", "60s"});
+    EXPECT_EQ(converged.exit, 0) << converged.out << converged.err;
+    for (const Stored& row : rows) {
+      std::vector<std::string> words;
+      std::istringstream command(row.key);
+      for (std::string word; std::getline(command, word, ',');) words.push_back(word);
+      const Finished got = row.keyspace == "redis" ? Finished{.out = ask_redis(words), .err = {}}
+                                                   : run({"get", "--ks", row.keyspace, row.key, "--deadline", "20s"});
+      EXPECT_EQ(got.out, row.value + (row.value.empty() ? "" : "\n")) << row.keyspace << " " << row.key << got.err;
+    }
+    const std::string keys = run({"scan", "--ks", "bank", "--prefix", "acct:", "--limit", "0", "--keys-only"}).out;
+    EXPECT_EQ(std::count(keys.begin(), keys.end(), '\n'), 499);
   }
   const Folder& folder() const { return folder_; }
 
@@ -135,32 +172,9 @@ TEST_F(CompatCluster, AProgramOfAnEarlierReleaseRuns) {
   EXPECT_EQ(program.exit, 0) << program.out << program.err;
 }
 
-struct Stored {
-  std::string keyspace;
-  std::string key;
-  std::string value;
-};
-
-std::vector<Stored> stored_rows() {
-  std::vector<Stored> rows;
-  for (const std::string& line : read_lines(baseline_path("cluster.txt"))) {
-    const std::size_t key = line.find(' ') + 1;
-    const std::size_t value = line.find(' ', key) + 1;
-    rows.push_back({line.substr(0, key - 1), line.substr(key, value - 1 - key), line.substr(value)});
-  }
-  return rows;
-}
-
 TEST_F(CompatCluster, AFolderOfAnEarlierReleaseOpensWhole) {
   open(baseline_path("cluster.tar.xz"));
-  const Finished converged = run({"converge", "carts", "--within", "60s"});
-  EXPECT_EQ(converged.exit, 0) << converged.out << converged.err;
-  for (const Stored& row : stored_rows()) {
-    const Finished got = run({"get", "--ks", row.keyspace, row.key, "--deadline", "20s"});
-    EXPECT_EQ(got.out, row.value + (row.value.empty() ? "" : "\n")) << row.keyspace << " " << row.key << got.err;
-  }
-  const std::string keys = run({"scan", "--ks", "bank", "--prefix", "acct:", "--limit", "0", "--keys-only"}).out;
-  EXPECT_EQ(std::count(keys.begin(), keys.end(), '\n'), 499);
+  expect_stored(stored_rows("317f231"));
   // Its records have no sums yet, and must move all the same.
   for (const char* copies : {"1", "3"})
     ASSERT_EQ(run({"keyspace", "alter", "carts", "--copies", copies, "--wait"}).exit, 0) << copies;
@@ -187,18 +201,13 @@ TEST_F(CompatCluster, AFolderWithMergesAPurgeAndAMoveOpensWhole) {
 // All nodes were killed after these keys had been written through the Redis port.
 TEST_F(CompatCluster, AFolderWithRedisKeysOpensWhole) {
   open(places::source_dir() + "/tests/compat/14d6207/cluster.tar.xz");
-  const std::string url = "redis://" + MUST(cluster::read_plan(dir())).nodes.front().redis;
-  const auto ask = [&](std::vector<std::string> words) {
-    words.insert(words.begin(), {"/usr/bin/env", "redis-cli", "-u", url});
-    return Program(folder()).run_program(words).out;
-  };
   ASSERT_EQ(run({"get", "--ks", "cache", "n", "--deadline", "20s"}).out, "42\n");
-  EXPECT_EQ(ask({"persist", "n"}), "1\n");
-  EXPECT_EQ(ask({"hgetall", "h"}), "f\nv\n");
-  EXPECT_EQ(ask({"smembers", "s"}), "a\nb\n");
-  EXPECT_EQ(ask({"lrange", "l", "0", "-1"}), "y\nx\n");
-  EXPECT_EQ(ask({"zrange", "z", "0", "-1", "withscores"}), "k\n1\nm\n2.5\n");
-  EXPECT_EQ(ask({"-n", "7", "get", "k"}), "v\n");
+  EXPECT_EQ(ask_redis({"persist", "n"}), "1\n");
+  EXPECT_EQ(ask_redis({"hgetall", "h"}), "f\nv\n");
+  EXPECT_EQ(ask_redis({"smembers", "s"}), "a\nb\n");
+  EXPECT_EQ(ask_redis({"lrange", "l", "0", "-1"}), "y\nx\n");
+  EXPECT_EQ(ask_redis({"zrange", "z", "0", "-1", "withscores"}), "k\n1\nm\n2.5\n");
+  EXPECT_EQ(ask_redis({"-n", "7", "get", "k"}), "v\n");
 }
 
 // All nodes were killed after `bank` had been backed up, and restored as `restored`.
@@ -208,6 +217,21 @@ TEST_F(CompatCluster, AFolderWithUsersAndItsBackupOpenWhole) {
   EXPECT_THAT(run({"auth", "ls"}).out, ::testing::ContainsRegex("shop +read bank, write carts"));
   ASSERT_EQ(run({"backup", "restore", folder().path() + "/backups", "--ks", "carts", "--as", "again"}).exit, 0);
   EXPECT_EQ(run({"get", "--ks", "again", "k", "-c", "all"}).out, "milk\n");
+}
+
+TEST_F(CompatCluster, AFolderWithEveryKindOfKeyspaceAndItsBackupOpenWhole) {
+  open(baseline_path("cluster.tar.xz", "80f9542"));
+  std::vector<Stored> rows = stored_rows("80f9542");
+  expect_stored(rows);
+
+  ASSERT_EQ(run({"cluster", "down"}).exit, 0);
+  std::filesystem::remove_all(dir());
+  up({"--nodes", "3"});
+  const Finished restored = run({"backup", "restore", folder().path() + "/backup"});
+  ASSERT_EQ(restored.exit, 0) << restored.out << restored.err;
+  // These were written after the backup.
+  std::erase_if(rows, [](const Stored& row) { return row.key.starts_with("owed:"); });
+  expect_stored(rows);
 }
 
 }  // namespace

@@ -14,8 +14,8 @@ namespace rift::test {
 
 using Lines = std::set<std::string>;
 
-inline std::string baseline_path(const std::string& name) {
-  return places::source_dir() + "/tests/compat/317f231/" + name;
+inline std::string baseline_path(const std::string& name, const std::string& release = "317f231") {
+  return places::source_dir() + "/tests/compat/" + release + "/" + name;
 }
 
 inline Lines read_lines(const std::string& path) {
@@ -25,13 +25,15 @@ inline Lines read_lines(const std::string& path) {
   return lines;
 }
 
-// Returns the lines of the baseline that this build lacks.
+// Returns the lines of the baselines that this build lacks.
 inline Lines gone(const std::string& name, const Lines& today) {
-  const Lines promised = read_lines(baseline_path(name));
   Lines missing;
-  std::set_difference(promised.begin(), promised.end(), today.begin(), today.end(),
-                      std::inserter(missing, missing.end()));
-  return promised.empty() ? Lines{"no baseline " + name} : missing;
+  for (const char* release : {"317f231", "80f9542"}) {
+    const Lines promised = read_lines(baseline_path(name, release));
+    if (promised.empty()) missing.insert("no baseline " + baseline_path(name, release));
+    std::ranges::set_difference(promised, today, std::inserter(missing, missing.end()));
+  }
+  return missing;
 }
 
 }  // namespace rift::test

@@ -1,4 +1,5 @@
 // Verbs, options and public messages are named by programs and scripts, so none may disappear.
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <google/protobuf/descriptor.h>
 
@@ -51,22 +52,21 @@ TEST(Compat, EveryVerbAndOptionIsStillThere) {
 }
 
 std::string type_of(const FieldDescriptor& field) {
-  if (field.message_type() != nullptr) return field.message_type()->full_name();
-  if (field.enum_type() != nullptr) return field.enum_type()->full_name();
-  return field.type_name();
+  if (field.message_type() != nullptr) return std::string(field.message_type()->full_name());
+  if (field.enum_type() != nullptr) return std::string(field.enum_type()->full_name());
+  return std::string(field.type_name());
 }
 
 void add_enum(const EnumDescriptor& type, Lines& lines) {
-  for (int i = 0; i < type.value_count(); ++i) {
-    lines.insert(type.full_name() + "." + type.value(i)->name() + " = " + std::to_string(type.value(i)->number()));
-  }
+  for (int i = 0; i < type.value_count(); ++i)
+    lines.insert(fmt::format("{}.{} = {}", type.full_name(), type.value(i)->name(), type.value(i)->number()));
 }
 
 void add_message(const Descriptor& type, Lines& lines) {
   for (int i = 0; i < type.field_count(); ++i) {
     const FieldDescriptor& field = *type.field(i);
-    lines.insert(field.full_name() + " = " + std::to_string(field.number()) +
-                 (field.is_repeated() ? " repeated " : " ") + type_of(field));
+    lines.insert(fmt::format("{} = {} {}{}", field.full_name(), field.number(), field.is_repeated() ? "repeated " : "",
+                             type_of(field)));
   }
   for (int i = 0; i < type.enum_type_count(); ++i) add_enum(*type.enum_type(i), lines);
   for (int i = 0; i < type.nested_type_count(); ++i) add_message(*type.nested_type(i), lines);
@@ -78,9 +78,9 @@ void add_file(const FileDescriptor& file, Lines& lines) {
   for (int i = 0; i < file.service_count(); ++i) {
     for (int j = 0; j < file.service(i)->method_count(); ++j) {
       const auto& method = *file.service(i)->method(j);
-      lines.insert(method.full_name() + " (" + (method.client_streaming() ? "stream " : "") +
-                   method.input_type()->full_name() + ") -> (" + (method.server_streaming() ? "stream " : "") +
-                   method.output_type()->full_name() + ")");
+      lines.insert(fmt::format("{} ({}{}) -> ({}{})", method.full_name(), method.client_streaming() ? "stream " : "",
+                               method.input_type()->full_name(), method.server_streaming() ? "stream " : "",
+                               method.output_type()->full_name()));
     }
   }
 }

@@ -1,5 +1,10 @@
-# One suite per port, run against every implementation of it: the stand-ins of the simulator stay honest.
-rift_test(storage_contract_test THREADS LABEL contract SOURCES "${CMAKE_CURRENT_SOURCE_DIR}/storage_*_test.cc" DEPS engine TIMEOUT 240)
-rift_test(network_contract_test THREADS LABEL contract SOURCES "${CMAKE_CURRENT_SOURCE_DIR}/network_*_test.cc" DEPS transport TIMEOUT 240)
-rift_test(sim_storage_contract_test LABEL contract SOURCES "${CMAKE_CURRENT_SOURCE_DIR}/sim_storage_test.cc" DEPS chaos_sim TIMEOUT 240)
-rift_test(sim_network_contract_test LABEL contract SOURCES "${CMAKE_CURRENT_SOURCE_DIR}/sim_network_test.cc" DEPS chaos_sim TIMEOUT 240)
+# One suite for each port, run against every implementation of it. So the simulator's stand-ins
+# behave like the real ones.
+function(contract name files room kind)
+  rift_test_program(${name}_contract_test SOURCES ${files} DEPS ${room})
+  rift_entry(contract.${name} COMMAND ${name}_contract_test NEEDS ${name}_contract_test ${kind} ${ARGN})
+endfunction()
+contract(storage "storage_*_test.cc" engine THREADS)
+contract(network "network_*_test.cc" transport THREADS)
+contract(sim_storage sim_storage_test.cc chaos_sim BUSY)
+contract(sim_network sim_network_test.cc chaos_sim BUSY)

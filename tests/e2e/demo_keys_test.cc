@@ -7,7 +7,7 @@
 #include "tests/e2e/terminal.h"
 #include "tests/places.h"
 
-namespace rift {
+namespace rift::demo_keys_test {
 namespace {
 
 using test::announced_folder;
@@ -116,4 +116,4 @@ TEST(Demo, NeedsATerminalForItsKeysAndLeavesNoFolder) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::demo_keys_test

@@ -6,7 +6,7 @@
 #include "tests/e2e/terminal.h"
 #include "tests/integration/program.h"
 
-namespace rift {
+namespace rift::empty_words_test {
 namespace {
 
 using test::Finished;
@@ -118,4 +118,4 @@ TEST(Deletion, OfAClusterIsAskedAboutOnATerminal) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::empty_words_test

@@ -7,7 +7,7 @@
 #include "tests/e2e/lives.h"
 #include "tests/places.h"
 
-namespace rift {
+namespace rift::lifetime_test {
 namespace {
 
 using cluster::Child;
@@ -131,4 +131,4 @@ TEST_F(Lifetime, AKilledDemoTakesItsNodesWithIt) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::lifetime_test

@@ -4,7 +4,7 @@
 #include "tests/integration/program.h"
 #include "tests/unit/chaos_live/sockets.h"
 
-namespace rift {
+namespace rift::wait_line_test {
 namespace {
 
 using test::Terminal;
@@ -42,4 +42,4 @@ TEST_F(SilentNode, IsNotNamedToAProgram) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::wait_line_test

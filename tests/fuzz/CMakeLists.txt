@@ -2,8 +2,8 @@ set(fuzzed_rooms wire rpc history access redis chaos_experiment)
 set(targets "${CMAKE_CURRENT_SOURCE_DIR}/targets.cc" "${CMAKE_SOURCE_DIR}/tests/unit/redis/port_support.cc")
 
 if(NOT RIFT_FUZZ)
-  rift_test(fuzz_test LABEL unit DEPS ${fuzzed_rooms} server backup cli PRIVATE rift_proto_stubs
-            SOURCES "${CMAKE_CURRENT_SOURCE_DIR}/seeded_test.cc" ${targets})
+  rift_test_program(fuzz_test DEPS ${fuzzed_rooms} server backup cli PRIVATE rift_proto_stubs SOURCES seeded_test.cc ${targets})
+  rift_entry(unit.fuzz_test COMMAND fuzz_test NEEDS fuzz_test BUSY)
   return()
 endif()
 
@@ -15,5 +15,5 @@ rift_join(parsers fuzzed)
 list(TRANSFORM fuzzed_rooms PREPEND rift_)
 add_executable(fuzzer fuzzer.cc ${targets} ${parsers})
 target_link_options(fuzzer PRIVATE -fsanitize=fuzzer)
-target_link_libraries(fuzzer PRIVATE ${fuzzed_rooms} rift_places rift_flags rift_proto_stubs tomlplusplus::tomlplusplus
+target_link_libraries(fuzzer PRIVATE ${fuzzed_rooms} rift_test_support rift_flags rift_proto_stubs tomlplusplus::tomlplusplus
                                      nlohmann_json::nlohmann_json)

@@ -1,37 +1,46 @@
-# Real processes: the built `rift` binary, its supervisor, its proxies. They measure time, so ctest runs them alone.
-if(TARGET rift)
-  set(with_proxies answers chaos cli exit_code fault_verbs files merge redis_experiment story watch)
-  if(NOT RIFT_SANITIZE)  # its figures are times: instrumented, they are those of the instrument
-    list(APPEND with_proxies trial far expiry)
+# Real processes: the built `rift`, its supervisor and its proxies. The tests of ../e2e use it as a
+# person does, from a shell. All are one program, so each file has a namespace of its own.
+set(patterns "*_test.cc" "../e2e/*_test.cc")
+rift_test_program(integration_test SOURCES ${patterns} DEPS chaos_live chaos_report client cluster wire sdk bench
+                  PRIVATE rift_proto_stubs rift_proto_internal nlohmann_json::nlohmann_json)
+add_library(two_networks MODULE two_networks.cc)
+set_target_properties(two_networks PROPERTIES LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
+add_dependencies(integration_test rift two_networks)
+
+# Each file is one entry in ctest, with these options (cmake/rift_test.cmake).
+set(options_of_answers SECONDS 40)
+set(options_of_chaos SECONDS 40)
+set(options_of_cli SECONDS 35)
+set(options_of_expiry ALONE)
+set(options_of_far ALONE LONG)
+set(options_of_folders SECONDS 40)
+set(options_of_lock_terminal SECONDS 40)
+set(options_of_members SECONDS 45)
+set(options_of_rebalance SECONDS 35)
+set(options_of_story SECONDS 30)
+set(options_of_trial ALONE LONG)
+
+# These cases have a second entry, NAME.timed: they judge a time, or how well clients are served.
+set(timed_in_story "Story.ASplitOfFive*")
+# These have a second entry, NAME.long.
+set(long_in_chaos "Chaos.ASplitIsJudgedInBothModes*:Chaos.TheSimulatedClusterServes*:Chaos.OrdinaryExperiments*")
+
+# These measure memory, disk space, open files or times, which a sanitizer would falsify.
+set(only_without_sanitizer trial far expiry lost_store folders crowd address moved burst full_disk)
+
+file(GLOB files CONFIGURE_DEPENDS ${patterns})
+foreach(file IN LISTS files)
+  string(REGEX MATCH "(([a-z0-9]+)/([a-z_]+)_test\\.cc)$" file "${file}")
+  set(name ${CMAKE_MATCH_3})
+  set(entry ${CMAKE_MATCH_2}.${name})
+  if(RIFT_SANITIZE AND name IN_LIST only_without_sanitizer)
+    continue()
   endif()
-  foreach(name IN LISTS with_proxies)
-    rift_test(${name}_integration_test LABEL integration DEPS chaos_live chaos_report client cluster
-              SOURCES "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.cc" PRIVATE rift_proto_stubs nlohmann_json::nlohmann_json TIMEOUT 300)
-    if(TARGET ${name}_integration_test)
-      add_dependencies(${name}_integration_test rift)
-      set_tests_properties(integration.${name}_integration_test PROPERTIES RUN_SERIAL ON)
-    endif()
-  endforeach()
-  # Nodes without proxies, seen from their ports and their disks.
-  set(without_proxies members snapshot stop kill node_faults pause exactly_once refusal outside_bytes damage limit face lock_job
-      lock_terminal rebalance rot sdk shards)
-  if(NOT RIFT_SANITIZE)  # most of these measure memory, disk space, open files or times
-    list(APPEND without_proxies lost_store folders crowd address moved burst full_disk)
+  rift_test_file(${entry} integration_test ${file} "--gtest_filter=-${timed_in_${name}}:${long_in_${name}}" ${options_of_${name}})
+  if(timed_in_${name})
+    rift_test_file(${entry}.timed integration_test ${file} "--gtest_filter=${timed_in_${name}}" ALONE)
   endif()
-  foreach(name IN LISTS without_proxies)
-    rift_test(${name}_integration_test LABEL integration DEPS client cluster wire
-              SOURCES "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.cc" PRIVATE rift_proto_stubs nlohmann_json::nlohmann_json TIMEOUT 300)
-    if(TARGET ${name}_integration_test)
-      add_dependencies(${name}_integration_test rift)
-      set_tests_properties(integration.${name}_integration_test PROPERTIES RUN_SERIAL ON)
-    endif()
-  endforeach()
-  target_link_libraries(sdk_integration_test PRIVATE rift_sdk)
-  target_link_libraries(merge_integration_test PRIVATE rift_sdk)
-  target_link_libraries(rebalance_integration_test PRIVATE rift_bench)
-  if(TARGET address_integration_test)
-    add_library(two_networks MODULE "${CMAKE_CURRENT_SOURCE_DIR}/two_networks.cc")
-    set_target_properties(two_networks PROPERTIES LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
-    add_dependencies(address_integration_test two_networks)
+  if(long_in_${name})
+    rift_test_file(${entry}.long integration_test ${file} "--gtest_filter=${long_in_${name}}" LONG)
   endif()
-endif()
+endforeach()

@@ -8,7 +8,7 @@
 #include "tests/integration/planned.h"
 #include "tests/integration/program.h"
 
-namespace rift {
+namespace rift::address_test {
 namespace {
 
 using test::eventually;
@@ -107,4 +107,4 @@ TEST(Wildcard, IsRefusedWhereNoAddressIsTheClearOne) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::address_test

@@ -6,7 +6,7 @@
 #include "tests/integration/nodes.h"
 #include "tests/integration/program.h"
 
-namespace rift {
+namespace rift::answers_test {
 namespace {
 
 using test::Finished;
@@ -124,4 +124,4 @@ TEST_F(Answers, ANodeThatHasNotHeardOfAKeyspaceSaysHowOldItsMapIs) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::answers_test

@@ -7,7 +7,7 @@
 #include "tests/integration/program.h"
 #include "tests/integration/raw.h"
 
-namespace rift {
+namespace rift::burst_test {
 namespace {
 
 using test::eventually;
@@ -225,4 +225,4 @@ TEST_F(Burst, ScansAndMultiGetsAreServedOrRefused) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::burst_test

@@ -9,7 +9,7 @@
 #include "tests/integration/nodes.h"
 #include "tests/integration/program.h"
 
-namespace rift {
+namespace rift::chaos_test {
 namespace {
 
 using nlohmann::json;
@@ -223,4 +223,4 @@ TEST(Check, AFileThatIsNoHistoryIsRefusedWithItsLine) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::chaos_test

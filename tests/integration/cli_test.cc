@@ -13,7 +13,7 @@
 #include "tests/integration/program.h"
 #include "tests/unit/chaos_live/sockets.h"
 
-namespace rift {
+namespace rift::cli_test {
 namespace {
 
 using nlohmann::json;
@@ -539,4 +539,4 @@ TEST_F(CliTest, TheSimulatorAnswersInItsSchema) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::cli_test

@@ -9,7 +9,7 @@
 #include "tests/integration/program.h"
 #include "tests/unit/chaos_live/sockets.h"
 
-namespace rift {
+namespace rift::crowd_test {
 namespace {
 
 using chaos::live::test::Socket;
@@ -139,4 +139,4 @@ TEST(CrowdBelowTheHardLimit, IsServed) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::crowd_test

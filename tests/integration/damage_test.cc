@@ -10,7 +10,7 @@
 #include "tests/integration/load.h"
 #include "tests/places.h"
 
-namespace rift {
+namespace rift::damage_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -343,4 +343,4 @@ TEST_F(Damaged, StoresAreRefusedOrRightAndTheClusterLosesNothing) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::damage_test

@@ -6,7 +6,7 @@
 
 #include "tests/integration/nodes.h"
 
-namespace rift {
+namespace rift::exactly_once_test {
 namespace {
 
 using test::eventually;
@@ -116,4 +116,4 @@ TEST(ExactlyOnce, CountersKeepTheirCountWhileNodesAreKilledAndPaused) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::exactly_once_test

@@ -9,7 +9,7 @@
 #include "tests/integration/nodes.h"
 #include "tests/integration/program.h"
 
-namespace rift {
+namespace rift::exit_code_test {
 namespace {
 
 using test::eventually;
@@ -96,4 +96,4 @@ TEST_F(ExitCode, EachIsProducedByTheProgram) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::exit_code_test

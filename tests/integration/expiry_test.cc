@@ -4,7 +4,7 @@
 
 #include "tests/integration/nodes.h"
 
-namespace rift {
+namespace rift::expiry_test {
 namespace {
 
 using std::chrono::seconds;
@@ -66,4 +66,4 @@ TEST_F(Expiry, AKeyOutlivesARestartOfAllNodesByTheTimeWithoutALeader) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::expiry_test

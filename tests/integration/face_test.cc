@@ -9,7 +9,7 @@
 #include "tests/integration/raw.h"
 #include "tests/unit/chaos_live/sockets.h"
 
-namespace rift {
+namespace rift::face_test {
 namespace {
 
 using test::Nodes;
@@ -222,4 +222,4 @@ TEST(Log, ThatNobodyReadsHoldsUpNoRequestAndSaysLaterWhatItLacks) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::face_test

@@ -11,7 +11,7 @@
 #include "tests/integration/raw.h"
 #include "tests/integration/router.h"
 
-namespace rift {
+namespace rift::far_test {
 namespace {
 
 using chaos::live::LinkId;
@@ -407,4 +407,4 @@ TEST(Far, ACutIsNoticedAndAHealTooWithinTheTimesOfOneMachine) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::far_test

@@ -5,7 +5,7 @@
 #include "tests/integration/nodes.h"
 #include "tests/integration/program.h"
 
-namespace rift {
+namespace rift::fault_verbs_test {
 namespace {
 
 using nlohmann::json;
@@ -71,4 +71,4 @@ TEST_F(FaultVerbs, SetAClockBackFillADiskAndCutThePower) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::fault_verbs_test

@@ -4,7 +4,7 @@
 
 #include "tests/integration/program.h"
 
-namespace rift {
+namespace rift::files_test {
 namespace {
 
 using test::Finished;
@@ -117,4 +117,4 @@ TEST_F(FilesTest, ATransactionIsReadFromAnyFile) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::files_test

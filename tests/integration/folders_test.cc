@@ -12,7 +12,7 @@
 #include "tests/remove_folder.h"
 #include "tests/unit/cluster/listener.h"
 
-namespace rift {
+namespace rift::folders_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -294,4 +294,4 @@ TEST_F(Folders, BelongToTheirOwnerAloneUnlessTheyAreSharedByIntent) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::folders_test

@@ -11,7 +11,7 @@
 #include "tests/integration/program.h"
 #include "tests/small_disk.h"
 
-namespace rift {
+namespace rift::full_disk_test {
 namespace {
 
 constexpr std::size_t disk_mebibytes = 512;
@@ -142,4 +142,4 @@ INSTANTIATE_TEST_SUITE_P(Modes, FullDiskOf, ::testing::Values(Mode::cp, Mode::ap
                          [](const auto& mode) { return std::string(to_string(mode.param)); });
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::full_disk_test

@@ -4,7 +4,7 @@
 
 #include "tests/integration/load.h"
 
-namespace rift {
+namespace rift::kill_test {
 namespace {
 
 using test::Acknowledged;
@@ -154,4 +154,4 @@ TEST(Kill, WhatAnApMajorityAcknowledgedIsThereWithoutAndWithTheKilledNode) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::kill_test

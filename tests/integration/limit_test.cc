@@ -5,7 +5,7 @@
 
 #include "tests/integration/raw.h"
 
-namespace rift {
+namespace rift::limit_test {
 namespace {
 
 using test::cas;
@@ -168,4 +168,4 @@ TEST_F(Limit, ABatchOfTheMostOperationsAndOneMore) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::limit_test

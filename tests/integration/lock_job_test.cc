@@ -8,7 +8,7 @@
 
 #include "tests/integration/locked_cluster.h"
 
-namespace rift {
+namespace rift::lock_job_test {
 namespace {
 
 using test::eventually;
@@ -180,4 +180,4 @@ TEST_F(LockJob, IsNotNeededAndThenTheAnswerNamesTheHolderAndTheFence) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::lock_job_test

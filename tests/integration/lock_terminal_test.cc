@@ -10,7 +10,7 @@
 
 #include "tests/integration/locked_cluster.h"
 
-namespace rift {
+namespace rift::lock_terminal_test {
 namespace {
 
 using test::patience;
@@ -155,4 +155,4 @@ TEST_F(LockTerminal, CtrlZStopsTheJobWhichKeepsItsLockUntilItGoesOn) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::lock_terminal_test

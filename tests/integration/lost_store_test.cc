@@ -6,7 +6,7 @@
 #include "tests/integration/cluster_at.h"
 #include "tests/remove_folder.h"
 
-namespace rift {
+namespace rift::lost_store_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -90,4 +90,4 @@ TEST_F(LostStore, TheNextClusterInTheSamePlaceKeepsItsWrites) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::lost_store_test

@@ -6,7 +6,7 @@
 #include "tests/integration/load.h"
 #include "tests/integration/program.h"
 
-namespace rift {
+namespace rift::members_test {
 namespace {
 
 using cluster::Members;
@@ -284,4 +284,4 @@ TEST_F(Grown, GoesOnFromOneSurvivorAndIsThreeAgain) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::members_test

@@ -7,7 +7,7 @@
 #include "tests/integration/nodes.h"
 #include "tests/integration/program.h"
 
-namespace rift::test {
+namespace rift::test::merge_test {
 namespace {
 
 using testing::HasSubstr;
@@ -191,4 +191,4 @@ TEST_F(Merges, ARefusedVerbNamesTheOneThatFits) {
 }
 
 }  // namespace
-}  // namespace rift::test
+}  // namespace rift::test::merge_test

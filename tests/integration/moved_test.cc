@@ -6,7 +6,7 @@
 #include "tests/integration/nodes.h"
 #include "tests/integration/program.h"
 
-namespace rift {
+namespace rift::moved_test {
 namespace {
 
 using cluster::Members;
@@ -242,4 +242,4 @@ TEST_F(Named, ANodeWhoseNameLeadsToAnotherAddressIsFoundAgain) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::moved_test

@@ -2,7 +2,7 @@
 // that a node has not synced, so what was acknowledged must have been on a majority of disks.
 #include "tests/integration/load.h"
 
-namespace rift {
+namespace rift::node_faults_test {
 namespace {
 
 using test::eventually;
@@ -186,4 +186,4 @@ TEST_F(NodeFaults, AClockThatIsAMinuteAheadBreaksNoCpRead) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::node_faults_test

@@ -9,7 +9,7 @@
 #include "wire/frame.h"
 #include "wire/node_messages.h"
 
-namespace rift {
+namespace rift::outside_bytes_test {
 namespace {
 
 namespace v1 = riftkv::v1;
@@ -339,4 +339,4 @@ TEST_F(OutsideBytes, MalformedFramesOnThePeerPortAreCountedAndDropped) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::outside_bytes_test

@@ -5,7 +5,7 @@
 
 #include "tests/integration/nodes.h"
 
-namespace rift {
+namespace rift::pause_test {
 namespace {
 
 using test::Nodes;
@@ -44,4 +44,4 @@ TEST(Pause, AResumedLeaderDoesNotAnswerFromWhatItWas) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::pause_test

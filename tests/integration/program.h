@@ -14,8 +14,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/assert.h"
+#include "tests/json_schema.h"
 #include "tests/places.h"
-#include "tests/unit/chaos_report/json_schema.h"
 #include "tests/unit/cluster/folder.h"
 
 namespace rift::test {

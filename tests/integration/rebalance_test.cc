@@ -11,7 +11,7 @@
 #include "tests/integration/load.h"
 #include "tests/integration/program.h"
 
-namespace rift {
+namespace rift::rebalance_test {
 namespace {
 
 using bench::TrialLoad;
@@ -193,4 +193,4 @@ TEST_F(Operated, AdviceWritesNothingAndFollowsTheCopiesThatAreUp) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::rebalance_test

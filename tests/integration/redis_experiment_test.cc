@@ -7,7 +7,7 @@
 
 #include "tests/integration/program.h"
 
-namespace rift {
+namespace rift::redis_experiment_test {
 namespace {
 
 using nlohmann::json;
@@ -83,4 +83,4 @@ TEST(RedisExperiment, TheSimulatorNamesTheWayOut) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::redis_experiment_test

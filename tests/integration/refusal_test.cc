@@ -7,7 +7,7 @@
 #include "tests/places.h"
 #include "tests/unit/chaos_live/sockets.h"
 
-namespace rift {
+namespace rift::refusal_test {
 namespace {
 
 using cluster::Child;
@@ -146,4 +146,4 @@ TEST_F(Serve, AConfigurationWithMistakes) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::refusal_test

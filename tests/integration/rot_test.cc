@@ -6,7 +6,7 @@
 
 #include "tests/integration/load.h"
 
-namespace rift {
+namespace rift::rot_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -88,4 +88,4 @@ TEST_F(Rot, AnOnlyCopyStopsAndKeepsItsFiles) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::rot_test

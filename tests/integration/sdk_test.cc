@@ -4,7 +4,7 @@
 #include "riftkv/client.h"
 #include "tests/integration/nodes.h"
 
-namespace rift::test {
+namespace rift::test::sdk_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -190,4 +190,4 @@ TEST_F(Sdk, AnUnknownOutcomeIsSettledByResolveOrBySure) {
 }
 
 }  // namespace
-}  // namespace rift::test
+}  // namespace rift::test::sdk_test

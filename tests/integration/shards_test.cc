@@ -2,7 +2,7 @@
 #include "tests/integration/load.h"
 #include "tests/integration/planned.h"
 
-namespace rift {
+namespace rift::shards_test {
 namespace {
 
 using test::eventually;
@@ -46,4 +46,4 @@ TEST(Shards, NoAcknowledgedWriteIsMissingAfterAKill) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::shards_test

@@ -3,7 +3,7 @@
 // soon exceeds its 8 MiB.
 #include "tests/integration/load.h"
 
-namespace rift {
+namespace rift::snapshot_test {
 namespace {
 
 using test::eventually;
@@ -114,4 +114,4 @@ TEST_F(Away, ASnapshotBringsItBackUnderLoad) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::snapshot_test

@@ -3,7 +3,7 @@
 // others, so that no outcome is unknown and no write fails.
 #include "tests/integration/nodes.h"
 
-namespace rift {
+namespace rift::stop_test {
 namespace {
 
 using test::eventually;
@@ -90,4 +90,4 @@ TEST(OrderlyStop, LeavesNoWriteInDoubt) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::stop_test

@@ -14,7 +14,7 @@
 #include "tests/integration/nodes.h"
 #include "tests/integration/program.h"
 
-namespace rift {
+namespace rift::story_test {
 namespace {
 
 using nlohmann::json;
@@ -142,4 +142,4 @@ TEST(Story, ANodeThatDiesBesideTheStoryMakesAnErrorWithResultsAndReport) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::story_test

@@ -13,7 +13,7 @@
 #include "tests/integration/nodes.h"
 #include "tests/integration/program.h"
 
-namespace rift {
+namespace rift::trial_test {
 namespace {
 
 using nlohmann::json;
@@ -119,4 +119,4 @@ TEST_F(Trial, ThatIsBrokenOffLeavesNeitherNodesNorTheirFolder) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::trial_test

@@ -17,7 +17,7 @@
 #include "tests/integration/program.h"
 #include "tests/small_disk.h"
 
-namespace rift {
+namespace rift::watch_test {
 namespace {
 
 using test::eventually;
@@ -318,4 +318,4 @@ TEST_F(WatchTest, ALockRunsACommandAndKeepsOthersOut) {
 }
 
 }  // namespace
-}  // namespace rift
+}  // namespace rift::watch_test

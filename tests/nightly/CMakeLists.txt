@@ -1,9 +1,8 @@
-# What only shows after minutes, or with gigabytes: `scripts/nightly` runs it.
-if(TARGET rift AND NOT RIFT_SANITIZE)
-  rift_test(long_test LABEL nightly DEPS client cluster SOURCES "${CMAKE_CURRENT_SOURCE_DIR}/long_test.cc" TIMEOUT 3600)
-  add_dependencies(long_test rift)
-  set_tests_properties(nightly.long_test PROPERTIES RUN_SERIAL ON)
-  rift_test(hour_test LABEL nightly DEPS chaos_report SOURCES "${CMAKE_CURRENT_SOURCE_DIR}/hour_test.cc"
-            PRIVATE "${RIFT_JEMALLOC_LIBRARY}" TIMEOUT 600)  # the allocator of `rift`
-  set_tests_properties(nightly.hour_test PROPERTIES RUN_SERIAL ON)
+# What only shows after minutes, or with gigabytes. `scripts/nightly` builds and runs it.
+if(NOT RIFT_SANITIZE)
+  rift_test_program(long_test DEPS client cluster SOURCES long_test.cc)
+  rift_entry(nightly.long_test COMMAND long_test NEEDS long_test rift ALONE TIMEOUT 3600)
+  rift_test_program(hour_test DEPS chaos_report SOURCES hour_test.cc PRIVATE "${RIFT_JEMALLOC_LIBRARY}")  # as `rift` has
+  rift_entry(nightly.hour_test COMMAND hour_test NEEDS hour_test ALONE)
+  set_target_properties(long_test hour_test PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()

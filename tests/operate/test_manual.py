@@ -36,6 +36,7 @@ def check_that_a_stranger_learns_nothing(machines: Machines) -> None:
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can make the namespaces")
+@pytest.mark.skipif((TOP / "build/env").exists(), reason="a Debian package needs Debian's libraries")
 def test_every_recipe_works(tmp_path: Path) -> None:
     subprocess.run(
         ["cpack", "-D", "CPACK_COMPONENTS_ALL=program", "-B", tmp_path / "package"], cwd=BUILD, check=True, capture_output=True

@@ -13,10 +13,12 @@ from pathlib import Path
 from typing import Any
 
 import grpc
+import pytest
 from conftest import TOP, Cluster, eventually
 from riftkv.v1 import kv_pb2
 
-TOOLS = TOP / "build/tools/usr/bin"
+#: scripts/setup puts Prometheus into one of these.
+TOOLS = TOP / ("build/env/bin" if (TOP / "build/env").exists() else "build/tools/usr/bin")
 DEPLOY = TOP / "cluster/deploy"
 TRACE = "4bf92f3577b34da6a3ce929d0e0e4736"
 PARENT = f"00-{TRACE}-00f067aa0ba902b7-01"
@@ -32,6 +34,7 @@ def work(cluster: Cluster) -> None:
         cluster.rift(f"mput --ks {keyspace} " + " ".join(f"k{number}=v" for number in range(50)))
 
 
+@pytest.mark.skipif(TOOLS.parent.name == "env", reason="conda-forge's Prometheus has no promtool")
 def test_promtool_finds_nothing(closed: Cluster) -> None:
     work(closed)
     for node in closed.nodes:

@@ -1,8 +1,15 @@
-# Several programs, so that two cores share them.
-rift_test(sim_test LABEL sim SOURCES "${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.cc" "${CMAKE_CURRENT_SOURCE_DIR}/split_brain_test.cc"
-          DEPS chaos_run TIMEOUT 1200)
-rift_test(sim_rows_test LABEL sim SOURCES "${CMAKE_CURRENT_SOURCE_DIR}/rows_test.cc" "${CMAKE_CURRENT_SOURCE_DIR}/stories_test.cc"
-          "${CMAKE_CURRENT_SOURCE_DIR}/judges_test.cc" "${CMAKE_CURRENT_SOURCE_DIR}/administrator_test.cc"
-          "${CMAKE_CURRENT_SOURCE_DIR}/merge_experiments_test.cc"
-          DEPS chaos_run TIMEOUT 1200)
-rift_test(sim_mixed_test LABEL sim SOURCES "${CMAKE_CURRENT_SOURCE_DIR}/mixed_test.cc" DEPS chaos_run TIMEOUT 1200)
+rift_test_program(sim_test SOURCES "*_test.cc" DEPS chaos_run)
+foreach(name stories judges administrator merge_experiments split_brain)
+  rift_test_file(sim.${name} sim_test ${name}_test.cc BUSY SECONDS 60)
+endforeach()
+rift_test_file(sim.rows sim_test rows_test.cc BUSY LONG)
+
+# Every run has the first seeds. The long entries have 500, and demand that the rare branches were
+# reached.
+foreach(name seeds mixed)
+  rift_test_file(sim.${name} sim_test ${name}_test.cc BUSY SECONDS 60)
+  set_property(TEST sim.${name} APPEND PROPERTY ENVIRONMENT RIFT_SIM_SEEDS=20)
+  if(NOT RIFT_SANITIZE)
+    rift_test_file(sim.${name}.long sim_test ${name}_test.cc BUSY LONG TIMEOUT 2400)
+  endif()
+endforeach()

@@ -9,7 +9,7 @@
 
 #include "example_story.h"
 #include "history/lines.h"
-#include "json_schema.h"
+#include "tests/json_schema.h"
 #include "tests/places.h"
 
 namespace rift::chaos::report {

@@ -9,8 +9,8 @@
 
 #include "cli/verbs.h"
 #include "kv/map_age.h"
+#include "tests/json_schema.h"
 #include "tests/places.h"
-#include "tests/unit/chaos_report/json_schema.h"
 
 namespace rift::cli {
 namespace {

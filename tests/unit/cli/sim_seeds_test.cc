@@ -8,8 +8,8 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
+#include "tests/json_schema.h"
 #include "tests/places.h"
-#include "tests/unit/chaos_report/json_schema.h"
 #include "tests/unit/cluster/folder.h"
 
 namespace rift::cli {

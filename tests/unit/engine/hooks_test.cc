@@ -3,6 +3,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/options.h>
 
+#include "engine/open.h"
 #include "engine/settings.h"
 #include "sync_fault.h"
 #include "tests/unit/engine/store.h"
@@ -30,9 +31,8 @@ class StalledStore : public Store {
       families.back().options.disable_auto_compactions = true;
     }
     std::vector<rocksdb::ColumnFamilyHandle*> handles;
-    rocksdb::DB* raw = nullptr;
-    ASSERT_TRUE(rocksdb::DB::Open(database_options(given), given.path, families, &handles, &raw).ok());
-    const std::unique_ptr<rocksdb::DB> db(raw);
+    std::unique_ptr<rocksdb::DB> db;
+    ASSERT_TRUE(open_rocksdb({database_options(given), given.path, families}, handles, db).ok());
     auto* log = handles.at(1 + static_cast<std::size_t>(Table::log));
     for (int i = 0; i < 45; ++i) {
       // Two keys, because RocksDB could move a table with one key to the next level without

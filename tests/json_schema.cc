@@ -1,23 +1,15 @@
-// Checks a JSON value against the part of JSON Schema that docs/schemas uses: type, const, enum,
-// required, properties, additionalProperties, items, prefixItems, minItems, maxItems, pattern,
-// oneOf, $ref into $defs. An unknown keyword is an error, so that a schema cannot ask for something
-// that is silently not checked.
-#pragma once
+#include "tests/json_schema.h"
 
 #include <algorithm>
 #include <regex>
 #include <set>
-#include <string>
-
-#include <nlohmann/json.hpp>
 
 namespace rift::test {
+namespace {
 
-class JsonSchema {
+class Checker {
  public:
-  explicit JsonSchema(nlohmann::json schema) : root_(std::move(schema)) {}
-
-  // Returns "" if `value` fits, else the place and the reason.
+  explicit Checker(const nlohmann::json& root) : root_(root) {}
   std::string check(const nlohmann::json& value) const { return check(root_, value, "$"); }
 
  private:
@@ -117,7 +109,11 @@ class JsonSchema {
     return {};
   }
 
-  Json root_;
+  const Json& root_;
 };
+
+}  // namespace
+
+std::string JsonSchema::check(const nlohmann::json& value) const { return Checker(root_).check(value); }
 
 }  // namespace rift::test

@@ -1,0 +1,37 @@
+# For a tag such as v1.0.0: builds the archive, the Debian packages and the wheel, and attaches them
+# to a draft release.
+name: release
+on:
+  push:
+    tags: ["v*"]
+permissions:
+  contents: read
+jobs:
+  build:
+    runs-on: ubuntu-24.04
+    container: debian:12 # the archive needs the glibc that it was built with, or a later one
+    steps:
+      - uses: actions/checkout@v4
+      - run: scripts/package archive deb wheel
+      - name: The tag must name the version
+        run: test -f build/packages/riftkv-"${GITHUB_REF_NAME#v}"-linux-x86_64.tar.gz
+      - uses: actions/upload-artifact@v4
+        with:
+          name: packages
+          path: build/packages
+  publish:
+    needs: build
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: packages
+      - name: The archive must run on another distribution
+        run: |
+          tar -xzf riftkv-*.tar.gz -C "$RUNNER_TEMP"
+          "$RUNNER_TEMP"/riftkv-*/bin/rift sim --seeds 1..3
+      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --repo "$GITHUB_REPOSITORY" ./*
+        env:
+          GH_TOKEN: ${{ github.token }}

@@ -1,0 +1,59 @@
+"""What the examples share.
+
+They run against a local cluster of five nodes (`rift cluster up`), and split it into a small side, n1
+and n2, and a large one. They call the program `rift` for that. A program of your own needs none of
+this, only riftkv.connect().
+"""
+import atexit
+import json
+import subprocess
+import sys
+
+import riftkv
+
+
+def rift(words: str) -> str:
+    """Runs a verb of `rift` and returns its output. Ends the example if it fails."""
+    try:
+        return subprocess.check_output(["rift", *words.split()], text=True)
+    except (OSError, subprocess.CalledProcessError):
+        sys.exit(f"`rift {words}` has failed. Is rift in PATH, and has `rift cluster up` been run?")
+
+
+class Keyspace:
+    """A fresh keyspace with a copy on every node. It is dropped when the example ends."""
+
+    def __init__(self, name: str, mode: str) -> None:
+        self._name = f"example_{name}"
+        rift(f"keyspace create {self._name} --copies 5 --partitions 1 --mode {mode}")
+        atexit.register(rift, f"keyspace drop {self._name}")
+        atexit.register(rift, "net heal")
+        if mode == "cp":
+            self.large_side().get("-")  # waits for the first leader
+            rift(f"members transfer {self._name} n5")  # puts it on the large side
+
+    def small_side(self) -> riftkv.Keyspace:
+        """A client that reaches only n1. It does not wait long for what cannot come."""
+        return self._at(0, deadline=3)
+
+    def large_side(self) -> riftkv.Keyspace:
+        """A client that reaches only n5."""
+        return self._at(4, deadline=20)
+
+    def converge(self) -> None:
+        """Waits until all copies agree."""
+        rift(f"converge {self._name}")
+
+    def _at(self, index: int, deadline: float) -> riftkv.Keyspace:
+        address = json.loads(rift("cluster status -o json"))["nodes"][index]["listen"]
+        return riftkv.connect(address, pinned=True, deadline=deadline).keyspace(self._name)
+
+
+def split() -> None:
+    rift("net cut n1,n2 / n3,n4,n5")
+    print("-- the network is split: n1, n2 | n3, n4, n5")
+
+
+def heal() -> None:
+    rift("net heal")
+    print("-- the network is whole again")

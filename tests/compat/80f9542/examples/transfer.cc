@@ -1,0 +1,33 @@
+// A money transfer (cp). Ann has 100 and spends 80 on both sides of a split. An ap keyspace would
+// allow both. A cp keyspace serves only the side with a majority, so she cannot overdraw.
+#include "lab.h"
+
+std::string transfer(const riftkv::Keyspace& bank, const std::string& from, const std::string& to, int amount) {
+  while (true) {
+    const auto payer = bank.get(from);
+    if (!payer.is_done()) return "try again later";
+    if (payer->number() < amount) return "not enough money";
+    // `sure` asks the cluster what has become of a commit whose answer was lost.
+    const auto moved = bank.txn().if_unchanged(*payer).add(from, -amount).add(to, amount).commit({.sure = true});
+    if (moved.is_done()) return "paid";
+    if (moved.is_unknown()) return "unknown: look at the accounts before you repeat it";
+    if (moved.code() != riftkv::Code::condition_failed) return "try again later";
+    // Somebody else has changed the payer's account since the read. Begin again.
+  }
+}
+
+int main() {
+  const lab::Keyspace accounts("bank", "cp");
+  const auto small = accounts.small_side();
+  const auto large = accounts.large_side();
+  large.put("ann", "100").or_throw();
+
+  lab::split();
+  std::cout << "large side, 80 to the baker: " << transfer(large, "ann", "baker", 80) << '\n';
+  std::cout << "small side, 80 to the tailor: " << transfer(small, "ann", "tailor", 80) << '\n';
+
+  lab::heal();
+  accounts.converge();
+  std::cout << "80 to the tailor: " << transfer(large, "ann", "tailor", 80) << '\n';
+  for (const riftkv::Item& account : large.scan("")) std::cout << account.key() << " has " << account.number() << '\n';
+}

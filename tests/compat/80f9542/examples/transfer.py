@@ -1,0 +1,39 @@
+"""A money transfer (cp).
+
+Ann has 100 and spends 80 on both sides of a split. An ap keyspace would allow both. A cp keyspace
+serves only the side with a majority, so she cannot overdraw.
+"""
+import lab
+import riftkv
+
+
+def transfer(bank: riftkv.Keyspace, source: str, target: str, amount: int) -> str:
+    while True:
+        try:
+            payer = bank.get(source)
+            if payer.number < amount:
+                return "not enough money"
+            # `sure` asks the cluster what has become of a commit whose answer was lost.
+            bank.txn().if_unchanged(payer).add(source, -amount).add(target, amount).commit(sure=True)
+            return "paid"
+        except riftkv.ConditionFailed:
+            continue  # somebody else has changed the payer's account since the read
+        except riftkv.NotDone:
+            return "try again later"
+        except riftkv.Unknown:
+            return "unknown: look at the accounts before you repeat it"
+
+
+accounts = lab.Keyspace("bank", "cp")
+small, large = accounts.small_side(), accounts.large_side()
+large.put("ann", "100")
+
+lab.split()
+print("large side, 80 to the baker:", transfer(large, "ann", "baker", 80))
+print("small side, 80 to the tailor:", transfer(small, "ann", "tailor", 80))
+
+lab.heal()
+accounts.converge()
+print("80 to the tailor:", transfer(large, "ann", "tailor", 80))
+for account in large.scan(""):
+    print(account.key.decode(), "has", account.number)
