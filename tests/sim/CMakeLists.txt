@@ -1,6 +1,6 @@
 rift_test_program(sim_test SOURCES "*_test.cc" DEPS chaos_run)
 foreach(name stories judges administrator merge_experiments split_brain)
-  rift_test_file(sim.${name} sim_test ${name}_test.cc BUSY SECONDS 60)
+  rift_test_file(sim.${name} sim_test ${name}_test.cc BUSY)
 endforeach()
 rift_test_file(sim.rows sim_test rows_test.cc BUSY LONG)
 

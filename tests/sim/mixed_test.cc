@@ -9,11 +9,11 @@
 namespace rift::chaos::sim {
 namespace {
 
-constexpr std::uint64_t seeds_for_every_branch = 500;
+constexpr std::uint64_t mixed_seeds = 500;
 
 TEST(Mixed, CopiesEndEqualWithoutLossOrZombie) {
   const char* given = std::getenv("RIFT_SIM_SEEDS");
-  const std::uint64_t seeds = given == nullptr ? seeds_for_every_branch : std::strtoul(given, nullptr, 10);
+  const std::uint64_t seeds = given == nullptr ? mixed_seeds : std::strtoul(given, nullptr, 10);
   std::set<std::string> reached;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     const RunResult result = run_seed({.seed = seed, .extra = Extra::mixed});
@@ -22,7 +22,7 @@ TEST(Mixed, CopiesEndEqualWithoutLossOrZombie) {
     for (const auto& [mark, count] : result.marks) reached.insert(mark);
     for (const auto& [fault, count] : result.faults) reached.insert(fault);
   }
-  if (seeds < seeds_for_every_branch) return;
+  if (seeds < mixed_seeds) return;
   for (const char* name : {"ap.purged",
                            "ap.fetched_by_comparison",
                            "ap.comparison_message_lost",
