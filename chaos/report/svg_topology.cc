@@ -79,8 +79,8 @@ std::string crowns_svg(const Story& story, const std::vector<PlacedNode>& placed
 
 }  // namespace
 
-std::string crown_svg(double x, double y, double crown_width, bool is_past, const std::string& title) {
-  const double unit = crown_width / 12;
+std::string crown_svg(double x, double y, double outline_width, bool is_past, const std::string& title) {
+  const double unit = outline_width / 12;
   const auto at = [&](double dx, double dy) { return fmt::format("{:.1f},{:.1f} ", x + dx * unit, y - dy * unit); };
   return fmt::format("<polygon points='{}{}{}{}{}{}{}' class='{}'><title>{}</title></polygon>", at(0, 0), at(0, 7),
                      at(3, 4), at(6, 9), at(9, 4), at(12, 7), at(12, 0), is_past ? "crown past" : "crown",
