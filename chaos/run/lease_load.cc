@@ -13,7 +13,8 @@ using std::chrono::seconds;
 constexpr std::uint64_t first_lease_sink = 730'000;  // one per client, above those of Trials
 constexpr Duration lease_period = milliseconds(50);
 constexpr std::size_t keys_at_once = 64;
-constexpr std::string_view prefix = "{lease}";  // only the part in braces decides the partition
+// Only the part in braces decides the partition.
+constexpr std::string_view lease_prefix = "{lease}";
 constexpr Duration gone_within = seconds(10);
 
 }  // namespace
@@ -44,10 +45,10 @@ void LeaseLoad::write() {
   caller::Operation made;
   made.keyspace = keyspace_;
   made.verb = Verb::txn;
-  made.key = Bytes(prefix);
+  made.key = Bytes(lease_prefix);
   made.deadline = seconds(1);
   for (std::size_t i = 0; i < keys_at_once; ++i) {
-    Step step{.verb = Verb::put, .key = Bytes(fmt::format("{}{}", prefix, ++keys_)), .value = Bytes("v")};
+    Step step{.verb = Verb::put, .key = Bytes(fmt::format("{}{}", lease_prefix, ++keys_)), .value = Bytes("v")};
     step.ttl = cluster_.world().random().between(Duration(milliseconds(200)), Duration(seconds(1)));
     made.operands.ensure().then_steps.push_back(std::move(step));
   }
@@ -60,7 +61,7 @@ std::size_t LeaseLoad::count_left() {
   std::size_t left = 0;
   for (const NodeId id : cluster_.ids()) {
     for (const InspectedKey& key : cluster_.inspect(id, keyspace_).value_or(std::vector<InspectedKey>()))
-      left += key.key.starts_with(prefix) && !key.deleted ? 1 : 0;
+      left += key.key.starts_with(lease_prefix) && !key.deleted ? 1 : 0;
   }
   return left;
 }

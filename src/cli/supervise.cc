@@ -154,9 +154,9 @@ void StopSignal::die_of(int number) {
 StopDuringStart::StopDuringStart()
     : thread_([](const std::stop_token& over) {
         const sigset_t set = stop_signals();
-        const timespec period{.tv_sec = 0, .tv_nsec = 50'000'000};
+        const timespec signal_wait{.tv_sec = 0, .tv_nsec = 50'000'000};
         while (!over.stop_requested()) {
-          const int number = ::sigtimedwait(&set, nullptr, &period);
+          const int number = ::sigtimedwait(&set, nullptr, &signal_wait);
           if (number > 0) StopSignal::die_of(number);
           pollfd output{.fd = STDOUT_FILENO, .events = 0, .revents = 0};
           if (::poll(&output, 1, 0) > 0 && (output.revents & (POLLERR | POLLHUP)) != 0) StopSignal::die_of(SIGHUP);
