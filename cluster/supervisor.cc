@@ -13,6 +13,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <asio.hpp>
 #include <nlohmann/json.hpp>
 

@@ -129,7 +129,7 @@ void PipeCall::accept_stream(const ClusterId& cluster) {
 void PipeCall::read() {
   if (is_reading_ || has_read_all_ || is_finishing_ || outbox_bytes_ > limits::connection_in_flight_bytes_max) return;
   read_arena_.Reset();
-  incoming_ = google::protobuf::Arena::CreateMessage<v1::PipeRequest>(&read_arena_);
+  incoming_ = v1::PipeRequest::default_instance().New(&read_arena_);
   is_reading_ = true;
   ++pending_;
   stream_.Read(incoming_, static_cast<Event*>(&read_done_));
@@ -283,7 +283,7 @@ void PipeCall::deliver(std::vector<AdmittedAnswer> answers) {
 // announcement of the others would come too late for that.
 void PipeCall::announce() {
   write_arena_.Reset();
-  auto* message = google::protobuf::Arena::CreateMessage<v1::PipeResponse>(&write_arena_);
+  auto* message = v1::PipeResponse::default_instance().New(&write_arena_);
   for (const AnnouncedAnswer& one : std::exchange(coming_, {})) {
     v1::Coming* coming = message->add_coming();
     coming->set_id(one.id.value());
@@ -296,7 +296,7 @@ void PipeCall::write() {
   if (!can_write() || outbox_.empty()) return;
   if (!coming_.empty()) return announce();
   write_arena_.Reset();
-  auto* message = google::protobuf::Arena::CreateMessage<v1::PipeResponse>(&write_arena_);
+  auto* message = v1::PipeResponse::default_instance().New(&write_arena_);
   std::size_t bytes = 0;
   while (!outbox_.empty() && static_cast<std::size_t>(message->ids_size()) < limits::batch_ops_max) {
     const std::size_t more = api::footprint(outbox_.front().response);
@@ -349,7 +349,7 @@ void PipeCall::say_closing() {
   if (std::exchange(has_said_closing_, true)) return;
   is_closing_ = true;
   write_arena_.Reset();
-  auto* message = google::protobuf::Arena::CreateMessage<v1::PipeResponse>(&write_arena_);
+  auto* message = v1::PipeResponse::default_instance().New(&write_arena_);
   message->mutable_closing()->set_requests_taken(taken_);
   write_message(*message);
 }

@@ -1,5 +1,6 @@
 // `rift auth`: the users of a cluster, their roles and their tokens.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 

@@ -141,7 +141,7 @@ bool Stream::is_accepted() const {
 
 void Stream::read() {
   call_->read_arena.Reset();
-  call_->incoming = google::protobuf::Arena::CreateMessage<v1::PipeResponse>(&call_->read_arena);
+  call_->incoming = v1::PipeResponse::default_instance().New(&call_->read_arena);
   ++call_->pending;
   call_->stream->Read(call_->incoming, static_cast<Event*>(&received_));
 }
@@ -184,7 +184,7 @@ void Stream::received(bool ok) {
 void Stream::write() {
   if (!call_->is_open || call_->has_write_failed || call_->is_broken || call_->is_writing) return;
   call_->write_arena.Reset();
-  auto* batch = google::protobuf::Arena::CreateMessage<v1::PipeRequest>(&call_->write_arena);
+  auto* batch = v1::PipeRequest::default_instance().New(&call_->write_arena);
   std::size_t bytes = 0;
   const std::uint64_t number = call_->batches + 1;
   for (const std::uint64_t id : std::exchange(cancels_, {})) batch->add_cancels(id);

@@ -6,15 +6,15 @@
 #include <filesystem>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <toml++/toml.h>
+#include <unistd.h>
 
 #include "base/address.h"
 #include "base/nearest.h"
 #include "base/text_file.h"
 #include "base/units.h"
 #include "base/utf8.h"
-
-extern char** environ;
 
 namespace rift::server {
 namespace {

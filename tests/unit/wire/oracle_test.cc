@@ -127,7 +127,7 @@ std::string current_golden() {
   for (const Sample& sample : all_samples()) {
     std::string fields;
     const auto parsed = parse(sample);
-    if (parsed != nullptr) printer.PrintToString(*parsed, &fields);
+    EXPECT_TRUE(parsed == nullptr || printer.PrintToString(*parsed, &fields));
     while (fields.ends_with(' ')) fields.pop_back();
     text += "\n" + sample.name + "\n" + samples::to_hex(sample.bytes) + "\n" + fields + "\n";
   }
