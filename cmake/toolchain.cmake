@@ -19,9 +19,17 @@ if(RIFT_CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER env "CCACHE_SLOPPINESS=pch_defines,time_macros"
       "CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}" CCACHE_NOHASHDIR=1 "${RIFT_CCACHE}")
 endif()
-find_program(RIFT_MOLD mold)
-if(RIFT_MOLD)
-  add_link_options(-fuse-ld=mold)
+
+# GCC 16 links libatomic through a script that mold 2.40 cannot read. Nothing here needs libatomic.
+include(CheckLinkerFlag)
+check_linker_flag(CXX -fno-link-libatomic RIFT_CAN_OMIT_LIBATOMIC)
+set(mold -fuse-ld=mold)
+if(RIFT_CAN_OMIT_LIBATOMIC)
+  list(APPEND mold -fno-link-libatomic)
+endif()
+check_linker_flag(CXX "${mold}" RIFT_LINKS_WITH_MOLD)
+if(RIFT_LINKS_WITH_MOLD)
+  add_link_options(${mold})
 endif()
 
 find_package(Threads REQUIRED)

@@ -27,7 +27,8 @@ def test_the_programs_of_the_guide_run(prefix: Path, fresh: Cluster, tmp_path: P
         run("ninja", cwd=tmp_path)
     else:
         folder = next(prefix.rglob("riftkv.pc")).parent
-        flags = run("pkg-config", "--cflags", "--libs", "riftkv", env={**os.environ, "PKG_CONFIG_PATH": str(folder)})
+        folders = f"{folder}:{os.environ.get('PKG_CONFIG_PATH', '')}"
+        flags = run("pkg-config", "--cflags", "--libs", "riftkv", env={**os.environ, "PKG_CONFIG_PATH": folders})
         run("g++", "-std=c++20", "hello.cc", *flags.split(), "-o", "hello", cwd=tmp_path)
     assert run(tmp_path / "hello", fresh.addresses[0]) == GUIDE_PRINTS[program]
 

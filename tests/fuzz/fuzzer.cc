@@ -5,8 +5,8 @@
 #include <fstream>
 
 #include <fmt/core.h>
-#include <google/protobuf/stubs/logging.h>
 
+#include "tests/fuzz/quiet.h"
 #include "tests/fuzz/targets.h"
 
 namespace {
@@ -14,7 +14,7 @@ const rift::fuzz::Target* chosen = nullptr;
 }
 
 extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
-  google::protobuf::SetLogHandler(nullptr);
+  rift::fuzz::quiet_protobuf_log();
   const std::filesystem::path corpus = (*argv)[*argc - 1];
   const char* asked = std::getenv("RIFT_FUZZ");
   for (const rift::fuzz::Target& target : rift::fuzz::targets()) {

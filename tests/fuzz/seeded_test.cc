@@ -1,10 +1,10 @@
 // A short run of every target without libFuzzer: its seeds, and mutations from a fixed seed.
 #include <algorithm>
 
-#include <google/protobuf/stubs/logging.h>
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
+#include "tests/fuzz/quiet.h"
 #include "tests/fuzz/targets.h"
 
 namespace rift::fuzz {
@@ -26,7 +26,7 @@ std::string mutated(const std::vector<std::string>& seeds, Rng& random) {
 }
 
 TEST(Fuzz, EveryParserSurvivesMutationsOfItsSeeds) {
-  google::protobuf::SetLogHandler(nullptr);
+  quiet_protobuf_log();
   for (const Target& target : targets()) {
     const std::vector<std::string> seeds = target.seeds();
     EXPECT_TRUE(std::ranges::any_of(seeds, target.run)) << target.name << " accepts none of its seeds";

@@ -82,8 +82,8 @@ TEST(Wildcard, IsNeverTold) {
   ASSERT_TRUE(line.is_object());
   const Address listen = MUST(parse_address(line["listen"].get<std::string>()));
   const auto told = MUST(AdminClient("127.0.0.1:" + std::to_string(listen.port), test::patience).identity());
-  EXPECT_EQ(told.client_address, line["advertise"]);
-  EXPECT_EQ(told.peer_address, line["peer_advertise"]);
+  EXPECT_EQ(line["advertise"], told.client_address);
+  EXPECT_EQ(line["peer_advertise"], told.peer_address);
   EXPECT_FALSE(is_wildcard(MUST(parse_address(told.client_address)).host)) << told.client_address;
   EXPECT_FALSE(is_wildcard(MUST(parse_address(told.peer_address)).host)) << told.peer_address;
   EXPECT_EQ(MUST(parse_address(told.client_address)).port, listen.port);

@@ -24,8 +24,8 @@ void add_unknown(const google::protobuf::Message& message, const test::Lines& kn
   const auto* reflection = message.GetReflection();
   reflection->ListFields(message, &fields);
   for (const auto* field : fields) {
-    const std::string line =
-        field->full_name() + " = " + std::to_string(field->number()) + (field->is_repeated() ? " repeated" : "");
+    const std::string line = std::string(field->full_name()) + " = " + std::to_string(field->number()) +
+                             (field->is_repeated() ? " repeated" : "");
     if (!known.contains(line)) unknown.insert(line);
     if (field->message_type() == nullptr) continue;
     if (!field->is_repeated()) {
