@@ -22,7 +22,7 @@ add_subdirectory(proto)
 
 # The rooms, lowest layer first. DEPS are the direct includes (base is implied); the linker and
 # scripts/tidy hold them to it.
-rift_room(base       PUBLIC tl::expected fmt::fmt PRIVATE spdlog::spdlog rift_xxhash)
+rift_room(base       PUBLIC tl::expected fmt::fmt PRIVATE spdlog::spdlog rift_xxhash Iconv::Iconv)
 rift_room(env)
 rift_room(topology)
 rift_room(raft)

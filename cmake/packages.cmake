@@ -1,7 +1,9 @@
 # The libraries, found once: Debian's or conda-forge's.
 include(sdk_packages)  # gRPC, protobuf, fmt and xxHash
+include(abseil)
 find_package(RocksDB CONFIG REQUIRED)
 find_package(OpenSSL REQUIRED COMPONENTS Crypto SSL)
+find_package(Iconv REQUIRED)
 find_package(spdlog CONFIG REQUIRED)
 find_package(tl-expected CONFIG REQUIRED)
 find_package(tomlplusplus CONFIG REQUIRED)

@@ -1,6 +1,7 @@
 # libriftkv, the C++ SDK, as the target riftkv::client inside another project. This file is all that
 # such a project runs, so it sets nothing global, and asks only for gRPC, protobuf and fmt.
 include("${CMAKE_CURRENT_LIST_DIR}/sdk_packages.cmake")
+include("${CMAKE_CURRENT_LIST_DIR}/abseil.cmake")
 include("${CMAKE_CURRENT_LIST_DIR}/sdk_library.cmake")
 include("${CMAKE_CURRENT_LIST_DIR}/join.cmake")
 set(riftkv_generated "${PROJECT_BINARY_DIR}/sdk_gen")
