@@ -77,9 +77,8 @@ std::vector<std::string> values_for(const CLI::Option& option, const Typed& type
   if (name == "--mode") return {"cp", "ap"};
   if (name == "--output") return {"text", "json"};
   std::vector<std::string> values;
-  const bool names_a_keyspace =
-      name == "name" && typed.verb->get_parent()->get_name() == "keyspace" && typed.verb->get_name() != "create";
-  if (names_a_keyspace || is_among({"--ks", "keyspace", "keyspaces", "group", "--read", "--write", "--admin"})) {
+  const bool names_a_keyspace = name == "keyspace" && typed.verb->get_name() != "create";
+  if (names_a_keyspace || is_among({"--ks", "keyspaces", "group", "--read", "--write", "--admin"})) {
     for (const auto& [keyspace, settings] : catalog_for(typed).keyspaces) {
       if (!keyspace.starts_with('_') && topology::is_name(keyspace)) values.push_back(keyspace);
     }

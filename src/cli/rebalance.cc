@@ -138,7 +138,7 @@ void add_rebalance(CLI::App& keyspace, Context& context) {
       "themselves,\n"
       "also if this command is interrupted. node.repair_rate limits how fast they copy ap data.\n"
       "Example:  rift keyspace rebalance carts --dry-run");
-  refuse_empty(verb->add_option("name", options->name, "The keyspace (default: all)"), "all keyspaces");
+  refuse_empty(verb->add_option("keyspace", options->name, "The keyspace (default: all)"), "all keyspaces");
   verb->add_flag("--dry-run", options->dry_run, "Only say which copies would go where");
   verb->add_flag("--abort", options->abort,
                  "Stop all moves of ap partitions, also those of `alter --copies` and `members remove`. Partitions "

@@ -253,7 +253,7 @@ void add_keyspace(CLI::App& app, Context& context) {
     return std::pair(verb, options);
   };
   const auto [create_verb, created] = add("create", " carts --mode ap --merge set", "Create a keyspace", create);
-  create_verb->add_option("name", created->name, "Its name")->required();
+  create_verb->add_option("keyspace", created->name, "Its name")->required();
   create_verb->add_option("--mode", created->mode, "cp: linearizable. ap: always answering")->required();
   create_verb->add_option("--copies", created->copies, "Copies of each partition (default: 3)")
       ->check(at_least_one(fmt::format("there are 1 to {} copies, and no more than nodes", limits::members_max)));
@@ -289,7 +289,7 @@ void add_keyspace(CLI::App& app, Context& context) {
                           "The number by which Redis clients select it; they begin with 0");
   const auto [alter_verb, altered] =
       add("alter", " bank --copies 5", "Change a keyspace's levels or its number of copies", alter);
-  alter_verb->add_option("name", altered->name, "Its name")->required();
+  alter_verb->add_option("keyspace", altered->name, "Its name")->required();
   alter_verb->add_option("--read", altered->read, "Level of reads that name none: one, majority or all");
   alter_verb->add_option("--write", altered->write, "Level of writes that name none");
   alter_verb
@@ -304,7 +304,7 @@ void add_keyspace(CLI::App& app, Context& context) {
   add_rebalance(*keyspace, context);
   add("ls", "", "List keyspaces", ls);
   const auto [drop_verb, dropped] = add("drop", " carts", "Drop a keyspace and its data", drop);
-  drop_verb->add_option("name", dropped->name, "Its name")->required();
+  drop_verb->add_option("keyspace", dropped->name, "Its name")->required();
   drop_verb->add_flag("--yes", dropped->yes, "Do not ask. Without a terminal nobody is asked");
 }
 

@@ -140,15 +140,17 @@ class DamagedTable {
   }
 
   // Returns a key just after the damage at `first` from which reads succeed, or the end of the
-  // segment. A bisection finds it, because RocksDB does not say which keys a block holds.
+  // segment. RocksDB does not say which keys a block holds, so an exponential search finds it. A
+  // plain bisection could land in a distant damaged block, and give up all keys before that one.
   std::string end_of_gap(const std::string& first) const {
     const auto is_readable = [&](Position position) { return seek(key_at(position))->status().ok(); };
     Position bad = position_of(first);
     Position good = segment_.last.empty() ? ~Position{0} : position_of(segment_.last);
     if (bad >= good || !is_readable(good)) return segment_.last;
-    while (good - bad > 1) {
-      const Position middle = bad + (good - bad) / 2;
-      (is_readable(middle) ? good : bad) = middle;
+    for (Position step = 1; good - bad > 1; step *= 2) {
+      step = std::min(step, (good - bad) / 2);
+      const Position probe = bad + step;
+      (is_readable(probe) ? good : bad) = probe;
     }
     return is_in_segment(key_at(good)) ? key_at(good) : segment_.last;
   }

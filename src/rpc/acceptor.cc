@@ -166,6 +166,7 @@ Acceptor::Take connections_for(grpc::ServerBuilder& builder, const TlsFolder& tl
   return [server](int descriptor) {
     grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
     connection.fd = descriptor;
+    connection.listener_fd = descriptor;  // gRPC 1.83 refuses -1, though it accepts nothing here
     server->HandleNewConnection(&connection);
   };
 }

@@ -4,7 +4,15 @@
 // To compare other settings with `rift bench`, set MALLOC_CONF.
 #pragma once
 
+#include <malloc.h>
+
+#include <cstdlib>
+
 extern "C" {
 extern const char* malloc_conf;
 const char* malloc_conf = "thp:always,metadata_thp:auto,narenas:3";
+
+// conda-forge's jemalloc replaces free(), but not this function, which Asio calls. Its free() would
+// crash on memory from glibc.
+void* aligned_alloc(std::size_t alignment, std::size_t size) noexcept { return memalign(alignment, size); }
 }
