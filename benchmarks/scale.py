@@ -16,7 +16,7 @@ import json
 import time
 from dataclasses import replace
 from pathlib import Path
-from typing import Callable
+from typing import Any, Callable
 
 import programs
 import servers
@@ -41,7 +41,7 @@ LOADS_BY_THREAD = [Load(in_flight=1024), replace(USUAL, in_flight=1024), USUAL, 
 
 def measure_point(rift: Path, series: str, point: int, seconds: float) -> Figures:
     load = SERIES[series][1](point)
-    cluster = {"nodes": {"nodes": point}, "shards": {"nodes": 1, "shards": point}}.get(series, {})
+    cluster: dict[str, Any] = {"nodes": {"nodes": point}, "shards": {"nodes": 1, "shards": point}}.get(series, {})
     with servers.running(functools.partial(servers.start_rift, rift=rift, **cluster)) as nodes:
         found: Figures = {}
         # The gets come first, because they write every key before they begin.

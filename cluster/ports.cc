@@ -21,19 +21,42 @@ namespace {
 constexpr unsigned port_first = 20000;
 constexpr unsigned port_last = 31999;
 
-bool is_free(unsigned port) {
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (fd < 0) return false;
+int new_tcp_socket() { return ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0); }
+
+// With this option, bind() accepts a port in TIME_WAIT, but not one with a listener.
+bool allow_reuse(int fd) {
   const int on = 1;
-  // With this option, bind() accepts a port in TIME_WAIT, but not one with a listener.
-  ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  return ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0;
+}
+
+// `call` is bind() or connect().
+bool at_loopback(int (*call)(int, const sockaddr*, socklen_t), int fd, unsigned port) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   address.sin_port = htons(static_cast<std::uint16_t>(port));
-  const bool bound = ::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
+  return call(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
+}
+
+bool is_free(unsigned port) {
+  const int fd = new_tcp_socket();
+  const bool bound = allow_reuse(fd) && at_loopback(::bind, fd, port);
   ::close(fd);
   return bound;
+}
+
+// Takes a port that has no connection in TIME_WAIT, and leaves one there. So for a minute no other
+// cluster takes the port, while a node can listen on it. The connections of a killed node protect
+// its ports in the same way.
+bool reserve_port(unsigned port) {
+  const int listener = new_tcp_socket();
+  const int client = new_tcp_socket();
+  const bool is_ours = at_loopback(::bind, listener, port) && allow_reuse(listener) && ::listen(listener, 1) == 0;
+  // The side that closes first stays in TIME_WAIT.
+  if (is_ours && at_loopback(::connect, client, port)) ::close(::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC));
+  ::close(client);
+  ::close(listener);
+  return is_ours;
 }
 
 struct Use {
@@ -77,7 +100,7 @@ std::vector<unsigned> free_ports(std::size_t count) {
   const unsigned start = std::random_device{}() % range;
   for (unsigned i = 0; i < range && ports.size() < count; ++i) {
     const unsigned port = port_first + (start + i) % range;
-    if (is_free(port)) ports.push_back(port);
+    if (reserve_port(port)) ports.push_back(port);
   }
   return ports;
 }

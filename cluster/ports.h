@@ -10,7 +10,7 @@
 namespace rift::cluster {
 
 // Returns free ports outside the range from which the kernel takes ports for outgoing connections.
-// Returns fewer than `count` if there are no more.
+// Returns fewer than `count` if there are no more. For a minute, no other call returns them.
 std::vector<unsigned> free_ports(std::size_t count);
 
 // Describes the ports of a stopped node that other programs use, one line each: "127.0.0.1:20001,

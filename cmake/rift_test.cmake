@@ -3,7 +3,7 @@
 # Debian's Python has the packages that scripts/setup installs; another one on PATH may not.
 find_program(RIFT_PYTHON python3 HINTS ENV RIFT_PYTHON_DIR REQUIRED)
 
-# The target tests_LABEL builds what `ctest -L LABEL` runs.
+# The target tests_LABEL builds the GoogleTest programs that `ctest -L LABEL` runs.
 foreach(label unit contract sim integration e2e compat clients operate nightly threads)
   add_custom_target(tests_${label})
 endforeach()

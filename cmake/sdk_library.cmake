@@ -25,5 +25,6 @@ function(rift_sdk_library)
                                                  LINKER_LANGUAGE CXX)
   target_compile_features(riftkv_client PUBLIC cxx_std_20)
   target_include_directories(riftkv_client PUBLIC "$<BUILD_INTERFACE:${riftkv_top}/include>")
-  target_link_libraries(riftkv_client PRIVATE gRPC::grpc++ protobuf::libprotobuf fmt::fmt riftkv::xxhash Threads::Threads)
+  target_link_libraries(riftkv_client PRIVATE gRPC::grpc++ protobuf::libprotobuf fmt::fmt riftkv::xxhash
+                                              OpenSSL::Crypto Threads::Threads)
 endfunction()

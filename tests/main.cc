@@ -7,19 +7,24 @@
 
 namespace {
 
-// Returns the cases of all other files, as patterns of --gtest_filter.
-std::string cases_outside(const std::string& file) {
-  std::string patterns;
+// Returns a --gtest_filter for the cases of `file` that `filter` selects. GoogleTest prints it, so
+// it names the cases of other files only if it must.
+std::string cases_in(const std::string& file, const std::string& filter) {
+  std::string inside;
+  std::string outside;
   const auto& program = *testing::UnitTest::GetInstance();
   for (int i = 0; i < program.total_test_suite_count(); ++i) {
     const testing::TestSuite& suite = *program.GetTestSuite(i);
     for (int j = 0; j < suite.total_test_count(); ++j) {
       const testing::TestInfo& test = *suite.GetTestInfo(j);
-      if (!("/" + std::string(test.file())).ends_with("/" + file))
-        patterns.append(suite.name()).append(".").append(test.name()).append(":");
+      std::string& cases = ("/" + std::string(test.file())).ends_with("/" + file) ? inside : outside;
+      cases.append(suite.name()).append(".").append(test.name()).append(":");
     }
   }
-  return patterns;
+  if (inside.empty()) return "-*";
+  if (filter == "*") return inside;
+  if (filter.starts_with('-')) return inside + filter;
+  return filter + (filter.find('-') == std::string::npos ? "-" : ":") + outside;
 }
 
 }  // namespace
@@ -27,14 +32,14 @@ std::string cases_outside(const std::string& file) {
 int main(int argc, char** argv) {
   testing::InitGoogleMock(&argc, argv);
   constexpr std::string_view flag = "--file=";
-  if (argc > 2 || (argc == 2 && !std::string_view(argv[1]).starts_with(flag))) {
-    std::cerr << "usage: " << argv[0] << " [--file=NAME] [--gtest_...]\n";
-    return 1;
-  }
-  if (argc == 2) {
-    const std::string filter = GTEST_FLAG_GET(filter);
-    GTEST_FLAG_SET(filter,
-                   filter + (filter.find('-') == std::string::npos ? "-" : ":") + cases_outside(argv[1] + flag.size()));
+  for (int i = 1; i < argc; ++i) {
+    const std::string word = argv[i];
+    if (word == "--rewrite") continue;  // the stories of raft read it
+    if (!word.starts_with(flag)) {
+      std::cerr << "usage: " << argv[0] << " [--file=NAME] [--rewrite] [--gtest_...]\n";
+      return 1;
+    }
+    GTEST_FLAG_SET(filter, cases_in(word.substr(flag.size()), GTEST_FLAG_GET(filter)));
   }
   const int status = RUN_ALL_TESTS();
   if (GTEST_FLAG_GET(list_tests) || testing::UnitTest::GetInstance()->test_to_run_count() > 0) return status;

@@ -36,6 +36,9 @@ void configure(grpc::ServerBuilder& builder) {
   builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, streams_per_connection_max);
   builder.AddChannelArgument(GRPC_ARG_MAX_METADATA_SIZE, metadata_bytes_max);
+#ifdef GRPC_ARG_ABSOLUTE_MAX_METADATA_SIZE  // then the limit above refuses only some calls, at random
+  builder.AddChannelArgument(GRPC_ARG_ABSOLUTE_MAX_METADATA_SIZE, metadata_bytes_max);
+#endif
   builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, handshake_ms_max);
   builder.SetResourceQuota(grpc::ResourceQuota("clients").Resize(receiving_bytes_max));
   // Channelz counts each call, and nobody reads that. The other optional filters must stay: they

@@ -36,6 +36,8 @@ void add_flags(const Program& program, const std::vector<std::string>& path, Lin
       for (std::string name; std::getline(names, name, ',');) lines.insert(prefix + name);
     } else if (section == "Positionals") {
       lines.insert(prefix + "<" + word + ">");
+      // No command line contains this label, and earlier releases had another one.
+      if (word == "keyspace") lines.insert(prefix + "<name>");
     } else if (section == "Subcommands") {
       std::vector<std::string> inner = path;
       inner.push_back(word);

@@ -3,9 +3,12 @@
 set(patterns "*_test.cc" "../e2e/*_test.cc")
 rift_test_program(integration_test SOURCES ${patterns} DEPS chaos_live chaos_report client cluster wire sdk bench
                   PRIVATE rift_proto_stubs rift_proto_internal nlohmann_json::nlohmann_json)
-add_library(two_networks MODULE two_networks.cc)
-set_target_properties(two_networks PROPERTIES LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
-add_dependencies(integration_test rift two_networks)
+target_sources(integration_test PRIVATE test_host.cc)
+foreach(preloaded two_networks test_host)
+  add_library(${preloaded} MODULE ${preloaded}.cc)
+  set_target_properties(${preloaded} PROPERTIES LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
+endforeach()
+add_dependencies(integration_test rift two_networks test_host)
 
 # Each file is one entry in ctest, with these options (cmake/rift_test.cmake).
 set(options_of_answers SECONDS 40)
@@ -21,6 +24,8 @@ set(options_of_story SECONDS 30)
 set(options_of_trial ALONE LONG)
 
 # These cases have a second entry, NAME.timed: they judge a time, or how well clients are served.
+set(timed_in_cli "CliTest.AMinorityRefusesInCp*")
+set(timed_in_moved "Named.ANodeWhoseNameLeads*")
 set(timed_in_story "Story.ASplitOfFive*")
 # These have a second entry, NAME.long.
 set(long_in_chaos "Chaos.ASplitIsJudgedInBothModes*:Chaos.TheSimulatedClusterServes*:Chaos.OrdinaryExperiments*")
@@ -30,7 +35,7 @@ set(only_without_sanitizer trial far expiry lost_store folders crowd address mov
 
 file(GLOB files CONFIGURE_DEPENDS ${patterns})
 foreach(file IN LISTS files)
-  string(REGEX MATCH "(([a-z0-9]+)/([a-z_]+)_test\\.cc)$" file "${file}")
+  string(REGEX MATCH "(([a-z0-9]+)/([a-z0-9_]+)_test\\.cc)$" file "${file}")
   set(name ${CMAKE_MATCH_3})
   set(entry ${CMAKE_MATCH_2}.${name})
   if(RIFT_SANITIZE AND name IN_LIST only_without_sanitizer)

@@ -175,8 +175,7 @@ TEST_F(Moved, AStrangerAtAnOldAddressIsNotTakenForTheMember) {
   EXPECT_TRUE(client->put("bank", "key", "after", {.level = Level::all}).is_done());
 }
 
-// Node 3 has a host name. The resolver of gRPC looks up names without a dot in the file that
-// HOSTALIASES names, before it asks a name server.
+// Node 3 has a host name, which test_host.cc resolves.
 class Named : public testing::Test {
  protected:
   Named() {
@@ -186,12 +185,13 @@ class Named : public testing::Test {
     const std::string peer_port = third.peer_listen.substr(third.peer_listen.rfind(':'));
     third.listen = name + port;
     point_to("127.0.0.2");
-    ::setenv("HOSTALIASES", (folder.path() + "/hosts").c_str(), 1);
+    ::setenv("TEST_HOST_FILE", (folder.path() + "/hosts").c_str(), 1);
     // The node listens on the address to which the name leads when it starts.
-    const std::string script = "#!/bin/sh\ncase \"$*\" in */n3/*)\n  host=$(cut -d ' ' -f 2 '" + folder.path() +
+    const std::string script = "#!/bin/sh\ncase \"$*\" in */n3/*)\n  host=$(cat '" + folder.path() +
                                "/hosts')\n  set -- \"$@\" --set node.listen=$host" + port +
                                " --set node.peer_listen=$host" + peer_port + " --set node.advertise=" + name + port +
-                               " --set node.peer_advertise=" + name + peer_port + "\nesac\nexec '" +
+                               " --set node.peer_advertise=" + name + peer_port + "\nesac\nexport LD_LIBRARY_PATH='" +
+                               places::binary_dir() + "/tests' LD_PRELOAD=libtest_host.so\nexec '" +
                                places::rift_binary() + "' \"$@\"\n";
     supervisor = MUST(cluster::Supervisor::create({.plan = plan,
                                                    .binary = folder.write("named-rift", script, true),
@@ -204,11 +204,11 @@ class Named : public testing::Test {
     EXPECT_THAT(cluster::wait_until_connected(all, patience), testing::IsEmpty());
     MUST(AdminClient(listen(n1), patience).create_keyspace({.name = "bank", .mode = Mode::cp}));
   }
-  ~Named() override { ::unsetenv("HOSTALIASES"); }
+  ~Named() override { ::unsetenv("TEST_HOST_FILE"); }
 
   // The file is replaced in one step, so that no look-up finds it missing or incomplete.
   void point_to(const std::string& host) const {
-    std::filesystem::rename(folder.write("hosts.new", name + " " + host + "\n"), folder.path() + "/hosts");
+    std::filesystem::rename(folder.write("hosts.new", host + "\n"), folder.path() + "/hosts");
   }
   std::string listen(NodeId node) const { return plan.find(node)->listen; }
 

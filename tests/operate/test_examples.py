@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shutil
 from pathlib import Path
 from typing import Iterator
 
@@ -58,6 +59,8 @@ def example(rift: Shell, verb: str) -> str:
 def run_all(rift: Shell, text: str) -> None:
     for step in steps(text):
         command = step[2:] if step.startswith("$ ") else example(rift, step)
+        if not shutil.which("man"):  # conda-forge has none
+            command = command.removesuffix(" | man -l -")
         done = rift.call("bash", "-c", command)
         assert done.returncode == 0, f"{command} ended with {done.returncode}:\n{done.stdout}{done.stderr}"
 

@@ -6,6 +6,7 @@ import contextlib
 import json
 import re
 import signal
+import socket
 import subprocess
 import urllib.parse
 import urllib.request
@@ -56,14 +57,15 @@ def test_prometheus_loads_the_rules_and_answers_every_panel(closed: Cluster, tmp
         )
     )
     log = tmp_path / "log"
+    with socket.create_server(("127.0.0.1", 0)) as probe:  # not every Prometheus logs the port that it chose
+        address = f"127.0.0.1:{probe.getsockname()[1]}"
     prometheus = subprocess.Popen(
-        [TOOLS / "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data", "--web.listen-address=127.0.0.1:0"],
+        [TOOLS / "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data", f"--web.listen-address={address}"],
         cwd=tmp_path,
         stderr=log.open("w"),
     )
     try:
         eventually(lambda: "Server is ready" in log.read_text(), "Prometheus starts")
-        address = re.findall(r'"Listening on" address=(\S+)', log.read_text())[0]
 
         def api(path: str, **query: str) -> Any:
             return json.loads(fetch(f"http://{address}/api/v1/{path}?{urllib.parse.urlencode(query)}"))["data"]

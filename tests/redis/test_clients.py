@@ -65,7 +65,10 @@ def test_redis_benchmark(cluster: Cluster, depth: int) -> None:
 
     with cluster.connect("n2") as client:
         client.must("DEL", "counter:__rand_int__", "mylist")
-        assert tests_run() >= {"PING_INLINE", "SET", "GET", "INCR", "LPOP", "SPOP", "HSET", "ZPOPMIN", "LRANGE_600", "MSET"}
+        # The default of Redis 7.0. Later versions add XADD, and RiftKV has no streams.
+        every = "ping,set,get,incr,lpush,rpush,lpop,rpop,sadd,hset,spop,zadd,zpopmin,lrange,mset"
+        assert tests_run("-t", every) >= {
+            "PING_INLINE", "SET", "GET", "INCR", "LPOP", "SPOP", "HSET", "ZPOPMIN", "LRANGE_600", "MSET"}
         assert client.must("GET", "counter:__rand_int__") == "320"
     assert tests_run("--dbnum", DB["lww"], "-t", "set,get", "-r", 100) == {"SET", "GET"}
 

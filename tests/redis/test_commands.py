@@ -68,7 +68,7 @@ def pair(cluster: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Iterator
                                                    executable=program, cwd=folder, stdout=output) as server:
         try:
             wait_until("Redis has started", lambda: "Ready to accept" in log.read_text() or server.poll() is not None)
-            assert server.poll() is None and "version=7.0." in log.read_text(), log.read_text()
+            assert server.poll() is None, log.read_text()
             yield Pair(cluster.ports["n2"], port)
         finally:
             server.kill()

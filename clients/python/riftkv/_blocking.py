@@ -105,6 +105,14 @@ def _blocking(method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]) -> 
     return wait
 
 
+def _documented_as(original: object) -> Callable[[T], T]:
+    """Copies the docstring. With functools.wraps, type checkers would not see a method any more."""
+    def copy(method: T) -> T:
+        method.__doc__ = original.__doc__
+        return method
+    return copy
+
+
 def connect(endpoints: str | Sequence[str], *, pinned: bool = False, deadline: float = 5.0, retry: Retry = Retry(),
             read_own: bool = False, tls: str | os.PathLike[str] | None = None, token: str | None = None) -> Client:
     loop = _Loop()
@@ -126,7 +134,8 @@ class Client:
         self._loop = loop
         self._aio = client
         self._close = weakref.finalize(self, loop.close, client.close)
-        self._close.atexit = False  # its thread is a daemon
+        # Its thread is a daemon. Some versions of mypy refuse a plain assignment.
+        setattr(self._close, "atexit", False)
 
     def keyspace(self, name: str) -> Keyspace:
         """Asks no node. If there is no such keyspace, its calls raise NotDone."""
@@ -168,7 +177,7 @@ class Keyspace:
     delete_range = _blocking(aio.Keyspace.delete_range)
     resolve = _blocking(aio.Keyspace.resolve)
 
-    @functools.wraps(aio.Keyspace.scan, assigned=["__doc__"])
+    @_documented_as(aio.Keyspace.scan)
     def scan(self, keys: Data | Range, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
              retry: Retry | None = None, keys_only: bool = False, page_keys: int = aio.PAGE_KEYS_MAX) -> Iterator[Item]:
         pages = self._aio.scan_pages(keys, level=level, deadline=deadline, retry=retry, keys_only=keys_only,
@@ -176,7 +185,7 @@ class Keyspace:
         while page := self._client._loop.run(_next_page(pages)):
             yield from page
 
-    @functools.wraps(aio.Keyspace.put_all, assigned=["__doc__"])
+    @_documented_as(aio.Keyspace.put_all)
     def put_all(self, pairs: Mapping[Any, Any] | Iterable[tuple[Data, Data]], *, ttl: float | None = None,
                 level: Level = Level.UNSPECIFIED, deadline: float | None = None, retry: Retry | None = None,
                 sure: bool = False, progress: Callable[[int], None] | None = None) -> int:
@@ -188,11 +197,11 @@ class Keyspace:
         """cp: begins to build a transaction. Nothing is sent before its commit()."""
         return Txn(self._client, self._aio.txn())
 
-    @functools.wraps(aio.Keyspace.watch, assigned=["__doc__"])
+    @_documented_as(aio.Keyspace.watch)
     def watch(self, keys: Data | Range, *, position: str = "", deadline: float | None = None) -> Watch:
         return Watch(self._client, self._client._loop.run(self._aio.watch(keys, position=position, deadline=deadline)))
 
-    @functools.wraps(aio.Keyspace.lock, assigned=["__doc__"])
+    @_documented_as(aio.Keyspace.lock)
     def lock(self, key: Data, *, holder: str | None = None, lease: float = 10.0, wait: float = 0.0) -> Lock:
         return Lock(self._client, self._client._loop.run(self._aio.lock(key, holder=holder, lease=lease, wait=wait)))
 
@@ -223,7 +232,7 @@ class Watch:
         #: That of the last Changes, or of the beginning.
         self.position = watch.position
 
-    @functools.wraps(aio.Watch.next, assigned=["__doc__"])
+    @_documented_as(aio.Watch.next)
     def next(self, wait: float = math.inf) -> Changes:
         changes = self._client._loop.run(self._aio._next_from(self.position, wait))
         self.position = changes.position

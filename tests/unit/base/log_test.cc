@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <thread>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -121,8 +122,11 @@ TEST_F(ProcessLogTest, FilesAreBounded) {
   {
     const auto log = MUST(make_process_log(LogLevel::debug, "n1", path.string()));
     for (std::size_t written = 0; written < (log_files_max + 1) * log_file_bytes_max; written += line.size()) {
+      std::error_code is_rotating;
+      const auto before = std::filesystem::file_size(path, is_rotating);
       LOG_DEBUG(*log, "test.line", "{}", line);
-      if (written % (8 * line.size()) == 0) LOG_ERROR(*log, "test.wait", "until it is written");
+      // The log drops lines if its thread falls behind.
+      while (std::filesystem::file_size(path, is_rotating) == before) std::this_thread::yield();
     }
     LOG_INFO(*log, "test.newest", "line");
   }

@@ -4,6 +4,8 @@
 
 #include <gmock/gmock.h>
 
+#include <set>
+
 #include "tests/unit/cluster/listener.h"
 
 namespace rift::cluster {
@@ -16,6 +18,13 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 
 const std::string me = "(pid " + std::to_string(::getpid()) + ")";
+
+// Unreserved, 400 of the 12,000 ports would nearly always have a repeat.
+TEST(FreePorts, AreNotGivenToAnotherClusterBeforeTheNodesListen) {
+  std::set<unsigned> given;
+  for (int call = 0; call < 400; ++call) given.insert(free_ports(1).at(0));
+  EXPECT_EQ(given.size(), 400U);
+}
 
 TEST(TakenPorts, AreNamedWithWhoHasThem) {
   const NodePlan node = MUST(make_plan("test", "/nowhere", 1)).nodes.front();

@@ -22,7 +22,9 @@ class Hurry final : public grpc::ServerBuilderOption {
     const grpc_channel_args set = arguments->c_channel_args();
     for (std::size_t i = 0; i < set.num_args; ++i) {
       const std::string_view name = set.args[i].key;
-      if (name == GRPC_ARG_KEEPALIVE_TIME_MS || name == GRPC_ARG_KEEPALIVE_TIMEOUT_MS) set.args[i].value.integer /= 100;
+      if (name == GRPC_ARG_KEEPALIVE_TIME_MS || name == GRPC_ARG_KEEPALIVE_TIMEOUT_MS ||
+          name.ends_with("ping_timeout_ms"))
+        set.args[i].value.integer /= 100;
     }
   }
   void UpdatePlugins(std::vector<std::unique_ptr<grpc::ServerBuilderPlugin>>*) override {}

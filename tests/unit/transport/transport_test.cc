@@ -12,6 +12,7 @@
 
 #include <thread>
 
+#include "rpc/open_files.h"
 #include "tests/contract/network_suite.h"
 #include "tests/contract/queue_executor.h"
 #include "transport/codec.h"
@@ -297,6 +298,7 @@ TEST(Transport, EndsAStreamThatSaysNothing) {
 }
 
 TEST(Transport, HasPlacesForPeersWhileStrangersAreSilent) {
+  rpc::raise_open_files_limit();  // as a node does; the usual 1,024 are too few
   Node a, b("127.0.0.1:0", milliseconds(20));
   std::vector<std::unique_ptr<Stranger>> strangers;
   for (int i = 0; i < 800; ++i) strangers.push_back(std::make_unique<Stranger>(b, method, "1"));
