@@ -50,7 +50,7 @@ Routes default_routes_v6() {
   Routes routes;
   std::string line;
   for (std::ifstream file("/proc/net/ipv6_route"); std::getline(file, line);) {
-    if (!line.starts_with(std::string(32, '0') + " 00 ")) continue;
+    if (!line.starts_with("00000000000000000000000000000000 00 ")) continue;
     std::istringstream words(line);
     std::string ignored;
     unsigned metric = 0;

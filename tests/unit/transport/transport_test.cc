@@ -110,8 +110,13 @@ class Silent {
 
 // A gRPC client that can send anything.
 struct Stranger {
-  Stranger(const Node& node, const std::string& method, const std::string& lane)
-      : stub(grpc::CreateChannel(node.address(), grpc::InsecureChannelCredentials())) {
+  // On a shared connection, gRPC 1.83 makes a new stream wait while many others are unfinished.
+  static std::shared_ptr<grpc::Channel> own_connection(const Node& node) {
+    grpc::ChannelArguments arguments;
+    arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+    return grpc::CreateCustomChannel(node.address(), grpc::InsecureChannelCredentials(), arguments);
+  }
+  Stranger(const Node& node, const std::string& method, const std::string& lane) : stub(own_connection(node)) {
     if (!lane.empty()) context.AddMetadata("rift-lane", lane);
     context.set_deadline(std::chrono::system_clock::now() + seconds(30));
     stream = stub.PrepareCall(&context, method, &queue);
