@@ -34,6 +34,8 @@ DIFFERENCES: dict[str, Callable[[Reply, Reply], bool]] = {
     "lacking": lambda ours, theirs: ours.is_error("ERR"),
     # Redis lacks it.
     "added": lambda ours, theirs: theirs.is_error() and ours != theirs,
+    # Redis 7.0 lacks it, and later versions have it.
+    "later": lambda ours, theirs: not ours.is_error() and (theirs.is_error() or ours == theirs),
 }
 # Four more hold everywhere: the order of unordered elements, the spelling of scores, the moment at
 # which a time to live is read, and which of two mistakes is reported.
