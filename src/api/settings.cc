@@ -36,7 +36,7 @@ void configure(grpc::ServerBuilder& builder) {
   builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, streams_per_connection_max);
   builder.AddChannelArgument(GRPC_ARG_MAX_METADATA_SIZE, metadata_bytes_max);
-#ifdef GRPC_ARG_ABSOLUTE_MAX_METADATA_SIZE  // then the limit above refuses only some calls, at random
+#ifdef GRPC_ARG_ABSOLUTE_MAX_METADATA_SIZE  // then the limit above refuses calls only at random
   builder.AddChannelArgument(GRPC_ARG_ABSOLUTE_MAX_METADATA_SIZE, metadata_bytes_max);
 #endif
   builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, handshake_ms_max);
