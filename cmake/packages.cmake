@@ -18,16 +18,21 @@ endif()
 # A program with the property RIFT_STATIC_RPC links gRPC, protobuf and absl statically, where their
 # archives are installed. In their shared libraries, each call and each thread-local variable goes
 # through a table: that is a quarter of the CPU of a gRPC call. OpenSSL and the other libraries
-# beneath gRPC stay shared, so that the system's updates reach them.
+# beneath gRPC stay shared, so that the system's updates reach them. RE2 does not: it would bring a
+# second Abseil.
 find_package(PkgConfig REQUIRED)
 get_target_property(grpc_library gRPC::grpc++ LOCATION)
 cmake_path(GET grpc_library PARENT_PATH grpc_folder)
 set(is_static 0)
 if(EXISTS "${grpc_folder}/libgrpc++.a")
-  pkg_check_modules(RIFT_RPC REQUIRED QUIET grpc++ protobuf)
+  # One call: each takes seconds on Debian 13, and pkg_check_modules() makes more than a dozen.
+  execute_process(COMMAND "${PKG_CONFIG_EXECUTABLE}" --static --libs-only-l grpc++ protobuf re2
+                  OUTPUT_VARIABLE rpc_libraries COMMAND_ERROR_IS_FATAL ANY)
+  separate_arguments(rpc_libraries UNIX_COMMAND "${rpc_libraries}")
+  list(TRANSFORM rpc_libraries REPLACE "^-l" "")
   set(static_rpc "")
-  foreach(library grpc++_reflection ${RIFT_RPC_STATIC_LIBRARIES})
-    if(library MATCHES "^(grpc|gpr|upb|utf8_|absl|address_sorting|protobuf)" AND EXISTS "${grpc_folder}/lib${library}.a")
+  foreach(library grpc++_reflection ${rpc_libraries})
+    if(library MATCHES "^(grpc|gpr|upb|utf8_|absl|address_sorting|protobuf|re2)" AND EXISTS "${grpc_folder}/lib${library}.a")
       set(library ":lib${library}.a")
     endif()
     list(APPEND static_rpc "-l${library}")
