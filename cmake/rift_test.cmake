@@ -46,7 +46,7 @@ function(rift_entry name)
   add_test(NAME ${name} COMMAND ${T_COMMAND})
   # Some tests look for the folders of throw-away clusters in /tmp.
   set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${T_TIMEOUT} RUN_SERIAL ${T_ALONE} COST "0${T_SECONDS}"
-    ENVIRONMENT "RIFT_BUILD=${CMAKE_BINARY_DIR};PYTHONPATH=${CMAKE_SOURCE_DIR}/clients/python;TMPDIR=/tmp")
+    SKIP_RETURN_CODE 77 ENVIRONMENT "RIFT_BUILD=${CMAKE_BINARY_DIR};PYTHONPATH=${CMAKE_SOURCE_DIR}/clients/python;TMPDIR=/tmp")
 endfunction()
 
 # rift_pytest(LABEL.NAME "argument..." option...): an entry that runs pytest in the current folder.

@@ -42,7 +42,10 @@ int main(int argc, char** argv) {
     GTEST_FLAG_SET(filter, cases_in(word.substr(flag.size()), GTEST_FLAG_GET(filter)));
   }
   const int status = RUN_ALL_TESTS();
-  if (GTEST_FLAG_GET(list_tests) || testing::UnitTest::GetInstance()->test_to_run_count() > 0) return status;
+  if (status != 0 || GTEST_FLAG_GET(list_tests)) return status;
+  const auto& program = *testing::UnitTest::GetInstance();
+  constexpr int all_skipped = 77;  // ctest knows it from cmake/rift_test.cmake
+  if (program.test_to_run_count() > 0) return program.successful_test_count() > 0 ? 0 : all_skipped;
   std::cerr << "no test case was selected\n";
   return 1;
 }
