@@ -56,7 +56,8 @@ TEST(Control, MakesItsSocketAnewWhenSomebodyRemovesIt) {
   auto server = MUST(ControlServer::create(path, [](const std::string& line) { return "you said " + line; }));
   std::filesystem::remove(path);
   const auto deadline = std::chrono::steady_clock::now() + control_patience;
-  while (!std::filesystem::exists(path) && std::chrono::steady_clock::now() < deadline)
+  // The file appears with bind(), a moment before the server listens.
+  while (!control_call(path, "hello", control_patience) && std::chrono::steady_clock::now() < deadline)
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   EXPECT_EQ(MUST(control_call(path, "hello", control_patience)), "you said hello");
   server.reset();
