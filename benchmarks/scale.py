@@ -41,8 +41,8 @@ LOADS_BY_THREAD = [Load(in_flight=1024), replace(USUAL, in_flight=1024), USUAL, 
 
 def measure_point(rift: Path, series: str, point: int, seconds: float) -> Figures:
     load = SERIES[series][1](point)
-    cluster: dict[str, Any] = {"nodes": {"nodes": point}, "shards": {"nodes": 1, "shards": point}}.get(series, {})
-    with servers.running(functools.partial(servers.start_rift, rift=rift, **cluster)) as nodes:
+    clusters: dict[str, dict[str, Any]] = {"nodes": {"nodes": point}, "shards": {"nodes": 1, "shards": point}}
+    with servers.running(functools.partial(servers.start_rift, rift=rift, **clusters.get(series, {}))) as nodes:
         found: Figures = {}
         # The gets come first, because they write every key before they begin.
         for verb in ("get", "put"):

@@ -26,6 +26,7 @@ set(options_of_trial ALONE LONG)
 # These cases have a second entry, NAME.timed: they judge a time, or how well clients are served.
 set(timed_in_cli "CliTest.AMinorityRefusesInCp*")
 set(timed_in_moved "Named.ANodeWhoseNameLeads*")
+set(timed_in_redis_experiment "RedisExperiment.ASplitGives*")
 set(timed_in_story "Story.ASplitOfFive*")
 # These have a second entry, NAME.long.
 set(long_in_chaos "Chaos.ASplitIsJudgedInBothModes*:Chaos.TheSimulatedClusterServes*:Chaos.OrdinaryExperiments*")
