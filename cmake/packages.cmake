@@ -18,8 +18,8 @@ endif()
 # A program with the property RIFT_STATIC_RPC links gRPC, protobuf and absl statically, where their
 # archives are installed. In their shared libraries, each call and each thread-local variable goes
 # through a table: that is a quarter of the CPU of a gRPC call. OpenSSL and the other libraries
-# beneath gRPC stay shared, so that the system's updates reach them. RE2 does not: it would bring a
-# second Abseil.
+# beneath gRPC stay shared, so that the system's updates reach them. RE2 is static too, because
+# its shared library would load a second Abseil.
 find_package(PkgConfig REQUIRED)
 get_target_property(grpc_library gRPC::grpc++ LOCATION)
 cmake_path(GET grpc_library PARENT_PATH grpc_folder)

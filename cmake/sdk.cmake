@@ -1,5 +1,6 @@
 # libriftkv, the C++ SDK, as the target riftkv::client inside another project. This file is all that
-# such a project runs, so it sets nothing global, and asks only for gRPC, protobuf and fmt.
+# such a project runs, so it sets nothing global, and asks only for gRPC, protobuf, OpenSSL
+# and fmt.
 include("${CMAKE_CURRENT_LIST_DIR}/sdk_packages.cmake")
 include("${CMAKE_CURRENT_LIST_DIR}/abseil.cmake")
 include("${CMAKE_CURRENT_LIST_DIR}/sdk_library.cmake")

@@ -57,7 +57,8 @@ def test_prometheus_loads_the_rules_and_answers_every_panel(closed: Cluster, tmp
         )
     )
     log = tmp_path / "log"
-    with socket.create_server(("127.0.0.1", 0)) as probe:  # not every Prometheus logs the port that it chose
+    # Not every Prometheus logs the port that it chose.
+    with socket.create_server(("127.0.0.1", 0)) as probe:
         address = f"127.0.0.1:{probe.getsockname()[1]}"
     prometheus = subprocess.Popen(
         [TOOLS / "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data", f"--web.listen-address={address}"],

@@ -11,7 +11,7 @@ rift_test_file(sim.rows sim_test rows_test.cc BUSY LONG)
 # reached.
 foreach(name seeds mixed)
   rift_test_file(sim.${name} sim_test ${name}_test.cc BUSY SECONDS 60)
-  if(NOT RIFT_SANITIZE)  # there, scripts/test sets the number
+  if(NOT RIFT_SANITIZE)  # under a sanitizer, scripts/test sets the number
     set_property(TEST sim.${name} APPEND PROPERTY ENVIRONMENT RIFT_SIM_SEEDS=20)
     rift_test_file(sim.${name}.long sim_test ${name}_test.cc BUSY LONG TIMEOUT 2400)
   endif()
