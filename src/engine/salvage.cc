@@ -140,8 +140,9 @@ class DamagedTable {
   }
 
   // Returns a key just after the damage at `first` from which reads succeed, or the end of the
-  // segment. RocksDB does not say which keys a block holds, so an exponential search finds it. A
-  // plain bisection could land in a distant damaged block, and give up all keys before that one.
+  // segment. RocksDB does not say which keys a block holds, so an exponential search finds it. If
+  // a probe lands in a second damaged block, the keys between the two are given up. That is rarer
+  // than with a plain bisection, because the probes stay close to `first`.
   std::string end_of_gap(const std::string& first) const {
     const auto is_readable = [&](Position position) { return seek(key_at(position))->status().ok(); };
     Position bad = position_of(first);

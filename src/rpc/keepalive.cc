@@ -7,7 +7,8 @@ namespace rift::rpc {
 namespace {
 
 // gRPC 1.83 waits this long for the answer to a ping, whatever the keepalive timeout is. The
-// default is a minute. Versions without this setting ignore it.
+// default is a minute. Versions without this setting ignore it. No public header names it, so the
+// tests of silent nodes guard it.
 constexpr const char* ping_timeout_ms = "grpc.http2.ping_timeout_ms";
 
 }  // namespace

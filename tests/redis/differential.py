@@ -110,7 +110,7 @@ def compare(steps: list[Step], rift: Connection, redis: Connection, findings: Fi
     """
     ours = exchange(rift, steps)
     is_left_out = [reply.is_error("UNSUPPORTED") or step.difference == "lacking" for step, reply in zip(steps, ours)]
-    # One at a time: Redis 8.8 stops answering in the middle of some of these pipelines.
+    # One at a time: since 7.2, Redis drops the reply to a failed AUTH behind other commands.
     theirs = [exchange(redis, [Step(["left-out"]) if left_out else step])[0] for step, left_out in zip(steps, is_left_out)]
     for step, our, their in zip(steps, ours, theirs):
         if our.is_error("UNSUPPORTED"):

@@ -126,7 +126,9 @@ TEST_F(ProcessLogTest, FilesAreBounded) {
       const auto before = std::filesystem::file_size(path, is_rotating);
       LOG_DEBUG(*log, "test.line", "{}", line);
       // The log drops lines if its thread falls behind.
-      while (std::filesystem::file_size(path, is_rotating) == before) std::this_thread::yield();
+      const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
+      for (; std::filesystem::file_size(path, is_rotating) == before; std::this_thread::yield())
+        ASSERT_TRUE(std::chrono::steady_clock::now() < deadline);
     }
     LOG_INFO(*log, "test.newest", "line");
   }

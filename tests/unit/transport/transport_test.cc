@@ -110,7 +110,8 @@ class Silent {
 
 // A gRPC client that can send anything.
 struct Stranger {
-  // On a shared connection, gRPC 1.83 makes a new stream wait while many others are unfinished.
+  // A node allows six streams on a connection. gRPC 1.83 counts a stream until the client reads its
+  // status, which silent strangers never do.
   static std::shared_ptr<grpc::Channel> own_connection(const Node& node) {
     grpc::ChannelArguments arguments;
     arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
