@@ -1,10 +1,41 @@
 #include "redis/job.h"
 
+#include <chrono>
+
 #include <fmt/format.h>
 
 #include "redis/limits.h"
 
 namespace rift::redis {
+namespace {
+
+std::map<Bytes, Draft::Entry> copy_written_keys(const std::vector<Invocation>& invocations, Draft& draft) {
+  std::map<Bytes, Draft::Entry> copies;
+  for (const Invocation& invocation : invocations) {
+    if ((invocation.flags & Command::writes) == 0) continue;
+    for (const Bytes& key : invocation.keys) copies.try_emplace(key, draft.at(key));
+  }
+  return copies;
+}
+
+// The copy for the rollback costs about as much as one slow command, so short jobs do without it.
+std::string run_with_time_limit(const Job& job, const Context& context, std::string reply) {
+  auto before = copy_written_keys(job.invocations, context.draft);
+  const auto deadline = std::chrono::steady_clock::now() + multi_time_max;
+  for (const Invocation& invocation : job.invocations) {
+    if (std::chrono::steady_clock::now() > deadline) {
+      for (auto& [key, entry] : before) context.draft.at(key) = std::move(entry);
+      return encode(
+          Reply::error(fmt::format("ERR the transaction was stopped and has changed nothing: it may take {} ms",
+                                   to_milliseconds(multi_time_max))),
+          job.protocol);
+    }
+    encode(run(invocation, context), job.protocol, reply);
+  }
+  return reply;
+}
+
+}  // namespace
 
 void Job::add(Invocation invocation) {
   keys.insert(keys.end(), invocation.keys.begin(), invocation.keys.end());
@@ -30,6 +61,7 @@ std::string Job::run(Draft& draft, Rng& random, WallTime now) const {
   Duration script_time_left = script_time_max;
   const Context context{.draft = draft, .random = random, .now = now, .script_time_left = script_time_left};
   std::string reply = is_exec ? fmt::format("*{}\r\n", invocations.size()) : "";
+  if (invocations.size() > untimed_commands_max) return run_with_time_limit(*this, context, std::move(reply));
   for (const Invocation& invocation : invocations) encode(redis::run(invocation, context), protocol, reply);
   return reply;
 }

@@ -26,6 +26,10 @@ constexpr std::size_t subscriptions_max = 1024;  // per connection
 // Longer than an election, so that clients do not notice the death of a leader.
 constexpr Duration command_budget = std::chrono::seconds(3);
 
+// One thread serves all clients. A MULTI of more commands than this is stopped at the time limit.
+constexpr std::size_t untimed_commands_max = 16;
+constexpr Duration multi_time_max = std::chrono::seconds(1);
+
 constexpr std::size_t script_memory_bytes_max = 16 * limits::mebi;
 constexpr Duration script_time_max = std::chrono::milliseconds(250);
 constexpr std::size_t cached_script_bytes_max = 16 * limits::mebi;  // per node

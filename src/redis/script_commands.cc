@@ -31,7 +31,9 @@ constexpr int depth_max = 16;  // of the tables that a script returns
 
 // Removes every function that is not listed: matching a pattern cannot be interrupted, and pcall()
 // would catch the time limit. Three functions of `table` would loop too long between two checks of
-// that limit, so they get bounds, and sort() a comparison in Lua.
+// that limit, so they get bounds, and sort() a comparison in Lua. foreach() and foreachi() are
+// written in Lua for the same reason. unpack() gets bounds because its count can overflow, and then
+// it writes beyond the stack (CVE-2025-46817).
 constexpr ByteView prelude = R"(
   local pairs, gmatch = pairs, string.gmatch
   local function keep(library, names)
@@ -51,6 +53,19 @@ constexpr ByteView prelude = R"(
   end
   local sort = table.sort
   function table.sort(list, less) return sort(list, less or function(a, b) return a < b end) end
+  function table.foreach(list, visit)
+    for key, value in pairs(list) do local found = visit(key, value) if found ~= nil then return found end end
+  end
+  function table.foreachi(list, visit)
+    for i = 1, #list do local found = visit(i, list[i]) if found ~= nil then return found end end
+  end
+  local plain_unpack, assert, abs = unpack, assert, math.abs
+  function unpack(list, first, last)
+    first, last = first or 1, last or #list
+    assert(abs(first) <= 1e9 and abs(last) <= 1e9, 'position out of bounds')
+    return plain_unpack(list, first, last)
+  end
+  keep(table, 'concat foreach foreachi getn insert maxn remove sort')
   keep(string, 'byte char format len lower reverse sub upper')
   keep(_G, 'ARGV KEYS assert error ipairs math next pairs redis select string table tonumber tostring type unpack')
 )";

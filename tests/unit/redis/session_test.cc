@@ -1,3 +1,4 @@
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 
 #include "redis/limits.h"
@@ -144,6 +145,38 @@ TEST_F(RedisSession, AScriptThatIsStoppedChangesNothing) {
     EXPECT_THAT(ask(a, "eval \"redis.call('set', KEYS[1], 1) " + rest + "\" 1 k"), HasSubstr("was stopped")) << rest;
     EXPECT_EQ(ask(a, "exists k"), ":0");
   }
+}
+
+TEST_F(RedisSession, NoFunctionOfAScriptCrashesOnExtremeNumbers) {
+  const auto eval = [&](const std::string& source) { return ask(a, "eval \"" + source + "\" 1 k"); };
+  EXPECT_THAT(eval("return {unpack({}, 0, 2147483647)}"), HasSubstr("out of bounds"));
+  EXPECT_EQ(eval("return {unpack({7, 8, 9}, 2)}"), "*2 :8 :9");
+  const std::vector<std::string> numbers = {"0", "-1", "1e9", "-1e9", "2^31-1", "-2^31", "2^63", "0/0", "'2147483647'"};
+  for (const std::string call : {"unpack({1}, ", "select(", "error('x', ", "tonumber(", "next({1}, ", "math.ldexp(",
+                                 "table.concat({1}, '', ", "table.insert({1}, ", "table.remove({1}, ", "('x'):byte(",
+                                 "('x'):sub(", "string.char(", "('%99.99f%c'):format("}) {
+    for (const std::string& first : numbers) {
+      for (const std::string& second : numbers)
+        EXPECT_NE(eval(fmt::format("return {{{}{}, {})}}", call, first, second)), "");
+    }
+  }
+}
+
+TEST_F(RedisSession, ALoopOverALibraryFunctionIsStoppedToo) {
+  EXPECT_EQ(ask(a, "eval 'return table.foreachi({7}, math.max) + table.foreach({8}, math.max)' 1 k"), ":15");
+  // Each call of byte() reads the blanks as a part of its position, and returns nothing.
+  const std::string slow =
+      "local s, t = ' ', {} for i = 1, 21 do s = s .. s end s = s .. 99 "
+      "for i = 1, 30000 do t[i] = s end table.foreachi(t, string.byte)";
+  EXPECT_THAT(ask(a, "eval \"" + slow + " error('the loop has ended')\" 1 k"), HasSubstr("was stopped"));
+}
+
+TEST_F(RedisSession, ATransactionThatIsStoppedChangesNothing) {
+  for (int i = 0; i < 15; ++i) ASSERT_EQ(ask(a, fmt::format("sadd s {}{}", i, std::string(30'000, 'a'))), ":1");
+  ASSERT_EQ(ask(a, "multi\nset k 1"), "+OK +QUEUED");
+  for (int i = 0; i < 1000; ++i) ASSERT_EQ(ask(a, "sscan s 0 match *" + std::string(250, 'a') + "b"), "+QUEUED");
+  EXPECT_THAT(ask(a, "exec"), HasSubstr("was stopped"));
+  EXPECT_EQ(ask(a, "exists k"), ":0");
 }
 
 }  // namespace
