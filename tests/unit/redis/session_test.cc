@@ -147,7 +147,7 @@ TEST_F(RedisSession, AScriptThatIsStoppedChangesNothing) {
   }
 }
 
-TEST_F(RedisSession, NoFunctionOfAScriptCrashesOnExtremeNumbers) {
+TEST_F(RedisSession, ExtremePositionsAndCountsInAScriptCauseNoCrash) {
   const auto eval = [&](const std::string& source) { return ask(a, "eval \"" + source + "\" 1 k"); };
   EXPECT_THAT(eval("return {unpack({}, 0, 2147483647)}"), HasSubstr("out of bounds"));
   EXPECT_EQ(eval("return {unpack({7, 8, 9}, 2)}"), "*2 :8 :9");
