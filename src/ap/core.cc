@@ -41,7 +41,7 @@ Result<bool> Core::take(Turn& turn, ByteView key, Slot& slot, const causal::Enve
 }
 
 Result<bool> Core::merge_state(Turn& turn, ByteView key, Slot& slot, const causal::Envelope& envelope) {
-  const MergedState merged = TRY(merge_states(*slot.held, envelope, placement.keyspace().merge));
+  const MergedState merged = TRY(merge_states(*slot.held, envelope, placement.keyspace().merge, horizon.settled()));
   for (const causal::State::Entry& entry : merged.dropped) {
     ++counters.concurrent_losses;
     rounds.wrote(xxh3_64(key));

@@ -44,11 +44,18 @@ causal::Hlc Horizon::purge_limit(const Now& now) const {
   return placement_.keyspace().grace ? time_before(options_.tuning.purge_after, placement_, now) : settled();
 }
 
+bool Horizon::lacks_first_promise() const {
+  const bool has_horizon = !placement_.keyspace().wall_clock && !placement_.keyspace().grace;
+  return has_horizon && record_.promised == causal::Hlc() && placement_.has_younger_disk();
+}
+
 // Bare wall clocks stamp whatever was promised.
 void Horizon::promise(causal::Hlc wanted, Turn& turn) {
   if (placement_.keyspace().wall_clock || placement_.keyspace().grace || placement_.clock_skew()) return;
+  if (awaits_clock_check()) return;
   wire::HorizonRecord next = record_;
   const causal::Hlc most = time_before(options_.tuning.purge_after, placement_, turn.now());
+  if (lacks_first_promise()) wanted = most;  // covers what an earlier disk has promised
   next.promised = std::max(next.promised, std::min(wanted, most));
   options_.stamper->keep_above(next.promised);
   save(next, turn);
@@ -148,7 +155,8 @@ void Horizon::check_filled(Turn& turn) {
     const Peer* known = peer(owner);
     return owner == placement_.self() || (known != nullptr && known->was_source);
   };
-  const std::size_t needed = std::min(owners_needed(Level::majority, placement_.full_copies()), placement_.copies());
+  const std::size_t full = placement_.full_copies();
+  const std::size_t needed = std::min(full - owners_needed(Level::majority, full) + 1, placement_.copies());
   if (placement_.count_present(is_source) < needed) return;
   MARK(turn.recorder(), "ap.filled");
   wire::HorizonRecord next = record_;

@@ -38,6 +38,9 @@ class Horizon {
   // Records may be purged up to here. With a grace period, nothing proves that this is safe.
   causal::Hlc purge_limit(const Now& now) const;
 
+  // The others may have proved a horizon without this disk. Until its first promise, only a right
+  // clock keeps its stamps above that horizon. So it stamps nothing while this returns true.
+  bool awaits_clock_check() const { return !placement_.is_clock_checked() && lacks_first_promise(); }
   // Promises `wanted`, or as much of it as is Tuning::purge_after old.
   void promise(causal::Hlc wanted, Turn& turn);
   // The same for the writes that this owner knows, and for `due`, when the first record can go.
@@ -51,8 +54,8 @@ class Horizon {
   void fetched_all(NodeId peer, const wire::Standing& standing, Turn& turn);
   void lose_records(Turn& turn);  // this copy is no longer complete
 
-  // A next owner is filled once it has fetched from a majority of the owners, each of which knew of
-  // the move. They meet every majority that a coordinator with an older map can have counted.
+  // A next owner is filled once it has fetched from so many owners that they meet every majority
+  // which a coordinator with an older map can have counted. Each of them must know of the move.
   bool is_filled() const { return placement_.is_moving() && record_.filled_at == placement_.number(); }
   bool was_filled() const { return record_.filled_at != 0; }
   bool are_all_filled() const;
@@ -68,6 +71,7 @@ class Horizon {
     bool was_source = false;  // this copy has fetched from it, and it was not catching up
   };
   const Peer* peer(NodeId node) const;  // null unless it was heard with this node's placement
+  bool lacks_first_promise() const;
   causal::Hlc sealed() const;
   void advance(Turn& turn);
   void save(const wire::HorizonRecord& record, Turn& turn);

@@ -74,6 +74,11 @@ bool Placement::may_speak(NodeId node) const {
   return owns(node) || topology::may_keep_copies(*view_->catalog, *keyspace_, *partition_, node);
 }
 
+bool Placement::has_younger_disk() const {
+  const topology::Member* member = view_->catalog->member(self());
+  return member != nullptr && id_ < member->first_partition;
+}
+
 WallTime Placement::clock(const Now& now) const {
   return view_->clock_skew ? now.wall - view_->clock_skew->ahead : now.wall;
 }

@@ -74,6 +74,9 @@ class Placement {
   bool reaches(NodeId node) const { return node == self() || view_->reaches(node); }
   std::size_t reachable(const std::vector<NodeId>& nodes) const;
   const std::optional<topology::ClockSkew>& clock_skew() const { return view_->clock_skew; }
+  bool is_clock_checked() const { return view_->is_clock_checked; }
+  // This node joined, or got its present disk, after the partition was created.
+  bool has_younger_disk() const;
   // The time by which versions are stamped and judged: the wall clock's, or a later one.
   WallTime time(const Now& now) const { return view_->stamp_time(now); }
   // This node's wall clock, corrected by its known offset from the other clocks.

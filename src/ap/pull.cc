@@ -160,6 +160,7 @@ Result<std::optional<std::uint64_t>> Pull::on_reply(const wire::PullReply& reply
   for (const wire::PullReply::Copy& copy : reply.copies) {
     bytes += copy.key.size() + copy.envelope.payload.size() + copy_cost_bytes;
     if (!TRY(take(copy, is_trusted, turn))) return Cost();
+    if (core_.horizon.is_behind() && copy.envelope.is_state) TRY(drop_removed(copy, reply.standing, turn));
   }
   if (core_.horizon.is_behind()) TRY(drop_purged(reply, turn));
   // A page that the window has cut short counts as a whole window.
@@ -202,6 +203,16 @@ Result<void> Pull::drop_purged(const wire::PullReply& reply, Turn& turn) {
     }
     core_.note_written(held_[position].key);
   }
+  return {};
+}
+
+// The same for a key that the peer has purged, and that was written again since.
+Result<void> Pull::drop_removed(const wire::PullReply::Copy& copy, const wire::Standing& standing, Turn& turn) {
+  auto slot = TRY(core_.records.load(turn, copy.key));
+  if (!slot.held) return {};
+  const causal::Hlc purged_to = std::min(standing.complete, standing.horizon);
+  const MergedState rest = TRY(merge_states(copy.envelope, *slot.held, core_.placement.keyspace().merge, purged_to));
+  TRY(core_.merge(turn, copy.key, slot, rest.envelope));
   return {};
 }
 

@@ -49,6 +49,7 @@ class Pull {
   std::size_t end_of_run() const;
   bool is_plausible(const wire::PullReply& reply) const;
   Result<bool> take(const wire::PullReply::Copy& copy, bool is_trusted, Turn& turn);
+  Result<void> drop_removed(const wire::PullReply::Copy& copy, const wire::Standing& standing, Turn& turn);
   Result<void> drop_purged(const wire::PullReply& reply, Turn& turn);
 
   Core& core_;

@@ -48,9 +48,16 @@ causal::Envelope envelope_of(const causal::State& state, const causal::Stamp& st
           .is_state = true};
 }
 
-Result<MergedState> merge_states(const causal::Envelope& a, const causal::Envelope& b, Merge policy) {
-  const causal::State first = TRY(wire::decode_state(a.payload));
-  causal::State merged = causal::merge(first, TRY(wire::decode_state(b.payload)));
+Result<MergedState> merge_states(const causal::Envelope& a, const causal::Envelope& b, Merge policy,
+                                 causal::Hlc a_settled) {
+  causal::State first = TRY(wire::decode_state(a.payload));
+  const causal::State second = TRY(wire::decode_state(b.payload));
+  // Raises the horizon only if an entry goes: owners with equal content must have equal sums.
+  for (const causal::State::Entry& entry : second.entries) {
+    if (policy == Merge::counter || entry.write.hlc > a_settled) break;
+    if (!causal::has_seen(first, entry.write)) first.horizon = entry.write.hlc;
+  }
+  causal::State merged = causal::merge(first, second);
   auto dropped = causal::trim(merged, limits::value_bytes_max);
   return MergedState{.envelope = envelope_of(merged, std::max(a.stamp, b.stamp), policy),
                      .dropped = std::move(dropped)};

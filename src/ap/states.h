@@ -17,7 +17,10 @@ struct MergedState {
   // The oldest entries, if all together would not fit into one message.
   std::vector<causal::State::Entry> dropped;
 };
-Result<MergedState> merge_states(const causal::Envelope& a, const causal::Envelope& b, topology::Merge policy);
+// `a` is from a copy that holds every write up to `a_settled`. So if it lacks such an entry of `b`,
+// that entry was removed, even if the tombstone is purged and the key was written again.
+Result<MergedState> merge_states(const causal::Envelope& a, const causal::Envelope& b, topology::Merge policy,
+                                 causal::Hlc a_settled = {});
 // Removes the entries up to `horizon`, because an owner has purged the key since.
 Result<causal::Envelope> without_purged(const causal::Envelope& envelope, causal::Hlc horizon, topology::Merge policy);
 

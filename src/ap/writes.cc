@@ -39,6 +39,12 @@ std::optional<Response> Writes::refusal(const Request& request, Turn& turn) cons
                               topology::to_string(*skew)),
                   fmt::format("write through another node, and set the clock of {} right", to_string(core_.self())));
   }
+  if (core_.horizon.awaits_clock_check()) {
+    return refuse(request.id, Code::not_ready,
+                  fmt::format("{} has a new disk, and has not yet compared its clock with a majority of the members",
+                              to_string(core_.self())),
+                  "write through another node");
+  }
   // If this node's clock was set back, its earlier stamps are ahead of all clocks. The next stamp
   // would be too, and would beat later writes of other nodes. A keyspace ordered by bare wall
   // clocks, a teaching variant, does without both checks.
@@ -171,6 +177,9 @@ Result<void> Writes::submit(const Request& request, const causal::Stamp& newest_
   if (core_.placement.keyspace().merge != topology::Merge::lww) {
     auto prepared = Update::prepare(core_, request, slot);
     if (!prepared && !took_no_effect(prepared.error().code)) return tl::unexpected(prepared.error());
+    // The key forgets ids and writers as the horizon rises, which never passes the hybrid clock.
+    if (!prepared && prepared.error().code == Code::overloaded)
+      core_.options.stamper->keep_above(causal::Hlc::from_wall(std::max(core_.placement.time(turn.now()), WallTime())));
     if (auto refused = refuse_update(request, prepared, above.hlc, turn)) {
       turn.reply(std::move(*refused));
       return {};

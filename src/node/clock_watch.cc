@@ -67,12 +67,17 @@ std::optional<topology::ClockSkew> ClockWatch::compute_verdict(const Now& now) c
     if (least.back() > bound) faster.push_back(node);
     if (most.back() < -bound) slower.push_back(node);
   }
-  if (clocks.size() < topology::majority(static_cast<std::uint32_t>(peers_.size() + 1))) return std::nullopt;
+  if (!is_checked()) return std::nullopt;
   const std::size_t low = (clocks.size() - 1) / 2, high = clocks.size() / 2;
   for (auto* values : {&least, &most, &clocks}) std::sort(values->begin(), values->end());
   if (least[low] > bound) return topology::ClockSkew{.ahead = -clocks[low], .of = std::move(faster)};
   if (most[high] < -bound) return topology::ClockSkew{.ahead = -clocks[high], .of = std::move(slower)};
   return std::nullopt;
+}
+
+bool ClockWatch::is_checked() const {
+  const auto heard = std::ranges::count_if(peers_, [](const auto& peer) { return peer.second.has_value(); });
+  return heard + 1 >= topology::majority(static_cast<std::uint32_t>(peers_.size() + 1));
 }
 
 bool ClockWatch::judge(const Now& now) {

@@ -45,6 +45,8 @@ class ClockWatch {
   // true if verdict() has changed enough to be reported.
   bool judge(const Now& now);
   const std::optional<topology::ClockSkew>& verdict() const { return verdict_; }
+  // Whether enough members have answered for a verdict.
+  bool is_checked() const;
   // Whether this node's wall clock has jumped since judge(). It looks the same if a virtual machine
   // was saved and resumed, because its steady clock stood still.
   bool has_stepped(const Now& now) const;

@@ -49,7 +49,8 @@ topology::View Liveness::view(std::shared_ptr<const topology::Catalog> map) cons
           .full = full_,
           .worse_connected = worse_connected(),
           .clock_skew = clock_watch_.verdict(),
-          .stamp_lead = stamp_time_.lead()};
+          .stamp_lead = stamp_time_.lead(),
+          .is_clock_checked = clock_watch_.is_checked()};
 }
 
 FailureDetector::Ticked Liveness::ping(const Now& now) {
@@ -60,6 +61,7 @@ FailureDetector::Ticked Liveness::ping(const Now& now) {
 
 bool Liveness::on_ack(NodeId from, const wire::PingAck& ack, const Now& now) {
   const auto heard = detector_.on_ack({.from = from, .sequence = ack.sequence, .sent = ack.sent}, now.steady);
+  const bool was_checked = clock_watch_.is_checked();
   if (heard.round_trip) {
     const ClockWatch::Sample clock{.from = from, .wall = ack.wall, .round_trip = *heard.round_trip};
     clock_watch_.note(clock, now);
@@ -67,7 +69,8 @@ bool Liveness::on_ack(NodeId from, const wire::PingAck& ack, const Now& now) {
   }
   const bool room_changed = ack.full ? full_.insert(from).second : full_.erase(from) > 0;
   const bool reach_changed = std::exchange(unreached_by_[from], ack.unreached) != ack.unreached;
-  return judge_clocks(now) || heard.changed || room_changed || reach_changed;
+  return judge_clocks(now) || heard.changed || room_changed || reach_changed ||
+         was_checked != clock_watch_.is_checked();
 }
 
 bool Liveness::judge_clocks(const Now& now) {

@@ -51,6 +51,8 @@ struct View {
   std::optional<ClockSkew> clock_skew = std::nullopt;
   // Set while the members' wall clocks are behind the stamps.
   std::optional<StampLead> stamp_lead = std::nullopt;
+  // False until a majority has answered since this node's start. Then clock_skew cannot be set.
+  bool is_clock_checked = true;
 
   // The time by which versions of ap keyspaces are stamped (node/stamp_time.h). Stamp no write with
   // it while clock_skew is set, whether or not there is a stamp_lead.

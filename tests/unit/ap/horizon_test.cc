@@ -14,6 +14,24 @@ using kit::put;
 using topology::Merge;
 using Holdups = std::vector<Holdup>;
 
+using DiskImage = std::map<env::Table, std::vector<env::KeyValue>>;
+
+DiskImage image_of(RepairingCluster& c, std::uint32_t node) {
+  DiskImage image;
+  for (const auto table : {env::Table::meta, env::Table::state_ap})
+    image[table] = MUST(c.at(node).store().scan(table, {}, 10'000, limits::mebi));
+  return image;
+}
+
+void restart_from(const DiskImage& image, RepairingCluster& c, std::uint32_t node) {
+  c.crash(NodeId(node));
+  for (const auto& [table, rows] : image_of(c, node)) {
+    for (const auto& row : rows) c.at(node).store().poke(table, row.key, std::nullopt);
+    for (const auto& row : image.at(table)) c.at(node).store().poke(table, row.key, row.value);
+  }
+  MUST(c.restart(NodeId(node)));
+}
+
 TEST(ApPurge, ADeleteEndsAndTheKeyStartsAfreshWithoutALoss) {
   RepairingCluster c;
   c.must(1, put("k", "v"), Level::all);
@@ -93,18 +111,11 @@ TEST(ApPurge, T45ADiskThatLostTheDeleteBringsNoZombie) {
   RepairingCluster c(Merge::lww, 3, [&](NodeId, ap::Options& options) { options.recovering = has_lost; });
   c.must(1, put("k", "v"), Level::all);
   c.must(1, put("other", "v"), Level::all);
-  std::map<env::Table, std::vector<env::KeyValue>> backup;
-  const auto rows = [&](env::Table table) { return MUST(c.at(3).store().scan(table, {}, 10'000, limits::mebi)); };
-  for (const auto table : {env::Table::meta, env::Table::state_ap}) backup[table] = rows(table);
+  const DiskImage image = image_of(c, 3);
   c.must(1, del("k"), Level::all);
   c.run_for(purge_time);
-  c.crash(NodeId(3));
-  for (const auto& [table, old] : backup) {
-    for (const auto& row : rows(table)) c.at(3).store().poke(table, row.key, std::nullopt);
-    for (const auto& row : old) c.at(3).store().poke(table, row.key, row.value);
-  }
   has_lost = true;
-  MUST(c.restart(NodeId(3)));
+  restart_from(image, c, 3);
   for (const std::uint32_t node : {3U, 1U}) EXPECT_FALSE(c.must(node, get("k"), Level::majority).found);
   c.run_for(purge_time);
   EXPECT_EQ(c.ap(3).status().role, "owner");
@@ -153,6 +164,61 @@ TEST(ApPurge, ManyWritesAndDeletesLeaveOnlyTheLivingKeys) {
   EXPECT_GT(c.total("purged"), 0U) << "it goes on under load";
   c.run_for(purge_time);
   for (const std::uint32_t node : {1U, 2U, 3U}) EXPECT_EQ(c.contents(node).size(), living.size());
+}
+
+TEST(ApPurge, ARemovedElementStaysRemovedAfterAStandInHasWrittenItsKeyAgain) {
+  for (const bool is_offered : {true, false}) {
+    bool has_lost = false;
+    RepairingCluster c(Merge::set, 4, [&](NodeId, ap::Options& options) { options.recovering = has_lost; });
+    c.must(1, to_set(Verb::add, {"x"}), Level::all);
+    const wire::Store late{.reason = wire::StoreReason::hint, .key = "k", .envelope = c.contents(3).at("k")};
+    const DiskImage image = image_of(c, 3);
+    c.must(1, to_set(Verb::remove, {"x"}), Level::all);
+    c.run_for(purge_time);
+    ASSERT_EQ(c.total("purged"), 3U);
+    c.must(4, to_set(Verb::add, {"y"}), Level::any);
+    c.run_for(seconds(1));
+    if (is_offered) {
+      c.at(1).receive(NodeId(3), env::Lane::data, wire::encode_message(late));
+    } else {
+      has_lost = true;
+      restart_from(image, c, 3);
+      ASSERT_TRUE(c.run_until([&] { return c.ap(3).status().role == "owner"; }));
+      EXPECT_EQ(c.values(3), std::vector<std::string>{"y"});
+    }
+    c.run_for(purge_time);
+    for (const std::uint32_t node : {1U, 2U, 3U}) EXPECT_EQ(c.values(node), std::vector<std::string>{"y"});
+    EXPECT_EQ(c.contents(1), c.contents(3));
+  }
+}
+
+TEST(ApPurge, ANewDiskStampsNothingUntilItsClockIsChecked) {
+  RepairingCluster c;
+  c.must(1, put("seed", "v"), Level::all);
+  c.run_for(purge_time);
+  topology::Catalog replaced = c.changed([](topology::Keyspace&) {});
+  replaced.members.at(NodeId(3)).first_partition = PartitionId(c.partition().value() + 1);
+  c.change_catalog(replaced);
+  const auto start_alone = [&](const DiskImage& image) {
+    c.isolate(NodeId(3));
+    restart_from(image, c, 3);
+    c.at(3).observe(std::make_shared<const topology::View>(
+        topology::View{.catalog = std::make_shared<const topology::Catalog>(replaced),
+                       .self = NodeId(3),
+                       .reachable = nodes_of({3}),
+                       .is_clock_checked = false}));
+    c.run_for(seconds(3));
+  };
+  c.set_wall_offset(NodeId(3), -std::chrono::minutes(5));
+  start_alone({{env::Table::meta, {}}, {env::Table::state_ap, {}}});
+  EXPECT_EQ(c.call(NodeId(3), at_level(put("k", "v"), Level::one))->code, Code::not_ready);
+
+  // After its first promise, it takes writes even if it restarts alone.
+  c.set_wall_offset(NodeId(3), {});
+  c.heal_and_see();
+  c.run_for(purge_time);
+  start_alone(image_of(c, 3));
+  c.must(3, put("k", "v"));
 }
 
 }  // namespace

@@ -269,5 +269,26 @@ TEST(ApMerges, WhatAPolicyLacksIsRefusedByName) {
   EXPECT_NE(why(Merge::counter, del("k")).find("negative"), std::string::npos);
 }
 
+TEST(ApCounter, AFullCounterForgetsItsRequestIdsWithoutOtherWrites) {
+  RepairingCluster c(Merge::counter);
+  c.must(1, increment(1, "first"), Level::all);
+  causal::Envelope full = c.contents(1).at("k");
+  causal::State state = MUST(wire::decode_state(full.payload));
+  for (std::size_t i = 1; i < limits::counter_ids_max; ++i) {
+    full.stamp.hlc = causal::successor(full.stamp.hlc);
+    causal::add(state, causal::id_of(full.stamp), {Bytes(std::to_string(i))}, 1);
+  }
+  full.payload = wire::encode(state);
+  const wire::Store store{.reason = wire::StoreReason::hint, .key = "k", .envelope = full};
+  c.at(2).receive(NodeId(1), env::Lane::data, wire::encode_message(store));
+  const auto try_more = [&] { return c.call(NodeId(2), increment(1, "more"))->code; };
+  ASSERT_EQ(try_more(), Code::overloaded);
+  c.run_for(limits::counter_id_lifetime + purge_time);
+  try_more();
+  c.run_for(purge_time);
+  EXPECT_EQ(try_more(), Code::ok);
+  EXPECT_EQ(c.must(1, get("k"), Level::all).value, Bytes(std::to_string(limits::counter_ids_max + 1)));
+}
+
 }  // namespace
 }  // namespace rift::ap

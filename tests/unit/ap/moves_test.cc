@@ -170,5 +170,20 @@ TEST(ApMove, TheThrottleSetsThePace) {
   EXPECT_NEAR(to_seconds(c.now() - begun), 20, 2) << "a key counts its 1,000 bytes and 1 KiB";
 }
 
+TEST(ApMove, OneOfTwoOwnersIsEnoughAsASource) {
+  RepairingCluster c(Merge::lww, 4);
+  c.change([](topology::Keyspace& k) {
+    topology::move_to(k, k.partitions[0], nodes_of({1, 2}));
+    k.copies = 2;
+  });
+  c.finish_move();
+  c.must(2, put("k", "v"), Level::majority);
+  c.run_for(purge_time);
+  c.split(nodes_of({1, 3, 4}), nodes_of({2}));
+  c.begin_move({1, 4});
+  c.finish_move();
+  EXPECT_EQ(c.must(4, get("k"), Level::majority).value, Bytes("v"));
+}
+
 }  // namespace
 }  // namespace rift::ap
