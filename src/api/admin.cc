@@ -8,6 +8,7 @@
 #include "api/admission.h"
 #include "api/calls.h"
 #include "api/errors.h"
+#include "api/raw_messages.h"
 #include "base/limits.h"
 #include "base/steady.h"
 #include "kv/map_age.h"
@@ -20,7 +21,15 @@ namespace rift::api {
 namespace {
 
 namespace v1 = riftkv::v1;
-using Async = v1::AdminService::AsyncService;
+using Generated = v1::AdminService;
+using Async =
+    WithRaw<Generated::Service, Generated::WithRawMethod_Identity, Generated::WithRawMethod_Found,
+            Generated::WithRawMethod_Catalog, Generated::WithRawMethod_CreateKeyspace,
+            Generated::WithRawMethod_DropKeyspace, Generated::WithRawMethod_AlterKeyspace,
+            Generated::WithRawMethod_ChangeMembers, Generated::WithRawMethod_Join, Generated::WithRawMethod_Transfer,
+            Generated::WithRawMethod_Recover, Generated::WithRawMethod_Status, Generated::WithRawMethod_Inspect,
+            Generated::WithRawMethod_InspectKey, Generated::WithRawMethod_Conflicts,
+            Generated::WithRawMethod_ChangeUsers, Generated::WithRawMethod_Dump>::Type;
 
 constexpr std::size_t admin_calls_max = 1024;  // of one server
 // Calls that may read a page at once. A page may be as large as a gRPC message.
@@ -122,8 +131,8 @@ template <class RequestMessage, class Answer>
 class TypedCall final : public AdminCall {
  public:
   using Self = TypedCall;
-  using Writer = grpc::ServerAsyncResponseWriter<Answer>;
-  using Accept = void (Async::*)(grpc::ServerContext*, RequestMessage*, Writer*, grpc::CompletionQueue*,
+  using Writer = grpc::ServerAsyncResponseWriter<grpc::ByteBuffer>;
+  using Accept = void (Async::*)(grpc::ServerContext*, grpc::ByteBuffer*, Writer*, grpc::CompletionQueue*,
                                  grpc::ServerCompletionQueue*, void*);
   using Run = void (*)(AdminCalls&, const RequestMessage&, Self&);
 
@@ -140,7 +149,7 @@ class TypedCall final : public AdminCall {
   }
   void finish(const Answer& answer) {
     is_running_ = false;
-    writer_.Finish(answer, grpc::Status::OK, static_cast<Event*>(&finished_));
+    writer_.Finish(encode_response(answer), grpc::Status::OK, static_cast<Event*>(&finished_));
   }
 
   // Call this before asking Admin for a page. Returns false if the call was refused.
@@ -171,10 +180,14 @@ class TypedCall final : public AdminCall {
   void accepted(bool ok) {
     if (!ok) return owner_.remove_later(id_);
     owner_.template accept<Self>(accept_, run_);
-    is_running_ = true;
-    RequestMessage asked;
-    asked.Swap(&request_);  // the answer may wait for a client that does not read
+    grpc::ByteBuffer received;
+    received.Swap(&request_);  // the answer may wait for a client that does not read
     caller_ = identify(owner_.gate(), context_);
+    if (const auto known = owner_.gate().admit(caller_); !known) return fail(known.error());
+    RequestMessage asked;
+    if (const grpc::Status decoded = decode_request(received, asked); !decoded.ok())
+      return writer_.FinishWithError(decoded, static_cast<Event*>(&finished_));
+    is_running_ = true;
     if (const auto admitted = admit_call(owner_.gate(), caller_, asked); !admitted) return fail(admitted.error());
     if (owner_.is_stopping()) return fail({Code::not_ready, "the node is stopping"});
     if (owner_.is_full()) return fail({Code::overloaded, "too many administration calls at once"});
@@ -193,7 +206,7 @@ class TypedCall final : public AdminCall {
   bool has_page_ = false;
   access::Caller caller_;
   grpc::ServerContext context_;
-  RequestMessage request_;
+  grpc::ByteBuffer request_;
   Writer writer_{&context_};
   Tag<Self> accepted_{this, &Self::accepted};
   Tag<Self> finished_{this, &Self::finished};

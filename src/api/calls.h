@@ -70,7 +70,7 @@ class Calls {
 
 constexpr const char* why_stopping = "this node is stopping";
 
-// `kv` is a KvService::AsyncService, which these three share.
+// `kv` is a RawKv, which these three share.
 std::unique_ptr<Calls> make_unary_calls(const Context& context, grpc::Service& kv);
 std::unique_ptr<Calls> make_pipe_calls(const Context& context, grpc::Service& kv);
 std::unique_ptr<Calls> make_watch_calls(const Context& context, grpc::Service& kv);

@@ -11,6 +11,7 @@
 #include <grpcpp/support/async_unary_call.h>
 
 #include "api/calls.h"
+#include "api/raw_messages.h"
 #include "api/stream_calls.h"
 #include "grpc/health/v1/health.grpc.pb.h"
 
@@ -23,7 +24,14 @@ using State = health::HealthCheckResponse::ServingStatus;
 constexpr std::size_t watches_max = 1024;
 constexpr auto refresh_interval = std::chrono::seconds(1);
 
-bool is_known(const std::string& service) {
+// Anybody may call. So a large request is neither inflated nor kept.
+bool names_known_service(grpc::ByteBuffer& received) {
+  constexpr std::size_t request_bytes_max = 256;
+  health::HealthCheckRequest request;
+  const bool is_decoded = received.Length() <= request_bytes_max && decode_request(received, request).ok();
+  received.Clear();
+  if (!is_decoded) return false;
+  const std::string& service = request.service();
   return service.empty() || service == "riftkv.v1.KvService" || service == "riftkv.v1.AdminService";
 }
 
@@ -31,14 +39,15 @@ State state_of(bool is_ready) {
   return is_ready ? health::HealthCheckResponse::SERVING : health::HealthCheckResponse::NOT_SERVING;
 }
 
-class Service final : public health::Health::AsyncService {
+class Service final : public WithRaw<health::Health::Service, health::Health::WithRawMethod_Check,
+                                     health::Health::WithRawMethod_Watch>::Type {
  public:
   std::function<void()> refresh;  // asks the node and reports the answer to all watches
 };
 
 struct HealthWatchGrpc {
   using Context = grpc::ServerContext;
-  using Stream = grpc::ServerAsyncWriter<health::HealthCheckResponse>;
+  using Stream = grpc::ServerAsyncWriter<grpc::ByteBuffer>;
   using Status = grpc::Status;
   static constexpr auto overloaded = grpc::StatusCode::RESOURCE_EXHAUSTED;
 };
@@ -50,9 +59,7 @@ class HealthWatchCall final : public StreamCall<HealthWatchCall, HealthWatchGrpc
   }
 
   void begin() {
-    is_known_ = is_known(request_.service());
-    // Anybody may open a watch, so it must not keep a large message.
-    health::HealthCheckRequest().Swap(&request_);
+    is_known_ = names_known_service(request_);
     if (is_known_) return service().refresh();
     state_ = health::HealthCheckResponse::SERVICE_UNKNOWN;
     write();
@@ -79,7 +86,7 @@ class HealthWatchCall final : public StreamCall<HealthWatchCall, HealthWatchGrpc
     write_message(message);
   }
 
-  health::HealthCheckRequest request_;
+  grpc::ByteBuffer request_;
   bool is_known_ = false;
   std::optional<State> state_;  // the newest state; may wait until the current write is done
   std::optional<State> sent_state_;
@@ -126,7 +133,7 @@ class HealthCalls final : public Health {
   }
   void accepted(bool ok) {
     if (!ok) return;
-    if (!is_known(request_.service())) {
+    if (!names_known_service(request_)) {
       return writer_->FinishWithError({grpc::StatusCode::NOT_FOUND, "unknown service"},
                                       static_cast<Event*>(&finished_));
     }
@@ -138,7 +145,7 @@ class HealthCalls final : public Health {
     if (!std::exchange(has_open_check_, false)) return;
     health::HealthCheckResponse response;
     response.set_status(state_of(is_ready));
-    writer_->Finish(response, grpc::Status::OK, static_cast<Event*>(&finished_));
+    writer_->Finish(encode_response(response), grpc::Status::OK, static_cast<Event*>(&finished_));
   }
   void finished(bool) {
     if (!is_stopping_) return accept();
@@ -185,9 +192,9 @@ class HealthCalls final : public Health {
   bool has_open_check_ = false;  // a Check waits for its answer
   bool is_refreshing_ = false;
   bool is_armed_ = false;
-  health::HealthCheckRequest request_;
+  grpc::ByteBuffer request_;
   std::optional<grpc::ServerContext> call_;
-  std::optional<grpc::ServerAsyncResponseWriter<health::HealthCheckResponse>> writer_;
+  std::optional<grpc::ServerAsyncResponseWriter<grpc::ByteBuffer>> writer_;
   grpc::Alarm alarm_;
   Tag<HealthCalls> accepted_{this, &HealthCalls::accepted};
   Tag<HealthCalls> finished_{this, &HealthCalls::finished};

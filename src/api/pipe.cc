@@ -17,6 +17,7 @@
 #include "api/backlog.h"
 #include "api/calls.h"
 #include "api/errors.h"
+#include "api/raw_messages.h"
 #include "api/stream_calls.h"
 #include "base/limits.h"
 #include "base/slow_line.h"
@@ -29,7 +30,7 @@ namespace rift::api {
 namespace {
 
 namespace v1 = riftkv::v1;
-using Kv = v1::KvService::AsyncService;
+using Kv = RawKv<v1::KvService>;
 
 constexpr SinkId first_pipe_sink{2};  // after that of the unary calls
 constexpr std::size_t streams_max = 4096;
@@ -39,7 +40,7 @@ constexpr std::size_t cancels_max = refused_ids_max;  // per message; further on
 
 struct PipeGrpc {
   using Context = grpc::ServerContext;
-  using Stream = grpc::ServerAsyncReaderWriter<v1::PipeResponse, v1::PipeRequest>;
+  using Stream = grpc::ServerAsyncReaderWriter<grpc::ByteBuffer, grpc::ByteBuffer>;
   using Status = grpc::Status;
   static constexpr auto overloaded = grpc::StatusCode::RESOURCE_EXHAUSTED;
 };
@@ -93,7 +94,7 @@ class PipeCall final : public StreamCall<PipeCall, PipeGrpc> {
   access::Caller caller_;
   google::protobuf::Arena read_arena_;
   google::protobuf::Arena write_arena_;
-  v1::PipeRequest* incoming_ = nullptr;
+  grpc::ByteBuffer incoming_;
   std::unordered_map<std::uint64_t, Open> open_;  // by request id
   std::size_t open_bytes_ = 0;
   std::size_t open_watches_ = 0;
@@ -128,11 +129,10 @@ void PipeCall::accept_stream(const ClusterId& cluster) {
 
 void PipeCall::read() {
   if (is_reading_ || has_read_all_ || is_finishing_ || outbox_bytes_ > limits::connection_in_flight_bytes_max) return;
-  read_arena_.Reset();
-  incoming_ = v1::PipeRequest::default_instance().New(&read_arena_);
+  incoming_.Clear();
   is_reading_ = true;
   ++pending_;
-  stream_.Read(incoming_, static_cast<Event*>(&read_done_));
+  stream_.Read(&incoming_, static_cast<Event*>(&read_done_));
 }
 
 void PipeCall::read_done(bool ok) {
@@ -141,8 +141,13 @@ void PipeCall::read_done(bool ok) {
   if (ok && is_closing_) {
     read();
   } else if (ok && !is_finishing_) {
-    ++taken_;
-    take(*incoming_);
+    v1::PipeRequest& batch = *v1::PipeRequest::default_instance().New(&read_arena_);
+    if (const grpc::Status decoded = decode_request(incoming_, batch); decoded.ok()) {
+      ++taken_;
+      take(batch);
+    } else {
+      finish(decoded);
+    }
     read_arena_.Reset();  // the next read may have to wait
     read();
   } else {

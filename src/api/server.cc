@@ -10,6 +10,7 @@
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
 
+#include "api/raw_messages.h"
 #include "api/settings.h"
 #include "riftkv/v1/kv.grpc.pb.h"
 #include "rpc/acceptor.h"
@@ -116,7 +117,7 @@ class Server::Impl {
 
   Options options_;  // used by the polling thread, once it runs
   rpc::Acceptor::Take connections_;
-  riftkv::v1::KvService::AsyncService kv_;
+  RawKv<riftkv::v1::KvService> kv_;
   std::unique_ptr<Loop> loop_;
   std::unique_ptr<Services> admin_;
   std::unique_ptr<Health> health_;

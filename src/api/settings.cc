@@ -42,8 +42,9 @@ void configure(grpc::ServerBuilder& builder) {
   builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, handshake_ms_max);
   builder.SetResourceQuota(grpc::ResourceQuota("clients").Resize(receiving_bytes_max));
   // Channelz counts each call, and nobody reads that. The other optional filters must stay: they
-  // limit sizes, accept compressed requests, and free the answers of a client that has stalled.
+  // limit sizes, and free the answers of a client that has stalled.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
+  builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);  // see raw_messages.h
   rpc::set_keepalive(builder);
 }
 

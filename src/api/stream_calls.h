@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "api/calls.h"
+#include "api/raw_messages.h"
 
 namespace rift::api {
 
@@ -144,7 +145,7 @@ class StreamCall {
   void write_message(const Message& message) {
     is_writing_ = true;
     ++pending_;
-    stream_.Write(message, static_cast<Event*>(&write_done_));
+    stream_.Write(encode_response(message), static_cast<Event*>(&write_done_));
   }
   // Ends the call after the current write.
   void finish(const Status& status) {

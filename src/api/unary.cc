@@ -9,6 +9,7 @@
 
 #include "api/admission.h"
 #include "api/calls.h"
+#include "api/raw_messages.h"
 #include "base/limits.h"
 #include "kv/weight.h"
 #include "riftkv/v1/kv.grpc.pb.h"
@@ -18,7 +19,7 @@ namespace rift::api {
 namespace {
 
 namespace v1 = riftkv::v1;
-using Kv = v1::KvService::AsyncService;
+using Kv = RawKv<v1::KvService>;
 
 constexpr std::uint64_t unary_sink = 1;
 constexpr std::size_t accepts_posted = 128;                     // that may arrive in one drain
@@ -46,7 +47,7 @@ class UnaryCall {
  private:
   void charge(std::size_t bytes);
   void accepted(bool ok);
-  Result<Request> take_request();
+  Result<Request> take_request(const access::Caller& caller);
   void finished(bool ok);
   Duration budget_within_deadline(Duration requested) const;
 
@@ -57,10 +58,11 @@ class UnaryCall {
   bool is_running_ = false;
   std::size_t footprint_ = 0;   // of the request, later of the answer
   AnswerReservation reserved_;  // the node's memory for the answer, until gRPC has written it
+  grpc::ByteBuffer received_;
   v1::ExecuteRequest request_;
   v1::ExecuteResponse response_;
   std::optional<grpc::ServerContext> context_;
-  std::optional<grpc::ServerAsyncResponseWriter<v1::ExecuteResponse>> writer_;
+  std::optional<grpc::ServerAsyncResponseWriter<grpc::ByteBuffer>> writer_;
   Tag<UnaryCall> accepted_{this, &UnaryCall::accepted};
   Tag<UnaryCall> finished_{this, &UnaryCall::finished};
 };
@@ -146,7 +148,7 @@ void UnaryCall::accept() {
   writer_.reset();
   context_.emplace();
   writer_.emplace(&*context_);
-  owner_.service().RequestExecute(&*context_, &request_, &*writer_, owner_.queue(), owner_.queue(),
+  owner_.service().RequestExecute(&*context_, &received_, &*writer_, owner_.queue(), owner_.queue(),
                                   static_cast<Event*>(&accepted_));
 }
 
@@ -154,8 +156,15 @@ void UnaryCall::accepted(bool ok) {
   if (!ok) return;  // the server is shutting down
   owner_.slot_taken();
   id_ = (++generation_ << slot_bits) | slot_;
+  const access::Caller caller = identify(owner_.gate(), *context_);
+  if (!owner_.gate().knows(caller)) {
+    received_.Clear();
+  } else if (const grpc::Status decoded = decode_request(received_, request_); !decoded.ok()) {
+    request_ = v1::ExecuteRequest();
+    return writer_->FinishWithError(decoded, static_cast<Event*>(&finished_));
+  }
   is_running_ = true;
-  auto request = take_request();
+  auto request = take_request(caller);
   // The answer may wait for a client that does not read.
   if (request_.ByteSizeLong() > kept_bytes_max) request_ = v1::ExecuteRequest();
   if (!request) return answer(refuse(RequestId(id_), request.error().code, std::move(request.error().detail)));
@@ -171,8 +180,7 @@ void UnaryCall::accepted(bool ok) {
   owner_.submit(std::move(*request));
 }
 
-Result<Request> UnaryCall::take_request() {
-  const access::Caller caller = identify(owner_.gate(), *context_);
+Result<Request> UnaryCall::take_request(const access::Caller& caller) {
   TRY(owner_.gate().admit(caller));  // first, so that a stranger learns nothing else
   if (owner_.is_draining()) return fail(Code::not_ready, why_stopping);
   v1::Operation& operation = *request_.mutable_operation();
@@ -210,7 +218,7 @@ void UnaryCall::answer(AdmittedAnswer answer) {
   charge(weight(response));  // until gRPC has written it
   reserved_ = std::move(answer.place);
   rpc::fill(std::move(response), *response_.mutable_reply());
-  writer_->Finish(response_, grpc::Status::OK, static_cast<Event*>(&finished_));
+  writer_->Finish(encode_response(response_), grpc::Status::OK, static_cast<Event*>(&finished_));
 }
 
 // Ends the call without an answer, because the node stops. The outcome of the request is unknown.

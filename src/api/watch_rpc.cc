@@ -8,6 +8,7 @@
 #include "api/admission.h"
 #include "api/backlog.h"
 #include "api/calls.h"
+#include "api/raw_messages.h"
 #include "api/stream_calls.h"
 #include "riftkv/v1/kv.grpc.pb.h"
 #include "rpc/kv_messages.h"
@@ -16,7 +17,7 @@ namespace rift::api {
 namespace {
 
 namespace v1 = riftkv::v1;
-using Kv = v1::KvService::AsyncService;
+using Kv = RawKv<v1::KvService>;
 
 constexpr SinkId first_watch_sink{std::uint64_t{1} << 62};  // far above the sinks of pipes
 constexpr std::size_t watch_calls_max = 4096;
@@ -24,7 +25,7 @@ constexpr RequestId only_request{1};
 
 struct WatchGrpc {
   using Context = grpc::ServerContext;
-  using Stream = grpc::ServerAsyncWriter<v1::ExecuteResponse>;
+  using Stream = grpc::ServerAsyncWriter<grpc::ByteBuffer>;
   using Status = grpc::Status;
   static constexpr auto overloaded = grpc::StatusCode::RESOURCE_EXHAUSTED;
 };
@@ -52,7 +53,7 @@ class WatchCall final : public StreamCall<WatchCall, WatchGrpc> {
 
   access::Caller caller_;
   std::string keyspace_;
-  v1::ExecuteRequest request_;
+  grpc::ByteBuffer request_;
   v1::ExecuteResponse message_;
   std::deque<AdmittedAnswer> outbox_;
   std::size_t outbox_bytes_ = 0;
@@ -62,10 +63,12 @@ class WatchCall final : public StreamCall<WatchCall, WatchGrpc> {
 };
 
 void WatchCall::begin() {
-  v1::ExecuteRequest asked;
-  asked.Swap(&request_);  // a call that stays open must not keep it
+  grpc::ByteBuffer received;
+  received.Swap(&request_);  // a call that stays open must not keep it
   caller_ = identify(owner_.gate(), context_);
   if (auto known = owner_.gate().admit(caller_); !known) return end(Code::denied, std::move(known.error().detail));
+  v1::ExecuteRequest asked;
+  if (const grpc::Status decoded = decode_request(received, asked); !decoded.ok()) return finish(decoded);
   auto request = rpc::to_request(only_request, *asked.mutable_operation());
   if (request && request->verb != Verb::watch) request = fail(Code::invalid, "Watch takes a watch operation");
   if (!request) return end(request.error().code, std::move(request.error().detail));

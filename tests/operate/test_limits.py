@@ -169,3 +169,22 @@ def test_headers_and_messages_have_a_size_limit(tmp_path: Path) -> None:
             with pytest.raises(grpc.RpcError) as error:
                 execute(cluster, request, metadata)
             assert error.value.code() == grpc.StatusCode.RESOURCE_EXHAUSTED
+
+
+def peak_memory_mib(cluster):
+    status = Path(f"/proc/{cluster.nodes[0].process.pid}/status").read_text()
+    return int(status.partition("VmHWM:")[2].split()[0]) / 1024
+
+
+@pytest.mark.parametrize("compression", [grpc.Compression.Gzip, grpc.Compression.Deflate])
+def test_a_compressed_request_is_served_and_limited_by_its_real_size(lone, compression):
+    put = kv_pb2.Operation(keyspace="bank", key=b"k", put={"value": b"v" * 100_000})
+    with grpc.insecure_channel(lone.nodes[0].address, compression=compression) as channel:
+        channel.unary_unary("/riftkv.v1.KvService/Execute")(kv_pb2.ExecuteRequest(operation=put).SerializeToString())
+        assert lone.rift("get --ks bank k") == "v" * 100_000 + "\n"
+        before = peak_memory_mib(lone)
+        for method in ("KvService/Execute", "KvService/Watch", "KvService/Pipe", "AdminService/Status"):
+            with pytest.raises(grpc.RpcError) as refused:
+                list(channel.unary_stream(f"/riftkv.v1.{method}")(bytes(100 << 20), timeout=PATIENCE))
+            assert refused.value.code() == grpc.StatusCode.RESOURCE_EXHAUSTED, method
+        assert peak_memory_mib(lone) < before + 50
