@@ -143,6 +143,7 @@ class TypedCall final : public AdminCall {
   }
 
   bool is_running() const override { return is_running_; }
+  const access::Caller& caller() const { return caller_; }
   void fail(const Error& error) override {
     is_running_ = false;
     writer_.FinishWithError(to_status(error), static_cast<Event*>(&finished_));
@@ -281,6 +282,7 @@ void alter_keyspace(AdminCalls& calls, const v1::AlterKeyspaceRequest& request,
                     TypedCall<v1::AlterKeyspaceRequest, v1::AlterKeyspaceResponse>& call) {
   auto change = rpc::to_alteration(request);
   if (!change) return call.fail(change.error());
+  change->may_change_members = calls.gate().allows(call.caller(), access::Role::admin, topology::every_keyspace);
   calls.post([change = std::move(*change), done = call.done<topology::Catalog>(catalog_into)](Admin& admin) {
     admin.alter_keyspace(change, done);
   });

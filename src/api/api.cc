@@ -42,8 +42,11 @@ class Api::Impl {
                             .answers = answers,
                             .usage = &usage_,
                             .sink_offset = number << sink_bits};
-      servers_.push_back(
-          TRY(Server::create({.context = context, .gate = gate, .addresses = addresses, .tls = options_.tls})));
+      servers_.push_back(TRY(Server::create({.context = context,
+                                             .gate = gate,
+                                             .addresses = addresses,
+                                             .tls = options_.tls,
+                                             .requires_client_certificate = options_.requires_client_certificate})));
     }
     // Neighbours in a subnet get different servers.
     acceptor_->start(

@@ -33,6 +33,7 @@ struct Options {
   // The memory for the unsent answers of all clients together.
   std::size_t answer_bytes_max = rift::answer_bytes_max;
   TlsFolder tls{};
+  bool requires_client_certificate = false;
   access::Gate::Options gate{};
   std::shared_ptr<const topology::Catalog> catalog{};  // until the first on_map()
   // Connections from one IP address; 0: no limit.

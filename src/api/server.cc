@@ -34,7 +34,9 @@ class Server::Impl {
     grpc::ServerBuilder builder;
     configure(builder);
     if (options_.gate.is_closed()) close_to_strangers(builder);
-    connections_ = rpc::connections_for(builder, options_.tls);
+    using enum rpc::ClientCertificate;
+    connections_ =
+        rpc::connections_for(builder, options_.tls, options_.requires_client_certificate ? required : optional);
     auto queue = builder.AddCompletionQueue();
     Context& context = options_.context;
     context.queue = queue.get();

@@ -17,6 +17,7 @@ class Server {
     access::Gate gate;
     Addresses addresses;
     TlsFolder tls;
+    bool requires_client_certificate = false;
   };
   // Errors: io.
   static Result<std::unique_ptr<Server>> create(Options options);

@@ -1,4 +1,7 @@
 // `rift init`, `rift invite` and `rift join`: a closed cluster with one node on each machine.
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <cstdlib>
 #include <filesystem>
 
@@ -77,7 +80,11 @@ Result<void> invite_machine(const SetupOptions& options) {
     return rift::fail(Code::invalid, fmt::format("{} is this machine; invite another number", to_string(config.node)));
   invitation.identity =
       TRY(access::issue(*authority, {.node = invitation.node, .hosts = options.hosts, .life = node_certificate_life}));
+  struct stat output {};
+  if (::fstat(STDOUT_FILENO, &output) == 0 && S_ISREG(output.st_mode) && ::fchmod(STDOUT_FILENO, 0600) != 0)
+    tell("Cannot give the file mode 600: other users may be able to read it.\n");
   write_out("{}", invitation_text(invitation));
+  tell("This token gives full access to the cluster for a year.\n");
   tell("Copy this token to the new machine over a safe line, run `rift join{} FILE` there, and delete both copies.\n",
        catalog.member(invitation.node) != nullptr ? " --replace" : "");
   return {};

@@ -67,7 +67,8 @@ Result<void> flatten(const toml::table& table, const std::string& prefix, const 
       settings[key] = *text;
     } else if (const auto number = node.value_exact<std::int64_t>()) {
       settings[key] = std::to_string(*number);
-    } else if (const auto flag = node.value_exact<bool>(); flag && key == "node.insecure") {
+    } else if (const auto flag = node.value_exact<bool>();
+               flag && (key == "node.insecure" || key == "node.client_cert_auth")) {
       settings[key] = *flag ? "true" : "false";
     } else {
       return fail(Code::invalid, fmt::format("{}: '{}' must be a string or a whole number", where, key));
@@ -248,6 +249,8 @@ Result<Config> interpret(const Settings& settings, const std::string& path) {
       config.tls.path = value;
     } else if (key == "node.insecure") {
       config.is_insecure = TRY(parse_switch(key, value));
+    } else if (key == "node.client_cert_auth") {
+      config.requires_client_certificate = TRY(parse_switch(key, value));
     } else if (key == "node.client_rate") {
       config.client_rate = TRY(parse_limit(key, value));
     } else if (key == "node.client_connections") {
@@ -276,6 +279,8 @@ Result<Config> interpret(const Settings& settings, const std::string& path) {
   if (config.data.empty()) return missing("node.data", "name a directory for this node's data");
   if (config.listen.empty() || config.peer_listen.empty())
     return fail(Code::invalid, "node.listen and node.peer_listen cannot be empty");
+  if (config.requires_client_certificate && !config.tls.is_set())
+    return fail(Code::invalid, "node.client_cert_auth needs node.tls");
   if (const auto exposed = exposed_listeners(config); !config.faults.empty() && !exposed.empty())
     return fail(Code::invalid, fmt::format("node.faults is for experiments on one machine, but {} is not on loopback",
                                            exposed.front()));

@@ -38,6 +38,7 @@ struct Config {
   ap::Tuning ap;
   TlsFolder tls;             // set: the node is closed to strangers
   bool is_insecure = false;  // it may listen beyond loopback without TLS
+  bool requires_client_certificate = false;
   std::uint32_t client_rate = 0;
   std::uint32_t client_connections = 4096;
   Duration slow_after = std::chrono::seconds(1);

@@ -29,6 +29,8 @@ std::span<const ConfigKey> described_keys() {
       {"node.insecure", "false", true,
        "Allows addresses beyond loopback without tls. Everybody who reaches them can read, change and delete "
        "everything."},
+      {"node.client_cert_auth", "false", true,
+       "With tls, gRPC clients need a certificate of the CA to connect. A token alone is then not enough."},
       {"node.client_rate", "0", true,
        "The most requests for keys in a second from one user, or from one IP address of anonymous clients. "
        "0: no limit."},

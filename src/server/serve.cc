@@ -239,6 +239,7 @@ Result<void> make_servers(const Config& config, Process& process) {
                                       .post_admin = post_admin,
                                       .log = process.log.get(),
                                       .tls = config.tls,
+                                      .requires_client_certificate = config.requires_client_certificate,
                                       .gate = process.gate,
                                       .catalog = map_of(process),
                                       .per_address_max = config.client_connections}));

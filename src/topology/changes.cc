@@ -200,6 +200,8 @@ Result<Catalog> alter_keyspace(const Catalog& catalog, const KeyspaceAlteration&
   if (change.ends_restore) keyspace.is_restoring = false;
   TRY(check_promises(result, keyspace));
   TRY(alter_owners(result, keyspace, change));
+  if (!change.may_change_members && result.members != catalog.members)
+    return fail(Code::denied, "this would cancel the removal of a member, which needs the role admin in '*'");
   if (result.keyspaces == catalog.keyspaces) return catalog;
   return result;
 }

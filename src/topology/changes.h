@@ -23,6 +23,9 @@ struct KeyspaceAlteration {
   std::optional<std::uint32_t> redis_db{};  // absent: unchanged
   bool drops_redis_db = false;
   bool ends_restore = false;  // opens the keyspace to clients
+  // If set, the change is refused if the keyspace was dropped and created again.
+  PartitionId first_partition{};
+  bool may_change_members = true;  // false: the caller administers only the keyspace
 };
 Result<Catalog> alter_keyspace(const Catalog& catalog, const KeyspaceAlteration& change);
 

@@ -364,3 +364,11 @@ def test_init_and_join_touch_nothing_that_is_set_up(closed: Cluster, tmp_path: P
     assert "secret" not in rift.refused("join token --etc etc --data data")
     assert "can see a command line" in rift.refused("join '{\"key\":1}' --etc etc --data data")
     assert [path.name for path in tmp_path.iterdir()] == ["token"]
+
+
+def test_a_node_can_require_client_certificates(tmp_path: Path) -> None:
+    with running(tmp_path, 1, is_closed=True, client_cert_auth="true") as cluster:
+        for folder, code in ((None, grpc.StatusCode.UNAVAILABLE), ("root-tls", grpc.StatusCode.OK)):
+            with channel_of(cluster, cluster.nodes[0].port(), folder) as channel:
+                assert channel.unary_unary("/grpc.health.v1.Health/Check").future(b"").code() == code
+    assert "needs node.tls" in Shell(tmp_path).refused("serve --id 1 --data open --set node.client_cert_auth=true", 1)

@@ -171,13 +171,14 @@ def test_headers_and_messages_have_a_size_limit(tmp_path: Path) -> None:
             assert error.value.code() == grpc.StatusCode.RESOURCE_EXHAUSTED
 
 
-def peak_memory_mib(cluster):
+def peak_memory_mib(cluster: Cluster) -> float:
+    assert cluster.nodes[0].process
     status = Path(f"/proc/{cluster.nodes[0].process.pid}/status").read_text()
     return int(status.partition("VmHWM:")[2].split()[0]) / 1024
 
 
 @pytest.mark.parametrize("compression", [grpc.Compression.Gzip, grpc.Compression.Deflate])
-def test_a_compressed_request_is_served_and_limited_by_its_real_size(lone, compression):
+def test_a_compressed_request_is_served_and_limited_by_its_real_size(lone: Cluster, compression: Any) -> None:
     put = kv_pb2.Operation(keyspace="bank", key=b"k", put={"value": b"v" * 100_000})
     with grpc.insecure_channel(lone.nodes[0].address, compression=compression) as channel:
         channel.unary_unary("/riftkv.v1.KvService/Execute")(kv_pb2.ExecuteRequest(operation=put).SerializeToString())

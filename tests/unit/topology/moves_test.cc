@@ -119,5 +119,14 @@ TEST(MergePolicy, BelongsToApKeyspacesWithoutOneOrder) {
   EXPECT_FALSE(create_keyspace(catalog, {.name = "a", .mode = Mode::ap, .grace = true})) << "it is for teaching";
 }
 
+TEST(Moves, TheAdministratorOfAKeyspaceCannotCancelARemoval) {
+  const KeyspaceAlteration abort{
+      .name = "carts", .read = {}, .write = {}, .moves = Moves::abort, .may_change_members = false};
+  EXPECT_TRUE(alter_keyspace(alter(cluster_with_ap(5), 5), abort).has_value());
+  const auto refused = alter_keyspace(MUST(remove_member(cluster_with_ap(5), NodeId(2))), abort);
+  ASSERT_FALSE(refused.has_value());
+  EXPECT_EQ(refused.error().code, Code::denied);
+}
+
 }  // namespace
 }  // namespace rift::topology
