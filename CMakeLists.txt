@@ -52,7 +52,7 @@ target_compile_definitions(rift_server PRIVATE RIFT_VERSION="${PROJECT_VERSION}"
 
 rift_room(cluster      COLD DIR cluster DEPS env topology access client PRIVATE rift_asio nlohmann_json::nlohmann_json)
 rift_room(backup       COLD HOT layer_file records
-                       DEPS topology kv caller client PRIVATE nlohmann_json::nlohmann_json)
+                       DEPS topology causal kv wire ap caller client PRIVATE nlohmann_json::nlohmann_json)
 rift_room(chaos_check  DIR chaos/check DEPS history)
 rift_room(chaos_fault  DIR chaos/fault)
 rift_room(chaos_load   DIR chaos/load DEPS topology kv caller history)

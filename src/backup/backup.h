@@ -35,6 +35,7 @@ struct RestoreOptions {
   std::vector<std::string> keyspaces{};  // empty: all of them, and the users
   std::string new_name{};                // for the only keyspace
   std::uint32_t copies = 0;              // 0: as many as it had
+  bool skips_existing = false;           // instead of refusing because a keyspace exists
 };
 // Each keyspace is created closed, filled, compared with the backup by hash, and then opened. One
 // that an interrupted restore has left is filled anew. Any other of the same name is never touched.

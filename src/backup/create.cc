@@ -70,7 +70,7 @@ class Writer {
         reporter_(reporter),
         earlier_(std::move(earlier)),
         subfolder_(subfolder_of(number)),
-        draft_(folder_ + "/incomplete") {}
+        draft_(folder_ + "/.rift-incomplete") {}
   ~Writer() { clean(); }
   Writer(const Writer&) = delete;
   Writer& operator=(const Writer&) = delete;

@@ -37,6 +37,7 @@ Result<std::vector<caller::Operation>> Filler::writes_for(const Record& record) 
                           .verb = Verb::put,
                           .level = keyspace_.mode == Mode::ap ? Level::all : Level::majority,
                           .key = record.item.key,
+                          .partition = topology::place(keyspace_, record.item.key).id,
                           .deadline = write_deadline,
                           .restores = true};
   if (record.expiry != WallTime()) {

@@ -1,13 +1,18 @@
 #include "backup/live_records.h"
 
 #include <algorithm>
+#include <map>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "ap/states.h"
+#include "base/node_list.h"
 #include "base/steady.h"
 #include "base/wall.h"
 #include "client/admin.h"
+#include "topology/moves.h"
+#include "wire/records.h"
 
 namespace rift::backup {
 namespace {
@@ -20,10 +25,9 @@ constexpr Duration keep_alive_interval = std::chrono::seconds(10);
 // One node's dump.
 class NodeDump {
  public:
-  static Result<std::shared_ptr<NodeDump>> begin(const Client& client, NodeId node, DumpRequest request,
+  static Result<std::shared_ptr<NodeDump>> begin(const topology::Catalog& catalog, NodeId node, DumpRequest request,
                                                  std::set<NodeId>& silent) {
-    const auto catalog = client.catalog();
-    const topology::Member* member = catalog->member(node);
+    const topology::Member* member = catalog.member(node);
     if (member == nullptr) return fail(Code::wrong_node, to_string(node) + " is no member any more");
     auto dump =
         std::make_shared<NodeDump>(node, AdminClient(member->client_address, page_deadline), std::move(request));
@@ -38,6 +42,7 @@ class NodeDump {
       : node_(node), admin_(std::move(admin)), request_(std::move(request)) {}
 
   Revision revision() const { return page_.revision; }
+  std::uint32_t placement() const { return page_.placement; }
   Result<std::optional<Record>> next() {
     while (taken_ == page_.records.size()) {
       if (page_.next.empty()) return std::nullopt;
@@ -97,7 +102,8 @@ Result<LiveRecords> read_cp(Client& client, const topology::Keyspace& keyspace, 
   nodes.insert(nodes.begin(), read.receipt.served_by);
   std::optional<Error> first_error;
   for (const NodeId node : nodes) {
-    const auto dump = NodeDump::begin(client, node, {.keyspace = keyspace.name, .partition = partition.id}, silent);
+    const auto dump =
+        NodeDump::begin(*client.catalog(), node, {.keyspace = keyspace.name, .partition = partition.id}, silent);
     if (dump && read.results && (*dump)->revision() >= read.results->revision)
       return LiveRecords{.records = records_of(*dump), .revision = (*dump)->revision()};
     if (!first_error) first_error = dump ? Error{Code::not_ready, to_string(node) + " lags behind"} : dump.error();
@@ -110,12 +116,31 @@ auto rank_of(const std::optional<Record>& record) {
   return std::tuple(record.has_value(), version.hlc, version.dot_node, version.dot_incarnation, version.dot_sequence);
 }
 
-// Only a node can merge siblings, sets and counters. So a key on which the owners differ is read.
+Result<Item> merge_copies(const Bytes& key, topology::Merge policy, std::span<std::optional<Record>> copies) {
+  std::optional<causal::Envelope> merged;
+  for (const std::optional<Record>& copy : copies) {
+    if (!copy) continue;
+    causal::Envelope next = TRY(wire::decode_envelope(copy->state));
+    if (merged) next = TRY(ap::merge_states(*merged, next, policy)).envelope;
+    merged = std::move(next);
+  }
+  Item item{.key = key};
+  if (merged) TRY(ap::fill_item(item, *merged, policy, {.partition = {}, .key = key}));
+  return item;
+}
+
+// Nodes of earlier releases send no states. If they differ on a key, a read has to merge it.
 Result<std::optional<Record>> choose_among_owners(Client& client, const topology::Keyspace& keyspace, Level level,
                                                   std::span<std::optional<Record>> copies) {
   Record newest = **std::ranges::max_element(copies, {}, rank_of);
-  const auto agrees = [&](const std::optional<Record>& copy) { return copy && copy->item == newest.item; };
-  if (keyspace.merge != topology::Merge::lww && !std::ranges::all_of(copies, agrees)) {
+  const auto agrees = [&](const std::optional<Record>& copy) {
+    return copy && copy->item == newest.item && copy->state == newest.state;
+  };
+  const auto lacks_state = [](const std::optional<Record>& copy) { return copy && copy->state.empty(); };
+  const bool must_merge = keyspace.merge != topology::Merge::lww && !std::ranges::all_of(copies, agrees);
+  if (must_merge && std::ranges::none_of(copies, lacks_state)) {
+    newest.item = TRY(merge_copies(newest.item.key, keyspace.merge, copies));
+  } else if (must_merge) {
     caller::Operation get = read_by_majority(keyspace, Verb::get);
     get.key = newest.item.key;
     get.level = level;
@@ -129,26 +154,75 @@ Result<std::optional<Record>> choose_among_owners(Client& client, const topology
   return newest;
 }
 
-Result<LiveRecords> read_ap(Client& client, const topology::Keyspace& keyspace, const topology::Partition& partition,
-                            std::set<NodeId>& silent) {
-  LiveRecords live;
+// The dumps of an ap partition's present and next owners.
+struct OwnerDumps {
   std::vector<std::shared_ptr<NodeDump>> dumps;
-  std::vector<Records> copies;
+  std::vector<NodeId> unread;
   std::vector<std::string> reasons;
-  for (const NodeId owner : partition.owners) {
-    const auto dump = NodeDump::begin(client, owner, {.keyspace = keyspace.name, .partition = partition.id}, silent);
+};
+
+const topology::Partition* partition_in(const topology::Catalog& catalog, const DumpRequest& request) {
+  const topology::Keyspace* keyspace = catalog.find(request.keyspace);
+  if (keyspace == nullptr) return nullptr;
+  const auto found = std::ranges::find(keyspace->partitions, request.partition, &topology::Partition::id);
+  return found != keyspace->partitions.end() ? &*found : nullptr;
+}
+
+Result<void> check_majorities(const OwnerDumps& opened, const topology::Partition& partition) {
+  for (const auto* owners : {&partition.owners, &partition.next_owners}) {
+    const auto read = std::ranges::count_if(*owners, [&](NodeId owner) { return !holds(opened.unread, owner); });
+    if (owners->empty() || read >= topology::majority(static_cast<std::uint32_t>(owners->size()))) continue;
+    return fail(Code::level_unreachable,
+                fmt::format("no majority of {} can be read: {}",
+                            owners == &partition.owners ? "its owners" : "the owners to which it is moving",
+                            fmt::join(opened.reasons, "; ")));
+  }
+  return {};
+}
+
+// Follows the rules of a read at MAJORITY. During a move it needs both majorities. If an owner
+// knows of a later placement, it goes on with the map of that owner. It uses the dumps in `begun`
+// again, because a node keeps only a few open.
+Result<OwnerDumps> open_owners(const topology::Catalog& catalog, const topology::Partition& partition,
+                               const DumpRequest& request, std::set<NodeId>& silent,
+                               std::map<NodeId, std::shared_ptr<NodeDump>> begun = {}) {
+  OwnerDumps opened;
+  for (const NodeId owner : topology::holders_of(partition)) {
+    auto dump = begun.contains(owner) ? Result<std::shared_ptr<NodeDump>>(begun.at(owner))
+                                      : NodeDump::begin(catalog, owner, request, silent);
     if (!dump && dump.error().code == Code::denied) return tl::unexpected(dump.error());
+    const bool may_know_more =
+        dump ? (*dump)->placement() > partition.placement : dump.error().code == Code::wrong_node;
+    if (dump) begun[owner] = *dump;
+    if (const topology::Member* member = catalog.member(owner); member != nullptr && may_know_more) {
+      const auto newer = AdminClient(member->client_address, page_deadline).catalog();
+      const topology::Partition* moved = newer ? partition_in(*newer, request) : nullptr;
+      if (moved != nullptr && moved->placement > partition.placement) {
+        // An earlier snapshot may be from before the move had filled that copy.
+        std::erase_if(begun, [&](const auto& one) { return one.second->placement() < moved->placement; });
+        return open_owners(*newer, *moved, request, silent, std::move(begun));
+      }
+      if (dump) dump = fail(Code::wrong_node, to_string(owner) + " has a newer cluster map, which cannot be read");
+    }
     if (dump) {
-      dumps.push_back(*dump);
-      copies.push_back(records_of(*dump));
+      opened.dumps.push_back(*dump);
     } else {
-      live.unread.push_back(owner);
-      reasons.push_back(dump.error().detail);
+      opened.unread.push_back(owner);
+      opened.reasons.push_back(dump.error().detail);
     }
   }
-  if (copies.size() < topology::majority(static_cast<std::uint32_t>(partition.owners.size())))
-    return fail(Code::level_unreachable,
-                fmt::format("no majority of its owners can be read: {}", fmt::join(reasons, "; ")));
+  TRY(check_majorities(opened, partition));
+  return opened;
+}
+
+Result<LiveRecords> read_ap(Client& client, const topology::Keyspace& keyspace, const topology::Partition& partition,
+                            std::set<NodeId>& silent) {
+  const DumpRequest request{.keyspace = keyspace.name, .partition = partition.id};
+  const OwnerDumps opened = TRY(open_owners(*client.catalog(), partition, request, silent));
+  const auto& dumps = opened.dumps;
+  LiveRecords live{.records = {}, .unread = opened.unread};
+  std::vector<Records> copies(dumps.size());
+  std::ranges::transform(dumps, copies.begin(), records_of);
   const Level level = live.unread.empty() ? Level::all : Level::majority;
   live.records =
       merge(Mode::ap, std::move(copies), [&client, &keyspace, dumps, level](std::span<std::optional<Record>> of_key) {

@@ -190,6 +190,20 @@ Result<Manifest> read_manifest(const std::string& folder, std::uint32_t number) 
   return manifest;
 }
 
+Result<void> check_layers(const std::string& folder, const Manifest& manifest) {
+  for (const SavedKeyspace& keyspace : manifest.keyspaces) {
+    for (const SavedPartition& partition : keyspace.partitions) {
+      for (const Layer& layer : partition.layers) {
+        std::error_code error;
+        if (std::filesystem::file_size(folder + "/" + layer.path, error) == layer.bytes) continue;
+        return fail(Code::corruption, fmt::format("{} needs {}/{}: {}", keyspace.spec.name, folder, layer.path,
+                                                  error ? error.message() : "the file has the wrong size"));
+      }
+    }
+  }
+  return {};
+}
+
 Records read_saved(const std::string& folder, Mode mode, const SavedPartition& partition) {
   std::vector<Records> layers;
   for (const Layer& layer : partition.layers) layers.push_back(read_layer(folder, layer));

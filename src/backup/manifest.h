@@ -43,6 +43,8 @@ std::string subfolder_of(std::uint32_t number);  // "000012"
 std::vector<std::uint32_t> numbers_in(const std::string& folder);
 // `number` 0 means the newest.
 Result<Manifest> read_manifest(const std::string& folder, std::uint32_t number);
+// Checks that every layer exists and has its size. Reads none of them. Errors: corruption.
+Result<void> check_layers(const std::string& folder, const Manifest& manifest);
 // The state that was saved.
 Records read_saved(const std::string& folder, Mode mode, const SavedPartition& partition);
 

@@ -1,5 +1,6 @@
 // The part of backup.h that reads backups.
 #include <algorithm>
+#include <map>
 #include <thread>
 
 #include <fmt/format.h>
@@ -16,11 +17,76 @@ namespace {
 constexpr Duration owners_limit = std::chrono::seconds(20);
 constexpr Duration owners_poll_period = std::chrono::milliseconds(50);
 
+// For each keyspace and user in the folder, the number of the newest backup that holds it.
+struct Inventory {
+  std::map<std::string, std::uint32_t> keyspaces;
+  std::map<std::string, std::uint32_t> users;
+};
+
+Inventory inventory_of(const std::string& folder, const Reporter& reporter) {
+  Inventory inventory;
+  for (const std::uint32_t number : numbers_in(folder)) {
+    const auto manifest = read_manifest(folder, number);
+    if (!manifest) {
+      reporter.warn(fmt::format("backup {} cannot be read: {}", number, manifest.error().detail));
+      continue;
+    }
+    for (const SavedKeyspace& saved : manifest->keyspaces) inventory.keyspaces[saved.spec.name] = number;
+    for (const topology::User& user : manifest->users) inventory.users[user.name] = number;
+  }
+  return inventory;
+}
+
+bool is_open_in(const topology::Catalog& catalog, const std::string& name) {
+  const topology::Keyspace* present = catalog.find(name);
+  return present != nullptr && !present->is_restoring;
+}
+
+// Names what the folder holds, and the cluster still lacks.
+void warn_of_the_rest(Inventory rest, const Manifest& restored, const topology::Catalog& before,
+                      const Reporter& reporter) {
+  for (const SavedKeyspace& saved : restored.keyspaces) rest.keyspaces.erase(saved.spec.name);
+  for (const topology::User& user : restored.users) rest.users.erase(user.name);
+  for (const auto& [name, number] : rest.keyspaces) {
+    if (!is_open_in(before, name))
+      reporter.warn(fmt::format("not restored: the keyspace {0}; to get it, use --number {1} --ks {0}", name, number));
+  }
+  for (const auto& [name, number] : rest.users) {
+    if (!before.users.contains(name) && topology::is_name(name))
+      reporter.warn(fmt::format("not restored: the user {}; to get it, use --number {} --skip-existing", name, number));
+  }
+}
+
+// Leaves out the keyspaces that are open, or refuses because of them. A closed keyspace shows that
+// this command repeats an interrupted one, which has opened them.
+Result<void> skip_existing(Manifest& manifest, const topology::Catalog& catalog, bool is_wanted,
+                           const Reporter& reporter) {
+  std::vector<std::string> open;
+  std::vector<std::string> left;
+  for (const SavedKeyspace& saved : manifest.keyspaces)
+    (is_open_in(catalog, saved.spec.name) ? open : left).push_back(saved.spec.name);
+  const bool is_repeated = std::ranges::any_of(left, [&](const auto& name) { return catalog.find(name) != nullptr; });
+  if (!open.empty() && !is_wanted && !is_repeated) {
+    const std::string others =
+        left.empty() ? "" : fmt::format(" restore only {} (--skip-existing),", fmt::join(left, ", "));
+    return fail(Code::already_exists,
+                fmt::format("the keyspace {0} exists. Restore beside it (--ks {0} --as NAME),{1} or drop it",
+                            open.front(), others));
+  }
+  for (const std::string& name : open) reporter.warn(fmt::format("the keyspace {} exists, and stays as it is", name));
+  std::erase_if(manifest.keyspaces, [&](const SavedKeyspace& saved) { return is_open_in(catalog, saved.spec.name); });
+  return {};
+}
+
 // Returns the manifest of what is to be restored, as it is to be.
-Result<Manifest> select(Manifest manifest, const RestoreOptions& options) {
+Result<Manifest> select(Manifest manifest, const RestoreOptions& options, const Inventory& inventory) {
   for (const std::string& name : options.keyspaces) {
-    if (std::ranges::none_of(manifest.keyspaces, [&](const SavedKeyspace& saved) { return saved.spec.name == name; }))
-      return fail(Code::unknown_keyspace, fmt::format("backup {} holds no keyspace '{}'", manifest.number, name));
+    if (std::ranges::any_of(manifest.keyspaces, [&](const SavedKeyspace& saved) { return saved.spec.name == name; }))
+      continue;
+    const std::string other =
+        inventory.keyspaces.contains(name) ? fmt::format("; --number {} has it", inventory.keyspaces.at(name)) : "";
+    return fail(Code::unknown_keyspace,
+                fmt::format("backup {} holds no keyspace '{}'{}", manifest.number, name, other));
   }
   if (!options.keyspaces.empty())
     std::erase_if(manifest.keyspaces, [&](const SavedKeyspace& saved) {
@@ -47,12 +113,7 @@ Result<Manifest> select(Manifest manifest, const RestoreOptions& options) {
 Result<void> rehearse(topology::Catalog catalog, const Manifest& manifest) {
   for (const SavedKeyspace& saved : manifest.keyspaces) {
     const std::string& name = saved.spec.name;
-    const topology::Keyspace* present = catalog.find(name);
-    if (present != nullptr && !present->is_restoring)
-      return fail(Code::already_exists, fmt::format("the keyspace {0} exists. Restore beside it (--ks {0} --as NAME), "
-                                                    "restore only the others (--ks), or drop it",
-                                                    name));
-    if (present != nullptr) catalog = TRY(topology::drop_keyspace(catalog, name));
+    if (catalog.find(name) != nullptr) catalog = TRY(topology::drop_keyspace(catalog, name));
     auto next = topology::create_keyspace(catalog, saved.spec);
     if (!next) return fail(next.error().code, fmt::format("{}: {}", name, next.error().detail));
     catalog = std::move(*next);
@@ -142,7 +203,11 @@ Result<void> restore_keyspace(Client& client, AdminClient& admin, const std::str
   // Whatever has become of the last writes, no client sees them.
   if (!filled)
     return fail(took_no_effect(filled.error().code) ? filled.error().code : Code::not_ready, filled.error().detail);
-  TRY(admin.alter_keyspace({.name = name, .read = {}, .write = {}, .ends_restore = true}));
+  TRY(admin.alter_keyspace({.name = name,
+                            .read = {},
+                            .write = {},
+                            .ends_restore = true,
+                            .first_partition = keyspace->partitions.front().id}));
   return {};
 }
 
@@ -162,8 +227,10 @@ Result<void> verify(const std::string& folder, const std::vector<SavedKeyspace>&
 
 Result<Manifest> restore(Client& client, AdminClient& admin, const RestoreOptions& options, const Reporter& reporter) {
   Manifest whole = TRY(read_manifest(options.folder, options.number));
-  const Manifest manifest = TRY(select(std::move(whole), options));
+  const Inventory inventory = inventory_of(options.folder, reporter);
+  Manifest manifest = TRY(select(std::move(whole), options, inventory));
   const topology::Catalog before = TRY(admin.catalog());
+  TRY(skip_existing(manifest, before, options.skips_existing, reporter));
   TRY(rehearse(before, manifest));
   TRY(verify(options.folder, manifest.keyspaces, reporter));
   for (const topology::User& user : manifest.users) {
@@ -182,6 +249,7 @@ Result<Manifest> restore(Client& client, AdminClient& admin, const RestoreOption
     }
     left.erase(left.begin());
   }
+  if (options.new_name.empty()) warn_of_the_rest(inventory, manifest, before, reporter);
   return manifest;
 }
 

@@ -67,8 +67,11 @@ void turn_into_resolve(Request& request) {
 const topology::Partition* partition_of(const Request& request, const topology::Keyspace& keyspace) {
   const bool is_resolve_by_partition =
       request.verb == Verb::resolve && (request.partition != PartitionId() || request.key.empty());
+  // A restore must not write into a later keyspace of the same name.
+  const bool is_pinned = request.restores && request.partition != PartitionId();
   const bool is_named = request.verb == Verb::scan || request.verb == Verb::del_range ||
-                        request.verb == Verb::compact || request.verb == Verb::watch || is_resolve_by_partition;
+                        request.verb == Verb::compact || request.verb == Verb::watch || is_resolve_by_partition ||
+                        is_pinned;
   if (keyspace.partitions.empty()) return nullptr;
   if (!is_named) return &topology::place(keyspace, request.key);
   if (request.partition == PartitionId() && keyspace.partitions.size() == 1) return &keyspace.partitions.front();

@@ -1,4 +1,6 @@
 // `rift backup create`, `ls`, `verify` and `restore`.
+#include <map>
+
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
@@ -85,14 +87,20 @@ void print_backup(const backup::Manifest& manifest, std::string_view state) {
   if (!manifest.users.empty()) write_out("  {} user{}\n", manifest.users.size(), manifest.users.size() == 1 ? "" : "s");
 }
 
-Exit show_backups(const Context& context, std::string_view state, const std::vector<backup::Manifest>& manifests) {
+Exit show_backups(const Context& context, std::string_view state, const std::vector<backup::Manifest>& manifests,
+                  const std::map<std::uint32_t, std::string>& damaged = {}) {
   json all = json::array();
   for (const backup::Manifest& manifest : manifests) {
     all.push_back(backup_json(manifest));
     if (context.format == Format::text) print_backup(manifest, state);
   }
-  if (context.format == Format::json) write_json({{"schema", "rift.backup/1"}, {"backups", all}});
-  return Exit::done;
+  json answer = {{"schema", "rift.backup/1"}, {"backups", all}};
+  for (const auto& [number, why] : damaged) {
+    answer["damaged"].push_back({{"number", number}, {"why", why}});
+    if (context.format == Format::text) write_out("backup {} is DAMAGED: {}\n", number, why);
+  }
+  if (context.format == Format::json) write_json(answer);
+  return damaged.empty() ? Exit::done : Exit::not_done;
 }
 
 // For errors that certainly had no effect, whatever their code: a backup that has failed is not
@@ -127,15 +135,23 @@ Exit create_backup(const Context& context, const BackupOptions& options) {
 }
 
 Exit list_backups(const Context& context, const BackupOptions& options) {
-  std::vector<std::uint32_t> numbers = backup::numbers_in(options.asked.folder);
-  if (numbers.empty()) numbers.push_back(0);  // for its error
-  std::vector<backup::Manifest> manifests;
-  for (const std::uint32_t number : numbers) {
-    auto manifest = backup::read_manifest(options.asked.folder, number);
-    if (!manifest) return show_backup_error(context, manifest.error(), "rift backup create --full FOLDER");
-    manifests.push_back(std::move(*manifest));
+  const std::string& folder = options.asked.folder;
+  const std::vector<std::uint32_t> numbers = backup::numbers_in(folder);
+  if (numbers.empty()) {
+    if (const auto none = backup::read_manifest(folder, 0); !none) return show_backup_error(context, none.error(), "");
   }
-  return show_backups(context, "", manifests);
+  std::vector<backup::Manifest> manifests;
+  std::map<std::uint32_t, std::string> damaged;
+  for (const std::uint32_t number : numbers) {
+    auto manifest = backup::read_manifest(folder, number);
+    const auto checked = manifest ? backup::check_layers(folder, *manifest) : tl::unexpected(manifest.error());
+    if (checked) {
+      manifests.push_back(std::move(*manifest));
+    } else {
+      damaged[number] = checked.error().detail;
+    }
+  }
+  return show_backups(context, "", manifests, damaged);
 }
 
 Exit verify_backup(const Context& context, const BackupOptions& options) {
@@ -161,8 +177,9 @@ Exit restore_backup(const Context& context, const BackupOptions& options) {
     return backup::restore(**client, admin, options.asked, reporter_on(ticker));
   }();
   if (restored) return show_backups(context, " is restored, and equal by hash", {*restored});
-  const std::string hint = "rift keyspace ls" + options.target.flag() +
-                           "   (then restore what is missing or closed, with --ks; on fewer nodes, with --copies)";
+  const std::string hint =
+      "rift keyspace ls" + options.target.flag() +
+      "   (then restore what is missing or closed, with --skip-existing; on fewer nodes, with --copies)";
   if (restored.error().code == Code::corruption) return show_backup_error(context, restored.error(), hint);
   return show_error(context.format, restored.error(), hint);
 }
@@ -203,6 +220,8 @@ void add_backup(CLI::App& app, Context& context) {
                "Create the keyspaces of a backup anew; it never changes one that exists", restore_backup);
   refuse_empty(restore_it->add_option("--as", restored->asked.new_name, "Another name for the keyspace"),
                "its own name");
+  restore_it->add_flag("--skip-existing", restored->asked.skips_existing,
+                       "Restore only the keyspaces and users that the cluster lacks");
   add_number(*restore_it, "--copies", restored->asked.copies, "For a cluster of another size; 0 is as before");
 }
 

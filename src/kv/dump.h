@@ -20,13 +20,16 @@ struct DumpRequest {
 struct DumpRecord {
   Item item{};        // not `found`: an ap tombstone. cp has neither tombstones nor locks here.
   WallTime expiry{};  // by the node's clock; 0: never
+  // Siblings, sets and counters: the encoded envelope. Empty from a node of an earlier release.
+  Bytes state{};
 };
 
 struct DumpPage {
   std::uint64_t dump = 0;
   Revision revision{};  // cp: every page of a dump is of this revision
   std::vector<DumpRecord> records{};
-  std::string next{};  // empty: the dump has ended
+  std::string next{};           // empty: the dump has ended
+  std::uint32_t placement = 0;  // ap: of the partition, in the node's map
 };
 
 }  // namespace rift

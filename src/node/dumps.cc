@@ -15,8 +15,11 @@ constexpr std::size_t dumps_max = 64;
 constexpr std::size_t keyspace_dumps_max = 8;
 constexpr Duration dump_idle_max = std::chrono::seconds(30);
 
-// Other roles mean that the copy is incomplete, or not trusted.
-bool is_sound(std::string_view role) { return role == "leader" || role == "follower" || role == "owner"; }
+// Other roles mean that the copy is incomplete, or not trusted. A joining owner is incomplete too,
+// but it may hold the only copy of a write within reach.
+bool is_sound(std::string_view role) {
+  return role == "leader" || role == "follower" || role == "owner" || role == joining_role;
+}
 
 }  // namespace
 
@@ -52,8 +55,8 @@ void Dumps::end_when_idle(std::uint64_t id) {
 
 Result<DumpPage> Dumps::read(const topology::Keyspace& keyspace, const DumpRequest& request) {
   // The caller's role was checked for the keyspace. So nothing else may be read.
-  if (std::ranges::find(keyspace.partitions, request.partition, &topology::Partition::id) == keyspace.partitions.end())
-    return fail(Code::wrong_node, keyspace.name + " has no such partition");
+  const auto partition = std::ranges::find(keyspace.partitions, request.partition, &topology::Partition::id);
+  if (partition == keyspace.partitions.end()) return fail(Code::wrong_node, keyspace.name + " has no such partition");
   const std::uint64_t id = request.dump != 0 ? request.dump : TRY(begin(keyspace, request.partition));
   const auto found = open_.find(id);
   if (found == open_.end() || found->second.partition != request.partition)
@@ -64,7 +67,7 @@ Result<DumpPage> Dumps::read(const topology::Keyspace& keyspace, const DumpReque
   rest.first = std::clamp(request.cursor, rest.first, rest.last);
   const auto rows =
       TRY(dump.snapshot->scan(dump.view.table, rest, limits::scan_page_keys_max, limits::scan_page_bytes_max));
-  DumpPage page{.dump = id, .revision = dump.view.revision};
+  DumpPage page{.dump = id, .revision = dump.view.revision, .placement = partition->placement};
   for (const env::KeyValue& row : rows) {
     if (auto record = TRY(dump_record(keyspace, dump.view, row))) page.records.push_back(std::move(*record));
   }

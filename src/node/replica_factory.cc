@@ -316,6 +316,7 @@ Result<std::optional<DumpRecord>> dump_record(const topology::Keyspace& keyspace
     const causal::Envelope envelope = TRY(wire::decode_envelope(row.value));
     record.item.key = Bytes(TRY(wire::parse_ap_data_key(row.key)));
     record.expiry = envelope.expiry;
+    if (envelope.is_state) record.state = row.value;
     TRY(ap::fill_item(record.item, envelope, keyspace.merge, {.partition = {}, .key = record.item.key}));
     if (!record.item.collection) return record;
     record.item.value = {};

@@ -57,6 +57,7 @@ void fill(const topology::KeyspaceAlteration& change, v1::AlterKeyspaceRequest& 
   if (change.redis_db) message.set_redis_db(*change.redis_db);
   message.set_drops_redis_db(change.drops_redis_db);
   message.set_ends_restore(change.ends_restore);
+  message.set_first_partition(change.first_partition.value());
 }
 
 Result<topology::KeyspaceAlteration> to_alteration(const v1::AlterKeyspaceRequest& message) {
@@ -71,6 +72,7 @@ Result<topology::KeyspaceAlteration> to_alteration(const v1::AlterKeyspaceReques
   if (message.has_redis_db()) change.redis_db = message.redis_db();
   change.drops_redis_db = message.drops_redis_db();
   change.ends_restore = message.ends_restore();
+  change.first_partition = PartitionId(message.first_partition());
   return change;
 }
 

@@ -133,20 +133,26 @@ LossPage to_loss_page(const v1::ConflictsResponse& message) {
 
 void fill(const DumpPage& page, v1::DumpResponse& message) {
   message.set_dump(page.dump);
+  message.set_placement(page.placement);
   message.set_revision(page.revision.value());
   message.set_next(page.next);
   for (const DumpRecord& record : page.records) {
     v1::DumpRecord& made = *message.add_records();
     made.set_expiry_ms(static_cast<std::uint64_t>(record.expiry.time_since_epoch().count()));
+    made.set_state(record.state.to_string());
     fill(record.item, *made.mutable_item());
   }
 }
 
 DumpPage to_dump_page(v1::DumpResponse& message) {
-  DumpPage page{.dump = message.dump(), .revision = Revision(message.revision()), .next = message.next()};
+  DumpPage page{.dump = message.dump(),
+                .revision = Revision(message.revision()),
+                .next = message.next(),
+                .placement = message.placement()};
   for (v1::DumpRecord& record : *message.mutable_records())
-    page.records.push_back(
-        {.item = to_item(*record.mutable_item()), .expiry = WallTime(std::chrono::milliseconds(record.expiry_ms()))});
+    page.records.push_back({.item = to_item(*record.mutable_item()),
+                            .expiry = WallTime(std::chrono::milliseconds(record.expiry_ms())),
+                            .state = Bytes(std::move(*record.mutable_state()))});
   return page;
 }
 

@@ -194,6 +194,8 @@ Result<Catalog> alter_keyspace(const Catalog& catalog, const KeyspaceAlteration&
                 "its voters");
   Catalog result = with_next_epoch(catalog);
   Keyspace& keyspace = result.keyspaces.at(change.name);
+  if (change.first_partition != PartitionId() && change.first_partition != keyspace.partitions.front().id)
+    return fail(Code::condition_failed, change.name + " was dropped and created again meanwhile");
   if (change.read) keyspace.read = *change.read;
   if (change.write) keyspace.write = *change.write;
   if (change.redis_db || change.drops_redis_db) keyspace.redis_db = change.redis_db;

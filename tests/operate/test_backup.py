@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import json
+import os
 import random
 import shutil
+import subprocess
 import time
 from pathlib import Path
 from typing import Any, Iterator
 
 import pytest
-from conftest import Cluster, Shell, eventually, running
+from conftest import PATIENCE, RIFT, Cluster, Shell, eventually, running
 from riftkv import aio
 
 
@@ -194,3 +196,103 @@ def test_a_dead_owner_is_waited_for_once_and_named_in_the_backup(tmp_path: Path)
         assert time.monotonic() - begun < 48 * 2 / 2, "the first wait for a node takes 2 s"
         assert cluster.rift.json("backup ls backups")["backups"][0]["keyspaces"][0]["unread"] == [3]
         assert "without n3" in cluster.rift("backup verify backups")
+
+
+def test_a_backup_leaves_other_files_alone_and_ls_shows_the_sound_ones(cluster: Cluster) -> None:
+    rift, folder = cluster.rift, cluster.folder / "mixed"
+    (folder / "incomplete").mkdir(parents=True)
+    (folder / "incomplete/mine").write_text("mine")
+    rift("keyspace create listed --mode cp")
+    rift("put --ks listed k v")
+    for flag in ("", "", "--full"):
+        rift(f"backup create mixed --ks listed {flag}")
+    assert (folder / "incomplete/mine").read_text() == "mine"
+    for path in (folder / "000001").iterdir():
+        path.unlink()
+    listed = json.loads(rift.refused("backup ls mixed -o json"))
+    assert [[backup["number"] for backup in listed[kind]] for kind in ("backups", "damaged")] == [[3], [1, 2]]
+
+
+def test_a_restore_names_what_only_earlier_backups_hold(tmp_path: Path) -> None:
+    with running(tmp_path, 1) as cluster:
+        rift = cluster.rift
+        for words in ("keyspace create a --mode cp", "keyspace create b --mode cp", "auth add shop --read a"):
+            rift(words)
+        for words in ("backup create all", "backup create all --ks a", "keyspace drop a", "keyspace drop b", "auth rm shop"):
+            rift(words + (" --yes" if "drop" in words else ""))
+        assert "--number 1 has it" in rift.refused("backup restore all --ks b")
+        warnings = rift.attempt("backup restore all").stderr
+        assert "--number 1 --ks b" in warnings and "the user shop" in warnings
+        assert "restore only b (--skip-existing)" in rift.refused("backup restore all --number 1")
+        rift("backup restore all --number 1 --skip-existing")
+        rift("get --ks b k")
+        assert "shop" in rift("auth ls")
+
+
+def test_a_repeated_restore_goes_on_and_the_first_one_writes_no_more(tmp_path: Path) -> None:
+    with running(tmp_path, 1) as cluster:
+        rift, keys = cluster.rift, sorted((f"k{number}", "1") for number in range(100))
+        for name in ("a", "likes", "z"):
+            rift(f"keyspace create {name} --mode ap --merge counter --partitions 1")
+        rift("import --ks likes --file -", input="".join(f"{key}={value}\n" for key, value in keys))
+        rift("backup create all")
+        for name in ("a", "likes", "z"):
+            rift(f"keyspace drop {name} --yes")
+        # The restore reads the layer twice: to verify it, and to write. A pipe holds it up there.
+        (layer,) = (tmp_path / "all").glob("*/*.layer")
+        content_of_layer, restores = layer.read_bytes(), []
+        try:
+            for name in ("first", "second"):
+                shutil.copytree(tmp_path / "all", tmp_path / name)
+                pipe = tmp_path / name / "000001" / layer.name
+                pipe.unlink()
+                os.mkfifo(pipe)
+                before = rift.json("keyspace ls")["keyspaces"]
+                command = [str(RIFT), "backup", "restore", name]
+                restores.append((subprocess.Popen(command, cwd=tmp_path, env={**os.environ, **rift.variables}), pipe))
+                pipe.write_bytes(content_of_layer)
+                eventually(
+                    lambda: [one for one in rift.json("keyspace ls")["keyspaces"] if one["name"] == "likes" and one not in before],
+                    "the restore creates the keyspace",
+                )
+            for (restore, pipe), status in zip(restores, (2, 0)):
+                pipe.write_bytes(content_of_layer)
+                assert restore.wait(PATIENCE) == status
+        finally:
+            for restore, _ in restores:
+                restore.kill()
+                restore.wait()
+        assert content(rift, "likes") == keys and content(rift, "z") == []
+
+
+@pytest.fixture
+def local(tmp_path: Path) -> Iterator[Shell]:
+    """A local cluster, whose links can be cut."""
+    rift = Shell(tmp_path)
+    try:
+        rift("cluster up --nodes 3")
+        yield rift
+    finally:
+        rift.attempt("cluster down")
+
+
+def test_a_backup_during_a_split_merges_all_sides(local: Shell) -> None:
+    local("keyspace create likes --mode ap --merge counter --partitions 1")
+    eventually(lambda: local.attempt("incr --ks likes k --by 0 -c all").returncode == 0, "all owners answer")
+    local("net cut n1 / n2 / n3")
+    for node, amount in (("n1", 1), ("n2", 10), ("n3", 100)):
+        local(f"incr --ks likes k --by {amount} -c one --via {node}")
+    assert json.loads(local("export --ks likes")) == {"key": "k", "value": "111"}
+    assert keyspace_in(local.json("backup create backups"), "likes")["unread"] == []
+
+
+def test_the_old_owner_of_a_moving_partition_is_not_enough(local: Shell) -> None:
+    local("keyspace create one --mode ap --copies 1 --partitions 1")
+    (owner,) = local.json("put --ks one k old")["receipt"]["acknowledged_by"]
+    others = [f"n{number}" for number in (1, 2, 3) if number != owner]
+    local(f"cluster kill {others[0]}")  # so the move cannot end
+    move = f"keyspace alter one --copies 3 --wait --limit 1s --via n{owner}"
+    eventually(lambda: "moving" in local.attempt(move).stderr, "the move begins")
+    eventually(lambda: "old" in local.attempt(f"export --ks one --via n{owner}").stdout, "two of the next owners answer")
+    local(f"cluster kill {others[1]}")
+    assert "to which it is moving" in local.refused(f"export --ks one --via n{owner}")

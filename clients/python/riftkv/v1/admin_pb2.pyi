@@ -30,12 +30,13 @@ ROLE_UNSPECIFIED: Role
 ROLE_WRITE: Role
 
 class AlterKeyspaceRequest(_message.Message):
-    __slots__ = ["copies", "drops_redis_db", "ends_restore", "moves", "name", "read", "redis_db", "write"]
+    __slots__ = ["copies", "drops_redis_db", "ends_restore", "first_partition", "moves", "name", "read", "redis_db", "write"]
     class Moves(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     COPIES_FIELD_NUMBER: _ClassVar[int]
     DROPS_REDIS_DB_FIELD_NUMBER: _ClassVar[int]
     ENDS_RESTORE_FIELD_NUMBER: _ClassVar[int]
+    FIRST_PARTITION_FIELD_NUMBER: _ClassVar[int]
     MOVES_ABORT: AlterKeyspaceRequest.Moves
     MOVES_FIELD_NUMBER: _ClassVar[int]
     MOVES_NONE: AlterKeyspaceRequest.Moves
@@ -47,12 +48,13 @@ class AlterKeyspaceRequest(_message.Message):
     copies: int
     drops_redis_db: bool
     ends_restore: bool
+    first_partition: int
     moves: AlterKeyspaceRequest.Moves
     name: str
     read: _kv_pb2.Level
     redis_db: int
     write: _kv_pb2.Level
-    def __init__(self, name: _Optional[str] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., copies: _Optional[int] = ..., moves: _Optional[_Union[AlterKeyspaceRequest.Moves, str]] = ..., redis_db: _Optional[int] = ..., drops_redis_db: bool = ..., ends_restore: bool = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., copies: _Optional[int] = ..., moves: _Optional[_Union[AlterKeyspaceRequest.Moves, str]] = ..., redis_db: _Optional[int] = ..., drops_redis_db: bool = ..., ends_restore: bool = ..., first_partition: _Optional[int] = ...) -> None: ...
 
 class AlterKeyspaceResponse(_message.Message):
     __slots__ = ["catalog"]
@@ -243,12 +245,14 @@ class DropKeyspaceResponse(_message.Message):
     def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ...) -> None: ...
 
 class DumpRecord(_message.Message):
-    __slots__ = ["expiry_ms", "item"]
+    __slots__ = ["expiry_ms", "item", "state"]
     EXPIRY_MS_FIELD_NUMBER: _ClassVar[int]
     ITEM_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
     expiry_ms: int
     item: _kv_pb2.Item
-    def __init__(self, item: _Optional[_Union[_kv_pb2.Item, _Mapping]] = ..., expiry_ms: _Optional[int] = ...) -> None: ...
+    state: bytes
+    def __init__(self, item: _Optional[_Union[_kv_pb2.Item, _Mapping]] = ..., expiry_ms: _Optional[int] = ..., state: _Optional[bytes] = ...) -> None: ...
 
 class DumpRequest(_message.Message):
     __slots__ = ["cursor", "dump", "keyspace", "partition"]
@@ -263,16 +267,18 @@ class DumpRequest(_message.Message):
     def __init__(self, keyspace: _Optional[str] = ..., partition: _Optional[int] = ..., dump: _Optional[int] = ..., cursor: _Optional[bytes] = ...) -> None: ...
 
 class DumpResponse(_message.Message):
-    __slots__ = ["dump", "next", "records", "revision"]
+    __slots__ = ["dump", "next", "placement", "records", "revision"]
     DUMP_FIELD_NUMBER: _ClassVar[int]
     NEXT_FIELD_NUMBER: _ClassVar[int]
+    PLACEMENT_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     REVISION_FIELD_NUMBER: _ClassVar[int]
     dump: int
     next: bytes
+    placement: int
     records: _containers.RepeatedCompositeFieldContainer[DumpRecord]
     revision: int
-    def __init__(self, dump: _Optional[int] = ..., revision: _Optional[int] = ..., records: _Optional[_Iterable[_Union[DumpRecord, _Mapping]]] = ..., next: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, dump: _Optional[int] = ..., revision: _Optional[int] = ..., records: _Optional[_Iterable[_Union[DumpRecord, _Mapping]]] = ..., next: _Optional[bytes] = ..., placement: _Optional[int] = ...) -> None: ...
 
 class FoundRequest(_message.Message):
     __slots__ = ["allow_teaching", "cluster", "members"]
