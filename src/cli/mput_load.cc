@@ -5,6 +5,9 @@
 
 #include <fmt/core.h>
 
+#include "chaos/report/words.h"
+#include "cli/csv_row.h"
+
 namespace rift::cli {
 namespace {
 
@@ -13,22 +16,41 @@ using Clock = std::chrono::steady_clock;
 constexpr std::size_t batch_keys_max = 100'000;
 constexpr std::size_t batch_bytes_max = 4 * Client::put_all_bytes_in_flight;
 
-Result<caller::Operation> update_of(const std::pair<std::string, std::string>& pair, topology::Merge merge) {
-  const std::string& value = pair.second;
-  caller::Operation update{.verb = merge == topology::Merge::set ? Verb::add : Verb::increment,
-                           .key = Bytes(pair.first),
-                           .operands = Operands()};
-  if (update.verb == Verb::add) {
-    update.operands->elements.emplace_back(value);
-    return update;
+// Takes 12, +12, 12.0 and 12.00. Not 12.000, which is twelve thousand in many countries, nor
+// 1.2E+07, which a spreadsheet has rounded.
+std::optional<std::int64_t> increment_in(std::string_view text) {
+  text = trimmed(text);
+  if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
+  std::int64_t delta = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), delta);
+  const std::string_view rest(end, text.end());
+  return error == std::errc() && (rest.empty() || rest == ".0" || rest == ".00") ? std::optional(delta) : std::nullopt;
+}
+
+void convert_put(caller::Operation& put, topology::Merge merge) {
+  if (merge == topology::Merge::set) {
+    put.verb = Verb::add;
+    put.operands.ensure().elements.push_back(std::exchange(put.value, {}));
+  } else if (merge == topology::Merge::counter) {
+    put.verb = Verb::increment;
+    put.operands.ensure().delta = increment_in(std::exchange(put.value, {})).value_or(0);
   }
-  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), update.operands->delta);
-  if (error != std::errc() || end != value.data() + value.size())
-    return rift::fail(Code::invalid, "the value of a counter is a whole number");
-  return update;
 }
 
 }  // namespace
+
+Result<void> check_for_import(const Pair& pair, topology::Merge merge) {
+  const bool merges = merge != topology::Merge::lww;
+  const std::size_t value_max = merges ? limits::merged_bytes_max : limits::value_bytes_max;
+  if (pair.key.size() > limits::key_bytes_max || pair.value.size() > value_max)
+    return rift::fail(Code::too_large,
+                      fmt::format("a key has at most {} bytes, and a value {}", limits::key_bytes_max, value_max));
+  if (merges && pair.ttl)
+    return rift::fail(Code::invalid, "siblings, sets and counters have no time to live; delete the ttl");
+  if (merge != topology::Merge::counter || increment_in(pair.value)) return {};
+  return rift::fail(Code::invalid, fmt::format("a counter needs a whole number in plain digits, such as 1500, not '{}'",
+                                               chaos::report::printable(pair.value, 64)));
+}
 
 MputLoad::MputLoad(Client& client, Options options, MputReport& report)
     : client_(client), options_(std::move(options)), report_(report), shown_at_(Clock::now()) {}
@@ -38,7 +60,8 @@ void MputLoad::add(Pair pair) {
   if (keys_.size() == batch_keys_max || bytes_ + bytes > batch_bytes_max || keys_.contains(pair.key)) put();
   keys_.insert(pair.key);
   bytes_ += bytes;
-  batch_[pair.ttl.value_or(options_.call.ttl)].emplace_back(std::move(pair.key), std::move(pair.value));
+  ttls_.push_back(pair.ttl.value_or(options_.call.ttl));
+  batch_.emplace_back(std::move(pair.key), std::move(pair.value));
 }
 
 void MputLoad::put() {
@@ -46,47 +69,18 @@ void MputLoad::put() {
   // put_all() applies the deadline to each put from its start. So it allows for the bytes that are
   // in flight together, not for the whole batch.
   call.deadline = deadline_for(options_.target, std::min(bytes_, Client::put_all_bytes_in_flight));
-  for (const auto& [ttl, pairs] : batch_) {
-    call.ttl = ttl;
-    const std::uint64_t before = report_.keys();
-    const auto catalog = client_.catalog();
-    const topology::Keyspace* keyspace = options_.converts ? catalog->find(options_.keyspace) : nullptr;
-    const bool takes_no_put =
-        keyspace != nullptr && (keyspace->merge == topology::Merge::set || keyspace->merge == topology::Merge::counter);
-    const auto answers = takes_no_put ? update_all(pairs, call, keyspace->merge)
-                                      : client_.put_all(options_.keyspace, pairs, call,
-                                                        [&](std::size_t ended) { show_progress_line(before + ended); });
-    if (std::exchange(is_line_open_, false)) tell("\r\033[K");
-    for (std::size_t i = 0; i < answers.size(); ++i) report_.add(pairs[i].first, answers[i]);
-  }
+  const auto ended = [this](std::size_t count) { show_progress_line(report_.keys() + count); };
+  const auto adjust = [this](std::size_t index, caller::Operation& operation) {
+    if (ttls_[index] != Duration::zero()) operation.operands.ensure().ttl = ttls_[index];
+    convert_put(operation, options_.merge);
+  };
+  const auto answers = client_.put_all(options_.keyspace, batch_, call, ended, adjust);
+  if (std::exchange(is_line_open_, false)) tell("\r\033[K");
+  for (std::size_t i = 0; i < answers.size(); ++i) report_.add(batch_[i].first, answers[i]);
+  ttls_.clear();
   batch_.clear();
   keys_.clear();
   bytes_ = 0;
-}
-
-std::vector<Answer> MputLoad::update_all(const std::vector<std::pair<std::string, std::string>>& pairs,
-                                         const CallOptions& call, topology::Merge merge) {
-  std::vector<Answer> answers(pairs.size());
-  for (std::size_t next = 0; next < pairs.size(); show_progress_line(report_.keys() + next)) {
-    std::vector<caller::Operation> updates;
-    std::vector<std::size_t> positions;
-    for (; next < pairs.size() && updates.size() < Client::put_all_in_flight; ++next) {
-      auto update = update_of(pairs[next], merge);
-      if (!update) {
-        static_cast<Response&>(answers[next]) = rift::refuse({}, update.error().code, update.error().detail);
-        continue;
-      }
-      update->keyspace = options_.keyspace;
-      update->level = call.level;
-      update->deadline = call.deadline;
-      update->operands->ttl = call.ttl;
-      updates.push_back(std::move(*update));
-      positions.push_back(next);
-    }
-    std::vector<Answer> answered = client_.execute_all(std::move(updates));
-    for (std::size_t i = 0; i < positions.size(); ++i) answers[positions[i]] = std::move(answered[i]);
-  }
-  return answers;
 }
 
 void MputLoad::show_progress_line(std::uint64_t ended) {

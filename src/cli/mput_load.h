@@ -3,7 +3,6 @@
 #pragma once
 
 #include <chrono>
-#include <map>
 #include <string>
 #include <unordered_set>
 #include <vector>
@@ -15,34 +14,37 @@
 
 namespace rift::cli {
 
+// Finds what a keyspace with this policy would refuse, whatever it holds.
+Result<void> check_for_import(const Pair& pair, topology::Merge merge);
+
 class MputLoad {
  public:
   struct Options {
     const Target& target;  // gives each pair its deadline
     std::string keyspace;
-    CallOptions call{};       // ttl: of pairs without their own; deadline: ignored, see `target`
-    std::uint64_t keys = 0;   // total, for the progress line
-    bool is_watched = false;  // show progress
-    bool converts = false;    // adds to sets and counters, which take no put
+    CallOptions call{};                            // ttl: of pairs without their own; deadline: ignored, see `target`
+    std::uint64_t keys = 0;                        // total, for the progress line
+    bool is_watched = false;                       // show progress
+    topology::Merge merge = topology::Merge::lww;  // sets and counters get adds instead of puts
   };
   MputLoad(Client& client, Options options, MputReport& report);
 
   // Puts the batch first if it is full or has the same key: the last value of a key must win.
+  // For a counter, the pair must have passed check_for_import().
   void add(Pair pair);
   // Puts the pairs that add() still keeps. Call this after the last add().
   void put();
 
  private:
-  std::vector<Answer> update_all(const std::vector<std::pair<std::string, std::string>>& pairs, const CallOptions& call,
-                                 topology::Merge merge);
   void show_progress_line(std::uint64_t ended);
 
   Client& client_;
   Options options_;
   MputReport& report_;
-  std::map<Duration, std::vector<std::pair<std::string, std::string>>> batch_;  // by time to live
-  std::unordered_set<std::string> keys_;                                        // of the batch
-  std::size_t bytes_ = 0;                                                       // of the batch
+  std::vector<std::pair<std::string, std::string>> batch_;
+  std::vector<Duration> ttls_;            // of the batch
+  std::unordered_set<std::string> keys_;  // of the batch
+  std::size_t bytes_ = 0;                 // of the batch
   std::chrono::steady_clock::time_point shown_at_;
   bool is_line_open_ = false;  // the progress line is on the terminal
 };

@@ -14,4 +14,12 @@ struct Pair {
   std::optional<Duration> ttl;  // from the file; absent: that of --ttl
 };
 
+// Where the pairs stand in a table or in JSON Lines, as the flags say.
+struct PairLayout {
+  std::optional<bool> has_header{};  // absent: the first row decides
+  // A name, or a column's number from 1. Empty: the default.
+  std::string key{};
+  std::string value{};
+};
+
 }  // namespace rift::cli

@@ -66,30 +66,58 @@ bool has_blank_end(std::string_view text) {
           text.starts_with(no_break_space) || text.ends_with(no_break_space));
 }
 
-Result<PairFile> PairFile::open(const TextOptions& options, const std::string& form) {
+Result<PairFile> PairFile::open(const TextOptions& options, const std::string& form, const PairLayout& layout) {
   TextFile text = TRY(open_text(options));
   const auto* named = std::find(form_names.begin(), form_names.end(), form);
   const Form read_as =
       named != form_names.end() ? static_cast<Form>(named - form_names.begin()) : TRY(guess_form(text));
-  return PairFile(read_as, options.is_exact, std::move(text));
+  if (read_as == Form::pairs && (layout.has_header || !layout.key.empty() || !layout.value.empty()))
+    return rift::fail(
+        Code::invalid,
+        text.name() + " is read as KEY=VALUE lines, which have no columns; add --format csv, tsv or jsonl");
+  return PairFile(read_as, options.is_exact, layout, std::move(text));
 }
 
-PairFile::PairFile(Form form, bool is_exact, TextFile text)
+PairFile::PairFile(Form form, bool is_exact, PairLayout layout, TextFile text)
     : form_(form),
       is_exact_(is_exact),
+      layout_(std::move(layout)),
       text_(std::move(text)),
-      table_({.has_quotes = form == Form::csv, .is_exact = is_exact}) {}
+      table_({.has_quotes = form == Form::csv, .is_exact = is_exact, .layout = layout_}) {}
 
 Result<std::optional<Pair>> PairFile::next() {
   const bool is_table = form_ == Form::csv || form_ == Form::tsv;
   auto pair = TRY(is_table ? table_.next(text_) : form_ == Form::jsonl ? next_object() : next_line());
-  if (pair) TRY(check(*pair));
+  if (pair) {
+    TRY(check(*pair));
+    if (is_table && !is_exact_) edges_.add(*pair, lines());
+  } else if (const auto likely = doubts(/*is_likely=*/true); !likely.empty()) {
+    return rift::fail(Code::invalid, likely.front());
+  }
   return pair;
+}
+
+std::vector<std::string> PairFile::doubts(bool is_likely) const {
+  std::vector<std::string> found;
+  const auto add = [&](const std::optional<TableEdges::Doubt>& doubt, const char* refusal, const char* warning) {
+    if (doubt && doubt->is_likely == is_likely)
+      found.push_back(
+          fmt::format("{}:{}: the row {} {}", text_.name(), doubt->line, doubt->row, is_likely ? refusal : warning));
+  };
+  if (!table_.has_header() && !layout_.has_header) {
+    add(edges_.header(),
+        "looks like a header or a title. Use --header (or --key and --value) for a header, and delete a title. "
+        "--no-header stores the row",
+        "is stored as a pair; --header would skip it, and --no-header turns off this warning");
+  }
+  add(edges_.total(), "is the total of the rows above; delete it, or use --exact to store it",
+      "may be a total, and is stored as a pair");
+  return found;
 }
 
 Result<void> PairFile::rewind() {
   TRY(text_.rewind());
-  *this = PairFile(form_, is_exact_, std::move(text_));
+  *this = PairFile(form_, is_exact_, layout_, std::move(text_));
   return {};
 }
 
@@ -110,7 +138,7 @@ Result<std::optional<Pair>> PairFile::next_line() {
 Result<std::optional<Pair>> PairFile::next_object() {
   while (const auto line = TRY(text_.next())) {
     if (line->text.find_first_not_of(" \t\r") == std::string::npos) continue;
-    auto pair = pair_of_json(line->text, ignored_fields_);
+    auto pair = pair_of_json(line->text, ignored_fields_, layout_);
     if (!pair) return text_.refuse(pair.error().detail);
     return std::optional(std::move(*pair));
   }
@@ -141,7 +169,7 @@ std::string PairFile::summary() const {
 }
 
 std::vector<std::string> PairFile::remarks() const {
-  std::vector<std::string> result;
+  std::vector<std::string> result = doubts(/*is_likely=*/false);
   if (blank_values_ > 0) {
     result.push_back(fmt::format("{}:{}: a value begins or ends with a blank and is stored so; there are {} of them",
                                  text_.name(), first_blank_value_, blank_values_));

@@ -1,6 +1,7 @@
 #include "cli/pair_table.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include <fmt/format.h>
 
@@ -12,12 +13,6 @@ namespace {
 
 constexpr std::string_view separator_line = "sep=";  // first line for Excel: the separator follows
 
-std::string_view trimmed(std::string_view text) {
-  const std::size_t begin = text.find_first_not_of(" \t\r");
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(" \t\r") - begin + 1);
-}
-
 bool is_blank(std::string_view text) { return trimmed(text).empty(); }
 
 std::string column_name(const std::string& cell) { return ascii_lower(trimmed(cell)); }
@@ -27,6 +22,27 @@ bool has_name(const Cells& cells, const char* name) {
 }
 
 bool is_header(const Cells& cells) { return has_name(cells, "key") && has_name(cells, "value"); }
+
+// From 1; 0 if the text is no number.
+std::size_t column_number(std::string_view text) {
+  std::size_t number = 0;
+  return std::from_chars(text.begin(), text.end(), number).ptr == text.end() ? number : 0;
+}
+
+// Finds the column that --key or --value has `asked` for. Without the flag it is the one that is
+// called `flag`, or else the one with the `usual` number.
+Result<std::size_t> find_column(const Cells& names, const std::string& flag, const std::string& asked,
+                                std::size_t usual) {
+  const std::string name = asked.empty() ? flag : column_name(asked);
+  const auto found = std::ranges::find(names, name);
+  if (std::ranges::count(names, name) > 1) return rift::fail(Code::invalid, "two columns are called " + name);
+  if (found != names.end()) return static_cast<std::size_t>(found - names.begin());
+  const std::size_t number = asked.empty() ? usual : column_number(asked);
+  if (number >= 1 && number <= names.size()) return number - 1;
+  return rift::fail(Code::invalid, fmt::format("this row has no column '{}'; use --{} with a name in it, or with a "
+                                               "number up to {}. If the row is a title, delete it",
+                                               name, flag, names.size()));
+}
 
 // Reads the next line of a row in which the quote of line `opened_in` is still open. `bytes` is the
 // size of the row so far.
@@ -62,13 +78,8 @@ Result<void> refuse_cr(const TextFile& file, std::string_view line) {
 Result<std::optional<Pair>> PairTable::next(TextFile& file) {
   while (auto cells = TRY(next_row(file))) {
     if (columns_.empty()) {
-      if (is_header(*cells)) {
-        TRY(read_header(file, *cells));
-        continue;
-      }
-      columns_ = {Column::key, Column::value};
-      if (!options_.is_exact && (has_name(*cells, "key") || has_name(*cells, "value")))
-        return file.refuse("a header names two columns, key and value; say --exact if this is a pair");
+      TRY(choose_columns(file, *cells));
+      if (has_header_) continue;
     } else if (!options_.is_exact && is_header(*cells)) {
       return file.refuse("a header stands below other rows; take them or it away, or say --exact if it is a pair");
     }
@@ -141,20 +152,34 @@ Result<Cells> PairTable::split(const TextFile& file, std::string_view line) cons
   return cells;
 }
 
-Result<void> PairTable::read_header(const TextFile& file, const Cells& names) {
-  for (const std::string& cell : names) {
-    const std::string name = column_name(cell);
-    const Column column = name == "key"     ? Column::key
-                          : name == "value" ? Column::value
-                          : name == "ttl"   ? Column::ttl
-                          : name.empty()    ? Column::nameless
-                                            : Column::ignored;
-    if (column < Column::ignored && std::find(columns_.begin(), columns_.end(), column) != columns_.end())
-      return file.refuse(fmt::format("two columns are called {}", name));
-    if (column == Column::ignored) ignored_columns_.emplace(trimmed(cell));
-    columns_.push_back(column);
+Result<void> PairTable::choose_columns(const TextFile& file, const Cells& first) {
+  const PairLayout& layout = options_.layout;
+  const auto is_name = [](const std::string& asked) { return !asked.empty() && column_number(asked) == 0; };
+  has_header_ = layout.has_header.value_or(is_header(first) || is_name(layout.key) || is_name(layout.value));
+  if (!has_header_ && !layout.has_header && !options_.is_exact && (has_name(first, "key") || has_name(first, "value")))
+    return file.refuse(
+        "a header names two columns, key and value; use --header, --key and --value, or --no-header if this is a pair");
+  if (!has_header_ && layout.key.empty() && layout.value.empty()) {
+    columns_ = {Column::key, Column::value};
+    return {};
   }
-  has_header_ = true;
+  Cells names(first.size());
+  if (has_header_) std::ranges::transform(first, names.begin(), column_name);
+  const bool is_two = !has_header_ || std::ssize(names) - std::ranges::count(names, "") == 2;
+  const auto key = find_column(names, "key", layout.key, is_two ? 1 : 0);
+  if (!key) return file.refuse(key.error().detail);
+  const auto value = find_column(names, "value", layout.value, !is_two ? 0 : *key == 1 ? 1 : 2);
+  if (!value) return file.refuse(value.error().detail);
+  if (*key == *value) return file.refuse("key and value are the same column; name both, with --key and --value");
+  if (std::ranges::count(names, "ttl") > 1) return file.refuse("two columns are called ttl");
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    const Column other = names[i] == "ttl"                 ? Column::ttl
+                         : has_header_ && names[i].empty() ? Column::nameless
+                                                           : Column::ignored;
+    columns_.push_back(i == *key ? Column::key : i == *value ? Column::value : other);
+    if (columns_.back() == Column::ignored)
+      ignored_columns_.insert(has_header_ ? std::string(trimmed(first[i])) : fmt::format("column {}", i + 1));
+  }
   return {};
 }
 
@@ -174,9 +199,12 @@ Result<Pair> PairTable::pair_of(const TextFile& file, Cells cells) const {
       pair.ttl = *ttl;
     }
     if (column == Column::nameless && !is_blank(cells[i]))
-      return file.refuse(fmt::format("column {} has no name; begin the file with a header such as key,value", i + 1));
+      return file.refuse(fmt::format(
+          "column {} has no name; begin the file with a header such as key,value, or use --key and --value", i + 1));
   }
-  if (!has_value) return file.refuse("the row has no value; KEY=VALUE lines are --format pairs");
+  if (!has_value)
+    return file.refuse(
+        "the row has no value; delete it if it is a title or a note. KEY=VALUE lines are --format pairs");
   return pair;
 }
 

@@ -22,8 +22,9 @@ class PairTable {
   struct Options {
     bool has_quotes = true;  // false: TSV
     bool is_exact = false;   // accept what is a mistake in most files
+    PairLayout layout{};
   };
-  explicit PairTable(Options options) : options_(options) {}
+  explicit PairTable(Options options) : options_(std::move(options)) {}
 
   // The next pair, or nothing after the last one. Only this object may read from `file`.
   Result<std::optional<Pair>> next(TextFile& file);
@@ -32,7 +33,6 @@ class PairTable {
   const std::set<std::string>& ignored_columns() const { return ignored_columns_; }
 
  private:
-  // A header may name each column before `ignored` once.
   enum class Column : std::uint8_t { key, value, ttl, ignored, nameless };
 
   Result<std::optional<Cells>> next_row(TextFile& file);
@@ -41,7 +41,7 @@ class PairTable {
   Result<bool> choose_separator(const TextFile& file, const std::string& line);
   Result<Cells> cells_of(TextFile& file, TextFile::Line line) const;
   Result<Cells> split(const TextFile& file, std::string_view line) const;
-  Result<void> read_header(const TextFile& file, const Cells& names);
+  Result<void> choose_columns(const TextFile& file, const Cells& first);
   Result<Pair> pair_of(const TextFile& file, Cells cells) const;
 
   Options options_;

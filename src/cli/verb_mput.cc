@@ -7,6 +7,7 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/data_hints.h"
+#include "cli/empty_word.h"
 #include "cli/mput_load.h"
 #include "cli/mput_report.h"
 #include "cli/pair_file.h"
@@ -24,6 +25,7 @@ struct MputOptions {
   std::string ttl;
   TextOptions file;
   std::string file_format;
+  PairLayout layout;
   std::vector<std::string> pairs;
   bool is_import = false;
 };
@@ -44,11 +46,12 @@ class PairSource {
  public:
   static Result<PairSource> create(const MputOptions& options) {
     PairSource source;
-    if (!options.file.path.empty()) source.file_ = TRY(PairFile::open(options.file, options.file_format));
+    if (!options.file.path.empty())
+      source.file_ = TRY(PairFile::open(options.file, options.file_format, options.layout));
     for (const std::string& text : options.pairs) source.pairs_.push_back(TRY(pair_of(text, options.file.is_exact)));
     // Reads everything once, so that a mistake is found before anything is put.
     TRY(source.for_each([&](const Pair&) { ++source.size_; }));
-    if (source.size_ > 0) return source;
+    if (source.size_ > 0 || options.is_import) return source;
     const std::string advice =
         source.file_ ? options.file.path + " holds no pair" : "name KEY=VALUE pairs, or --file PATH";
     return rift::fail(Code::invalid, "nothing to put: " + advice);
@@ -59,10 +62,20 @@ class PairSource {
   Result<void> for_each(const Take& take) {
     if (file_) {
       TRY(file_->rewind());
-      while (auto pair = TRY(file_->next())) take(std::move(*pair));
+      while (auto pair = TRY(file_->next())) {
+        const auto checked = merge_ ? check_for_import(*pair, *merge_) : Result<void>();
+        if (!checked) return file_->refuse(checked.error().detail);
+        take(std::move(*pair));
+      }
     }
     for (const Pair& pair : pairs_) take(Pair(pair));
     return {};
+  }
+
+  // A repeated import would add the same numbers again. So it must not stop half way at a bad row.
+  Result<void> check_for(topology::Merge merge) {
+    merge_ = merge;
+    return for_each([](const Pair&) {});
   }
 
   const std::optional<PairFile>& file() const { return file_; }
@@ -70,6 +83,7 @@ class PairSource {
 
  private:
   std::optional<PairFile> file_;
+  std::optional<topology::Merge> merge_;
   std::vector<Pair> pairs_;
   std::uint64_t size_ = 0;
 };
@@ -77,6 +91,16 @@ class PairSource {
 Exit put_all(const Context& context, const MputOptions& options, PairSource& source, const CallOptions& call) {
   const auto client = connect(options.target);
   if (!client) return show_connect_error(context, options.target, client.error());
+  const auto catalog = (*client)->catalog();
+  const topology::Keyspace* keyspace = options.is_import ? catalog->find(options.keyspace) : nullptr;
+  const topology::Merge merge = keyspace != nullptr ? keyspace->merge : topology::Merge::lww;
+  if (keyspace == nullptr && source.size() == 0)
+    return show_error(context.format,
+                      {Code::unknown_keyspace, fmt::format("there is no keyspace '{}'", options.keyspace)});
+  if (const auto checked = options.is_import ? source.check_for(merge) : Result<void>(); !checked)
+    return show_error(context.format, checked.error(), "correct the file and import it again; nothing was written");
+  for (const std::string& remark : source.file() ? source.file()->remarks() : std::vector<std::string>())
+    tell("{}\n", remark);
   const auto start = std::chrono::steady_clock::now();
   MputReport report(context.format);
   MputLoad load(**client,
@@ -85,7 +109,7 @@ Exit put_all(const Context& context, const MputOptions& options, PairSource& sou
                  .call = call,
                  .keys = source.size(),
                  .is_watched = context.format == Format::text && is_terminal(STDERR_FILENO),
-                 .converts = options.is_import},
+                 .merge = merge},
                 report);
   const auto read = source.for_each([&](Pair pair) { load.add(std::move(pair)); });
   load.put();
@@ -110,8 +134,6 @@ Exit mput(const Context& context, const MputOptions& options) {
     show_error(context.format, source.error());
     return Exit::usage;
   }
-  for (const std::string& remark : source->file() ? source->file()->remarks() : std::vector<std::string>())
-    tell("{}\n", remark);
   return put_all(context, options, *source, call);
 }
 
@@ -125,6 +147,22 @@ void add_loading_options(CLI::App& command, Context& context, const std::shared_
                   "Of the file: pairs (KEY=VALUE), csv, tsv or jsonl (default: by its name)")
       ->check(CLI::IsMember({"pairs", "csv", "tsv", "jsonl"}))
       ->needs("--file");
+  PairLayout& layout = options->layout;
+  CLI::Option* header = command
+                            .add_flag_callback(
+                                "--header", [&layout] { layout.has_header = true; }, "The first row names the columns")
+                            ->needs("--file");
+  command
+      .add_flag_callback(
+          "--no-header", [&layout] { layout.has_header = false; }, "The first row is a pair")
+      ->needs("--file")
+      ->excludes(header);
+  refuse_empty(
+      command.add_option("--key", layout.key, "The column or JSON field of the keys: a name, or a number from 1")
+          ->needs("--file"),
+      "the column key");
+  refuse_empty(command.add_option("--value", layout.value, "The column or JSON field of the values")->needs("--file"),
+               "the column value");
   command.add_option("--ttl", options->ttl, "Delete them after so long: 10s, 5m");
   command.add_option("-c,--level", options->level, "one, majority, all, or any (ap) (default: the keyspace's)");
   command.callback([&context, options] { context.exit = mput(context, *options); });

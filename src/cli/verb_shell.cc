@@ -3,6 +3,7 @@
 #include <editline/readline.h>
 #include <histedit.h>
 #include <spawn.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -15,7 +16,9 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
+#include "base/text_file.h"
 #include "cli/completion.h"
+#include "cli/csv_row.h"
 #include "cli/verbs.h"
 
 namespace rift::cli {
@@ -66,6 +69,33 @@ int run_words(std::vector<std::string> words) {
   return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
+// The lines of standard input, if that is no terminal. Those of a pipe are passed on as they
+// arrive, because their writer may wait for the answers.
+class ShellScript {
+ public:
+  Result<std::optional<std::string>> next() {
+    struct stat input {};
+    if (!file_ && ::fstat(STDIN_FILENO, &input) == 0 && S_ISREG(input.st_mode))
+      file_ = TRY(TextFile::open({.path = "-", .takes_bytes = true}));
+    std::string line;
+    if (file_) {
+      auto read = TRY(file_->next());
+      if (!read) return std::nullopt;
+      line = std::move(read->text);
+    } else if (!std::getline(std::cin, line)) {
+      return std::nullopt;
+    }
+    if (line.starts_with("\xEF\xBB\xBF")) line.erase(0, 3);
+    if (line.ends_with('\r')) line.pop_back();
+    if (line.find('\0') == std::string::npos) return line;
+    return rift::fail(Code::invalid,
+                      "the script has a NUL byte; if it is UTF-16, use `rift shell < FILE` instead of a pipe");
+  }
+
+ private:
+  std::optional<TextFile> file_;
+};
+
 // The lines of a terminal are edited and remembered, except those that begin with a blank.
 class Prompt {
  public:
@@ -80,16 +110,13 @@ class Prompt {
     tell("Type verbs without `rift`. `use KEYSPACE` saves --ks, `help` lists the verbs, and Ctrl-D ends.\n");
   }
 
-  std::optional<std::string> next() {
-    std::string line;
-    if (!is_edited_)
-      return std::getline(std::cin, line) ? std::optional(line.ends_with('\r') ? line.substr(0, line.size() - 1) : line)
-                                          : std::nullopt;
+  Result<std::optional<std::string>> next() {
+    if (!is_edited_) return script_.next();
     const char* keyspace = std::getenv("RIFT_KEYSPACE");
     const std::unique_ptr<char, void (*)(void*)> typed(
         readline(fmt::format("{}> ", keyspace != nullptr ? keyspace : "rift").c_str()), std::free);
     if (!typed) return std::nullopt;
-    line = typed.get();
+    std::string line = typed.get();
     if (line.empty() || line.starts_with(' ')) return line;
     add_history(line.c_str());
     if (!history_path_.empty()) write_history(history_path_.c_str());
@@ -100,6 +127,7 @@ class Prompt {
  private:
   const bool is_edited_ = is_terminal(STDIN_FILENO) && is_terminal(STDOUT_FILENO);
   std::string history_path_;
+  ShellScript script_;
 };
 
 int run_line(std::vector<std::string> words) {
@@ -115,9 +143,16 @@ int run_line(std::vector<std::string> words) {
 Exit run_shell(const CLI::App& app) {
   completed_app = &app;
   Prompt prompt;
-  while (const auto line = prompt.next()) {
+  while (true) {
+    const auto read = prompt.next();
+    if (!read) {
+      tell("{}\n", read.error().detail);
+      return Exit::usage;
+    }
+    const std::optional<std::string>& line = *read;
+    if (!line) break;
     const auto words = shell_words(*line);
-    if (line->starts_with('#') || (words && words->empty())) continue;
+    if (trimmed(*line).starts_with('#') || (words && words->empty())) continue;
     if (words && (words->front() == "exit" || words->front() == "quit")) break;
     if (!words) tell("a quote is not closed\n");
     const int status = words ? run_line(*words) : static_cast<int>(Exit::usage);

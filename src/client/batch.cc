@@ -157,6 +157,7 @@ struct BatchLoad : std::enable_shared_from_this<BatchLoad> {
       caller::Operation operation = pattern;
       operation.key = pairs[started].first;
       operation.value = pairs[started].second;
+      if (adjust) adjust(started, operation);
       runner.submit(std::move(operation), [self = shared_from_this(), index = started, bytes](Answer answer) {
         self->open_bytes -= bytes;
         self->take(index, std::move(answer));
@@ -176,6 +177,7 @@ struct BatchLoad : std::enable_shared_from_this<BatchLoad> {
   const caller::Operation pattern;
   const Pairs& pairs;
   std::function<void(std::size_t, Answer)> each;
+  Client::Adjust adjust;
   Client::Callback done;
   std::size_t started = 0;
   std::size_t ended = 0;
@@ -269,9 +271,10 @@ void del_range(const Batch& batch, Bytes first, Bytes end, Client::Callback done
 }
 
 void put_all(Runner& runner, caller::Operation pattern, const Pairs& pairs,
-             std::function<void(std::size_t, Answer)> each, Client::Callback done) {
+             std::function<void(std::size_t, Answer)> each, Client::Callback done, Client::Adjust adjust) {
   const auto load = std::make_shared<BatchLoad>(runner, std::move(pattern), pairs);
   load->each = std::move(each);
+  load->adjust = std::move(adjust);
   load->done = std::move(done);
   runner.answer({}, [load](const Answer&) { load->go_on(); });  // its state belongs to that thread
 }

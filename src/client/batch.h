@@ -38,6 +38,6 @@ using Pairs = std::vector<std::pair<std::string, std::string>>;
 // Calls `each` with the answer of every pair and its index, then `done`. `pairs` must live until
 // then. Every put has the deadline of `pattern` for itself.
 void put_all(Runner& runner, caller::Operation pattern, const Pairs& pairs,
-             std::function<void(std::size_t, Answer)> each, Client::Callback done);
+             std::function<void(std::size_t, Answer)> each, Client::Callback done, Client::Adjust adjust = {});
 
 }  // namespace rift::client

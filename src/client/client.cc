@@ -115,7 +115,7 @@ Answer Client::txn(const std::string& keyspace, TxnRequest txn, const CallOption
 }
 
 std::vector<Answer> Client::put_all(const std::string& keyspace, const client::Pairs& pairs, const CallOptions& options,
-                                    const std::function<void(std::size_t)>& ended) {
+                                    const std::function<void(std::size_t)>& ended, const Adjust& adjust) {
   if (impl_->is_in_callback()) return {pairs.size(), client::answer_of(client::Runner::refuse_to_wait())};
   std::vector<Answer> answers(pairs.size());
   Mutex mutex;  // `ended` runs on this thread, and may block
@@ -134,7 +134,7 @@ std::vector<Answer> Client::put_all(const std::string& keyspace, const client::P
   };
   std::exception_ptr thrown;  // by `ended`; the puts under way still use this frame
   impl_->wait([&](Callback done) {
-    client::put_all(*impl_, make(keyspace, Verb::put, {}, options), pairs, each, std::move(done));
+    client::put_all(*impl_, make(keyspace, Verb::put, {}, options), pairs, each, std::move(done), adjust);
     try {
       for (std::size_t told = 0; ended && told < pairs.size();) ended(told = more_than(told));
     } catch (...) {

@@ -136,9 +136,12 @@ class Client {
   // single larger pair is sent alone. Must not be called from a callback.
   static constexpr std::size_t put_all_in_flight = 256;
   static constexpr std::size_t put_all_bytes_in_flight = 16 * limits::mebi;
+  // Changes the put of the pair with this index before it starts. Runs on the client's thread.
+  using Adjust = std::function<void(std::size_t, caller::Operation&)>;
   std::vector<Answer> put_all(const std::string& keyspace,
                               const std::vector<std::pair<std::string, std::string>>& pairs,
-                              const CallOptions& options = {}, const std::function<void(std::size_t)>& ended = {});
+                              const CallOptions& options = {}, const std::function<void(std::size_t)>& ended = {},
+                              const Adjust& adjust = {});
   // Returns results->items in the order of `keys`. cp: the values of one partition are from one
   // revision, but each partition has its own. ap: every key is read separately, at the requested
   // level. This answer, and those of txn(), next_page() and del_range(), have `results` even if

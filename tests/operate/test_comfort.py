@@ -105,6 +105,12 @@ def test_a_script_for_the_shell_ends_at_its_first_failure(rift: Shell) -> None:
     assert done.returncode == 2 and rift("get --ks bank s") == "1\n"
 
 
+@pytest.mark.parametrize("encoding, command", [("utf-8-sig", "cat script | rift shell"), ("utf-16", "rift shell < script")])
+def test_the_shell_reads_a_script_as_an_editor_saves_it(rift: Shell, encoding: str, command: str) -> None:
+    (rift.folder / "script").write_bytes(f"use bank\r\n  # it's a comment\r\nput Käse {encoding}\r\n".encode(encoding))
+    assert rift.call("sh", "-c", command).returncode == 0 and rift("get --ks bank Käse") == encoding + "\n"
+
+
 def test_the_default_settings_explain_every_key_and_mean_the_defaults(rift: Shell) -> None:
     text = rift("config default")
     for key in re.findall(r"^\| `node\.(\w+)`", (TOP / "docs/reference/serve.md").read_text(), re.M):

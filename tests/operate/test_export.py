@@ -89,3 +89,19 @@ def test_merging_keyspaces_have_a_line_for_each_value(rift: Shell, merge: str, v
     rift(f"keyspace create {merge} --mode ap --merge {merge} --partitions 1")
     rift(f"import --ks {merge} --file - --format jsonl", input="\n".join(lines))
     assert exported(rift, merge) == lines
+
+
+def test_one_bad_number_stops_an_import_before_it_writes(rift: Shell) -> None:
+    rift("keyspace create likes --mode ap --merge counter --partitions 1")
+    rift("import --ks likes --file -", input=rift("export --ks likes"))
+    for number in ('"1,500"', "1.000", "1.5E+03"):
+        (rift.folder / "likes.csv").write_text(f"key,value\na,10\nb,{number}\n")
+        assert "likes.csv:3" in rift.refused("import --ks likes --file likes.csv")
+    rift("import --ks likes --file - --format csv --header", input="post,likes\na, 10\nb,1500.0\n")
+    assert [json.loads(line)["value"] for line in exported(rift, "likes")] == ["10", "1500"]
+
+
+def test_each_row_keeps_its_own_time_to_live(rift: Shell) -> None:
+    rift("keyspace create sessions --mode cp")
+    rift("import --ks sessions --file - --ttl 3h", input="key,value,ttl\na,x,1h\nb,x,2h\nc,x,\n")
+    assert [round(int(json.loads(line)["ttl"][:-2]) / 3_600_000) for line in exported(rift, "sessions")] == [1, 2, 3]

@@ -166,10 +166,10 @@ TEST_F(PairFileTest, JsonLinesNameTheLineAndTheCause) {
   const auto expect = [&](const std::string& text, const std::string& why) {
     EXPECT_THAT(refusal("t.jsonl", text), HasSubstr(why)) << text;
   };
-  expect("{\"key\":\"a\",\"value\":1.50}", "t.jsonl:1: 'value' is 1.5; put it in quotes");
+  expect("{\"key\":1.50,\"value\":1}", "t.jsonl:1: 'key' is 1.50; put it in quotes");
   expect("{\"key\":\"a\",\"value\":1e999}", "t.jsonl:1: a number in this object is too large; put it in quotes");
   expect("{\"key\":\"a\",\"value\":\"1\",\"ttl\":\"0s\"}", "t.jsonl:1: 0s would be over at once");
-  expect("{\"key\":\"a\",\"value\":{}}", "t.jsonl:1: 'value' is {}; put it in quotes");
+  expect("{\"key\":\"a\",\"value\":null}", "t.jsonl:1: 'value' is null; put it in quotes");
   expect("{\"key\":\"a\",\"value\":\"1\"},", "t.jsonl:1: syntax error");
   expect("\n{\"key\":\"a\",\"key\":\"b\",\"value\":\"1\"}", "t.jsonl:2: 'key' stands in this object twice");
   expect("{\"key\":\"a\",\"key_base64\":\"YQ==\",\"value\":\"1\"}", "says again");
@@ -177,6 +177,37 @@ TEST_F(PairFileTest, JsonLinesNameTheLineAndTheCause) {
   expect("{\"key\":\"a\"}", "key or value is missing; JSON Lines has one object in each line");
   expect("[{\"key\":\"a\",\"value\":\"1\"}]", "JSON Lines has one object in each line");
   expect("{\n", "JSON Lines has one object in each line");
+}
+
+TEST_F(PairFileTest, AJsonValueIsStoredAsItIsWritten) {
+  for (const std::string value : {"1.50", "true", "[]", R"({"z": [1, {"a,:}\"\\": 1e3}], "b":null})"})
+    EXPECT_EQ(pairs("t.jsonl", R"( { "value" : )" + value + R"( , "k\u0065y":"a"})"), (Pairs{{"a", value}}));
+  const std::string deep = std::string(200'000, '[') + std::string(200'000, ']');
+  EXPECT_THAT(refusal("t.jsonl", R"({"key":"a","value":)" + deep + "}"), HasSubstr("nested more than 512"));
+}
+
+TEST_F(PairFileTest, FlagsChooseTheColumns) {
+  const auto with = [&](const std::string& name, const std::string& text, const PairLayout& layout) {
+    return read(PairFile::open({.path = folder_.write(name, text)}, "", layout));
+  };
+  const Pairs tea = {{"tea", "5"}};
+  EXPECT_EQ(MUST(with("t.csv", "Name,Code\ntea,5\n", {.has_header = true})), tea);
+  EXPECT_EQ(MUST(with("t.csv", "Price,Value,Item\n5,x,tea\n", {.key = "item", .value = "Price"})), tea);
+  EXPECT_EQ(MUST(with("t.csv", "5,x,tea\n", {.key = "3", .value = "1"})), tea);
+  EXPECT_EQ(MUST(with("t.jsonl", R"({"id":"tea","key":"x","n":5})", {.key = "id", .value = "n"})), tea);
+  EXPECT_EQ(MUST(with("t.csv", "key,value\n", {.has_header = false})), (Pairs{{"key", "value"}}));
+  for (const std::string text : {"a,b,c\n1,2,3\n", "Stock of May,\nName,Code\ntea,5\n"})
+    EXPECT_THAT(with("t.csv", text, {.has_header = true}).error().detail, HasSubstr("use --key"));
+}
+
+TEST_F(PairFileTest, NoHeaderTitleOrTotalIsStoredInSilence) {
+  for (const std::string text : {"Name,Code\nChad,TD\n", "Ware,Menge\ntea,5\nmilk,7\n", "Stock of May,\na,x\nb,y\n"})
+    EXPECT_THAT(refusal("t.csv", text), HasSubstr("Use --header"));
+  EXPECT_THAT(refusal("t.csv", "key,value\na,5\nb,7\nTotal,12\n"),
+              HasSubstr("t.csv:4: the row 'Total', '12' is the total"));
+  PairFile file = MUST(open("t.csv", "alpha2,English\naa,Afar\nTotal,1\n"));
+  while (MUST(file.next())) continue;
+  EXPECT_THAT(file.remarks(), ElementsAre(HasSubstr("'alpha2', 'English' is stored"), HasSubstr("may be a total")));
 }
 
 }  // namespace
