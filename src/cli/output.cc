@@ -10,6 +10,7 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "chaos/report/words.h"
 #include "cli/context_text.h"
 #include "cli/json_parts.h"
 #include "cli/printed.h"
@@ -20,6 +21,19 @@
 
 namespace rift::cli {
 namespace {
+
+// Stored text must not send escape sequences to a terminal. A pipe or a file gets the exact bytes.
+std::string for_stdout(std::string_view text) {
+  static const bool is_watched = ::isatty(STDOUT_FILENO) == 1;
+  if (!is_watched) return std::string(text);
+  std::string shown;
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find_first_of("\t\n"), text.size());
+    shown.append(chaos::report::printable(text.substr(0, end), end)).append(text.substr(end, 1));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return shown;
+}
 
 using json = nlohmann::ordered_json;
 
@@ -237,9 +251,9 @@ void show_items(const std::vector<Item>& items, bool keys_only) {
     tell("a key here has several siblings, a line for each: rift get and -o json show their context\n");
   for (const Item& item : items) {
     if (item.found && keys_only) {
-      write_out("{}\n", item.key.view());
+      write_out("{}\n", for_stdout(item.key));
     } else if (item.found) {
-      for (const Bytes& value : values_of(item)) write_out("{}\t{}\n", item.key.view(), value.view());
+      for (const Bytes& value : values_of(item)) write_out("{}\t{}\n", for_stdout(item.key), for_stdout(value));
     } else {
       tell("{}\tabsent\n", item.key.view());
     }
@@ -271,7 +285,7 @@ void show_values(const Collection& collection) {
   }
   if (std::any_of(values.begin(), values.end(), has_break))
     tell("a value here has a line break in it: -o json tells them apart\n");
-  for (const Bytes& value : values) write_out("{}\n", value.view());
+  for (const Bytes& value : values) write_out("{}\n", for_stdout(value));
 }
 
 void show_value(const Show& show, const Response& response) {
@@ -282,7 +296,7 @@ void show_value(const Show& show, const Response& response) {
   } else if (!client::is_one_value(response.collection)) {
     show_values(*response.collection);
   } else if (show.value_file.empty()) {
-    write_out("{}{}", value, show.format == Format::raw ? "" : "\n");
+    write_out("{}", show.format == Format::raw ? std::string(value) : for_stdout(value) + "\n");
   } else {
     write_out("DONE   {} bytes in {}   {:.1f} ms\n", value.size(), show.value_file, to_milliseconds(show.took));
   }
@@ -374,8 +388,8 @@ Exit show_response(const Show& show, const std::string& key, const Response& res
 Result<void> show_event(Format format, PartitionId partition, const Event& event) {
   const bool has_value = event.kind == Event::Kind::put;
   if (format == Format::text) {
-    return print_now(fmt::format("{}\t{}\t{}{}{}\n", event.revision.value(), to_text(event.kind), event.key.view(),
-                                 has_value ? "\t" : "", has_value ? event.value.view() : ""));
+    return print_now(fmt::format("{}\t{}\t{}{}{}\n", event.revision.value(), to_text(event.kind), for_stdout(event.key),
+                                 has_value ? "\t" : "", has_value ? for_stdout(event.value) : ""));
   }
   json value = {{"schema", "rift.event/1"},
                 {"kind", std::string(to_text(event.kind))},

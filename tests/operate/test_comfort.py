@@ -111,6 +111,18 @@ def test_the_shell_reads_a_script_as_an_editor_saves_it(rift: Shell, encoding: s
     assert rift.call("sh", "-c", command).returncode == 0 and rift("get --ks bank Käse") == encoding + "\n"
 
 
+def test_stored_text_sends_no_escape_sequence_to_a_terminal(rift: Shell) -> None:
+    rift("put --ks bank escape 'a\x1b[2Jb'")
+    assert rift("get --ks bank escape") == "a\x1b[2Jb\n"
+    shell = Terminal(rift, str(RIFT), "shell")
+    try:
+        shell.type("", "rift> ")
+        for verb in ("get", "mget", "scan"):
+            shell.type(f"{verb} --ks bank escape\n", r"a\?\[2Jb.*rift> $")
+    finally:
+        shell.close()
+
+
 def test_the_default_settings_explain_every_key_and_mean_the_defaults(rift: Shell) -> None:
     text = rift("config default")
     for key in re.findall(r"^\| `node\.(\w+)`", (TOP / "docs/reference/serve.md").read_text(), re.M):
