@@ -4,13 +4,14 @@
 
 namespace rift::cp {
 
-void UnappliedEntries::add(LogIndex index, std::size_t bytes) {
-  entries_.emplace_back(index, bytes);
-  bytes_ += bytes;
+void UnappliedEntries::add(LogIndex index, const Bytes& payload) {
+  entries_.emplace_back(index, payload);
+  bytes_ += payload.size();
 }
 
 void UnappliedEntries::forget(LogIndex up_to) {
-  for (; !entries_.empty() && entries_.front().first <= up_to; entries_.pop_front()) bytes_ -= entries_.front().second;
+  for (; !entries_.empty() && entries_.front().first <= up_to; entries_.pop_front())
+    bytes_ -= entries_.front().second.size();
 }
 
 Result<raft::Proposed> Core::propose(std::span<const raft::Proposal> entries, Round& round) {
@@ -18,7 +19,7 @@ Result<raft::Proposed> Core::propose(std::span<const raft::Proposal> entries, Ro
   counters.entries_proposed += entries.size();
   LogIndex index = proposed.first;
   for (const raft::Proposal& entry : entries) {
-    unapplied.add(index, entry.payload.size());
+    unapplied.add(index, entry.payload);
     index = next(index);
   }
   return proposed;

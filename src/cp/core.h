@@ -36,12 +36,13 @@ struct Round {
 // node's disk hangs, the other voters still commit, so Writes limits the bytes of these entries.
 class UnappliedEntries {
  public:
-  void add(LogIndex index, std::size_t bytes);
+  void add(LogIndex index, const Bytes& payload);
   void forget(LogIndex up_to);
   std::size_t bytes() const { return bytes_; }
+  const std::deque<std::pair<LogIndex, Bytes>>& entries() const { return entries_; }
 
  private:
-  std::deque<std::pair<LogIndex, std::size_t>> entries_;  // with the size of their payloads
+  std::deque<std::pair<LogIndex, Bytes>> entries_;  // with their payloads
   std::size_t bytes_ = 0;
 };
 

@@ -61,7 +61,8 @@ struct Condition {
   enum class Kind : std::uint8_t { none = 0, absent = 1, version = 2, value = 3, exists = 4, created = 5 };
   Kind kind = Kind::none;
   // Kind::version: the key's modify revision. Kind::created: its create revision, which is the
-  // fence of a lock.
+  // fence of a lock. Kind::absent, in a txn: unless 0, the key must not have been written at this
+  // revision or later either (cp/absence.h).
   std::uint64_t version = 0;
   Bytes value;  // Kind::value: the whole value expected
   friend bool operator==(const Condition&, const Condition&) = default;

@@ -103,9 +103,13 @@ Request CpQueue::txn_of(const Draft& draft, const std::vector<Item>& items) {
   Request request;
   Operands& txn = request.operands.emplace();
   for (const Item& item : items) {
-    const Condition unchanged{.kind = item.found ? Condition::Kind::version : Condition::Kind::absent,
-                              .version = item.found ? item.version.modify_revision.value() : 0,
-                              .value = {}};
+    const std::uint64_t revision = item.version.modify_revision.value();
+    Condition unchanged{.kind = Condition::Kind::version, .version = revision, .value = {}};
+    if (!item.found) {
+      const bool is_watched =
+          std::ranges::any_of(group_, [&](const Job& job) { return job.watched.contains(item.key); });
+      unchanged = {.kind = Condition::Kind::absent, .version = is_watched ? revision + 1 : 0, .value = {}};
+    }
     txn.compares.push_back({.key = item.key, .condition = unchanged});
   }
   for (const auto& [key, entry] : draft.entries()) {
