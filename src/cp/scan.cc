@@ -11,7 +11,7 @@ Result<void> scan_page(Space space, ByteView first, const Operands& operands, Re
     range.last = wire::cp_data_key(space.partition, space.generation, operands.range_end.view());
   ScanPage page(operands, results);
   while (range.first < range.last) {
-    const auto rows = TRY(turn.scan(env::Table::state_cp, range, page.rows_wanted(), limits::scan_page_bytes_max));
+    const auto rows = TRY(turn.scan(env::Table::state_cp, range, page.rows_wanted(), page.bytes_max()));
     if (rows.empty()) return {};
     for (const env::KeyValue& row : rows) {
       const ByteView key = TRY(wire::parse_cp_data_key(row.key));

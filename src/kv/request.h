@@ -107,7 +107,9 @@ struct Operands {
   // del_range, scan, watch: the range is [key, range_end). Empty: to the end of the keyspace.
   Bytes range_end{};
   bool single_key = false;  // watch: `key` alone
-  std::int64_t delta = 0;   // increment
+  // increment: the amount. scan: if positive, the bytes of a page. The two share a field because
+  // earlier releases ignore this one in a scan, and would drop a request with a new one.
+  std::int64_t delta = 0;
   // put, cas, increment, lock: the key is deleted after this time. 0: never.
   Duration ttl{};
   // watch: the first revision wanted; 0: only changes from now on. compact: history up to this

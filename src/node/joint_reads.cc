@@ -110,6 +110,9 @@ class OrderedScan final : public Gathering {
     constexpr std::size_t spare_keys = 8;
     const std::size_t share = 2 * keys_max_ / keyspace.partitions.size() + spare_keys;
     keys_max = static_cast<std::uint32_t>(std::min(keys_max_, share));
+    constexpr std::size_t spare_bytes = 96 * limits::kibi;
+    request.operands->delta =
+        static_cast<std::int64_t>(2 * limits::scan_page_bytes_max / keyspace.partitions.size() + spare_bytes);
     if (cursor > request.key.view()) request.key = Bytes(cursor);
     for (const topology::Partition& partition : keyspace.partitions) add_part(request, partition.id);
   }

@@ -12,6 +12,8 @@ constexpr std::size_t rows_per_step = 256;
 ScanPage::ScanPage(const Operands& operands, Results& results)
     : keys_only_(operands.keys_only),
       keys_max_(operands.keys_max == 0 ? limits::scan_page_keys_max : operands.keys_max),
+      bytes_max_(std::min(operands.delta > 0 ? static_cast<std::size_t>(operands.delta) : SIZE_MAX,
+                          limits::scan_page_bytes_max)),
       results_(results) {}
 
 std::size_t ScanPage::rows_wanted() const { return std::min(rows_per_step, keys_max_ - results_.items.size() + 1); }
@@ -19,8 +21,7 @@ std::size_t ScanPage::rows_wanted() const { return std::min(rows_per_step, keys_
 bool ScanPage::take(ByteView key, const Version& version, Bytes value, bool is_wanted) {
   const std::size_t row_bytes = key.size() + value.size();
   const std::size_t size = keys_only_ ? key.size() : row_bytes;
-  const bool is_full =
-      results_.items.size() >= keys_max_ || (!results_.items.empty() && bytes_ + size > limits::scan_page_bytes_max);
+  const bool is_full = results_.items.size() >= keys_max_ || (!results_.items.empty() && bytes_ + size > bytes_max_);
   if (rows_ >= scan_rows_max || read_bytes_ >= scan_read_bytes_max || (is_wanted && is_full)) {
     results_.next_key = Bytes(key);
     return false;

@@ -19,6 +19,7 @@ class ScanPage {
   // The number of rows to read next: at most those that may still fit into the page, and the one
   // that ends it. A large page takes several reads.
   std::size_t rows_wanted() const;
+  std::size_t bytes_max() const { return bytes_max_; }
   // Takes the next row. An unwanted row counts only as read: it is deleted, expired or, in ap,
   // outside the range, because ap rows are ordered by a hash of the key. Returns false if the page
   // is complete, and notes in the results that the next one begins with this row.
@@ -27,6 +28,7 @@ class ScanPage {
  private:
   bool keys_only_;
   std::size_t keys_max_;
+  const std::size_t bytes_max_;
   Results& results_;
   std::size_t rows_ = 0;
   std::size_t read_bytes_ = 0;
