@@ -264,13 +264,15 @@ void PipeCall::deliver(std::vector<AdmittedAnswer> answers) {
     const RequestId id = answer.response.id;
     const auto it = open_.find(id.value());
     if (it == open_.end()) continue;
-    if (!answer.response.more) {
+    const std::string& watched = it->second.keyspace;
+    if (auto allowed = watched.empty() ? Result<void>() : owner_.gate().admit(caller_, access::Role::read, watched);
+        !allowed) {
+      owner_.front().cancel(id_, {id});
+      answer = {.response = rift::refuse(id, Code::denied, std::move(allowed.error().detail))};
+    } else if (!answer.response.more) {
       const Code code = answer.response.code;
       bound_answer(answer, outbox_bytes_);
       if (answer.response.code != code) ++owner_.gate().refusals().slow_reader;
-    } else if (auto allowed = owner_.gate().admit(caller_, access::Role::read, it->second.keyspace); !allowed) {
-      owner_.front().cancel(id_, {id});
-      answer = {.response = rift::refuse(id, Code::denied, std::move(allowed.error().detail))};
     } else if (!it->second.backlog.admit(answer, outbox_bytes_)) {
       ++owner_.gate().refusals().slow_reader;
       owner_.front().cancel(id_, {id});

@@ -85,6 +85,7 @@ class StreamCalls final : public Calls {
   }
   // Counts a call that has arrived. Returns false if it is one too many.
   bool count_call() { return ++bounds_.calls <= bounds_.calls_max; }
+  bool is_half_full() const { return bounds_.calls > bounds_.calls_max / 2; }
   void forget_call() { --bounds_.calls; }
   bool is_draining() const { return is_draining_; }
   RequestHandler& front() { return *context_.front; }

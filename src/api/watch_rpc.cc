@@ -8,6 +8,7 @@
 #include "api/admission.h"
 #include "api/backlog.h"
 #include "api/calls.h"
+#include "api/errors.h"
 #include "api/raw_messages.h"
 #include "api/stream_calls.h"
 #include "riftkv/v1/kv.grpc.pb.h"
@@ -66,7 +67,10 @@ void WatchCall::begin() {
   grpc::ByteBuffer received;
   received.Swap(&request_);  // a call that stays open must not keep it
   caller_ = identify(owner_.gate(), context_);
-  if (auto known = owner_.gate().admit(caller_); !known) return end(Code::denied, std::move(known.error().detail));
+  if (const auto known = owner_.gate().admit(caller_); !known) {
+    // A message keeps the call open until the stranger reads it. A status does not.
+    return owner_.is_half_full() ? finish(to_status(known.error())) : end(Code::denied, known.error().detail);
+  }
   v1::ExecuteRequest asked;
   if (const grpc::Status decoded = decode_request(received, asked); !decoded.ok()) return finish(decoded);
   auto request = rpc::to_request(only_request, *asked.mutable_operation());

@@ -2,6 +2,7 @@
 // one key, and the ledger of lost writes. No other node is asked.
 #include <algorithm>
 
+#include "base/coding.h"
 #include "base/limits.h"
 #include "kv/map_age.h"
 #include "node/node.h"
@@ -119,7 +120,12 @@ Result<LossPage> Node::loss_page(const topology::Keyspace& keyspace, const std::
       page.next = rest.first = row.key + '\0';
       const auto row_key = TRY(wire::parse_ledger_key(row.key));
       const auto& all = keyspace.partitions;
-      if (std::none_of(all.begin(), all.end(), [&](const auto& p) { return p.id == row_key.partition; })) continue;
+      if (std::none_of(all.begin(), all.end(), [&](const auto& p) { return p.id == row_key.partition; })) {
+        // The caller may not read this row, so the cursor must not show its key or writer.
+        page.next = wire::ledger_range(row_key.seen_at, WallTime::max()).first;
+        put_u32(page.next, row_key.partition.value() + 1);
+        continue;
+      }
       auto record = TRY(wire::decode_ledger(row.value));
       bytes += row.value.size();
       page.losses.push_back({.partition = row_key.partition,

@@ -15,9 +15,10 @@ constexpr std::size_t stranger_bytes_max = 96 * limits::kibi;
 constexpr Duration stranger_time_max = std::chrono::seconds(10);
 
 bool is_for_strangers(const Words& words) {
-  const auto is_auth = [](const Bytes& word) { return is_word(word, "auth"); };
-  return is_auth(words[0]) || is_word(words[0], "quit") ||
-         (is_word(words[0], "hello") && words.size() >= 5 && is_auth(words[2]));
+  if (!is_word(words[0], "hello"))
+    return is_word(words[0], "auth") || is_word(words[0], "quit") || is_word(words[0], "reset");
+  const std::size_t at = words.size() > 2 && is_word(words[2], "setname") ? 4 : 2;
+  return words.size() >= at + 3 && is_word(words[at], "auth");
 }
 
 // A client that pipelines would go on as if these had been done, in another keyspace or outside its
@@ -79,9 +80,10 @@ Result<void> Session::log_in(ByteView user, ByteView password) {
   if (shared_.gate.is_closed() || password.starts_with(access::token_prefix)) {
     access::Proof proof = visitor_.proof;
     proof.token = password;
-    visitor_.caller = shared_.gate.identify(proof);
-    if (!shared_.gate.admit(visitor_.caller))
+    access::Caller caller = shared_.gate.identify(proof);
+    if (!shared_.gate.admit(caller))
       return fail(Code::denied, "WRONGPASS invalid username-password pair or user is disabled.");
+    visitor_.caller = std::move(caller);
     visitor_.bytes_as_stranger = 0;
   }
   const bool is_own_name = visitor_.caller.kind == access::Caller::Kind::user && user == visitor_.caller.name;

@@ -372,6 +372,16 @@ class AgedLosses : public Story {
   const NodeId node_{1};
 };
 
+TEST_F(AgedLosses, OfAnotherKeyspaceDoNotShowInACursor) {
+  std::string cursor;
+  cluster_.node(node_).executor().post([&] {
+    cluster_.node(node_).node().conflicts("carts", {}, 100,
+                                          [&](const Result<LossPage>& page) { cursor = MUST(page).next; });
+  });
+  world_.run_for(seconds(1));
+  EXPECT_EQ(cursor.size(), 12U) << "a time and a partition, but no hash of a key and no writer";
+}
+
 TEST_F(AgedLosses, GoWithLaterOnesAndLeaveNothingToStepOver) {
   lose_some();
   ASSERT_GT(rows(), aged);
