@@ -11,7 +11,9 @@
 
 namespace rift {
 
-enum class Readers : std::uint8_t { owner, everybody };
+// If root writes the file, it goes to the owner of its folder, except with `writer`. So a service
+// can read what root has renewed for it.
+enum class Readers : std::uint8_t { writer, owner, everybody };
 
 class DurableFile {
  public:
@@ -20,8 +22,7 @@ class DurableFile {
   ~DurableFile();  // without commit(), removes what was written
 
   Result<void> append(ByteView bytes);
-  // Replaces any file of this name. The new one gets its owner from the folder, so that a service
-  // can read what root has renewed for it.
+  // Replaces any file of this name.
   Result<void> commit();
 
  private:
@@ -29,9 +30,10 @@ class DurableFile {
     void operator()(std::FILE* file) const { std::fclose(file); }
   };
   DurableFile() = default;
+  Result<void> name_draft();
 
   std::string path_;
-  std::string draft_;
+  std::string draft_;  // empty while the file has no name
   std::unique_ptr<std::FILE, Close> file_;
 };
 

@@ -45,6 +45,17 @@ std::string csv_cell(ByteView text) {
   return cell + "\"";
 }
 
+// A spreadsheet may also split at a semicolon, a tab or a line end, and may skip blanks and quotes.
+bool may_be_formula(ByteView cell) {
+  while (!cell.empty()) {
+    ByteView part = cell.substr(0, cell.find_first_of(";\t\r\n"));
+    cell.remove_prefix(std::min(part.size() + 1, cell.size()));
+    part.remove_prefix(std::min(part.find_first_not_of(" \""), part.size()));
+    if (part.find_first_of("=+-@") == 0 && part.find_first_not_of("0123456789.", 1) != part.npos) return true;
+  }
+  return false;
+}
+
 class Exporter {
  public:
   static Result<Exporter> create(const ExportOptions& options) {
@@ -54,7 +65,7 @@ class Exporter {
       if (options.format.empty() && ascii_lower(options.path).ends_with(ending))
         return rift::fail(Code::invalid, fmt::format("an export is no {} file; name it .csv or .jsonl", ending));
     }
-    if (options.path != "-") made.file_.emplace(TRY(DurableFile::create(options.path, Readers::owner)));
+    if (options.path != "-") made.file_.emplace(TRY(DurableFile::create(options.path, Readers::writer)));
     if (options.has_mark) made.buffer_ = "\xEF\xBB\xBF";
     if (made.is_csv_) made.buffer_ += "key,value,ttl\r\n";
     return made;
@@ -87,8 +98,7 @@ class Exporter {
         return rift::fail(Code::invalid,
                           fmt::format("the key '{}' or its value is no text, which CSV cannot hold; say --format jsonl",
                                       chaos::report::printable(key, 64)));
-      const bool is_number = cell.find_first_not_of("0123456789.", 1) == cell.npos;
-      if (cell.find_first_of("=+-@") == 0 && !is_number) ++formulas_;
+      if (may_be_formula(cell)) ++formulas_;
     }
     return fmt::format("{},{},{}\r\n", csv_cell(key), csv_cell(value), ttl);
   }
