@@ -48,7 +48,7 @@ Result<History> read(const std::string& path, std::atomic<std::uint64_t>& lines)
   history::HistoryReader reader;
   while (auto line = TRY(file.next())) {
     const auto added = reader.add(line->text);
-    const bool is_cut_off = line->end.empty() && file.lines() > 1;
+    const bool is_cut_off = line->end.empty() && file.lines() > 1 && !json::accept(line->text);
     if (!added && !is_cut_off) return rift::fail(added.error().code, file.name() + ": " + added.error().detail);
     ++lines;
   }

@@ -1,6 +1,7 @@
 #include "history/json.h"
 
 #include <charconv>
+#include <cmath>
 #include <utility>
 
 #include <fmt/core.h>
@@ -218,6 +219,14 @@ std::optional<std::int64_t> JsonScanner::integer() {
   const char* begin = text_.data() + at_;
   const auto [end, error] = std::from_chars(begin, text_.data() + text_.size(), value);
   if (error != std::errc{}) return std::nullopt;
+  if (end != text_.data() + text_.size() && (*end == '.' || *end == 'e' || *end == 'E')) {
+    // Some programs write 1000 as 1000.0 or 1e3. From 2^53 on, they may have rounded it.
+    double number = 0;
+    const auto parsed = std::from_chars(begin, text_.data() + text_.size(), number);
+    if (parsed.ec != std::errc{} || number != std::trunc(number) || std::abs(number) >= 0x1p53) return std::nullopt;
+    at_ += static_cast<std::size_t>(parsed.ptr - begin);
+    return static_cast<std::int64_t>(number);
+  }
   at_ += static_cast<std::size_t>(end - begin);
   return value;
 }

@@ -42,19 +42,35 @@ bool parse_prefixed(std::string_view text, char prefix, auto& out) {
   return !text.empty() && text.front() == prefix && parse_number(text.substr(1), out);
 }
 
+std::string_view expected_of(std::string_view member) {
+  if (member == "time" || member == "start") return ": it is a whole number of nanoseconds, without quotes";
+  if (member == "index" || member == "process") return ": it is a whole number, without quotes";
+  if (member == "type") return ": it is invoke, ok, fail or info";
+  if (member != "value") return "; docs/reference/history.md describes it";
+  return ": it is [\"key\", value], with a string as the key. Jepsen's histories of one register have no keys; add "
+         "one: "
+         "jq -c 'select(.process != \"nemesis\") | .value |= [\"k\", .]'. Elle's transactions cannot be checked";
+}
+
 class LineReader {
  public:
   LineReader(std::string_view text, TextPool& texts) : json_(text), texts_(texts) {}
 
   // Returns the line, or what is wrong with it.
   Result<Line> read() {
-    if (!json_.take('{')) return wrong("no object");
+    const bool is_array = json_.take('[');
+    const bool is_object = json_.take('{');
+    if (json_.peek(':') || json_.peek('#'))
+      return wrong("this looks like EDN; convert it to JSON, one object per line");
+    if (is_array) return wrong("a JSON array; a history has one object per line: jq -c '.[]' FILE | rift check -");
+    if (!is_object) return wrong("no object; a history has one JSON object per line");
+    if (json_.at_end()) return wrong("an object over several lines; join them: jq -c . FILE | rift check -");
     if (!json_.take('}')) {
       do {
         const auto name = json_.string_in(name_);
         if (!name || !json_.take(':')) return wrong("no key");
         const std::string_view key = *name;
-        if (!member(key)) return wrong("the member \"" + std::string(key) + "\" is malformed");
+        if (!member(key)) return wrong(fmt::format("the member \"{}\" is malformed{}", key, expected_of(key)));
       } while (json_.take(','));
       if (!json_.take('}')) return wrong("the object does not end");
     }
