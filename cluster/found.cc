@@ -71,6 +71,11 @@ std::optional<std::string> why_removed(const IdentityReply& node, const std::opt
   if (!map || node.identity.cluster.is_zero()) return std::nullopt;
   const topology::Member* member = map->member(node.identity.node);
   if (member != nullptr && member->state == topology::MemberState::active) return std::nullopt;
+  if (member != nullptr && member->state == topology::MemberState::leaving)
+    return fmt::format(
+        "{0} is still leaving, and may hold the only copy of some data: keep its folder, and finish with `rift members "
+        "remove {0}`",
+        to_string(node.identity.node));
   return fmt::format("{0} was removed from the cluster; with an empty data folder `rift members add {1}` takes it in",
                      to_string(node.identity.node), node.client_address);
 }

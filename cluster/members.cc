@@ -199,7 +199,16 @@ Result<topology::Catalog> Members::admit(const MemberChange& request, const std:
 
 Result<topology::Catalog> Members::add(const std::string& address) const {
   const IdentityReply newcomer = TRY(identity_of(address));
-  const ClusterId cluster = TRY(catalog()).cluster;
+  const topology::Catalog map = TRY(catalog());
+  const ClusterId cluster = map.cluster;
+  const topology::Member* known = map.member(newcomer.identity.node);
+  if (known != nullptr && known->disk != newcomer.identity.disk) {
+    const auto other = AdminClient(known->client_address).identity();
+    if (other && other->identity.disk == known->disk)
+      return rift::fail(Code::invalid,
+                        fmt::format("{} already runs at {}. Stop the node at {}, and set it up with another number",
+                                    to_string(known->node), known->client_address, address));
+  }
   if (!newcomer.identity.cluster.is_zero() && newcomer.identity.cluster != cluster)
     return rift::fail(Code::invalid,
                       fmt::format("{} at {} belongs to another cluster, {}", to_string(newcomer.identity.node), address,

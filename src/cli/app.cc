@@ -150,9 +150,19 @@ void add_verbs(CLI::App& app, Context& context) {
   explain_dashes(app);
 }
 
+// --endpoints takes all words that follow it. With `del --all`, it would swallow a stray key.
+void guard_delete_all(CLI::App& app, const std::vector<std::string>& words) {
+  const auto has = [&](std::string_view flag) {
+    return std::ranges::any_of(words, [&](const std::string& word) { return word.starts_with(flag); });
+  };
+  if (has("--all") && !has("--prefix") && !has("--range"))
+    app.get_subcommand("del")->get_option("--endpoints")->allow_extra_args(false);
+}
+
 // The parser calls the verb back, so the verb runs inside this function.
 Exit parse(CLI::App& app, const Context& context, const std::vector<std::string>& words) {
   try {
+    guard_delete_all(app, words);
     std::vector<std::string> marked = mark_values(app, words);
     // The parser's own flag would ignore -o json.
     if (!marked.empty() && marked.front() == "--version") marked.front() = "version";
