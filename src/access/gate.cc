@@ -33,8 +33,11 @@ Caller Gate::identify(const Proof& proof) const {
   }
   if (!options_.is_closed) return {.kind = Caller::Kind::anonymous, .name = proof.host};
   for (const std::string& name : proof.certified_names) {
-    // A node could do anything through the port for peers anyway.
-    if (name == any_node_name) return {.kind = Caller::Kind::root, .name = std::string(topology::root_user)};
+    // A member could do anything through the port for peers anyway.
+    if (name == any_node_name)
+      return {.kind = Caller::Kind::node,
+              .name = std::string(topology::root_user),
+              .certified_names = proof.certified_names};
     if (!name.ends_with(user_name_suffix)) continue;
     const std::string user = name.substr(0, name.size() - user_name_suffix.size());
     return {.kind = user == topology::root_user ? Caller::Kind::root : Caller::Kind::user, .name = user};
@@ -49,7 +52,16 @@ const topology::User* Gate::user_of(const Caller& caller) const {
   return caller.token_hash.empty() || caller.token_hash == found->second.token_hash ? &found->second : nullptr;
 }
 
+// A node without a map serves no data. Any node may found it, or let it join.
+bool Gate::is_member(const Caller& caller) const {
+  return !catalog_ || std::ranges::any_of(catalog_->members, [&](const auto& member) {
+    return member.second.state != topology::MemberState::lost &&
+           std::ranges::count(caller.certified_names, certified_name(member.first)) > 0;
+  });
+}
+
 bool Gate::knows(const Caller& caller) const {
+  if (caller.kind == Caller::Kind::node) return is_member(caller);
   return caller.kind == Caller::Kind::anonymous || caller.kind == Caller::Kind::root || user_of(caller) != nullptr;
 }
 
@@ -61,6 +73,9 @@ bool Gate::allows(const Caller& caller, Role role, std::string_view keyspace) co
 Result<void> Gate::admit(const Caller& caller) const {
   if (knows(caller)) return {};
   ++refusals().denied;
+  if (caller.kind == Caller::Kind::node)
+    return fail(Code::denied,
+                "this is the certificate of a node that is not a member; use that of a member or of root");
   return fail(Code::denied, "no valid token or certificate");
 }
 

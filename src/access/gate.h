@@ -28,10 +28,11 @@ struct Proof {
 // connections too.
 struct Caller {
   // anonymous: it has shown nothing to an open node. stranger: it has shown nothing valid.
-  enum class Kind : std::uint8_t { stranger, anonymous, root, user };
+  enum class Kind : std::uint8_t { stranger, anonymous, root, node, user };
   Kind kind = Kind::stranger;
-  std::string name{};        // anonymous: its IP address
-  std::string token_hash{};  // empty: it has shown a certificate
+  std::string name{};                          // anonymous: its IP address
+  std::string token_hash{};                    // empty: it has shown a certificate
+  std::vector<std::string> certified_names{};  // of a node
 };
 
 class Gate {
@@ -48,7 +49,8 @@ class Gate {
 
   // A token counts before a certificate, and on an open node too.
   Caller identify(const Proof& proof) const;
-  // False for a stranger, and for a user that was removed or has got another token.
+  // False for a stranger, for a user that was removed or has got another token, and for a node
+  // that is no member.
   bool knows(const Caller& caller) const;
   bool allows(const Caller& caller, Role role, std::string_view keyspace) const;
 
@@ -70,6 +72,7 @@ class Gate {
     Time next_cleaning GUARDED_BY(mutex){};
   };
 
+  bool is_member(const Caller& caller) const;
   const topology::User* user_of(const Caller& caller) const;
 
   Options options_;

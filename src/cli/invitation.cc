@@ -17,7 +17,9 @@ std::string invitation_text(const Invitation& invitation) {
                                        {"endpoints", invitation.endpoints},
                                        {"authority", invitation.identity.authority},
                                        {"certificate", invitation.identity.own.certificate},
-                                       {"key", invitation.identity.own.key}};
+                                       {"key", invitation.identity.own.key},
+                                       {"root_certificate", invitation.root.certificate},
+                                       {"root_key", invitation.root.key}};
   return text.dump() + "\n";
 }
 
@@ -26,10 +28,14 @@ Result<Invitation> parse_invitation(const std::string& text) {
   try {
     const auto given = nlohmann::ordered_json::parse(text);
     if (given.at("schema").get<std::string>() != invitation_schema) return none;
-    const Invitation invitation{.node = NodeId(given.at("node").get<std::uint32_t>()),
-                                .endpoints = given.at("endpoints").get<std::vector<std::string>>(),
-                                .identity = {.authority = given.at("authority"),
-                                             .own = {.certificate = given.at("certificate"), .key = given.at("key")}}};
+    const Invitation invitation{
+        .node = NodeId(given.at("node").get<std::uint32_t>()),
+        .endpoints = given.at("endpoints").get<std::vector<std::string>>(),
+        .identity = {.authority = given.at("authority"),
+                     .own = {.certificate = given.at("certificate"), .key = given.at("key")}},
+        // A token of an earlier release has only the node's key.
+        .root = {.certificate = given.at(given.contains("root_key") ? "root_certificate" : "certificate"),
+                 .key = given.at(given.contains("root_key") ? "root_key" : "key")}};
     for (const std::string& endpoint : invitation.endpoints) {
       if (!check_endpoint(endpoint)) return none;
     }

@@ -1,5 +1,5 @@
 // The token with which a machine joins a closed cluster: one line of JSON. It holds the new node's
-// private key, so it is as secret as that. Pure.
+// private key, and one of root that soon expires. Pure.
 #pragma once
 
 #include <string>
@@ -13,6 +13,7 @@ struct Invitation {
   NodeId node;
   std::vector<std::string> endpoints;  // of the members
   access::Identity identity;
+  access::KeyPair root{};  // adds the node, whose own certificate counts only after that
 };
 
 std::string invitation_text(const Invitation& invitation);

@@ -10,6 +10,7 @@
 
 #include "base/address.h"
 #include "base/text_file.h"
+#include "base/wall.h"
 #include "chaos/live/network.h"
 #include "cli/empty_word.h"
 #include "cli/invitation.h"
@@ -18,12 +19,14 @@
 #include "cluster/found.h"
 #include "cluster/members.h"
 #include "server/config.h"
+#include "topology/users.h"
 
 namespace rift::cli {
 namespace {
 
 constexpr std::chrono::days authority_life{3650};
 constexpr std::chrono::days node_certificate_life{365};
+constexpr std::chrono::hours invitation_life{24};
 constexpr std::size_t invitation_bytes_max = 64 * limits::kibi;
 constexpr NodeId first_node{1};
 
@@ -80,14 +83,34 @@ Result<void> invite_machine(const SetupOptions& options) {
     return rift::fail(Code::invalid, fmt::format("{} is this machine; invite another number", to_string(config.node)));
   invitation.identity =
       TRY(access::issue(*authority, {.node = invitation.node, .hosts = options.hosts, .life = node_certificate_life}));
+  invitation.root =
+      TRY(access::issue(*authority, {.user = std::string(topology::root_user), .life = invitation_life})).own;
   struct stat output {};
   if (::fstat(STDOUT_FILENO, &output) == 0 && S_ISREG(output.st_mode) && ::fchmod(STDOUT_FILENO, 0600) != 0)
     tell("Cannot give the file mode 600: other users may be able to read it.\n");
   write_out("{}", invitation_text(invitation));
-  tell("This token gives full access to the cluster for a year.\n");
+  tell("This token gives full access to the cluster: for {} hours, and while {} is a member.\n",
+       invitation_life.count(), to_string(invitation.node));
   tell("Copy this token to the new machine over a safe line, run `rift join{} FILE` there, and delete both copies.\n",
        catalog.member(invitation.node) != nullptr ? " --replace" : "");
   return {};
+}
+
+// Clients read certificates from files. So the token's key of root lies in a folder meanwhile.
+Result<void> become_member(const Machine& machine, const Invitation& invitation, const std::string& address,
+                           bool replaces) {
+  const TlsFolder root{machine.folder + "/.rift-join"};
+  TRY(access::write_identity(root, {.authority = invitation.identity.authority, .own = invitation.root}));
+  ::setenv("RIFT_TLS", root.path.c_str(), /*overwrite=*/1);
+  const cluster::Members members(invitation.endpoints);
+  const auto joined = replaces ? members.replace(invitation.node, address) : members.add(address);
+  ::setenv("RIFT_TLS", machine.tls().path.c_str(), /*overwrite=*/1);
+  std::error_code ignored;
+  std::filesystem::remove_all(root.path, ignored);
+  if (joined || joined.error().code == Code::already_exists) return {};
+  if (joined.error().code == Code::denied)
+    return rift::fail(Code::denied, "the cluster does not accept this token; make a new one with `rift invite`");
+  return tl::unexpected(joined.error());
 }
 
 Result<void> join_machine(const SetupOptions& options) {
@@ -97,11 +120,12 @@ Result<void> join_machine(const SetupOptions& options) {
                       "say - and paste it");
   const std::string text = TRY(read_text(options.word, invitation_bytes_max));
   const Invitation invitation = TRY(parse_invitation(text));
+  if (TRY(access::end_of(invitation.root.certificate)) <= wall_now())
+    return rift::fail(Code::invalid, fmt::format("this token has expired; make a new one: rift invite {}",
+                                                 to_string(invitation.node)));
   const Machine machine = TRY(prepare_machine(options.machine, invitation.node));
   const std::string address = TRY(set_up_node(machine, invitation.node, invitation.identity));
-  const cluster::Members members(invitation.endpoints);
-  const auto joined = options.replaces ? members.replace(invitation.node, address) : members.add(address);
-  if (!joined && joined.error().code != Code::already_exists) return tl::unexpected(joined.error());
+  TRY(become_member(machine, invitation, address, options.replaces));
   TRY(cluster::wait_until_ready({address}));
   const topology::Catalog catalog = TRY(AdminClient(address).catalog());
   write_out("{} serves at {}; the cluster has {} nodes.\nTo administer it from this shell:   . {}\n",
