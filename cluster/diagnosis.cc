@@ -143,8 +143,10 @@ void examine_certificates(Examination it) {
                 fmt::format("its log names the cause (server.certificate); rift certs node {} makes new ones", name));
     if (const std::string warning = access::expiry_warning(process.certificate_end, process.now); !warning.empty())
       it.report(process.certificate_end <= process.now ? Severity::problem : Severity::warning,
-                fmt::format("the certificate of {} {}", name, warning),
-                fmt::format("rift certs node {}, and copy the files into its node.tls", name));
+                fmt::format("the {}certificate of {} {}", process.ca_expires_first ? "CA " : "", name, warning),
+                process.ca_expires_first
+                    ? access::change_authority_hint
+                    : fmt::format("rift certs node {}, and copy the files into its node.tls", name));
   }
   it.otherwise(is_closed ? fmt::format("all are valid for more than {} days", access::expiry_notice.count())
                          : "none are needed: the nodes listen on loopback only");

@@ -154,6 +154,9 @@ Result<Chain> verify_for(int purpose, const Chain& own, const Chain& authorities
   const bool is_valid = X509_verify_cert(context.get()) == 1;
   ERR_clear_error();
   if (is_valid) return Chain(X509_STORE_CTX_get1_chain(context.get()));
+  if (X509_STORE_CTX_get_error(context.get()) == X509_V_ERR_CERT_HAS_EXPIRED &&
+      X509_STORE_CTX_get_error_depth(context.get()) > 0)
+    return fail(Code::invalid, "the CA certificate has expired, so the cluster needs a new CA");
   return fail(Code::invalid, fmt::format("tls.crt is not valid for a node under ca.crt: {}",
                                          X509_verify_cert_error_string(X509_STORE_CTX_get_error(context.get()))));
 }
@@ -176,6 +179,8 @@ Result<Identity> issue(const KeyPair& authority, const Subject& subject) {
   const Key issuer_key = TRY(parse_key_of(issuer, authority.key, "ca.key"));
   const bool is_node = subject.node != NodeId();
   const std::string names = TRY(names_of(subject));
+  if (X509_cmp_current_time(X509_get0_notAfter(issuer)) < 0)
+    return fail(Code::invalid, "the CA certificate has expired; make a new CA with `rift certs init --ca FOLDER`");
   const Draft draft{.common_name = is_node ? to_string(subject.node) : subject.user,
                     .life = subject.life,
                     .extensions = {{NID_basic_constraints, "critical,CA:FALSE"},

@@ -15,6 +15,9 @@ namespace rift::access {
 // From then on, a node warns of the end of its certificate.
 constexpr std::chrono::days expiry_notice{30};
 
+constexpr const char* change_authority_hint =
+    "change the CA, as docs/reference/security.md describes; a new node certificate does not help";
+
 struct KeyPair {
   std::string certificate;
   std::string key;

@@ -25,7 +25,7 @@ struct CertsOptions {
 
 struct MadeCertificate {
   std::string folder;
-  std::string certificate;
+  std::string certificate;  // the first of its chain to expire
   std::string next_step;
 };
 
@@ -52,7 +52,10 @@ Result<MadeCertificate> make_certificate(const std::string& kind, const CertsOpt
   const access::Identity identity = TRY(access::issue(*authority, subject));
   TRY(access::check_renewal({folder}, identity));
   TRY(access::write_identity({folder}, identity));
-  return MadeCertificate{folder, identity.own.certificate,
+  const WallTime own_end = TRY(access::end_of(identity.own.certificate));
+  const bool outlasts_authority = TRY(access::end_of(identity.authority)) < own_end;
+  if (outlasts_authority) tell("The CA certificate expires first, and this one is valid only until then.\n");
+  return MadeCertificate{folder, outlasts_authority ? identity.authority : identity.own.certificate,
                          kind == "node" ? "Name this folder in node.tls. A running node takes renewed files by itself."
                                         : "Name this folder in RIFT_TLS."};
 }

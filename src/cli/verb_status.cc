@@ -141,7 +141,9 @@ void print_node(const std::string& endpoint, const Result<StatusReply>& reply) {
     write_out("     INSECURE: everybody who reaches this node can read and delete everything\n");
   if (const std::string warning = access::expiry_warning(status.process.certificate_end, status.process.now);
       !warning.empty())
-    write_out("     tls   the certificate {}: rift certs node {}\n", warning, to_string(status.identity.node));
+    write_out("     tls   the {}certificate {}: {}\n", status.process.ca_expires_first ? "CA " : "", warning,
+              status.process.ca_expires_first ? access::change_authority_hint
+                                              : "rift certs node " + to_string(status.identity.node));
   if (status.map_age && *status.map_age >= map_age_fresh) {
     write_out("     map   {}: keyspaces and members may have changed since\n", describe_map_age(*status.map_age));
   }

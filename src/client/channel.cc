@@ -80,6 +80,10 @@ Result<Dialer> Dialer::create(Credentials credentials) {
     TRY(check_readable(folder.certificate(), "the certificate in the TLS folder"));
     TRY(check_readable(folder.key(), "the key of the certificate"));
   }
+  if (rpc::has_expired(folder.authority()))
+    return fail(Code::invalid, "the CA certificate " + folder.authority() + " has expired");
+  if (rpc::has_expired(folder.certificate()))
+    return fail(Code::invalid, "the certificate " + folder.certificate() + " has expired; renew it with `rift certs`");
   dialer.tls_ = rpc::channel_credentials(folder);
   return dialer;
 }

@@ -18,6 +18,11 @@ Error to_error(const grpc::Status& status) {
   if (status.error_code() == grpc::StatusCode::UNAVAILABLE) {  // before anything could be sent
     if (text.find("Connection refused") != std::string::npos && text.find("failed to connect") != std::string::npos)
       return {Code::unreachable, "no connection: nothing listens on this port"};
+    if (text.find("failed to connect") != std::string::npos &&
+        text.find("CERTIFICATE_VERIFY_FAILED") != std::string::npos)
+      return {Code::unreachable,
+              "no TLS connection: the node's certificate has expired (its log then says so), or it has another "
+              "authority than RIFT_TLS"};
     if (text.find("failed to connect") != std::string::npos && text.find("handshake failed") != std::string::npos)
       return {Code::unreachable,
               "no TLS connection: the node speaks plain text, or has another authority than RIFT_TLS"};

@@ -40,6 +40,7 @@ struct ProcessStatus {
   Exposure exposure = Exposure::unknown;
   // The earlier of the ends of the node's and the authority's certificates; 0: no TLS.
   WallTime certificate_end{};
+  bool ca_expires_first = false;
   std::uint64_t open_files_max = 0;
   std::uint64_t resident_bytes = 0;
   WallTime now{};

@@ -265,6 +265,7 @@ void fill_process(const ProcessStatus& process, v1::Process& message) {
   message.set_release(process.release);
   message.set_exposure(static_cast<v1::Exposure>(process.exposure));
   message.set_certificate_end_ms(static_cast<std::uint64_t>(process.certificate_end.time_since_epoch().count()));
+  message.set_ca_expires_first(process.ca_expires_first);
   message.set_open_files_max(process.open_files_max);
   message.set_resident_bytes(process.resident_bytes);
   message.set_now_ms(static_cast<std::uint64_t>(process.now.time_since_epoch().count()));
@@ -275,6 +276,7 @@ ProcessStatus to_process(const v1::Process& message) {
           .exposure =
               v1::Exposure_IsValid(message.exposure()) ? static_cast<Exposure>(message.exposure()) : Exposure::unknown,
           .certificate_end = WallTime(std::chrono::milliseconds(message.certificate_end_ms())),
+          .ca_expires_first = message.ca_expires_first(),
           .open_files_max = message.open_files_max(),
           .resident_bytes = message.resident_bytes(),
           .now = WallTime(std::chrono::milliseconds(message.now_ms()))};

@@ -7,6 +7,8 @@
 #include <grpcpp/server_context.h>
 #include <grpcpp/support/channel_arguments.h>
 #include <openssl/crypto.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
 #include <unistd.h>
 
 namespace rift::rpc {
@@ -82,6 +84,19 @@ std::shared_ptr<grpc::ChannelCredentials> channel_credentials(const TlsFolder& f
 
 void expect_name(grpc::ChannelArguments& arguments, const std::string& name) {
   arguments.SetSslTargetNameOverride(name);
+}
+
+bool has_expired(const std::string& path) {
+  BIO* const file = BIO_new_file(path.c_str(), "r");
+  int expired = 0;
+  int valid = 0;
+  while (X509* certificate = file != nullptr ? PEM_read_bio_X509(file, nullptr, nullptr, nullptr) : nullptr) {
+    ++(X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0 ? expired : valid);
+    X509_free(certificate);
+  }
+  BIO_free(file);
+  ERR_clear_error();
+  return expired > 0 && valid == 0;
 }
 
 std::vector<std::string> certified_names(const grpc::ServerContext& context) {

@@ -26,6 +26,9 @@ std::shared_ptr<grpc::ChannelCredentials> channel_credentials(const TlsFolder& f
 // With TLS, the server must have this name in its certificate, whatever its address is.
 void expect_name(grpc::ChannelArguments& arguments, const std::string& name);
 
+// Whether the PEM file holds certificates, and all of them have expired.
+bool has_expired(const std::string& path);
+
 // The names in the caller's certificate, which the authority has signed. Empty without one.
 std::vector<std::string> certified_names(const grpc::ServerContext& context);
 

@@ -5,6 +5,12 @@
 
 namespace rift::server {
 
+void CertificateWatch::note_who_expires() {
+  if (!config_.tls.is_set()) return;
+  if (const auto identity = access::read_identity(config_.tls))
+    ca_expires_first_ = end_.load() < access::end_of(identity->own.certificate).value_or(WallTime());
+}
+
 void CertificateWatch::look(WallTime now) {
   if (!config_.tls.is_set()) return;
   const auto found = check_certificate(config_);
@@ -14,10 +20,15 @@ void CertificateWatch::look(WallTime now) {
   if (found && end_.exchange(*found) != *found) {
     LOG_INFO(log_, "server.certificate", "renewed; new connections use the new one");
     next_warning_ = {};
+    note_who_expires();
   }
   const std::string warning = access::expiry_warning(end_, now);
   if (warning.empty() || now < next_warning_) return;
   next_warning_ = now + std::chrono::days(1);
+  if (ca_expires_first_) {
+    LOG_WARN(log_, "server.certificate", "the CA certificate {}; {}", warning, access::change_authority_hint);
+    return;
+  }
   LOG_WARN(log_, "server.certificate", "the certificate {}; renew it: rift certs node {} --out {}", warning,
            to_string(config_.node), config_.tls.path);
 }

@@ -154,6 +154,7 @@ void complete_status(const Process& process, NodeStatus& status) {
   status.process = {.release = RIFT_VERSION,
                     .exposure = process.preflight.exposure,
                     .certificate_end = process.certificate->end(),
+                    .ca_expires_first = process.certificate->ca_expires_first(),
                     .open_files_max = static_cast<std::uint64_t>(rpc::open_files_limit()),
                     .resident_bytes = resident_bytes(),
                     .now = clock_of(process).now().wall};

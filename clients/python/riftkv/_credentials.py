@@ -1,8 +1,12 @@
 """What a client shows to a closed cluster: TLS, and a token or a certificate."""
 from __future__ import annotations
 
+import binascii
+import contextlib
 import ipaddress
 import os
+import re
+import time
 from pathlib import Path
 from typing import Any, Sequence
 
@@ -18,6 +22,16 @@ def _read(path: Path) -> bytes:
         return path.read_bytes()
     except OSError as error:
         raise NotDone("invalid", f"cannot read {path}: {error.strerror}") from None
+
+
+def _has_expired(pem: bytes) -> bool:
+    """Whether all certificates have. The standard library cannot parse one, so this searches for its two dates."""
+    ends = []
+    for body in re.findall(rb"BEGIN CERTIFICATE-+([^-]+)", pem):
+        with contextlib.suppress(binascii.Error):
+            dates = re.search(rb"\x30\x1e\x17\x0d\d{12}Z\x17\x0d(\d{12})Z", binascii.a2b_base64(body))
+            ends.append(dates[1].decode() if dates else "99")  # dates from 2050 on have another form
+    return bool(ends) and max(ends) < time.strftime("%y%m%d%H%M%S", time.gmtime())
 
 
 def _is_loopback(address: str) -> bool:
@@ -39,6 +53,9 @@ class Credentials:
         if tls := tls or os.environ.get("RIFT_TLS"):
             folder = Path(tls)
             own = [_read(folder / name) for name in ("tls.key", "tls.crt") if (folder / "tls.crt").exists()]
+            for what, path in (("the CA certificate", folder / "ca.crt"), ("the certificate", folder / "tls.crt")):
+                if path.exists() and _has_expired(_read(path)):
+                    raise NotDone("invalid", f"{what} {path} has expired")
             self._tls = grpc.ssl_channel_credentials(_read(folder / "ca.crt"), *own)
 
     def channel(self, address: str, options: Sequence[tuple[str, Any]]) -> Any:

@@ -233,10 +233,12 @@ class Disk(_message.Message):
     def __init__(self, free_bytes: _Optional[int] = ..., reserve_bytes: _Optional[int] = ...) -> None: ...
 
 class DropKeyspaceRequest(_message.Message):
-    __slots__ = ["name"]
+    __slots__ = ["name", "only_if_restoring"]
     NAME_FIELD_NUMBER: _ClassVar[int]
+    ONLY_IF_RESTORING_FIELD_NUMBER: _ClassVar[int]
     name: str
-    def __init__(self, name: _Optional[str] = ...) -> None: ...
+    only_if_restoring: bool
+    def __init__(self, name: _Optional[str] = ..., only_if_restoring: bool = ...) -> None: ...
 
 class DropKeyspaceResponse(_message.Message):
     __slots__ = ["catalog"]
@@ -583,20 +585,22 @@ class PeerProgress(_message.Message):
     def __init__(self, node: _Optional[int] = ..., match: _Optional[int] = ..., lives: bool = ...) -> None: ...
 
 class Process(_message.Message):
-    __slots__ = ["certificate_end_ms", "exposure", "now_ms", "open_files_max", "release", "resident_bytes"]
+    __slots__ = ["ca_expires_first", "certificate_end_ms", "exposure", "now_ms", "open_files_max", "release", "resident_bytes"]
+    CA_EXPIRES_FIRST_FIELD_NUMBER: _ClassVar[int]
     CERTIFICATE_END_MS_FIELD_NUMBER: _ClassVar[int]
     EXPOSURE_FIELD_NUMBER: _ClassVar[int]
     NOW_MS_FIELD_NUMBER: _ClassVar[int]
     OPEN_FILES_MAX_FIELD_NUMBER: _ClassVar[int]
     RELEASE_FIELD_NUMBER: _ClassVar[int]
     RESIDENT_BYTES_FIELD_NUMBER: _ClassVar[int]
+    ca_expires_first: bool
     certificate_end_ms: int
     exposure: Exposure
     now_ms: int
     open_files_max: int
     release: str
     resident_bytes: int
-    def __init__(self, release: _Optional[str] = ..., exposure: _Optional[_Union[Exposure, str]] = ..., certificate_end_ms: _Optional[int] = ..., open_files_max: _Optional[int] = ..., resident_bytes: _Optional[int] = ..., now_ms: _Optional[int] = ...) -> None: ...
+    def __init__(self, release: _Optional[str] = ..., exposure: _Optional[_Union[Exposure, str]] = ..., certificate_end_ms: _Optional[int] = ..., open_files_max: _Optional[int] = ..., resident_bytes: _Optional[int] = ..., now_ms: _Optional[int] = ..., ca_expires_first: bool = ...) -> None: ...
 
 class RecoverRequest(_message.Message):
     __slots__ = ["epoch", "lost", "survivors"]
