@@ -7,9 +7,11 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import os
 import re
 import threading
 import time
+import weakref
 from typing import Any, Callable, Sequence
 
 import grpc
@@ -105,6 +107,17 @@ class Stream:
         self._room.release(2)
 
 
+_process_of: weakref.WeakKeyDictionary[Nodes, int] = weakref.WeakKeyDictionary()
+
+
+def _check_fork() -> None:
+    """Without its fork handlers, gRPC waits for threads that only the parent has."""
+    is_off = os.environ.get("GRPC_ENABLE_FORK_SUPPORT", "").lower() in ("0", "false", "no")
+    if is_off and any(process != os.getpid() and not nodes.is_closed for nodes, process in _process_of.copy().items()):
+        raise NotDone("invalid", "this process was forked with an open client, and GRPC_ENABLE_FORK_SUPPORT is off",
+                      "unset that variable, connect only after the fork, or start workers with 'spawn'")
+
+
 class Nodes:
     def __init__(self, endpoints: Sequence[str], pinned: bool, credentials: Credentials) -> None:
         self._credentials = credentials
@@ -119,6 +132,8 @@ class Nodes:
         self.map = admin.Catalog()
         self.on_new_map: Callable[[], None] = lambda: None
         self.is_closed = False
+        _check_fork()
+        _process_of[self] = os.getpid()
 
     def addresses(self) -> list[str]:
         members = [] if self.is_pinned else [member.client_address for member in self.map.members]
