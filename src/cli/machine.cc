@@ -1,9 +1,6 @@
 #include "cli/machine.h"
 
-#include <fcntl.h>
 #include <pwd.h>
-#include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cstdlib>
@@ -16,8 +13,8 @@
 #include "base/durable_file.h"
 #include "base/private_folder.h"
 #include "base/text_file.h"
+#include "cli/service.h"
 #include "cli/verbs.h"
-#include "cli/wait_line.h"
 #include "client/admin.h"
 #include "server/advertise.h"
 #include "server/config_text.h"
@@ -27,7 +24,7 @@ namespace {
 
 constexpr std::uint32_t peer_port_offset = 100;
 constexpr std::uint32_t http_port_offset = 1000;
-constexpr Duration service_start_limit = std::chrono::seconds(30);
+constexpr Duration identity_limit = std::chrono::seconds(2);
 
 bool is_there(const std::string& path) {
   std::error_code ignored;
@@ -72,50 +69,38 @@ Result<void> make_tls_folder(const Machine& machine) {
                     fmt::format("cannot give {} to the user riftkv: {}", machine.tls().path, std::strerror(errno)));
 }
 
-// In a session of its own. With `log`, its output goes there.
-Result<pid_t> spawn_apart(std::vector<std::string> words, const std::string& log) {
-  std::vector<char*> arguments;
-  for (std::string& word : words) arguments.push_back(word.data());
-  arguments.push_back(nullptr);
-  posix_spawn_file_actions_t files{};
-  posix_spawnattr_t attributes{};
-  ::posix_spawn_file_actions_init(&files);
-  ::posix_spawnattr_init(&attributes);
-  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
-  ::posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-  if (!log.empty())
-    ::posix_spawn_file_actions_addopen(&files, STDERR_FILENO, log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
-  ::posix_spawn_file_actions_adddup2(&files, STDERR_FILENO, STDOUT_FILENO);
-  ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-  pid_t pid = 0;
-  const int error = ::posix_spawnp(&pid, arguments.front(), &files, &attributes, arguments.data(), environ);
-  ::posix_spawn_file_actions_destroy(&files);
-  ::posix_spawnattr_destroy(&attributes);
-  if (error != 0)
-    return rift::fail(Code::not_ready, fmt::format("cannot start {}: {}", words.front(), std::strerror(error)));
-  return pid;
+std::string dialled(const Address& listen) {
+  return address_at(is_wildcard(listen.host) ? "127.0.0.1" : listen.host, listen.port);
 }
 
-// Returns where the node's log is.
-Result<std::string> start_service(const Machine& machine, const std::string& data) {
-  if (machine.folder == Machine::usual_folder && is_there("/run/systemd/system")) {
-    for (const char* verb : {"enable", "restart"}) {
-      int status = 0;
-      ::waitpid(TRY(spawn_apart({"systemctl", verb, "riftkv"}, "")), &status, 0);
-      if (status != 0)
-        return rift::fail(Code::not_ready,
-                          fmt::format("`systemctl {} riftkv` has failed; is the package riftkv installed?", verb));
-    }
-    return std::string("journalctl -u riftkv");
-  }
-  TRY(make_outer_folder(data));
-  const std::string log = data + "/serve.log";
-  const pid_t pid = TRY(
-      spawn_apart({std::filesystem::read_symlink("/proc/self/exe"), "serve", "--config", machine.config_path()}, log));
-  TRY(write_durably(data + "/serve.pid", fmt::format("{}\n", pid), Readers::everybody));
-  tell("The node runs as process {}, without systemd. After a reboot, start it with: rift serve --config {}\n", pid,
-       shell_word(machine.config_path()));
-  return log;
+// An earlier run has written `present`. Flags may change it while the node belongs to no cluster.
+Result<Machine> apply_new_flags(Machine machine, const server::Config& present) {
+  const Address listen = TRY(parse_address(present.listen));
+  const Machine earlier{.folder = machine.folder,
+                        .data = present.data,
+                        .host = parse_address(present.advertise).value_or(Address()).host,
+                        .port = listen.port};
+  if (!machine.given.contains("--data")) machine.data = earlier.data;
+  if (!machine.given.contains("--host")) machine.host = earlier.host;
+  if (!machine.given.contains("--port")) machine.port = earlier.port;
+  machine.keeps_settings = closed_settings(machine, present.node) == closed_settings(earlier, present.node);
+  if (machine.keeps_settings) return machine;
+  const auto running = AdminClient(dialled(listen), identity_limit, {.tls = present.tls.path}).identity();
+  const bool has_run = is_there(machine.folder + "/env");
+  const bool is_running = has_run && running && running->identity.node == present.node;
+  const bool may_hold_data =
+      is_running ? !running->identity.cluster.is_zero() : has_run && machine.data != earlier.data;
+  const bool is_edited =
+      read_text(machine.config_path(), limits::mebi) != server::config_text(closed_settings(earlier, present.node));
+  if (may_hold_data || is_edited)
+    return rift::fail(Code::already_exists, fmt::format("{} sets this node up with other values than these flags. "
+                                                        "Leave the flags out, or edit that file and restart the node",
+                                                        machine.config_path()));
+  if (is_running && !uses_systemd(machine))
+    return rift::fail(Code::already_exists,
+                      fmt::format("the node runs with the earlier flags; stop it first: kill $(cat {})",
+                                  shell_word(earlier.data + "/serve.pid")));
+  return machine;
 }
 
 }  // namespace
@@ -137,8 +122,7 @@ Result<Machine> prepare_machine(Machine machine, NodeId node) {
   machine.folder = std::filesystem::absolute(machine.folder);
   machine.data = std::filesystem::absolute(machine.data);
   const auto present = config_of(machine);
-  // An earlier run has written it.
-  if (present && present->tls.is_set() && present->node == node) return machine;
+  if (present && present->tls.is_set() && present->node == node) return apply_new_flags(machine, *present);
   const bool is_as_installed =
       !is_there(machine.config_path()) ||
       read_text(machine.config_path(), limits::mebi) == server::config_text(loopback_settings(Machine()));
@@ -158,17 +142,14 @@ Result<std::string> set_up_node(const Machine& machine, NodeId node, const acces
   TRY(access::check_node_identity(identity, node));
   TRY(make_tls_folder(machine));
   TRY(access::write_identity(machine.tls(), identity));
-  if (const auto present = config_of(machine); !present || !present->tls.is_set())
+  if (!machine.keeps_settings && uses_systemd(machine)) TRY(give_data_folder_to_service(machine.data));
+  if (!machine.keeps_settings)
     TRY(write_durably(machine.config_path(), server::config_text(closed_settings(machine, node)), Readers::everybody));
   const server::Config config = TRY(config_of(machine));
   ::setenv("RIFT_TLS", config.tls.path.c_str(), /*overwrite=*/1);
-  const Address listen = TRY(parse_address(config.listen));
-  AdminClient admin(address_at(is_wildcard(listen.host) ? "127.0.0.1" : listen.host, listen.port));
-  if (!admin.identity()) {
-    const std::string log = TRY(start_service(machine, config.data));
-    if (!wait_for(Format::text, to_string(node), [&] { return admin.wait_until_reachable(service_start_limit); }))
-      return rift::fail(Code::not_ready, "the node does not start; the reason is in " + log);
-  }
+  AdminClient admin(dialled(TRY(parse_address(config.listen))));
+  const bool must_restart = !machine.keeps_settings && uses_systemd(machine);
+  if (must_restart || !admin.identity()) TRY(start_service(machine, admin));
   const IdentityReply running = TRY(admin.identity());
   if (running.identity.node != node)
     return rift::fail(Code::invalid,

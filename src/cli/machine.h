@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "access/certificates.h"
@@ -13,8 +14,10 @@ struct Machine {
   static constexpr const char* usual_folder = "/etc/riftkv";
   std::string folder = usual_folder;
   std::string data = "/var/lib/riftkv";
-  std::string host{};         // by which others reach it; empty: the node chooses
-  std::uint32_t port = 7001;  // for clients. Peers use the one 100 above, HTTP the one 1000 above.
+  std::string host{};             // by which others reach it; empty: the node chooses
+  std::uint32_t port = 7001;      // for clients. Peers use the one 100 above, HTTP the one 1000 above.
+  std::set<std::string> given{};  // the flags that the user has typed
+  bool keeps_settings = false;    // prepare_machine() has found node.toml in order
 
   std::string config_path() const { return folder + "/node.toml"; }
   std::string authority_folder() const { return folder + "/ca"; }
@@ -25,7 +28,7 @@ struct Machine {
 std::map<std::string, std::string> loopback_settings(const Machine& machine);
 
 // Checks that set_up_node() would overwrite nothing that somebody has set up, and makes the paths
-// absolute.
+// absolute. If an earlier run has written the settings, it keeps those that no flag changes.
 Result<Machine> prepare_machine(Machine machine, NodeId node);
 // Writes the node's files, starts it unless it runs, and waits until it answers. Returns the
 // address that it advertises. From then on, this process uses the node's certificate. May be

@@ -156,7 +156,8 @@ void add_machine_setup(CLI::App& app, Context& context) {
       add_number(*verb, "--port", machine.port,
                  "For clients. Other nodes use the port 100 above, and metrics the one 1000 above");
     }
-    verb->callback([&context, options, run_verb] {
+    verb->callback([&context, options, run_verb, verb] {
+      for (const CLI::Option* option : verb->parse_order()) options->machine.given.insert(option->get_name());
       const auto done = run_verb(*options);
       if (!done)
         context.exit = show_error(
