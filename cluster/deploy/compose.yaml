@@ -5,7 +5,7 @@
 #   docker compose exec n1 rift cluster init n1:7001,n2:7001,n3:7001
 #   docker compose exec n1 rift doctor
 x-node: &node
-  image: riftkv
+  image: riftkv:local
   restart: unless-stopped
   read_only: true
   cap_drop: [ALL]

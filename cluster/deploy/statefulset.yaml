@@ -1,8 +1,10 @@
 # Three closed nodes, from the image of the Containerfile. The pod riftkv-0 is n1.
+# Load the image into the cluster (kind load docker-image riftkv:local), or push it and edit `image`.
 #   rift certs init && for n in n1 n2 n3; do rift certs node $n; done
 #   kubectl create secret generic riftkv-tls --from-file=n1-tls/ca.crt $(for n in n1 n2 n3; do
 #     echo --from-file=$n.crt=$n-tls/tls.crt --from-file=$n.key=$n-tls/tls.key; done)
 #   kubectl apply -f statefulset.yaml
+#   kubectl get pods --watch    # until all three are Running
 #   kubectl exec riftkv-0 -- rift cluster init riftkv-{0,1,2}.riftkv:7001
 # Each pod can read the keys of all three nodes. For one key in each pod, mount /tls by a CSI driver
 # such as that of cert-manager; docs/reference/security.md lists the names that it must certify.
@@ -36,7 +38,6 @@ spec:
   serviceName: riftkv
   replicas: 3
   podManagementPolicy: Parallel
-  minReadySeconds: 15  # an upgraded node catches up before the next one stops
   selector:
     matchLabels: {app: riftkv}
   template:
@@ -52,7 +53,8 @@ spec:
             matchLabels: {app: riftkv}
       containers:
         - name: node
-          image: riftkv
+          image: riftkv:local
+          imagePullPolicy: IfNotPresent
           # The links follow the secret, so a renewed certificate needs no restart.
           command:
             - sh
@@ -62,6 +64,7 @@ spec:
               ln -sf /secret/ca.crt /tls/ca.crt
               ln -sf /secret/n$RIFT_NODE_ID.crt /tls/tls.crt
               ln -sf /secret/n$RIFT_NODE_ID.key /tls/tls.key
+              rm -f /tls/caught-up
               exec rift serve
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
@@ -74,11 +77,15 @@ spec:
             - {name: RIFT_ENDPOINTS, value: "127.0.0.1:7001"}
           resources:
             requests: {cpu: "2", memory: 2Gi}
+          startupProbe:  # the port opens after the store, whose salvage can take long
+            httpGet: {path: /livez, port: 8001, scheme: HTTPS}
+            failureThreshold: 360
           livenessProbe:
             httpGet: {path: /livez, port: 8001, scheme: HTTPS}
-            initialDelaySeconds: 60
+          # A rolling update stops the next pod only after this one has seen a healthy cluster.
           readinessProbe:
-            httpGet: {path: /readyz, port: 8001, scheme: HTTPS}
+            exec: {command: [sh, -c, "test -e /tls/caught-up || { rift doctor && touch /tls/caught-up; }"]}
+            timeoutSeconds: 30
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts:
             - {name: data, mountPath: /var/lib/riftkv}

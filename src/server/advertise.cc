@@ -5,6 +5,7 @@
 #include <net/if.h>
 #include <netdb.h>
 #include <netinet/in.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <fstream>
@@ -162,6 +163,16 @@ bool Advertised::follow(const std::vector<HostAddress>& hosts) {
   address_ = std::move(*next);
   has_network_ = true;
   return true;
+}
+
+std::string dual_stack_host(const std::string& host) {
+  const int probe = host == "0.0.0.0" ? ::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0) : -1;
+  if (probe < 0) return host;
+  int is_only_v6 = 1;
+  socklen_t size = sizeof is_only_v6;
+  ::getsockopt(probe, IPPROTO_IPV6, IPV6_V6ONLY, &is_only_v6, &size);
+  ::close(probe);
+  return is_only_v6 != 0 ? host : "::";
 }
 
 }  // namespace rift::server

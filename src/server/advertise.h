@@ -61,4 +61,7 @@ class Advertised {
   std::string trouble_;
 };
 
+// The host to bind: "::" in place of "0.0.0.0", if such a socket serves both IP versions here.
+std::string dual_stack_host(const std::string& host);
+
 }  // namespace rift::server

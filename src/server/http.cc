@@ -15,6 +15,7 @@
 #include "base/address.h"
 #include "rpc/connection_limit.h"
 #include "rpc/open_files.h"
+#include "server/advertise.h"
 #include "server/byte_stream.h"
 #include "server/http_request.h"
 #include "server/metrics.h"
@@ -218,7 +219,7 @@ std::uint16_t Http::port() const { return impl_->port(); }
 Result<std::unique_ptr<Http>> Http::create(const Options& options) {
   try {
     const Address address = TRY(parse_address(options.listen));
-    const tcp::endpoint endpoint(asio::ip::make_address(address.host), address.port);
+    const tcp::endpoint endpoint(asio::ip::make_address(dual_stack_host(address.host)), address.port);
     StreamMaker streams = TRY(StreamMaker::create(options.tls));
     return std::unique_ptr<Http>(new Http(std::make_unique<Impl>(endpoint, options, std::move(streams))));
   } catch (const std::exception& e) {

@@ -19,6 +19,7 @@
 #include "redis/gateway.h"
 #include "rpc/connection_limit.h"
 #include "rpc/open_files.h"
+#include "server/advertise.h"
 #include "server/byte_stream.h"
 
 namespace rift::server {
@@ -244,7 +245,7 @@ RedisListener::~RedisListener() = default;
 Result<std::unique_ptr<RedisListener>> RedisListener::create(const Options& options) {
   try {
     const Address address = TRY(parse_address(options.listen));
-    const tcp::endpoint endpoint(asio::ip::make_address(address.host), address.port);
+    const tcp::endpoint endpoint(asio::ip::make_address(dual_stack_host(address.host)), address.port);
     StreamMaker streams = TRY(StreamMaker::create(options.tls));
     return std::unique_ptr<RedisListener>(
         new RedisListener(std::make_unique<Impl>(options, endpoint, std::move(streams))));
