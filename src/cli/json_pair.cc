@@ -102,7 +102,7 @@ Result<Pair> pair_of_json(const std::string& line, std::set<std::string>& ignore
   for (std::size_t i = 0; i + 1 < parts.size(); i += 2) {
     const auto parsed = nlohmann::json::parse(parts[i], nullptr, /*allow_exceptions=*/false);
     const auto field = parsed.is_string() ? object.find(parsed.get<std::string>()) : object.end();
-    if (field == object.end()) return rift::fail(Code::invalid, json_lines_advice);  // the library stops at a NUL
+    if (field == object.end()) return rift::fail(Code::invalid, json_lines_advice);  // after a NUL
     const std::string& name = field.key();
     if (!names.insert(name).second)
       return rift::fail(Code::invalid, fmt::format("'{}' stands in this object twice", name));

@@ -22,7 +22,8 @@ class MputLoad {
   struct Options {
     const Target& target;  // gives each pair its deadline
     std::string keyspace;
-    CallOptions call{};                            // ttl: of pairs without their own; deadline: ignored, see `target`
+    // ttl: of pairs without their own; deadline: ignored, see `target`
+    CallOptions call{};
     std::uint64_t keys = 0;                        // total, for the progress line
     bool is_watched = false;                       // show progress
     topology::Merge merge = topology::Merge::lww;  // sets and counters get adds instead of puts
