@@ -273,8 +273,14 @@ void create_keyspace(AdminCalls& calls, const v1::CreateKeyspaceRequest& request
 
 void drop_keyspace(AdminCalls& calls, const v1::DropKeyspaceRequest& request,
                    TypedCall<v1::DropKeyspaceRequest, v1::DropKeyspaceResponse>& call) {
-  calls.post([name = request.name(), done = call.done<topology::Catalog>(catalog_into)](Admin& admin) {
-    admin.drop_keyspace(name, done);
+  calls.post([name = request.name(), only_if_restoring = request.only_if_restoring(),
+              done = call.done<topology::Catalog>(catalog_into)](Admin& admin) {
+    if (!only_if_restoring) return admin.drop_keyspace(name, done);
+    admin.catalog([&admin, name, done](const Result<topology::Catalog>& catalog) {
+      const topology::Keyspace* keyspace = catalog ? catalog->find(name) : nullptr;
+      if (keyspace != nullptr && keyspace->is_restoring) return admin.drop_keyspace(name, done);
+      done(fail(Code::already_exists, "another command has opened or dropped " + name + " meanwhile"));
+    });
   });
 }
 

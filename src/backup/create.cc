@@ -11,6 +11,7 @@
 
 #include "backup/backup.h"
 #include "backup/live_records.h"
+#include "backup/remote_nodes.h"
 #include "base/durable_file.h"
 #include "base/node_list.h"
 #include "base/private_folder.h"
@@ -65,7 +66,7 @@ class Writer {
  public:
   Writer(Client& client, const CreateOptions& options, const Reporter& reporter, std::optional<Manifest> earlier,
          std::uint32_t number)
-      : client_(client),
+      : nodes_(client),
         folder_(options.folder),
         reporter_(reporter),
         earlier_(std::move(earlier)),
@@ -118,8 +119,7 @@ class Writer {
   }
 
   Result<SavedPartition> save(const topology::Keyspace& keyspace, const topology::Partition& partition) {
-    const LiveRecords live = TRY(read_live(client_, keyspace, partition, silent_));
-    unread_.insert(live.unread.begin(), live.unread.end());
+    const LiveRecords live = TRY(read_live(nodes_, keyspace, partition));
     SavedPartition saved{.id = partition.id, .revision = live.revision, .layers = earlier_layers(partition.id)};
     const std::string what = "reading " + keyspace.name;
     const Records counted = [&] {
@@ -131,12 +131,13 @@ class Writer {
     const std::string name = fmt::format("{}.layer", partition.id.value());
     const Records changes = difference(keyspace.mode, read_saved(folder_, keyspace.mode, saved), counted);
     const Layer layer = TRY(write_layer(draft_ + "/" + name, {.path = subfolder_ + "/" + name}, changes));
+    for (const NodeId node : live.unread()) unread_.insert(node);
     if (layer.bytes > 0) saved.layers.push_back(layer);
     if (layer.bytes == 0) ::unlink((draft_ + "/" + name).c_str());
     return saved;
   }
 
-  Client& client_;
+  RemoteNodes nodes_;
   const std::string folder_;
   const Reporter& reporter_;
   const std::optional<Manifest> earlier_;
@@ -144,7 +145,6 @@ class Writer {
   const std::string draft_;
   std::uint64_t keys_ = 0;
   std::set<NodeId> unread_;
-  std::set<NodeId> silent_;
 };
 
 // The node that has given the client its map may be cut off from the others.

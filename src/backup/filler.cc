@@ -70,11 +70,7 @@ Result<void> Filler::add(const Record& record) {
 Result<void> Filler::flush() {
   keys_ = 0;
   bytes_ = 0;
-  for (auto& round : std::exchange(rounds_, {})) {
-    for (const Answer& answer : client_.execute_all(std::move(round))) {
-      if (!answer.is_done()) return fail(answer.code, answer.why);
-    }
-  }
+  for (auto& round : std::exchange(rounds_, {})) TRY(nodes_.execute(std::move(round)));
   return {};
 }
 

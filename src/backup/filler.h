@@ -3,14 +3,14 @@
 
 #include <vector>
 
+#include "backup/nodes.h"
 #include "backup/records.h"
-#include "client/client.h"
 
 namespace rift::backup {
 
 class Filler {
  public:
-  Filler(Client& client, const topology::Keyspace& keyspace) : client_(client), keyspace_(keyspace) {}
+  Filler(Nodes& nodes, const topology::Keyspace& keyspace) : nodes_(nodes), keyspace_(keyspace) {}
 
   // Leaves out a record whose time to live has ended. After an error, the keyspace must stay
   // closed: a write whose outcome is unknown could take effect after a client's.
@@ -20,7 +20,7 @@ class Filler {
  private:
   Result<std::vector<caller::Operation>> writes_for(const Record& record) const;
 
-  Client& client_;
+  Nodes& nodes_;
   const topology::Keyspace& keyspace_;
   // The n-th write of each key. So the writes of one key follow each other.
   std::vector<std::vector<caller::Operation>> rounds_;

@@ -8,39 +8,30 @@
 
 #include "ap/states.h"
 #include "base/node_list.h"
-#include "base/steady.h"
 #include "base/wall.h"
-#include "client/admin.h"
 #include "topology/moves.h"
 #include "wire/records.h"
 
 namespace rift::backup {
 namespace {
 
-constexpr Duration page_deadline = std::chrono::seconds(20);  // a page has about a megabyte
-constexpr Duration connect_limit = std::chrono::seconds(2);
-constexpr Duration silent_connect_limit = std::chrono::milliseconds(100);
 constexpr Duration keep_alive_interval = std::chrono::seconds(10);
 
 // One node's dump.
 class NodeDump {
  public:
   static Result<std::shared_ptr<NodeDump>> begin(const topology::Catalog& catalog, NodeId node, DumpRequest request,
-                                                 std::set<NodeId>& silent) {
+                                                 Nodes& nodes) {
     const topology::Member* member = catalog.member(node);
     if (member == nullptr) return fail(Code::wrong_node, to_string(node) + " is no member any more");
-    auto dump =
-        std::make_shared<NodeDump>(node, AdminClient(member->client_address, page_deadline), std::move(request));
-    if (!dump->admin_.wait_until_reachable(silent.contains(node) ? silent_connect_limit : connect_limit)) {
-      silent.insert(node);
-      return fail(Code::unreachable, to_string(node) + " does not answer");
-    }
+    auto dump = std::make_shared<NodeDump>(nodes, *member, std::move(request));
     TRY(dump->fetch());
     return dump;
   }
-  NodeDump(NodeId node, AdminClient admin, DumpRequest request)
-      : node_(node), admin_(std::move(admin)), request_(std::move(request)) {}
+  NodeDump(Nodes& nodes, topology::Member member, DumpRequest request)
+      : nodes_(nodes), member_(std::move(member)), request_(std::move(request)) {}
 
+  NodeId node() const { return member_.node; }
   Revision revision() const { return page_.revision; }
   std::uint32_t placement() const { return page_.placement; }
   Result<std::optional<Record>> next() {
@@ -58,23 +49,24 @@ class NodeDump {
     fetched_at_ = now;
     DumpRequest again = request_;
     again.cursor.clear();
-    static_cast<void>(admin_.dump(again));
+    static_cast<void>(nodes_.dump(member_, again));
   }
 
  private:
   Result<void> fetch() {
-    auto page = admin_.dump(request_);
-    if (!page) return fail(page.error().code, fmt::format("{}: {}", to_string(node_), page.error().detail));
+    auto page = nodes_.dump(member_, request_);
+    page_.next.clear();
+    if (!page) return fail(page.error().code, fmt::format("{}: {}", to_string(node()), page.error().detail));
     page_ = std::move(*page);
     taken_ = 0;
-    fetched_at_ = steady_now();
+    fetched_at_ = nodes_.now();
     request_.dump = page_.dump;
     request_.cursor = page_.next;
     return {};
   }
 
-  NodeId node_;
-  AdminClient admin_;
+  Nodes& nodes_;
+  topology::Member member_;
   DumpRequest request_;
   DumpPage page_;
   std::size_t taken_ = 0;
@@ -90,20 +82,18 @@ caller::Operation read_by_majority(const topology::Keyspace& keyspace, Verb verb
 }
 
 // A linearizable read tells the revision that the dump must have reached, and a node that has.
-Result<LiveRecords> read_cp(Client& client, const topology::Keyspace& keyspace, const topology::Partition& partition,
-                            std::set<NodeId>& silent) {
+Result<LiveRecords> read_cp(Nodes& nodes, const topology::Keyspace& keyspace, const topology::Partition& partition) {
   caller::Operation scan = read_by_majority(keyspace, Verb::scan);
   scan.partition = partition.id;
   scan.operands = Operands{.keys_max = 1, .keys_only = true};
-  const Answer read = client.execute(std::move(scan));
-  if (!read.is_done()) return fail(read.code, read.why);
-  std::vector<NodeId> nodes = partition.owners;
-  std::erase(nodes, read.receipt.served_by);
-  nodes.insert(nodes.begin(), read.receipt.served_by);
+  const Response read = TRY(nodes.execute({scan})).front();
+  std::vector<NodeId> owners = partition.owners;
+  std::erase(owners, read.receipt.served_by);
+  owners.insert(owners.begin(), read.receipt.served_by);
   std::optional<Error> first_error;
-  for (const NodeId node : nodes) {
+  for (const NodeId node : owners) {
     const auto dump =
-        NodeDump::begin(*client.catalog(), node, {.keyspace = keyspace.name, .partition = partition.id}, silent);
+        NodeDump::begin(*nodes.catalog(), node, {.keyspace = keyspace.name, .partition = partition.id}, nodes);
     if (dump && read.results && (*dump)->revision() >= read.results->revision)
       return LiveRecords{.records = records_of(*dump), .revision = (*dump)->revision()};
     if (!first_error) first_error = dump ? Error{Code::not_ready, to_string(node) + " lags behind"} : dump.error();
@@ -130,7 +120,7 @@ Result<Item> merge_copies(const Bytes& key, topology::Merge policy, std::span<st
 }
 
 // Nodes of earlier releases send no states. If they differ on a key, a read has to merge it.
-Result<std::optional<Record>> choose_among_owners(Client& client, const topology::Keyspace& keyspace, Level level,
+Result<std::optional<Record>> choose_among_owners(Nodes& nodes, const topology::Keyspace& keyspace, Level level,
                                                   std::span<std::optional<Record>> copies) {
   Record newest = **std::ranges::max_element(copies, {}, rank_of);
   const auto agrees = [&](const std::optional<Record>& copy) {
@@ -144,8 +134,7 @@ Result<std::optional<Record>> choose_among_owners(Client& client, const topology
     caller::Operation get = read_by_majority(keyspace, Verb::get);
     get.key = newest.item.key;
     get.level = level;
-    Answer read = client.execute(std::move(get));
-    if (!read.is_done()) return fail(read.code, read.why);
+    Response read = TRY(nodes.execute({get})).front();
     newest.item = {
         .key = newest.item.key, .found = read.found, .value = read.value, .collection = std::move(read.collection)};
   }
@@ -156,6 +145,7 @@ Result<std::optional<Record>> choose_among_owners(Client& client, const topology
 
 // The dumps of an ap partition's present and next owners.
 struct OwnerDumps {
+  topology::Partition partition;
   std::vector<std::shared_ptr<NodeDump>> dumps;
   std::vector<NodeId> unread;
   std::vector<std::string> reasons;
@@ -168,7 +158,8 @@ const topology::Partition* partition_in(const topology::Catalog& catalog, const 
   return found != keyspace->partitions.end() ? &*found : nullptr;
 }
 
-Result<void> check_majorities(const OwnerDumps& opened, const topology::Partition& partition) {
+Result<void> check_majorities(const OwnerDumps& opened) {
+  const topology::Partition& partition = opened.partition;
   for (const auto* owners : {&partition.owners, &partition.next_owners}) {
     const auto read = std::ranges::count_if(*owners, [&](NodeId owner) { return !holds(opened.unread, owner); });
     if (owners->empty() || read >= topology::majority(static_cast<std::uint32_t>(owners->size()))) continue;
@@ -184,23 +175,24 @@ Result<void> check_majorities(const OwnerDumps& opened, const topology::Partitio
 // knows of a later placement, it goes on with the map of that owner. It uses the dumps in `begun`
 // again, because a node keeps only a few open.
 Result<OwnerDumps> open_owners(const topology::Catalog& catalog, const topology::Partition& partition,
-                               const DumpRequest& request, std::set<NodeId>& silent,
+                               const DumpRequest& request, Nodes& nodes,
                                std::map<NodeId, std::shared_ptr<NodeDump>> begun = {}) {
   OwnerDumps opened;
+  opened.partition = partition;
   for (const NodeId owner : topology::holders_of(partition)) {
     auto dump = begun.contains(owner) ? Result<std::shared_ptr<NodeDump>>(begun.at(owner))
-                                      : NodeDump::begin(catalog, owner, request, silent);
+                                      : NodeDump::begin(catalog, owner, request, nodes);
     if (!dump && dump.error().code == Code::denied) return tl::unexpected(dump.error());
     const bool may_know_more =
         dump ? (*dump)->placement() > partition.placement : dump.error().code == Code::wrong_node;
     if (dump) begun[owner] = *dump;
     if (const topology::Member* member = catalog.member(owner); member != nullptr && may_know_more) {
-      const auto newer = AdminClient(member->client_address, page_deadline).catalog();
+      const auto newer = nodes.catalog_of(*member);
       const topology::Partition* moved = newer ? partition_in(*newer, request) : nullptr;
       if (moved != nullptr && moved->placement > partition.placement) {
         // An earlier snapshot may be from before the move had filled that copy.
         std::erase_if(begun, [&](const auto& one) { return one.second->placement() < moved->placement; });
-        return open_owners(*newer, *moved, request, silent, std::move(begun));
+        return open_owners(*newer, *moved, request, nodes, std::move(begun));
       }
       if (dump) dump = fail(Code::wrong_node, to_string(owner) + " has a newer cluster map, which cannot be read");
     }
@@ -211,33 +203,39 @@ Result<OwnerDumps> open_owners(const topology::Catalog& catalog, const topology:
       opened.reasons.push_back(dump.error().detail);
     }
   }
-  TRY(check_majorities(opened, partition));
+  TRY(check_majorities(opened));
   return opened;
 }
 
-Result<LiveRecords> read_ap(Client& client, const topology::Keyspace& keyspace, const topology::Partition& partition,
-                            std::set<NodeId>& silent) {
+// If the owner fails half way, by a crash or a damaged record, the others may still be enough.
+Records records_while_readable(const std::shared_ptr<NodeDump>& dump, const std::shared_ptr<OwnerDumps>& opened) {
+  return [dump, opened]() -> Result<std::optional<Record>> {
+    auto record = dump->next();
+    if (record) return record;
+    opened->unread.push_back(dump->node());
+    opened->reasons.push_back(record.error().detail);
+    TRY(check_majorities(*opened));
+    return std::nullopt;
+  };
+}
+
+Result<LiveRecords> read_ap(Nodes& nodes, const topology::Keyspace& keyspace, const topology::Partition& partition) {
   const DumpRequest request{.keyspace = keyspace.name, .partition = partition.id};
-  const OwnerDumps opened = TRY(open_owners(*client.catalog(), partition, request, silent));
-  const auto& dumps = opened.dumps;
-  LiveRecords live{.records = {}, .unread = opened.unread};
-  std::vector<Records> copies(dumps.size());
-  std::ranges::transform(dumps, copies.begin(), records_of);
-  const Level level = live.unread.empty() ? Level::all : Level::majority;
-  live.records =
-      merge(Mode::ap, std::move(copies), [&client, &keyspace, dumps, level](std::span<std::optional<Record>> of_key) {
-        for (const auto& dump : dumps) dump->keep_alive(steady_now());
-        return choose_among_owners(client, keyspace, level, of_key);
-      });
-  return live;
+  const auto opened = std::make_shared<OwnerDumps>(TRY(open_owners(*nodes.catalog(), partition, request, nodes)));
+  std::vector<Records> copies;
+  for (const auto& dump : opened->dumps) copies.push_back(records_while_readable(dump, opened));
+  const auto choose = [&nodes, &keyspace, opened](std::span<std::optional<Record>> of_key) {
+    for (const auto& dump : opened->dumps) dump->keep_alive(nodes.now());
+    return choose_among_owners(nodes, keyspace, opened->unread.empty() ? Level::all : Level::majority, of_key);
+  };
+  return LiveRecords{.records = merge(Mode::ap, std::move(copies), choose),
+                     .unread = [opened] { return opened->unread; }};
 }
 
 }  // namespace
 
-Result<LiveRecords> read_live(Client& client, const topology::Keyspace& keyspace, const topology::Partition& partition,
-                              std::set<NodeId>& silent) {
-  auto live = keyspace.mode == Mode::cp ? read_cp(client, keyspace, partition, silent)
-                                        : read_ap(client, keyspace, partition, silent);
+Result<LiveRecords> read_live(Nodes& nodes, const topology::Keyspace& keyspace, const topology::Partition& partition) {
+  auto live = keyspace.mode == Mode::cp ? read_cp(nodes, keyspace, partition) : read_ap(nodes, keyspace, partition);
   if (!live)
     live.error().detail = fmt::format("{}: {}", topology::partition_name(keyspace, partition), live.error().detail);
   return live;

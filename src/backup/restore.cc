@@ -9,6 +9,7 @@
 #include "backup/backup.h"
 #include "backup/filler.h"
 #include "backup/live_records.h"
+#include "backup/remote_nodes.h"
 #include "base/steady.h"
 
 namespace rift::backup {
@@ -147,9 +148,9 @@ Result<void> await_owners(const topology::Catalog& catalog, const topology::Keys
   return {};
 }
 
-Result<void> fill(Client& client, const std::string& folder, const SavedKeyspace& saved,
+Result<void> fill(Nodes& nodes, const std::string& folder, const SavedKeyspace& saved,
                   const topology::Keyspace& keyspace, const Reporter& reporter) {
-  Filler filler(client, keyspace);
+  Filler filler(nodes, keyspace);
   std::uint64_t keys = 0;
   const std::string what = fmt::format("restoring the {} keys of {}", saved.digest().keys, keyspace.name);
   const auto write = [&](const Record& record) {
@@ -169,12 +170,11 @@ Result<void> add_to(Digest& digest, const Records& records, const std::string& w
   });
 }
 
-Result<void> compare(Client& client, const SavedKeyspace& saved, const topology::Keyspace& keyspace,
+Result<void> compare(Nodes& nodes, const SavedKeyspace& saved, const topology::Keyspace& keyspace,
                      const Reporter& reporter) {
   Digest found;
   for (const topology::Partition& partition : keyspace.partitions) {
-    std::set<NodeId> silent;
-    const LiveRecords live = TRY(read_live(client, keyspace, partition, silent));
+    const LiveRecords live = TRY(read_live(nodes, keyspace, partition));
     TRY(add_to(found, live.records, "comparing " + keyspace.name, reporter));
   }
   if (found.hash != saved.digest().hash)
@@ -190,7 +190,7 @@ Result<void> restore_keyspace(Client& client, AdminClient& admin, const std::str
   const std::string& name = saved.spec.name;
   const topology::Catalog before = TRY(admin.catalog());
   if (const topology::Keyspace* left = before.find(name); left != nullptr && left->is_restoring)
-    TRY(admin.drop_keyspace(name));
+    TRY(admin.drop_keyspace(name, /*only_if_restoring=*/true));
   const topology::Catalog catalog = TRY(admin.create_keyspace(saved.spec));
   const topology::Keyspace* keyspace = catalog.find(name);
   if (keyspace == nullptr || !keyspace->is_restoring) {
@@ -198,8 +198,9 @@ Result<void> restore_keyspace(Client& client, AdminClient& admin, const std::str
     return fail(Code::unsupported, "this node runs an earlier release, which cannot restore; upgrade all nodes first");
   }
   if (keyspace->mode == Mode::ap) TRY(await_owners(catalog, *keyspace));
-  auto filled = fill(client, folder, saved, *keyspace, reporter);
-  if (filled) filled = compare(client, saved, *keyspace, reporter);
+  RemoteNodes nodes(client);
+  auto filled = fill(nodes, folder, saved, *keyspace, reporter);
+  if (filled) filled = compare(nodes, saved, *keyspace, reporter);
   // Whatever has become of the last writes, no client sees them.
   if (!filled)
     return fail(took_no_effect(filled.error().code) ? filled.error().code : Code::not_ready, filled.error().detail);

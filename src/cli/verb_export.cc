@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "backup/live_records.h"
+#include "backup/remote_nodes.h"
 #include "base/durable_file.h"
 #include "base/node_list.h"
 #include "base/utf8.h"
@@ -126,12 +127,12 @@ Result<std::uint64_t> export_keyspace(Client& client, const ExportOptions& optio
     if (exporter.keys() % 1000 == 0) ticker.show(fmt::format("{} keys", exporter.keys()));
     return exporter.add(record);
   };
-  std::set<NodeId> silent;
+  backup::RemoteNodes nodes(client);
   std::set<NodeId> unread;
   for (const topology::Partition& partition : keyspace->partitions) {
-    const backup::LiveRecords live = TRY(backup::read_live(client, *keyspace, partition, silent));
-    unread.insert(live.unread.begin(), live.unread.end());
+    const backup::LiveRecords live = TRY(backup::read_live(nodes, *keyspace, partition));
     TRY(backup::for_each(live.records, add));
+    for (const NodeId node : live.unread()) unread.insert(node);
   }
   if (!unread.empty())
     tell("{} could not be read; writes at level ONE that no other owner has are missing\n",

@@ -119,9 +119,10 @@ Result<topology::Catalog> AdminClient::create_keyspace(const topology::KeyspaceS
   return client::to_catalog(answer.catalog());
 }
 
-Result<topology::Catalog> AdminClient::drop_keyspace(const std::string& name) {
+Result<topology::Catalog> AdminClient::drop_keyspace(const std::string& name, bool only_if_restoring) {
   v1::DropKeyspaceRequest request;
   v1::DropKeyspaceResponse answer;
+  request.set_only_if_restoring(only_if_restoring);
   request.set_name(name);
   TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::DropKeyspace, request, answer));
   return client::to_catalog(answer.catalog());

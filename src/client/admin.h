@@ -50,7 +50,7 @@ class AdminClient {
                      bool allow_teaching = false);
   Result<topology::Catalog> catalog();
   Result<topology::Catalog> create_keyspace(const topology::KeyspaceSpec& spec);
-  Result<topology::Catalog> drop_keyspace(const std::string& name);
+  Result<topology::Catalog> drop_keyspace(const std::string& name, bool only_if_restoring = false);
   Result<topology::Catalog> alter_keyspace(const topology::KeyspaceAlteration& change);
   Result<topology::Catalog> change_members(const topology::MemberChange& change);
   Result<topology::Catalog> change_users(const topology::UserChange& change);

@@ -1,0 +1,41 @@
+#include "backup/remote_nodes.h"
+
+#include "base/steady.h"
+
+namespace rift::backup {
+namespace {
+
+constexpr Duration page_deadline = std::chrono::seconds(20);  // a page has about a megabyte
+constexpr Duration connect_limit = std::chrono::seconds(2);
+constexpr Duration silent_connect_limit = std::chrono::milliseconds(100);
+
+}  // namespace
+
+Time RemoteNodes::now() { return steady_now(); }
+
+AdminClient& RemoteNodes::admin_of(const topology::Member& member) {
+  return admins_.try_emplace(member.client_address, member.client_address, page_deadline).first->second;
+}
+
+Result<DumpPage> RemoteNodes::dump(const topology::Member& member, const DumpRequest& request) {
+  AdminClient& admin = admin_of(member);
+  if (!admin.wait_until_reachable(silent_.contains(member.node) ? silent_connect_limit : connect_limit)) {
+    silent_.insert(member.node);
+    return fail(Code::unreachable, "it does not answer");
+  }
+  auto page = admin.dump(request);
+  // A paused node keeps its connection, so only a new one shows quickly that it is silent.
+  if (!page) admins_.erase(member.client_address);
+  return page;
+}
+
+Result<std::vector<Response>> RemoteNodes::execute(std::vector<caller::Operation> operations) {
+  std::vector<Response> responses;
+  for (Answer& answer : client_.execute_all(std::move(operations))) {
+    if (!answer.is_done()) return fail(answer.code, answer.why);
+    responses.push_back(std::move(answer));
+  }
+  return responses;
+}
+
+}  // namespace rift::backup

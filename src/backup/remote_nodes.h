@@ -1,0 +1,31 @@
+// The nodes of a real cluster. It remembers those that do not answer, and waits less long for them.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "backup/nodes.h"
+#include "client/admin.h"
+#include "client/client.h"
+
+namespace rift::backup {
+
+class RemoteNodes final : public Nodes {
+ public:
+  explicit RemoteNodes(Client& client) : client_(client) {}
+
+  Time now() override;
+  std::shared_ptr<const topology::Catalog> catalog() override { return client_.catalog(); }
+  Result<topology::Catalog> catalog_of(const topology::Member& member) override { return admin_of(member).catalog(); }
+  Result<DumpPage> dump(const topology::Member& member, const DumpRequest& request) override;
+  Result<std::vector<Response>> execute(std::vector<caller::Operation> operations) override;
+
+ private:
+  AdminClient& admin_of(const topology::Member& member);
+
+  Client& client_;
+  std::map<std::string, AdminClient> admins_;  // by address
+  std::set<NodeId> silent_;
+};
+
+}  // namespace rift::backup
