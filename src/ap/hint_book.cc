@@ -330,4 +330,11 @@ std::uint64_t HintBook::total() const {
   return sum;
 }
 
+void HintBook::check_invariants() const {
+  for (const auto& [target, entry] : entries_) {
+    ASSERT(target != core_.self());
+    ASSERT((entry.rows == 0) == (entry.bytes == 0));
+  }
+}
+
 }  // namespace rift::ap

@@ -83,6 +83,7 @@ class HintBook {
   std::optional<BulkHint> bulk_hint(NodeId target) const;
   std::uint64_t total() const;  // rows and bulk hints
   std::vector<PendingHints> pending() const;
+  void check_invariants() const;
 
  private:
   struct Entry {

@@ -30,6 +30,8 @@ Result<void> Horizon::open(Turn& turn) {
 
 void Horizon::save(const wire::HorizonRecord& record, Turn& turn) {
   if (record == record_) return;
+  ASSERT(record.promised >= record_.promised);
+  ASSERT(record.horizon >= record_.horizon);
   record_ = record;
   turn.put(env::Table::meta, wire::partition_meta_key(options_.partition, record_name), wire::encode(record_));
 }
@@ -197,6 +199,13 @@ std::vector<Holdup> Horizon::holdups(causal::Hlc due) const {
     if (complete < due) holdups.push_back({.node = owner, .why = Holdup::Why::comparing});
   }
   return holdups;
+}
+
+void Horizon::check_invariants() const {
+  ASSERT(record_.promised <= options_.stamper->latest());
+  ASSERT(placement_.owner() || record_.complete == causal::Hlc());
+  ASSERT(!peers_.contains(placement_.self()));
+  ASSERT(placement_seen_ == placement_.number());
 }
 
 }  // namespace rift::ap

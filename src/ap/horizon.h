@@ -63,6 +63,7 @@ class Horizon {
 
   // The members that keep the horizon below `due`, if that is old enough to be purged.
   std::vector<Holdup> holdups(causal::Hlc due) const;
+  void check_invariants() const;
 
  private:
   struct Peer {

@@ -64,6 +64,7 @@ struct Options {
   AnswerRoom* waiting_reads = nullptr;  // bounds the values that waiting reads hold
   // The members whose release knows nothing of ap_repair_messages.h; null: none.
   const std::set<NodeId>* older_members = nullptr;
+  bool check_invariants = false;  // after every verb
   // The node was not stopped cleanly: writes that were still in the pending table have left no
   // hints. Also set it with `recovering`: that disk may have lost hints, too.
   bool unclean_start = false;

@@ -429,6 +429,7 @@ void ApReplica::finish(Result<void> result, Turn& turn) {
   save_low_water(turn, false);
   mark_round(turn);
   arm(turn);
+  if (core_.options.check_invariants && core_.placement.serves()) check_invariants();
 }
 
 void ApReplica::mark_round(Turn& turn) {
@@ -462,6 +463,14 @@ void ApReplica::arm(Turn& turn) {
   if (first >= armed_) return;
   armed_ = first;
   turn.wake_at(first);
+}
+
+void ApReplica::check_invariants() const {
+  ASSERT(low_water_ <= core_.options.stamper->latest());
+  core_.horizon.check_invariants();
+  hints_.check_invariants();
+  writes_.check_invariants();
+  queries_.check_invariants();
 }
 
 }  // namespace rift::ap

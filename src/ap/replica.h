@@ -47,6 +47,7 @@ class ApReplica final : public Replica {
   // True on the first of the next owners once all of them have the data: its node ends the move.
   bool may_finish_move() const;
   std::uint32_t placement() const { return core_.placement.number(); }
+  void check_invariants() const;
 
  private:
   explicit ApReplica(const Options& options);

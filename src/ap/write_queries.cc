@@ -162,4 +162,13 @@ void WriteQueries::let_go(Turn& turn) {
   bytes_ = 0;
 }
 
+void WriteQueries::check_invariants() const {
+  std::size_t bytes = 0;
+  for (const auto& [call_id, query] : queries_) {
+    bytes += bytes_of(query.request);
+    ASSERT(!writes_.waits(call_id));
+  }
+  ASSERT(bytes == bytes_);
+}
+
 }  // namespace rift::ap

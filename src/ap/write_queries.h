@@ -28,6 +28,7 @@ class WriteQueries {
   // Call when this node has stopped being an owner: refuses all pending writes.
   void let_go(Turn& turn);
   std::size_t size() const { return queries_.size(); }
+  void check_invariants() const;
 
  private:
   struct Query {

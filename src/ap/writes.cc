@@ -526,4 +526,14 @@ causal::Hlc Writes::low_water() const {
   return pending_.empty() ? core_.options.stamper->latest() : pending_.begin()->second.issued_after;
 }
 
+void Writes::check_invariants() const {
+  std::size_t bytes = 0;
+  for (const auto& [call_id, pending] : pending_) {
+    bytes += pending.key.size() + pending_overhead_bytes;
+    ASSERT(pending.placement <= core_.placement.number());
+    ASSERT(pending.issued_after <= core_.options.stamper->latest());
+  }
+  ASSERT(bytes == bytes_);
+}
+
 }  // namespace rift::ap

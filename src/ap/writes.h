@@ -45,6 +45,7 @@ class Writes {
   // owners, or has hints in this Turn's batch or an earlier one.
   causal::Hlc low_water() const;
   std::size_t size() const { return pending_.size(); }
+  void check_invariants() const;
 
  private:
   struct Pending {

@@ -93,4 +93,10 @@ Result<Applied> Applier::apply_once(const wire::Command& command, Turn& turn) {
   return result;
 }
 
+void Applier::check_invariants() const {
+  ASSERT(applied().swept <= applied().compacted);
+  ASSERT(applied().compacted <= applied().revision);
+  dedup_.check_invariants();
+}
+
 }  // namespace rift::cp

@@ -42,6 +42,7 @@ class Applier {
   Duration earliest_expiry() const { return state_.earliest_expiry(); }
   // True while compacted history is still being erased. Each applied entry erases a piece of it.
   bool is_sweeping() const { return !state_.has_swept() && applied().swept < applied().compacted; }
+  void check_invariants() const;
 
  private:
   Result<Applied> apply_command(const wire::Command& command, Turn& turn);

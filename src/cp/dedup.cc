@@ -217,4 +217,9 @@ void DedupTable::unload_rows() {
   loaded_bytes_ = 0;
 }
 
+void DedupTable::check_invariants() const {
+  ASSERT(order_.size() == clients_.size());
+  ASSERT(changed_.empty());  // the batch has every row together with the entries that changed it
+}
+
 }  // namespace rift::cp

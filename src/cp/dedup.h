@@ -65,6 +65,7 @@ class DedupTable {
 
   void limit_memory(std::size_t bytes) { limits_.memory_bytes_max = bytes; }
   std::size_t clients() const { return clients_.size(); }
+  void check_invariants() const;
 
  private:
   struct Client {

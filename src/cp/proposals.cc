@@ -135,4 +135,13 @@ std::vector<RequestId> Proposals::up_to(Term term, LogIndex last) const {
   return requests;
 }
 
+void Proposals::check_invariants() const {
+  std::size_t open = 0;
+  for (const Proposal& proposal : table_) {
+    open += count_open(proposal.waiters);
+    for (const Waiter& waiter : proposal.waiters) ASSERT(waiter.id == RequestId() || waiter.deadline >= next_deadline_);
+  }
+  ASSERT(open == waiting_);
+}
+
 }  // namespace rift::cp

@@ -57,6 +57,7 @@ class Proposals {
 
   Time next_deadline() const { return next_deadline_; }
   std::size_t waiting() const { return waiting_; }  // number of requests
+  void check_invariants() const;
 
  private:
   struct Proposal {

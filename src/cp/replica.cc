@@ -281,6 +281,8 @@ void CpReplica::stop(const Error& error, Turn& turn) {
 void CpReplica::check_invariants() const {
   ASSERT(core_.applier.index() <= core_.raft.commit());
   ASSERT(core_.applier.index() <= core_.raft.durable());
+  core_.applier.check_invariants();
+  watches_.check_invariants();
   writes_.check_invariants();
 }
 

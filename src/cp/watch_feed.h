@@ -18,6 +18,7 @@ class WatchFeed {
   void end_all(Code code, const std::string& why, Turn& turn);
   Time next_wake() const;
   std::size_t size() const { return watches_.size(); }
+  void check_invariants() const { watches_.check_invariants(); }
 
  private:
   Time given_up_at() const;  // when watches end, unless a leader is heard before

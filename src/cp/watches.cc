@@ -244,4 +244,13 @@ void Watches::end(const Watcher& watcher, Response refusal) {
   answers_.push_back({.response = std::move(refusal), .last = true});
 }
 
+void Watches::check_invariants() const {
+  ASSERT(progress_.size() == watchers_.size());
+  for (const auto& [due, id] : behind_) ASSERT(watchers_.at(id).phase == Phase::behind);
+  for (const auto& [start, id] : ahead_) ASSERT(watchers_.at(id).phase == Phase::ahead);
+  std::size_t live = live_ranges_.size();
+  for (const auto& [key, ids] : live_keys_) live += ids.size();
+  ASSERT(live + behind_.size() + ahead_.size() == watchers_.size());
+}
+
 }  // namespace rift::cp

@@ -52,6 +52,7 @@ class Watches {
   // How often a watch was offered a page of events. For tests: a round does not touch the watches
   // of keys that did not change.
   std::uint64_t offers() const { return offers_; }
+  void check_invariants() const;
 
  private:
   // live: has received everything below live_, and shares the pages of new events. behind: starts

@@ -146,6 +146,12 @@ Time Writes::next_deadline() const {
 void Writes::check_invariants() const {
   ASSERT(core_.raft.is_leader() || ack_waits_.empty());
   ASSERT(core_.raft.is_leader() || queue_.size() == 0);
+  for (const AckWait& wait : ack_waits_) {
+    ASSERT(wait.index <= core_.applier.index());
+    ASSERT(wait.deadline >= next_ack_deadline_);
+  }
+  proposals_.check_invariants();
+  queue_.check_invariants();
 }
 
 // The voters that are known to hold `index` durably, sorted. A follower only knows about itself.

@@ -58,4 +58,13 @@ std::vector<RequestId> WriteQueue::take_all() {
   return dropped;
 }
 
+void WriteQueue::check_invariants() const {
+  std::size_t bytes = 0;
+  for (const Held& held : writes_) {
+    bytes += footprint(held.request);
+    ASSERT(held.deadline >= deadline_);
+  }
+  ASSERT(bytes == bytes_);
+}
+
 }  // namespace rift::cp

@@ -26,6 +26,7 @@ class WriteQueue {
   std::size_t bytes() const { return bytes_; }
 
   Time next_deadline() const { return deadline_; }
+  void check_invariants() const;
 
  private:
   struct Held {

@@ -121,4 +121,14 @@ void FanOut::end(std::uint64_t number) {
   router_.cancel(own_sink, parts);
 }
 
+void FanOut::check_invariants() const {
+  std::size_t bytes = 0;
+  for (const auto& [number, open] : open_) {
+    bytes += open.held_bytes;
+    ASSERT(of_sinks_.contains({open.sink, open.id, number}));
+  }
+  ASSERT(bytes == held_bytes_);
+  ASSERT(of_sinks_.size() == open_.size());
+}
+
 }  // namespace rift::node

@@ -26,6 +26,7 @@ class FanOut {
   void detach(SinkId sink);
   void submit(SinkId sink, std::vector<Request> requests);
   void cancel(SinkId sink, const std::vector<RequestId>& requests);
+  void check_invariants() const;
 
  private:
   class Sink;

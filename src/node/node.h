@@ -98,6 +98,10 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   void on_applied(const env::WriteBatch& batch, std::size_t first) override;
   void on_stopped(PartitionId partition, const std::string& why) override { router_.on_stopped(partition, why); }
   void on_flush() override { router_.flush(); }
+  void check_invariants() const override {
+    router_.check_invariants();
+    fan_out_.check_invariants();
+  }
   bool takes_notes() const override { return router_.meter().takes_notes(); }
   void on_note(const Note& note) override { router_.on_note(note); }
 

@@ -88,6 +88,7 @@ Result<std::unique_ptr<Replica>> open_ap(const ReplicaSeed& seed, Turn& turn) {
   options.hint_targets = &seed.services.hint_targets;
   options.hedging = &seed.services.hedging;
   options.waiting_reads = &seed.services.waiting_reads;
+  options.check_invariants = seed.check_invariants;
   options.older_members = &seed.services.older_members;
   options.recovering = has_forgotten || seed.replaced;
   options.unclean_start = seed.unclean_start || options.recovering;

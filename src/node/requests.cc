@@ -113,4 +113,18 @@ std::optional<RequestId> Requests::by_origin(SinkId sink, RequestId origin_id) c
   return std::get<2>(*it);
 }
 
+void Requests::check_invariants() const {
+  std::size_t of_sinks = 0;
+  std::size_t forwarded = 0;
+  for (const auto& [id, open] : open_) {
+    if (std::holds_alternative<FromSink>(open.origin)) ++of_sinks;
+    if (open.forwarded_to == NodeId()) continue;
+    ++forwarded;
+    ASSERT(!std::holds_alternative<FromPeer>(open.origin));  // a request makes only one hop
+    ASSERT(forwards_.contains({open.deadline, id}));
+  }
+  ASSERT(of_sinks == of_sinks_.size());
+  ASSERT(forwarded == forwards_.size());
+}
+
 }  // namespace rift::node

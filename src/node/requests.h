@@ -79,6 +79,7 @@ class Requests {
   void answer(SinkId sink, Response response) { sink_replies_[sink].push_back(std::move(response)); }
   void answer(const Origin& origin, Response response);
   std::size_t size() const { return open_.size(); }
+  void check_invariants() const;
 
  private:
   // A client's request: its sink, the id that the client gave, and the node's own id.

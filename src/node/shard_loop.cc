@@ -210,6 +210,7 @@ void ShardLoop::round() {
   // While the store refuses the batch, tasks wait for the next attempt, at pending_.due().
   if (!jobs_.empty() || !active_.empty() || (syncs_.has_tasks() && !pending_.is_refused())) schedule_round();
   arm_timer();
+  if (options_.check_invariants && !store_failed_) check_invariants();
 }
 
 void ShardLoop::refuse_writes(std::vector<Request>& requests) {
@@ -321,6 +322,16 @@ void ShardLoop::arm_timer() {
     timers_.fired();
     schedule_round();
   });
+}
+
+void ShardLoop::check_invariants() const {
+  ASSERT(round_posted_ || (active_.empty() && jobs_.empty()));
+  for (const auto& [partition, hosted] : hosted_) {
+    ASSERT(hosted.written_in <= syncs_.stored() + 1);
+    ASSERT(!hosted.listed || std::ranges::count(active_, partition) > 0);
+    ASSERT(hosted.listed || hosted.stopped || (hosted.messages.empty() && hosted.requests.empty()));
+  }
+  events_.check_invariants();
 }
 
 }  // namespace rift::node

@@ -48,6 +48,7 @@ class LoopEvents {
   // See Turn::note(). The notes of a round come before its replies.
   virtual bool takes_notes() const { return false; }
   virtual void on_note(const Note&) {}
+  virtual void check_invariants() const {}  // after a round, with Options::check_invariants
 };
 
 struct LoopCounters {
@@ -116,6 +117,7 @@ class ShardLoop {
   Now now() const { return env_.clock.now(); }
   const LoopCounters& counters() const { return counters_; }
   const RecordCache& cache() const { return cache_; }
+  void check_invariants() const;
 
  private:
   struct InboxLoads {

@@ -157,6 +157,7 @@ class ApCluster : public kit::ReplicaCluster {
                           .hint_targets = hint_targets.get(),
                           .hedging = &(*hedgings)[making.self],
                           .waiting_reads = &(*rooms)[making.self],
+                          .check_invariants = true,
                           .unclean_start = !first_start,
                           .bounds = {},
                           .timers = {},
