@@ -65,7 +65,7 @@ rift_room(chaos_report COLD DIR chaos/report
 rift_room(chaos_sim    DIR chaos/sim DEPS env topology causal wire node caller)
 rift_room(chaos_run    DIR chaos/run
                        DEPS topology causal kv wire cp caller history chaos_sim chaos_load chaos_check chaos_fault
-                            chaos_experiment)
+                            chaos_experiment redis backup)
 rift_room(chaos_live   DIR chaos/live
                        DEPS env topology kv client history cluster chaos_load chaos_check chaos_fault chaos_experiment
                        PRIVATE rift_asio rift_hiredis nlohmann_json::nlohmann_json)

@@ -14,6 +14,14 @@
 
 namespace rift::chaos::sim {
 
+// The increments of a counter are the powers of four, and are named "4^0", "4^1" and so on. So each
+// digit of its value tells how often one increment has counted.
+constexpr std::uint64_t increments_per_key = 30;
+std::set<std::string> increments_in(const std::string& value);
+
+// The nodes that have lost records, each with the time up to which it may have lost writes.
+using Harmed = std::map<NodeId, Time>;
+
 class ElementJudge {
  public:
   struct Write {
@@ -29,6 +37,7 @@ class ElementJudge {
     std::set<std::string> elements;
     bool is_strong = false;  // at MAJORITY or ALL, and not degraded
     bool is_final = false;   // after the owners have agreed
+    const char* name = "a read";
   };
 
   // `key` includes the keyspace. Each attempt to add the same element counts by itself. The
@@ -39,8 +48,8 @@ class ElementJudge {
   // Whether a read at MAJORITY that begins now must meet the element's add.
   bool is_on_a_majority(const std::string& key, const std::string& element) const;
 
-  // `harmed`: the nodes that have lost records. A write at ONE or ANY may have gone with them.
-  void judge(const std::set<NodeId>& harmed, std::vector<std::string>& failures) const;
+  // A write at ONE or ANY may have gone with a harmed node.
+  void judge(const Harmed& harmed, std::vector<std::string>& failures) const;
 
  private:
   struct Element {
@@ -51,7 +60,7 @@ class ElementJudge {
     std::map<std::string, Element> elements;
     std::vector<Read> reads;
   };
-  static std::string find_wrong(const Key& key, const Read& read, const std::set<NodeId>& harmed);
+  static std::string find_wrong(const Key& key, const Read& read, const Harmed& harmed);
 
   std::map<std::string, Key> keys_;
 };

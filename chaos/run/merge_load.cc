@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "topology/owners.h"
+
 namespace rift::chaos::sim {
 namespace {
 
@@ -13,26 +15,19 @@ constexpr Duration merge_period = milliseconds(12);
 constexpr Duration merge_timeout = milliseconds(800);
 constexpr Duration last_read_timeout = std::chrono::seconds(10);
 constexpr std::uint64_t shared_keys = 12;
-// The increments of a counter are the powers of four. So each digit of its value tells how often
-// one increment has counted.
-constexpr std::uint64_t increments_per_key = 30;
+constexpr std::size_t roaming_clients = 2;
+constexpr const char* probe_key = "probe";
 
 std::string name_of(const caller::Operation& operation) {
   return fmt::format("{} {}", operation.keyspace, operation.key.view());
 }
 
-std::set<std::string> elements_in(const Response& response, Merge merge) {
+std::set<std::string> elements_in(const auto& response, Merge merge) {
   std::set<std::string> elements;
   if (!response.found) return elements;
   if (merge == Merge::lww) return {response.value.to_string()};
-  if (merge != Merge::counter) {
-    for (const Bytes& value : response.collection->values) elements.insert(value.to_string());
-    return elements;
-  }
-  auto total = static_cast<std::uint64_t>(std::stoll(response.value.to_string()));
-  for (int digit = 0; total != 0; ++digit, total /= 4) {
-    if (total % 4 != 0) elements.insert(fmt::format("4^{}{}", digit, total % 4 > 1 ? " more than once" : ""));
-  }
+  if (merge == Merge::counter) return increments_in(response.value.to_string());
+  for (const Bytes& value : response.collection->values) elements.insert(value.to_string());
   return elements;
 }
 
@@ -40,7 +35,7 @@ std::set<std::string> elements_in(const Response& response, Merge merge) {
 
 MergeLoad::MergeLoad(Cluster& cluster) : cluster_(cluster) {
   std::vector<NodeId> homes = cluster.ids();
-  homes.insert(homes.end(), 2, NodeId());
+  homes.insert(homes.end(), roaming_clients, NodeId());
   for (const NodeId home : homes) {
     SimClient::Options options{.sink = SinkId(first_merge_sink + clients_.size()), .pinned = home, .caller = {}};
     options.caller.retry = true;
@@ -197,7 +192,39 @@ void MergeLoad::send_increment(const caller::Operation& increment, const std::st
   });
 }
 
-void MergeLoad::judge(const std::set<NodeId>& harmed, std::vector<std::string>& failures) {
+void MergeLoad::note_backup(const Keyspace& keyspace, const std::vector<DumpRecord>& records, Time began) {
+  std::map<std::string, std::set<std::string>> found;
+  for (const std::string& key : keys_[keyspace.name]) found.try_emplace(key);
+  for (const DumpRecord& record : records)
+    found[record.item.key.to_string()] = elements_in(record.item, keyspace.merge);
+  found.erase(probe_key);
+  for (const auto& [key, elements] : found) {
+    judge_.read(fmt::format("{} {}", keyspace.name, key),
+                {.invoke = began, .complete = now(), .elements = elements, .is_strong = true, .name = "a backup"});
+  }
+}
+
+std::string MergeLoad::find_refusal() {
+  const auto refusal = std::make_shared<std::string>();
+  for (const NodeId member : topology::active_members(*cluster_.catalog())) {
+    if (member.value() > clients_.size() - roaming_clients) continue;
+    for (const Keyspace& keyspace : keyspaces) {
+      caller::Operation probe{.keyspace = keyspace.name,
+                              .verb = Verb::put,
+                              .level = Level::all,
+                              .key = probe_key,
+                              .deadline = merge_timeout};
+      if (keyspace.merge == Merge::set) probe.verb = Verb::add, probe.operands.ensure().elements = {"e"};
+      if (keyspace.merge == Merge::counter) probe.verb = Verb::increment, probe.operands.ensure().delta = 1;
+      ask(probe, *clients_[member.value() - 1], [refusal](const Response& response) {
+        if (response.outcome != Outcome::done) *refusal = "a write is still refused: " + response.why;
+      });
+    }
+  }
+  return cluster_.wait([this] { return open_ == 0; }, last_read_timeout) ? *refusal : "a write has no answer";
+}
+
+void MergeLoad::judge(const Harmed& harmed, std::vector<std::string>& failures) {
   for (const Keyspace& keyspace : keyspaces) {
     for (const std::string& key : keys_[keyspace.name]) read(keyspace, key, true);
   }

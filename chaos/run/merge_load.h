@@ -31,8 +31,12 @@ class MergeLoad {
   void node_down(NodeId node);  // call this before the node restarts
   std::size_t open_count() const { return open_; }
   std::uint64_t done_count() const { return done_; }
+  void note_backup(const Keyspace& keyspace, const std::vector<DumpRecord>& records, Time began);
+  // Writes to every keyspace at ALL, through each first node that is still a member. Returns why
+  // one of the writes was not done, or an empty text. Runs the world.
+  std::string find_refusal();
   // Call this when the owners agree. Reads every key once more, then judges all reads.
-  void judge(const std::set<NodeId>& harmed, std::vector<std::string>& failures);
+  void judge(const Harmed& harmed, std::vector<std::string>& failures);
 
  private:
   using Answer = std::function<void(const Response&)>;

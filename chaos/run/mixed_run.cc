@@ -5,9 +5,11 @@
 #include "base/assert_note.h"
 #include "chaos/check/zone.h"
 #include "chaos/load/load.h"
+#include "chaos/run/backup_load.h"
 #include "chaos/run/judge.h"
 #include "chaos/run/merge_load.h"
 #include "chaos/run/mover.h"
+#include "chaos/run/redis_load.h"
 #include "chaos/run/sim_store.h"
 #include "chaos/run/storm.h"
 
@@ -22,6 +24,7 @@ constexpr Duration mixed_drain_time = seconds(4);
 // Clocks that the storm has set ahead leave stamps for which the purge has to wait.
 constexpr Duration rest_time = seconds(60);
 constexpr Duration mixed_look_again = milliseconds(200);
+constexpr Duration backup_period = milliseconds(100);
 
 Cluster::Options draw_cluster(Rng& random) {
   Cluster::Options cluster;
@@ -41,7 +44,7 @@ Result<void> set_up(Cluster& cluster, bool is_atomic) {
     TRY(cluster.create_keyspace(
         {.name = keyspace.name, .mode = Mode::ap, .copies = 3, .partitions = 1, .merge = keyspace.merge}));
   }
-  return {};
+  return cluster.create_keyspace(RedisLoad::keyspace());
 }
 
 load::LoadOptions draw_carts(Cluster& cluster, bool is_atomic, Duration length) {
@@ -63,7 +66,7 @@ load::LoadOptions draw_carts(Cluster& cluster, bool is_atomic, Duration length) 
 }
 
 // Returns why the cluster has not come to rest in time, or an empty text.
-std::string await_rest(Cluster& cluster, Mover& mover, const std::vector<std::string>& keyspaces) {
+std::string await_rest(Cluster& cluster, Mover& mover, MergeLoad& merges, const std::vector<std::string>& keyspaces) {
   const Time end = cluster.world().now() + rest_time;
   while (true) {
     std::string why = mover.unfinished();
@@ -71,6 +74,7 @@ std::string await_rest(Cluster& cluster, Mover& mover, const std::vector<std::st
       why = find_disagreement(cluster, *name);
       if (!why.empty()) why = fmt::format("{}: {}", *name, why);
     }
+    if (why.empty()) why = merges.find_refusal();
     if (why.empty() || cluster.world().now() >= end) return why;
     cluster.world().run_for(mixed_look_again);
   }
@@ -93,7 +97,11 @@ RunResult run_mixed(const RunOptions& options) {
   world.set_narrator(options.narrator);
   Cluster cluster(world, draw_cluster(world.random()));
   const bool is_atomic = world.random().chance(0.25);
-  if (const auto ready = set_up(cluster, is_atomic); !ready) {
+  MergeLoad merges(cluster);
+  BackupLoad backups(cluster, merges);
+  auto ready = set_up(cluster, is_atomic);
+  if (ready) ready = backups.set_up();
+  if (!ready) {
     result.failures.push_back("setting up: " + ready.error().detail);
     return result;
   }
@@ -104,10 +112,12 @@ RunResult run_mixed(const RunOptions& options) {
   const auto carts =
       MUST(load::Load::create(draw_carts(cluster, is_atomic, options.storm + mixed_calm_time), recorder, store));
   Prober prober(world, recorder, store, start);
-  MergeLoad merges(cluster);
+  RedisLoad redis(cluster);
   const auto node_down = [&](NodeId id) {
     store.node_down(id);
     merges.node_down(id);
+    redis.node_down(id);
+    backups.node_down(id);
   };
   std::vector<std::string> keyspaces = {"carts"};
   for (const MergeLoad::Keyspace& keyspace : MergeLoad::keyspaces) keyspaces.emplace_back(keyspace.name);
@@ -118,13 +128,19 @@ RunResult run_mixed(const RunOptions& options) {
   storm.start(end);
   mover.start(end);
   merges.start(end + mixed_calm_time);
-  run_load(world, *carts, start, end);
+  redis.start(end + mixed_calm_time);
+  while (world.now() < end) {
+    run_load(world, *carts, start, std::min(end, world.now() + backup_period));
+    backups.act();
+  }
   storm.calm();
   run_load(world, *carts, start, end + mixed_calm_time);
   if (!cluster.wait([&] { return carts->open_count() + merges.open_count() == 0; }, mixed_drain_time))
     result.failures.push_back("operations have had no answer long after their deadline");
-  if (const std::string why = await_rest(cluster, mover, keyspaces); !why.empty())
+  if (const std::string why = await_rest(cluster, mover, merges, keyspaces); !why.empty())
     result.failures.push_back("no rest long after the heal: " + why);
+  backups.judge(result.failures);
+  redis.judge(result.failures);
   merges.judge(mover.harmed(), result.failures);
   judge_ap(cluster, "carts", recorder.history(), store, result.failures);
   if (is_atomic) judge_atomic(recorder.history(), result.failures);

@@ -58,7 +58,7 @@ void Mover::act() {
   if (dice < 5) return alter(0, Moves::abort);
   if (dice < 6) return add_member();
   if (dice < 7) return remove_member();
-  dice < 9 ? isolate() : harm();
+  dice < 9 ? isolate(cluster_.ids()[random().below(cluster_.ids().size())]) : harm();
 }
 
 void Mover::alter(std::uint32_t copies, Moves moves) {
@@ -127,9 +127,8 @@ void Mover::forget_when_free(NodeId leaver) {
 }
 
 // Its clients go on, so it stands in for the owners and delivers late.
-void Mover::isolate() {
+void Mover::isolate(NodeId lonely) {
   const std::vector<NodeId> all = cluster_.ids();
-  const NodeId lonely = all[random().below(all.size())];
   note("isolated");
   for (const NodeId other : all) {
     if (other != lonely) cluster_.split({{lonely}, {other}});
@@ -152,13 +151,19 @@ void Mover::harm() {
   if (copies_min_ < 3 || !harmed_.empty() || is_membership_changing_ || !can_spare_a_copy()) return;
   const std::vector<NodeId> all = members();
   const NodeId id = all[random().below(all.size())];
-  harmed_.insert(id);
+  harmed_[id] = Time::max();
   if (random().chance(0.5)) return rot(id);
+  harmed_[id] = cluster_.world().now();
   note("disk_lost");
   is_membership_changing_ = true;
   cluster_.node(id).wipe();
   on_down_(id);
   MUST(cluster_.restart(id));
+  if (random().chance(0.6)) {
+    note("new_disk_with_slow_clock");
+    cluster_.node(id).executor().step_wall(-std::chrono::minutes(5));
+    isolate(id);
+  }
   administrator_.replace(id, [this] {
     note("disk_replaced");
     is_membership_changing_ = false;

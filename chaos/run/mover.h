@@ -1,11 +1,10 @@
 // What administrators and bad luck do to the ap keyspaces of a mixed run, beside the storm: copies
 // are added and taken away, moves are aborted or redirected, members join and leave, and a node is
 // cut off for longer than tombstones are kept. Once in a run, an owner loses its disk or some of
-// its records rot.
+// its records rot. The new disk may start cut off, and with a slow clock.
 #pragma once
 
-#include <set>
-
+#include "chaos/run/element_judge.h"
 #include "chaos/sim/administrator.h"
 
 namespace rift::chaos::sim {
@@ -19,7 +18,7 @@ class Mover {
   void start(Time end);
   // Why the cluster has not come to rest; empty if it has.
   std::string unfinished();
-  const std::set<NodeId>& harmed() const { return harmed_; }
+  const Harmed& harmed() const { return harmed_; }
   const std::map<std::string, std::uint64_t>& counts() const { return counts_; }
 
  private:
@@ -29,7 +28,7 @@ class Mover {
   void add_member();
   void remove_member();
   void forget_when_free(NodeId leaver);
-  void isolate();
+  void isolate(NodeId lonely);
   void harm();
   void rot(NodeId id);
   bool can_spare_a_copy();
@@ -45,7 +44,7 @@ class Mover {
   Time end_{};
   bool is_membership_changing_ = false;
   std::uint32_t copies_min_;  // 3 in a run that will harm a disk
-  std::set<NodeId> harmed_;
+  Harmed harmed_;
   std::map<std::string, std::uint64_t> counts_;
 };
 

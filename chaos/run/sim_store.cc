@@ -21,7 +21,7 @@ void run_load(World& world, load::Load& load, Time start, Time end) {
   while (world.now() < end) {
     const auto due = load.next_due();
     const Time until = due ? std::min(start + due->time_since_epoch(), end) : end;
-    world.run_until(until);
+    world.run_until(std::max(until, world.now()));
     load.run_due(Time(world.now() - start));
   }
 }

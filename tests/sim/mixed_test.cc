@@ -44,6 +44,11 @@ TEST(Mixed, CopiesEndEqualWithoutLossOrZombie) {
                            "owner_removed",
                            "owner_stays",
                            "disk_replaced",
+                           "new_disk_with_slow_clock",
+                           "sim.backed_up",
+                           "sim.restored_in_storm",
+                           "sim.exec_won",
+                           "sim.exec_lost",
                            "record_rotten"}) {
     EXPECT_TRUE(reached.contains(name)) << name << " was not reached in " << seeds << " seeds";
   }
