@@ -302,6 +302,56 @@ Seeds redis_seeds() {
   return seeds;
 }
 
+// The dictionary of the two targets below. Each byte of their input chooses a word.
+constexpr std::array lua_functions = {"unpack",     "select",        "tonumber",       "tostring",     "next",
+                                      "error",      "table.concat",  "table.insert",   "table.remove", "table.sort",
+                                      "table.maxn", "table.foreach", "table.foreachi", "string.byte",  "string.char",
+                                      "string.sub", "string.format", "string.reverse", "math.ldexp",   "math.fmod",
+                                      "redis.call", "redis.pcall"};
+constexpr std::array lua_values = {"{}", "{3,1,2}",    "'ab'",        "'%99.99f'", "nil",  "type",  "0",   "1",
+                                   "-1", "2147483647", "-2147483648", "2^32",      "2^63", "1e308", "1/0", "0/0"};
+constexpr std::array json_words = {"1",    "-0",          "1e999",       "18446744073709551616",
+                                   "null", R"("\ud800")", R"("\u0000")", "{}"};
+
+const char* take_word(const auto& words, ByteView& bytes) {
+  if (bytes.empty()) return words.front();
+  const auto choice = static_cast<unsigned char>(bytes.front());
+  bytes.remove_prefix(1);
+  return words.at(choice % words.size());
+}
+
+bool scripts(ByteView bytes) {
+  std::string call = take_word(lua_functions, bytes) + std::string("(");
+  for (int count = 0; count < 4 && !bytes.empty(); ++count)
+    call.append(count > 0 ? "," : "").append(take_word(lua_values, bytes));
+  redis::Port port;
+  return port.ask(port.open(), "eval \"return {" + call + ")}\" 0").starts_with('*');
+}
+
+// Each function with a table and with a string, and two small numbers.
+Seeds script_seeds() {
+  Seeds seeds;
+  for (std::size_t function = 0; function < lua_functions.size(); ++function) {
+    for (const char* arguments : {"\1\6\7", "\2\6\7"})
+      seeds.push_back(static_cast<char>(function) + std::string(arguments));
+  }
+  return seeds;
+}
+
+// The first byte chooses how deeply the value is nested, which no short input could do itself.
+bool imports(ByteView bytes) {
+  if (bytes.empty()) return false;
+  const std::size_t root = static_cast<unsigned char>(bytes.front());
+  const std::size_t depth = root == UINT8_MAX ? 1'000'000 : 4 * root;
+  bytes.remove_prefix(1);
+  std::string line = R"({"key":"k","value":)" + std::string(depth, '[') + take_word(json_words, bytes);
+  line.append(depth, ']').append(bytes).append("}");
+  std::set<std::string> ignored;
+  return cli::pair_of_json(line, ignored).has_value();
+}
+
+Seeds import_seeds() { return {std::string(2, '\0'), "\1\1", "\2\4,\"ttl\":\"1s\""}; }
+
 }  // namespace
 
 std::span<const Target> targets() {
@@ -313,6 +363,8 @@ std::span<const Target> targets() {
                                                      {"histories", histories, history_seeds},
                                                      {"expressions", expressions, expression_seeds},
                                                      {"backups", backups, backup_seeds},
+                                                     {"scripts", scripts, script_seeds},
+                                                     {"imports", imports, import_seeds},
                                                      {"redis", redis_port, redis_seeds}});
   return all;
 }
