@@ -31,7 +31,7 @@ def _has_expired(pem: bytes) -> bool:
         with contextlib.suppress(binascii.Error):
             dates = re.search(rb"\x30\x1e\x17\x0d\d{12}Z\x17\x0d(\d{12})Z", binascii.a2b_base64(body))
             ends.append(dates[1].decode() if dates else "99")  # dates from 2050 on have another form
-    return bool(ends) and max(ends) < time.strftime("%y%m%d%H%M%S", time.gmtime())
+    return bool(ends) and max(ends) <= time.strftime("%y%m%d%H%M%S", time.gmtime())
 
 
 def _is_loopback(address: str) -> bool:

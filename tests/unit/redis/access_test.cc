@@ -65,5 +65,14 @@ TEST(RedisAccess, ResetLogsOut) {
   EXPECT_EQ(port.ask("AUTH secret\r\nRESET\r\nPING\r\n"), "+OK\r\n+RESET\r\n-NOAUTH Authentication required.\r\n");
 }
 
+TEST(RedisAccess, AWrongPasswordKeepsTheLoginAndAStrangerMayReset) {
+  ClosedPort port;
+  EXPECT_EQ(port.ask("RESET\r\n"), "+RESET\r\n");
+  EXPECT_TRUE(port.ask("HELLO 2 SETNAME auth SETNAME b\r\n").starts_with("-NOAUTH"));
+  EXPECT_TRUE(port.ask("HELLO 2 SETNAME a AUTH default secret\r\n").starts_with('*'));
+  EXPECT_TRUE(port.ask("AUTH wrong\r\n").starts_with("-WRONGPASS"));
+  EXPECT_EQ(port.ask("PING\r\n"), "+PONG\r\n");
+}
+
 }  // namespace
 }  // namespace rift::redis

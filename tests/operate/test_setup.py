@@ -1,0 +1,153 @@
+"""Setting a cluster up when something goes wrong: flags, tokens and certificates."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import random
+import shutil
+import signal
+import socket
+import sys
+from pathlib import Path
+from typing import Iterator
+
+import pytest
+import riftkv
+from conftest import Cluster, Shell, eventually, running
+
+
+def free_port() -> int:
+    """With the two above it that a node takes. They lie below those that the kernel hands out."""
+    while True:
+        port = random.randrange(10_000, 30_000)
+        with contextlib.suppress(OSError):
+            for offset in (0, 100, 1000):
+                socket.create_server(("127.0.0.1", port + offset)).close()
+            return port
+
+
+def flags(number: int, port: int = 0) -> str:
+    return f"--etc e{number} --data d{number} --host 127.0.0.1 --port {port or free_port()}"
+
+
+@pytest.fixture
+def first(tmp_path: Path) -> Iterator[Shell]:
+    """The shell of n1, which has invited n2."""
+    port = free_port()
+    try:
+        Shell(tmp_path)(f"init {flags(1, port)}")
+        rift = Shell(tmp_path, RIFT_ENDPOINTS=f"127.0.0.1:{port}", RIFT_TLS="e1/tls")
+        assert rift.call("sh", "-c", "umask 022; rift invite n2 --etc e1 > token").returncode == 0
+        yield rift
+    finally:
+        for path in tmp_path.glob("d*/serve.pid"):
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(int(path.read_text()), signal.SIGKILL)
+
+
+def expire(rift: Shell, certificate: str, authority: str) -> None:
+    command = f"openssl x509 -in {certificate} -days 0 -key {authority}/ca.key"
+    if not certificate.endswith("ca.crt"):
+        command = (
+            f"openssl x509 -in {certificate} -x509toreq -copy_extensions copy -key {certificate[:-3]}key | "
+            f"openssl x509 -req -copy_extensions copy -days 0 -CA {authority}/ca.crt -CAkey {authority}/ca.key"
+        )
+    done = rift.call("sh", "-c", command)
+    assert done.returncode == 0, done.stderr
+    (rift.folder / certificate).write_text(done.stdout)
+
+
+def test_a_repeated_join_uses_corrected_flags_until_it_is_a_member(first: Shell) -> None:
+    taken, free = free_port(), free_port()
+    with socket.create_server(("127.0.0.1", taken + 100)):
+        assert "does not start" in first.refused(f"join token {flags(2, taken)}")
+        assert f"n2 serves at 127.0.0.1:{free}" in first(f"join token {flags(2, free)}")
+    assert f":{free}" in first("join token --etc e2")
+    assert "e2/node.toml" in first.refused(f"join token {flags(2)}")
+    twice = first.refused(f"join token {flags(3)}")
+    assert "n2 already runs" in twice and "replace" not in twice
+
+
+def test_the_key_of_a_node_counts_only_while_it_is_a_member(first: Shell) -> None:
+    assert (first.folder / "token").stat().st_mode & 0o777 == 0o600
+    first("certs node n2 --ca e1/ca")
+    second = first.setting(RIFT_TLS="n2-tls")
+    assert "not a member" in second.refused("keyspace create early --mode cp")
+    first(f"join token {flags(2)}")
+    assert sorted(path.name for path in (first.folder / "e2").iterdir()) == ["env", "node.toml", "tls"]
+    second("members remove n2")
+    assert "not a member" in second.refused("keyspace create late --mode cp")
+
+
+def test_a_token_expires_within_a_day(first: Shell) -> None:
+    token, certificate = json.loads((first.folder / "token").read_text()), first.folder / "root.crt"
+    certificate.write_text(token["root_certificate"])
+    assert "will expire" in first.call("openssl", "x509", "-in", "root.crt", "-checkend", "86401").stdout
+    (first.folder / "root.key").write_text(token["root_key"])
+    expire(first, "root.crt", "e1/ca")
+    (first.folder / "token").write_text(json.dumps({**token, "root_certificate": certificate.read_text()}))
+    assert "token has expired" in first.refused(f"join token {flags(2)}")
+
+
+@pytest.mark.parametrize("name", ["tls.crt", "ca.crt"])
+def test_a_client_names_its_expired_certificate(closed: Cluster, tmp_path: Path, name: str) -> None:
+    folder = shutil.copytree(closed.folder / "root-tls", tmp_path / "tls")
+    expire(closed.rift, str(folder / name), "riftkv-ca")
+    done = closed.rift.setting(RIFT_TLS=str(folder)).attempt("get --ks bank a")
+    assert f"{name} has expired" in done.stdout + done.stderr
+    with pytest.raises(riftkv.NotDone, match=f"{name} has expired"):
+        riftkv.connect(closed.endpoints, tls=folder)
+
+
+def test_an_authority_that_expires_first_is_named(tmp_path: Path) -> None:
+    with running(tmp_path, 1, is_closed=True) as cluster:
+        rift = cluster.rift
+        short = rift.call(*"openssl x509 -in riftkv-ca/ca.crt -days 5 -key riftkv-ca/ca.key".split()).stdout
+        for folder in ("riftkv-ca", "n1-tls"):
+            (tmp_path / folder / "ca.crt").write_text(short)
+        eventually(lambda: "the CA certificate of n1 ends in 4 days" in rift("doctor"), "the doctor tells")
+        assert "change the CA" in rift("status")
+        assert rift.json("certs node n2")["end_ms"] == rift.json("status")["nodes"][0]["certificate_end_ms"]
+        expire(rift, "n1-tls/tls.crt", "riftkv-ca")
+        eventually(lambda: "node's certificate has expired" in str(rift.attempt("keyspace ls")), "a client tells")
+
+
+def test_del_all_refuses_a_stray_key(closed: Cluster) -> None:
+    closed.rift("put --ks bank acct:1 100")
+    for words in (f"--all --endpoints {closed.endpoints} acct:2", f"--endpoints {closed.endpoints} acct:2 --all"):
+        assert "--all beside a key" in closed.rift.refused(f"del --ks bank {words}", 1)
+    assert closed.rift("get --ks bank acct:1 -o raw") == "100"
+
+
+FORKING = """
+import os, riftkv
+with riftkv.connect(os.environ["RIFT_ENDPOINTS"]) as parent:
+    if os.fork() == 0:
+        try:
+            riftkv.connect(os.environ["RIFT_ENDPOINTS"])
+        except riftkv.NotDone as error:
+            print(error, flush=True)
+        os._exit(0)
+    os.wait()
+"""
+
+
+def test_a_forked_worker_that_cannot_connect_says_why(closed: Cluster) -> None:
+    done = closed.rift.setting(GRPC_ENABLE_FORK_SUPPORT="0").call(sys.executable, "-c", FORKING)
+    assert "GRPC_ENABLE_FORK_SUPPORT" in done.stdout, done.stderr
+
+
+def test_a_leaving_node_is_told_to_keep_its_data(tmp_path: Path) -> None:
+    rift = Shell(tmp_path, RIFT_NODE_REPAIR_RATE="100kB")
+    try:
+        rift("cluster up --nodes 3")
+        rift("keyspace create carts --mode ap --copies 2")
+        rift("import --ks carts --file -", input="".join(f"k{number}=v\n" for number in range(5000)))
+        interrupted = "timeout 2 rift members remove n3; rift members list"
+        eventually(lambda: "leaving" in rift.call("sh", "-c", interrupted).stdout, "the removal begins")
+        rift("cluster down")
+        assert "n3 is still leaving" in str(rift.attempt("cluster up"))
+    finally:
+        rift.attempt("cluster down")
