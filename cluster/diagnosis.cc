@@ -152,7 +152,23 @@ void examine_certificates(Examination it) {
                          : "none are needed: the nodes listen on loopback only");
 }
 
+void find_lagging_nodes(Examination& it) {
+  constexpr std::uint64_t lag_max = 1000;  // log entries
+  std::set<NodeId> lagging;
+  for (const auto& [name, status] : it.nodes) {
+    for (const ReplicaStatus& replica : status->replicas) {
+      if (replica.role == "catching up") lagging.insert(status->identity.node);
+      for (const PeerProgress& peer : replica.peers) {
+        if (peer.lives && peer.match.value() + lag_max < replica.commit.value()) lagging.insert(peer.node);
+      }
+    }
+  }
+  for (const NodeId node : lagging)
+    it.report(Severity::warning, to_string(node) + " is catching up", "stop no other node until it has finished");
+}
+
 void examine_data(Examination it) {
+  find_lagging_nodes(it);
   for (const Group& group : it.survey.groups) {
     if (group.mode == Mode::cp && group.leader == NodeId())
       it.report(Severity::problem, group.name + " has no leader", "rift why-leader " + group.keyspace);

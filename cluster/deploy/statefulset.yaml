@@ -84,7 +84,13 @@ spec:
             httpGet: {path: /livez, port: 8001, scheme: HTTPS}
           # A rolling update stops the next pod only after this one has seen a healthy cluster.
           readinessProbe:
-            exec: {command: [sh, -c, "test -e /tls/caught-up || { rift doctor && touch /tls/caught-up; }"]}
+            exec:
+              command:
+                - sh
+                - -c
+                - >-
+                  test -e /tls/caught-up ||
+                  { rift doctor >/tls/report && ! grep 'is catching up' /tls/report && touch /tls/caught-up; }
             timeoutSeconds: 30
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts:
