@@ -105,3 +105,17 @@ def test_each_row_keeps_its_own_time_to_live(rift: Shell) -> None:
     rift("keyspace create sessions --mode cp")
     rift("import --ks sessions --file - --ttl 3h", input="key,value,ttl\na,x,1h\nb,x,2h\nc,x,\n")
     assert [round(int(json.loads(line)["ttl"][:-2]) / 3_600_000) for line in exported(rift, "sessions")] == [1, 2, 3]
+
+
+def test_a_formula_behind_a_separator_is_counted(rift: Shell) -> None:
+    rift("keyspace create cells --mode cp")
+    for key, value in enumerate(["a;=1+1", "\t@SUM(A1)", "a;-1"]):
+        rift(f"put --ks cells {key} '{value}'")
+    assert "2 cells" in rift.attempt("export --ks cells --format csv").stderr
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root could give a file away")
+def test_the_owner_of_a_folder_does_not_get_an_export_of_root(rift: Shell, tmp_path: Path) -> None:
+    os.chown(tmp_path, 12345, 12345)
+    rift(f"export --ks text --file {tmp_path}/out.csv")
+    assert (tmp_path / "out.csv").stat().st_uid == 0

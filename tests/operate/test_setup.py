@@ -151,3 +151,14 @@ def test_a_leaving_node_is_told_to_keep_its_data(tmp_path: Path) -> None:
         assert "n3 is still leaving" in str(rift.attempt("cluster up"))
     finally:
         rift.attempt("cluster down")
+
+
+def test_the_wildcard_address_serves_ipv6_on_every_port(tmp_path: Path) -> None:
+    try:
+        socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+    except OSError:
+        pytest.skip("this machine has no IPv6")
+    with running(tmp_path, 1, is_closed=True, http="0.0.0.0:0", redis_listen="0.0.0.0:0") as cluster:
+        for key in ("http", "redis_listen"):
+            for host in ("::1", "127.0.0.1"):
+                socket.create_connection((host, cluster.nodes[0].port(key))).close()

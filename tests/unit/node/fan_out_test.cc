@@ -236,5 +236,19 @@ TEST(DeleteInCp, SaysWhetherTheKeyHadAValueAlsoWhenRepeated) {
   EXPECT_FALSE(world.call(with_id(erase, "2")).found);
 }
 
+TEST(FanOut, EachPartitionSendsOnlyItsShareOfAPage) {
+  Spread world;
+  world.fill("bank", 0, 80, std::string(100 * limits::kibi, 'v'));
+  world.cut(1, 2);
+  world.cut(1, 3);
+  // Whole pages of n1's partition would not fit while the other parts are late.
+  std::vector<RequestId> scans;
+  for (std::size_t i = 0; i < fan_out_bytes_max / limits::mebi + 20; ++i) {
+    scans.push_back(world.submit(asking("bank", Verb::scan)));
+    world.pass(std::chrono::microseconds(100));
+  }
+  for (const RequestId scan : scans) EXPECT_FALSE(world.take_reply(scan));
+}
+
 }  // namespace
 }  // namespace rift::node
