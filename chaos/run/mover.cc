@@ -127,11 +127,11 @@ void Mover::forget_when_free(NodeId leaver) {
 }
 
 // Its clients go on, so it stands in for the owners and delivers late.
-void Mover::isolate(NodeId lonely) {
+void Mover::isolate(NodeId lonely, double share_of_links) {
   const std::vector<NodeId> all = cluster_.ids();
   note("isolated");
   for (const NodeId other : all) {
-    if (other != lonely) cluster_.split({{lonely}, {other}});
+    if (other != lonely && random().chance(share_of_links)) cluster_.split({{lonely}, {other}});
   }
   cluster_.world().after(random().between(Duration(milliseconds(1500)), Duration(milliseconds(3500))),
                          [this] { cluster_.heal(); });
@@ -162,7 +162,7 @@ void Mover::harm() {
   if (random().chance(0.6)) {
     note("new_disk_with_slow_clock");
     cluster_.node(id).executor().step_wall(-std::chrono::minutes(5));
-    isolate(id);
+    isolate(id, random().chance(0.5) ? 1 : 0.6);
   }
   administrator_.replace(id, [this] {
     note("disk_replaced");

@@ -28,7 +28,7 @@ class Mover {
   void add_member();
   void remove_member();
   void forget_when_free(NodeId leaver);
-  void isolate(NodeId lonely);
+  void isolate(NodeId lonely, double share_of_links = 1);
   void harm();
   void rot(NodeId id);
   bool can_spare_a_copy();

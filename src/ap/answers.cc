@@ -49,6 +49,8 @@ Result<bool> Answers::on_store(NodeId from, const wire::Store& store, Turn& turn
   const bool stored = TRY(core_.take(turn, store.key, slot, store.envelope));
   if (stored) {
     ++core_.counters.copies_stored;
+  } else if (slot.stamp() < store.envelope.stamp && store.reason == wire::StoreReason::write) {
+    ack.result = wire::StoreResult::clock_skew;       // below the horizon, so not stored
   } else if (slot.stamp() <= store.envelope.stamp) {  // less: it was purged
     ack.result = wire::StoreResult::had_it;
   } else {

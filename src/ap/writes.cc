@@ -41,7 +41,7 @@ std::optional<Response> Writes::refusal(const Request& request, Turn& turn) cons
   }
   if (core_.horizon.awaits_clock_check()) {
     return refuse(request.id, Code::not_ready,
-                  fmt::format("{} has a new disk, and has not yet compared its clock with a majority of the members",
+                  fmt::format("{} has a new disk, and no majority of the members has confirmed its clock yet",
                               to_string(core_.self())),
                   "write through another node");
   }

@@ -67,7 +67,7 @@ std::optional<topology::ClockSkew> ClockWatch::compute_verdict(const Now& now) c
     if (least.back() > bound) faster.push_back(node);
     if (most.back() < -bound) slower.push_back(node);
   }
-  if (!is_checked()) return std::nullopt;
+  if (clocks.size() < topology::majority(static_cast<std::uint32_t>(peers_.size() + 1))) return std::nullopt;
   const std::size_t low = (clocks.size() - 1) / 2, high = clocks.size() / 2;
   for (auto* values : {&least, &most, &clocks}) std::sort(values->begin(), values->end());
   if (least[low] > bound) return topology::ClockSkew{.ahead = -clocks[low], .of = std::move(faster)};
@@ -75,9 +75,13 @@ std::optional<topology::ClockSkew> ClockWatch::compute_verdict(const Now& now) c
   return std::nullopt;
 }
 
-bool ClockWatch::is_checked() const {
-  const auto heard = std::ranges::count_if(peers_, [](const auto& peer) { return peer.second.has_value(); });
-  return heard + 1 >= topology::majority(static_cast<std::uint32_t>(peers_.size() + 1));
+// Having no verdict is not enough: of two clocks that differ, neither is judged wrong.
+bool ClockWatch::keeps_up_with_majority(const Now& now) const {
+  const auto agreeing = std::ranges::count_if(peers_, [&](const auto& known) {
+    const auto peer = offset(known.first, now);
+    return peer && peer->clock - peer->uncertainty <= whole(limits::clock_drift_max);
+  });
+  return agreeing > 0 && agreeing + 1 >= topology::majority(static_cast<std::uint32_t>(peers_.size() + 1));
 }
 
 bool ClockWatch::judge(const Now& now) {
@@ -87,7 +91,8 @@ bool ClockWatch::judge(const Now& now) {
       seen.has_value() == verdict_.has_value() &&
       (!seen || (seen->of == verdict_->of && std::chrono::abs(seen->ahead - verdict_->ahead) < change_min));
   if (!same) verdict_ = std::move(seen);
-  return !same;
+  const bool was_checked = std::exchange(is_checked_, keeps_up_with_majority(now));
+  return !same || was_checked != is_checked_;
 }
 
 bool ClockWatch::has_stepped(const Now& now) const {

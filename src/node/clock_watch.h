@@ -45,8 +45,8 @@ class ClockWatch {
   // true if verdict() has changed enough to be reported.
   bool judge(const Now& now);
   const std::optional<topology::ClockSkew>& verdict() const { return verdict_; }
-  // Whether enough members have answered for a verdict.
-  bool is_checked() const;
+  // Whether this clock is not behind those of a majority. judge() reports a change of this too.
+  bool is_checked() const { return is_checked_ || peers_.empty(); }
   // Whether this node's wall clock has jumped since judge(). It looks the same if a virtual machine
   // was saved and resumed, because its steady clock stood still.
   bool has_stepped(const Now& now) const;
@@ -66,10 +66,12 @@ class ClockWatch {
     Time measured{};
   };
   std::optional<topology::ClockSkew> compute_verdict(const Now& now) const;
+  bool keeps_up_with_majority(const Now& now) const;
 
   NodeId self_;
   std::map<NodeId, std::optional<Known>> peers_;
   std::optional<topology::ClockSkew> verdict_;
+  bool is_checked_ = false;
   std::optional<Lead> judged_at_;  // lead of this node's clock at the last judge()
 };
 

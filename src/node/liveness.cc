@@ -61,7 +61,6 @@ FailureDetector::Ticked Liveness::ping(const Now& now) {
 
 bool Liveness::on_ack(NodeId from, const wire::PingAck& ack, const Now& now) {
   const auto heard = detector_.on_ack({.from = from, .sequence = ack.sequence, .sent = ack.sent}, now.steady);
-  const bool was_checked = clock_watch_.is_checked();
   if (heard.round_trip) {
     const ClockWatch::Sample clock{.from = from, .wall = ack.wall, .round_trip = *heard.round_trip};
     clock_watch_.note(clock, now);
@@ -69,8 +68,7 @@ bool Liveness::on_ack(NodeId from, const wire::PingAck& ack, const Now& now) {
   }
   const bool room_changed = ack.full ? full_.insert(from).second : full_.erase(from) > 0;
   const bool reach_changed = std::exchange(unreached_by_[from], ack.unreached) != ack.unreached;
-  return judge_clocks(now) || heard.changed || room_changed || reach_changed ||
-         was_checked != clock_watch_.is_checked();
+  return judge_clocks(now) || heard.changed || room_changed || reach_changed;
 }
 
 bool Liveness::judge_clocks(const Now& now) {

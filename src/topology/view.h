@@ -51,7 +51,7 @@ struct View {
   std::optional<ClockSkew> clock_skew = std::nullopt;
   // Set while the members' wall clocks are behind the stamps.
   std::optional<StampLead> stamp_lead = std::nullopt;
-  // False until a majority has answered since this node's start. Then clock_skew cannot be set.
+  // A majority of the members has answered, and this node's clock is not behind theirs.
   bool is_clock_checked = true;
 
   // The time by which versions of ap keyspaces are stamped (node/stamp_time.h). Stamp no write with

@@ -331,5 +331,18 @@ RC_GTEST_PROP(ClockWatch, AllHeardJustNowItIsTheMedianThatDecides, ()) {
   }
 }
 
+TEST(ClockCheck, APeerThatIsFarAheadDoesNotConfirmThisClock) {
+  Neighbours three(1);
+  three.watch.judge(three.now());
+  three.watch.set_members(Nodes{NodeId(1), NodeId(2), NodeId(3)});
+  EXPECT_FALSE(three.watch.is_checked()) << "it has just joined";
+  three.hear(2, minutes(5));
+  EXPECT_FALSE(three.is_skewed());
+  EXPECT_FALSE(three.watch.is_checked());
+  three.hear(3, milliseconds(0));
+  EXPECT_TRUE(three.watch.judge(three.now()));
+  EXPECT_TRUE(three.watch.is_checked());
+}
+
 }  // namespace
 }  // namespace rift::node
