@@ -32,6 +32,7 @@ struct Manifest {
   WallTime made_at{};
   std::vector<SavedKeyspace> keyspaces{};
   std::vector<topology::User> users{};
+  std::vector<std::string> skipped{};  // keyspaces that restore() has left alone; in no file
 };
 
 std::string to_text(const Manifest& manifest);

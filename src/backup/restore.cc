@@ -75,6 +75,7 @@ Result<void> skip_existing(Manifest& manifest, const topology::Catalog& catalog,
                             open.front(), others));
   }
   for (const std::string& name : open) reporter.warn(fmt::format("the keyspace {} exists, and stays as it is", name));
+  manifest.skipped = open;
   std::erase_if(manifest.keyspaces, [&](const SavedKeyspace& saved) { return is_open_in(catalog, saved.spec.name); });
   return {};
 }

@@ -206,6 +206,8 @@ std::optional<Time> Caller::wake_at() const {
 // Finds the partition by the current map, which may have changed since the last copy.
 void Caller::route(Open& open, Time now) {
   if (catalog() == nullptr) return wait_for_map(open, now);
+  // A restore names the partitions that it has just created.
+  if (open.request.restores && open.request.partition >= catalog()->next_partition) return wait_for_map(open, now);
   const topology::Keyspace* keyspace = catalog()->find(open.request.keyspace);
   if (keyspace != nullptr && !keyspace->partitions.empty()) return assign_partition(open, *keyspace, now);
   if (!open.has_new_map) return wait_for_map(open, now);

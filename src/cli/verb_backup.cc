@@ -95,6 +95,7 @@ Exit show_backups(const Context& context, std::string_view state, const std::vec
     if (context.format == Format::text) print_backup(manifest, state);
   }
   json answer = {{"schema", "rift.backup/1"}, {"backups", all}};
+  if (!manifests.empty() && !manifests.front().skipped.empty()) answer["skipped"] = manifests.front().skipped;
   for (const auto& [number, why] : damaged) {
     answer["damaged"].push_back({{"number", number}, {"why", why}});
     if (context.format == Format::text) write_out("backup {} is DAMAGED: {}\n", number, why);
@@ -176,11 +177,19 @@ Exit restore_backup(const Context& context, const BackupOptions& options) {
     AdminClient admin(TRY(admin_endpoint(options.target)), restore_call_limit);
     return backup::restore(**client, admin, options.asked, reporter_on(ticker));
   }();
+  if (restored && !restored->skipped.empty())
+    return show_backups(
+        context,
+        fmt::format(": {} restored, {} skipped and not compared", restored->keyspaces.size(), restored->skipped.size()),
+        {*restored});
   if (restored) return show_backups(context, " is restored, and equal by hash", {*restored});
   const std::string hint =
       "rift keyspace ls" + options.target.flag() +
       "   (then restore what is missing or closed, with --skip-existing; on fewer nodes, with --copies)";
-  if (restored.error().code == Code::corruption) return show_backup_error(context, restored.error(), hint);
+  if (restored.error().code == Code::corruption)
+    return show_backup_error(
+        context, restored.error(),
+        fmt::format("rift backup ls {}   (then restore a sound one, with --number)", shell_word(options.asked.folder)));
   return show_error(context.format, restored.error(), hint);
 }
 

@@ -224,7 +224,8 @@ def test_a_restore_names_what_only_earlier_backups_hold(tmp_path: Path) -> None:
         warnings = rift.attempt("backup restore all").stderr
         assert "--number 1 --ks b" in warnings and "the user shop" in warnings
         assert "restore only b (--skip-existing)" in rift.refused("backup restore all --number 1")
-        rift("backup restore all --number 1 --skip-existing")
+        assert rift.json("backup restore all --number 1 --skip-existing")["skipped"] == ["a"]
+        assert "0 restored, 2 skipped" in rift("backup restore all --number 1 --skip-existing")
         rift("get --ks b k")
         assert "shop" in rift("auth ls")
 
