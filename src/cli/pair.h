@@ -20,6 +20,7 @@ struct PairLayout {
   // A name, or a column's number from 1. Empty: the default.
   std::string key{};
   std::string value{};
+  bool only_warns = false;  // of a row that is probably a header or a total
 };
 
 }  // namespace rift::cli

@@ -99,8 +99,10 @@ Result<std::optional<Pair>> PairFile::next() {
 
 std::vector<std::string> PairFile::doubts(bool is_likely) const {
   std::vector<std::string> found;
+  // An export, which has a ttl column, may hold any keys.
+  const bool may_refuse = !layout_.only_warns && !table_.has_ttl();
   const auto add = [&](const std::optional<TableEdges::Doubt>& doubt, const char* refusal, const char* warning) {
-    if (doubt && doubt->is_likely == is_likely)
+    if (doubt && (may_refuse && doubt->is_likely) == is_likely)
       found.push_back(
           fmt::format("{}:{}: the row {} {}", text_.name(), doubt->line, doubt->row, is_likely ? refusal : warning));
   };
@@ -109,8 +111,11 @@ std::vector<std::string> PairFile::doubts(bool is_likely) const {
         "looks like a header or a title. Use --header (or --key and --value) for a header, and delete a title. "
         "--no-header stores the row",
         "is stored as a pair; --header would skip it, and --no-header turns off this warning");
+  } else if (auto second = edges_.header(); layout_.has_header == true && second && second->is_likely) {
+    second->is_likely = false;
+    add(second, "", "may be the header below a title, and is stored as a pair");
   }
-  add(edges_.total(), "is the total of the rows above; delete it, or use --exact to store it",
+  add(edges_.total(), "is the total of the other rows; delete it, or use --exact to store it",
       "may be a total, and is stored as a pair");
   return found;
 }

@@ -75,12 +75,15 @@ Result<void> refuse_cr(const TextFile& file, std::string_view line) {
       "belongs to the value");
 }
 
+bool PairTable::has_ttl() const { return std::ranges::count(columns_, Column::ttl) > 0; }
+
 Result<std::optional<Pair>> PairTable::next(TextFile& file) {
   while (auto cells = TRY(next_row(file))) {
     if (columns_.empty()) {
       TRY(choose_columns(file, *cells));
+      first_row_ = *cells;
       if (has_header_) continue;
-    } else if (!options_.is_exact && is_header(*cells)) {
+    } else if (!options_.is_exact && (is_header(*cells) || (has_header_ && *cells == first_row_))) {
       return file.refuse("a header stands below other rows; take them or it away, or say --exact if it is a pair");
     }
     return std::optional(TRY(pair_of(file, std::move(*cells))));
@@ -165,20 +168,26 @@ Result<void> PairTable::choose_columns(const TextFile& file, const Cells& first)
   }
   Cells names(first.size());
   if (has_header_) std::ranges::transform(first, names.begin(), column_name);
-  const bool is_two = !has_header_ || std::ssize(names) - std::ranges::count(names, "") == 2;
-  const auto key = find_column(names, "key", layout.key, is_two ? 1 : 0);
+  std::vector<std::size_t> usual;  // the numbers of the only two columns with a name
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (!names[i].empty()) usual.push_back(i + 1);
+  }
+  if (!has_header_) usual = {1, 2};
+  if (usual.size() != 2) usual = {0, 0};
+  const auto key = find_column(names, "key", layout.key, usual[0]);
   if (!key) return file.refuse(key.error().detail);
-  const auto value = find_column(names, "value", layout.value, !is_two ? 0 : *key == 1 ? 1 : 2);
+  const auto value = find_column(names, "value", layout.value, usual[*key + 1 == usual[1] ? 0 : 1]);
   if (!value) return file.refuse(value.error().detail);
   if (*key == *value) return file.refuse("key and value are the same column; name both, with --key and --value");
   if (std::ranges::count(names, "ttl") > 1) return file.refuse("two columns are called ttl");
   for (std::size_t i = 0; i < names.size(); ++i) {
-    const Column other = names[i] == "ttl"                 ? Column::ttl
-                         : has_header_ && names[i].empty() ? Column::nameless
-                                                           : Column::ignored;
+    const Column other = names[i] == "ttl" ? Column::ttl
+                         : has_header_ && names[i].empty() && (layout.key.empty() || layout.value.empty())
+                             ? Column::nameless
+                             : Column::ignored;
     columns_.push_back(i == *key ? Column::key : i == *value ? Column::value : other);
     if (columns_.back() == Column::ignored)
-      ignored_columns_.insert(has_header_ ? std::string(trimmed(first[i])) : fmt::format("column {}", i + 1));
+      ignored_columns_.insert(!names[i].empty() ? std::string(trimmed(first[i])) : fmt::format("column {}", i + 1));
   }
   return {};
 }

@@ -31,6 +31,7 @@ class PairTable {
 
   bool has_header() const { return has_header_; }
   const std::set<std::string>& ignored_columns() const { return ignored_columns_; }
+  bool has_ttl() const;
 
  private:
   enum class Column : std::uint8_t { key, value, ttl, ignored, nameless };
@@ -47,6 +48,7 @@ class PairTable {
   Options options_;
   char separator_ = '\0';        // '\0': not known yet
   std::vector<Column> columns_;  // empty before the first row
+  Cells first_row_;
   bool has_header_ = false;
   std::set<std::string> ignored_columns_;
 };

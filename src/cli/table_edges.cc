@@ -46,6 +46,7 @@ void TableEdges::add(const Pair& pair, std::uint64_t line) {
            .value = pair.value.substr(0, 2 * shown_cell_bytes),
            .number = number_in_cell(trimmed(pair.value))};
   if (rows_++ == 0) first_ = last_;
+  if (is_among_words(total_words, last_.key)) named_total_ = last_;
   if (last_.number) ++numbers_;
   if (pair.value.empty()) ++empty_values_;
   sum_ += last_.number.value_or(0);
@@ -60,12 +61,11 @@ std::optional<TableEdges::Doubt> TableEdges::header() const {
 }
 
 std::optional<TableEdges::Doubt> TableEdges::total() const {
-  if (rows_ < telling_rows_min) return std::nullopt;
-  const bool is_named = is_among_words(total_words, last_.key);
-  const bool is_sum = last_.number && sum_ != 0 && std::abs(sum_ - 2 * *last_.number) <= std::abs(sum_) * 1e-9;
+  const Row& row = named_total_ ? *named_total_ : last_;
+  const bool is_sum = row.number && sum_ != 0 && std::abs(sum_ - 2 * *row.number) <= std::abs(sum_) * 1e-9;
   // Among three rows, a sum is often chance: 1, 2, 3.
-  if (!is_named && (!is_sum || rows_ == telling_rows_min)) return std::nullopt;
-  return last_.doubt(is_named && is_sum);
+  if (!named_total_ && (!is_sum || rows_ <= telling_rows_min)) return std::nullopt;
+  return row.doubt(named_total_ && is_sum);
 }
 
 }  // namespace rift::cli

@@ -1,5 +1,5 @@
-// Finds a first row of a table that is probably a header or a title, and a last row that is
-// probably a total. It sees every pair once, and keeps two. Pure.
+// Finds a first row of a table that is probably a header or a title, and a row that is
+// probably a total. It sees every pair once, and keeps three. Pure.
 #pragma once
 
 #include <optional>
@@ -32,6 +32,7 @@ class TableEdges {
 
   Row first_;
   Row last_;
+  std::optional<Row> named_total_;
   std::uint64_t rows_ = 0;
   std::uint64_t numbers_ = 0;
   std::uint64_t empty_values_ = 0;

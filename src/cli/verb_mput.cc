@@ -46,8 +46,9 @@ class PairSource {
  public:
   static Result<PairSource> create(const MputOptions& options) {
     PairSource source;
-    if (!options.file.path.empty())
-      source.file_ = TRY(PairFile::open(options.file, options.file_format, options.layout));
+    PairLayout layout = options.layout;
+    layout.only_warns = !options.is_import;  // mput has always stored such rows
+    if (!options.file.path.empty()) source.file_ = TRY(PairFile::open(options.file, options.file_format, layout));
     for (const std::string& text : options.pairs) source.pairs_.push_back(TRY(pair_of(text, options.file.is_exact)));
     // Reads everything once, so that a mistake is found before anything is put.
     TRY(source.for_each([&](const Pair&) { ++source.size_; }));
@@ -118,6 +119,8 @@ Exit put_all(const Context& context, const MputOptions& options, PairSource& sou
                                 .seconds = took.count(),
                                 .lines = source.file() ? source.file()->lines() : 0,
                                 .summary = source.file() ? source.file()->summary() : ""});
+  if (merge == topology::Merge::counter && (exit != Exit::done || !read))
+    tell("Do not repeat the whole import: it would add the rows that are done a second time.\n");
   if (read) return exit;
   tell("the file was changed meanwhile, the rest of it is not put: {}\n", read.error().detail);
   return exit == Exit::done ? Exit::not_done : exit;

@@ -196,6 +196,10 @@ TEST_F(PairFileTest, FlagsChooseTheColumns) {
   EXPECT_EQ(MUST(with("t.csv", "5,x,tea\n", {.key = "3", .value = "1"})), tea);
   EXPECT_EQ(MUST(with("t.jsonl", R"({"id":"tea","key":"x","n":5})", {.key = "id", .value = "n"})), tea);
   EXPECT_EQ(MUST(with("t.csv", "key,value\n", {.has_header = false})), (Pairs{{"key", "value"}}));
+  EXPECT_EQ(MUST(with("t.csv", "name,,price\ntea,,5\n", {.has_header = true})), tea);
+  EXPECT_EQ(MUST(with("t.csv", ",name,price\n0,tea,5\n", {.key = "name", .value = "price"})), tea);
+  EXPECT_FALSE(with("t.csv", "a,b\ntea,5\na,b\n", {.has_header = true}));
+  EXPECT_EQ(MUST(with("t.csv", "host,db\nport,1\ntimeout,2\n", {.only_warns = true})).size(), 3U);
   for (const std::string text : {"a,b,c\n1,2,3\n", "Stock of May,\nName,Code\ntea,5\n"})
     EXPECT_THAT(with("t.csv", text, {.has_header = true}).error().detail, HasSubstr("use --key"));
 }
@@ -205,6 +209,8 @@ TEST_F(PairFileTest, NoHeaderTitleOrTotalIsStoredInSilence) {
     EXPECT_THAT(refusal("t.csv", text), HasSubstr("Use --header"));
   EXPECT_THAT(refusal("t.csv", "key,value\na,5\nb,7\nTotal,12\n"),
               HasSubstr("t.csv:4: the row 'Total', '12' is the total"));
+  EXPECT_THAT(refusal("t.csv", "key,value\nTotal,12\na,5\nb,7\n"), HasSubstr("t.csv:2"));
+  EXPECT_EQ(pairs("export.csv", "key,value,ttl\na,5,\nb,7,\ntotal,12,\n").size(), 3U);
   PairFile file = MUST(open("t.csv", "alpha2,English\naa,Afar\nTotal,1\n"));
   while (MUST(file.next())) continue;
   EXPECT_THAT(file.remarks(), ElementsAre(HasSubstr("'alpha2', 'English' is stored"), HasSubstr("may be a total")));
