@@ -1,5 +1,6 @@
 #include "cli/output.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -431,6 +432,12 @@ std::string json_text(const std::string& value) {
 }
 
 bool is_terminal(int fd) { return ::isatty(fd) == 1; }
+
+void make_output_private() {
+  struct stat output {};
+  if (::fstat(STDOUT_FILENO, &output) == 0 && S_ISREG(output.st_mode) && ::fchmod(STDOUT_FILENO, 0600) != 0)
+    tell("Cannot give the file mode 600: other users may be able to read it.\n");
+}
 
 void say(std::FILE* stream, const std::string& text) {
   std::fwrite(text.data(), 1, text.size(), stream);

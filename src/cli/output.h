@@ -52,6 +52,8 @@ Exit show_error(Format format, const Error& error, std::string_view hint = {});
 std::string json_text(const std::string& value);  // quoted and escaped
 
 bool is_terminal(int fd);
+// Call this before printing a secret. If stdout is a file, it gets mode 600.
+void make_output_private();
 // Writes a result to stdout. If that fails, end_output() reports it at the end (cli/printed.h).
 void put_out(const std::string& text);
 template <class... Args>

@@ -56,6 +56,7 @@ Exit list_users(const Context& context, const AuthOptions& options) {
 // In text, the token is all that goes to stdout, so that `> FILE` saves it.
 void show_change(const Context& context, const topology::Catalog& catalog, const std::string& name,
                  const std::string& token) {
+  if (!token.empty()) make_output_private();
   if (context.format == Format::json) {
     json value = users_json(catalog);
     if (!token.empty()) value["token"] = token;

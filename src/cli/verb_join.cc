@@ -1,7 +1,4 @@
 // `rift init`, `rift invite` and `rift join`: a closed cluster with one node on each machine.
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <cstdlib>
 #include <filesystem>
 
@@ -85,11 +82,9 @@ Result<void> invite_machine(const SetupOptions& options) {
       TRY(access::issue(*authority, {.node = invitation.node, .hosts = options.hosts, .life = node_certificate_life}));
   invitation.root =
       TRY(access::issue(*authority, {.user = std::string(topology::root_user), .life = invitation_life})).own;
-  struct stat output {};
-  if (::fstat(STDOUT_FILENO, &output) == 0 && S_ISREG(output.st_mode) && ::fchmod(STDOUT_FILENO, 0600) != 0)
-    tell("Cannot give the file mode 600: other users may be able to read it.\n");
+  make_output_private();
   write_out("{}", invitation_text(invitation));
-  tell("This token gives full access to the cluster: for {} hours, and while {} is a member.\n",
+  tell("This token gives full access to the cluster for {} hours, and after that while {} is a member.\n",
        invitation_life.count(), to_string(invitation.node));
   tell("Copy this token to the new machine over a safe line, run `rift join{} FILE` there, and delete both copies.\n",
        catalog.member(invitation.node) != nullptr ? " --replace" : "");

@@ -19,7 +19,7 @@ Error to_error(const grpc::Status& status) {
     if (text.find("Connection refused") != std::string::npos && text.find("failed to connect") != std::string::npos)
       return {Code::unreachable, "no connection: nothing listens on this port"};
     if (text.find("failed to connect") != std::string::npos &&
-        text.find("CERTIFICATE_VERIFY_FAILED") != std::string::npos)
+        text.find("certificate verify failed") != std::string::npos)
       return {Code::unreachable,
               "no TLS connection: the node's certificate has expired (its log then says so), or it has another "
               "authority than RIFT_TLS"};

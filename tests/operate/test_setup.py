@@ -71,7 +71,8 @@ def test_a_repeated_join_uses_corrected_flags_until_it_is_a_member(first: Shell)
 
 
 def test_the_key_of_a_node_counts_only_while_it_is_a_member(first: Shell) -> None:
-    assert (first.folder / "token").stat().st_mode & 0o777 == 0o600
+    first.call("sh", "-c", "umask 022; rift auth add shop --read bank > shop")
+    assert [(first.folder / name).stat().st_mode & 0o777 for name in ("token", "shop")] == [0o600, 0o600]
     first("certs node n2 --ca e1/ca")
     second = first.setting(RIFT_TLS="n2-tls")
     assert "not a member" in second.refused("keyspace create early --mode cp")

@@ -60,7 +60,7 @@ def reply_of(address: str, error: Any) -> kv.Reply:
     status, details = error.code(), error.details() or ""
     if status == grpc.StatusCode.UNAVAILABLE and re.match("failed to connect|DNS resolution failed|errors resolving", details):
         cause = ("no such host" if not details.startswith("failed") else
-                 "the node's certificate has expired, or is from another CA" if "VERIFY_FAILED" in details else
+                 "the node's certificate has expired, or is from another CA" if re.search("(?i)verify.failed", details) else
                  "no connection: nothing listens on this port" if "refused" in details else "no connection")
         return refusal("unreachable", f"{address}: {cause}")
     if status == grpc.StatusCode.PERMISSION_DENIED:
