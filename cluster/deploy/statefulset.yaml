@@ -88,9 +88,10 @@ spec:
               command:
                 - sh
                 - -c
-                - >-
-                  test -e /tls/caught-up ||
-                  { rift doctor >/tls/report && ! grep 'is catching up' /tls/report && touch /tls/caught-up; }
+                - |
+                  curl -fsSk https://127.0.0.1:8001/readyz || exit 1
+                  test -e /tls/caught-up && exit 0
+                  rift doctor >/tls/report && ! grep 'is catching up' /tls/report && touch /tls/caught-up
             timeoutSeconds: 30
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts:

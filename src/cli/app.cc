@@ -155,7 +155,8 @@ void guard_delete_all(CLI::App& app, const std::vector<std::string>& words) {
   const auto has = [&](std::string_view flag) {
     return std::ranges::any_of(words, [&](const std::string& word) { return word.starts_with(flag); });
   };
-  if (has("--all") && !has("--prefix") && !has("--range"))
+  const bool is_range = has("--prefix") || has("--range");
+  if (has("--all") && (!is_range || std::ranges::count(words, "") > 0))
     app.get_subcommand("del")->get_option("--endpoints")->allow_extra_args(false);
 }
 

@@ -67,7 +67,9 @@ Result<std::string> value_of(const DataOptions& options, Verb verb) {
 Result<void> check_extent(const DataOptions& options) {
   const bool is_range = options.is_prefix || options.range_option->count() > 0;
   if (options.key_option->count() > 0 && options.is_all && !is_range)
-    return rift::fail(Code::invalid, "--all beside a key needs --prefix or --range; alone it means every key");
+    return rift::fail(
+        Code::invalid,
+        "--all beside a key needs --prefix or --range; alone it means every key. Separate --endpoints with commas");
   // The key may have ended up in the list of --endpoints, which takes every word that follows.
   if (options.key_option->count() == 0 && options.is_all && is_range)
     return rift::fail(Code::invalid, "--prefix and --range need a key, if only an empty one ('')");

@@ -119,6 +119,7 @@ def test_del_all_refuses_a_stray_key(closed: Cluster) -> None:
     closed.rift("put --ks bank acct:1 100")
     for words in (f"--all --endpoints {closed.endpoints} acct:2", f"--endpoints {closed.endpoints} acct:2 --all"):
         assert "--all beside a key" in closed.rift.refused(f"del --ks bank {words}", 1)
+    closed.rift.refused(f"del --ks bank --prefix '' --all --endpoints {closed.endpoints} acct:2", 1)
     assert closed.rift("get --ks bank acct:1 -o raw") == "100"
 
 
