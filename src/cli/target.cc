@@ -178,13 +178,18 @@ Duration deadline_for(const Target& target, std::size_t bytes) {
 Result<std::string> admin_endpoint(const Target& target) {
   const auto endpoints = TRY(endpoints_of(target));
   if (!target.via.empty()) return endpoints.front();
+  std::string cause;
   for (const std::string& endpoint : endpoints) {
-    const auto reached = AdminClient(endpoint).wait_until_reachable(reach_limit);
+    AdminClient admin(endpoint, std::chrono::milliseconds(50));
+    const auto reached = admin.wait_until_reachable(reach_limit);
     if (reached) return endpoint;
     // The credentials cannot be read.
     if (reached.error().code == Code::invalid) return tl::unexpected(reached.error());
+    // Only a call tells why the connection has failed.
+    if (const auto asked = admin.identity(); !asked && asked.error().code == Code::unreachable)
+      cause = fmt::format("; {}: {}", endpoint, asked.error().detail);
   }
-  return rift::fail(Code::unreachable, fmt::format("none of {} nodes answers", endpoints.size()));
+  return rift::fail(Code::unreachable, fmt::format("none of {} nodes answers{}", endpoints.size(), cause));
 }
 
 }  // namespace rift::cli
