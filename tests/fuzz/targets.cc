@@ -325,7 +325,7 @@ bool scripts(ByteView bytes) {
   for (int count = 0; count < 4 && !bytes.empty(); ++count)
     call.append(count > 0 ? "," : "").append(take_word(lua_values, bytes));
   redis::Port port;
-  return port.ask(port.open(), "eval \"return {" + call + ")}\" 0").starts_with('*');
+  return port.ask(port.open(), "eval return{" + call + ")} 0").starts_with('*');
 }
 
 // Each function with a table and with a string, and two small numbers.

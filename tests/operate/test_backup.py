@@ -253,7 +253,7 @@ def test_a_repeated_restore_goes_on_and_the_first_one_writes_no_more(tmp_path: P
                 restores.append((subprocess.Popen(command, cwd=tmp_path, env={**os.environ, **rift.variables}), pipe))
                 pipe.write_bytes(content_of_layer)
                 eventually(
-                    lambda: [one for one in rift.json("keyspace ls")["keyspaces"] if one["name"] == "likes" and one not in before],
+                    lambda: [ks for ks in rift.json("keyspace ls")["keyspaces"] if ks["name"] == "likes" and ks not in before],
                     "the restore creates the keyspace",
                 )
             for (restore, pipe), status in zip(restores, (2, 0)):

@@ -371,4 +371,5 @@ def test_a_node_can_require_client_certificates(tmp_path: Path) -> None:
         for folder, code in ((None, grpc.StatusCode.UNAVAILABLE), ("root-tls", grpc.StatusCode.OK)):
             with channel_of(cluster, cluster.nodes[0].port(), folder) as channel:
                 assert channel.unary_unary("/grpc.health.v1.Health/Check").future(b"").code() == code
-    assert "needs node.tls" in Shell(tmp_path).refused("serve --id 1 --data open --set node.client_cert_auth=true", 1)
+    without_tls = "serve --set node.id=1 --set node.data=open --set node.client_cert_auth=true"
+    assert "needs node.tls" in Shell(tmp_path).refused(without_tls, 1)
