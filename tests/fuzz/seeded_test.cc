@@ -29,7 +29,7 @@ TEST(Fuzz, EveryParserSurvivesMutationsOfItsSeeds) {
   quiet_protobuf_log();
   for (const Target& target : targets()) {
     const std::vector<std::string> seeds = target.seeds();
-    EXPECT_TRUE(std::ranges::any_of(seeds, target.run)) << target.name << " accepts none of its seeds";
+    EXPECT_GT(std::ranges::count_if(seeds, target.run), 0) << target.name << " accepts none of its seeds";
     Rng random(23);
     int accepted = 0;
     for (int run = 0; run < runs; ++run) accepted += target.run(mutated(seeds, random)) ? 1 : 0;

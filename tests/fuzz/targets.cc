@@ -325,15 +325,17 @@ bool scripts(ByteView bytes) {
   for (int count = 0; count < 4 && !bytes.empty(); ++count)
     call.append(count > 0 ? "," : "").append(take_word(lua_values, bytes));
   redis::Port port;
-  return port.ask(port.open(), "eval return{" + call + ")} 0").starts_with('*');
+  return port.ask(port.open(), "eval \"return {" + call + ")}\" 0", std::chrono::seconds(1)).starts_with('*');
 }
 
-// Each function with a table and with a string, and two small numbers.
+// Each function with a table and with a string, then 0, then each value.
 Seeds script_seeds() {
   Seeds seeds;
   for (std::size_t function = 0; function < lua_functions.size(); ++function) {
-    for (const char* arguments : {"\1\6\7", "\2\6\7"})
-      seeds.push_back(static_cast<char>(function) + std::string(arguments));
+    for (std::size_t value = 0; value < lua_values.size(); ++value) {
+      for (const char first : {'\1', '\2'})
+        seeds.push_back({static_cast<char>(function), first, '\6', static_cast<char>(value)});
+    }
   }
   return seeds;
 }
