@@ -1,5 +1,6 @@
 #include "redis/job.h"
 
+#include <algorithm>
 #include <chrono>
 
 #include <fmt/format.h>
@@ -61,7 +62,9 @@ std::string Job::run(Draft& draft, Rng& random, WallTime now) const {
   Duration script_time_left = script_time_max;
   const Context context{.draft = draft, .random = random, .now = now, .script_time_left = script_time_left};
   std::string reply = is_exec ? fmt::format("*{}\r\n", invocations.size()) : "";
-  if (invocations.size() > untimed_commands_max) return run_with_time_limit(*this, context, std::move(reply));
+  const auto matches_patterns = [](const Invocation& one) { return one.command->name.ends_with("scan"); };
+  if (invocations.size() > untimed_commands_max || (is_exec && std::ranges::any_of(invocations, matches_patterns)))
+    return run_with_time_limit(*this, context, std::move(reply));
   for (const Invocation& invocation : invocations) encode(redis::run(invocation, context), protocol, reply);
   return reply;
 }
