@@ -373,3 +373,20 @@ def test_a_node_can_require_client_certificates(tmp_path: Path) -> None:
                 assert channel.unary_unary("/grpc.health.v1.Health/Check").future(b"").code() == code
     without_tls = "serve --set node.id=1 --set node.data=open --set node.client_cert_auth=true"
     assert "needs node.tls" in Shell(tmp_path).refused(without_tls, 1)
+
+
+def test_a_forwarded_watch_tells_nothing_after_its_token_is_replaced(closed: Cluster) -> None:
+    closed.rift("keyspace create far --mode cp --copies 1")
+    (owner,) = closed.rift.json("put --ks far k before")["receipt"]["acknowledged_by"]
+    user = closed.user("distant", "--read far").setting(RIFT_ENDPOINTS=closed.nodes[owner % 3].address)
+    eventually(lambda: user.attempt(f"get --ks far k --via n{owner % 3 + 1}").returncode == 0, "the node knows the user")
+    command = [str(RIFT), *f"watch --ks far k --from 1 --via n{owner % 3 + 1}".split()]
+    with subprocess.Popen(command, env={**os.environ, **user.variables}, stdout=subprocess.PIPE, text=True) as watch:
+        try:
+            assert watch.stdout is not None and "before" in watch.stdout.readline()
+            closed.rift(f"auth rotate distant --via n{owner % 3 + 1}")
+            closed.rift("put --ks far k afterwards")
+            assert "afterwards" not in watch.communicate(timeout=30)[0]
+        finally:
+            watch.kill()
+    closed.rift("keyspace drop far --yes")
