@@ -92,9 +92,15 @@ void Mover::remove_member() {
   administrator_.remove(leaver, [this, leaver] { forget_when_free(leaver); });
 }
 
-// A node that is down may keep anything.
+// A vote or an ap copy. While a node is down, nobody can tell.
 bool Mover::keeps_something(NodeId id) {
   const auto map = cluster_.catalog();
+  for (const NodeId member : members()) {
+    if (!cluster_.node(member).is_up()) return true;
+    for (const ReplicaStatus& replica : cluster_.status(member).replicas) {
+      if (replica.mode == Mode::cp && (!replica.settled || holds(replica.voters, id))) return true;
+    }
+  }
   const NodeStatus status = cluster_.status(id);
   return !map || status.epoch < map->epoch ||
          std::any_of(status.replicas.begin(), status.replicas.end(),
