@@ -205,9 +205,9 @@ Result<topology::Catalog> Members::add(const std::string& address) const {
   if (known != nullptr && known->disk != newcomer.identity.disk) {
     const auto other = AdminClient(known->client_address).identity();
     if (other && other->identity.disk == known->disk)
-      return rift::fail(Code::invalid,
-                        fmt::format("{} already runs at {}. Stop the node at {}, and set it up with another number",
-                                    to_string(known->node), known->client_address, address));
+      return rift::fail(Code::invalid, fmt::format("{} already runs at {}. Stop the node at {}, move its settings and "
+                                                   "data away, and set it up with another number",
+                                                   to_string(known->node), known->client_address, address));
   }
   if (!newcomer.identity.cluster.is_zero() && newcomer.identity.cluster != cluster)
     return rift::fail(Code::invalid,

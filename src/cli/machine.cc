@@ -1,5 +1,6 @@
 #include "cli/machine.h"
 
+#include <netinet/in.h>
 #include <pwd.h>
 #include <unistd.h>
 
@@ -73,6 +74,27 @@ std::string dialled(const Address& listen) {
   return address_at(is_wildcard(listen.host) ? "127.0.0.1" : listen.host, listen.port);
 }
 
+Result<void> check_ports_are_free(const Machine& machine) {
+  for (const std::uint32_t port : {machine.port, machine.port + peer_port_offset, machine.port + http_port_offset}) {
+    sockaddr_in address{.sin_family = AF_INET,
+                        .sin_port = htons(static_cast<std::uint16_t>(port)),
+                        .sin_addr = {htonl(INADDR_LOOPBACK)},
+                        .sin_zero = {}};
+    const int probe = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const int yes = 1;
+    ::setsockopt(probe, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+    const bool is_taken =
+        ::bind(probe, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 && errno == EADDRINUSE;
+    ::close(probe);
+    if (is_taken)
+      return rift::fail(
+          Code::invalid,
+          fmt::format("port {} is in use; name another --port. A node also takes the ports 100 and 1000 above it",
+                      port));
+  }
+  return {};
+}
+
 // An earlier run has written `present`. Flags may change it while the node belongs to no cluster.
 Result<Machine> apply_new_flags(Machine machine, const server::Config& present) {
   const Address listen = TRY(parse_address(present.listen));
@@ -127,9 +149,11 @@ Result<Machine> prepare_machine(Machine machine, NodeId node) {
       !is_there(machine.config_path()) ||
       read_text(machine.config_path(), limits::mebi) == server::config_text(loopback_settings(Machine()));
   if (!is_as_installed)
-    return rift::fail(Code::already_exists,
-                      fmt::format("{} holds other settings; move it away if this machine is to be a new {}",
-                                  machine.config_path(), to_string(node)));
+    return rift::fail(
+        Code::already_exists,
+        fmt::format(
+            "{} holds other settings; if this machine is to be a new {}, stop its node, and move its data and {} away",
+            machine.config_path(), to_string(node), machine.folder));
   if (is_there(machine.data + "/store"))
     return rift::fail(
         Code::already_exists,
@@ -140,6 +164,8 @@ Result<Machine> prepare_machine(Machine machine, NodeId node) {
 
 Result<std::string> set_up_node(const Machine& machine, NodeId node, const access::Identity& identity) {
   TRY(access::check_node_identity(identity, node));
+  // The service may hold the ports itself, until it is restarted.
+  if (!machine.keeps_settings && !uses_systemd(machine)) TRY(check_ports_are_free(machine));
   TRY(make_tls_folder(machine));
   TRY(access::write_identity(machine.tls(), identity));
   if (!machine.keeps_settings && uses_systemd(machine)) TRY(give_data_folder_to_service(machine.data));

@@ -28,6 +28,7 @@ constexpr const char* drop_in_path = "/etc/systemd/system/riftkv.service.d/rift-
 // In a session of its own. With `log`, its output goes there.
 Result<pid_t> spawn_apart(std::vector<std::string> words, const std::string& log) {
   std::vector<char*> arguments;
+  arguments.reserve(words.size() + 1);
   for (std::string& word : words) arguments.push_back(word.data());
   arguments.push_back(nullptr);
   posix_spawn_file_actions_t files{};

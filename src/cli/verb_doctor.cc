@@ -19,6 +19,10 @@ Exit examine_cluster(const Context& context, const Target& target) {
     return cluster::Members(await_fresh_view(TRY(endpoints_of(target)))).survey();
   });
   if (!survey) return show_connect_error(context, target, survey.error());
+  for (const auto& [node, reply] : survey->nodes) {
+    if (!reply && reply.error().code == Code::denied)
+      return show_error(context.format, {Code::denied, to_string(node) + ": " + reply.error().detail});
+  }
   constexpr std::array severities = {"ok", "warning", "problem"};
   auto findings = nlohmann::ordered_json::array();
   bool has_problem = false;

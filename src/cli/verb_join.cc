@@ -68,6 +68,9 @@ Result<void> invite_machine(const SetupOptions& options) {
     return rift::fail(Code::invalid, authority.error().detail + "; run this as root on the machine of `rift init`");
   const server::Config config =
       TRY(server::load_config({.path = machine.config_path(), .overrides = {}, .environment = {}}));
+  if (TRY(access::read_identity(config.tls)).authority.find(authority->certificate) == std::string::npos)
+    return rift::fail(Code::invalid, machine.authority_folder() +
+                                         " is not the CA of this node's cluster; run this on the machine that has it");
   Address own = TRY(parse_address(config.listen));
   if (is_wildcard(own.host)) own.host = "127.0.0.1";
   const topology::Catalog catalog =

@@ -62,8 +62,11 @@ def expire(rift: Shell, certificate: str, authority: str) -> None:
 def test_a_repeated_join_uses_corrected_flags_until_it_is_a_member(first: Shell) -> None:
     taken, free = free_port(), free_port()
     with socket.create_server(("127.0.0.1", taken + 100)):
-        assert "does not start" in first.refused(f"join token {flags(2, taken)}")
-        assert f"n2 serves at 127.0.0.1:{free}" in first(f"join token {flags(2, free)}")
+        assert f"port {taken + 100} is in use" in first.refused(f"join token {flags(2, taken)}")
+    (first.folder / "d9").mkdir()
+    (first.folder / "d9/format").write_text("99")
+    assert "does not start" in first.refused(f"join token {flags(2).replace('d2', 'd9')}")
+    assert f"n2 serves at 127.0.0.1:{free}" in first(f"join token {flags(2, free)}")
     assert f":{free}" in first("join token --etc e2")
     assert "e2/node.toml" in first.refused(f"join token {flags(2)}")
     twice = first.refused(f"join token {flags(3)}")
@@ -80,6 +83,7 @@ def test_the_key_of_a_node_counts_only_while_it_is_a_member(first: Shell) -> Non
     assert sorted(path.name for path in (first.folder / "e2").iterdir()) == ["env", "node.toml", "tls"]
     second("members remove n2")
     assert "not a member" in second.refused("keyspace create late --mode cp")
+    assert "does not answer" not in first.call("sh", "-c", ". e2/env; rift doctor 2>&1").stdout
 
 
 def test_a_token_expires_within_a_day(first: Shell) -> None:
