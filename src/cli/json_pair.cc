@@ -117,11 +117,20 @@ Result<Pair> pair_of_json(const std::string& line, std::set<std::string>& ignore
       ignored.insert(name);
     }
   }
-  if (!texts.contains("key") || !texts.contains("value"))
+  for (const auto& [role, asked] : {std::pair{"key", &layout.key}, {"value", &layout.value}}) {
+    if (texts.contains(role)) continue;
+    if (!asked->empty())
+      return rift::fail(Code::invalid, fmt::format("this object has no field '{}' at its top level", *asked));
     return rift::fail(Code::invalid, fmt::format("key or value is missing; {}. --key and --value name other fields",
                                                  json_lines_advice));
+  }
   Pair pair{.key = std::move(texts["key"]), .value = std::move(texts["value"]), .ttl = {}};
-  if (texts.contains("ttl")) pair.ttl = TRY(parse_lifetime(texts["ttl"]));
+  if (!texts.contains("ttl")) return pair;
+  const auto ttl = parse_lifetime(texts["ttl"]);
+  if (!ttl)
+    return rift::fail(Code::invalid,
+                      ttl.error().detail + ". The field ttl is the time to live; rename it if it means something else");
+  pair.ttl = *ttl;
   return pair;
 }
 

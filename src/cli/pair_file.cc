@@ -108,7 +108,8 @@ std::vector<std::string> PairFile::doubts(bool is_likely) const {
   };
   if (!table_.has_header() && !layout_.has_header) {
     add(edges_.header(),
-        "looks like a header or a title. Use --header (or --key and --value) for a header, and delete a title. "
+        "looks like a header or a title. Use --header for a header (--key and --value choose the columns), and delete "
+        "a title. "
         "--no-header stores the row",
         "is stored as a pair; --header would skip it, and --no-header turns off this warning");
   } else if (auto second = edges_.header(); layout_.has_header == true && second && second->is_likely) {

@@ -208,8 +208,10 @@ Result<Pair> PairTable::pair_of(const TextFile& file, Cells cells) const {
       pair.ttl = *ttl;
     }
     if (column == Column::nameless && !is_blank(cells[i]))
-      return file.refuse(fmt::format(
-          "column {} has no name; begin the file with a header such as key,value, or use --key and --value", i + 1));
+      return file.refuse(
+          fmt::format("column {} is neither key nor value; begin the file with a header such as key,value, or use "
+                      "--key and --value",
+                      i + 1));
   }
   if (!has_value)
     return file.refuse(

@@ -78,7 +78,7 @@ void print_backup(const backup::Manifest& manifest, std::string_view state) {
     const std::string at = revisions.empty()       ? ""
                            : revisions.size() == 1 ? "   at revision " + revisions.front()
                                                    : "   each partition at one revision";
-    write_out("  {:<16} {} {:>9} keys {:>11} new bytes   hash {:016x}{}\n", keyspace.spec.name,
+    write_out("  {:<16} {} {:>9} keys {:>11} bytes new in this backup   hash {:016x}{}\n", keyspace.spec.name,
               to_string(keyspace.spec.mode), keyspace.digest().keys, new_bytes(manifest, keyspace),
               keyspace.digest().hash, at);
     if (!keyspace.unread.empty())
@@ -163,9 +163,12 @@ Exit verify_backup(const Context& context, const BackupOptions& options) {
     return manifest;
   }();
   if (!verified)
-    return show_backup_error(
-        context, verified.error(),
-        verified.error().code == Code::corruption ? "an earlier backup (--number), or a new one with --full" : "");
+    return show_backup_error(context, verified.error(),
+                             verified.error().code == Code::corruption
+                                 ? "a backup that does not use this file (--number), or a new one with --full"
+                                 : "");
+  if (options.asked.number == 0 && backup::numbers_in(options.asked.folder).size() > 1)
+    tell("Only the newest backup was checked; --number chooses another.\n");
   return show_backups(context, " is whole", {*verified});
 }
 
@@ -183,14 +186,17 @@ Exit restore_backup(const Context& context, const BackupOptions& options) {
         fmt::format(": {} restored, {} skipped and not compared", restored->keyspaces.size(), restored->skipped.size()),
         {*restored});
   if (restored) return show_backups(context, " is restored, and equal by hash", {*restored});
-  const std::string hint =
-      "rift keyspace ls" + options.target.flag() +
-      "   (then restore what is missing or closed, with --skip-existing; on fewer nodes, with --copies)";
-  if (restored.error().code == Code::corruption)
+  const Error& error = restored.error();
+  const std::string folder = shell_word(options.asked.folder);
+  if (error.code == Code::corruption)
     return show_backup_error(
-        context, restored.error(),
-        fmt::format("rift backup ls {}   (then restore a sound one, with --number)", shell_word(options.asked.folder)));
-  return show_error(context.format, restored.error(), hint);
+        context, error,
+        fmt::format("rift backup verify {} --number N   (then restore a sound one, with --number)", folder));
+  if (error.code == Code::unknown_keyspace) return show_error(context.format, error, "rift backup ls " + folder);
+  return show_error(
+      context.format, error,
+      "rift keyspace ls" + options.target.flag() +
+          "   (then restore what is missing or closed, with --skip-existing; on fewer nodes, with --copies)");
 }
 
 }  // namespace

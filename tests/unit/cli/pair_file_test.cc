@@ -123,7 +123,7 @@ TEST_F(PairFileTest, CsvNamesTheLineAndTheCause) {
   expect("Stock of May,\n\nkey,value\na,1\n", "t.csv:3: a header stands below other rows");
   expect("key,amount\na,1\n", "t.csv:1: a header names two columns, key and value");
   expect("key,value,Value\n", "t.csv:1: two columns are called value");
-  expect("a,1,x\n", "t.csv:1: column 3 has no name; begin the file with a header");
+  expect("a,1,x\n", "t.csv:1: column 3 is neither key nor value; begin the file with a header");
   expect("a,1\nb\n", "t.csv:2: the row has no value");
   expect("a,1\n\"b,2\nc,3\n", "the quote that opens in line 2 is not closed");
   expect("\"a\nb;2\n", "the quote that opens in line 1 is not closed");
