@@ -40,5 +40,15 @@ TEST(LiveRecords, AMinorityOfTheOwnersMayFailHalfWay) {
   EXPECT_FALSE(MUST(read_live(nodes, keyspace, keyspace.partitions[0])).records());
 }
 
+TEST(LiveRecords, AMovingPartitionNeedsItsNextOwnersToo) {
+  DamagedOwners nodes;
+  topology::Keyspace keyspace;
+  keyspace.mode = Mode::ap;
+  topology::Partition& moving = keyspace.partitions.emplace_back();
+  moving.owners = {NodeId(2)};
+  moving.next_owners = {NodeId(1)};
+  EXPECT_FALSE(MUST(read_live(nodes, keyspace, moving)).records());
+}
+
 }  // namespace
 }  // namespace rift::backup
