@@ -29,6 +29,7 @@ Result<T> SimBackupNodes::call(NodeId id, std::function<void(Admin&, Admin::Done
 Result<void> SimBackupNodes::connect(NodeId first, bool is_behind_cut) {
   reached_ = is_behind_cut ? cluster_.status(first).reachable : cluster_.ids();
   catalog_ = std::make_shared<const topology::Catalog>(TRY(call<topology::Catalog>(first, &Admin::catalog)));
+  client_.observe(catalog_);
   return {};
 }
 
