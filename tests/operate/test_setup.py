@@ -9,7 +9,6 @@ import random
 import shutil
 import signal
 import socket
-import sys
 from pathlib import Path
 from typing import Iterator
 
@@ -127,22 +126,13 @@ def test_del_all_refuses_a_stray_key(closed: Cluster) -> None:
     assert closed.rift("get --ks bank acct:1 -o raw") == "100"
 
 
-FORKING = """
-import os, riftkv
-with riftkv.connect(os.environ["RIFT_ENDPOINTS"]) as parent:
-    if os.fork() == 0:
-        try:
-            riftkv.connect(os.environ["RIFT_ENDPOINTS"])
-        except riftkv.NotDone as error:
-            print(error, flush=True)
-        os._exit(0)
-    os.wait()
-"""
-
-
-def test_a_forked_worker_that_cannot_connect_says_why(closed: Cluster) -> None:
-    done = closed.rift.setting(GRPC_ENABLE_FORK_SUPPORT="0").call(sys.executable, "-c", FORKING)
-    assert "GRPC_ENABLE_FORK_SUPPORT" in done.stdout, done.stderr
+def test_a_forked_worker_that_cannot_connect_says_why(closed: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Only the process id changes here: a real fork can hang the parent in grpcio 1.51."""
+    with riftkv.connect(closed.endpoints, tls=closed.folder / "root-tls"), monkeypatch.context() as child:
+        child.setenv("GRPC_ENABLE_FORK_SUPPORT", "0")
+        child.setattr(os, "getpid", lambda: -1)
+        with pytest.raises(riftkv.NotDone, match="GRPC_ENABLE_FORK_SUPPORT"):
+            riftkv.connect(closed.endpoints)
 
 
 def test_a_leaving_node_is_told_to_keep_its_data(tmp_path: Path) -> None:
