@@ -19,7 +19,7 @@ std::map<Bytes, Draft::Entry> copy_written_keys(const std::vector<Invocation>& i
   return copies;
 }
 
-// The rollback needs a copy of each written collection. Short jobs skip the limit to save that.
+// The rollback needs a copy of each written collection. So short jobs without scans skip the limit.
 std::string run_with_time_limit(const Job& job, const Context& context, std::string reply) {
   auto before = copy_written_keys(job.invocations, context.draft);
   const auto deadline = std::chrono::steady_clock::now() + multi_time_max;

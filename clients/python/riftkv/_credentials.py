@@ -30,7 +30,8 @@ def _has_expired(pem: bytes) -> bool:
     for body in re.findall(rb"BEGIN CERTIFICATE-+([^-]+)", pem):
         with contextlib.suppress(binascii.Error):
             dates = re.search(rb"\x30\x1e\x17\x0d\d{12}Z\x17\x0d(\d{12})Z", binascii.a2b_base64(body))
-            ends.append(dates[1].decode() if dates else "99")  # dates from 2050 on have another form
+            # Dates from 2050 on have another form.
+            ends.append(dates[1].decode() if dates else "99")
     return bool(ends) and max(ends) <= time.strftime("%y%m%d%H%M%S", time.gmtime())
 
 
