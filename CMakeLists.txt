@@ -15,67 +15,67 @@ option(RIFT_FUZZ "Instrument for libFuzzer; needs RIFT_SANITIZE=address" OFF)
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_SOURCE_DIR}/cmake")
 include(toolchain)   # language level, warnings, linker, sanitizers
 include(packages)    # the libraries
-include(rift_room)   # rift_room(), rift_link_optimized_first()
+include(rift_module)   # rift_module(), rift_link_optimized_first()
 enable_testing()
 
 add_subdirectory(proto)
 
-# The rooms, lowest layer first. DEPS are the direct includes (base is implied); the linker and
+# The modules, lowest layer first. DEPS are the direct includes (base is implied); the linker and
 # scripts/tidy hold them to it.
-rift_room(base       PUBLIC tl::expected fmt::fmt PRIVATE spdlog::spdlog rift_xxhash Iconv::Iconv)
-rift_room(env)
-rift_room(topology)
-rift_room(raft)
-rift_room(causal)
-rift_room(kv         DEPS env topology)
-rift_room(access     DEPS topology PRIVATE OpenSSL::Crypto)
-rift_room(history    DEPS env topology kv)
-rift_room(replica    DEPS env topology kv)
-rift_room(wire       DEPS env raft causal topology kv)
-rift_room(cp         DEPS env topology kv replica raft wire)
-rift_room(ap         DEPS topology kv replica causal wire)
-rift_room(caller     DEPS topology kv)
-rift_room(node       DEPS env topology causal kv replica wire cp ap)
-rift_room(redis      DEPS topology kv access caller PRIVATE rift_lua OpenSSL::Crypto)
-rift_room(engine     DEPS env PRIVATE rift_rocksdb)
-rift_room(reactor    DEPS env PRIVATE rift_asio)
-rift_room(rpc        DEPS topology kv PRIVATE rift_proto_stubs OpenSSL::Crypto)
-rift_room(transport  DEPS env rpc PRIVATE rift_proto_stubs)
-rift_room(api        DEPS topology kv access rpc PRIVATE rift_proto_stubs ZLIB::ZLIB)
-rift_room(client     DEPS topology kv caller rpc history PRIVATE rift_proto_stubs)
+rift_module(base       PUBLIC tl::expected fmt::fmt PRIVATE spdlog::spdlog rift_xxhash Iconv::Iconv)
+rift_module(env)
+rift_module(topology)
+rift_module(raft)
+rift_module(causal)
+rift_module(kv         DEPS env topology)
+rift_module(access     DEPS topology PRIVATE OpenSSL::Crypto)
+rift_module(history    DEPS env topology kv)
+rift_module(replica    DEPS env topology kv)
+rift_module(wire       DEPS env raft causal topology kv)
+rift_module(cp         DEPS env topology kv replica raft wire)
+rift_module(ap         DEPS topology kv replica causal wire)
+rift_module(caller     DEPS topology kv)
+rift_module(node       DEPS env topology causal kv replica wire cp ap)
+rift_module(redis      DEPS topology kv access caller PRIVATE rift_lua OpenSSL::Crypto)
+rift_module(engine     DEPS env PRIVATE rift_rocksdb)
+rift_module(reactor    DEPS env PRIVATE rift_asio)
+rift_module(rpc        DEPS topology kv PRIVATE rift_proto_stubs OpenSSL::Crypto)
+rift_module(transport  DEPS env rpc PRIVATE rift_proto_stubs)
+rift_module(api        DEPS topology kv access rpc PRIVATE rift_proto_stubs ZLIB::ZLIB)
+rift_module(client     DEPS topology kv caller rpc history PRIVATE rift_proto_stubs)
 add_library(rift_public_headers INTERFACE)
 target_include_directories(rift_public_headers INTERFACE include)
-rift_room(sdk        DEPS topology kv caller client PUBLIC rift_public_headers)
-rift_room(server     DEPS env topology kv access wire rpc ap node engine reactor transport api redis
+rift_module(sdk        DEPS topology kv caller client PUBLIC rift_public_headers)
+rift_module(server     DEPS env topology kv access wire rpc ap node engine reactor transport api redis
                      PRIVATE tomlplusplus::tomlplusplus prometheus-cpp::core rift_asio OpenSSL::SSL)
 target_compile_definitions(rift_server PRIVATE RIFT_VERSION="${PROJECT_VERSION}")
 
-rift_room(cluster      COLD DIR cluster DEPS env topology access client PRIVATE rift_asio nlohmann_json::nlohmann_json)
-rift_room(backup       COLD HOT layer_file records
+rift_module(cluster      COLD DIR cluster DEPS env topology access client PRIVATE rift_asio nlohmann_json::nlohmann_json)
+rift_module(backup       COLD HOT layer_file records
                        DEPS topology causal kv wire ap caller client PRIVATE nlohmann_json::nlohmann_json)
-rift_room(chaos_check  DIR chaos/check DEPS history)
-rift_room(chaos_fault  DIR chaos/fault)
-rift_room(chaos_load   DIR chaos/load DEPS topology kv caller history)
-rift_room(chaos_experiment COLD DIR chaos/experiment
+rift_module(chaos_check  DIR chaos/check DEPS history)
+rift_module(chaos_fault  DIR chaos/fault)
+rift_module(chaos_load   DIR chaos/load DEPS topology kv caller history)
+rift_module(chaos_experiment COLD DIR chaos/experiment
                        DEPS topology kv caller history chaos_check chaos_fault chaos_load
                        PRIVATE tomlplusplus::tomlplusplus)
-rift_room(chaos_report COLD DIR chaos/report
+rift_module(chaos_report COLD DIR chaos/report
                        DEPS history chaos_check chaos_fault chaos_experiment
                        PRIVATE nlohmann_json::nlohmann_json)
-rift_room(chaos_sim    DIR chaos/sim DEPS env topology causal wire node caller)
-rift_room(chaos_run    DIR chaos/run
+rift_module(chaos_sim    DIR chaos/sim DEPS env topology causal wire node caller)
+rift_module(chaos_run    DIR chaos/run
                        DEPS topology causal kv wire cp caller history chaos_sim chaos_load chaos_check chaos_fault
                             chaos_experiment redis backup)
-rift_room(chaos_live   DIR chaos/live
+rift_module(chaos_live   DIR chaos/live
                        DEPS env topology kv client history cluster chaos_load chaos_check chaos_fault chaos_experiment
                        PRIVATE rift_asio rift_hiredis nlohmann_json::nlohmann_json)
 
-rift_room(bench DEPS topology kv client cluster chaos_live PRIVATE rift_proto_stubs)
-rift_room(chaos_lab    COLD DIR chaos/lab
+rift_module(bench DEPS topology kv client cluster chaos_live PRIVATE rift_proto_stubs)
+rift_module(chaos_lab    COLD DIR chaos/lab
                        DEPS topology kv caller client history cluster chaos_load chaos_check chaos_fault chaos_experiment
                             chaos_live chaos_report rpc server
                        PRIVATE nlohmann_json::nlohmann_json)
-rift_room(cli COLD HOT csv_row json_pair pair_file pair_table read_text
+rift_module(cli COLD HOT csv_row json_pair pair_file pair_table read_text
               DEPS env topology kv access caller client transport server cluster backup bench history
                    chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_lab
               PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json rift_edit)

@@ -1,10 +1,10 @@
 # rift_join(VARIABLE NAME) replaces the list of .cc files in VARIABLE by a few generated files that
 # include them (a unity build). Headers and templates are then compiled once for up to 40 files,
 # which makes a first build several times as fast. The price: a name that is private to a file must
-# be unique in its room.
+# be unique in its module.
 #
 # CMake's own UNITY_BUILD writes absolute paths, so a clone would miss the compiler cache.
-option(RIFT_JOIN "Compile several files of a room as one" ON)
+option(RIFT_JOIN "Compile several files of a module as one" ON)
 
 function(rift_join variable name)
   set(files_max 40)

@@ -57,12 +57,12 @@ endfunction()
 
 rift_precompile(rift_test_pch OPTIONS -O0 HEADERS gtest/gtest.h gmock/gmock.h LIBRARIES GTest::gmock)
 
-# rift_test_program(NAME SOURCES glob... DEPS room... [PRIVATE target...]) adds a GoogleTest program.
-# The tests themselves are not optimized: what has to be fast is in the rooms.
+# rift_test_program(NAME SOURCES glob... DEPS module... [PRIVATE target...]) adds a GoogleTest program.
+# The tests themselves are not optimized: what has to be fast is in the modules.
 function(rift_test_program name)
   cmake_parse_arguments(T "" "" "SOURCES;DEPS;PRIVATE" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS ${T_SOURCES})
-  list(TRANSFORM T_DEPS PREPEND "rift_" OUTPUT_VARIABLE rooms)
+  list(TRANSFORM T_DEPS PREPEND "rift_" OUTPUT_VARIABLE modules)
   rift_join(sources ${name})
   add_library(${name}_cases STATIC EXCLUDE_FROM_ALL ${sources})
   target_compile_options(${name}_cases PRIVATE -O0)
@@ -70,7 +70,7 @@ function(rift_test_program name)
     set_property(SOURCE ${sources} APPEND PROPERTY COMPILE_OPTIONS -Wno-shadow)
   endif()
   target_precompile_headers(${name}_cases REUSE_FROM rift_test_pch)
-  target_link_libraries(${name}_cases PRIVATE ${rooms} rift_test_support rift_flags GTest::gmock ${T_PRIVATE})
+  target_link_libraries(${name}_cases PRIVATE ${modules} rift_test_support rift_flags GTest::gmock ${T_PRIVATE})
   add_executable(${name} "${CMAKE_BINARY_DIR}/empty.cc")
   rift_link_optimized_first(${name} ${T_DEPS})
   target_link_libraries(${name} PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,${name}_cases>" rift_test_main)

@@ -23,7 +23,7 @@ rift_sdk_library(${riftkv_sources} ${riftkv_stubs})
 # BEFORE: the other project's include_directories() may have a base/time.h of its own.
 target_include_directories(riftkv_client BEFORE PRIVATE "${riftkv_top}/src" "${riftkv_top}")
 target_include_directories(riftkv_client SYSTEM PRIVATE "${riftkv_generated}")
-target_compile_options(riftkv_client PRIVATE -w)  # the rooms are built with all warnings
+target_compile_options(riftkv_client PRIVATE -w)  # the modules are built with all warnings
 
 find_path(RIFT_XXHASH_INCLUDE xxhash.h)
 if(RIFT_XXHASH_INCLUDE)

@@ -1,7 +1,7 @@
 # What libriftkv consists of, in this project and inside another one.
 set(riftkv_top "${PROJECT_SOURCE_DIR}")
 
-# The rooms of the client whole, and of the lower ones what they use. The test link.libriftkv fails
+# The modules of the client whole, and of the lower ones what they use. The test link.libriftkv fails
 # if a file is missing here.
 file(GLOB riftkv_sources CONFIGURE_DEPENDS "${riftkv_top}/src/sdk/*.cc" "${riftkv_top}/src/client/*.cc"
      "${riftkv_top}/src/caller/*.cc")

@@ -1,4 +1,4 @@
-# Language level, warnings, linker and sanitizers: one interface target, rift_flags, that every room links.
+# Language level, warnings, linker and sanitizers: one interface target, rift_flags, that every module links.
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
@@ -35,7 +35,7 @@ endif()
 find_package(Threads REQUIRED)
 set(rift_warnings -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wswitch-enum $<$<BOOL:${RIFT_WERROR}>:-Werror>)
 add_library(rift_flags INTERFACE)
-# libriftkv takes objects from the rooms, and users may link it into a shared library.
+# libriftkv takes objects from the modules, and users may link it into a shared library.
 # Some libraries add -pthread, and a precompiled header must have the same flags as its users.
 target_compile_options(rift_flags INTERFACE ${rift_warnings} -pthread -fPIC -fno-semantic-interposition
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety> "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")

@@ -15,36 +15,36 @@ foreach(library rift_test_support rift_test_main)
 endforeach()
 
 # tests/kit: the Turn over a map and message builders that every unit test may use.
-rift_room(kit DIR tests/kit DEPS env topology kv replica wire)
+rift_module(kit DIR tests/kit DEPS env topology kv replica wire)
 
-# One program for each room, from tests/unit/ROOM. The tests of a room share its *_support.cc.
-get_property(rooms GLOBAL PROPERTY RIFT_ROOMS)
+# One program for each module, from tests/unit/MODULE. The tests of a module share its *_support.cc.
+get_property(modules GLOBAL PROPERTY RIFT_MODULES)
 set(with_kit kv replica cp ap node caller)
 set(with_threads reactor engine transport rpc api client server cluster chaos_live chaos_lab)
 set(with_real_timeouts base redis backup bench cli)
 set(libraries_of_wire rift_proto_internal)  # the oracle for what wire encodes by hand
 set(libraries_of_node rift_proto_internal)
 set(libraries_of_rpc rift_proto_stubs)
-foreach(room IN LISTS rooms)
-  if(NOT EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/unit/${room}")
+foreach(module IN LISTS modules)
+  if(NOT EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/unit/${module}")
     continue()
   endif()
-  set(deps ${room})
-  if(room IN_LIST with_kit)
+  set(deps ${module})
+  if(module IN_LIST with_kit)
     list(APPEND deps kit)
   endif()
   set(kind BUSY)
-  if(room IN_LIST with_threads)
+  if(module IN_LIST with_threads)
     set(kind THREADS)
-  elseif(room IN_LIST with_real_timeouts)
+  elseif(module IN_LIST with_real_timeouts)
     set(kind "")
   endif()
-  if(room STREQUAL "chaos_live")  # it judges the delays of its proxies
+  if(module STREQUAL "chaos_live")  # it judges the delays of its proxies
     list(APPEND kind ALONE)
   endif()
-  rift_test_program(${room}_test DEPS ${deps} PRIVATE rapidcheck ${libraries_of_${room}}
-                    SOURCES "unit/${room}/*_test.cc" "unit/${room}/*_support.cc")
-  rift_entry(unit.${room}_test COMMAND ${room}_test NEEDS ${room}_test ${kind})
+  rift_test_program(${module}_test DEPS ${deps} PRIVATE rapidcheck ${libraries_of_${module}}
+                    SOURCES "unit/${module}/*_test.cc" "unit/${module}/*_support.cc")
+  rift_entry(unit.${module}_test COMMAND ${module}_test NEEDS ${module}_test ${kind})
 endforeach()
 
 # The public server and the SDK against each other, over loopback, with a map behind them.

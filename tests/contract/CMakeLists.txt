@@ -1,7 +1,7 @@
 # One suite for each port, run against every implementation of it. So the simulator's stand-ins
 # behave like the real ones.
-function(contract name files room kind)
-  rift_test_program(${name}_contract_test SOURCES ${files} DEPS ${room})
+function(contract name files module kind)
+  rift_test_program(${name}_contract_test SOURCES ${files} DEPS ${module})
   rift_entry(contract.${name} COMMAND ${name}_contract_test NEEDS ${name}_contract_test ${kind} ${ARGN})
 endfunction()
 contract(storage "storage_*_test.cc" engine THREADS)

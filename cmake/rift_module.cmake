@@ -1,12 +1,12 @@
-# rift_room(NAME [COLD [HOT file...]] [DIR folder] [DEPS room...] [PUBLIC target...] [PRIVATE target...])
+# rift_module(NAME [COLD [HOT file...]] [DIR folder] [DEPS module...] [PUBLIC target...] [PRIVATE target...])
 #
-# A room is a static library rift_NAME (alias rift::NAME) from the .cc files of DIR (default:
-# src/NAME). DEPS are the rooms whose headers it includes. PRIVATE are third-party targets that only
-# its .cc files may include. A COLD room is on no path whose speed matters, and is hardly optimized,
+# A module is a static library rift_NAME (alias rift::NAME) from the .cc files under DIR (default:
+# src/NAME). DEPS are the modules whose headers it includes. PRIVATE are third-party targets that only
+# its .cc files may include. A COLD module is on no path whose speed matters, and is hardly optimized,
 # except for its HOT files.
 #
-# Each room also gets a link test: the whole archive, linked against its declared dependencies and
-# an empty main(). An undeclared room is an undefined symbol there.
+# Each module also gets a link test: the whole archive, linked against its declared dependencies and
+# an empty main(). An undeclared module is an undefined symbol there.
 include(join)
 include(sdk_library)
 file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/link_test_main.cc" CONTENT "int main() { return 0; }\n")
@@ -28,8 +28,8 @@ endfunction()
 rift_precompile(rift_pch)
 
 # Moves those files of the list SOURCES that are in the list CHOSEN to an object library NAME, which
-# is compiled like a room. Leaves the objects in the variable `objects`.
-function(rift_room_part name sources_variable chosen_variable)
+# is compiled like a module. Leaves the objects in the variable `objects`.
+function(rift_module_part name sources_variable chosen_variable)
   set(rest ${${sources_variable}})
   list(REMOVE_ITEM rest ${${chosen_variable}})
   set(part ${${sources_variable}})
@@ -39,48 +39,48 @@ function(rift_room_part name sources_variable chosen_variable)
   endif()
   rift_join(part ${name})
   add_library(rift_${name} OBJECT ${part})
-  target_link_libraries(rift_${name} PRIVATE ${dep_targets} ${ROOM_PUBLIC} rift_flags ${ROOM_PRIVATE})
+  target_link_libraries(rift_${name} PRIVATE ${dep_targets} ${MODULE_PUBLIC} rift_flags ${MODULE_PRIVATE})
   target_precompile_headers(rift_${name} REUSE_FROM rift_pch)
   set(${sources_variable} ${rest} PARENT_SCOPE)
   set(objects $<TARGET_OBJECTS:rift_${name}> PARENT_SCOPE)
 endfunction()
 
-function(rift_room name)
-  cmake_parse_arguments(ROOM "COLD" "DIR" "HOT;DEPS;PUBLIC;PRIVATE" ${ARGN})
-  if(NOT ROOM_DIR)
-    set(ROOM_DIR "src/${name}")
+function(rift_module name)
+  cmake_parse_arguments(MODULE "COLD" "DIR" "HOT;DEPS;PUBLIC;PRIVATE" ${ARGN})
+  if(NOT MODULE_DIR)
+    set(MODULE_DIR "src/${name}")
   endif()
-  file(GLOB sources CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/${ROOM_DIR}/*.cc")
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/${MODULE_DIR}/*.cc")
   list(FILTER sources EXCLUDE REGEX "_main\\.cc$")
   if(NOT name STREQUAL "base")
-    list(APPEND ROOM_DEPS base)
+    list(APPEND MODULE_DEPS base)
   endif()
-  list(TRANSFORM ROOM_DEPS PREPEND "rift_" OUTPUT_VARIABLE dep_targets)
-  set_property(GLOBAL APPEND PROPERTY RIFT_ROOMS ${name})
+  list(TRANSFORM MODULE_DEPS PREPEND "rift_" OUTPUT_VARIABLE dep_targets)
+  set_property(GLOBAL APPEND PROPERTY RIFT_MODULES ${name})
 
   set(objects "")
-  if(ROOM_HOT)
-    list(TRANSFORM ROOM_HOT REPLACE ".+" "${CMAKE_SOURCE_DIR}/${ROOM_DIR}/\\0.cc")
-    rift_room_part(${name}_hot sources ROOM_HOT)
+  if(MODULE_HOT)
+    list(TRANSFORM MODULE_HOT REPLACE ".+" "${CMAKE_SOURCE_DIR}/${MODULE_DIR}/\\0.cc")
+    rift_module_part(${name}_hot sources MODULE_HOT)
   else()
-    rift_room_part(${name}_sdk sources riftkv_sources)
+    rift_module_part(${name}_sdk sources riftkv_sources)
     set_property(GLOBAL APPEND PROPERTY RIFT_SDK_OBJECTS ${objects})
   endif()
   rift_join(sources ${name})
   add_library(rift_${name} STATIC ${objects} ${sources})
   add_library(rift::${name} ALIAS rift_${name})
-  target_link_libraries(rift_${name} PUBLIC ${dep_targets} ${ROOM_PUBLIC} PRIVATE rift_flags ${ROOM_PRIVATE})
+  target_link_libraries(rift_${name} PUBLIC ${dep_targets} ${MODULE_PUBLIC} PRIVATE rift_flags ${MODULE_PRIVATE})
   target_include_directories(rift_${name} PUBLIC "${CMAKE_SOURCE_DIR}/src" "${CMAKE_SOURCE_DIR}")
-  if(ROOM_COLD)
+  if(MODULE_COLD)
     target_compile_options(rift_${name} PRIVATE ${rift_cold})
   endif()
-  if(sources AND (NOT ROOM_COLD OR NOT RIFT_JOIN))  # only the debug preset has one level for both
+  if(sources AND (NOT MODULE_COLD OR NOT RIFT_JOIN))  # only the debug preset has one level for both
     target_precompile_headers(rift_${name} REUSE_FROM rift_pch)
   endif()
 
-  # The optimized rooms that a user of this room links.
+  # The optimized modules that a user of this module links.
   set(optimized "")
-  if(NOT ROOM_COLD)
+  if(NOT MODULE_COLD)
     set(optimized rift_${name})
   endif()
   foreach(dep IN LISTS dep_targets)
@@ -98,12 +98,12 @@ function(rift_room name)
   endif()
 endfunction()
 
-# rift_link_optimized_first(PROGRAM room...) links the optimized rooms among and beneath these first.
+# rift_link_optimized_first(PROGRAM module...) links the optimized modules among and beneath these first.
 # Of each inline function, mold keeps the copy of the first library. So hot code does not call the
-# slow copy of a cold room or of a test.
+# slow copy of a cold module or of a test.
 function(rift_link_optimized_first program)
-  foreach(room IN LISTS ARGN)
-    get_target_property(optimized rift_${room} RIFT_OPTIMIZED)
+  foreach(module IN LISTS ARGN)
+    get_target_property(optimized rift_${module} RIFT_OPTIMIZED)
     target_link_libraries(${program} PRIVATE ${optimized})
   endforeach()
 endfunction()
