@@ -6,7 +6,7 @@
 
 #include "caller/caller.h"
 #include "engine/engine.h"
-#include "node/record_cache.h"
+#include "node/loop/record_cache.h"
 #include "raft/raft.h"
 #include "server/allocator.h"
 #include "tests/unit/ap/ap_cluster.h"

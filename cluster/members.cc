@@ -22,8 +22,8 @@ namespace {
 
 using topology::MemberChange;
 
-// Longer than the nodes' own limits: catalog_budget in node/admin.cc, join_patience in
-// node/members.cc.
+// Longer than the nodes' own limits: catalog_budget in node/admin/admin.cc, join_patience in
+// node/admin/members.cc.
 constexpr auto call_limit = std::chrono::seconds(6);
 constexpr auto status_limit = std::chrono::seconds(2);
 // Other processes cannot wake this one, so poll them.

@@ -6,7 +6,7 @@
 
 #include "base/hash.h"
 #include "base/limits.h"
-#include "cp/space.h"
+#include "cp/storage/space.h"
 #include "wire/keys.h"
 #include "wire/records.h"
 

@@ -1,6 +1,6 @@
 #include "ap/answers.h"
 
-#include "ap/states.h"
+#include "ap/storage/states.h"
 
 namespace rift::ap {
 

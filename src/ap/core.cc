@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "ap/quorum.h"
-#include "ap/states.h"
+#include "ap/storage/states.h"
+#include "ap/write/quorum.h"
 #include "kv/full_disk.h"
 
 namespace rift::ap {

@@ -9,11 +9,11 @@
 #include <utility>
 
 #include "ap/deadlines.h"
-#include "ap/durable_rounds.h"
-#include "ap/horizon.h"
 #include "ap/options.h"
 #include "ap/placement.h"
-#include "ap/records.h"
+#include "ap/purge/horizon.h"
+#include "ap/storage/durable_rounds.h"
+#include "ap/storage/records.h"
 #include "base/hash.h"
 #include "causal/merge.h"
 #include "wire/ap_messages.h"

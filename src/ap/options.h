@@ -4,11 +4,11 @@
 #include <set>
 #include <string>
 
-#include "ap/handoff_throttle.h"
-#include "ap/hedging.h"
-#include "ap/hint_targets.h"
-#include "ap/ledger.h"
+#include "ap/hints/handoff_throttle.h"
+#include "ap/hints/hint_targets.h"
+#include "ap/read/hedging.h"
 #include "ap/tuning.h"
+#include "ap/write/ledger.h"
 #include "base/limits.h"
 #include "causal/clock.h"
 #include "kv/answer_room.h"

@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-#include "ap/quorum.h"
+#include "ap/write/quorum.h"
 #include "causal/version.h"
 #include "topology/view.h"
 

@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "ap/gaps.h"
-#include "ap/scan_page.h"
-#include "ap/states.h"
+#include "ap/read/scan_page.h"
+#include "ap/repair/gaps.h"
+#include "ap/storage/states.h"
 #include "base/overloaded.h"
 #include "kv/token.h"
 #include "wire/keys.h"
@@ -14,7 +14,7 @@
 namespace rift::ap {
 namespace {
 
-// remove_ap_replica() in node/replica_factory.cc deletes this record by name.
+// remove_ap_replica() in node/map/replica_factory.cc deletes this record by name.
 constexpr std::string_view low_water_name = "all_acked";
 
 Response refuse_verb(const Request& request) {

@@ -13,13 +13,13 @@
 #include <optional>
 
 #include "ap/answers.h"
-#include "ap/anti_entropy.h"
-#include "ap/hint_delivery.h"
-#include "ap/reads.h"
-#include "ap/resync.h"
-#include "ap/sweeper.h"
-#include "ap/write_queries.h"
-#include "ap/writes.h"
+#include "ap/hints/hint_delivery.h"
+#include "ap/purge/sweeper.h"
+#include "ap/read/reads.h"
+#include "ap/repair/anti_entropy.h"
+#include "ap/repair/resync.h"
+#include "ap/write/write_queries.h"
+#include "ap/write/writes.h"
 #include "replica/replica.h"
 
 namespace rift::ap {

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "ap/states.h"
+#include "ap/storage/states.h"
 #include "base/node_list.h"
 #include "base/wall.h"
 #include "topology/moves.h"

@@ -8,11 +8,11 @@
 #include <string>
 #include <utility>
 
-#include "cp/applier.h"
-#include "cp/log_clock.h"
+#include "cp/apply/applier.h"
+#include "cp/apply/log_clock.h"
+#include "cp/members/role_log.h"
 #include "cp/options.h"
-#include "cp/repair.h"
-#include "cp/role_log.h"
+#include "cp/repair/repair.h"
 #include "raft/raft.h"
 #include "wire/cp_messages.h"
 

@@ -3,12 +3,12 @@
 
 #include <string>
 
-#include "cp/compaction.h"
-#include "cp/dedup.h"
-#include "cp/membership.h"
-#include "cp/snapshot_reader.h"
-#include "cp/watches.h"
-#include "cp/write_queue.h"
+#include "cp/apply/dedup.h"
+#include "cp/members/membership.h"
+#include "cp/snapshot/snapshot_reader.h"
+#include "cp/storage/compaction.h"
+#include "cp/watch/watches.h"
+#include "cp/write/write_queue.h"
 #include "raft/effects.h"
 #include "topology/view.h"
 

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/assert.h"
-#include "cp/start.h"
+#include "cp/storage/start.h"
 
 namespace rift::cp {
 namespace {

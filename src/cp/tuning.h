@@ -5,10 +5,10 @@
 #pragma once
 
 #include "base/limits.h"
-#include "cp/compaction.h"
-#include "cp/membership.h"
-#include "cp/snapshot_reader.h"
-#include "cp/watches.h"
+#include "cp/members/membership.h"
+#include "cp/snapshot/snapshot_reader.h"
+#include "cp/storage/compaction.h"
+#include "cp/watch/watches.h"
 
 namespace rift::cp {
 

@@ -7,7 +7,7 @@
 //
 // The shard's thread reserves the memory; any thread may release it, by dropping the answer. ap
 // reads use a second AnswerRoom for the values that they hold while they wait for other owners
-// (ap/reads.h).
+// (ap/read/reads.h).
 #pragma once
 
 #include <atomic>

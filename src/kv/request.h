@@ -62,7 +62,7 @@ struct Condition {
   Kind kind = Kind::none;
   // Kind::version: the key's modify revision. Kind::created: its create revision, which is the
   // fence of a lock. Kind::absent, in a txn: unless 0, the key must not have been written at this
-  // revision or later either (cp/absence.h).
+  // revision or later either (cp/apply/absence.h).
   std::uint64_t version = 0;
   Bytes value;  // Kind::value: the whole value expected
   friend bool operator==(const Condition&, const Condition&) = default;

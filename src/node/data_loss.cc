@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <limits>
 
-#include "ap/gaps.h"
+#include "ap/repair/gaps.h"
 #include "base/coding.h"
 #include "base/limits.h"
-#include "cp/repair.h"
+#include "cp/repair/repair.h"
 #include "wire/keys.h"
 #include "wire/records.h"
 

@@ -2,8 +2,8 @@
 #include <fmt/format.h>
 
 #include "base/node_list.h"
+#include "node/map/replica_factory.h"
 #include "node/node.h"
-#include "node/replica_factory.h"
 #include "wire/keys.h"
 #include "wire/records.h"
 

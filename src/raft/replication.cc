@@ -164,7 +164,7 @@ Result<void> Raft::on(NodeId from, const AppendAck& message, const Context& cont
 // A learner may have less than it once acknowledged: it was removed and added again, and an
 // acknowledgement of its earlier incarnation came late. So the leader forgets that one. A voter
 // never has less, because a replica that has lost entries is silent until it has a new state
-// (cp/repair.h): its rejection is late. The leader keeps its match if that covers the newest
+// (cp/repair/repair.h): its rejection is late. The leader keeps its match if that covers the newest
 // configuration. To forget a lower one only costs entries that are sent again.
 Result<void> Raft::on_rejected(NodeId from, Progress& progress, const AppendAck& message, const Context& context) {
   if (progress.is_stale_rejection(message.rejected_prev) || message.rejected_prev > log_.last_index()) {

@@ -12,7 +12,7 @@
 
 namespace rift::wire {
 
-// How far the sender has come in this partition; ap/horizon.h explains the four times. The sender
+// How far the sender has come in this partition; ap/purge/horizon.h explains the four times. The sender
 // has all of it on disk, with the data that it describes.
 struct Standing {
   std::uint32_t placement = 0;

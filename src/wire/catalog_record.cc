@@ -1,5 +1,5 @@
 // The part of records.h for the cluster map. Nodes also send each other these bytes, so a new field
-// needs a new protocol version (node/peers.h).
+// needs a new protocol version (node/peers/peers.h).
 #include "base/limits.h"
 #include "topology/users.h"
 #include "topology/verify.h"

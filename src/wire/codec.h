@@ -9,7 +9,7 @@
 //
 // A node refuses a message with a field that it does not know. Zero and empty fields are not
 // written, so older nodes understand a message as long as its new fields are not used. A sender
-// must leave these out for a node that does not know them (node/peers.h).
+// must leave these out for a node that does not know them (node/peers/peers.h).
 #pragma once
 
 #include <concepts>

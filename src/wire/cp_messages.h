@@ -148,7 +148,7 @@ struct SnapshotRequest {
   std::uint64_t request_id = 0;  // a random id, drawn when the replica found out
   LogIndex at_least;             // older snapshots do not help
   // The replica is recovering: it may have forgotten votes, and is silent until a snapshot is
-  // installed (cp/repair.h).
+  // installed (cp/repair/repair.h).
   bool amnesiac = false;
   friend bool operator==(const SnapshotRequest&, const SnapshotRequest&) = default;
 };
@@ -160,7 +160,7 @@ void fields(auto& io, Is<SnapshotRequest> auto& m) {
 }
 
 // The hash of a replica's state at a log index. Sent to the voters as a question, and by them as
-// the answer (cp/state_checks.h).
+// the answer (cp/repair/state_checks.h).
 struct StateReport {
   static constexpr unsigned kind = 27;
   LogIndex index;

@@ -3,7 +3,7 @@
 // Parsers accept any input. Pure functions, any thread.
 //
 // A Generation is always 1 in ap. In cp, a snapshot is written into the next generation of the
-// state, and each quorum recovery starts the next generation of the log (cp/space.h).
+// state, and each quorum recovery starts the next generation of the log (cp/storage/space.h).
 #pragma once
 
 #include <optional>

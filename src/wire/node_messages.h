@@ -16,7 +16,7 @@
 namespace rift::wire {
 
 // The oldest version, which every node speaks. A new field in a message needs a later one: raise
-// protocol_newest in node/peers.h, not this.
+// protocol_newest in node/peers/peers.h, not this.
 constexpr std::uint32_t protocol_version = 1;
 constexpr std::size_t hello_starts_max = 64;
 
@@ -98,7 +98,7 @@ struct PingAck {
   Time sent{};
   WallTime wall{};  // the answering node's wall clock
   // From here on, all zero if one of the nodes speaks only protocol version 1.
-  WallTime reached{};    // the answering node's time for stamps (node/stamp_time.h)
+  WallTime reached{};    // the answering node's time for stamps (node/peers/stamp_time.h)
   bool settled = false;  // it has compared that time with a majority
   bool full = false;     // its disk has no room for puts
   // The members that do not answer its pings. Since protocol version 3.

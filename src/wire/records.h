@@ -61,7 +61,7 @@ Result<raft::Config> decode_config(ByteView bytes);
 // Only tests call these two: nodes write a ConfigAt only as a part of SnapshotMeta.
 Bytes encode(const raft::ConfigAt& config);
 Result<raft::ConfigAt> decode_config_at(ByteView bytes);
-// meta config: the indexes of the group's configurations, ascending (cp/stored_log.h).
+// meta config: the indexes of the group's configurations, ascending (cp/storage/stored_log.h).
 Bytes encode_config_indexes(const std::vector<LogIndex>& indexes);
 Result<std::vector<LogIndex>> decode_config_indexes(ByteView bytes);
 Bytes encode(const raft::SnapshotMeta& meta);  // meta floor: where the log begins
@@ -169,7 +169,7 @@ Result<causal::Envelope> decode_envelope(const Bytes& bytes);
 Bytes encode(const causal::State& state);
 Result<causal::State> decode_state(const Bytes& bytes);  // the values are slices
 
-// state_ap, tag m: what the records in one range of key hashes add up to (ap/sums.h).
+// state_ap, tag m: what the records in one range of key hashes add up to (ap/repair/sums.h).
 struct LeafRecord {
   std::uint64_t sum = 0;  // of their fingerprints
   std::uint64_t keys = 0;
@@ -180,7 +180,7 @@ struct LeafRecord {
 Bytes encode(const LeafRecord& record);  // with a checksum
 Result<LeafRecord> decode_leaf(ByteView bytes);
 
-struct HorizonRecord {  // meta horizon; ap/horizon.h explains the fields
+struct HorizonRecord {  // meta horizon; ap/purge/horizon.h explains the fields
   causal::Hlc promised;
   causal::Hlc complete;
   causal::Hlc horizon;

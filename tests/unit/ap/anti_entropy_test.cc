@@ -1,4 +1,4 @@
-#include "ap/anti_entropy.h"
+#include "ap/repair/anti_entropy.h"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "ap/write_queries.h"
+#include "ap/write/write_queries.h"
 #include "tests/unit/ap/ap_cluster.h"
 
 namespace rift::ap {

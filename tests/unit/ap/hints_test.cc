@@ -1,4 +1,4 @@
-#include "ap/hint_delivery.h"
+#include "ap/hints/hint_delivery.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "ap/horizon.h"
+#include "ap/purge/horizon.h"
 
 #include <gtest/gtest.h>
 

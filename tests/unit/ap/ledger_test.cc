@@ -1,4 +1,4 @@
-#include "ap/ledger.h"
+#include "ap/write/ledger.h"
 
 #include <gtest/gtest.h>
 

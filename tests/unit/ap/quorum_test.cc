@@ -1,4 +1,4 @@
-#include "ap/quorum.h"
+#include "ap/write/quorum.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "ap/reads.h"
+#include "ap/read/reads.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "ap/records.h"
+#include "ap/storage/records.h"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 // other owners have acknowledged: it must get them back. An owner with an empty disk, or one that
 // has lost durable records, does not count for quorums until the others have sent it what they
 // hold.
-#include "ap/resync.h"
+#include "ap/repair/resync.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

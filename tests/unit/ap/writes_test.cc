@@ -1,4 +1,4 @@
-#include "ap/writes.h"
+#include "ap/write/writes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

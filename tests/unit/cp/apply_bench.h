@@ -9,7 +9,7 @@
 
 #include "base/log.h"
 #include "commands.h"
-#include "cp/applier.h"
+#include "cp/apply/applier.h"
 #include "tests/kit/map_store.h"
 #include "wire/keys.h"
 

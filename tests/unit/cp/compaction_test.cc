@@ -1,4 +1,4 @@
-#include "cp/compaction.h"
+#include "cp/storage/compaction.h"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "apply_bench.h"
-#include "cp/proposals.h"
+#include "cp/write/proposals.h"
 
 namespace rift::cp {
 namespace {

@@ -1,4 +1,4 @@
-#include "cp/freshness.h"
+#include "cp/read/freshness.h"
 
 #include <map>
 

@@ -1,4 +1,4 @@
-#include "cp/log_clock.h"
+#include "cp/apply/log_clock.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // How a leader reconciles the group's configuration with the spec in the catalog, step by step, and
 // when it transfers leadership to the preferred node.
-#include "cp/membership.h"
+#include "cp/members/membership.h"
 
 #include <gtest/gtest.h>
 

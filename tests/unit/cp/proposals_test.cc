@@ -1,4 +1,4 @@
-#include "cp/proposals.h"
+#include "cp/write/proposals.h"
 
 #include <gtest/gtest.h>
 

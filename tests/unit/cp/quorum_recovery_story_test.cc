@@ -1,9 +1,9 @@
 // What clients of the old group see after a quorum recovery from one survivor.
 #include <gmock/gmock.h>
 
-#include "cp/quorum_recovery.h"
-#include "cp/recovery.h"
+#include "cp/members/quorum_recovery.h"
 #include "cp/replica.h"
+#include "cp/storage/recovery.h"
 #include "tests/kit/requests.h"
 #include "tests/kit/turn_harness.h"
 

@@ -1,4 +1,4 @@
-#include "cp/role_log.h"
+#include "cp/members/role_log.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 #include "group.h"
 
-#include "cp/scan.h"
+#include "cp/read/scan.h"
 #include "kv/weight.h"
 
 namespace rift::cp {

@@ -1,4 +1,4 @@
-#include "cp/snapshot_reader.h"
+#include "cp/snapshot/snapshot_reader.h"
 
 #include "group.h"
 

@@ -1,5 +1,5 @@
 // SnapshotSender alone: which peers wait for a snapshot, and which state is new enough for each.
-#include "cp/snapshot_sender.h"
+#include "cp/snapshot/snapshot_sender.h"
 
 #include "group.h"
 

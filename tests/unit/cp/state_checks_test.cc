@@ -1,4 +1,4 @@
-#include "cp/state_checks.h"
+#include "cp/repair/state_checks.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "cp/watches.h"
+#include "cp/watch/watches.h"
 
 #include <gtest/gtest.h>
 

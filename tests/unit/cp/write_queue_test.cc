@@ -1,4 +1,4 @@
-#include "cp/write_queue.h"
+#include "cp/write/write_queue.h"
 
 #include <gtest/gtest.h>
 

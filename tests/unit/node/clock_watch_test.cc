@@ -1,4 +1,4 @@
-#include "node/clock_watch.h"
+#include "node/peers/clock_watch.h"
 
 #include <algorithm>
 #include <cstdlib>

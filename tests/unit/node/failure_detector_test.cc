@@ -1,4 +1,4 @@
-#include "node/failure_detector.h"
+#include "node/peers/failure_detector.h"
 
 #include <algorithm>
 #include <deque>

@@ -1,4 +1,4 @@
-#include "node/forward_window.h"
+#include "node/routing/forward_window.h"
 
 #include <gtest/gtest.h>
 

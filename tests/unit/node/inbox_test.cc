@@ -1,4 +1,4 @@
-#include "node/inbox.h"
+#include "node/loop/inbox.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "node/liveness.h"
+#include "node/peers/liveness.h"
 
 #include <gtest/gtest.h>
 

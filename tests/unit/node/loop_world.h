@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "node/shard_loop.h"
+#include "node/loop/shard_loop.h"
 #include "tests/kit/map_store.h"
 #include "wire/frame.h"
 

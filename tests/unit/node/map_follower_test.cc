@@ -1,4 +1,4 @@
-#include "node/map_follower.h"
+#include "node/map/map_follower.h"
 
 #include <gtest/gtest.h>
 

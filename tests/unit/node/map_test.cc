@@ -2,7 +2,7 @@
 // overwrite its identity, confuse two keyspaces of one name, or block later maps.
 #include <gmock/gmock.h>
 
-#include "node/replica_factory.h"
+#include "node/map/replica_factory.h"
 #include "tests/unit/node/members_world.h"
 
 namespace rift::node {

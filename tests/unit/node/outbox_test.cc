@@ -1,4 +1,4 @@
-#include "node/outbox.h"
+#include "node/loop/outbox.h"
 
 #include "base/limits.h"
 #include "tests/unit/node/loop_world.h"

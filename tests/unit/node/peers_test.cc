@@ -1,5 +1,5 @@
 // Which peers a node accepts, and which it connects to.
-#include "node/peers.h"
+#include "node/peers/peers.h"
 
 #include <gmock/gmock.h>
 

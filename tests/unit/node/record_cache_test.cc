@@ -1,4 +1,4 @@
-#include "node/record_cache.h"
+#include "node/loop/record_cache.h"
 
 #include <gtest/gtest.h>
 

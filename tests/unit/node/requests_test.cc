@@ -1,5 +1,5 @@
 // The table of open requests: ids, origins, deadlines and the destinations of answers.
-#include "node/requests.h"
+#include "node/routing/requests.h"
 
 #include <gtest/gtest.h>
 

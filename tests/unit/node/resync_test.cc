@@ -2,7 +2,7 @@
 // lost durable records.
 #include <gtest/gtest.h>
 
-#include "cp/space.h"
+#include "cp/storage/space.h"
 #include "node/data_loss.h"
 #include "tests/unit/node/node_world.h"
 #include "wire/keys.h"

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "base/limits.h"
-#include "cp/proposals.h"
+#include "cp/write/proposals.h"
 #include "tests/kit/node_ids.h"
 #include "tests/unit/node/node_world.h"
 

@@ -1,6 +1,6 @@
 // Members that answer each other's pings in virtual time. Each has its own wall clock, which the
 // test sets.
-#include "node/stamp_time.h"
+#include "node/peers/stamp_time.h"
 
 #include <map>
 #include <set>

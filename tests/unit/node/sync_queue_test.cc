@@ -1,4 +1,4 @@
-#include "node/sync_queue.h"
+#include "node/loop/sync_queue.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "node/timers.h"
+#include "node/loop/timers.h"
 
 #include <gtest/gtest.h>
 

@@ -1,0 +1,219 @@
+#include "ap/repair/pull.h"
+
+#include <algorithm>
+#include <map>
+
+#include "ap/storage/states.h"
+#include "base/coding.h"
+
+namespace rift::ap {
+namespace {
+
+// A page delays clients' requests on the same line by about `page_queue`.
+constexpr std::size_t page_bytes_min = 8 * limits::kibi;
+constexpr std::size_t pull_page_bytes_max = 128 * limits::kibi;
+constexpr Duration page_queue = std::chrono::milliseconds(50);
+constexpr std::size_t held_bytes = 24;  // of one record in Pull::held
+constexpr std::size_t copy_overhead_bytes = 64;
+// Bounds the erased rows that one scan may have to step over.
+constexpr std::size_t page_leaves_max = 64;
+constexpr std::size_t page_keys_min = 16;
+
+// The token keeps clients from choosing two keys with one name.
+std::uint64_t name_of(ByteView key, std::uint64_t token) {
+  std::string salted;
+  put_u64(salted, token);
+  return xxh3_64(salted.append(key));
+}
+
+struct Theirs {
+  std::uint32_t position = 0;
+  causal::Hlc hlc;
+  std::uint64_t fingerprint = 0;
+};
+
+Result<std::map<std::uint64_t, Theirs>> parse_held(ByteView held) {
+  std::map<std::uint64_t, Theirs> by_name;
+  KeyReader reader(held);
+  for (std::uint32_t position = 0; !reader.rest().empty(); ++position) {
+    Theirs& theirs = by_name[TRY(reader.u64())];
+    theirs.position = position;
+    theirs.hlc = causal::Hlc(TRY(reader.u64()));
+    theirs.fingerprint = TRY(reader.u64());
+  }
+  return by_name;
+}
+
+bool adds_to(const Slot& slot, const Theirs& theirs) {
+  if (fingerprint_of(xxh3_64(slot.key()), *slot.held) == theirs.fingerprint) return false;
+  return slot.held->is_state || slot.held->stamp.hlc >= theirs.hlc;
+}
+
+}  // namespace
+
+std::size_t keys_per_page(const Core& core, Time now) {
+  const std::size_t pages_per_second = core.options.repair->has_clients(now) ? 1000 : 100;
+  return std::clamp<std::size_t>(core.options.tuning.repair_bytes_per_second / pages_per_second / copy_cost_bytes,
+                                 page_keys_min, wire::pull_keys_max);
+}
+
+Result<void> answer_pull(Core& core, NodeId from, const wire::Pull& pull, Turn& turn) {
+  const env::Range all = core.records.range();
+  const bool is_in_range = all.first <= pull.first && pull.first < pull.last && pull.last <= all.last;
+  const bool is_small = pull.held.size() <= wire::pull_keys_max * held_bytes && pull.bytes_max <= pull_page_bytes_max &&
+                        pull.last.size() <= 2 * limits::key_bytes_max;
+  auto theirs = parse_held(is_small ? pull.held.view() : ByteView());
+  if (!is_in_range || !is_small || !theirs) {
+    ++core.counters.messages_dropped;
+    return {};
+  }
+  const auto page = TRY(core.records.page(turn, {pull.first, pull.last}, keys_per_page(core, turn.now().steady)));
+  wire::PullReply reply{.token = pull.token, .next = page.end};
+  std::size_t bytes = 0;
+  for (const env::KeyValue& row : page.rows) {
+    const Slot slot = TRY(core.records.read(turn, row));
+    if (!slot.held) continue;
+    const auto known = theirs->extract(name_of(slot.key(), pull.token));
+    if (known && !adds_to(slot, known.mapped())) continue;
+    bytes += row.key.size() + row.value.size();
+    if (bytes > pull.bytes_max && !reply.copies.empty()) {
+      reply.next = row.key;
+      break;
+    }
+    reply.copies.push_back({.key = Bytes(slot.key()), .envelope = *slot.held});
+  }
+  for (const auto& [name, left] : *theirs) reply.absent.push_back(left.position);
+  reply.standing = core.standing();  // after the reads, which may have found damage
+  core.send_for_repair(from, reply, turn);
+  return {};
+}
+
+Pull::Pull(Core& core, HintBook& hints, NodeId peer, const wire::Standing& standing, const Leaves& leaves)
+    : core_(core),
+      hints_(hints),
+      peer_(peer),
+      standing_(standing),
+      leaves_(leaves),
+      window_({.bytes_min = page_bytes_min, .bytes_max = pull_page_bytes_max, .queue = page_queue}) {}
+
+// Equal leaves without records cost nothing, so they do not end a run.
+std::size_t Pull::end_of_run() const {
+  const std::size_t most = std::min(leaf_ + page_leaves_max, Sums::leaf_count);
+  std::size_t end = leaf_ + 1;
+  while (end < most && (leaves_[end] || core_.records.sums().leaf(end).keys == 0)) ++end;
+  return end;
+}
+
+Result<bool> Pull::ask(Turn& turn) {
+  const Sums& sums = core_.records.sums();
+  while (leaf_ < Sums::leaf_count && (!leaves_[leaf_] || sums.begin_of(leaf_ + 1) <= cursor_)) ++leaf_;
+  if (leaf_ == Sums::leaf_count) return false;
+  cursor_ = std::max(cursor_, sums.begin_of(leaf_));
+  call_id_ = core_.new_call_id();
+  held_.clear();
+  bytes_read_ = 0;
+  std::string held;
+  const std::size_t keys_max =
+      std::min(window_.bytes() / (2 * copy_overhead_bytes), keys_per_page(core_, turn.now().steady));
+  const auto page = TRY(core_.records.page(turn, {cursor_, sums.begin_of(end_of_run())}, keys_max));
+  last_ = page.end;
+  for (const env::KeyValue& row : page.rows) {
+    bytes_read_ += row.key.size() + row.value.size();
+    const Slot slot = TRY(core_.records.read(turn, row));
+    if (!slot.held) continue;
+    put_u64(held, name_of(slot.key(), call_id_));
+    put_u64(held, slot.held->stamp.hlc.bits());
+    put_u64(held, fingerprint_of(xxh3_64(slot.key()), *slot.held));
+    held_.push_back({.disk_key = row.key, .key = Bytes(slot.key())});
+  }
+  sent_at_ = turn.now().steady;
+  const auto bytes_max = static_cast<std::uint32_t>(window_.bytes());
+  core_.send_for_repair(
+      peer_,
+      wire::Pull{.token = call_id_, .first = cursor_, .last = last_, .held = std::move(held), .bytes_max = bytes_max},
+      turn);
+  return true;
+}
+
+bool Pull::is_plausible(const wire::PullReply& reply) const {
+  const auto is_sound = [this](const wire::PullReply::Copy& copy) {
+    return is_valid_key(copy.key) && fits(copy.envelope, core_.placement.keyspace().merge);
+  };
+  const auto is_held = [this](std::uint32_t position) { return position < held_.size(); };
+  return cursor_ < reply.next && reply.next <= last_ && reply.standing.placement == standing_.placement &&
+         std::all_of(reply.copies.begin(), reply.copies.end(), is_sound) &&
+         std::all_of(reply.absent.begin(), reply.absent.end(), is_held);
+}
+
+Result<std::optional<std::uint64_t>> Pull::on_reply(const wire::PullReply& reply, Turn& turn) {
+  using Cost = std::optional<std::uint64_t>;
+  if (!is_plausible(reply)) return Cost();
+  call_id_ = 0;
+  standing_.sealed = std::min(standing_.sealed, reply.standing.sealed);
+  standing_.complete = std::min(standing_.complete, reply.standing.complete);
+  standing_.catching_up = standing_.catching_up || reply.standing.catching_up;
+  // A complete copy holds no value that was deleted below the horizon. A copy that is behind takes
+  // what it can get, and drops such values when it compares with a complete one.
+  const bool is_trusted = core_.horizon.is_behind() || reply.standing.complete >= core_.horizon.known();
+  const auto compared = std::ranges::count_if(held_, [&](const Held& held) { return held.disk_key < reply.next; });
+  std::size_t bytes = static_cast<std::size_t>(compared) * look_cost_bytes;
+  for (const wire::PullReply::Copy& copy : reply.copies) {
+    bytes += copy.key.size() + copy.envelope.payload.size() + copy_cost_bytes;
+    if (!TRY(take(copy, is_trusted, turn))) return Cost();
+    if (core_.horizon.is_behind() && copy.envelope.is_state) TRY(drop_removed(copy, reply.standing, turn));
+  }
+  if (core_.horizon.is_behind()) TRY(drop_purged(reply, turn));
+  // A page that the window has cut short counts as a whole window.
+  const bool is_cut = reply.next < core_.records.sums().begin_of(end_of_run());
+  if (is_cut) window_.arrived(window_.bytes(), turn.now().steady - sent_at_);
+  cursor_ = reply.next;
+  return Cost(bytes + bytes_read_);
+}
+
+// Returns false if the disk has no room for the copy.
+Result<bool> Pull::take(const wire::PullReply::Copy& copy, bool is_trusted, Turn& turn) {
+  auto slot = TRY(core_.records.load(turn, copy.key));
+  // Otherwise two owners would hand a tombstone back and forth, each after it has purged it.
+  if (!slot.held && is_dead_at(copy.envelope, core_.horizon.purge_limit(turn.now()))) return true;
+  if (turn.pressure() != env::Pressure::none) return false;
+  core_.options.stamper->observe(copy.envelope.stamp.hlc, core_.placement.time(turn.now()));
+  const bool stored = is_trusted ? TRY(core_.merge(turn, copy.key, slot, copy.envelope))
+                                 : TRY(core_.take(turn, copy.key, slot, copy.envelope));
+  if (!stored) return true;
+  MARK(turn.recorder(), "ap.fetched_by_comparison");
+  ++keys_fetched_;
+  ++core_.counters.keys_fetched;
+  TRY(hints_.hint_other_owners(turn, {.node = peer_}, copy.key, copy.envelope.stamp));
+  return true;
+}
+
+// The peer holds every write up to `purged_to`. If it lacks a key, these writes were deleted.
+Result<void> Pull::drop_purged(const wire::PullReply& reply, Turn& turn) {
+  const causal::Hlc purged_to = std::min(reply.standing.complete, reply.standing.horizon);
+  for (const std::uint32_t position : reply.absent) {
+    if (held_[position].disk_key >= reply.next) continue;
+    auto slot = TRY(core_.records.load(turn, held_[position].key));
+    if (!slot.held) continue;
+    if (slot.held->stamp.hlc <= purged_to) {
+      MARK(turn.recorder(), "ap.zombie_dropped");
+      core_.records.erase(turn, slot);
+    } else if (slot.held->is_state) {
+      const auto rest = TRY(without_purged(*slot.held, purged_to, core_.placement.keyspace().merge));
+      if (rest != *slot.held) core_.records.store(turn, slot, rest);
+    }
+    core_.note_written(held_[position].key);
+  }
+  return {};
+}
+
+// The same for a key that the peer has purged, and that was written again since.
+Result<void> Pull::drop_removed(const wire::PullReply::Copy& copy, const wire::Standing& standing, Turn& turn) {
+  auto slot = TRY(core_.records.load(turn, copy.key));
+  if (!slot.held) return {};
+  const causal::Hlc purged_to = std::min(standing.complete, standing.horizon);
+  const MergedState rest = TRY(merge_states(copy.envelope, *slot.held, core_.placement.keyspace().merge, purged_to));
+  TRY(core_.merge(turn, copy.key, slot, rest.envelope));
+  return {};
+}
+
+}  // namespace rift::ap

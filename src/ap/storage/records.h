@@ -1,0 +1,86 @@
+// The stored versions of one partition, with their sums. A record that does not decode, or whose
+// checksum fails, is never returned. If other owners can supply the key, the record is erased and
+// counts as absent. Otherwise it is an error that stops the replica.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "ap/repair/sums.h"
+#include "ap/storage/recent_writes.h"
+#include "causal/version.h"
+#include "replica/turn.h"
+
+namespace rift::ap {
+
+// A key's place in the store and the version there, valid within one Turn.
+struct Slot {
+  std::string disk_key;
+  std::size_t key_bytes = 0;  // the user's key is the end of `disk_key`
+  std::optional<causal::Envelope> held;
+  causal::Stamp stamp() const { return held ? held->stamp : causal::Stamp(); }
+  ByteView key() const { return ByteView(disk_key).substr(disk_key.size() - key_bytes); }
+};
+
+// The result of a merge. `lost`: the discarded version, if the winner's writer had not seen it.
+struct Merged {
+  bool stored = false;
+  std::optional<causal::Envelope> lost;
+};
+
+class Records {
+ public:
+  // Is told of a damaged record. Returns whether other owners can supply it.
+  using OnDamage = std::function<bool(const Error&, Turn&)>;
+  Records(PartitionId partition, Generation generation, OnDamage on_damage)
+      : partition_(partition),
+        generation_(generation),
+        on_damage_(std::move(on_damage)),
+        sums_(partition, generation) {}
+
+  Result<Slot> load(Turn& turn, ByteView key);
+  struct Page {
+    std::vector<env::KeyValue> rows;
+    std::string end;  // the page covers the range up to here
+  };
+  Result<Page> page(Turn& turn, const env::Range& range, std::size_t keys_max) const;
+  // Decodes a row of a scan. The slot holds nothing if the row was damaged.
+  Result<Slot> read(Turn& turn, const env::KeyValue& row);
+  // Writes `envelope` without a merge: it must win over what the slot holds, or include it. The
+  // slot holds it afterwards.
+  void store(Turn& turn, Slot& slot, const causal::Envelope& envelope);
+  // Removes a record that may be purged, or that a fallback replica has delivered to all owners.
+  void erase(Turn& turn, Slot& slot);
+  void erase_all(Turn& turn);
+  // Writes `envelope` if it wins over what the slot holds. The slot holds the winner afterwards.
+  // The same version again changes nothing. Only Core::take() calls this: it also records a lost
+  // version in the ledger.
+  Merged merge(Turn& turn, Slot& slot, const causal::Envelope& envelope);
+  env::Range range() const;
+  Sums& sums() { return sums_; }
+  const Sums& sums() const { return sums_; }
+  const RecentWrites& recent() const { return recent_; }
+
+ private:
+  Result<Slot> decode(Turn& turn, Slot slot, Result<causal::Envelope> envelope);
+
+  PartitionId partition_;
+  Generation generation_;
+  OnDamage on_damage_;
+  Sums sums_;
+  RecentWrites recent_;
+};
+
+bool is_valid_key(ByteView key);
+// Whether a peer may have sent this in good faith: the dot names a real node, and the time is one
+// that an honest clock can show.
+bool plausible(const causal::Stamp& stamp);
+bool plausible(const causal::Envelope& envelope);
+// Whether a later version would still be plausible.
+bool has_room_above(const causal::Stamp& stamp);
+
+Version version_of(const causal::Stamp& stamp);
+causal::Stamp stamp_of(const Version& version);  // of an ap keyspace
+
+}  // namespace rift::ap

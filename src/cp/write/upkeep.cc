@@ -1,0 +1,80 @@
+#include "cp/write/upkeep.h"
+
+#include <algorithm>
+
+namespace rift::cp {
+namespace {
+
+constexpr Duration retry_interval = limits::heartbeat_interval;
+
+}  // namespace
+
+// The revision up to which history should be compacted. Nothing: it is within its limits. It may
+// exceed them a little, so that each compaction is worth an entry.
+std::optional<Revision> Upkeep::history_floor_wanted() const {
+  const wire::AppliedRecord& applied = core_.applier.applied();
+  const HistoryLimits& limits = core_.options.history;
+  const std::uint64_t kept = applied.revision.value() - applied.compacted.value();
+  if (kept > limits.revisions_max + limits.revisions_max / 8)
+    return Revision(applied.revision.value() - limits.revisions_max);
+  // Each entry erases another part of the history that is already compacted, so propose one.
+  if (core_.applier.is_sweeping()) return applied.compacted;
+  if (applied.history_bytes > limits.bytes_max + limits.bytes_max / 8 && kept > 0)
+    return Revision(applied.compacted.value() + kept / 8 + 1);
+  return std::nullopt;
+}
+
+Result<std::vector<wire::Command>> Upkeep::commands_due(Duration log_time, Turn& turn) {
+  std::vector<wire::Command> commands;
+  if (TRY(core_.applier.is_expiry_due(log_time, turn))) {
+    MARK(turn.recorder(), "cp.expire_proposed");
+    commands.emplace_back().verb = Verb::expire;
+  }
+  if (const auto floor = history_floor_wanted()) {
+    MARK(turn.recorder(), "cp.compact_proposed");
+    wire::Command& compact = commands.emplace_back();
+    compact.verb = Verb::compact;
+    compact.operands.emplace().revision = *floor;
+  }
+  return commands;
+}
+
+Result<void> Upkeep::propose(Round& round) {
+  if (!core_.raft.is_leader() || is_entry_open()) return {};
+  next_attempt_ = round.context.now + retry_interval;
+  // A disputed state may be wrong, so it must not decide what expires or is compacted.
+  if (core_.raft.is_transferring() || hash_check_.is_disputed() || round.turn.pressure() == env::Pressure::stalled)
+    return {};
+  const Duration time = core_.log_clock.at(round.context.now);
+  const auto commands = TRY(commands_due(time, round.turn));
+  // An entry without commands only advances log time.
+  const bool is_time_due = round.context.now >= core_.log_clock.next_entry(core_.raft.last_log_time()) &&
+                           TRY(core_.applier.may_expire(round.turn));
+  if (commands.empty() && !is_time_due && !is_entry_wanted_) return {};
+  is_entry_wanted_ = false;
+  const std::vector<raft::Proposal> entries = {{.payload = wire::encode_commands(commands), .log_time = time}};
+  const auto proposed = core_.propose(entries, round);
+  if (!proposed) {
+    if (took_no_effect(proposed.error().code)) return {};  // the next tick tries again
+    return fail(proposed.error().code, proposed.error().detail);
+  }
+  term_ = proposed->term;
+  index_ = proposed->first;
+  next_attempt_ = {};
+  return {};
+}
+
+// When the earliest key expires, or log time needs another entry. At once, if more keys have
+// expired than the last entry could delete. Everything else can wait for the next heartbeat.
+Time Upkeep::next_wake(Time now) const {
+  const Duration earliest = core_.applier.earliest_expiry();
+  // A replica that does not trust its state proposes nothing.
+  if (!core_.raft.is_leader() || core_.health != Health::good || earliest == Duration::max() || is_entry_open())
+    return Time::max();
+  const Duration left = earliest - core_.log_clock.at(now);  // may be too long to add to `now`
+  const Time due =
+      std::min(core_.log_clock.next_entry(core_.raft.last_log_time()), now + std::min(left, log_time_step));
+  return due <= now ? std::max(now, next_attempt_) : due;
+}
+
+}  // namespace rift::cp

@@ -1,0 +1,187 @@
+#include "cp/write/writes.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "cp/apply/absence.h"
+#include "kv/full_disk.h"
+
+namespace rift::cp {
+namespace {
+
+constexpr std::size_t waiting_writes_max = limits::shard_inbox_requests_max;
+
+std::vector<RequestId> ids_of(const std::vector<Request>& requests) {
+  std::vector<RequestId> ids;
+  for (const Request& request : requests) ids.push_back(request.id);
+  return ids;
+}
+
+bool stores_nothing(const std::vector<Step>& steps) {
+  return std::ranges::all_of(steps, [](const Step& step) { return step.verb == Verb::get || step.verb == Verb::del; });
+}
+
+// True for writes that free space or clear up an earlier outcome.
+bool is_admitted_under_pressure(const Request& request) {
+  if (request.verb == Verb::txn)
+    return stores_nothing(request.operands->then_steps) && stores_nothing(request.operands->else_steps);
+  return request.verb == Verb::del || request.verb == Verb::del_range || request.verb == Verb::unlock ||
+         request.verb == Verb::compact || request.verb == Verb::resolve;
+}
+
+}  // namespace
+
+Result<void> Writes::submit(std::vector<Request> writes, Round& round) {
+  core_.counters.writes += writes.size();
+  if (!core_.raft.is_leader() || core_.raft.is_transferring()) {
+    const bool other_leads = !core_.raft.is_leader() && core_.raft.leader() != NodeId(0);
+    refuse_all(ids_of(writes), other_leads ? Code::not_leader : Code::no_leader,
+               other_leads || core_.raft.is_leader() ? core_.why_not_leader() : core_.why_no_leader(round.context.now),
+               "", round.turn);
+    return {};
+  }
+  writes = admit(std::move(writes), round.turn);
+  std::size_t bytes = queue_.bytes();
+  for (const Request& request : writes) bytes += footprint(request);
+  // Writes keep their order. Those that fill an entry do not wait for a commit: waiting only serves
+  // to make entries larger.
+  const bool must_wait = queue_.size() > 0 || (is_commit_busy() && bytes < limits::entry_bytes_soft);
+  if (!writes.empty() && must_wait) {
+    hold_or_refuse(std::move(writes), round);
+  } else if (!writes.empty()) {
+    TRY(propose(std::move(writes), round));
+  }
+  return {};
+}
+
+bool Writes::is_commit_busy() const {
+  return core_.raft.last_index() - core_.raft.commit() >= core_.options.uncommitted_entries_max;
+}
+
+void Writes::hold_or_refuse(std::vector<Request> writes, Round& round) {
+  const bool full = proposals_.waiting() + queue_.size() + writes.size() > waiting_writes_max ||
+                    queue_.bytes() > core_.options.raft.uncommitted_bytes_max;
+  if (full) {
+    refuse_all(ids_of(writes), Code::overloaded, "too many writes wait for a majority", "try again later", round.turn);
+    return;
+  }
+  MARK(round.turn.recorder(), "cp.writes_held");
+  queue_.hold(std::move(writes), round.context.now);
+}
+
+Result<bool> Writes::release_queued(Round& round) {
+  if (queue_.size() == 0 || !core_.raft.is_leader() || core_.raft.is_transferring()) return false;
+  if (is_commit_busy() && queue_.bytes() < limits::entry_bytes_soft) return false;
+  // Check again: voters and disks may have failed while they were queued.
+  auto writes = admit(queue_.take(round.context.now), round.turn);
+  if (writes.empty()) return false;
+  TRY(propose(std::move(writes), round));
+  return true;
+}
+
+void Writes::lose_leadership(Turn& turn) {
+  const bool other_leads = core_.raft.leader() != NodeId(0) && !core_.raft.is_leader();
+  refuse_queued(other_leads ? Code::not_leader : Code::no_leader,
+                other_leads ? core_.why_not_leader() : core_.why_no_leader(turn.now().steady), turn);
+}
+
+// Refuses the writes that must not be proposed now, and returns the others.
+std::vector<Request> Writes::admit(std::vector<Request> writes, Turn& turn) {
+  const auto missing = core_.unreachable_voter();
+  const auto crowded = needed_voter_without_room();
+  std::erase_if(writes, [&](const Request& request) {
+    const auto refused = [&](Code code, std::string why, std::string hint) {
+      ++core_.counters.refused;
+      turn.reply(core_.refusal(request.id, code, std::move(why), std::move(hint)));
+      return true;
+    };
+    if (request.level == Level::all && missing) {
+      return refused(Code::level_unreachable,
+                     fmt::format("{} cannot be reached, and ALL needs every voter", to_string(*missing)),
+                     "try MAJORITY");
+    }
+    // Writes to the system partition may free space too: they drop keyspaces and add members.
+    if (is_admitted_under_pressure(request) || core_.options.partition == topology::system_partition) return false;
+    switch (turn.pressure()) {
+      case env::Pressure::none:
+        if (!crowded) return false;
+        return refused(Code::disk_full,
+                       fmt::format("the disk of {} is full, and without it {} has no majority with room",
+                                   to_string(*crowded), core_.options.name),
+                       full_disk_hint);
+      case env::Pressure::stalled:
+        return refused(Code::overloaded, fmt::format("the store of {} cannot keep up", to_string(core_.options.self)),
+                       "try again later; deletes are still taken");
+      case env::Pressure::disk_full:
+        return refused(Code::disk_full, describe_full_disk(core_.options.self, turn.space()), full_disk_hint);
+    }
+    return false;
+  });
+  return writes;
+}
+
+Result<void> Writes::propose(std::vector<Request> writes, Round& round) {
+  const auto ids = ids_of(writes);
+  // The core limits only uncommitted entries, so this limits the unapplied ones.
+  if (core_.unapplied.bytes() > core_.options.raft.uncommitted_bytes_max) {
+    MARK(round.turn.recorder(), "cp.unapplied_full");
+    refuse_all(ids, Code::overloaded, fmt::format("the disk of {} cannot keep up", to_string(core_.options.self)),
+               "try again later", round.turn);
+    return {};
+  }
+  if (proposals_.waiting() + writes.size() > waiting_writes_max) {
+    refuse_all(ids, Code::overloaded, "too many writes wait for a majority", "try again later", round.turn);
+    return {};
+  }
+  const bool needs_all =
+      std::any_of(writes.begin(), writes.end(), [](const Request& it) { return it.level == Level::all; });
+  TRY(decide_absences(writes, core_, round.turn));
+  auto packed = pack(writes, round.context.now);
+  std::vector<raft::Proposal> entries;
+  for (const PackedEntry& entry : packed) {
+    entries.push_back(raft::Proposal{.payload = entry.payload, .log_time = core_.log_clock.at(round.context.now)});
+  }
+  const auto proposed = core_.propose(entries, round);
+  if (!proposed) {
+    const Error& error = proposed.error();
+    refuse_all(ids, error.code, error.detail, "try again later", round.turn);
+    if (!took_no_effect(error.code)) return fail(error.code, error.detail);
+    return {};
+  }
+  if (needs_all) core_.raft.hurry();
+  LogIndex index = proposed->first;
+  for (PackedEntry& entry : packed) {
+    proposals_.add(proposed->term, index, std::move(entry.waiters));
+    index = next(index);
+  }
+  return {};
+}
+
+void Writes::refuse_queued(Code code, const std::string& why, Turn& turn) {
+  refuse_all(queue_.take_all(), code, why, "", turn);
+}
+
+void Writes::refuse_all(const std::vector<RequestId>& ids, Code code, const std::string& why, const std::string& hint,
+                        Turn& turn) {
+  core_.counters.refused += ids.size();
+  for (const RequestId id : ids) turn.reply(core_.refusal(id, code, why, hint));
+}
+
+// Returns a voter with a full disk without which no majority has room. It would store what its
+// leader sends until not even deletes fit, so the leader must not propose what needs room.
+std::optional<NodeId> Writes::needed_voter_without_room() const {
+  if (!core_.view || core_.view->full.empty() || core_.raft.config() == nullptr) return std::nullopt;
+  for (const auto* half : {&core_.raft.config()->voters, &core_.raft.config()->outgoing}) {
+    const auto has_room = [&](NodeId voter) { return core_.view->reaches(voter) && !core_.view->full.contains(voter); };
+    const auto with_room = std::count_if(half->begin(), half->end(), has_room);
+    if (half->empty() || 2 * static_cast<std::size_t>(with_room) > half->size()) continue;
+    const auto full = std::find_if(half->begin(), half->end(), [&](NodeId voter) {
+      return core_.view->reaches(voter) && core_.view->full.contains(voter);
+    });
+    if (full != half->end()) return *full;
+  }
+  return std::nullopt;
+}
+
+}  // namespace rift::cp

@@ -1,0 +1,265 @@
+// Node: requests of administrators. A change of the cluster map is a compare-and-set on the one
+// catalog key of `_system`.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/node_list.h"
+#include "kv/map_age.h"
+#include "node/map/replica_factory.h"
+#include "node/node.h"
+#include "topology/verify.h"
+#include "wire/keys.h"
+#include "wire/records.h"
+
+namespace rift::node {
+namespace {
+
+constexpr int catalog_attempts_max = 64;
+constexpr Duration catalog_budget = std::chrono::seconds(5);
+constexpr Duration catalog_retry_after = std::chrono::milliseconds(50);
+constexpr Duration claim_patience = std::chrono::seconds(10);  // members dial much more often
+
+// Only codes which say that nothing happened: after a change that did take effect, the retry would
+// be refused, for example with already_exists.
+bool is_worth_retrying(Code code) {
+  return code == Code::condition_failed || code == Code::no_leader || code == Code::not_leader ||
+         code == Code::wrong_node || code == Code::not_ready || code == Code::overloaded ||
+         code == Code::superseded_entry;
+}
+
+// Also true for a member that is leaving, because it may never see the map that removes it.
+bool is_leaving_or_gone(const topology::Catalog& catalog, NodeId node) {
+  const topology::Member* member = catalog.member(node);
+  return member == nullptr || member->state != topology::MemberState::active;
+}
+
+}  // namespace
+
+struct Node::CatalogAttempt {
+  CatalogChange change;
+  Done<topology::Catalog> done;
+  int attempts = 0;
+  Time deadline{};
+};
+
+void Node::identity(Done<NodeIdentity> done) { done(identity_); }
+
+void Node::catalog(Done<topology::Catalog> done) {
+  if (!map_.catalog()) {
+    done(fail(Code::not_ready,
+              why_claimed().value_or("this node is not part of a cluster yet; found one with `rift cluster init`")));
+    return;
+  }
+  done(*map_.catalog());
+}
+
+void Node::map_age(Done<Duration> done) { done(map_.age()); }
+
+void Node::status(Done<NodeStatus> done) {
+  const bool is_gone = map_.catalog() && is_leaving_or_gone(*map_.catalog(), options_.self);
+  NodeStatus status{.identity = identity_,
+                    .ready = ready_ && map_.catalog() != nullptr && !stopping_ && !is_gone,
+                    .not_ready_because = {},
+                    .epoch = map_.durable_epoch(),
+                    .reachable = map_.view() ? map_.view()->reachable : std::vector<NodeId>(),
+                    .clock_skew = liveness_.clock_skew(),
+                    .replicas = loop_.statuses(),
+                    .counters = counters_};
+  if (!ready_) status.not_ready_because = "starting";
+  if (ready_ && !map_.catalog())
+    status.not_ready_because = why_claimed().value_or("not founded: no `rift cluster init` has named this node");
+  if (is_gone) {
+    status.not_ready_because = fmt::format(
+        "removed from the cluster, or leaving it: stop this process once `rift members list` names {} no more",
+        to_string(options_.self));
+  }
+  if (stopping_) status.not_ready_because = "stopping";
+  for (ReplicaStatus& replica : replicas_.not_running()) status.replicas.push_back(std::move(replica));
+  status.disk = env_.storage.space();
+  status.latencies = router_.meter().latencies();
+  if (const Duration age = map_.age(); age != map_age_unknown) status.map_age = age;
+  status.reachable_age = liveness_.reachable_age(loop_.now().steady);
+  status.counters.insert(router_.counters().begin(), router_.counters().end());
+  const LoopCounters& loop = loop_.counters();
+  status.counters["rounds"] = loop.rounds;
+  status.counters["parallel_rounds"] = loop.parallel_rounds;
+  status.counters["shards"] = env_.shards != nullptr ? env_.shards->count() : 1;
+  status.counters["syncs"] = loop.syncs;
+  status.counters["batches"] = loop.batches;
+  status.counters["store_keys"] = loop.store_keys;
+  status.counters["requests"] = loop.requests;
+  status.counters["messages"] = loop.messages;
+  status.counters["messages_dropped"] = loop.messages_dropped;
+  status.counters["open_requests"] = router_.open_requests();
+  status.counters["timers"] = loop_.timers();
+  status.counters["slow_rounds"] = loop.slow_rounds;
+  status.counters["stopped_replicas"] = loop.stopped_replicas;
+  status.counters["cache_hits"] = loop_.cache().hits();
+  status.counters["cache_misses"] = loop_.cache().misses();
+  status.counters["frames_sent"] = loop_.outbox().frames_sent();
+  status.counters["frames_refused"] = loop_.outbox().frames_refused();
+  if (env_.complete_status) env_.complete_status(status);
+  done(std::move(status));
+}
+
+std::optional<std::string> Node::why_claimed() const {
+  if (!claim_ || loop_.now().steady - claim_->at > claim_patience) return std::nullopt;
+  return fmt::format(
+      "not founded, but {0} dials this node: cluster {1} knows {2}. If its old disk is gone, `rift members replace "
+      "{2}` "
+      "gives it this one; if it was being added, repeat `rift members add`",
+      to_string(claim_->by), to_string(claim_->cluster), to_string(options_.self));
+}
+
+void Node::found(topology::Catalog first, Done<void> done) {
+  const topology::Member* self = first.member(options_.self);
+  if (!ready_) return done(fail(Code::not_ready, "this node is starting"));
+  if (self == nullptr)
+    return done(fail(Code::invalid, to_string(options_.self) + " is not among the founding members"));
+  if (self->disk != identity_.disk)
+    return done(fail(Code::invalid, "the founding record names another disk for this node"));
+  if (first.find(topology::system_keyspace_name) == nullptr)
+    return done(fail(Code::invalid, "the founding record has no _system"));
+  if (const auto sound = topology::verify(first); !sound)
+    return done(fail(Code::invalid, "the founding record cannot be: " + sound.error().detail));
+  // Compare inside the job: a second call may come before the first one is stored or durable.
+  loop_.run([this, first = std::move(first), done = std::move(done)](Turn& turn) {
+    const Bytes record = wire::encode(first);
+    const auto stored = turn.get(env::Table::meta, wire::node_meta_key("founding"));
+    if (!stored) return done(fail(stored.error().code, stored.error().detail));
+    const bool has_joined = !*stored && !identity_.cluster.is_zero();
+    if (has_joined || (*stored && **stored != record)) {
+      return done(
+          fail(Code::already_exists, "this node belongs to cluster " + to_string(identity_.cluster) + " already"));
+    }
+    if (!*stored) {
+      if (auto written = write_founding(first, record, turn); !written) return done(std::move(written));
+    }
+    loop_.when_durable([this, first, done] {
+      adopt(first);
+      done({});
+    });
+  });
+}
+
+// Writes the identity, the founding record and the bootstrap records of `_system` in one batch: a
+// crash leaves all of them or none. An invalid founding record leaves none either.
+Result<void> Node::write_founding(const topology::Catalog& first, const Bytes& record, Turn& turn) {
+  const topology::Keyspace& system = *first.find(topology::system_keyspace_name);
+  if (system.partitions.size() != 1) return fail(Code::invalid, "_system has one partition");
+  TRY(bootstrap(replicas_.seed(system, system.partitions.front()), &first, turn));
+  identity_.cluster = first.cluster;
+  env::WriteBatch identity;
+  put_identity(identity_, identity);
+  turn.put(env::Table::meta, identity.at(0).key, identity.value_at(0));
+  turn.put(env::Table::meta, wire::node_meta_key("founding"), record);
+  LOG_INFO(env_.log, "node.founded", "cluster={} members={}", to_string(first.cluster), first.members.size());
+  return {};
+}
+
+void Node::change_users(topology::UserChange change, Done<topology::Catalog> done) {
+  change_catalog([change](const topology::Catalog& catalog) { return topology::change_users(catalog, change); },
+                 once_heard(std::move(done)));
+}
+
+void Node::change_catalog(CatalogChange change, Done<topology::Catalog> done) {
+  try_change(std::make_shared<CatalogAttempt>(CatalogAttempt{.change = std::move(change),
+                                                             .done = std::move(done),
+                                                             .attempts = 0,
+                                                             .deadline = loop_.now().steady + catalog_budget}));
+}
+
+// A member of an earlier release would refuse the whole map, and never hear of a change again.
+Result<topology::Catalog> Node::readable_by_all(Result<topology::Catalog> changed) const {
+  if (!changed) return changed;
+  if (topology::names_users_or_restores(*changed) && !topology::names_users_or_restores(*map_.catalog())) {
+    if (const auto older = peers_.without_users(*changed); !older.empty())
+      return fail(Code::invalid,
+                  names_of(older) + " must be upgraded first: earlier releases know no users and no restores");
+  }
+  if (!topology::names_merges_or_moves(*changed) || topology::names_merges_or_moves(*map_.catalog())) return changed;
+  const std::vector<NodeId> older = peers_.without_merges(*changed);
+  if (older.empty()) return changed;
+  return fail(Code::invalid, fmt::format("{} must be upgraded first: earlier releases know no merge policy but lww "
+                                         "and no Redis databases, and cannot move partitions of ap keyspaces",
+                                         names_of(older)));
+}
+
+void Node::try_change(std::shared_ptr<CatalogAttempt> attempt) {
+  if (!map_.catalog()) {
+    attempt->done(fail(Code::not_ready, "this node is not part of a cluster yet; found one with `rift cluster init`"));
+    return;
+  }
+  if (map_.revision() == 0) {  // `_system` has not applied its first entry here yet
+    retry_change(attempt, Error{Code::not_ready, "this node has not applied the cluster map yet"});
+    return;
+  }
+  auto changed = readable_by_all(attempt->change(*map_.catalog()));
+  if (!changed || changed->epoch == map_.catalog()->epoch) return confirm(std::move(attempt), std::move(changed));
+  Request request;
+  request.keyspace = topology::system_keyspace_name;
+  // Not the level of the keyspace: at ALL, a voter that is down would block every change.
+  request.level = Level::majority;
+  request.verb = Verb::cas;
+  request.key = Bytes(topology::catalog_key);
+  request.value = wire::encode(*changed);
+  request.condition = Condition{.kind = Condition::Kind::version, .version = map_.revision(), .value = {}};
+  // At least 1: a budget of 0 would mean the default.
+  request.budget = std::max(attempt->deadline - loop_.now().steady, Duration(1));
+  router_.route(ResponseCallback([this, attempt, changed = std::move(*changed)](Response response) {
+                  if (response.code == Code::ok) {
+                    attempt->done(changed);
+                    return;
+                  }
+                  const std::string_view what = response.outcome == Outcome::unknown
+                                                    ? "the cluster map may or may not have been changed"
+                                                    : "the cluster map was not changed";
+                  Error error{response.code, fmt::format("{}: {}", what, response.why)};
+                  if (is_worth_retrying(response.code)) {
+                    retry_change(attempt, std::move(error));
+                  } else {
+                    attempt->done(tl::unexpected<Error>(std::move(error)));
+                  }
+                }),
+                std::move(request));
+  loop_.schedule_round();
+}
+
+// Answers an attempt that changes nothing, because it was refused or because the map already is as
+// wanted. This node judged that by the map that it has applied, which another node may have
+// changed since. So the answer stands only if `_system` has no newer map. A refusal also stands if
+// nobody can tell.
+void Node::confirm(std::shared_ptr<CatalogAttempt> attempt, Result<topology::Catalog> answer) {
+  Request request;
+  request.keyspace = topology::system_keyspace_name;
+  request.verb = Verb::get;
+  request.key = Bytes(topology::catalog_key);
+  request.level = Level::majority;
+  request.budget = std::max(attempt->deadline - loop_.now().steady, Duration(1));
+  const auto answered = [this, attempt, answer = std::move(answer), seen = map_.revision()](const Response& response) {
+    const bool is_read = response.code == Code::ok;
+    const bool is_old = is_read && response.version.modify_revision.value() > seen;
+    if (!is_old && (is_read || !answer)) return attempt->done(answer);
+    if (!answer) return retry_change(attempt, answer.error());
+    if (is_old) return retry_change(attempt, Error{Code::not_ready, "this node's map lags behind"});
+    // The read changed nothing, so the error must not leave the outcome open.
+    Error error{took_no_effect(response.code) ? response.code : Code::no_leader,
+                "nobody confirms that there is nothing to change: " + response.why};
+    if (is_worth_retrying(error.code)) return retry_change(attempt, std::move(error));
+    attempt->done(tl::unexpected<Error>(std::move(error)));
+  };
+  router_.route(ResponseCallback(answered), std::move(request));
+  loop_.schedule_round();
+}
+
+void Node::retry_change(std::shared_ptr<CatalogAttempt> attempt, Error error) {
+  const Time again = loop_.now().steady + catalog_retry_after;
+  if (++attempt->attempts >= catalog_attempts_max || again >= attempt->deadline) {
+    attempt->done(tl::unexpected<Error>(std::move(error)));
+    return;
+  }
+  loop_.call_at(again, [this, attempt] { try_change(attempt); });
+}
+
+}  // namespace rift::node

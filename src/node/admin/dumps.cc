@@ -1,0 +1,83 @@
+#include "node/admin/dumps.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/limits.h"
+
+namespace rift::node {
+namespace {
+
+// A snapshot keeps the store from freeing what has changed since.
+constexpr std::size_t dumps_max = 64;
+// So the readers of one keyspace cannot keep another from being backed up.
+constexpr std::size_t keyspace_dumps_max = 8;
+constexpr Duration dump_idle_max = std::chrono::seconds(30);
+
+// Other roles mean that the copy is incomplete, or not trusted. A joining owner is incomplete too,
+// but it may hold the only copy of a write within reach.
+bool is_sound(std::string_view role) {
+  return role == "leader" || role == "follower" || role == "owner" || role == joining_role;
+}
+
+}  // namespace
+
+Result<std::uint64_t> Dumps::begin(const topology::Keyspace& keyspace, PartitionId partition) {
+  const Replica* replica = loop_.replica(partition);
+  if (replica == nullptr) return fail(Code::wrong_node, "this node has no copy of the partition");
+  if (const std::string role = replica->status().role; !is_sound(role))
+    return fail(Code::wrong_node, fmt::format("the copy on this node is not complete ({})", role));
+  const auto is_of_keyspace = [&](const auto& dump) { return dump.second.keyspace == keyspace.id; };
+  if (open_.size() >= dumps_max || std::ranges::count_if(open_, is_of_keyspace) >= std::ptrdiff_t{keyspace_dumps_max})
+    return fail(Code::overloaded,
+                "too many backups or exports read from this node; abandoned ones end within half a minute");
+  loop_.reader();  // stores the writes that wait for a later round
+  auto snapshot = store_.pin();
+  const StateView view = TRY(view_state(keyspace.mode, partition, loop_.now().wall, *snapshot));
+  if (++last_id_ == 0) ++last_id_;
+  open_[last_id_] = {.keyspace = keyspace.id,
+                     .partition = partition,
+                     .snapshot = std::move(snapshot),
+                     .view = view,
+                     .end = loop_.now().steady + dump_idle_max};
+  end_when_idle(last_id_);
+  return last_id_;
+}
+
+void Dumps::end_when_idle(std::uint64_t id) {
+  const auto found = open_.find(id);
+  if (found == open_.end()) return;
+  if (loop_.now().steady < found->second.end)
+    return loop_.call_at(found->second.end, [this, id] { end_when_idle(id); });
+  open_.erase(found);
+}
+
+Result<DumpPage> Dumps::read(const topology::Keyspace& keyspace, const DumpRequest& request) {
+  // The caller's role was checked for the keyspace. So nothing else may be read.
+  const auto partition = std::ranges::find(keyspace.partitions, request.partition, &topology::Partition::id);
+  if (partition == keyspace.partitions.end()) return fail(Code::wrong_node, keyspace.name + " has no such partition");
+  const std::uint64_t id = request.dump != 0 ? request.dump : TRY(begin(keyspace, request.partition));
+  const auto found = open_.find(id);
+  if (found == open_.end() || found->second.partition != request.partition)
+    return fail(Code::compacted, "the dump has ended: the node was restarted, or no page was read for half a minute");
+  Dump& dump = found->second;
+  dump.end = loop_.now().steady + dump_idle_max;
+  env::Range rest = dump.view.range;
+  rest.first = std::clamp(request.cursor, rest.first, rest.last);
+  const auto rows =
+      TRY(dump.snapshot->scan(dump.view.table, rest, limits::scan_page_keys_max, limits::scan_page_bytes_max));
+  DumpPage page{.dump = id, .revision = dump.view.revision, .placement = partition->placement};
+  for (const env::KeyValue& row : rows) {
+    if (auto record = TRY(dump_record(keyspace, dump.view, row))) page.records.push_back(std::move(*record));
+  }
+  rest.first = rows.empty() ? rest.last : rows.back().key + '\0';
+  if (TRY(dump.snapshot->scan(dump.view.table, rest, 1, 1)).empty()) {
+    open_.erase(found);
+  } else {
+    page.next = rest.first;
+  }
+  return page;
+}
+
+}  // namespace rift::node

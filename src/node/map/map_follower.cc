@@ -1,0 +1,189 @@
+#include "node/map/map_follower.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "kv/map_age.h"
+#include "node/data_loss.h"
+#include "node/map/replica_factory.h"
+#include "wire/keys.h"
+#include "wire/node_messages.h"
+#include "wire/records.h"
+
+namespace rift::node {
+namespace {
+
+// How long to wait for the log to bring a map that frames already name, and for the answer to a
+// pull.
+constexpr Duration map_lag_patience = std::chrono::milliseconds(500);
+constexpr Duration map_pull_interval = std::chrono::milliseconds(500);
+
+const std::string& pulled_map_key() {
+  static const std::string key = wire::node_meta_key("map");
+  return key;
+}
+
+}  // namespace
+
+Result<std::optional<topology::Catalog>> MapFollower::load(const ClusterId& cluster) {
+  store_key_ = TRY(catalog_store_key(env_.storage));
+  std::optional<topology::Catalog> known;
+  if (cluster.is_zero()) return known;
+  const auto stored = TRY(env_.storage.get(env::Table::state_cp, store_key_));
+  const auto founding = TRY(env_.storage.get(env::Table::meta, wire::node_meta_key("founding")));
+  if (stored) {
+    const auto value = TRY(wire::decode_cp_value(*stored));
+    revision_ = value.modify_revision.value();
+    known = TRY(wire::decode_catalog(value.value));
+  } else if (founding) {
+    known = TRY(wire::decode_catalog(*founding));
+  }
+  if (auto pulled = TRY(load_pulled()); pulled && (!known || pulled->epoch > known->epoch)) known = std::move(pulled);
+  if (!known) {
+    return fail(Code::corruption, "the identity names a cluster, but the record of its founding is missing");
+  }
+  return known;
+}
+
+Result<std::optional<topology::Catalog>> MapFollower::load_pulled() {
+  const auto stored = TRY(env_.storage.get(env::Table::meta, pulled_map_key()));
+  if (!stored) return std::optional<topology::Catalog>();
+  const auto message = TRY(wire::decode<wire::NodeMessage>(*stored));
+  const auto* push = std::get_if<wire::MapPush>(&message);
+  if (push == nullptr)
+    return fail(Code::corruption, "the record of the map that this node was told is another message");
+  note_pulled(push->revision);
+  return std::optional(TRY(wire::decode_catalog(push->catalog)));
+}
+
+std::optional<topology::Catalog> MapFollower::read(Turn& turn) {
+  const auto stored = [&]() -> Result<std::optional<Bytes>> {
+    store_key_ = TRY(catalog_store_key(turn));
+    return turn.get(env::Table::state_cp, store_key_);
+  }();
+  if (!stored) {
+    LOG_ERROR(env_.log, "node.catalog_unreadable", "{}; the map stays at its last version", stored.error().detail);
+  }
+  return stored && *stored ? decode_map(**stored) : std::nullopt;
+}
+
+std::optional<topology::Catalog> MapFollower::decode_map(const Bytes& stored) {
+  const auto value = wire::decode_cp_value(stored);
+  if (!value || value->deleted) return std::nullopt;
+  auto decoded = wire::decode_catalog(value->value);
+  if (!decoded) {
+    LOG_ERROR(env_.log, "node.catalog_malformed", "{}; the map stays at its last good version", decoded.error().detail);
+    return std::nullopt;
+  }
+  revision_ = value->modify_revision.value();
+  return std::move(*decoded);
+}
+
+void MapFollower::limit_forgotten(Turn& turn) {
+  const auto recalled = [&]() -> Result<void> {
+    if (!TRY(lacks_forgotten_limit(turn)) || TRY(is_recovering(topology::system_partition, turn))) return {};
+    const auto stored = TRY(turn.get(env::Table::state_cp, store_key_));
+    if (!stored) return {};
+    const auto value = TRY(wire::decode_cp_value(*stored));
+    MARK(env_.recorder, "node.forgetting_ended");
+    set_forgotten_limit(TRY(wire::decode_catalog(value.value)).next_partition, turn);
+    return {};
+  }();
+  if (!recalled) LOG_ERROR(env_.log, "node.forgetting_goes_on", "{}", recalled.error().detail);
+}
+
+void MapFollower::adopt(topology::Catalog catalog) {
+  catalog_ = std::make_shared<const topology::Catalog>(std::move(catalog));
+  if (lag_.epoch <= catalog_->epoch) lag_ = Lag{};
+  next_pull_ = Time();
+}
+
+bool MapFollower::set_view(topology::View next) {
+  // A view of an earlier map has other members: there is nothing to compare.
+  const topology::View* last = view_ && view_->catalog == next.catalog ? view_.get() : nullptr;
+  const bool is_same_clock = last && last->clock_skew == next.clock_skew && last->stamp_lead == next.stamp_lead;
+  const bool are_same_peers = last && last->reachable == next.reachable && last->full == next.full &&
+                              last->worse_connected == next.worse_connected &&
+                              last->is_clock_checked == next.is_clock_checked;
+  if (is_same_clock && are_same_peers) return false;
+  if (last && last->reachable != next.reachable) {
+    LOG_INFO(env_.log, "node.reachable", "{} of {} members", next.reachable.size(), catalog_->members.size());
+  }
+  if (!is_same_clock && next.clock_skew) {
+    LOG_WARN(env_.log, "node.clock_skewed", "the clock is {}; this node coordinates no writes of ap keyspaces",
+             topology::to_string(*next.clock_skew));
+  }
+  if (next.stamp_lead && last && !last->stamp_lead) {
+    LOG_WARN(env_.log, "node.clocks_set_back",
+             "the clocks of most members were set back; versions of ap keyspaces go on from where they were");
+  }
+  view_ = std::make_shared<const topology::View>(std::move(next));
+  return true;
+}
+
+bool MapFollower::knows_leader() const {
+  const Replica* system = loop_.replica(topology::system_partition);
+  return system != nullptr && system->status().leader != NodeId();
+}
+
+// If this process, or its machine, has stood still since the last call, the replica may remember
+// the leader of before.
+void MapFollower::note_leader(Time now) {
+  const Time last = std::exchange(leader_noted_, now);
+  if (knows_leader()) leader_seen_ = now - last < map_age_fresh ? now : last;
+}
+
+// Before the first ping, no time is noted yet.
+Duration MapFollower::age() const {
+  if (leader_seen_) return loop_.now().steady - *leader_seen_;
+  return knows_leader() ? Duration::zero() : map_age_unknown;
+}
+
+void MapFollower::note_epoch(NodeId from, MapEpoch epoch) {
+  heard_epochs_[from] = epoch;
+  if (!catalog_ || epoch <= catalog_->epoch) return;
+  // Without a leader of `_system`, no log will bring the map. Requests may be waiting for it.
+  if (lag_.since == Time::max()) lag_.since = knows_leader() ? loop_.now().steady : Time();
+  // A cut may leave only an older one of the newer maps in reach.
+  const auto rank = [this](NodeId peer, MapEpoch map) { return std::pair(view_ && view_->reaches(peer), map); };
+  if (rank(from, epoch) < rank(lag_.from, lag_.epoch)) return;
+  lag_.from = from;
+  lag_.epoch = epoch;
+}
+
+void MapFollower::note_unknown_partition(NodeId from, PartitionId partition) {
+  LOG_DEBUG(env_.log, "node.unknown_partition", "{} speaks of partition {}", to_string(from), partition.value());
+  if (catalog_ && lag_.epoch > catalog_->epoch) lag_.since = Time();
+}
+
+std::optional<NodeId> MapFollower::next_pull() {
+  if (!catalog_ || lag_.epoch <= catalog_->epoch) return std::nullopt;
+  const Time now = loop_.now().steady;
+  if (now < next_pull_ || now < lag_.since + map_lag_patience) return std::nullopt;
+  next_pull_ = now + map_pull_interval;
+  return lag_.from;
+}
+
+Bytes MapFollower::encode_map() const {
+  return wire::encode_message(wire::MapPush{.revision = revision_, .catalog = wire::encode(*catalog_)});
+}
+
+void MapFollower::store_pulled(const Bytes& push, Turn& turn) { turn.put(env::Table::meta, pulled_map_key(), push); }
+
+bool MapFollower::lacks(NodeId node, const topology::Catalog& map) const {
+  const topology::Member* member = map.member(node);
+  if (member == nullptr || member->state == topology::MemberState::lost) return false;
+  if (node == options_.self) return durable_epoch_ < map.epoch;
+  const auto heard = heard_epochs_.find(node);
+  return heard == heard_epochs_.end() || heard->second < map.epoch;
+}
+
+std::set<NodeId> MapFollower::reachable_without(const topology::Catalog& map) const {
+  std::set<NodeId> found;
+  for (const auto& [id, member] : map.members) {
+    if (lacks(id, map) && (id == options_.self || (view_ && view_->reaches(id)))) found.insert(id);
+  }
+  return found;
+}
+
+}  // namespace rift::node

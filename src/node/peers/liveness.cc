@@ -1,0 +1,81 @@
+#include "node/peers/liveness.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "base/limits.h"
+
+namespace rift::node {
+
+Liveness::Liveness(const StampTime::Start& start, const causal::Stamper& stamper)
+    : self_(start.self),
+      stamper_(stamper),
+      detector_({.self = start.self}),
+      clock_watch_(start.self),
+      stamp_time_(start) {}
+
+void Liveness::set_members(const topology::Catalog& map) {
+  members_.clear();
+  for (const auto& [node, member] : map.members) {
+    if (member.state != topology::MemberState::lost) members_.push_back(node);
+  }
+  detector_.set_members(members_);
+  clock_watch_.set_members(members_);
+  stamp_time_.set_members(members_);
+  std::erase_if(unreached_by_, [&map](const auto& entry) { return !map.members.contains(entry.first); });
+}
+
+std::vector<NodeId> Liveness::unreached() const {
+  const std::vector<NodeId> reached = detector_.reachable();
+  std::vector<NodeId> others;
+  std::set_difference(members_.begin(), members_.end(), reached.begin(), reached.end(), std::back_inserter(others));
+  return others;
+}
+
+std::set<NodeId> Liveness::worse_connected() const {
+  const std::vector<NodeId> reached = detector_.reachable();
+  const auto is_reached = [&reached](NodeId node) { return std::binary_search(reached.begin(), reached.end(), node); };
+  std::set<NodeId> worse;
+  for (const auto& [peer, unreached] : unreached_by_) {
+    if (std::any_of(unreached.begin(), unreached.end(), is_reached)) worse.insert(peer);
+  }
+  return worse;
+}
+
+topology::View Liveness::view(std::shared_ptr<const topology::Catalog> map) const {
+  return {.catalog = std::move(map),
+          .self = self_,
+          .reachable = detector_.reachable(),
+          .full = full_,
+          .worse_connected = worse_connected(),
+          .clock_skew = clock_watch_.verdict(),
+          .stamp_lead = stamp_time_.lead(),
+          .is_clock_checked = clock_watch_.is_checked()};
+}
+
+FailureDetector::Ticked Liveness::ping(const Now& now) {
+  auto ticked = detector_.tick(now.steady);
+  if (judge_clocks(now)) ticked.changed = true;
+  return ticked;
+}
+
+bool Liveness::on_ack(NodeId from, const wire::PingAck& ack, const Now& now) {
+  const auto heard = detector_.on_ack({.from = from, .sequence = ack.sequence, .sent = ack.sent}, now.steady);
+  if (heard.round_trip) {
+    const ClockWatch::Sample clock{.from = from, .wall = ack.wall, .round_trip = *heard.round_trip};
+    clock_watch_.note(clock, now);
+    stamp_time_.note(clock, {.reached = ack.reached, .settled = ack.settled}, now);
+  }
+  const bool room_changed = ack.full ? full_.insert(from).second : full_.erase(from) > 0;
+  const bool reach_changed = std::exchange(unreached_by_[from], ack.unreached) != ack.unreached;
+  return judge_clocks(now) || heard.changed || room_changed || reach_changed;
+}
+
+bool Liveness::judge_clocks(const Now& now) {
+  const bool skew_changed = clock_watch_.judge(now);
+  const WallTime stamped =
+      stamper_.latest().wall() - std::chrono::duration_cast<WallTime::duration>(limits::clock_drift_max);
+  return stamp_time_.judge({.stamped = stamped, .skew = clock_watch_.verdict()}, now) || skew_changed;
+}
+
+}  // namespace rift::node

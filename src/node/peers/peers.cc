@@ -1,0 +1,220 @@
+#include "node/peers/peers.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/limits.h"
+#include "wire/keys.h"
+#include "wire/records.h"
+
+namespace rift::node {
+
+namespace {
+
+constexpr std::uint32_t protocol_of_eras = 2;
+constexpr std::uint32_t protocol_of_merges = 4;
+constexpr std::uint32_t protocol_of_users = 5;
+constexpr Duration refusal_pause_min = std::chrono::minutes(1);
+constexpr Duration refusal_pause_max = std::chrono::hours(1);
+
+// Whether the disk with these starts has seen the start `known`. A start from before all that the
+// list holds counts as seen. After a disk was copied, each copy continues with start numbers of
+// its own. The list of the other copy lacks them, however often that one restarts, until it has
+// forgotten the time of the copy, after hello_starts_max starts.
+bool has_seen_start(const std::vector<std::uint64_t>& starts, std::uint64_t known) {
+  return std::find(starts.begin(), starts.end(), known) != starts.end() || (starts.back() >> 32) > (known >> 32);
+}
+
+}  // namespace
+
+// Includes the disk, because another disk under the same node id counts its own starts.
+std::string Peers::start_name(NodeId peer, const DiskId& disk) {
+  return fmt::format("peer_start/{}/{}", peer.value(), to_string(disk));
+}
+
+Result<void> Peers::load(env::Reader& reader) {
+  const std::string first = wire::node_meta_key("peer_start/");
+  const std::size_t prefix = wire::node_meta_key("").size();
+  std::string last = first;
+  last.back() = '0';  // the character after '/'
+  env::Range rest{first, last};
+  while (true) {
+    const auto pairs = TRY(reader.scan(env::Table::meta, rest, limits::scan_page_keys_max, limits::mebi));
+    if (pairs.empty()) return {};
+    for (const auto& pair : pairs) starts_[pair.key.substr(prefix)] = TRY(wire::decode_u64(pair.value));
+    rest.first = pairs.back().key + std::string(1, '\0');
+  }
+}
+
+void Peers::set_identity(const NodeIdentity& identity, const std::vector<std::uint64_t>& starts, MapEpoch epoch) {
+  identity_ = identity;
+  env_.network.set_hello(wire::encode_hello(wire::Hello{.cluster = identity.cluster,
+                                                        .node = identity.node,
+                                                        .disk = identity.disk,
+                                                        .protocol_min = wire::protocol_version,
+                                                        .protocol_max = protocol_newest,
+                                                        .epoch = epoch,
+                                                        .starts = starts}));
+}
+
+void Peers::follow(const topology::Catalog& catalog) {
+  std::map<NodeId, std::string> wanted;
+  for (const auto& [node, member] : catalog.members) {
+    if (node == identity_.node || member.state == topology::MemberState::lost) continue;
+    const auto override = options_.dial.find(node);
+    const auto located = located_.find(node);
+    const bool is_located = located != located_.end() && located->second.disk == member.disk &&
+                            located->second.start == start_of(node, member.disk);
+    wanted[node] = override != options_.dial.end() ? override->second
+                   : is_located                    ? located->second.address
+                                                   : member.peer_address;
+  }
+  for (const auto& [node, address] : dialled_) {
+    if (!wanted.contains(node)) env_.network.forget(node);
+  }
+  for (const auto& [node, address] : wanted) {
+    const auto it = dialled_.find(node);
+    if (it == dialled_.end() || it->second != address) env_.network.dial(node, address);
+  }
+  dialled_ = std::move(wanted);
+}
+
+bool Peers::bind(env::ConnectionId connection, env::Lane lane, const wire::Hello& hello) {
+  bool replaces = false;
+  const std::uint64_t start = start_of(hello.node, hello.disk);
+  for (auto& [id, other] : connections_) {
+    // The operating system still delivers what a dead process had left to send. The peer's new
+    // process asks the others only once for what it missed. If they took a write of the dead
+    // process after that, the new one would never get it.
+    if (other.peer == hello.node && other.disk == hello.disk && other.start != start) other.is_outlived = true;
+    if (other.peer != hello.node || other.lane != lane || other.is_given_up) continue;
+    replaces = other.is_given_up = true;
+  }
+  connections_[connection] = {.peer = hello.node,
+                              .disk = hello.disk,
+                              .start = start,
+                              .lane = lane,
+                              .protocol = std::min(hello.protocol_max, protocol_newest)};
+  protocols_[hello.node] = hello.protocol_max;
+  return replaces;
+}
+
+std::optional<Peers::Ended> Peers::unbind(env::ConnectionId connection) {
+  const auto node = connections_.extract(connection);
+  if (node.empty() || node.mapped().is_given_up) return std::nullopt;
+  return Ended{.peer = node.mapped().peer, .lane = node.mapped().lane};
+}
+
+std::uint32_t Peers::protocol(env::ConnectionId connection) const {
+  const auto it = connections_.find(connection);
+  return it == connections_.end() ? wire::protocol_version : it->second.protocol;
+}
+
+bool Peers::has_older(const topology::Catalog& catalog) const {
+  return std::any_of(protocols_.begin(), protocols_.end(), [&](const auto& announced) {
+    const topology::Member* member = catalog.member(announced.first);
+    return member != nullptr && member->state != topology::MemberState::lost && announced.second < protocol_of_eras;
+  });
+}
+
+std::vector<NodeId> Peers::unheard(const topology::Catalog& catalog) const {
+  std::vector<NodeId> nodes;
+  for (const auto& [node, member] : catalog.members) {
+    if (node != options_.self && member.state != topology::MemberState::lost && !protocols_.contains(node))
+      nodes.push_back(node);
+  }
+  return nodes;
+}
+
+std::vector<NodeId> Peers::without_merges(const topology::Catalog& catalog) const {
+  return older_than(protocol_of_merges, catalog);
+}
+
+std::vector<NodeId> Peers::without_users(const topology::Catalog& catalog) const {
+  return older_than(protocol_of_users, catalog);
+}
+
+std::vector<NodeId> Peers::older_than(std::uint32_t wanted, const topology::Catalog& catalog) const {
+  std::vector<NodeId> older;
+  for (const auto& [node, protocol] : protocols_) {
+    const topology::Member* member = catalog.member(node);
+    if (member != nullptr && member->state != topology::MemberState::lost && protocol < wanted) older.push_back(node);
+  }
+  return older;
+}
+
+std::optional<NodeId> Peers::peer_of(env::ConnectionId connection, const topology::Catalog* catalog) const {
+  const auto it = connections_.find(connection);
+  if (it == connections_.end() || it->second.is_outlived || catalog == nullptr) return std::nullopt;
+  const topology::Member* member = catalog->member(it->second.peer);
+  const bool is_heard =
+      member != nullptr && member->disk == it->second.disk && member->state != topology::MemberState::lost;
+  if (!is_heard) return std::nullopt;
+  return it->second.peer;
+}
+
+bool Peers::note_address(env::ConnectionId connection, const std::string& address) {
+  const auto it = connections_.find(connection);
+  if (it == connections_.end() || it->second.start != start_of(it->second.peer, it->second.disk)) return false;
+  located_[it->second.peer] = {.disk = it->second.disk, .start = it->second.start, .address = address};
+  return true;
+}
+
+std::optional<std::uint64_t> Peers::count_refusal(NodeId peer, const std::string& why, Time now) {
+  if (refused_.size() > limits::members_max) refused_.clear();  // anybody can claim any node id
+  Refused& refused = refused_[peer];
+  if (refused.why != why) refused = {.why = why, .times = 0, .pause = refusal_pause_min, .tell_at = now};
+  ++refused.times;
+  if (now < refused.tell_at) return std::nullopt;
+  refused.tell_at = now + refused.pause;
+  refused.pause = std::min(2 * refused.pause, refusal_pause_max);
+  return std::exchange(refused.times, 0);
+}
+
+std::uint64_t Peers::start_of(NodeId peer, const DiskId& disk) const {
+  const auto it = starts_.find(start_name(peer, disk));
+  return it == starts_.end() ? 0 : it->second;
+}
+
+Peers::Verdict Peers::judge(const wire::Hello& hello, const topology::Catalog* catalog) {
+  if (identity_.cluster.is_zero() || catalog == nullptr)
+    return {.peer = std::nullopt, .why = "this node is not founded yet"};
+  if (hello.cluster != identity_.cluster)
+    return {.peer = std::nullopt, .why = "it belongs to cluster " + to_string(hello.cluster)};
+  if (hello.protocol_min > protocol_newest || hello.protocol_max < wire::protocol_version) {
+    return {.peer = std::nullopt,
+            .why = fmt::format("it speaks protocols {}-{}", hello.protocol_min, hello.protocol_max)};
+  }
+  if (hello.node == identity_.node)
+    return {.peer = std::nullopt,
+            .why = "it comes in this node's own name: two processes are called " + to_string(identity_.node)};
+  const topology::Member* member = catalog->member(hello.node);
+  if (member == nullptr) return {.peer = std::nullopt, .why = to_string(hello.node) + " is not a member"};
+  if (member->state == topology::MemberState::lost) {
+    MARK(env_.recorder, "node.lost_disk_refused");
+    return {.peer = std::nullopt,
+            .why = to_string(hello.node) + " was given up as lost: the cluster went on without what its disk holds"};
+  }
+  if (member->disk != hello.disk) {
+    return {.peer = std::nullopt,
+            .why = fmt::format("{0} comes with another disk than the cluster knows; if the old one is gone for good, "
+                               "`rift members replace {0}`",
+                               to_string(hello.node))};
+  }
+  const std::uint64_t known = start_of(hello.node, hello.disk);
+  if (!has_seen_start(hello.starts, known)) {
+    MARK(env_.recorder, "node.old_disk_refused");
+    return {
+        .peer = std::nullopt,
+        .why = fmt::format("{0} comes from an old or copied disk: it knows nothing of its start {1:x}, which this node "
+                           "has seen; if what "
+                           "it wrote since is gone for good, `rift members replace {0}` with an empty data directory",
+                           to_string(hello.node), known)};
+  }
+  const bool raised = hello.starts.front() != known;
+  starts_[start_name(hello.node, hello.disk)] = hello.starts.front();
+  return {.peer = hello.node, .why = {}, .raised = raised};
+}
+
+}  // namespace rift::node

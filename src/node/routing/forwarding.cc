@@ -1,0 +1,245 @@
+// Router: requests that another node serves, and their answers.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/limits.h"
+#include "base/node_list.h"
+#include "kv/answer_room.h"
+#include "kv/weight.h"
+#include "node/routing/router.h"
+#include "topology/owners.h"
+#include "wire/node_messages.h"
+
+namespace rift::node {
+namespace {
+
+constexpr std::size_t bulk_answer_bytes_min = 64 * limits::kibi;
+
+// True if every owner would refuse: the request itself is at fault, or its time is over.
+bool is_final(Code refusal) {
+  return refusal == Code::invalid || refusal == Code::too_large || refusal == Code::unsupported ||
+         refusal == Code::timeout;
+}
+
+// In a cp keyspace, level_unreachable is the word of the leader, and the client asks no other node
+// after it. But other nodes may reach the leader.
+Code out_of_reach(Mode mode) { return mode == Mode::cp ? Code::no_leader : Code::level_unreachable; }
+
+// The answer to a read of siblings has the newest one twice. Between nodes it travels once, or the
+// answer might not fit into a frame.
+void for_each_with_siblings(Response& response, void (*change)(Bytes& value, const Collection& siblings)) {
+  const auto visit = [change](Bytes& value, const Boxed<Collection>& found) {
+    if (found && !found->context.empty() && !found->values.empty()) change(value, *found);
+  };
+  visit(response.value, response.collection);
+  if (!response.results) return;
+  for (Item& item : response.results->items) visit(item.value, item.collection);
+}
+
+}  // namespace
+
+// Returns the leader of a cp partition if it is known and in reach, else the first owner in reach;
+// 0: none.
+NodeId Router::server_of(const topology::Partition& partition, Mode mode) const {
+  const auto can_serve = [this](NodeId node) { return node != options_.self && map_.view()->reaches(node); };
+  // A peer that has not noticed that this node left the group may still name it as the leader.
+  const auto leader = known_leaders_.find(partition.id);
+  if (mode == Mode::cp && leader != known_leaders_.end() && can_serve(leader->second)) return leader->second;
+  const auto owner = std::find_if(partition.owners.begin(), partition.owners.end(), can_serve);
+  return owner == partition.owners.end() ? NodeId() : *owner;
+}
+
+// Another owner is asked only after the first has refused, because no second node may coordinate a
+// write that has begun.
+void Router::forward(Origin origin, Request request, const topology::Keyspace& keyspace,
+                     const topology::Partition& partition) {
+  if (request.forwarded) {
+    requests_.answer(origin, refuse(request.id, Code::wrong_node, "this node does not own the key's partition"));
+    return;
+  }
+  const NodeId target = server_of(partition, keyspace.mode);
+  const bool may_be_fallback = loop_.hosts(partition.id) && topology::is_active(*map_.catalog(), options_.self) &&
+                               may_use_fallback(request.verb, request.level, keyspace.sloppy);
+  if (target == NodeId() && may_be_fallback) {
+    MARK(env_.recorder, "node.stands_in");
+    return serve(std::move(origin), std::move(request), keyspace);
+  }
+  if (target == NodeId()) {
+    requests_.answer(origin,
+                     refuse(request.id, out_of_reach(keyspace.mode),
+                            fmt::format("{} reaches none of the {} owners of {}", to_string(options_.self),
+                                        partition.owners.size(), topology::partition_name(keyspace, partition))));
+    return;
+  }
+  const RequestId id = open_request(std::move(origin), request, keyspace, keyspace.mode == Mode::ap);
+  send_forward(id, target, std::move(request));
+}
+
+void Router::send_forward(RequestId id, NodeId to, Request request) {
+  OpenRequest* open = requests_.find(id);
+  requests_.forward(id, to);
+  if (meter_.takes_notes()) on_note({id, to, "is sent the request"});
+  request.id = id;
+  request.forwarded = true;
+  request.budget = budget_to_pass_on(open->deadline - loop_.now().steady);
+  ++counters_["forwarded"];
+  loop_.outbox().add_forward(to, id, wire::encode_message(wire::Forward{.request = std::move(request)}));
+  arm_forward_timer(open->deadline);
+  loop_.schedule_round();
+}
+
+// A replica that the map leaves out has done nothing, and may never hear of a leader again: its
+// group has removed it, or it has stopped. Returns who can serve instead. 0: nobody, or this node
+// is an owner itself.
+NodeId Router::owner_instead(const OpenRequest& open, const Response& response) const {
+  const bool is_lost = response.code == Code::no_leader || response.code == Code::not_ready;
+  const topology::Partition* partition = map_.catalog() ? map_.catalog()->partition(open.partition) : nullptr;
+  if (!is_lost || response.outcome != Outcome::not_done || partition == nullptr) return {};
+  return holds(partition->owners, options_.self) ? NodeId() : server_of(*partition, Mode::cp);
+}
+
+// A replica on this node that does not lead has named the leader. Forward the request there; if
+// that fails too, the client gets the refusal.
+bool Router::forward_to_leader(OpenRequest& open, const Response& response) {
+  const NodeId leader = response.code == Code::not_leader ? response.receipt.leader : owner_instead(open, response);
+  if (!open.copy || leader == NodeId() || leader == options_.self) return false;
+  if (!map_.view()->reaches(leader) || open.deadline <= loop_.now().steady) return false;
+  Request request = std::move(*open.copy);
+  open.copy.reset();
+  send_forward(response.id, leader, std::move(request));
+  return true;
+}
+
+// An owner of an ap partition has done nothing because of its own state: for example, its clock is
+// wrong, its replica is damaged, or it was never reached. Ask the next owner in their order. Each
+// one is asked once.
+bool Router::forward_to_next_owner(OpenRequest& open, const Response& response) {
+  if (open.forwarded_to == NodeId() || !open.copy || response.outcome != Outcome::not_done || is_final(response.code))
+    return false;
+  const topology::Partition* partition = map_.catalog()->partition(open.partition);
+  if (partition == nullptr || open.deadline <= loop_.now().steady) return false;
+  const auto& owners = partition->owners;
+  const auto refused = std::find(owners.begin(), owners.end(), open.forwarded_to);
+  const auto next =
+      std::find_if(refused == owners.end() ? refused : std::next(refused), owners.end(),
+                   [this](NodeId owner) { return owner != options_.self && map_.view()->reaches(owner); });
+  if (next == owners.end()) return false;
+  MARK(env_.recorder, "node.asked_next_owner");
+  send_forward(response.id, *next, Request(*open.copy));
+  return true;
+}
+
+// Learns from an answer where to send the next request for the partition. A node that has left the
+// group or is cut off from it, or whose replica has stopped, names no leader. It may refuse for
+// ever, so go on to the next owner in reach.
+void Router::note_leader(const OpenRequest& open, const Response& response) {
+  if (response.receipt.leader != NodeId()) {
+    known_leaders_[open.partition] = response.receipt.leader;
+    return;
+  }
+  const bool cannot_tell =
+      response.code == Code::wrong_node || response.code == Code::not_ready || response.code == Code::no_leader;
+  if (open.forwarded_to == NodeId() || !cannot_tell) return;
+  const topology::Partition* partition = map_.catalog()->partition(open.partition);
+  const auto known = known_leaders_.find(open.partition);
+  const bool has_other = known != known_leaders_.end() && known->second != open.forwarded_to;
+  if (partition == nullptr) return;
+  if (has_other && map_.view()->reaches(known->second)) return;  // this answer is late
+  std::vector<NodeId> owners = partition->owners;
+  const auto asked = std::find(owners.begin(), owners.end(), open.forwarded_to);
+  if (asked != owners.end()) std::rotate(owners.begin(), std::next(asked), owners.end());
+  const auto next = std::find_if(owners.begin(), owners.end(), [this](NodeId owner) {
+    return owner != options_.self && map_.view()->reaches(owner);
+  });
+  if (next != owners.end()) known_leaders_[open.partition] = *next;
+}
+
+void Router::take_forward(NodeId from, Request request) {
+  if (!taken_forwards_.is_new(from, request.id)) {
+    ++counters_["forwards_repeated"];
+    MARK(env_.recorder, "node.forward_repeated");
+    return;
+  }
+  request.forwarded = true;
+  route(FromPeer{from}, std::move(request));
+  loop_.schedule_round();
+}
+
+void Router::take_forward_reply(NodeId from, Response response) {
+  const OpenRequest* open = requests_.find(response.id);
+  if (open == nullptr || open->forwarded_to != from) return;  // late, or never asked for
+  for_each_with_siblings(response, [](Bytes& value, const Collection& siblings) { value = siblings.values.back(); });
+  on_reply(std::move(response), true);
+  loop_.schedule_round();
+}
+
+void Router::on_disconnect(NodeId peer, const std::string& why) {
+  fail_forwards(requests_.forwarded_to(peer), Code::disconnected, why);
+  loop_.schedule_round();
+}
+
+// A watch is a stream of answers, but a forwarded request gets only one: the first that tells
+// something new. The watch ends with it, and whoever has asked goes on from there.
+bool Router::ends_forwarded_watch(OpenRequest& open, const Response& response) {
+  if (std::exchange(open.skips_greeting, false)) return false;
+  loop_.cancel(open.partition, response.id);
+  return true;
+}
+
+void Router::fail_unsent_forwards(const std::vector<RequestId>& ids) {
+  for (const RequestId id : ids) {
+    const OpenRequest* open = requests_.find(id);
+    if (open == nullptr) continue;
+    // Only a request to an ap keyspace keeps its copy while it is forwarded.
+    fail_forwards({id}, out_of_reach(open->copy ? Mode::ap : Mode::cp),
+                  fmt::format("{} cannot reach {}, which serves this key; nothing was sent", to_string(options_.self),
+                              to_string(open->forwarded_to)));
+  }
+}
+
+void Router::fail_forwards(const std::vector<RequestId>& ids, Code code, const std::string& why) {
+  for (const RequestId id : ids) {
+    OpenRequest* open = requests_.find(id);
+    if (open == nullptr) continue;
+    Response response = refuse(id, code, why);
+    response.receipt.served_by = open->forwarded_to;  // the client avoids that node, not this one
+    if (!is_write(open->verb)) response.outcome = Outcome::not_done;
+    if (!forward_to_next_owner(*open, response)) finish(std::move(response));
+  }
+}
+
+void Router::expire_forwards() {
+  fail_forwards(requests_.forwards_due(loop_.now().steady), Code::timeout,
+                "the node it was forwarded to has not answered in time");
+  if (const auto next = requests_.next_forward_deadline()) arm_forward_timer(*next);
+}
+
+// Makes sure that a timer fires at `deadline` or before. Timers are not cancelled, so later ones
+// may be set as well.
+void Router::arm_forward_timer(Time deadline) {
+  if (!forward_timers_.empty() && *forward_timers_.begin() <= deadline) return;
+  forward_timers_.insert(deadline);
+  loop_.call_at(deadline, [this, deadline] {
+    forward_timers_.erase(deadline);
+    expire_forwards();
+  });
+}
+
+// Answers the node that forwarded the request. A large answer takes the bulk lane: many of them
+// would fill the data lane, which would then refuse the appends of Raft groups.
+void Router::answer_peer(NodeId peer, Response response) {
+  for_each_with_siblings(response, [](Bytes& value, const Collection&) { value = {}; });
+  if (weight(response) >= bulk_answer_bytes_min) {
+    const Bytes message = wire::encode_message(wire::ForwardReply{.response = response});
+    if (loop_.outbox().send_alone(peer, env::Lane::bulk, map_.durable_epoch(), message)) return;
+    if (may_be_refused(response)) {
+      MARK(env_.recorder, "node.forward_answer_refused");
+      response = refuse_for_room(response, "the way back to " + to_string(peer) + " has no room for a large answer");
+    }
+  }
+  loop_.outbox().add(peer, env::Lane::data, PartitionId(),
+                     wire::encode_message(wire::ForwardReply{.response = std::move(response)}));
+}
+
+}  // namespace rift::node

@@ -1,0 +1,85 @@
+#include "node/routing/placement.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace rift::node {
+namespace {
+
+// True if the request is not placed by its key, but names its partition itself. A resolve does,
+// because an op id has a meaning only in its own partition: any other would answer that the
+// operation never happened. If it names none, it is placed by the key of that operation.
+bool names_partition(const Request& request) {
+  const Verb verb = request.verb;
+  if (verb == Verb::resolve) return request.partition != PartitionId() || request.key.empty();
+  return verb == Verb::scan || verb == Verb::watch || verb == Verb::del_range || verb == Verb::compact;
+}
+
+Result<const topology::Partition*> named_partition(const topology::Keyspace& keyspace, PartitionId wanted) {
+  if (wanted == PartitionId() && keyspace.partitions.size() == 1) return &keyspace.partitions.front();
+  for (const topology::Partition& partition : keyspace.partitions) {
+    if (partition.id == wanted) return &partition;
+  }
+  // The client's map is from before the keyspace was dropped and created again, or newer than this
+  // node's. The client fetches the newest map and starts again.
+  if (wanted != PartitionId()) {
+    return fail(Code::unknown_keyspace, fmt::format("'{}' has no partition {}: it was dropped and created again",
+                                                    keyspace.name, wanted.value()));
+  }
+  return fail(
+      Code::invalid,
+      fmt::format("name one of the {} partitions of '{}' (ids {} to {})", keyspace.partitions.size(), keyspace.name,
+                  keyspace.partitions.front().id.value(), keyspace.partitions.back().id.value()));
+}
+
+// One group decides all steps of an operation, so their keys must fall into one partition.
+Result<void> check_one_partition(const topology::Keyspace& keyspace, const topology::Partition& partition,
+                                 const Operands& operands) {
+  const auto elsewhere = [&](const Bytes& key) { return topology::place(keyspace, key).id != partition.id; };
+  const auto step_elsewhere = [&](const Step& step) { return elsewhere(step.key); };
+  const bool apart = std::any_of(operands.compares.begin(), operands.compares.end(),
+                                 [&](const Compare& compare) { return elsewhere(compare.key); }) ||
+                     std::any_of(operands.then_steps.begin(), operands.then_steps.end(), step_elsewhere) ||
+                     std::any_of(operands.else_steps.begin(), operands.else_steps.end(), step_elsewhere);
+  if (!apart) return {};
+  return fail(Code::invalid, "the keys fall into several partitions; a {tag} in each key keeps them together");
+}
+
+}  // namespace
+
+// A scan of an ap keyspace reads one copy by default, whatever the read level of the keyspace.
+Level default_level(const topology::Keyspace& keyspace, Verb verb) {
+  if (is_write(verb)) return keyspace.write;
+  return keyspace.mode == Mode::ap && verb == Verb::scan ? Level::one : keyspace.read;
+}
+
+Result<const topology::Partition*> partition_of(const topology::Keyspace& keyspace, const Request& request) {
+  if (keyspace.mode == Mode::cp && request.seen != Version{}) {
+    return fail(Code::invalid,
+                fmt::format("'{}' is a cp keyspace: what a client has seen of it is told by a token, not "
+                            "by a version",
+                            keyspace.name));
+  }
+  if (keyspace.mode == Mode::cp && request.operands && !request.operands->cursor.empty()) {
+    return fail(Code::invalid, fmt::format("'{}' is a cp keyspace: its scan goes on from a key", keyspace.name));
+  }
+  if (keyspace.mode == Mode::cp && request.level == Level::any) {
+    return fail(Code::invalid, fmt::format("'{}' is a cp keyspace: only its voters can acknowledge a write, no node "
+                                           "stands in for them",
+                                           keyspace.name));
+  }
+  const bool merges = request.verb == Verb::add || request.verb == Verb::remove ||
+                      (request.operands && !request.operands->context.empty());
+  if (keyspace.mode == Mode::cp && merges) {
+    return fail(Code::unsupported, fmt::format("'{}' is a cp keyspace, which has no sets and no siblings: these need "
+                                               "`--mode ap` with `--merge set` or `--merge siblings`",
+                                               keyspace.name));
+  }
+  if (names_partition(request)) return named_partition(keyspace, request.partition);
+  const topology::Partition& partition = topology::place(keyspace, request.key);
+  if (request.operands) TRY(check_one_partition(keyspace, partition, *request.operands));
+  return &partition;
+}
+
+}  // namespace rift::node
