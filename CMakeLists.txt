@@ -75,7 +75,8 @@ rift_module(chaos_lab    COLD DIR chaos/lab
                        DEPS topology kv caller client history cluster chaos_load chaos_check chaos_fault chaos_experiment
                             chaos_live chaos_report rpc server
                        PRIVATE nlohmann_json::nlohmann_json)
-rift_module(cli COLD HOT csv_row json_pair pair_file pair_table read_text
+rift_module(cli COLD HOT import_export/csv_row import_export/json_pair import_export/pair_file import_export/pair_table
+                         common/read_text
               DEPS env topology kv access caller client transport server cluster backup bench history
                    chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_lab
               PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json rift_edit)

@@ -9,11 +9,11 @@
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
 
-#include "cli/completion.h"
-#include "cli/dash_word.h"
-#include "cli/help.h"
-#include "cli/printed.h"
-#include "cli/verbs.h"
+#include "cli/commands.h"
+#include "cli/common/dash_word.h"
+#include "cli/common/printed.h"
+#include "cli/shell/completion.h"
+#include "cli/shell/help.h"
 
 namespace rift::cli {
 

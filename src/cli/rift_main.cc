@@ -1,4 +1,4 @@
-#include "cli/verbs.h"
+#include "cli/commands.h"
 #include "server/allocator.h"
 #include "transport/channel.h"
 

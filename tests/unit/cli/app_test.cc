@@ -10,8 +10,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "cli/supervise.h"
-#include "cli/verbs.h"
+#include "cli/commands.h"
+#include "cli/local/supervise.h"
 #include "cluster/control.h"
 #include "cluster/plan.h"
 #include "tests/unit/api_client/fake_node.h"

@@ -1,4 +1,4 @@
-#include "cli/await_answer.h"
+#include "cli/common/await_answer.h"
 
 #include <string>
 #include <vector>

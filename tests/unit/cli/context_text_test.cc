@@ -1,4 +1,4 @@
-#include "cli/context_text.h"
+#include "cli/data/context_text.h"
 
 #include <gtest/gtest.h>
 

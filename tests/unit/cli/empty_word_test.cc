@@ -1,10 +1,10 @@
 // A flag whose shell variable was not set has an empty value. It must be refused before a request
 // leaves.
-#include "cli/empty_word.h"
+#include "cli/common/empty_word.h"
 
 #include <gtest/gtest.h>
 
-#include "cli/verbs.h"
+#include "cli/commands.h"
 
 namespace rift::cli {
 namespace {

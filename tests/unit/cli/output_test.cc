@@ -1,5 +1,5 @@
 // Exit codes and durations: what scripts rely on.
-#include "cli/output.h"
+#include "cli/common/output.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "cli/verbs.h"
+#include "cli/commands.h"
 #include "kv/map_age.h"
 #include "tests/json_schema.h"
 #include "tests/places.h"

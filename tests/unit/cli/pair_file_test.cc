@@ -1,4 +1,4 @@
-#include "cli/pair_file.h"
+#include "cli/import_export/pair_file.h"
 
 #include <chrono>
 

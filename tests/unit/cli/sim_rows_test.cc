@@ -1,4 +1,4 @@
-#include "cli/sim_rows.h"
+#include "cli/chaos/sim_rows.h"
 
 #include <fstream>
 #include <iterator>

@@ -1,4 +1,4 @@
-#include "cli/sim_seeds.h"
+#include "cli/chaos/sim_seeds.h"
 
 #include <chrono>
 #include <cstdio>

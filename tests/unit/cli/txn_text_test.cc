@@ -1,4 +1,4 @@
-#include "cli/txn_text.h"
+#include "cli/data/txn_text.h"
 
 #include <chrono>
 

@@ -1,6 +1,6 @@
 // The flags that `rift watch` prints when it ends. A user who starts again with them must see every
 // event once.
-#include "cli/watch_printer.h"
+#include "cli/data/watch_printer.h"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -1,0 +1,311 @@
+// `rift keyspace create|alter|ls|drop`. The verb `rebalance` is in rebalance.cc.
+#include <charconv>
+
+#include <fmt/core.h>
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "base/limits.h"
+#include "base/node_list.h"
+#include "cli/admin/rebalance.h"
+#include "cli/commands.h"
+#include "cli/common/empty_word.h"
+#include "cli/common/json_parts.h"
+#include "cli/common/target.h"
+#include "cli/common/wait_line.h"
+#include "cli/local/supervise.h"
+#include "client/admin.h"
+#include "topology/durability.h"
+#include "topology/owners.h"
+
+namespace rift::cli {
+namespace {
+
+using json = nlohmann::ordered_json;
+
+struct KeyspaceOptions {
+  Target target;
+  std::string name;
+  std::string mode;
+  std::string read;
+  std::string write;
+  std::string durability = "fsync";
+  bool atomic = false;
+  bool sloppy = false;
+  std::string clock = "hlc";
+  std::string merge = "lww";
+  std::string fixed;  // alter: the value of a setting that cannot change
+  std::string purge = "horizon";
+  std::string redis_db;  // a number, or "none"; empty: not set
+  // 0: not set. `create` then leaves the number to the cluster, and `alter` does not change it.
+  std::uint32_t copies = 0;
+  std::uint32_t partitions = 0;
+  bool yes = false;   // drop: do not ask
+  bool wait = false;  // alter
+  std::string limit = "60s";
+};
+
+std::string guarantees_of(const topology::Keyspace& keyspace) {
+  std::string text(to_string(keyspace.durability));
+  if (keyspace.merge != topology::Merge::lww) text += fmt::format(", merge {}", to_string(keyspace.merge));
+  if (keyspace.atomic) text += ", atomic";
+  if (keyspace.sloppy) text += ", sloppy";
+  if (keyspace.wall_clock) text += ", clock wall";
+  if (keyspace.grace) text += ", purge grace";
+  if (keyspace.redis_db) text += fmt::format(", redis db {}", *keyspace.redis_db);
+  return text;
+}
+
+json to_json(const topology::Keyspace& keyspace) {
+  json partitions = json::array();
+  for (const auto& partition : keyspace.partitions) {
+    partitions.push_back({{"id", partition.id.value()},
+                          {"owners", json_nodes(partition.owners)},
+                          {"next_owners", json_nodes(partition.next_owners)}});
+  }
+  return {{"name", keyspace.name},
+          {"id", keyspace.id.value()},
+          {"mode", std::string(to_string(keyspace.mode))},
+          {"copies", keyspace.copies},
+          {"read", std::string(to_string(keyspace.read))},
+          {"write", std::string(to_string(keyspace.write))},
+          {"durability", to_string(keyspace.durability)},
+          {"atomic", keyspace.atomic},
+          {"sloppy", keyspace.sloppy},
+          {"clock", keyspace.wall_clock ? "wall" : "hlc"},
+          {"merge", to_string(keyspace.merge)},
+          {"purge", keyspace.grace ? "grace" : "horizon"},
+          {"redis_db", keyspace.redis_db ? json(*keyspace.redis_db) : json()},
+          {"restoring", keyspace.is_restoring},
+          {"partitions", partitions}};
+}
+
+void print_under_way(const topology::Keyspace& keyspace) {
+  if (keyspace.is_restoring) write_out("{:<16} is being restored, and closed until then\n", keyspace.name);
+  for (const topology::Partition& partition : keyspace.partitions) {
+    if (partition.next_owners.empty()) continue;
+    write_out("{:<16} is moving from {} to {}\n", topology::partition_name(keyspace, partition),
+              names_of(partition.owners, " "), names_of(partition.next_owners, " "));
+  }
+}
+
+Exit show(const Context& context, std::string_view schema, const topology::Catalog& catalog) {
+  if (context.format == Format::json) {
+    json value = {{"schema", std::string(schema)},
+                  {"map_epoch", std::to_string(catalog.epoch.value())},
+                  {"keyspaces", json::array()}};
+    for (const auto& [name, keyspace] : catalog.keyspaces) value["keyspaces"].push_back(to_json(keyspace));
+    write_json(value);
+    return Exit::done;
+  }
+  // An ap keyspace has fewer copies than it should while copies are added, and after a loss.
+  const auto copies_of = [](const topology::Keyspace& keyspace) {
+    const std::size_t kept = topology::fewest_copies(keyspace);
+    const bool is_short = keyspace.mode == Mode::ap && kept < keyspace.copies;
+    return is_short ? fmt::format("{} of {}", kept, keyspace.copies) : std::to_string(keyspace.copies);
+  };
+  write_out("{:<16} {:<5} {:>6} {:>10}  {:<9} {:<9} {}\n", "keyspace", "mode", "copies", "partitions", "read", "write",
+            "durability");
+  for (const auto& [name, keyspace] : catalog.keyspaces) {
+    write_out("{:<16} {:<5} {:>6} {:>10}  {:<9} {:<9} {}\n", name, to_string(keyspace.mode), copies_of(keyspace),
+              keyspace.partitions.size(), to_string(keyspace.read), to_string(keyspace.write), guarantees_of(keyspace));
+  }
+  for (const auto& [name, keyspace] : catalog.keyspaces) print_under_way(keyspace);
+  return Exit::done;
+}
+
+Result<Level> level_named(const std::string& text) {
+  if (text.empty()) return Level::unspecified;
+  const auto level = parse_level(text);
+  if (level) return *level;
+  return rift::fail(Code::invalid, "unknown level '" + text + "'; levels are one, majority and all");
+}
+
+Result<std::optional<std::uint32_t>> redis_db_named(const std::string& text) {
+  if (text.empty() || text == "none") return std::optional<std::uint32_t>();
+  std::uint32_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error == std::errc() && end == text.data() + text.size() && number <= topology::redis_db_max)
+    return std::optional(number);
+  return rift::fail(Code::invalid,
+                    fmt::format("--redis-db takes a number from 0 to {}, or none", topology::redis_db_max));
+}
+
+Result<topology::KeyspaceSpec> spec_of(const KeyspaceOptions& options) {
+  const auto mode = parse_mode(options.mode);
+  if (!mode) return rift::fail(Code::invalid, "unknown mode '" + options.mode + "'; modes are cp and ap");
+  return topology::KeyspaceSpec{.name = options.name,
+                                .mode = *mode,
+                                .copies = options.copies,
+                                .partitions = options.partitions,
+                                .read = TRY(level_named(options.read)),
+                                .write = TRY(level_named(options.write)),
+                                .durability = TRY(topology::parse_durability(options.durability)),
+                                .atomic = options.atomic,
+                                .sloppy = options.sloppy,
+                                .wall_clock = options.clock == "wall",
+                                .merge = TRY(topology::parse_merge(options.merge)),
+                                .grace = options.purge == "grace",
+                                .redis_db = TRY(redis_db_named(options.redis_db))};
+}
+
+Result<AdminClient> admin_of(const Target& target) {
+  const Duration deadline = TRY(parse_duration(target.deadline));
+  return AdminClient(TRY(admin_endpoint(target)), deadline);
+}
+
+Exit create(const Context& context, const KeyspaceOptions& options) {
+  const auto spec = spec_of(options);
+  if (!spec) {
+    show_error(context.format, spec.error());
+    return Exit::usage;
+  }
+  auto admin = wait_for(context.format, "any node", [&] { return admin_of(options.target); });
+  if (!admin) return show_error(context.format, admin.error(), unreachable_hint(options.target, admin.error()));
+  const auto catalog = wait_for(context.format, "the cluster", [&] { return admin->create_keyspace(*spec); });
+  if (!catalog)
+    return show_error(context.format, catalog.error(),
+                      fmt::format("rift keyspace ls{0}   |   rift status{0}", options.target.flag()));
+  return show(context, "rift.keyspace_create/1", *catalog);
+}
+
+Result<topology::KeyspaceAlteration> alteration_of(const KeyspaceOptions& options) {
+  if (!options.fixed.empty())
+    return rift::fail(Code::invalid,
+                      "the mode, the merge policy and the partitions of a keyspace cannot change; create another, and "
+                      "move the keys with `rift export` and `rift import`");
+  topology::KeyspaceAlteration alteration{.name = options.name, .read = {}, .write = {}, .copies = options.copies};
+  const Level read = TRY(level_named(options.read));
+  const Level write = TRY(level_named(options.write));
+  if (read != Level::unspecified) alteration.read = read;
+  if (write != Level::unspecified) alteration.write = write;
+  alteration.redis_db = TRY(redis_db_named(options.redis_db));
+  alteration.drops_redis_db = options.redis_db == "none";
+  if (!alteration.read && !alteration.write && alteration.copies == 0 && options.redis_db.empty())
+    return rift::fail(Code::invalid, "nothing to alter: name --read, --write, --copies or --redis-db");
+  TRY(parse_duration(options.limit));
+  return alteration;
+}
+
+Result<topology::Catalog> await_copies(const KeyspaceOptions& options, const topology::Catalog& changed) {
+  const cluster::Members members(TRY(endpoints_of(options.target)), parse_duration(options.limit).value());
+  return await_moves(members, changed, {options.name});
+}
+
+Exit alter(const Context& context, const KeyspaceOptions& options) {
+  const auto alteration = alteration_of(options);
+  if (!alteration) {
+    show_error(context.format, alteration.error());
+    return Exit::usage;
+  }
+  auto admin = wait_for(context.format, "any node", [&] { return admin_of(options.target); });
+  if (!admin) return show_error(context.format, admin.error(), unreachable_hint(options.target, admin.error()));
+  const auto catalog = wait_for(context.format, "the cluster", [&] { return admin->alter_keyspace(*alteration); });
+  if (!catalog)
+    return show_error(context.format, catalog.error(), fmt::format("rift keyspace ls{0}", options.target.flag()));
+  if (!options.wait) return show(context, "rift.keyspace_alter/1", *catalog);
+  const auto moved = await_copies(options, *catalog);
+  if (!moved) return show_error(context.format, moved.error(), "rift status" + options.target.flag());
+  return show(context, "rift.keyspace_alter/1", *moved);
+}
+
+Exit drop(const Context& context, const KeyspaceOptions& options) {
+  if (!options.yes && can_ask(context.format) && !is_confirmed("drop " + options.name + " and all its data?"))
+    return show_error(context.format, {Code::invalid, "nothing was dropped: nobody said yes"},
+                      "rift keyspace drop --yes " + shell_word(options.name) + options.target.flag());
+  auto admin = wait_for(context.format, "any node", [&] { return admin_of(options.target); });
+  if (!admin) return show_error(context.format, admin.error(), unreachable_hint(options.target, admin.error()));
+  const auto catalog = wait_for(context.format, "the cluster", [&] { return admin->drop_keyspace(options.name); });
+  if (!catalog) return show_error(context.format, catalog.error(), "rift keyspace ls" + options.target.flag());
+  return show(context, "rift.keyspace_drop/1", *catalog);
+}
+
+Exit ls(const Context& context, const KeyspaceOptions& options) {
+  auto admin = wait_for(context.format, "any node", [&] { return admin_of(options.target); });
+  if (!admin) return show_error(context.format, admin.error(), unreachable_hint(options.target, admin.error()));
+  const auto catalog = wait_for(context.format, "the cluster", [&] { return admin->catalog(); });
+  if (!catalog) return show_error(context.format, catalog.error(), "rift status" + options.target.flag());
+  return show(context, "rift.keyspace_ls/1", *catalog);
+}
+
+// Refuses an explicit 0, which the cluster would take for the default.
+CLI::Validator at_least_one(const std::string& range) {
+  const auto refusal = [range](const std::string& text) {
+    return text.find_first_not_of('0') == std::string::npos ? text + ": " + range : std::string();
+  };
+  return CLI::Validator(refusal, "");
+}
+
+}  // namespace
+
+void add_keyspace(CLI::App& app, Context& context) {
+  CLI::App* keyspace = app.add_subcommand("keyspace", "Create, alter, rebalance, list and drop keyspaces");
+  keyspace->require_subcommand(1);
+  keyspace->footer("Example:  rift keyspace create carts --mode ap --copies 5");
+  const auto add = [&](const std::string& name, const char* example, const char* help,
+                       Exit (*run_verb)(const Context&, const KeyspaceOptions&)) {
+    auto options = std::make_shared<KeyspaceOptions>();
+    CLI::App* verb = keyspace->add_subcommand(name, help);
+    verb->footer(fmt::format("Example:  rift keyspace {}{}", name, example));
+    add_target(*verb, options->target);
+    add_format(*verb, context);
+    verb->callback([&context, options, run_verb] { context.exit = run_verb(context, *options); });
+    return std::pair(verb, options);
+  };
+  const auto [create_verb, created] = add("create", " carts --mode ap --merge set", "Create a keyspace", create);
+  create_verb->add_option("keyspace", created->name, "Its name")->required();
+  create_verb->add_option("--mode", created->mode, "cp: linearizable. ap: always answering")->required();
+  create_verb->add_option("--copies", created->copies, "Copies of each partition (default: 3)")
+      ->check(at_least_one(fmt::format("there are 1 to {} copies, and no more than nodes", limits::members_max)));
+  create_verb->add_option("--partitions", created->partitions, "Partitions (default: 1 for cp, 16 for ap)")
+      ->check(at_least_one("there is at least 1 partition"));
+  create_verb->add_option("--read", created->read, "Level of reads that name none: one, majority or all");
+  create_verb->add_option("--write", created->write, "Level of writes that name none");
+  create_verb
+      ->add_option("--durability", created->durability,
+                   "fsync; wal: acknowledged once the operating system has it; none (teaching): before that")
+      ->check(CLI::IsMember({"fsync", "wal", "none"}))
+      ->capture_default_str();
+  create_verb->add_flag("--atomic", created->atomic,
+                        "ap: linearizable reads and writes of single keys, by majority and with fsync");
+  create_verb->add_flag("--sloppy", created->sloppy,
+                        "ap, teaching: levels count nodes that stand in for owners out of reach");
+  create_verb->add_option("--clock", created->clock, "ap: hlc; wall (teaching): versions go by the bare wall clock")
+      ->check(CLI::IsMember({"hlc", "wall"}))
+      ->capture_default_str();
+  create_verb
+      ->add_option("--merge", created->merge,
+                   "ap, for writes that have not seen each other. lww: the newest wins; siblings: all stay; set: an "
+                   "add wins over a remove; counter: all increments count")
+      ->check(CLI::IsMember({"lww", "siblings", "set", "counter"}))
+      ->capture_default_str();
+  create_verb
+      ->add_option("--purge", created->purge,
+                   "ap: horizon: a tombstone goes when no node can bring an older value; grace (teaching): after a "
+                   "fixed time, so deleted values can come back")
+      ->check(CLI::IsMember({"horizon", "grace"}))
+      ->capture_default_str();
+  create_verb->add_option("--redis-db", created->redis_db,
+                          "The number by which Redis clients select it; they begin with 0");
+  const auto [alter_verb, altered] =
+      add("alter", " bank --copies 5", "Change a keyspace's levels or its number of copies", alter);
+  alter_verb->add_option("keyspace", altered->name, "Its name")->required();
+  alter_verb->add_option("--read", altered->read, "Level of reads that name none: one, majority or all");
+  alter_verb->add_option("--write", altered->write, "Level of writes that name none");
+  alter_verb
+      ->add_option("--copies", altered->copies, "Copies of each partition; the nodes make or drop them under load")
+      ->check(at_least_one(fmt::format("there are 1 to {} copies, and no more than nodes", limits::members_max)));
+  alter_verb->add_option("--redis-db", altered->redis_db, "The number by which Redis clients select it, or none");
+  // Not in the help: they only lead to a better message than "not expected".
+  for (const char* fixed : {"--mode", "--merge", "--partitions"})
+    alter_verb->add_option(fixed, altered->fixed)->group("");
+  alter_verb->add_flag("--wait", altered->wait, "Wait until every partition has its copies");
+  alter_verb->add_option("--limit", altered->limit, limit_without_progress)->capture_default_str();
+  add_rebalance(*keyspace, context);
+  add("ls", "", "List keyspaces", ls);
+  const auto [drop_verb, dropped] = add("drop", " carts", "Drop a keyspace and its data", drop);
+  drop_verb->add_option("keyspace", dropped->name, "Its name")->required();
+  drop_verb->add_flag("--yes", dropped->yes, "Do not ask. Without a terminal nobody is asked");
+}
+
+}  // namespace rift::cli

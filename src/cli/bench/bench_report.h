@@ -1,0 +1,15 @@
+// Prints the results of `rift bench`, as text or JSON. Main thread only.
+#pragma once
+
+#include "bench/bench.h"
+#include "bench/trial_report.h"
+#include "cli/common/output.h"
+
+namespace rift::cli {
+
+void show_bench(Format format, const bench::BenchOptions& options, const bench::BenchResult& result);
+
+// Returns `violation` if the store broke a promise, and `usage` if it was only too slow.
+Exit show_trial(Format format, std::uint32_t nodes, const bench::TrialResult& result);
+
+}  // namespace rift::cli

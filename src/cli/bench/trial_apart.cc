@@ -1,0 +1,79 @@
+#include "cli/bench/trial_apart.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <set>
+
+#include <fmt/core.h>
+
+#include "cli/local/supervise.h"
+#include "cli/lock/job.h"
+
+namespace rift::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+// Between checks for a signal to us.
+constexpr auto signal_poll_period = std::chrono::milliseconds(50);
+
+// How the trial ended: its status from waitpid(), and the signal that asked us to stop it, or 0.
+struct TrialEnd {
+  int status = 0;
+  int stopped_by = 0;
+};
+
+TrialEnd wait_for_trial(pid_t trial, const std::set<pid_t>& older_children) {
+  TrialEnd ended;
+  while (::waitpid(trial, &ended.status, WNOHANG) == 0) {
+    wait_for_exit(trial, signal_poll_period);
+    ended.stopped_by = std::max(ended.stopped_by, StopSignal::arrived());
+    if (ended.stopped_by != 0) ::kill(trial, SIGKILL);
+  }
+  // Ctrl-C reaches both processes, so the trial may have ended before we saw the signal.
+  ended.stopped_by = std::max(ended.stopped_by, StopSignal::arrived());
+  // Nodes that the trial has left behind are our children now.
+  kill_children(older_children);
+  return ended;
+}
+
+}  // namespace
+
+Exit run_in_own_process(Format format, const std::function<Exit(const std::string& folder)>& trial) {
+  std::string folder = (fs::temp_directory_path() / "rift-trial-XXXXXX").string();
+  if (::mkdtemp(folder.data()) == nullptr)
+    return show_error(format, {Code::io, "cannot make a folder for the trial: " + folder});
+  ::signal(SIGCHLD, SIG_DFL);          // if ignored, the exit status of the trial would be lost
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // orphaned nodes of the trial become our children
+  sigset_t old_mask;
+  ::pthread_sigmask(SIG_BLOCK, nullptr, &old_mask);
+  StopSignal::block();
+  const std::set<pid_t> older_children = children_in_session();
+  const pid_t parent = ::getpid();
+  const pid_t pid = ::fork();
+  if (pid < 0) return show_error(format, {Code::io, "cannot start the trial"});
+  if (pid == 0) {
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (::getppid() != parent) ::_exit(127);  // the parent died before prctl()
+    ::pthread_sigmask(SIG_SETMASK, &old_mask, nullptr);
+    return trial(folder);
+  }
+  const TrialEnd ended = wait_for_trial(pid, older_children);
+  if (WIFEXITED(ended.status)) return static_cast<Exit>(WEXITSTATUS(ended.status));
+  if (ended.stopped_by != 0) {
+    std::error_code ignored;
+    fs::remove_all(folder, ignored);
+    StopSignal::die_of(ended.stopped_by);
+  }
+  tell("the trial was killed by signal {}; the logs of the nodes stay in {}\n", WTERMSIG(ended.status), folder);
+  return static_cast<Exit>(128 + WTERMSIG(ended.status));
+}
+
+}  // namespace rift::cli

@@ -1,0 +1,161 @@
+// `rift chaos`: experiments from files. Here are the verbs that run nothing; chaos_run.h, matrix.h
+// and doctor.h have the others.
+#include <unistd.h>
+
+#include <fstream>
+
+#include <fmt/core.h>
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "chaos/experiment/built_in.h"
+#include "chaos/experiment/explain.h"
+#include "cli/chaos/chaos_doctor.h"
+#include "cli/chaos/chaos_matrix.h"
+#include "cli/chaos/chaos_run.h"
+#include "cli/common/empty_word.h"
+#include "cli/common/progress.h"
+
+namespace rift::cli {
+namespace {
+
+namespace experiment = chaos::experiment;
+using json = nlohmann::ordered_json;
+
+// The built-in experiment that `new` copies.
+constexpr std::string_view start_of_a_file = "template";
+
+Exit refuse(const Context& context, const Error& error) {
+  show_error(context.format, error, "rift chaos list   |   rift chaos new FILE");
+  return Exit::usage;
+}
+
+Exit list_experiments(const Context& context) {
+  json all = json::array();
+  for (const experiment::BuiltIn& one : experiment::built_ins()) {
+    const std::string title = parse(one).title;
+    const bool is_row = experiment::is_row(one.name);
+    if (context.format == Format::text) write_out("{:<16} {}\n", one.name, title);
+    all.push_back({{"name", one.name}, {"title", title}, {"is_row", is_row}});
+  }
+  if (context.format == Format::json) {
+    write_out("{}\n", json({{"schema", "rift.chaos_list/1"}, {"experiments", std::move(all)}}).dump());
+  } else {
+    write_out("\nrun      {}\n", as_typed("rift chaos run last-tea"));
+    write_out("your own {}\n", as_typed("rift chaos new mine.toml"));
+  }
+  return Exit::done;
+}
+
+Exit show(const Context& context, const std::string& name) {
+  const auto found = experiment::find_experiment(name);
+  if (!found) return refuse(context, found.error());
+  write_out("{}", found->source);
+  return Exit::done;
+}
+
+Exit explain(const Context& context, const std::string& name) {
+  const auto found = experiment::find_experiment(name);
+  if (!found) return refuse(context, found.error());
+  write_out("{}", experiment::explain(*found));
+  return Exit::done;
+}
+
+Exit make_new(const Context& context, const std::string& path, const std::string& from) {
+  const auto found = experiment::find_experiment(from);
+  if (!found) return refuse(context, found.error());
+  if (::access(path.c_str(), F_OK) == 0) {
+    show_error(context.format, {Code::already_exists, path + " exists, and is left as it is"},
+               "rift chaos explain " + shell_word(path));
+    return Exit::usage;
+  }
+  std::ofstream file(path, std::ios::trunc);
+  file << found->source;
+  if (!file.flush()) return refuse(context, {Code::io, "cannot write " + path});
+  write_out("wrote {}\n", path);
+  write_out("next   {}   |   {}\n", as_typed("rift chaos explain " + shell_word(path)),
+            as_typed("rift chaos run " + shell_word(path)));
+  return Exit::done;
+}
+
+void add_run(CLI::App& chaos, Context& context) {
+  auto options = std::make_shared<ChaosRunOptions>();
+  CLI::App* verb = chaos.add_subcommand("run", "Run an experiment, judge it and write the report");
+  verb->add_option("experiment", options->experiment, "A file, or a name from `rift chaos list`")->required();
+  verb->add_option("--on", options->on, "processes: real nodes on this machine; sim: virtual time; both: compare them")
+      ->check(CLI::IsMember({"processes", "sim", "both"}))
+      ->capture_default_str();
+  add_number(*verb, "--seed", options->seed, "Seed of the load and of all random choices")->capture_default_str();
+  verb->add_option("--repeat", options->repeat, "Run it with this many seeds")
+      ->check(CLI::Range(1, 1000))
+      ->capture_default_str();
+  CLI::Option* out = verb->add_option("--out", options->out,
+                                      "Folder for the report: report.html, results.json, junit.xml, history.jsonl")
+                         ->capture_default_str();
+  refuse_empty(out, options->out);
+  verb->add_flag("--keep", options->keep, "Keep the data of the nodes, for rift cluster up --dir");
+  verb->footer(
+      "Example:  rift chaos run last-tea --on sim   |   rift chaos run mine.toml --repeat 5\n"
+      "In the simulator, the same file and seed give the same run.");
+  add_format(*verb, context);
+  verb->callback([&context, options] { context.exit = chaos_run(context, *options); });
+}
+
+void add_matrix(CLI::App& chaos, Context& context) {
+  auto options = std::make_shared<MatrixOptions>();
+  CLI::App* verb = chaos.add_subcommand("matrix", "Run the rows of the experiment matrix: which fault costs what");
+  verb->add_option("--rows", options->rows, "Only these rows: C1,A2 or one form of a row: C5-halves")->delimiter(',');
+  verb->add_option("--on", options->on, "processes (all rows take about 40 minutes) or sim (minutes)")
+      ->check(CLI::IsMember({"processes", "sim"}))
+      ->capture_default_str();
+  add_number(*verb, "--seed", options->seed, "Seed of every row")->capture_default_str();
+  CLI::Option* out = verb->add_option("--out", options->out, "Folder for index.html and the report of each row")
+                         ->capture_default_str();
+  refuse_empty(out, options->out);
+  verb->footer("Example:  rift chaos matrix --rows C1,A2 --out matrix");
+  add_format(*verb, context);
+  verb->callback([&context, options] { context.exit = run_matrix(context, *options); });
+}
+
+// Adds a verb with one argument that names an experiment.
+void add_reader(CLI::App& chaos, Context& context, const char* name, const char* help,
+                Exit (*read)(const Context&, const std::string&)) {
+  auto text = std::make_shared<std::string>();
+  CLI::App* verb = chaos.add_subcommand(name, help);
+  verb->add_option("experiment", *text, "A file, or a name from `rift chaos list`")->required();
+  verb->callback([&context, text, read] { context.exit = read(context, *text); });
+  verb->footer(std::string("Example:  rift chaos ") + name + " last-tea");
+}
+
+}  // namespace
+
+void add_chaos(CLI::App& app, Context& context) {
+  CLI::App* chaos = app.add_subcommand("chaos", "Your own experiment: a file says what breaks and what runs");
+  chaos->require_subcommand(1);
+  chaos->footer(
+      "Start with:  rift chaos new mine.toml && rift chaos explain mine.toml && rift chaos run mine.toml\n"
+      "All words of the file: docs/reference/experiments.md");
+  add_run(*chaos, context);
+  CLI::App* names = chaos->add_subcommand("list", "List the experiments that come with rift");
+  names->footer("Example:  rift chaos list");
+  add_format(*names, context);
+  names->callback([&context] { context.exit = list_experiments(context); });
+  add_reader(*chaos, context, "show", "Print the file of an experiment", show);
+  add_reader(*chaos, context, "explain", "Tell what an experiment will do, in words and a drawing", explain);
+
+  auto path = std::make_shared<std::string>();
+  auto from = std::make_shared<std::string>(start_of_a_file);
+  CLI::App* make = chaos->add_subcommand("new", "Write a file to start from, with the common words explained");
+  make->add_option("file", *path, "The new file, such as mine.toml")->required();
+  make->add_option("--from", *from, "Copy this experiment instead (rift chaos list)");
+  make->footer("Example:  rift chaos new mine.toml");
+  make->callback([&context, path, from] { context.exit = make_new(context, *path, *from); });
+
+  CLI::App* examine = chaos->add_subcommand("doctor", "Check which faults this machine can do, and why not");
+  examine->footer("Example:  rift chaos doctor");
+  add_format(*examine, context);
+  examine->callback([&context] { context.exit = doctor(context); });
+  add_matrix(*chaos, context);
+}
+
+}  // namespace rift::cli

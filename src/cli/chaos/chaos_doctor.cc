@@ -1,0 +1,121 @@
+#include "cli/chaos/chaos_doctor.h"
+
+#include <sys/resource.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <cstdlib>
+#include <thread>
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include "chaos/live/live_stage.h"
+#include "chaos/run/sim_stage.h"
+
+namespace rift::cli {
+namespace {
+
+using chaos::experiment::Action;
+using chaos::fault::DiskTrouble;
+using json = nlohmann::ordered_json;
+
+struct Fault {
+  const char* name;
+  chaos::experiment::Step step;
+};
+
+chaos::experiment::Step of(Action action) {
+  chaos::experiment::Step step;
+  step.action = action;
+  return step;
+}
+chaos::experiment::Step of(DiskTrouble trouble) {
+  chaos::experiment::Step step = of(Action::disk);
+  step.trouble = trouble;
+  return step;
+}
+
+std::vector<Fault> all_faults() {
+  return {{"cut, also one way", of(Action::cut)},
+          {"delay and jitter", of(Action::delay)},
+          {"loss of packets", of(Action::loss)},
+          {"rate limit", of(Action::limit)},
+          {"messages twice, out of order", of(Action::garble)},
+          {"reset connections", of(Action::reset)},
+          {"kill", of(Action::kill)},
+          {"power loss", of(Action::power_loss)},
+          {"pause", of(Action::pause)},
+          {"restart", of(Action::restart)},
+          {"clock", of(Action::clock)},
+          {"disk full", of(DiskTrouble::full)},
+          {"disk slow", of(DiskTrouble::slow)},
+          {"disk failing sync", of(DiskTrouble::failing_sync)},
+          {"disk lazy sync", of(DiskTrouble::lazy_sync)},
+          {"members add, remove, replace", of(Action::members)}};
+}
+
+// What real nodes need of the machine.
+struct Need {
+  std::string name;
+  std::string found;
+  std::string advice;  // empty: it is met
+};
+
+constexpr rlim_t files_min = 1024;
+constexpr double gigabytes_min = 2;
+
+std::vector<Need> needs() {
+  const double cores = std::max(1U, std::thread::hardware_concurrency());
+  double load = 0;
+  ::getloadavg(&load, 1);
+  rlimit files{};
+  ::getrlimit(RLIMIT_NOFILE, &files);
+  struct statvfs disk {};
+  const bool is_known = ::statvfs("/tmp", &disk) == 0;
+  const double free = is_known ? static_cast<double>(disk.f_bavail) * static_cast<double>(disk.f_frsize) / 1e9 : 0;
+  return {{"processor", fmt::format("{:.0f} cores, {:.1f} busy", cores, load),
+           load < cores / 2
+               ? ""
+               : "other programs keep it busy: late answers then prove nothing, and verdicts are INCONCLUSIVE"},
+          {"open files", fmt::format("{} allowed", files.rlim_cur),
+           files.rlim_cur >= files_min ? "" : "nodes need more: ulimit -n 4096"},
+          {"folder /tmp", fmt::format("{:.0f} GB free", free),
+           free >= gigabytes_min && ::access("/tmp", W_OK) == 0 ? "" : "the nodes keep their data there: make room"}};
+}
+
+}  // namespace
+
+Exit doctor(const Context& context) {
+  const chaos::live::LiveStage live({});
+  const chaos::sim::SimStage sim(1);
+  json faults = json::array();
+  json machine = json::array();
+  const bool is_text = context.format == Format::text;
+  if (is_text) write_out("{:<30} {:<10} {}\n", "fault", "processes", "sim");
+  for (const Fault& fault : all_faults()) {
+    const std::string on_live = live.why_not(fault.step);
+    const std::string on_sim = sim.why_not(fault.step);
+    const std::string why = on_live.empty() ? on_sim : on_live;
+    if (is_text)
+      write_out("{:<30} {:<10} {:<4} {}\n", fault.name, on_live.empty() ? "yes" : "no", on_sim.empty() ? "yes" : "no",
+                why);
+    faults.push_back({{"fault", fault.name}, {"processes", on_live.empty()}, {"sim", on_sim.empty()}, {"why", why}});
+  }
+  const std::string no_programs = sim.why_no_programs();
+  if (is_text) write_out("{:<30} {:<10} {:<4} {}\n\n", "your own program (command)", "yes", "no", no_programs);
+  bool is_fit = true;
+  for (const Need& need : needs()) {
+    is_fit &= need.advice.empty();
+    if (is_text) write_out("{:<12} {}{}\n", need.name, need.found, need.advice.empty() ? "" : ". " + need.advice);
+    machine.push_back({{"need", need.name}, {"found", need.found}, {"advice", need.advice}});
+  }
+  if (!is_text) {
+    const json value = {
+        {"schema", "rift.chaos_doctor/1"}, {"faults", faults}, {"machine", machine}, {"is_fit", is_fit}};
+    write_out("{}\n", value.dump());
+  }
+  return is_fit ? Exit::done : Exit::not_done;
+}
+
+}  // namespace rift::cli

@@ -1,0 +1,160 @@
+// `rift sim`: runs the deterministic simulator over a range of seeds: storms of random faults
+// (sim_seeds.h), or rows of the experiment matrix, each a planned experiment (sim_rows.h).
+#include <charconv>
+#include <cstdio>
+#include <set>
+#include <thread>
+
+#include <fmt/core.h>
+#include <CLI/CLI.hpp>
+
+#include "chaos/run/runner.h"
+#include "cli/chaos/sim_rows.h"
+#include "cli/chaos/sim_seeds.h"
+#include "cli/commands.h"
+
+namespace rift::cli {
+namespace {
+
+using chaos::sim::RunResult;
+
+constexpr std::uint64_t seeds_max = 10'000'000;
+constexpr std::size_t jobs_max = 256;
+constexpr std::uint64_t seed_last_max =
+    ~std::uint64_t{0} - jobs_max - 1;  // each job takes one number after the last seed
+
+struct SimOptions {
+  std::string seeds = "1..20";
+  bool twice = false;
+  bool trace = false;
+  bool tell = false;
+  std::size_t jobs = 0;
+  std::string storm = "6s";
+  std::string extra;
+  std::string row;
+  bool rows = false;
+  bool list = false;
+  std::size_t job_count() const { return jobs != 0 ? jobs : std::max(1U, std::thread::hardware_concurrency()); }
+};
+
+struct Range {
+  std::uint64_t first = 1;
+  std::uint64_t last = 1;
+};
+
+Result<Range> parse_range(const std::string& text) {
+  const auto number = [](std::string_view part, std::uint64_t& value) {
+    const auto [end, error] = std::from_chars(part.data(), part.data() + part.size(), value);
+    return error == std::errc() && end == part.data() + part.size() && !part.empty();
+  };
+  Range range;
+  const auto dots = text.find("..");
+  const std::string_view view = text;
+  const bool good = dots == std::string::npos
+                        ? number(view, range.first) && number(view, range.last)
+                        : number(view.substr(0, dots), range.first) && number(view.substr(dots + 2), range.last);
+  if (good && range.first <= range.last && range.last - range.first < seeds_max && range.last <= seed_last_max)
+    return range;
+  return rift::fail(Code::invalid, "'" + text + "' is no range of seeds; say 1..200 or 17");
+}
+
+chaos::sim::World::Narrator narrator() {
+  return [](Time now, std::string_view text) {
+    write_out("{:9.3f} s  {}\n", to_seconds(now.time_since_epoch()), text);
+    std::fflush(stdout);  // so that a failed ASSERT does not lose the last lines
+  };
+}
+
+// Prints the events of the first seed, then its failures.
+Exit tell_run(chaos::sim::RunOptions options) {
+  options.narrator = narrator();
+  const RunResult result = chaos::sim::run_seed(options);
+  for (const std::string& failure : result.failures) write_out("failed: {}\n", failure);
+  return result.passed() ? Exit::done : Exit::violation;
+}
+
+// Prints the events of the row with its first seed, then its verdict.
+Exit tell_run(const chaos::experiment::BuiltIn& row, const Range& range) {
+  const SimRow result = run_sim_row(row, range.first, narrator());
+  for (const std::string& reason : result.row.reasons) write_out("{}\n", reason);
+  write_out("{}\n", chaos::check::to_string(result.row.verdict));
+  return verdict_exit({result.row.verdict});
+}
+
+Exit rows(const Context& context, const SimOptions& options, const Range& range) {
+  RowsOptions rows_options{.rows = options.rows ? all_rows() : chaos::experiment::find_built_ins(options.row),
+                           .first_seed = range.first,
+                           .last_seed = range.last,
+                           .twice = options.twice,
+                           .jobs = options.job_count()};
+  std::erase_if(rows_options.rows, [](const auto* row) { return !chaos::experiment::is_row(row->name); });
+  if (!rows_options.rows.empty() && options.trace) {
+    write_out("{}\n", hash_text(run_sim_row(*rows_options.rows.front(), range.first).trace_hash));
+    return Exit::done;
+  }
+  if (!rows_options.rows.empty() && options.tell) return tell_run(*rows_options.rows.front(), range);
+  if (!rows_options.rows.empty()) return sim_rows(context, rows_options);
+  std::string known;
+  for (const auto* row : all_rows()) known += (known.empty() ? "" : ", ") + row->name;
+  show_error(context.format, Error{Code::invalid, "there is no row '" + options.row + "'"}, "rows: " + known);
+  return Exit::usage;
+}
+
+Exit sim(const Context& context, const SimOptions& options) {
+  if (options.list) return list_rows(context.format);
+  const auto range = parse_range(options.seeds);
+  if (range && (options.rows || !options.row.empty())) return rows(context, options, *range);
+  const auto storm = parse_duration(options.storm);
+  if (!range || !storm) {
+    show_error(context.format, range ? storm.error() : range.error());
+    return Exit::usage;
+  }
+  const SeedsOptions seeds_options{.first_seed = range->first,
+                                   .last_seed = range->last,
+                                   .storm = options.storm,
+                                   .storm_time = *storm,
+                                   .extra = options.extra,
+                                   .twice = options.twice,
+                                   .jobs = options.job_count()};
+  if (options.tell && !options.trace) return tell_run(options_of(seeds_options, seeds_options.first_seed));
+  if (!options.trace) return sim_seeds(context, seeds_options);
+  write_out("{}\n", trace_of(seeds_options));
+  return Exit::done;
+}
+
+}  // namespace
+
+void add_sim(CLI::App& app, Context& context) {
+  auto options = std::make_shared<SimOptions>();
+  CLI::App* verb = app.add_subcommand("sim", "Run whole clusters in virtual time under random faults, from seeds");
+  CLI::Option* seeds =
+      verb->add_option("--seeds", options->seeds, "One seed or a range: 1..200 (default 1..20; of a row 1..5)");
+  verb->add_option("--row", options->row,
+                   "One row of the experiment matrix instead of storms: C3, or one form of it: C5-halves");
+  verb->add_flag("--rows", options->rows, "Run all rows of the matrix, which takes minutes, and print a table");
+  verb->add_flag("--list", options->list, "List the rows of the matrix, and run nothing");
+  verb->add_option("--storm", options->storm, "Virtual time under faults, per seed")->capture_default_str();
+  std::set<std::string> extras;
+  for (const auto& known : chaos::sim::extra_switches) extras.emplace(known.name);
+  verb->add_option("--with", options->extra, "What every storm has beyond its everyday faults (default: by the seed)")
+      ->check(CLI::IsMember(extras));
+  verb->add_option("--jobs", options->jobs, "Seeds at the same time (default: one per core)")
+      ->check(CLI::Range(std::size_t{1}, jobs_max));
+  verb->add_flag("--twice", options->twice,
+                 "Run every seed twice and compare the traces (without: only the first seed)");
+  verb->add_flag("--tell", options->tell,
+                 "Tell what happens in the first seed, in virtual time: faults, elections, members, snapshots");
+  verb->add_flag("--trace", options->trace,
+                 "Print the trace hash of the first seed, or of the row with it, and nothing else");
+  verb->footer(
+      "Example:  rift sim --seeds 1..200   |   rift sim --seeds 17 --storm 20s   |   rift sim --list   |   rift sim "
+      "--row "
+      "C14");
+  add_format(*verb, context);
+  verb->callback([&context, options, seeds] {
+    if (seeds->count() == 0 && (options->rows || !options->row.empty())) options->seeds = "1..5";
+    context.exit = sim(context, *options);
+  });
+}
+
+}  // namespace rift::cli

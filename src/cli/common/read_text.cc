@@ -1,0 +1,41 @@
+#include "cli/common/read_text.h"
+
+#include <fmt/core.h>
+
+#include "kv/map_age.h"
+
+namespace rift::cli {
+namespace {
+
+constexpr std::size_t seen_bytes_max = 200;
+
+// Without a proved bound, the age of the node's cluster map says most: it grows while the node
+// reaches no majority.
+std::string age_text(const Receipt& receipt) {
+  if (receipt.staleness_bound)
+    return fmt::format("which is at most {:.1f} s behind", to_seconds(*receipt.staleness_bound));
+  if (receipt.map_age == map_age_unknown) return "and has had no majority in reach since it started";
+  if (receipt.map_age >= map_age_fresh)
+    return fmt::format("and has had no majority in reach for {:.0f} s", to_seconds(receipt.map_age));
+  return "and nothing proves how old that is";
+}
+
+}  // namespace
+
+std::string staleness_text(const Receipt& receipt) {
+  if (receipt.read_path != ReadPath::local) return {};
+  return fmt::format("may be stale: {} answered from its own copy, {}", to_string(receipt.served_by),
+                     age_text(receipt));
+}
+
+std::string seen_text(const Response& response) {
+  if (!response.found) return "(absent)";
+  const std::string_view value = response.value.view();
+  if (value.size() <= seen_bytes_max) return std::string(value);
+  std::size_t end = seen_bytes_max;
+  // Do not cut a UTF-8 character.
+  while (end > 0 && (static_cast<unsigned char>(value[end]) & 0xC0U) == 0x80U) --end;
+  return fmt::format("{}...   ({} bytes; rift get shows them all)", value.substr(0, end), value.size());
+}
+
+}  // namespace rift::cli

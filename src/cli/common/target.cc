@@ -1,0 +1,195 @@
+#include "cli/common/target.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <CLI/CLI.hpp>
+
+#include <atomic>
+#include <cstdlib>
+
+#include "base/address.h"
+#include "base/limits.h"
+#include "base/slow_line.h"
+#include "chaos/live/network.h"
+#include "chaos/report/words.h"
+#include "cli/common/empty_word.h"
+#include "cli/common/wait_line.h"
+#include "client/admin.h"
+#include "cluster/folder_lock.h"
+#include "cluster/plan.h"
+
+namespace rift::cli {
+namespace {
+
+constexpr auto reach_limit = std::chrono::seconds(2);
+// With --via no other node may be asked. A node that still refuses after an election timeout will
+// not change its answer soon, so waiting longer is useless. The help of --deadline names this time.
+constexpr auto pinned_patience = std::chrono::milliseconds(1500);
+static_assert(pinned_patience > limits::election_timeout_max);
+
+// Ignores --via.
+Result<std::vector<std::string>> all_endpoints(const Target& target) {
+  for (const std::string& endpoint : target.endpoints) TRY(check_endpoint(endpoint));
+  if (!target.endpoints.empty()) return target.endpoints;
+  const auto plan = cluster::read_plan(target.cluster.folder());
+  if (!plan) {
+    return rift::fail(
+        Code::unreachable,
+        fmt::format("no endpoints: {}, and neither --endpoints nor RIFT_ENDPOINTS is set", plan.error().detail));
+  }
+  if (cluster::FolderLock::is_free(plan->dir))
+    return rift::fail(Code::unreachable, fmt::format("the cluster in {} is down", plan->dir));
+  std::vector<std::string> endpoints;
+  for (const auto& node : plan->nodes) endpoints.push_back(node.listen);
+  return endpoints;
+}
+
+// The address of a node such as "n3": from the plan of the local cluster, else from the cluster map
+// of a node that answers.
+Result<std::string> address_of(const Target& target, NodeId node) {
+  // Fails if the local cluster is down.
+  const std::vector<std::string> endpoints = TRY(all_endpoints(target));
+  if (target.endpoints.empty()) {
+    const cluster::Plan plan = TRY(cluster::read_plan(target.cluster.folder()));
+    const cluster::NodePlan* found = plan.find(node);
+    if (found != nullptr) return found->listen;
+  }
+  for (const std::string& endpoint : endpoints) {
+    const auto catalog = AdminClient(endpoint, reach_limit).catalog();
+    if (!catalog) continue;
+    const topology::Member* member = catalog->member(node);
+    if (member != nullptr) return member->client_address;
+    return rift::fail(Code::invalid, "there is no node " + to_string(node));
+  }
+  return rift::fail(Code::unreachable, "no endpoint answers");
+}
+
+Result<std::string> pin_of(const Target& target) {
+  if (target.via.empty()) return std::string();
+  if (target.via.find(':') != std::string::npos) return check_endpoint(target.via).map([&] { return target.via; });
+  return address_of(target, TRY(chaos::live::parse_node(target.via)));
+}
+
+void print_trace(const Response& response) {
+  std::string text;
+  for (const Trace::Step& step : response.trace->steps)
+    text += fmt::format("{:>9.3f} ms  {:<4} {}\n", to_milliseconds(step.at), to_string(step.node),
+                        chaos::report::printable(step.what));
+  if (!response.trace->traceparent.empty())
+    text += "traceparent " + chaos::report::printable(response.trace->traceparent) + "\n";
+  say(stderr, text);
+}
+
+// Reads each partition of a cp keyspace once, so that the next request goes to its leader. Only the
+// leader knows the steps of the replicas.
+void learn_leaders(Client& client, const std::string& name) {
+  const auto catalog = client.catalog();
+  const topology::Keyspace* keyspace = catalog->find(name);
+  if (keyspace == nullptr || keyspace->mode != Mode::cp) return;
+  for (const topology::Partition& partition : keyspace->partitions) {
+    caller::Operation scan{.keyspace = name, .verb = Verb::scan, .level = Level::majority};
+    scan.partition = partition.id;
+    scan.operands = Operands{.keys_max = 1, .keys_only = true};
+    if (!client.execute(std::move(scan)).is_done()) return;
+  }
+}
+
+}  // namespace
+
+std::string Target::flag() const {
+  if (endpoints.empty()) return cluster.flag();
+  return " --endpoints " + shell_word(fmt::format("{}", fmt::join(endpoints, ",")));
+}
+
+void add_target(CLI::App& app, Target& target) {
+  CLI::Option* endpoints = app.add_option("--endpoints", target.endpoints,
+                                          "Nodes to talk to, host:port (default: those of the local cluster)")
+                               ->delimiter(',')
+                               ->envname("RIFT_ENDPOINTS");
+  refuse_empty(endpoints, "the local cluster");
+  refuse_empty(
+      app.add_option("--via", target.via, "Talk to this node only, whoever leads or owns the key: n3 or host:port"),
+      "any node");
+  target.deadline_option =
+      app.add_option(
+             "--deadline", target.deadline,
+             "Time allowed. Unless this is given, large values have more of it on a slow line, and a refusal by "
+             "the node of --via is told after 1.5 s")
+          ->capture_default_str();
+  const CLI::Option* keyspace = app.get_option_no_throw("--ks");
+  const bool has_no_single_answer =
+      app.get_name() == "watch" || app.get_name() == "inspect" || app.get_name() == "export";
+  if (keyspace != nullptr && keyspace->get_required() && !has_no_single_answer) {
+    app.add_flag("--explain", target.explains, "Show on stderr what each replica did for the request, and when");
+    target.keyspace_option = keyspace;
+  }
+  add_cluster_choice(app, target.cluster);
+}
+
+void add_survey_target(CLI::App& app, Target& target) {
+  add_target(app, target);
+  app.get_option("--via")->description(
+      "Go by the cluster map of this node: n3 or host:port; the members that it names are asked as well");
+  target.deadline_option->description(deadline_without_effect);
+}
+
+Result<std::vector<std::string>> endpoints_of(const Target& target) {
+  std::string pin = TRY(pin_of(target));
+  if (!pin.empty()) return std::vector{std::move(pin)};
+  return all_endpoints(target);
+}
+
+Result<std::unique_ptr<Client>> connect(const Target& target) {
+  const Duration deadline = TRY(parse_duration(target.deadline));
+  if (deadline <= Duration::zero()) return rift::fail(Code::invalid, "--deadline must be longer than nothing");
+  ClientOptions options{.endpoints = {}, .deadline = deadline, .connect_deadline = deadline};
+  options.endpoints = TRY(endpoints_of(target));
+  if (!target.via.empty()) options.pin = options.endpoints.front();
+  const bool is_deadline_set = target.deadline_option != nullptr && target.deadline_option->count() > 0;
+  // The time that deadline_for() adds is for the transfer of large values, not for waiting while
+  // nodes refuse.
+  if (!is_deadline_set) options.refusal_patience = options.pin.empty() ? deadline : pinned_patience;
+  options.prefers_one_node = false;  // the next command should ask the same owner
+  const char* traceparent = std::getenv("TRACEPARENT");
+  if (target.explains || traceparent != nullptr)
+    options.tracing = Tracing{.traceparent = traceparent != nullptr ? traceparent : "", .explains = target.explains};
+  if (!target.explains) return Client::connect(std::move(options));
+  const auto is_shown = std::make_shared<std::atomic<bool>>(false);
+  options.on_trace = [is_shown](const auto& trace) {
+    if (*is_shown) print_trace(trace);
+  };
+  auto client = TRY(Client::connect(std::move(options)));
+  if (target.via.empty()) learn_leaders(*client, target.keyspace_option->as<std::string>());
+  *is_shown = true;
+  return client;
+}
+
+Result<std::unique_ptr<Client>> connect(const Target& target, Format format) {
+  return wait_for(format, target.via.empty() ? "any node" : target.via, [&] { return connect(target); });
+}
+
+Duration deadline_for(const Target& target, std::size_t bytes) {
+  // connect() refuses a --deadline that is no duration.
+  const Duration allowed = parse_duration(target.deadline).value_or(Duration::zero());
+  const bool is_deadline_set = target.deadline_option != nullptr && target.deadline_option->count() > 0;
+  return is_deadline_set ? allowed : allowed + time_on_slow_line(bytes);
+}
+
+Result<std::string> admin_endpoint(const Target& target) {
+  const auto endpoints = TRY(endpoints_of(target));
+  if (!target.via.empty()) return endpoints.front();
+  std::string cause;
+  for (const std::string& endpoint : endpoints) {
+    AdminClient admin(endpoint, std::chrono::milliseconds(50));
+    const auto reached = admin.wait_until_reachable(reach_limit);
+    if (reached) return endpoint;
+    // The credentials cannot be read.
+    if (reached.error().code == Code::invalid) return tl::unexpected(reached.error());
+    // Only a call tells why the connection has failed.
+    if (const auto asked = admin.identity(); !asked && asked.error().code == Code::unreachable)
+      cause = fmt::format("; {}: {}", endpoint, asked.error().detail);
+  }
+  return rift::fail(Code::unreachable, fmt::format("none of {} nodes answers{}", endpoints.size(), cause));
+}
+
+}  // namespace rift::cli

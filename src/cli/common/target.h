@@ -1,0 +1,50 @@
+// Which nodes a verb talks to: those of --endpoints or RIFT_ENDPOINTS, else those of a local
+// cluster. --via restricts it to one node. One thread at a time: `rift watch` connects on another
+// thread, while the main thread waits for signals.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "cli/commands.h"
+#include "client/client.h"
+
+namespace CLI {
+class Option;
+}
+
+namespace rift::cli {
+
+struct Target {
+  ClusterChoice cluster;
+  std::vector<std::string> endpoints;
+  std::string via;  // "n3" or "host:port"; empty: any node
+  std::string deadline = "5s";
+  bool explains = false;
+  const CLI::Option* keyspace_option = nullptr;  // set if the verb has --explain
+  CLI::Option* deadline_option = nullptr;        // tells whether the user has set --deadline
+  // " --endpoints A,B", or the flag of the local cluster, for the commands that we print.
+  std::string flag() const;
+};
+
+void add_target(CLI::App& app, Target& target);
+// For verbs that ask all members of the cluster. Their --via only chooses whose map names these.
+void add_survey_target(CLI::App& app, Target& target);
+// The help of --deadline for verbs that take the flag and have limits of their own.
+inline constexpr const char* deadline_without_effect = "Without effect here: each node has a few seconds to answer";
+
+// The node of --via alone, or else all that are named. Errors: invalid; unreachable, if none are
+// named and the local cluster is down.
+Result<std::vector<std::string>> endpoints_of(const Target& target);
+Result<std::unique_ptr<Client>> connect(const Target& target);
+// The same, but a terminal shows what it is waiting for.
+Result<std::unique_ptr<Client>> connect(const Target& target, Format format);
+// The deadline of an operation that sends or returns up to `bytes`. Adds the time that these bytes
+// take on a slow line, unless the user has set --deadline.
+Duration deadline_for(const Target& target, std::size_t bytes);
+// The node that receives administrative requests: that of --via, which may be down, or the first
+// that answers.
+Result<std::string> admin_endpoint(const Target& target);
+
+}  // namespace rift::cli

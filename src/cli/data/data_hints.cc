@@ -1,0 +1,118 @@
+#include "cli/data/data_hints.h"
+
+#include <fmt/core.h>
+
+#include <cstdlib>
+
+#include "cli/local/supervise.h"
+
+namespace rift::cli {
+namespace {
+
+// Our own advice, for a reply without a hint from the node.
+std::string default_hint(const Target& asked, const QualifiedKey& key, const Answer& reply) {
+  const std::string target = asked.flag();
+  const std::string cluster = asked.cluster.flag();
+  if (reply.outcome == Outcome::unknown)
+    return fmt::format("rift get --ks {}{}{} {}   (it may or may not be there)", shell_word(key.keyspace), target,
+                       key.key.starts_with('-') ? " --" : "", shell_word(key.key));
+  switch (reply.code) {
+    case Code::no_leader:
+    case Code::not_leader:
+    case Code::level_unreachable:
+      return fmt::format("{}{}   |   rift status{}",
+                         asked.via.empty() ? "rift net show" : "without --via   |   rift net heal", cluster, target);
+    case Code::unknown_keyspace:
+      if (key.keyspace.empty()) return "--ks NAME: is a variable not set?";
+      return fmt::format("rift keyspace ls{0}   |   rift keyspace create {1} --mode cp{0}", target,
+                         shell_word(key.keyspace));
+    case Code::unreachable:
+      return try_cluster(asked);
+    case Code::timeout:
+      return "--deadline 30s   (a large value takes long on a slow line)";
+    case Code::ok:
+    case Code::invalid:
+    case Code::too_large:
+    case Code::unsupported:
+    case Code::condition_failed:
+    case Code::overloaded:
+    case Code::disk_full:
+    case Code::wrong_node:
+    case Code::not_ready:
+    case Code::already_exists:
+    case Code::refused:
+    case Code::compacted:
+    case Code::denied:
+    case Code::superseded_entry:
+    case Code::clock_skewed:
+    case Code::token_not_met:
+    case Code::dedup_expired:
+    case Code::leadership_lost:
+    case Code::level_missed:
+    case Code::disconnected:
+    case Code::corruption:
+    case Code::io:
+      return {};
+  }
+  return {};
+}
+
+// Empty if the keyspace has the verb, or if no merge policy has it.
+std::string fitting_verb(const Target& target, const topology::Keyspace& keyspace, const caller::Operation& write) {
+  using topology::Merge;
+  const Verb verb = write.verb;
+  const bool changes_set = verb == Verb::add || verb == Verb::remove;
+  const std::string key = write.key.to_string();
+  const std::string on_key = fmt::format("--ks {}{}{} {}", shell_word(keyspace.name), target.flag(),
+                                         key.starts_with('-') ? " --" : "", shell_word(key));
+  if (keyspace.merge == Merge::counter) return verb == Verb::increment ? "" : "rift incr --by N " + on_key;
+  if (keyspace.merge == Merge::set) return changes_set || verb == Verb::del ? "" : "rift add " + on_key + " ELEMENT";
+  const std::string create = "rift keyspace create NAME" + target.flag() + " --mode ap --merge ";
+  if (changes_set) return create + "set";
+  if (verb == Verb::increment && keyspace.mode == Mode::ap) return create + "counter";
+  const bool has_context = write.operands && !write.operands->context.empty();
+  return has_context && keyspace.merge != Merge::siblings ? create + "siblings" : "";
+}
+
+}  // namespace
+
+void add_fitting_verb(const Target& target, const Client& client, const caller::Operation& write, Answer& reply) {
+  if (reply.code != Code::unsupported || !is_write(write.verb)) return;
+  const auto map = client.catalog();
+  const topology::Keyspace* keyspace = map->find(write.keyspace);
+  const std::string command = keyspace == nullptr ? "" : fitting_verb(target, *keyspace, write);
+  if (!command.empty()) reply.hint += (reply.hint.empty() ? "" : "   |   ") + command;
+}
+
+std::string try_cluster(const Target& target) {
+  // A local cluster has no TLS, so starting one would not help.
+  if (const char* tls = std::getenv("RIFT_TLS"); tls != nullptr && *tls != '\0')
+    return "check the endpoints, and that RIFT_TLS names a folder with the ca.crt of this cluster";
+  return fmt::format("rift cluster up{0}   |   rift cluster status{0}   |   --endpoints host:port",
+                     target.cluster.flag());
+}
+
+std::string with_remedy(const Target& target, const std::string& hint) {
+  if (target.via.empty() || !target.endpoints.empty()) return hint;
+  const std::string remedy = restart_command_for(target.cluster, target.via);
+  if (remedy.empty() || hint.empty()) return remedy + hint;
+  return remedy + "   |   " + hint;
+}
+
+Exit show_connect_error(const Context& context, const Target& target, const Error& error) {
+  if (error.code == Code::denied)
+    return show_error(context.format, error,
+                      "set RIFT_TOKEN to a valid token, or RIFT_TOKEN_FILE to its file; an administrator makes one "
+                      "with `rift auth add NAME`");
+  const Exit exit = show_error(context.format, error, with_remedy(target, try_cluster(target)));
+  return error.code == Code::invalid ? Exit::usage : exit;
+}
+
+std::string hint_for(const Target& target, const QualifiedKey& key, const Answer& reply) {
+  if (reply.outcome == Outcome::done) return reply.hint;
+  if (reply.hint.empty()) return with_remedy(target, default_hint(target, key, reply));
+  const bool may_be_misspelt = reply.code == Code::unknown_keyspace;
+  return with_remedy(target, reply.hint + (may_be_misspelt ? "   |   rift keyspace ls" + target.flag() : ""));
+}
+
+}  // namespace rift::cli

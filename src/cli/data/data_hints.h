@@ -1,0 +1,31 @@
+// What to try after an operation on one key has failed. Main thread only.
+#pragma once
+
+#include <string>
+
+#include "cli/common/target.h"
+
+namespace rift::cli {
+
+struct QualifiedKey {
+  std::string keyspace;
+  std::string key;
+};
+// The node's own hint, or one from this program if the node has none. Empty if the operation is
+// done or nothing would help.
+std::string hint_for(const Target& target, const QualifiedKey& key, const Answer& reply);
+
+// Adds the command that fits to the hint of a write, if the keyspace has refused it because its
+// merge policy has no such verb.
+void add_fitting_verb(const Target& target, const Client& client, const caller::Operation& write, Answer& reply);
+
+// Advice for the case that no node answers: how to start a cluster or name one.
+std::string try_cluster(const Target& target);
+// `hint`, preceded by the command that restarts or resumes the node of --via if the local
+// supervisor has stopped or paused it.
+std::string with_remedy(const Target& target, const std::string& hint);
+// Shows why no client could be made, and returns the exit code: a flag that makes no sense is a
+// usage error.
+Exit show_connect_error(const Context& context, const Target& target, const Error& error);
+
+}  // namespace rift::cli

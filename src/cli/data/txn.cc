@@ -1,0 +1,108 @@
+// `rift txn`: compares keys, then runs one of two lists of steps atomically.
+#include <algorithm>
+#include <chrono>
+
+#include <fmt/core.h>
+#include <CLI/CLI.hpp>
+
+#include "cli/commands.h"
+#include "cli/common/target.h"
+#include "cli/common/text_options.h"
+#include "cli/common/wait_line.h"
+#include "cli/data/data_hints.h"
+#include "cli/data/txn_text.h"
+
+namespace rift::cli {
+namespace {
+
+struct TxnOptions {
+  Target target;
+  std::string keyspace;
+  std::string level;
+  TextOptions file;
+  std::vector<std::string> lines;
+};
+
+Result<std::vector<Statement>> statements_of(const TxnOptions& options) {
+  std::vector<Statement> statements;
+  for (const std::string& line : options.lines) statements.push_back({.text = line});
+  if (!statements.empty() && !options.file.path.empty())
+    return rift::fail(Code::invalid, "statements and --file say two transactions; leave one out");
+  if (!statements.empty()) return statements;
+  TextOptions source = options.file;
+  if (source.path.empty()) source.path = "-";
+  TextFile file = TRY(open_text(source));
+  while (auto line = TRY(file.next()))
+    statements.push_back({.text = std::move(line->text), .origin = fmt::format("{}:{}", file.name(), file.lines())});
+  return statements;
+}
+
+// Fills in the values that the steps have put: the answer has one item for each step, but contains
+// only the values that were read. The text output shows deleted keys as absent.
+void complete(const TxnRequest& request, Format format, Results& results) {
+  const std::vector<Step>& steps = results.succeeded ? request.then_steps : request.else_steps;
+  for (std::size_t i = 0; i < std::min(steps.size(), results.items.size()); ++i) {
+    if (steps[i].verb == Verb::put) results.items[i].value = steps[i].value;
+    if (steps[i].verb == Verb::del && format == Format::text) results.items[i].found = false;
+  }
+}
+
+// The key to read after an unknown outcome: the first that the transaction writes, if there is one.
+std::string telling_key(const TxnRequest& request) {
+  std::vector<Step> steps = request.then_steps;
+  steps.insert(steps.end(), request.else_steps.begin(), request.else_steps.end());
+  // parse_txn() refuses an empty transaction.
+  if (steps.empty()) return request.compares.front().key.to_string();
+  const auto written = std::find_if(steps.begin(), steps.end(), [](const Step& s) { return s.verb != Verb::get; });
+  return (written == steps.end() ? steps.front() : *written).key.to_string();
+}
+
+Exit txn(const Context& context, const TxnOptions& options) {
+  std::size_t lines = 0;
+  const auto request = [&]() -> Result<TxnRequest> {
+    const auto statements = TRY(statements_of(options));
+    lines = statements.size();
+    return parse_txn(statements);
+  }();
+  const auto level = level_of(options.level);
+  if (!request || !level) {
+    show_error(context.format, request ? level.error() : request.error());
+    return Exit::usage;
+  }
+  const auto start = std::chrono::steady_clock::now();
+  const auto client = connect(options.target, context.format);
+  if (!client) return show_connect_error(context, options.target, client.error());
+  Answer answer = wait_for(context.format, options.keyspace,
+                           [&] { return (*client)->txn(options.keyspace, *request, {.level = *level}); });
+  answer.hint = hint_for(options.target, {options.keyspace, telling_key(*request)}, answer);
+  if (answer.is_done() && answer.results) complete(*request, context.format, *answer.results);
+  const Show show{.format = context.format, .verb = "txn", .took = std::chrono::steady_clock::now() - start};
+  const Exit exit = show_response(show, "", answer);
+  if (options.lines.empty() && context.format == Format::text) tell("lines read: {}\n", lines);
+  return exit;
+}
+
+}  // namespace
+
+void add_txn(CLI::App& app, Context& context) {
+  auto options = std::make_shared<TxnOptions>();
+  CLI::App* command =
+      app.add_subcommand("txn", "Compare, then or else, as one; the keys of one partition (cp keyspaces)");
+  command->footer(
+      "Statements, one in a word of the command line or one a line of a file or of standard input:\n"
+      "  if KEY = VALUE | exists | absent | version N | created N        all must hold; none: always\n"
+      "  then put KEY VALUE [ttl 10s] | del KEY | get KEY | incr KEY N   what is done if they do\n"
+      "  else ...                                                        and if not\n"
+      "A word with blanks stands in double quotes; inside, \\\" is a quote and \\\\ a backslash.\n"
+      "A {tag} in the keys keeps them in one partition: {bob}:cash and {bob}:bank.\n"
+      "Example:  rift txn --ks bank 'if {bob}:cash = 10' 'then put {bob}:cash 0' 'then incr {bob}:bank 10'");
+  command->add_option("--ks", options->keyspace, "Keyspace")->required();
+  command->add_option("statements", options->lines, "Statements (default: from standard input)");
+  add_text_options(*command, options->file, "Read them from this file; - is standard input");
+  command->add_option("-c,--level", options->level, "one, majority or all (default: the keyspace's)");
+  add_target(*command, options->target);
+  add_format(*command, context);
+  command->callback([&context, options] { context.exit = txn(context, *options); });
+}
+
+}  // namespace rift::cli

@@ -1,0 +1,172 @@
+// `rift watch`: prints changes line by line until Ctrl-C.
+#include <unistd.h>
+#include <csignal>
+#include <ctime>
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <future>
+#include <optional>
+
+#include <fmt/core.h>
+#include <CLI/CLI.hpp>
+
+#include "base/coding.h"
+#include "cli/commands.h"
+#include "cli/common/printed.h"
+#include "cli/common/target.h"
+#include "cli/data/data_hints.h"
+#include "cli/data/watch_printer.h"
+#include "cli/local/supervise.h"
+
+namespace rift::cli {
+namespace {
+
+struct WatchOptions {
+  Target target;
+  std::string keyspace;
+  std::string key;
+  std::string end;
+  bool is_prefix = false;
+  std::uint64_t from = 0;
+  std::vector<std::string> resume;
+  std::uint64_t count = 0;
+  CLI::Option* key_option = nullptr;
+  CLI::Option* end_option = nullptr;
+};
+
+// Parses "17:42": a partition and the last known revision of it.
+Result<std::pair<PartitionId, Revision>> parse_position(const std::string& text) {
+  std::uint32_t partition = 0;
+  std::uint64_t revision = 0;
+  const char* const last = text.data() + text.size();
+  const auto [colon, error] = std::from_chars(text.data(), last, partition);
+  if (error == std::errc() && colon != last && *colon == ':') {
+    const auto [end, bad] = std::from_chars(colon + 1, last, revision);
+    if (bad == std::errc() && end == last) return std::pair(PartitionId(partition), Revision(revision));
+  }
+  return rift::fail(Code::invalid, "'" + text + "' is no position; say PARTITION:REVISION, as 17:42");
+}
+
+Result<caller::WatchRange> request_of(const WatchOptions& options) {
+  caller::WatchRange request{.keyspace = options.keyspace, .first = Bytes(options.key), .from = Revision(options.from)};
+  const bool has_end = options.end_option->count() > 0;
+  request.single_key = options.key_option->count() > 0 && !has_end && !options.is_prefix;
+  if (request.single_key && options.key.empty())
+    return rift::fail(Code::invalid, "no key is empty: is a variable not set? Leave the key out to watch all");
+  if (options.is_prefix) request.end = Bytes(end_of_prefix(options.key));
+  if (has_end) request.end = Bytes(options.end);
+  for (const std::string& text : options.resume) request.resume.insert(TRY(parse_position(text)));
+  return request;
+}
+
+// The partitions that the watch covers, by the current cluster map.
+std::vector<PartitionId> partitions_of(const topology::Catalog& map, const caller::WatchRange& request) {
+  std::vector<PartitionId> partitions;
+  const topology::Keyspace* keyspace = map.find(request.keyspace);
+  if (keyspace == nullptr || keyspace->partitions.empty()) return partitions;
+  if (request.single_key) return {topology::place(*keyspace, request.first.view()).id};
+  for (const topology::Partition& partition : keyspace->partitions) partitions.push_back(partition.id);
+  return partitions;
+}
+
+void show_resume(const WatchPrinter::Resume& resume) {
+  if (!resume.flags.empty()) tell("go on after it with{}\n", resume.flags);
+  for (const PartitionId partition : resume.unknown) {
+    tell("partition {} has not answered yet: {}\n", partition.value(),
+         resume.flags.empty() ? "what happens there until you go on is not shown"
+                              : "whoever goes on is shown all that has ever happened there");
+  }
+}
+
+constexpr auto signal_period = std::chrono::milliseconds(50);
+
+// Waits at most `limit`, which must be less than a second. Returns the number of the signal that
+// asked the program to end, or 0.
+int wait_for_signal(const sigset_t& signals, std::chrono::nanoseconds limit) {
+  const timespec patience{.tv_sec = 0, .tv_nsec = limit.count()};
+  return std::max(sigtimedwait(&signals, nullptr, &patience), 0);
+}
+
+// Connects on another thread. This one only waits for a signal, which ends the program at once.
+// `signals` must be blocked.
+Result<std::unique_ptr<Client>> connect_until(const sigset_t& signals, const Target& target, Format format) {
+  auto client = std::async(std::launch::async, [&] { return connect(target, format); });
+  while (client.wait_for(signal_period) != std::future_status::ready) {
+    const int number = wait_for_signal(signals, std::chrono::nanoseconds::zero());
+    if (number != 0) StopSignal::die_of(number);
+  }
+  return client.get();
+}
+
+Exit watch(const Context& context, const WatchOptions& options) {
+  const auto request = request_of(options);
+  if (!request) {
+    show_error(context.format, request.error());
+    return Exit::usage;
+  }
+  sigset_t signals;
+  sigemptyset(&signals);
+  sigaddset(&signals, SIGINT);
+  sigaddset(&signals, SIGTERM);
+  // Block them before connect() starts the client's thread, which inherits the mask.
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  const auto client = connect_until(signals, options.target, context.format);
+  if (!client) return show_connect_error(context, options.target, client.error());
+  WatchPrinter printer(context.format, options.count, *request);
+  {
+    const auto handle =
+        (*client)->watch(*request, {.on_batch = [&](const caller::WatchBatch& batch) { printer.take(batch); },
+                                    .on_end = [&](Response response) { printer.end(std::move(response)); }});
+    const auto report_at = std::chrono::steady_clock::now() + std::chrono::seconds(2);
+    // Only a watch from now on gets an answer from every partition at once, even from a quiet one.
+    const bool is_from_now = options.from == 0 && options.resume.empty();
+    bool skips_report = !is_from_now || context.format == Format::json || !is_terminal(STDERR_FILENO);
+    while (!printer.is_over() && wait_for_signal(signals, signal_period) == 0) {
+      if (skips_report || std::chrono::steady_clock::now() < report_at) continue;
+      skips_report = true;
+      for (const PartitionId partition : printer.unheard(partitions_of(*(*client)->catalog(), *request)))
+        tell("partition {} has not answered yet: rift status{}\n", partition.value(), options.target.flag());
+    }
+  }
+  // The handle is destroyed, so `printer` no longer changes.
+  const auto ended = printer.ended();
+  const auto write_error = printer.lost();
+  if (write_error || !ended) {
+    const Exit exit = write_error ? lost_output(*write_error + "; its last line may be cut off") : Exit::done;
+    show_resume(printer.resume(partitions_of(*(*client)->catalog(), *request)));
+    return exit;
+  }
+  const std::string hint =
+      ended->code == Code::compacted && ended->results
+          ? fmt::format("rift scan --ks {}{}, then go on with{}", shell_word(options.keyspace), options.target.flag(),
+                        printer.resume(partitions_of(*(*client)->catalog(), *request)).flags)
+          : ended->hint;
+  return show_error(context.format, Error{ended->code, ended->why}, hint);
+}
+
+}  // namespace
+
+void add_watch(CLI::App& app, Context& context) {
+  auto options = std::make_shared<WatchOptions>();
+  CLI::App* command = app.add_subcommand("watch", "Follow changes until Ctrl-C, without gap or repeat (cp keyspaces)");
+  command->footer(
+      "One line for each change: revision, kind, key, value. It goes on over failing nodes and connections.\n"
+      "Example:  rift watch --ks bank acct: --prefix   |   rift watch --ks bank --from 1 -o json");
+  command->add_option("--ks", options->keyspace, "Keyspace")->required();
+  options->key_option = command->add_option("key", options->key, "This key (default: all)");
+  CLI::Option* prefix = command->add_flag("--prefix", options->is_prefix, "Every key that begins with it");
+  options->end_option =
+      command->add_option("--range", options->end, "Every key from it up to here, exclusive")->excludes(prefix);
+  add_number(*command, "--from", options->from,
+             "From this revision on (default: from now; beside --resume: from 1, in partitions not named)");
+  command->add_option("--resume", options->resume,
+                      "After this PARTITION:REVISION, as printed when a watch ends; one the keyspace lacks is refused");
+  add_number(*command, "--count", options->count, "End after so many changes");
+  add_target(*command, options->target);
+  add_format(*command, context);
+  command->callback([&context, options] { context.exit = watch(context, *options); });
+}
+
+}  // namespace rift::cli

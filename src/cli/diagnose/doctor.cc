@@ -1,0 +1,54 @@
+// `rift doctor`: examines a running cluster, and names the cause and the remedy of each trouble.
+#include <array>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "cli/common/fresh_view.h"
+#include "cli/common/json_parts.h"
+#include "cli/common/target.h"
+#include "cli/common/wait_line.h"
+#include "cli/data/data_hints.h"
+#include "cluster/diagnosis.h"
+
+namespace rift::cli {
+namespace {
+
+Exit examine_cluster(const Context& context, const Target& target) {
+  const auto survey = wait_for(context.format, "the nodes", [&]() -> Result<cluster::Survey> {
+    return cluster::Members(await_fresh_view(TRY(endpoints_of(target)))).survey();
+  });
+  if (!survey) return show_connect_error(context, target, survey.error());
+  for (const auto& [node, reply] : survey->nodes) {
+    if (!reply && reply.error().code == Code::denied)
+      return show_error(context.format, {Code::denied, to_string(node) + ": " + reply.error().detail});
+  }
+  constexpr std::array severities = {"ok", "warning", "problem"};
+  auto findings = nlohmann::ordered_json::array();
+  bool has_problem = false;
+  for (const cluster::Diagnosis& found : cluster::diagnose(*survey)) {
+    const char* severity = severities.at(static_cast<std::size_t>(found.severity));
+    has_problem = has_problem || found.severity == cluster::Diagnosis::Severity::problem;
+    findings.push_back(
+        {{"topic", found.topic}, {"severity", severity}, {"cause", found.cause}, {"remedy", found.remedy}});
+    if (context.format == Format::json) continue;
+    write_out("{:<8} {:<13} {}\n", severity, found.topic, found.cause);
+    if (!found.remedy.empty()) write_out("{:>21}  {}\n", "try", found.remedy);
+  }
+  if (context.format == Format::json) write_json({{"schema", "rift.doctor/1"}, {"findings", findings}});
+  return has_problem ? Exit::not_done : Exit::done;
+}
+
+}  // namespace
+
+void add_doctor(CLI::App& app, Context& context) {
+  const auto target = std::make_shared<Target>();
+  CLI::App* verb =
+      app.add_subcommand("doctor", "Check ports, clocks, disks, limits, versions and certificates, and say what to do");
+  verb->footer("Example:  rift doctor   (exit 2: there is a problem)");
+  add_survey_target(*verb, *target);
+  add_format(*verb, context);
+  verb->callback([&context, target] { context.exit = examine_cluster(context, *target); });
+}
+
+}  // namespace rift::cli

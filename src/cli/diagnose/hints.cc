@@ -1,0 +1,341 @@
+// `rift hints`: shows pending hints between the owners of ap keyspaces, or waits until they are
+// delivered. `rift converge`: waits until all copies of a keyspace agree.
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <map>
+#include <thread>
+
+#include <fmt/core.h>
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "base/wall.h"
+#include "cli/commands.h"
+#include "cli/common/await_answer.h"
+#include "cli/common/fresh_view.h"
+#include "cli/common/json_parts.h"
+#include "cli/common/target.h"
+#include "cli/common/ticker.h"
+#include "cli/diagnose/upkeep_parts.h"
+#include "cluster/agreement.h"
+#include "cluster/members.h"
+
+namespace rift::cli {
+namespace {
+
+using json = nlohmann::ordered_json;
+using std::chrono::steady_clock;
+
+// We must poll: other processes cannot wake this one.
+constexpr auto converge_poll_period = std::chrono::milliseconds(100);
+
+std::string age_of(WallTime at) {
+  const auto ms = (wall_now() - at).count();
+  if (ms < 120'000) return fmt::format("{:.1f} s", static_cast<double>(std::max<std::int64_t>(ms, 0)) / 1000);
+  if (ms < 7'200'000) return fmt::format("{} min", ms / 60'000);
+  return fmt::format("{} h", ms / 3'600'000);
+}
+
+std::string size_of(std::uint64_t bytes) {
+  if (bytes < 10'240) return fmt::format("{} B", bytes);
+  if (bytes < 10'485'760) return fmt::format("{} KiB", bytes / 1024);
+  return fmt::format("{} MiB", bytes / 1'048'576);
+}
+
+// Repeats `ask` until `is_awaited` accepts the answer, or until `deadline`. Meanwhile shows the
+// `progress` of the answers that were not accepted.
+template <class Ask, class IsAwaited, class Progress>
+auto await_until(steady_clock::time_point deadline, const Ask& ask, const IsAwaited& is_awaited,
+                 const Progress& progress) {
+  Ticker ticker;
+  const auto pause = [&](const auto& result) {
+    if (steady_clock::now() >= deadline) return false;
+    ticker.show(result ? progress(*result) : result.error().detail);
+    std::this_thread::sleep_for(converge_poll_period);
+    return true;
+  };
+  return await_answer(
+      ask, [&](const auto& answer) { return std::invoke(is_awaited, answer); }, pause);
+}
+
+struct HintsOptions {
+  Target target;
+  std::string keyspace;
+  std::string await;
+};
+
+// The hints that one node keeps for one owner, summed over the partitions of a keyspace.
+struct HintsBetween {
+  std::string keyspace;
+  NodeId from;
+  PendingHints pending;
+};
+
+struct HintReport {
+  std::vector<HintsBetween> entries;
+  // Requests that some owner has not answered yet. They may end as hints.
+  std::uint64_t under_way = 0;
+  std::map<NodeId, std::string> silent;  // nodes that did not answer: their hints are unknown
+  std::size_t moving = 0;                // partitions
+  // By keyspace and node, the partitions that it keeps without owning them and without a hint.
+  std::map<std::pair<std::string, NodeId>, std::size_t> handing_over;
+  bool is_clear() const {
+    return entries.empty() && under_way == 0 && silent.empty() && moving == 0 && handing_over.empty();
+  }
+};
+
+void add(const HintsBetween& more, std::vector<HintsBetween>& all) {
+  const auto same = std::find_if(all.begin(), all.end(), [&](const HintsBetween& known) {
+    return known.keyspace == more.keyspace && known.from == more.from && known.pending.target == more.pending.target;
+  });
+  if (same == all.end()) return all.push_back(more);
+  const auto earlier = [](WallTime a, WallTime b) {  // WallTime(): there is none
+    if (a == WallTime() || b == WallTime()) return std::max(a, b);
+    return std::min(a, b);
+  };
+  same->pending.keys += more.pending.keys;
+  same->pending.bytes += more.pending.bytes;
+  same->pending.oldest = earlier(same->pending.oldest, more.pending.oldest);
+  same->pending.dirty_since = earlier(same->pending.dirty_since, more.pending.dirty_since);
+}
+
+bool is_asked_for(const HintsOptions& options, const cluster::Group& group) {
+  return group.mode == Mode::ap && (options.keyspace.empty() || group.keyspace == options.keyspace);
+}
+
+Result<HintReport> look(const HintsOptions& options, const std::vector<std::string>& endpoints) {
+  const auto survey = TRY(cluster::Members(endpoints).survey());
+  const topology::Keyspace* named = options.keyspace.empty() ? nullptr : survey.catalog.find(options.keyspace);
+  if (!options.keyspace.empty() && named == nullptr)
+    return rift::fail(Code::unknown_keyspace, "no keyspace is called '" + options.keyspace + "'");
+  if (named != nullptr && named->mode == Mode::cp)
+    return rift::fail(Code::invalid,
+                      "'" + named->name + "' is a cp keyspace: its leaders bring logs, there are no hints");
+  HintReport report;
+  for (const cluster::Group& group : survey.groups) {
+    if (!is_asked_for(options, group)) continue;
+    report.moving += next_owners_of(survey, group).empty() ? 0U : 1U;
+    for (const NodeId owner : group.owners) {
+      const auto& reply = survey.nodes.at(owner);
+      if (!reply) report.silent[owner] = reply.error().detail;
+    }
+    for (const auto& [node, reply] : survey.nodes) {  // fallback replicas hold hints for owners
+      const bool may_keep =
+          topology::may_be_fallback(survey.catalog, survey.catalog.keyspaces.at(group.keyspace), node);
+      if (!reply && may_keep) report.silent[node] = reply.error().detail;
+    }
+    for (const auto& [node, replica] : group.replicas) {
+      report.under_way += replica.pending;
+      if (replica.role == stand_in_role && replica.debts.empty()) ++report.handing_over[{group.keyspace, node}];
+      for (const PendingHints& pending : replica.debts)
+        add({.keyspace = group.keyspace, .from = node, .pending = pending}, report.entries);
+    }
+  }
+  return report;
+}
+
+void print(const HintReport& report) {
+  for (const HintsBetween& entry : report.entries) {
+    const PendingHints& pending = entry.pending;
+    std::string what;
+    if (pending.keys > 0) {
+      what = fmt::format("{} keys, oldest {} ago, {} of hints", pending.keys, age_of(pending.oldest),
+                         size_of(pending.bytes));
+    }
+    if (pending.dirty_since != WallTime()) {
+      // One millisecond stands for "since the beginning": zero means that there is no bulk hint.
+      const bool is_all = pending.dirty_since <= WallTime() + WallTime::duration(1);
+      what += what.empty() ? "" : "; and ";
+      what += is_all ? "everything that it holds" : "everything written in the last " + age_of(pending.dirty_since);
+    }
+    write_out("{:<16} {} owes {}   {}\n", entry.keyspace, to_string(entry.from), to_string(pending.target), what);
+  }
+  for (const auto& [where, partitions] : report.handing_over) {
+    write_out("{:<16} {} hands over what it keeps of {}\n", where.first, to_string(where.second),
+              counted(partitions, "partition"));
+  }
+  if (report.entries.empty()) write_out("no owner that answers owes another one anything\n");
+  if (report.moving > 0) write_out("{} moving; how far: rift status\n", counted(report.moving, "partition"));
+  if (report.under_way > 0) write_out("{} requests are under way\n", report.under_way);
+  for (const auto& [node, why] : report.silent)
+    write_out("{:<16} {} does not answer: what it owes is unknown ({})\n", "", to_string(node), why);
+}
+
+void print_json(const HintReport& report) {
+  json value = {
+      {"schema", "rift.hints/1"}, {"owed", json::array()},         {"under_way", json_number(report.under_way)},
+      {"moving", report.moving},  {"handing_over", json::array()}, {"silent", json::array()}};
+  for (const auto& [keyspace, from, pending] : report.entries) {
+    value["owed"].push_back({{"keyspace", keyspace},
+                             {"from", from.value()},
+                             {"to", pending.target.value()},
+                             {"keys", json_number(pending.keys)},
+                             {"bytes", json_number(pending.bytes)},
+                             {"oldest_ms", json_moment(pending.oldest)},
+                             {"dirty_since_ms", json_moment(pending.dirty_since)}});
+  }
+  for (const auto& [where, partitions] : report.handing_over)
+    value["handing_over"].push_back(
+        {{"keyspace", where.first}, {"node", where.second.value()}, {"partitions", partitions}});
+  for (const auto& [node, why] : report.silent) value["silent"].push_back({{"node", node.value()}, {"why", why}});
+  write_json(value);
+}
+
+std::string hints_summary(const HintReport& report) {
+  if (report.moving > 0) return counted(report.moving, "partition") + " moving";
+  if (!report.handing_over.empty()) return "former owners hand over what they keep";
+  std::uint64_t keys = 0;
+  std::size_t marks = 0;
+  for (const HintsBetween& entry : report.entries) {
+    keys += entry.pending.keys;
+    marks += entry.pending.dirty_since != WallTime() ? 1U : 0U;
+  }
+  return fmt::format("{} keys and {} stretches wait, {} requests under way, {} owners silent", keys, marks,
+                     report.under_way, report.silent.size());
+}
+
+Exit hints(const Context& context, const HintsOptions& options) {
+  const bool waits = !options.await.empty();
+  const auto limit = waits ? parse_duration(options.await) : Result<Duration>(Duration::zero());
+  if (!limit) return show_error(context.format, limit.error(), "rift hints --await 30s");
+  const auto configured = endpoints_of(options.target);
+  if (!configured) return show_error(context.format, configured.error(), "rift status" + options.target.flag());
+  const auto deadline = steady_clock::now() + *limit;
+  const auto endpoints = await_fresh_view(*configured);
+  const auto report = await_until(
+      deadline, [&] { return look(options, endpoints); }, &HintReport::is_clear, hints_summary);
+  if (!report) return show_error(context.format, report.error(), "rift status" + options.target.flag());
+  context.format == Format::json ? print_json(*report) : print(*report);
+  return waits && !report->is_clear() ? Exit::not_done : Exit::done;
+}
+
+struct ConvergeOptions {
+  Target target;
+  std::string keyspace;
+  std::string within = "60s";
+};
+
+struct Compared {
+  topology::Keyspace keyspace;
+  cluster::Copies copies;
+  Duration took{};
+  bool agrees() const { return copies.agree(); }
+};
+
+std::string progress_of(const Compared& compared) {
+  return fmt::format("{} of {} partitions differ, {} owners do not answer", compared.copies.differing().size(),
+                     compared.keyspace.partitions.size(), compared.copies.silent.size());
+}
+
+Result<Compared> compare(const ConvergeOptions& options, const std::vector<std::string>& endpoints) {
+  const auto catalog = TRY(cluster::Members(endpoints).catalog());
+  const topology::Keyspace* keyspace = catalog.find(options.keyspace);
+  if (keyspace == nullptr)
+    return rift::fail(Code::unknown_keyspace, "no keyspace is called '" + options.keyspace + "'");
+  return Compared{.keyspace = *keyspace, .copies = cluster::read_copies(catalog, *keyspace)};
+}
+
+std::string name_of(const topology::Keyspace& keyspace, PartitionId id) {
+  for (const topology::Partition& partition : keyspace.partitions) {
+    if (partition.id == id) return topology::partition_name(keyspace, partition);
+  }
+  return keyspace.name;
+}
+
+bool is_moving(const topology::Keyspace& keyspace, PartitionId id) {
+  return std::any_of(keyspace.partitions.begin(), keyspace.partitions.end(),
+                     [&](const topology::Partition& it) { return it.id == id && !it.next_owners.empty(); });
+}
+
+void print(const Compared& compared) {
+  const cluster::Copies& copies = compared.copies;
+  const auto differing = copies.differing();
+  for (const PartitionId partition : differing) {
+    // Group the nodes whose copies are equal.
+    std::map<std::uint64_t, std::pair<std::uint64_t, std::string>> states;  // by hash: keys, nodes
+    for (const auto& [node, digest] : copies.held.at(partition)) {
+      auto& [keys, nodes] = states[digest.hash];
+      keys = std::max(keys, digest.keys);
+      nodes += (nodes.empty() ? "" : " ") + to_string(node);
+    }
+    write_out("{:<16} differs:", name_of(compared.keyspace, partition));
+    for (const auto& [hash, state] : states) write_out("  {} keys on {}", state.first, state.second);
+    write_out("{}\n", is_moving(compared.keyspace, partition) ? "  (it is moving)" : "");
+  }
+  for (const auto& [node, why] : copies.silent)
+    write_out("{} does not answer: what it holds is unknown ({})\n", to_string(node), why);
+  if (copies.agree()) {
+    write_out("all copies of {} agree: {} keys, deleted ones included, after {:.1f} s\n", compared.keyspace.name,
+              copies.keys(), to_seconds(compared.took));
+  } else {
+    write_out("the copies of {} did not come to agree in {:.0f} s; what is owed: rift hints\n", compared.keyspace.name,
+              to_seconds(compared.took));
+  }
+}
+
+void print_json(const Compared& compared) {
+  const cluster::Copies& copies = compared.copies;
+  json value = {{"schema", "rift.converge/1"},
+                {"keyspace", compared.keyspace.name},
+                {"agree", copies.agree()},
+                {"keys", json_number(copies.keys())},
+                {"took_ms", json_number(static_cast<std::uint64_t>(to_seconds(compared.took) * 1000))},
+                {"differing", json::array()},
+                {"silent", json::array()}};
+  for (const PartitionId partition : copies.differing()) {
+    json held = json::array();
+    for (const auto& [node, digest] : copies.held.at(partition)) {
+      held.push_back({{"node", node.value()}, {"keys", json_number(digest.keys)}, {"hash", json_number(digest.hash)}});
+    }
+    value["differing"].push_back({{"partition", name_of(compared.keyspace, partition)}, {"copies", held}});
+  }
+  for (const auto& [node, why] : copies.silent) value["silent"].push_back({{"node", node.value()}, {"why", why}});
+  write_json(value);
+}
+
+Exit converge(const Context& context, const ConvergeOptions& options) {
+  const auto limit = parse_duration(options.within);
+  if (!limit) return show_error(context.format, limit.error(), "rift converge carts --within 30s");
+  const auto configured = endpoints_of(options.target);
+  if (!configured) return show_error(context.format, configured.error(), "rift keyspace ls" + options.target.flag());
+  const auto begun = steady_clock::now();
+  const auto endpoints = await_fresh_view(*configured);
+  auto compared = await_until(
+      begun + *limit, [&] { return compare(options, endpoints); }, &Compared::agrees, progress_of);
+  if (!compared) return show_error(context.format, compared.error(), "rift keyspace ls" + options.target.flag());
+  compared->took = std::chrono::duration_cast<Duration>(steady_clock::now() - begun);
+  context.format == Format::json ? print_json(*compared) : print(*compared);
+  return compared->copies.agree() ? Exit::done : Exit::not_done;
+}
+
+}  // namespace
+
+void add_hints(CLI::App& app, Context& context) {
+  auto options = std::make_shared<HintsOptions>();
+  CLI::App* verb = app.add_subcommand("hints", "What the owners of ap keyspaces have yet to bring each other");
+  verb->footer(
+      "A write that an owner could not be given is owed to it: a hint for the key, or, past a bound, everything since "
+      "a\n"
+      "time. Both are brought as soon as it can be reached.\n"
+      "Examples:  rift hints\n           rift hints --ks carts --await 30s   (exit 2: something is still owed)");
+  verb->add_option("--ks", options->keyspace, "Of this keyspace alone");
+  verb->add_option("--await", options->await, "Wait so long until nothing is owed or moving, and every owner answers");
+  add_survey_target(*verb, options->target);
+  add_format(*verb, context);
+  verb->callback([&context, options] { context.exit = hints(context, *options); });
+
+  auto converge_options = std::make_shared<ConvergeOptions>();
+  CLI::App* converge_verb = app.add_subcommand("converge", "Wait until all copies of a keyspace agree");
+  converge_verb->footer(
+      "Reads every copy whole and compares; under a load copies differ by what is under way.\n"
+      "In an ap keyspace a delete agrees with an absent key, and the next owners of a move count too.\n"
+      "Example:  rift converge carts --within 30s   (exit 2: they differ)");
+  converge_verb->add_option("keyspace", converge_options->keyspace, "The keyspace")->required();
+  converge_verb->add_option("--within", converge_options->within, "How long to wait")->capture_default_str();
+  add_survey_target(*converge_verb, converge_options->target);
+  add_format(*converge_verb, context);
+  converge_verb->callback([&context, converge_options] { context.exit = converge(context, *converge_options); });
+}
+
+}  // namespace rift::cli

@@ -1,0 +1,414 @@
+// `rift status`: what every node reports, which nodes hold and lead what, and which failures the
+// cluster can still survive. `rift why-leader`: the last elections of a group, as each node
+// remembers them.
+#include <algorithm>
+#include <set>
+
+#include <fmt/chrono.h>
+#include <fmt/core.h>
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "access/certificates.h"
+#include "base/wall.h"
+#include "cli/commands.h"
+#include "cli/common/fresh_view.h"
+#include "cli/common/json_parts.h"
+#include "cli/common/target.h"
+#include "cli/diagnose/upkeep_parts.h"
+#include "client/admin.h"
+#include "cluster/members.h"
+#include "cluster/moves.h"
+#include "kv/full_disk.h"
+#include "kv/map_age.h"
+#include "server/metrics.h"
+
+namespace rift::cli {
+namespace {
+
+using json = nlohmann::ordered_json;
+
+constexpr auto node_limit = std::chrono::seconds(2);
+
+json to_json(const std::map<std::string, std::uint64_t>& counters) {
+  json value = json::object();
+  for (const auto& [name, count] : counters) value[name] = json_number(count);
+  return value;
+}
+
+json to_json(const RoleEvent& event) {
+  return {{"wall_ms", json_number(static_cast<std::uint64_t>(event.at.time_since_epoch().count()))},
+          {"role", event.role},
+          {"term", json_number(event.term.value())},
+          {"leader", event.leader.value()},
+          {"reason", event.reason}};
+}
+
+json to_json(const Comparison& comparison) {
+  return {{"peer", comparison.peer.value()},
+          {"wall_ms", json_moment(comparison.at)},
+          {"keys_differed", json_number(comparison.keys_differed)},
+          {"bytes", json_number(comparison.bytes)}};
+}
+
+json to_json(const ReplicaStatus& replica) {
+  json value = {{"partition", replica.partition.value()},
+                {"name", replica.name},
+                {"mode", std::string(to_string(replica.mode))},
+                {"role", replica.role},
+                {"leader", replica.leader.value()},
+                {"term", json_number(replica.term.value())},
+                {"commit", json_number(replica.commit.value())},
+                {"applied", json_number(replica.applied.value())},
+                {"last", json_number(replica.last.value())},
+                {"pending", json_number(replica.pending)},
+                {"hints", json_number(replica.hints)},
+                {"last_change", replica.last_change},
+                {"voters", json_nodes(replica.voters)},
+                {"learners", json_nodes(replica.learners)},
+                {"settled", replica.settled},
+                {"history", json::array()},
+                {"counters", to_json(replica.counters)},
+                {"comparisons", json::array()},
+                {"holdups", json::array()}};
+  for (const Comparison& comparison : replica.comparisons) value["comparisons"].push_back(to_json(comparison));
+  for (const Holdup& holdup : replica.holdups)
+    value["holdups"].push_back({{"node", holdup.node.value()}, {"why", server::name_of(holdup.why)}});
+  for (const RoleEvent& event : replica.history) value["history"].push_back(to_json(event));
+  return value;
+}
+
+json to_json(const std::optional<topology::ClockSkew>& skew) {
+  if (!skew) return nullptr;
+  return {{"ahead_ms", std::to_string(skew->ahead.count())}, {"of", json_nodes(skew->of)}};
+}
+
+json to_json(const std::optional<env::Space>& disk) {
+  if (!disk) return nullptr;
+  return {{"free_bytes", json_number(disk->free_bytes)},
+          {"reserve_bytes", json_number(disk->reserve_bytes)},
+          {"full", disk->is_full()}};
+}
+
+json to_json(const std::string& endpoint, const Result<StatusReply>& reply) {
+  if (!reply) {
+    return {{"endpoint", endpoint},
+            {"reachable", false},
+            {"code", std::string(to_string(reply.error().code))},
+            {"why", reply.error().detail}};
+  }
+  const NodeStatus& status = reply->status;
+  json value = {{"endpoint", endpoint},
+                {"reachable", true},
+                {"node", status.identity.node.value()},
+                {"cluster", to_string(status.identity.cluster)},
+                {"disk", to_string(status.identity.disk)},
+                {"incarnation", json_number(status.identity.incarnation)},
+                {"ready", status.ready},
+                {"not_ready_because", status.not_ready_because},
+                {"map_epoch", json_number(status.epoch.value())},
+                {"map_age_ms", status.map_age ? json(to_milliseconds(*status.map_age)) : json()},
+                {"reaches", json_nodes(status.reachable)},
+                {"clock_skew", to_json(status.clock_skew)},
+                {"space", to_json(status.disk)},
+                {"release", status.process.release},
+                {"insecure", status.process.exposure == Exposure::insecure},
+                {"closed", status.process.exposure == Exposure::closed},
+                {"certificate_end_ms", json_moment(status.process.certificate_end)},
+                {"replicas", json::array()},
+                {"counters", to_json(status.counters)}};
+  for (const ReplicaStatus& replica : status.replicas) value["replicas"].push_back(to_json(replica));
+  return value;
+}
+
+std::string node_names(const std::vector<NodeId>& nodes) {
+  std::string text;
+  for (const NodeId node : nodes) text += (text.empty() ? "" : " ") + to_string(node);
+  return text;
+}
+
+void print_node(const std::string& endpoint, const Result<StatusReply>& reply) {
+  if (!reply) {
+    write_out("{:<4} {:<18} {}   {}\n", "?", endpoint, reply.error().code == Code::denied ? "DENIED" : "UNREACHABLE",
+              reply.error().detail);
+    return;
+  }
+  const NodeStatus& status = reply->status;
+  write_out("{:<4} {:<18} {:<10} map {}   reaches {}\n", to_string(status.identity.node), endpoint,
+            status.ready ? "ready" : "NOT READY", status.epoch.value(), node_names(status.reachable));
+  if (!status.ready) write_out("     why   {}\n", status.not_ready_because);
+  if (status.process.exposure == Exposure::insecure)
+    write_out("     INSECURE: everybody who reaches this node can read and delete everything\n");
+  if (const std::string warning = access::expiry_warning(status.process.certificate_end, status.process.now);
+      !warning.empty())
+    write_out("     tls   the {}certificate {}: {}\n", status.process.ca_expires_first ? "CA " : "", warning,
+              status.process.ca_expires_first ? access::change_authority_hint
+                                              : "rift certs node " + to_string(status.identity.node));
+  if (status.map_age && *status.map_age >= map_age_fresh) {
+    write_out("     map   {}: keyspaces and members may have changed since\n", describe_map_age(*status.map_age));
+  }
+  if (status.clock_skew) {
+    write_out("     clock {}: no writes of ap keyspaces here until it is set right\n",
+              topology::to_string(*status.clock_skew));
+  }
+  if (status.disk && status.disk->is_full()) {
+    write_out("     disk  {}; no puts here: {}\n", describe_full_disk(status.identity.node, *status.disk),
+              full_disk_hint);
+  }
+}
+
+// "leader*", "voter", "learner" or "stand-in"; for several partitions "3 copies, 1*, 2 stand-ins".
+// Empty if the node holds nothing of the keyspace.
+std::string cell_of(const cluster::Survey& survey, const std::string& keyspace, NodeId node) {
+  std::size_t copies = 0;
+  std::size_t led = 0;
+  std::size_t stands_in = 0;
+  std::size_t joining = 0;
+  std::string role;
+  for (const cluster::Group& group : survey.groups) {
+    const auto replica = group.replicas.find(node);
+    if (group.keyspace != keyspace || replica == group.replicas.end()) continue;
+    ++(replica->second.role == stand_in_role ? stands_in : replica->second.role == joining_role ? joining : copies);
+    led += group.leader == node ? 1U : 0U;
+    role = replica->second.role == "follower" ? "voter" : replica->second.role;
+    if (group.leader == node) role = "leader*";
+  }
+  if (copies + stands_in + joining < 2) return role;
+  std::string text = copies == 0 ? "" : fmt::format("{} {}", copies, copies == 1 ? "copy" : "copies");
+  if (led > 0) text += fmt::format(", {}*", led);
+  if (joining > 0) text += fmt::format("{}{} joining", text.empty() ? "" : ", ", joining);
+  if (stands_in > 0)
+    text += fmt::format("{}{} stand-in{}", text.empty() ? "" : ", ", stands_in, stands_in == 1 ? "" : "s");
+  return text;
+}
+
+bool answers(const cluster::Survey& survey, NodeId node) {
+  const auto reply = survey.nodes.find(node);
+  return reply != survey.nodes.end() && reply->second;
+}
+
+// One line, and one more for each thing that is out of the ordinary.
+void print_upkeep(const cluster::Survey& survey, const std::string& keyspace) {
+  const cluster::Upkeep upkeep = cluster::upkeep_of(survey, keyspace);
+  const std::string tombstones = upkeep.tombstones == 0 ? "" : "; " + counted(upkeep.tombstones, "tombstone");
+  write_out("  {}{}{}\n", describe_comparisons(upkeep, wall_now()), tombstones,
+            upkeep.holdups.empty() ? "" : ", held up: rift tombstones");
+  if (const auto moves = cluster::moves_in(survey, keyspace); !moves.empty()) write_out("  {}\n", describe(moves));
+  if (upkeep.staleness.sampled + upkeep.staleness.unchecked > 0) write_out("  {}\n", describe(upkeep.staleness));
+  if (upkeep.damaged_records > 0)
+    write_out("  {} found, to be mended from other copies: check the disks\n",
+              counted(upkeep.damaged_records, "damaged record"));
+}
+
+void print_partitions(const cluster::Survey& survey, const std::string& keyspace) {
+  for (const cluster::Pairing& pairing : cluster::upkeep_of(survey, keyspace).pairings) {
+    const std::string last = pairing.last
+                                 ? fmt::format("{}, {} differed", cluster::time_ago(pairing.last->at, wall_now()),
+                                               counted(pairing.last->keys_differed, "key"))
+                                 : "not since its start";
+    write_out("{:<16} {} compared with {} {}\n", pairing.partition, to_string(pairing.node), to_string(pairing.peer),
+              last);
+  }
+  for (const cluster::Move& move : cluster::moves_in(survey, keyspace))
+    write_out("{:<16} is moving {}, {} % copied\n", move.partition, route_of(move), move.filled_percent.value_or(0));
+}
+
+void print_table(const cluster::Survey& survey) {
+  std::map<std::string, std::size_t> widths;
+  for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
+    std::size_t& width = widths[name] = std::max<std::size_t>(name.size(), 14);
+    for (const auto& [node, member] : survey.catalog.members)
+      width = std::max(width, cell_of(survey, name, node).size());
+  }
+  write_out("\n{:<6}", "");
+  for (const auto& [name, width] : widths) write_out(" {:<{}}", name, width);
+  for (const auto& [node, member] : survey.catalog.members) {
+    write_out("\n{:<6}", to_string(node));
+    if (!answers(survey, node)) {
+      write_out(" does not answer");
+      continue;
+    }
+    for (const auto& [name, width] : widths) write_out(" {:<{}}", cell_of(survey, name, node), width);
+  }
+  write_out("\n\n");
+  for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
+    write_out("{}\n", cluster::what_can_fail(survey, keyspace));
+    if (keyspace.mode == Mode::ap) print_upkeep(survey, name);
+  }
+}
+
+json upkeep_json(const cluster::Survey& survey, const std::string& keyspace) {
+  const cluster::Upkeep upkeep = cluster::upkeep_of(survey, keyspace);
+  json value = {{"moves", json::array()},
+                {"tombstones", json_number(upkeep.tombstones)},
+                {"damaged_records", json_number(upkeep.damaged_records)},
+                {"staleness", json_staleness(upkeep.staleness)}};
+  for (const cluster::Move& move : cluster::moves_in(survey, keyspace)) {
+    value["moves"].push_back({{"partition", move.partition},
+                              {"from", json_nodes(move.from)},
+                              {"to", json_nodes(move.to)},
+                              {"filled_percent", move.filled_percent.value_or(0)}});
+  }
+  return value;
+}
+
+json to_json(const cluster::Survey& survey) {
+  json keyspaces = json::array();
+  for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
+    json leaders = json::array();
+    for (const cluster::Group& group : survey.groups) {
+      if (group.keyspace == name && group.mode == Mode::cp) leaders.push_back(group.leader.value());
+    }
+    keyspaces.push_back({{"name", name},
+                         {"mode", std::string(to_string(keyspace.mode))},
+                         {"copies", keyspace.copies},
+                         {"leaders", leaders},
+                         {"what_can_fail", cluster::what_can_fail(survey, keyspace)}});
+    if (keyspace.mode == Mode::ap) keyspaces.back().update(upkeep_json(survey, name));
+  }
+  return keyspaces;
+}
+
+struct StatusOptions {
+  Target target;
+  bool partitions = false;
+};
+
+Exit status(const Context& context, const StatusOptions& options) {
+  const Target& target = options.target;
+  const auto endpoints = endpoints_of(target);
+  if (!endpoints) return show_error(context.format, endpoints.error(), "rift cluster up" + target.cluster.flag());
+  // The same endpoints, newest cluster map first: Members takes the map of the first that answers.
+  const auto fresh_endpoints = await_fresh_view(*endpoints);
+  std::size_t reached = 0;
+  bool is_denied = false;
+  json nodes = json::array();
+  for (const std::string& endpoint : *endpoints) {
+    const auto reply = AdminClient(endpoint, node_limit).status();
+    reached += reply ? 1U : 0U;
+    is_denied = is_denied || (!reply && reply.error().code == Code::denied);
+    if (context.format == Format::json) {
+      nodes.push_back(to_json(endpoint, reply));
+    } else {
+      print_node(endpoint, reply);
+    }
+  }
+  // The state of the whole cluster, as all its members report it. With --via, the user asked only
+  // for what one node reports.
+  const auto survey = target.via.empty() && reached > 0 ? cluster::Members(fresh_endpoints).survey()
+                                                        : Result<cluster::Survey>(rift::fail(Code::not_ready, ""));
+  if (context.format == Format::json) {
+    const json value = {
+        {"schema", "rift.status/1"}, {"nodes", nodes}, {"keyspaces", survey ? to_json(*survey) : json::array()}};
+    write_json(value);
+  } else if (survey) {
+    print_table(*survey);
+    for (const auto& [name, keyspace] : survey->catalog.keyspaces) {
+      if (options.partitions && keyspace.mode == Mode::ap) print_partitions(*survey, name);
+    }
+  }
+  if (reached > 0) return Exit::done;
+  return is_denied ? Exit::not_done : Exit::unreachable;
+}
+
+struct WhyOptions {
+  Target target;
+  std::string group;
+};
+
+struct Remembered {
+  NodeId node;
+  RoleEvent event;
+};
+
+std::vector<Remembered> memories_of(const cluster::Group& group) {
+  std::vector<Remembered> all;
+  for (const auto& [node, replica] : group.replicas) {
+    for (const RoleEvent& event : replica.history) all.push_back({node, event});
+  }
+  std::stable_sort(all.begin(), all.end(), [](const auto& a, const auto& b) { return a.event.at < b.event.at; });
+  return all;
+}
+
+std::string clock_text(WallTime at) {
+  const auto ms = at.time_since_epoch().count();
+  return fmt::format("{:%F %T}.{:03}Z", fmt::gmtime(static_cast<std::time_t>(ms / 1000)), ms % 1000);
+}
+
+void print_why(const cluster::Group& group) {
+  write_out("{}: {}\n", group.name, group.leader == NodeId() ? "no leader" : "led by " + to_string(group.leader));
+  for (const Remembered& memory : memories_of(group)) {
+    const RoleEvent& event = memory.event;
+    write_out("  {}  {:<4} term {:<5} {:<13} leader {:<5} {}\n", clock_text(event.at), to_string(memory.node),
+              event.term.value(), event.role, event.leader == NodeId() ? "none" : to_string(event.leader),
+              event.reason);
+  }
+}
+
+json why_json(const cluster::Group& group) {
+  json value = {{"name", group.name},
+                {"partition", group.partition.value()},
+                {"leader", group.leader.value()},
+                {"events", json::array()}};
+  for (const Remembered& memory : memories_of(group)) {
+    json event = {{"node", memory.node.value()}};
+    event.update(to_json(memory.event));
+    value["events"].push_back(event);
+  }
+  return value;
+}
+
+Exit why_leader(const Context& context, const WhyOptions& options) {
+  const auto endpoints = endpoints_of(options.target);
+  if (!endpoints)
+    return show_error(context.format, endpoints.error(), "rift cluster up" + options.target.cluster.flag());
+  const auto survey = cluster::Members(await_fresh_view(*endpoints)).survey();
+  if (!survey) return show_error(context.format, survey.error(), "rift status" + options.target.flag());
+  json groups = json::array();
+  bool found = false;
+  for (const cluster::Group& group : survey->groups) {
+    if (group.keyspace != options.group && group.name != options.group) continue;
+    if (group.mode == Mode::ap) return show_error(context.format, {Code::invalid, "an ap keyspace has no leaders"});
+    found = true;
+    if (context.format == Format::json) {
+      groups.push_back(why_json(group));
+    } else {
+      print_why(group);
+    }
+  }
+  if (!found)
+    return show_error(context.format, {Code::unknown_keyspace, "no keyspace or partition is called " + options.group},
+                      "rift keyspace ls" + options.target.flag());
+  if (context.format == Format::json) {
+    const json value = {{"schema", "rift.why_leader/1"}, {"groups", groups}};
+    write_json(value);
+  }
+  return Exit::done;
+}
+
+void add_why_leader(CLI::App& app, Context& context) {
+  auto options = std::make_shared<WhyOptions>();
+  CLI::App* verb = app.add_subcommand("why-leader", "The last elections of a group, as each node remembers them");
+  verb->footer("Example:  rift why-leader bank");
+  verb->add_option("group", options->group, "A keyspace, or one partition of it: bank, bank/0")->required();
+  add_survey_target(*verb, options->target);
+  add_format(*verb, context);
+  verb->callback([&context, options] { context.exit = why_leader(context, *options); });
+}
+
+}  // namespace
+
+void add_status(CLI::App& app, Context& context) {
+  auto options = std::make_shared<StatusOptions>();
+  CLI::App* verb = app.add_subcommand("status", "Who holds and leads what, and what can still fail");
+  verb->footer("Example:  rift status -o json");
+  verb->add_flag("--partitions", options->partitions,
+                 "Also list the last comparisons and the move of each ap partition");
+  add_target(*verb, options->target);
+  options->target.deadline_option->description(deadline_without_effect);
+  add_format(*verb, context);
+  verb->callback([&context, options] { context.exit = status(context, *options); });
+  add_why_leader(app, context);
+}
+
+}  // namespace rift::cli

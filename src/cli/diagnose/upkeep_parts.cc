@@ -1,0 +1,36 @@
+#include "cli/diagnose/upkeep_parts.h"
+
+#include <chrono>
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include "cli/common/json_parts.h"
+#include "cli/common/output.h"
+
+namespace rift::cli {
+
+using json = nlohmann::ordered_json;
+
+std::string counted(std::uint64_t count, const std::string& noun) {
+  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
+
+json json_staleness(const cluster::Staleness& staleness) {
+  json value = {{"sampled", json_number(staleness.sampled)},
+                {"unchecked", json_number(staleness.unchecked)},
+                {"stale", json_number(staleness.stale)},
+                {"by_age", json::array()},
+                {"by_versions", json::array()}};
+  for (std::size_t i = 0; i < staleness.by_age.size(); ++i) {
+    const json bound = i + 1 == staleness.by_age.size() ? json() : json(to_milliseconds(stale_ages[i].most));
+    value["by_age"].push_back({{"up_to_ms", bound}, {"reads", json_number(staleness.by_age[i])}});
+  }
+  for (std::size_t i = 0; i < staleness.by_versions.size(); ++i) {
+    const json bound = i + 1 == staleness.by_versions.size() ? json() : json(stale_versions[i].most);
+    value["by_versions"].push_back({{"up_to", bound}, {"reads", json_number(staleness.by_versions[i])}});
+  }
+  return value;
+}
+
+}  // namespace rift::cli

@@ -1,0 +1,62 @@
+#include "cli/import_export/csv_row.h"
+
+namespace rift::cli {
+
+// A CR at the end of the text belongs to the cell if a quote is open, else to the line break.
+Result<bool> CsvRow::add(std::string_view text, std::string_view line_break) {
+  const std::string_view final_cr = text.substr(text.size() - (text.ends_with('\r') ? 1 : 0));
+  text.remove_suffix(final_cr.size());
+  for (const char symbol : text) TRY(add(symbol));
+  if (at_ != At::quoted) return true;
+  cells_.back().append(final_cr).append(line_break);
+  return false;
+}
+
+Result<void> CsvRow::add(char symbol) {
+  std::string& cell = cells_.back();
+  if (at_ == At::quoted) {
+    if (symbol != '"') cell += symbol;
+    if (symbol == '"') at_ = At::behind_quote;
+  } else if (symbol == separator_) {
+    cells_.emplace_back();
+    at_ = At::begin;
+  } else if (symbol == '"' && at_ != At::plain) {
+    if (at_ == At::behind_quote) cell += symbol;  // "" inside quotes means one quote
+    at_ = At::quoted;
+  } else if (at_ == At::behind_quote) {
+    return rift::fail(Code::invalid, "something stands behind a closing quote; a quote inside of quotes is \"\"");
+  } else if (symbol == '"' && cell.find_first_not_of(" \t") == std::string::npos) {
+    return rift::fail(Code::invalid, "a blank stands before an opening quote; take it away");
+  } else if (symbol == '\r') {
+    return rift::fail(Code::invalid, "a CR stands outside of quotes; end each line in the same way");
+  } else {
+    cell += symbol;
+    at_ = At::plain;
+  }
+  return {};
+}
+
+std::string separators_in(std::string_view line) {
+  enum class At : std::uint8_t { begin, plain, quoted, behind_quote } at = At::begin;
+  std::string found;
+  for (const char symbol : line) {
+    const bool is_separator = symbol == ',' || symbol == ';' || symbol == '\t';
+    if (at == At::quoted) {
+      if (symbol == '"') at = At::behind_quote;
+    } else if (symbol == '"' && at != At::plain) {
+      at = At::quoted;
+    } else {
+      at = is_separator ? At::begin : At::plain;
+      if (is_separator && found.find(symbol) == std::string::npos) found += symbol;
+    }
+  }
+  return found;
+}
+
+std::string_view trimmed(std::string_view text) {
+  const std::size_t begin = text.find_first_not_of(" \t\r");
+  if (begin == std::string_view::npos) return {};
+  return text.substr(begin, text.find_last_not_of(" \t\r") - begin + 1);
+}
+
+}  // namespace rift::cli

@@ -1,0 +1,137 @@
+#include "cli/import_export/json_pair.h"
+
+#include <map>
+#include <string_view>
+#include <vector>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "base/units.h"
+#include "cli/import_export/csv_row.h"
+
+namespace rift::cli {
+namespace {
+
+constexpr std::size_t ignored_max = 20;  // number of field names that are reported
+constexpr const char* json_lines_advice = "JSON Lines has one object in each line: {\"key\":\"a\",\"value\":\"1\"}";
+
+constexpr int nesting_max = 512;
+
+// Returns the source text of an object's names and values, in turn. The library does not keep it,
+// and would print 1.50 as 1.5. The result has a meaning only if the line is a valid object.
+Result<std::vector<std::string_view>> split_members(std::string_view line) {
+  std::vector<std::string_view> parts;
+  int depth = 0;
+  bool is_quoted = false;
+  for (std::size_t at = 0, begin = line.find('{') + 1; at < line.size(); ++at) {
+    const char symbol = line[at];
+    if (symbol == '"') is_quoted = !is_quoted;
+    if (symbol == '\\') ++at;
+    if (is_quoted) continue;
+    if (depth == 1 && begin < at && (symbol == ':' || symbol == ',' || symbol == '}')) {
+      parts.push_back(trimmed(line.substr(begin, at - begin)));
+      begin = at + 1;
+    }
+    if (symbol == '}' || symbol == ']') --depth;
+    if ((symbol == '{' || symbol == '[') && ++depth > nesting_max)
+      return rift::fail(Code::invalid, fmt::format("the JSON is nested more than {} levels deep", nesting_max));
+  }
+  return parts;
+}
+
+Result<nlohmann::json> object_of(const std::string& line) {
+  if (trimmed(line).starts_with('['))
+    return rift::fail(Code::invalid,
+                      fmt::format("this is a JSON array, which `jq -c '.[]'` converts; {}", json_lines_advice));
+  try {
+    nlohmann::json object = nlohmann::json::parse(line);
+    if (object.is_object()) return object;
+    return rift::fail(Code::invalid, json_lines_advice);
+  } catch (const nlohmann::json::out_of_range&) {
+    return rift::fail(Code::invalid, "a number in this object is too large; put it in quotes, as it is to be stored");
+  } catch (const nlohmann::json::parse_error& error) {
+    // Drop the prefix, as in "[json.exception.parse_error.101] parse error at line 1, ...".
+    const std::string_view what = error.what();
+    return rift::fail(Code::invalid, fmt::format("{}; {}", what.substr(what.find(": ") + 2), json_lines_advice));
+  }
+}
+
+Result<std::string> text_of(const std::string& name, const nlohmann::json& field, std::string_view source,
+                            bool is_value) {
+  if (field.is_string()) return field.get<std::string>();
+  if (field.is_number_integer() || (is_value && !field.is_null())) return std::string(source);
+  return rift::fail(Code::invalid,
+                    fmt::format("'{}' is {}; put it in quotes, as it is to be stored", name, source.substr(0, 64)));
+}
+
+Result<std::string> bytes_of(const std::string& name, std::string text) {
+  constexpr std::string_view letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+  const bool is_whole = text.size() % 4 == 0;
+  for (int i = 0; i < 2 && text.ends_with('='); ++i) text.pop_back();
+  std::string bytes;
+  std::uint32_t bits = 0;
+  int count = 0;
+  for (const char letter : text) {
+    const std::size_t value = letters.find(letter);
+    if (value == std::string_view::npos || !is_whole)
+      return rift::fail(Code::invalid, fmt::format("'{}' is no base64", name));
+    bits = bits << 6U | static_cast<std::uint32_t>(value);
+    count += 6;
+    if (count < 8) continue;
+    count -= 8;
+    bytes += static_cast<char>(static_cast<unsigned char>(bits >> static_cast<unsigned>(count)));
+  }
+  return bytes;
+}
+
+// "key", "value", "ttl", or empty for a field that is not read.
+std::string role_of_field(const std::string& name, const PairLayout& layout) {
+  if (layout.key.empty() ? name == "key" || name == "key_base64" : name == layout.key) return "key";
+  if (layout.value.empty() ? name == "value" || name == "value_base64" : name == layout.value) return "value";
+  return name == "ttl" ? name : "";
+}
+
+}  // namespace
+
+Result<Pair> pair_of_json(const std::string& line, std::set<std::string>& ignored, const PairLayout& layout) {
+  const std::vector<std::string_view> parts = TRY(split_members(line));
+  const nlohmann::json object = TRY(object_of(line));
+  std::set<std::string> names;
+  std::map<std::string, std::string> texts;
+  for (std::size_t i = 0; i + 1 < parts.size(); i += 2) {
+    const auto parsed = nlohmann::json::parse(parts[i], nullptr, /*allow_exceptions=*/false);
+    const auto field = parsed.is_string() ? object.find(parsed.get<std::string>()) : object.end();
+    if (field == object.end()) return rift::fail(Code::invalid, json_lines_advice);  // after a NUL
+    const std::string& name = field.key();
+    if (!names.insert(name).second)
+      return rift::fail(Code::invalid, fmt::format("'{}' stands in this object twice", name));
+    const std::string role = role_of_field(name, layout);
+    if (role == "ttl" && field->is_null()) continue;
+    if (!role.empty()) {
+      std::string text = TRY(text_of(name, *field, parts[i + 1], role == "value"));
+      if (name == role + "_base64") text = TRY(bytes_of(name, text));
+      if (!texts.emplace(role, std::move(text)).second)
+        return rift::fail(Code::invalid, fmt::format("'{}' says again what stands beside it", name));
+    } else if (ignored.size() < ignored_max) {
+      ignored.insert(name);
+    }
+  }
+  for (const auto& [role, asked] : {std::pair{"key", &layout.key}, {"value", &layout.value}}) {
+    if (texts.contains(role)) continue;
+    if (!asked->empty())
+      return rift::fail(Code::invalid, fmt::format("this object has no field '{}' at its top level", *asked));
+    return rift::fail(Code::invalid, fmt::format("key or value is missing; {}. --key and --value name other fields",
+                                                 json_lines_advice));
+  }
+  Pair pair{.key = std::move(texts["key"]), .value = std::move(texts["value"]), .ttl = {}};
+  if (!texts.contains("ttl")) return pair;
+  const auto ttl = parse_lifetime(texts["ttl"]);
+  if (!ttl)
+    return rift::fail(Code::invalid,
+                      ttl.error().detail + ". The field ttl is the time to live; rename it if it means something else");
+  pair.ttl = *ttl;
+  return pair;
+}
+
+}  // namespace rift::cli

@@ -1,0 +1,40 @@
+// Counts and prints the results of `rift mput`. Main thread only.
+#pragma once
+
+#include <string>
+
+#include "cli/commands.h"
+#include "client/client.h"
+
+namespace rift::cli {
+
+class MputReport {
+ public:
+  explicit MputReport(Format format) : format_(format) {}
+
+  // Counts the answer. In text format, prints the first failed keys at once.
+  void add(const std::string& key, const Answer& answer);
+  std::uint64_t keys() const { return done_ + not_done_ + unknown_; }
+
+  struct RunInfo {
+    std::string keyspace;
+    double seconds = 0;
+    std::uint64_t lines = 0;  // lines of the file
+    std::string summary;      // PairFile::summary()
+  };
+  // Prints the totals and returns the exit code.
+  Exit end(const RunInfo& run) const;
+
+ private:
+  void add_json(const std::string& key, const Answer& answer);
+  void show_text(const RunInfo& run) const;
+
+  Format format_;
+  std::uint64_t done_ = 0;
+  std::uint64_t not_done_ = 0;
+  std::uint64_t unknown_ = 0;
+  std::uint64_t on_fallback_ = 0;  // done, but stored only by a fallback replica so far
+  std::string json_;               // one object per key: grows with the file
+};
+
+}  // namespace rift::cli

@@ -1,0 +1,89 @@
+#include "cli/local/cluster_faults.h"
+
+#include <fmt/core.h>
+#include <CLI/CLI.hpp>
+
+#include "cli/local/supervise.h"
+
+namespace rift::cli {
+namespace {
+
+struct FaultOptions {
+  ClusterChoice cluster;
+  std::string node;
+  std::string by;               // clock
+  std::string trouble;          // disk
+  std::string delay = "500ms";  // disk slow
+};
+
+Exit strike(const Context& context, const FaultOptions& options, SupervisorRequest request, const std::string& what) {
+  request.fields["node"] = options.node;
+  const auto answer = ask_supervisor(options.cluster.folder(), request);
+  if (!answer) {
+    show_error(context.format, answer.error(), unreachable_hint(options.cluster, answer.error()));
+    return answer.error().code == Code::unreachable ? Exit::unreachable : Exit::usage;
+  }
+  if (context.format == Format::json) {
+    write_out("{{\"schema\":\"rift.cluster_node/1\",\"did\":\"{}\",\"node\":{}}}\n", request.verb,
+              json_text(options.node));
+  } else {
+    write_out("{}   {}\n", options.node, what);
+  }
+  return Exit::done;
+}
+
+Exit refuse(const Context& context, const Error& error, const char* example) {
+  show_error(context.format, error, example);
+  return Exit::usage;
+}
+
+Exit set_clock(const Context& context, const FaultOptions& options) {
+  const bool is_back = options.by.starts_with('-');
+  const auto by = parse_duration(options.by.substr(is_back || options.by.starts_with('+') ? 1 : 0));
+  if (!by) return refuse(context, by.error(), "rift cluster clock n3 +60s");
+  const double ms = is_back ? -to_milliseconds(*by) : to_milliseconds(*by);
+  return strike(context, options, {.verb = "clock", .numbers = {{"ms", ms}}},
+                fmt::format("its wall clock is {:+g} s off", ms / 1000));
+}
+
+Exit disturb_disk(const Context& context, const FaultOptions& options) {
+  const auto delay = parse_duration(options.delay);
+  if (!delay) return refuse(context, delay.error(), "rift cluster disk n3 slow --by 500ms");
+  return strike(
+      context, options,
+      {.verb = "disk", .fields = {{"trouble", options.trouble}}, .numbers = {{"ms", to_milliseconds(*delay)}}},
+      "disk: " + options.trouble);
+}
+
+Exit lose_power(const Context& context, const FaultOptions& options) {
+  return strike(context, options, {.verb = "power_loss"},
+                "lost its power and all that was not synced; start it with: rift cluster restart " + options.node +
+                    options.cluster.flag());
+}
+
+}  // namespace
+
+void add_cluster_faults(CLI::App& cluster, Context& context) {
+  const auto add = [&](const char* name, const char* help, const char* example,
+                       Exit (*run_verb)(const Context&, const FaultOptions&)) {
+    auto options = std::make_shared<FaultOptions>();
+    CLI::App* verb = cluster.add_subcommand(name, help);
+    add_cluster_choice(*verb, options->cluster);
+    add_format(*verb, context);
+    verb->footer(fmt::format("Needs:    rift cluster up --faults\nExample:  rift cluster {} {}", name, example));
+    verb->add_option("node", options->node, "n1, n2, ...")->required();
+    verb->callback([&context, options, run_verb] { context.exit = run_verb(context, *options); });
+    return std::pair(verb, options);
+  };
+  const auto [clock, clock_options] = add("clock", "Set the wall clock of a node wrong", "n3 +60s", set_clock);
+  clock->add_option("by", clock_options->by, "How far: +60s or -5s; 0s sets it right")->required();
+  const auto [disk, disk_options] = add("disk", "Disturb the disk of a node", "n3 full", disturb_disk);
+  disk->add_option("trouble", disk_options->trouble, "full, slow or failing-sync; none ends it")
+      ->required()
+      ->transform(CLI::CheckedTransformer(std::map<std::string, std::string>{
+          {"full", "full"}, {"slow", "slow"}, {"failing-sync", "failing sync"}, {"none", "none"}}));
+  disk->add_option("--by", disk_options->delay, "slow: how long every sync takes")->capture_default_str();
+  add("power-loss", "End a node as a power loss does: what it had not synced is gone", "n3", lose_power);
+}
+
+}  // namespace rift::cli

@@ -1,0 +1,147 @@
+// `rift demo`: the experiment split-brain on a throw-away cluster, by itself (--auto) or controlled
+// by keys.
+#include <random>
+
+#include <fmt/core.h>
+#include <CLI/CLI.hpp>
+
+#include "chaos/experiment/built_in.h"
+#include "cli/chaos/experiment_run.h"
+#include "cli/common/empty_word.h"
+#include "cli/common/progress.h"
+#include "cli/local/lab.h"
+#include "cli/local/play.h"
+#include "cli/local/supervise.h"
+
+namespace rift::cli {
+namespace {
+
+namespace experiment = chaos::experiment;
+
+struct DemoOptions {
+  std::string story = "split-brain";
+  bool is_auto = false;
+  bool keep = false;
+  std::string out;
+  std::uint64_t seed = 0;
+  std::uint32_t nodes = 5;
+  std::string calm = "5s";
+  std::string split = "20s";
+  std::string healed = "10s";
+};
+
+// The story with the times and the number of nodes that the user wants.
+Result<experiment::Experiment> story_of(const DemoOptions& options) {
+  experiment::Experiment story = TRY(experiment::find_experiment(options.story));
+  const Duration calm = TRY(parse_duration(options.calm));
+  const Duration split = TRY(parse_duration(options.split));
+  story.calm = TRY(parse_duration(options.healed));
+  story.nodes = options.nodes;
+  for (auto& spec : story.keyspaces) spec.copies = options.nodes;
+  experiment::Step& cut = story.steps.front();
+  cut.at = calm;
+  cut.lasts = split;
+  if (options.nodes < 5) cut.where = MUST(chaos::fault::parse_where("leader(bank) / rest"));
+  story.length = calm + split + story.calm;
+  return story;
+}
+
+// Includes the times and the number of nodes if they are not the defaults, because they change the
+// story, too.
+std::string replay_line(const DemoOptions& options, std::uint64_t seed) {
+  const DemoOptions defaults;
+  std::string line = fmt::format("rift demo --story {} --auto --seed {}", options.story, seed);
+  if (options.nodes != defaults.nodes) line += fmt::format(" --nodes {}", options.nodes);
+  if (options.calm != defaults.calm) line += " --calm " + options.calm;
+  if (options.split != defaults.split) line += " --split " + options.split;
+  if (options.healed != defaults.healed) line += " --healed " + options.healed;
+  return line;
+}
+
+// Explains the percentages of the table. "2.5 s" is the default of
+// chaos::check::AvailabilityOptions::grace.
+constexpr std::string_view demo_legend =
+    "answered: of the requests sent to that side during the split, how many were\n"
+    "served before the heal. The first 2.5 s do not count, for a new leader is\n"
+    "elected then.\n";
+
+Result<Exit> demo(const Context& context, const DemoOptions& options, Stop& stop) {
+  if (!options.is_auto && !is_terminal(0))
+    return rift::fail(Code::invalid, "the interactive demo needs a terminal; without one: rift demo --auto");
+  ExperimentRun wanted{.experiment = TRY(story_of(options)),
+                       .seed = options.seed != 0 ? options.seed : std::random_device{}(),
+                       .out = options.out,
+                       .scratch = "demo",
+                       .keep = options.keep,
+                       .invites_redis_cli = true};
+  wanted.replay = replay_line(options, wanted.seed);
+  std::optional<Play> play;
+  if (!options.is_auto) {
+    wanted.experiment.steps.clear();
+    wanted.experiment.length = std::chrono::hours(12);
+    wanted.experiment.demands = experiment::default_demands(wanted.experiment.keyspaces);
+    play.emplace(wanted.experiment);
+    wanted.interact = [&play](const experiment::Controls& controls) { play->interact(controls); };
+    wanted.watch = [&play](const experiment::Progress& progress) { play->show(progress); };
+  }
+  auto finished = run(wanted, stop);
+  const bool wants_lab = play && play->wants_lab();
+  play.reset();
+  if (wants_lab) return run_lab(context, {.nodes = options.nodes});
+  const ExperimentRan ran = TRY(std::move(finished));
+  if (context.format == Format::json) {
+    write_out("{}", chaos::report::results_json(ran.story));
+    if (!ran.kept.empty()) tell("the cluster's data and the nodes' logs stay in {}\n", ran.kept);
+  } else {
+    write_out("\n");
+    print(wanted, ran);
+    write_out("\n{}", demo_legend);
+  }
+  // exit_code() returns the numbers of Exit.
+  return static_cast<Exit>(chaos::check::exit_code(ran.story.results));
+}
+
+Exit run_demo(const Context& context, const DemoOptions& options) {
+  if (options.story != "split-brain") {
+    show_error(context.format, {Code::invalid, "unknown story '" + options.story + "'; there is split-brain"},
+               "rift chaos list   |   rift chaos run " + options.story);
+    return Exit::usage;
+  }
+  StopSignal::block();  // end in order, so that no node and no folder stays behind
+  Stop stop;
+  const auto exit = demo(context, options, stop);
+  if (exit) return *exit;
+  if (stop.number() == 0) {
+    show_error(context.format, exit.error());
+    return Exit::usage;
+  }
+  say(stderr, "stopped: no verdict\n");
+  if (!options.is_auto) return Exit::done;  // a person has seen enough
+  StopSignal::die_of(stop.number());
+}
+
+}  // namespace
+
+void add_demo(CLI::App& app, Context& context) {
+  auto options = std::make_shared<DemoOptions>();
+  options->out = "rift-demo";
+  CLI::App* verb = app.add_subcommand("demo", "Split a throw-away cluster and see what it costs");
+  verb->footer(
+      "Example:  rift demo --auto\n"
+      "The same in a browser:  rift lab\nMore experiments, and your own:  rift chaos --help");
+  verb->add_option("--story", options->story, "The story to tell: split-brain")->capture_default_str();
+  verb->add_flag("--auto", options->is_auto, "Tell it without keys, judge it, write the report");
+  CLI::Option* out = verb->add_option("--out", options->out, "Folder for report.html, results.json and history.jsonl")
+                         ->capture_default_str();
+  refuse_empty(out, options->out);
+  verb->add_option("--seed", options->seed, "Seed of the load and of who goes with the leader (default: random)");
+  verb->add_option("--nodes", options->nodes, "Nodes")->check(CLI::Range(3, 9))->capture_default_str();
+  verb->add_option("--calm", options->calm, "Time before the split")->capture_default_str();
+  verb->add_option("--split", options->split, "Time of the split")->capture_default_str();
+  verb->add_option("--healed", options->healed, "Time after the heal")->capture_default_str();
+  verb->add_flag("--keep", options->keep, "Keep the cluster's folder");
+  add_format(*verb, context);
+  verb->callback([&context, options] { context.exit = run_demo(context, *options); });
+}
+
+}  // namespace rift::cli

@@ -1,0 +1,119 @@
+// `rift lab`: a page in the browser, on a throw-away cluster or on one that runs.
+#include "cli/local/lab.h"
+
+#include <filesystem>
+
+#include <fmt/core.h>
+#include <CLI/CLI.hpp>
+
+#include "chaos/experiment/built_in.h"
+#include "chaos/lab/lab.h"
+#include "chaos/live/local_cluster.h"
+#include "cli/chaos/experiment_run.h"
+#include "cli/common/empty_word.h"
+#include "cli/common/progress.h"
+#include "cli/local/scratch.h"
+#include "cli/local/supervise.h"
+#include "cluster/found.h"
+
+namespace rift::cli {
+namespace {
+
+Result<void> found(const cluster::Plan& plan) {
+  std::vector<std::string> endpoints;
+  for (const auto& node : plan.nodes) endpoints.push_back(node.listen);
+  TRY(cluster::found_cluster(endpoints, {.allow_teaching = true}));
+  TRY(cluster::wait_until_ready(endpoints));
+  (void)cluster::wait_until_connected(endpoints);  // the lab then checks that each node serves
+  return {};
+}
+
+Result<void> show(const Context& context, chaos::lab::LabOptions options, const ClusterChoice& cluster) {
+  options.dir = cluster.folder();
+  options.flag = cluster.flag();
+  const auto lab = TRY(chaos::lab::Lab::open(std::move(options)));
+  if (context.format == Format::json) {
+    write_out("{{\"schema\":\"rift.lab_up/1\",\"url\":{},\"dir\":{}}}\n", json_text(lab->url()),
+              json_text(cluster.folder()));
+  } else {
+    write_out("{}\n", lab->url());
+    tell("Open this address in a browser. Ctrl-C ends the lab.\n");
+  }
+  std::fflush(stdout);
+  Stop stop;
+  lab->run([&stop] { return stop.is_asked(); });
+  return {};
+}
+
+Result<void> show_own_cluster(const Context& context, const chaos::lab::LabOptions& options, std::uint32_t nodes) {
+  const Scratch scratch = TRY(Scratch::make("lab"));
+  tell("starting {} nodes in {}\n", nodes, scratch.path());
+  const auto shown = [&]() -> Result<void> {
+    const auto cluster = TRY(chaos::live::LocalCluster::up({.name = "lab",
+                                                            .dir = scratch.path(),
+                                                            .nodes = nodes,
+                                                            .node_faults = true,
+                                                            .on_listening = found,
+                                                            .on_down = [] { StopSignal::request(); }}));
+    return show(context, options, {.dir = scratch.path()});
+  }();
+  scratch.remove();
+  return shown;
+}
+
+Result<void> lab(const Context& context, const LabChoice& choice) {
+  std::error_code error;
+  chaos::lab::LabOptions options{.dir = {},
+                                 .flag = {},
+                                 .is_guest = choice.cluster.has_value(),
+                                 .out = choice.out,
+                                 .binary = std::filesystem::read_symlink("/proc/self/exe", error),
+                                 .port = choice.port,
+                                 .quote = shell_word};
+  if (!choice.file.empty()) options.file = TRY(chaos::experiment::find_experiment(choice.file));
+  if (choice.cluster) return show(context, options, *choice.cluster);
+  return show_own_cluster(context, options, options.file ? options.file->founders() : choice.nodes);
+}
+
+}  // namespace
+
+Exit run_lab(const Context& context, const LabChoice& choice) {
+  const auto ran = lab(context, choice);
+  if (ran) return Exit::done;
+  const Error& error = ran.error();
+  show_error(context.format, error, choice.cluster ? unreachable_hint(*choice.cluster, error) : "");
+  return error.code == Code::unreachable ? Exit::unreachable : Exit::usage;
+}
+
+void add_lab(CLI::App& app, Context& context) {
+  const auto choice = std::make_shared<LabChoice>();
+  const auto cluster = std::make_shared<ClusterChoice>();
+  CLI::App* verb = app.add_subcommand("lab", "Cut the network with the mouse, in a browser, and watch what it costs");
+  verb->footer("It starts a throw-away cluster and prints one address.\nExample:  rift lab");
+  CLI::Option* file = verb->add_option("file", choice->file,
+                                       "An experiment: its nodes and keyspaces, and its steps as the first lesson");
+  // RIFT_CLUSTER does not count: nobody should put load on a cluster without naming it.
+  CLI::Option* name = verb->add_option("--name", cluster->name, "Join the local cluster of this name instead");
+  CLI::Option* dir = verb->add_option("--dir", cluster->dir, "Join the local cluster in this folder instead");
+  verb->add_option("--nodes", choice->nodes, "Nodes of the throw-away cluster")
+      ->check(CLI::Range(3, 9))
+      ->capture_default_str()
+      ->excludes(file, name, dir);
+  verb->add_option("--port", choice->port, "Port of the page on 127.0.0.1 (default: a free one)");
+  refuse_empty(
+      verb->add_option("--out", choice->out, "Folder for saved experiments and their report")->capture_default_str(),
+      choice->out);
+  name->check([](const std::string& text) {
+    const auto fits = cluster::check_name(text);
+    return fits ? std::string() : fits.error().detail;
+  });
+  refuse_empty(dir, "a throw-away cluster");
+  add_format(*verb, context);
+  verb->callback([&context, choice, cluster, name, dir] {
+    if (name->count() + dir->count() > 0) choice->cluster = *cluster;
+    StopSignal::block();
+    context.exit = run_lab(context, *choice);
+  });
+}
+
+}  // namespace rift::cli

@@ -1,0 +1,20 @@
+// Runs the lab (chaos/lab) for `rift lab`, `rift demo` and `rift cluster up --lab`, until a stop
+// signal. Main thread only. Call StopSignal::block() before the first thread starts.
+#pragma once
+
+#include <optional>
+
+#include "cli/commands.h"
+
+namespace rift::cli {
+
+struct LabChoice {
+  std::string file{};                      // an experiment; empty: bank and carts
+  std::optional<ClusterChoice> cluster{};  // one that runs; nothing: a throw-away cluster
+  std::uint32_t nodes = 5;                 // of a throw-away cluster without a file
+  std::string out = "rift-lab";
+  std::uint16_t port = 0;
+};
+Exit run_lab(const Context& context, const LabChoice& choice);
+
+}  // namespace rift::cli

@@ -1,0 +1,237 @@
+// `rift lock|unlock`: holds a lock by a lease, and can run a command under it. With a command, two
+// processes run: the shim, which the user started and which passes signals on, and its child, the
+// worker, which holds the lock and starts the command (job_shim.h).
+#include <signal.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <future>
+#include <random>
+#include <thread>
+
+#include <fmt/core.h>
+#include <CLI/CLI.hpp>
+
+#include "cli/commands.h"
+#include "cli/common/progress.h"
+#include "cli/common/target.h"
+#include "cli/common/wait_line.h"
+#include "cli/data/data_hints.h"
+#include "cli/lock/job.h"
+#include "cli/lock/job_shim.h"
+#include "client/lock.h"
+
+namespace rift::cli {
+namespace {
+
+struct LockFlags {
+  Target target;
+  std::string keyspace;
+  std::string key;
+  std::string holder;
+  std::string lease = "10s";
+  std::string wait = "0s";
+  std::vector<std::string> command;
+};
+
+struct LockTimes {
+  Duration lease;
+  Duration wait;
+};
+
+constexpr auto retry_period = std::chrono::milliseconds(100);  // while another holder has the lock
+constexpr auto job_check_period = std::chrono::seconds(1);     // not every exit causes a SIGCHLD
+
+std::string default_holder() {
+  char host[256] = "host";
+  ::gethostname(host, sizeof host - 1);
+  // Two holders of the same name share the lock, and a process in another container may have the
+  // same pid. So a random number is part of the name.
+  return fmt::format("{}:{}:{:08x}", host, ::getpid(), std::random_device{}());
+}
+
+Exit refuse_usage(const Context& context, const Error& error) {
+  show_error(context.format, error);
+  return Exit::usage;
+}
+
+Exit show(const Context& context, std::string_view verb, const LockFlags& options, const Answer& answer,
+          std::chrono::steady_clock::time_point start) {
+  Answer shown = answer;
+  shown.hint = hint_for(options.target, {options.keyspace, options.key}, answer);
+  return show_response({.format = context.format, .verb = verb, .took = std::chrono::steady_clock::now() - start},
+                       options.key, shown);
+}
+
+// Says on a terminal, once and after two seconds, that another holder has the lock.
+class WaitNote {
+ public:
+  WaitNote(const Context& context, const LockFlags& options) : format_(context.format), key_(options.key) {}
+
+  // Call this repeatedly while another holder has the lock.
+  void print_if_due() {
+    if (is_printed_ || std::chrono::steady_clock::now() < due_ || !shows_progress(format_)) return;
+    is_printed_ = true;
+    say(stderr, fmt::format("waiting for {}, which another one holds\n", key_));
+  }
+
+ private:
+  const Format format_;
+  const std::string& key_;
+  const std::chrono::steady_clock::time_point due_ = std::chrono::steady_clock::now() + std::chrono::seconds(2);
+  bool is_printed_ = false;
+};
+
+// Returns when no process of the job is left. If the lock is lost, the job gets SIGTERM, and
+// SIGKILL `notice` after the loss: the lease can end then, and another holder can follow.
+Exit watch_over(Job& job, const HeldLock& lock, Duration notice) {
+  auto kill_at = std::chrono::steady_clock::time_point::max();
+  bool is_job_told = false;
+  while (job.is_running()) {
+    if (!is_job_told && lock.is_lost()) {
+      is_job_told = true;
+      job.tell(SIGTERM);
+      // left() is negative if the loss is noticed late.
+      kill_at = std::chrono::steady_clock::now() + notice + std::min(lock.left(), Duration::zero());
+    }
+    if (std::chrono::steady_clock::now() >= kill_at) {
+      job.tell(SIGKILL);
+      kill_at = std::chrono::steady_clock::time_point::max();
+    }
+    const int signal = next_job_signal(std::min(kill_at, std::chrono::steady_clock::now() + job_check_period));
+    if (signal != 0 && signal != SIGCHLD) job.tell(signal);
+  }
+  return static_cast<Exit>(job.exit_code());
+}
+
+// Runs the command while the lock is held. `notice` is a third of the lease.
+Exit run_under(const Context& context, const LockFlags& options, const HeldLock& lock, const Shim& shim,
+               Duration notice) {
+  if (!shim.start_forwarding(3 * notice)) {
+    if (!shim.is_gone()) tell("rift lock: it was stopped when its turn came, and its command did not run\n");
+    return Exit::not_done;
+  }
+  if (lock.is_lost()) return Exit::not_done;
+  auto job = Job::start({.command = options.command,
+                         .variable = fmt::format("RIFT_FENCE={}", lock.fence().value()),
+                         .front = shim.group});
+  return job ? watch_over(*job, lock, notice) : refuse_usage(context, job.error());
+}
+
+// Runs in the worker: takes the lock, runs the command, and releases the lock.
+Exit take_and_run(const Context& context, const LockFlags& options, const LockTimes& times, const Shim& shim) {
+  const auto start = std::chrono::steady_clock::now();
+  const auto client = connect(options.target);
+  if (!client) return shim.is_gone() ? Exit::not_done : show_connect_error(context, options.target, client.error());
+  std::promise<void> job_ended;
+  const auto on_lost = [ended = job_ended.get_future().share()](const Response& response) {
+    ::kill(::getpid(), SIGCHLD);  // wakes watch_over() first, because tell() may block
+    tell("rift lock: the lock is lost, and its command is ended: {}: {}\n", to_string(response.code), response.why);
+    ended.wait();  // the lock is released only after the job has ended
+  };
+  const Duration notice = times.lease / 3;
+  WaitNote note(context, options);
+  const auto is_given_up = [&] {
+    shim.stop_on_ctrl_z();
+    if (!shim.is_gone()) note.print_if_due();
+    return shim.is_gone();
+  };
+  auto taken = HeldLock::take(**client, options.keyspace, options.key,
+                              {.holder = options.holder,
+                               .lease = times.lease,
+                               .wait = times.wait,
+                               .on_lost = on_lost,
+                               .notice = notice,
+                               .is_given_up = is_given_up});
+  if (!taken.lock) return shim.is_gone() ? Exit::not_done : show(context, "lock", options, taken.answer, start);
+  const Exit exit = run_under(context, options, *taken.lock, shim, notice);
+  job_ended.set_value();
+  wait_for(context.format, options.keyspace, [&] { return taken.lock->release(); });
+  return exit;
+}
+
+// Retries until no other holder has the lock, or until `give_up`.
+Answer wait_for_lock(Client& client, const caller::Operation& operation, std::chrono::steady_clock::time_point give_up,
+                     WaitNote note) {
+  while (true) {
+    Answer answer = client.execute(operation);
+    const auto left = give_up - std::chrono::steady_clock::now();
+    if (answer.code != Code::condition_failed || left <= Duration::zero()) return answer;
+    note.print_if_due();
+    std::this_thread::sleep_for(std::min<Duration>(left, retry_period));
+  }
+}
+
+// Takes the lock without a command. The user needs the printed holder to keep the lock or to
+// release it.
+Exit take_for_lease(const Context& context, const LockFlags& options, const LockTimes& times) {
+  const auto start = std::chrono::steady_clock::now();
+  const auto client = connect(options.target);
+  if (!client) return show_connect_error(context, options.target, client.error());
+  caller::Operation operation{
+      .keyspace = options.keyspace, .verb = Verb::lock, .key = Bytes(options.key), .value = Bytes(options.holder)};
+  operation.operands.emplace().ttl = times.lease;
+  Answer answer = wait_for_lock(**client, operation, start + times.wait, WaitNote(context, options));
+  if (answer.is_done()) answer.value = Bytes(options.holder);
+  const Exit exit = show(context, "lock", options, answer, start);
+  if (answer.is_done() && context.format == Format::text) {
+    write_out("  holder  {}\n  fence   {}\n  free    rift unlock --ks {} {} --holder {}{}\n", options.holder,
+              answer.version.create_revision.value(), shell_word(options.keyspace), shell_word(options.key),
+              shell_word(options.holder), options.target.flag());
+  }
+  return exit;
+}
+
+Exit lock(const Context& context, LockFlags& options) {
+  const auto lease = parse_duration(options.lease);
+  const auto wait = parse_duration(options.wait);
+  if (!lease || !wait) return refuse_usage(context, lease ? wait.error() : lease.error());
+  if (options.holder.empty()) options.holder = default_holder();
+  const LockTimes times{.lease = *lease, .wait = *wait};
+  if (options.command.empty()) return take_for_lease(context, options, times);
+  return run_behind_shim([&](const Shim& shim) { return take_and_run(context, options, times, shim); });
+}
+
+Exit unlock(const Context& context, const LockFlags& options) {
+  const auto start = std::chrono::steady_clock::now();
+  const auto client = connect(options.target);
+  if (!client) return show_connect_error(context, options.target, client.error());
+  const caller::Operation operation{
+      .keyspace = options.keyspace, .verb = Verb::unlock, .key = Bytes(options.key), .value = Bytes(options.holder)};
+  return show(context, "unlock", options, (*client)->execute(operation), start);
+}
+
+}  // namespace
+
+void add_lock(CLI::App& app, Context& context) {
+  auto options = std::make_shared<LockFlags>();
+  CLI::App* take = app.add_subcommand("lock", "Take a lock, or run a command while it is held (cp keyspaces)");
+  take->footer(
+      "With a command the lock is held until the command and all that it started have ended. Signals go to all of it, "
+      "the exit code is the command's, RIFT_FENCE is the fence. A daemon (setsid) is left alone.\n"
+      "Without one it stands for the lease: once more with the same --holder keeps it, rift unlock lets it go.\n"
+      "Example:  rift lock --ks bank jobs/nightly --wait 30s -- ./nightly.sh");
+  take->add_option("--ks", options->keyspace, "Keyspace")->required();
+  take->add_option("key", options->key, "The lock's name")->required();
+  take->add_option("command", options->command, "Command to run, after --");
+  take->add_option("--holder", options->holder,
+                   "Who holds it; two of one name hold it together (default: a name of its own)");
+  take->add_option("--lease", options->lease, "How long it stands without us")->capture_default_str();
+  take->add_option("--wait", options->wait, "How long to wait for another holder")->capture_default_str();
+  add_target(*take, options->target);
+  add_format(*take, context);
+  take->callback([&context, options] { context.exit = lock(context, *options); });
+
+  auto freed = std::make_shared<LockFlags>();
+  CLI::App* free = app.add_subcommand("unlock", "Let a lock go (cp keyspaces)");
+  free->footer("Example:  rift unlock --ks bank jobs/nightly --holder me");
+  free->add_option("--ks", freed->keyspace, "Keyspace")->required();
+  free->add_option("key", freed->key, "The lock's name")->required();
+  free->add_option("--holder", freed->holder, "Who holds it")->required();
+  add_target(*free, freed->target);
+  add_format(*free, context);
+  free->callback([&context, freed] { context.exit = unlock(context, *freed); });
+}
+
+}  // namespace rift::cli
