@@ -50,6 +50,7 @@ rift_module(server     DEPS env topology kv access wire rpc ap node engine react
                      PRIVATE tomlplusplus::tomlplusplus prometheus-cpp::core rift_asio OpenSSL::SSL)
 target_compile_definitions(rift_server PRIVATE RIFT_VERSION="${PROJECT_VERSION}")
 
+rift_module(admin        COLD DEPS env topology access client)
 rift_module(cluster      COLD DIR cluster DEPS env topology access client PRIVATE rift_asio nlohmann_json::nlohmann_json)
 rift_module(backup       COLD HOT layer_file records
                        DEPS topology causal kv wire ap caller client PRIVATE nlohmann_json::nlohmann_json)
@@ -67,17 +68,17 @@ rift_module(chaos_run    DIR chaos/run
                        DEPS topology causal kv wire cp caller history chaos_sim chaos_load chaos_check chaos_fault
                             chaos_experiment redis backup)
 rift_module(chaos_live   DIR chaos/live
-                       DEPS env topology kv client history cluster chaos_load chaos_check chaos_fault chaos_experiment
+                       DEPS env topology kv client history admin cluster chaos_load chaos_check chaos_fault chaos_experiment
                        PRIVATE rift_asio rift_hiredis nlohmann_json::nlohmann_json)
 
-rift_module(bench DEPS topology kv client cluster chaos_live PRIVATE rift_proto_stubs)
+rift_module(bench DEPS topology kv client admin cluster chaos_live PRIVATE rift_proto_stubs)
 rift_module(chaos_lab    COLD DIR chaos/lab
                        DEPS topology kv caller client history cluster chaos_load chaos_check chaos_fault chaos_experiment
                             chaos_live chaos_report rpc server
                        PRIVATE nlohmann_json::nlohmann_json)
 rift_module(cli COLD HOT import_export/csv_row import_export/json_pair import_export/pair_file import_export/pair_table
                          common/read_text
-              DEPS env topology kv access caller client transport server cluster backup bench history
+              DEPS env topology kv access caller client transport server admin cluster backup bench history
                    chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_lab
               PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json rift_edit)
 

@@ -4,12 +4,12 @@
 
 #include <fmt/core.h>
 
+#include "admin/members.h"
 #include "chaos/experiment/built_in.h"
 #include "chaos/experiment/file.h"
 #include "chaos/lab/operator.h"
 #include "client/admin.h"
 #include "client/client.h"
-#include "cluster/members.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -63,7 +63,7 @@ void lead_from_first_owners(const std::map<NodeId, std::string>& endpoints, cons
     const topology::Keyspace& keyspace = *prepared.map->find(spec.name);
     for (const topology::Partition& partition : keyspace.partitions) {
       if (spec.mode == Mode::cp)
-        (void)cluster::Members(addresses).transfer(partition_name(keyspace, partition), partition.owners.front());
+        (void)admin::Members(addresses).transfer(partition_name(keyspace, partition), partition.owners.front());
     }
   }
 }

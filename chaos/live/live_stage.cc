@@ -5,12 +5,12 @@
 
 #include <fmt/core.h>
 
+#include "admin/bootstrap.h"
+#include "admin/members.h"
 #include "base/limits.h"
 #include "base/overloaded.h"
 #include "chaos/live/redis_store.h"
 #include "chaos/load/workload.h"
-#include "cluster/found.h"
-#include "cluster/members.h"
 
 namespace rift::chaos::live {
 namespace {
@@ -101,8 +101,8 @@ Result<void> LiveStage::set_up(const experiment::Experiment& experiment) {
   const bool is_teaching = std::any_of(experiment.keyspaces.begin(), experiment.keyspaces.end(), [](const auto& spec) {
     return spec.sloppy || spec.wall_clock || spec.grace || spec.durability == topology::Durability::none;
   });
-  TRY(cluster::found_cluster(values_of(founding), {.allow_teaching = is_teaching}));
-  TRY(cluster::wait_until_ready(values_of(founding)));
+  TRY(admin::found_cluster(values_of(founding), {.allow_teaching = is_teaching}));
+  TRY(admin::wait_until_ready(values_of(founding)));
   AdminClient admin(founding.begin()->second);
   std::vector<topology::KeyspaceSpec> specs = experiment.keyspaces;
   std::erase_if(specs, [&](const auto& spec) { return spec.name == experiment.real_redis; });
@@ -113,8 +113,8 @@ Result<void> LiveStage::set_up(const experiment::Experiment& experiment) {
       return rift::fail(made.error().code, fmt::format("cannot create {}: {}", spec.name, made.error().detail));
     catalog_ = std::move(*made);
   }
-  TRY(cluster::wait_until_ready(values_of(founding)));
-  (void)cluster::wait_until_connected(values_of(founding));
+  TRY(admin::wait_until_ready(values_of(founding)));
+  (void)admin::wait_until_connected(values_of(founding));
   TRY(lead_from_first_owners(values_of(founding)));
   std::map<NodeId, std::string> proxies = client_endpoints(cluster_->plan());
   std::erase_if(proxies, [founders](const auto& entry) { return entry.first.value() > founders; });
@@ -150,7 +150,7 @@ Result<void> LiveStage::connect_by_redis() {
 
 // Leadership moves there by itself after ten calm seconds, which may be in the middle of a fault.
 Result<void> LiveStage::lead_from_first_owners(const std::vector<std::string>& endpoints) {
-  const cluster::Members members(endpoints);
+  const admin::Members members(endpoints);
   const auto deadline = std::chrono::steady_clock::now() + leader_limit;
   for (const auto& spec : experiment_.keyspaces) {
     const topology::Keyspace* keyspace = catalog_->find(spec.name);
@@ -360,7 +360,7 @@ std::vector<std::string> LiveStage::endpoints_of_majority() {
 }
 
 Result<void> LiveStage::change_members(const fault::ChangeMembers& change, const std::vector<std::string>& endpoints) {
-  const cluster::Members members(endpoints);
+  const admin::Members members(endpoints);
   cluster::Supervisor& nodes = cluster_->supervisor();
   switch (change.move) {
     case fault::MemberMove::add: {
@@ -380,7 +380,7 @@ Result<void> LiveStage::change_members(const fault::ChangeMembers& change, const
       std::filesystem::remove_all(cluster::node_folder(cluster_->plan(), change.node) + "/data", error);
       if (error) return rift::fail(Code::io, "cannot empty the disk: " + error.message());
       TRY(nodes.start(change.node));
-      TRY(members.replace(change.node, endpoints_.at(change.node), cluster::OnLoss::accept));
+      TRY(members.replace(change.node, endpoints_.at(change.node), admin::OnLoss::accept));
       return {};
     }
   }

@@ -5,10 +5,10 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include "admin/members.h"
 #include "base/steady.h"
 #include "client/admin.h"
 #include "client/client.h"
-#include "cluster/members.h"
 #include "etcd/rpc.grpc.pb.h"
 
 namespace rift::bench {
@@ -54,7 +54,7 @@ Result<void> prepare_keyspace(const BenchOptions& options) {
   // Leadership would move to the first owner by itself, in the middle of the run. It still does if
   // this transfer fails.
   if (is_new && keyspace != nullptr && options.mode == Mode::cp)
-    (void)cluster::Members(options.endpoints).transfer(options.keyspace, keyspace->partitions.front().owners.front());
+    (void)admin::Members(options.endpoints).transfer(options.keyspace, keyspace->partitions.front().owners.front());
   return {};
 }
 

@@ -10,9 +10,9 @@
 
 #include <fmt/format.h>
 
+#include "admin/bootstrap.h"
 #include "bench/pace.h"
 #include "client/admin.h"
-#include "cluster/found.h"
 
 namespace rift::bench {
 namespace {
@@ -52,8 +52,8 @@ SplitNodes::~SplitNodes() {
 
 Result<void> SplitNodes::start(const Options& options) {
   cluster_ = TRY(chaos::live::LocalCluster::up({.name = "trial", .dir = folder_ + "/c", .nodes = options.nodes}));
-  TRY(cluster::found_cluster(endpoints(), {.limit = start_limit}));
-  TRY(cluster::wait_until_ready(endpoints(), start_limit));
+  TRY(admin::found_cluster(endpoints(), {.limit = start_limit}));
+  TRY(admin::wait_until_ready(endpoints(), start_limit));
   const topology::KeyspaceSpec spec{
       .name = keyspace, .mode = Mode::ap, .copies = options.copies, .partitions = options.partitions};
   catalog_ = TRY(AdminClient(endpoints().front(), start_limit).create_keyspace(spec));
@@ -118,8 +118,8 @@ Result<SplitNodes::Usage> SplitNodes::usage() const {
   return usage;
 }
 
-Result<cluster::Copies> SplitNodes::compare() const {
-  cluster::Copies copies = cluster::read_copies(catalog_, placement());
+Result<admin::Copies> SplitNodes::compare() const {
+  admin::Copies copies = admin::read_copies(catalog_, placement());
   if (copies.silent.empty()) return copies;
   const auto& [node, why] = *copies.silent.begin();
   return fail(Code::unreachable, to_string(node) + ": " + why);

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "admin/agreement.h"
 #include "bench/trial_report.h"
 #include "chaos/live/local_cluster.h"
-#include "cluster/agreement.h"
 #include "topology/catalog.h"
 
 namespace rift::bench {
@@ -57,7 +57,7 @@ class SplitNodes {
   Result<Usage> usage() const;
 
   // Reads every copy completely and compares them. An error if a node does not answer.
-  Result<cluster::Copies> compare() const;
+  Result<admin::Copies> compare() const;
 
  private:
   SplitNodes(std::string folder, bool keep) : folder_(std::move(folder)), keep_(keep) {}

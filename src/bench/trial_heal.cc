@@ -56,7 +56,7 @@ Result<std::unique_ptr<TrialLoad>> write_during_split(const SplitNodes& nodes, c
 }
 
 // The number of keys, of this round and all before, that have owners on both sides.
-std::uint64_t count_parted(const SplitNodes& nodes, const cluster::Copies& copies) {
+std::uint64_t count_parted(const SplitNodes& nodes, const admin::Copies& copies) {
   std::uint64_t keys = 0;
   for (const topology::Partition& partition : nodes.placement().partitions)
     keys += has_owners_on_both_sides(partition) ? copies.held.at(partition.id).begin()->second.keys : 0;

@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "admin/bootstrap.h"
 #include "bench/pace.h"
 #include "client/admin.h"
-#include "cluster/found.h"
 #include "cluster/plan.h"
 
 namespace rift::bench {
@@ -35,8 +35,8 @@ Result<void> TrialNodes::start(const TrialOptions& options) {
   const auto plan = TRY(cluster::make_plan("trial", folder_ + "/c", options.nodes));
   supervisor_ = TRY(cluster::Supervisor::create({.plan = plan, .start_limit = start_limit, .stop_limit = start_limit}));
   TRY(supervisor_->start_all());
-  TRY(cluster::found_cluster(endpoints(), {.limit = start_limit}));
-  TRY(cluster::wait_until_ready(endpoints(), start_limit));
+  TRY(admin::found_cluster(endpoints(), {.limit = start_limit}));
+  TRY(admin::wait_until_ready(endpoints(), start_limit));
   const topology::KeyspaceSpec spec{.name = keyspace, .mode = Mode::cp, .copies = options.nodes};
   const auto catalog = TRY(AdminClient(endpoints().front(), start_limit).create_keyspace(spec));
   partition_ = catalog.find(keyspace)->partitions.front().id;

@@ -44,7 +44,7 @@ class AdminClient {
 
   Result<IdentityReply> identity();
   // Founds the cluster on this node only. Call it on each of `members` with the same arguments, as
-  // cluster/found.h does. `allow_teaching` permits keyspaces that give up a guarantee on purpose,
+  // admin/bootstrap.h does. `allow_teaching` permits keyspaces that give up a guarantee on purpose,
   // to show what gets lost.
   Result<void> found(const ClusterId& cluster, const std::vector<topology::Member>& members,
                      bool allow_teaching = false);

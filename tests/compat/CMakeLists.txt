@@ -2,7 +2,7 @@
 add_executable(program_317f231 317f231/program.cc)
 target_link_libraries(program_317f231 PRIVATE rift_client)
 target_compile_options(program_317f231 PRIVATE -O0)
-rift_test_program(compat_test DEPS cluster SOURCES "*_test.cc" PRIVATE rift_proto_stubs nlohmann_json::nlohmann_json)
+rift_test_program(compat_test DEPS admin cluster SOURCES "*_test.cc" PRIVATE rift_proto_stubs nlohmann_json::nlohmann_json)
 rift_entry(compat.compat_test COMMAND compat_test NEEDS compat_test rift program_317f231)
 
 # tests/clients/test_examples.py runs these.

@@ -2,9 +2,9 @@
 // wildcard address, which others cannot dial.
 #include <atomic>
 
+#include "admin/members.h"
 #include "base/address.h"
 #include "cluster/child.h"
-#include "cluster/members.h"
 #include "tests/integration/planned.h"
 #include "tests/integration/program.h"
 

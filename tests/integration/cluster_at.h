@@ -17,9 +17,9 @@ class ClusterAt {
         {.plan = plan_, .binary = places::rift_binary(), .start_limit = patience, .stop_limit = patience}));
     for (const auto& node : plan_.nodes) endpoints_.push_back(node.listen);
     MUST(supervisor_->start_all());
-    MUST(cluster::found_cluster(endpoints_, {.limit = patience}));
-    MUST(cluster::wait_until_ready(endpoints_, patience));
-    EXPECT_THAT(cluster::wait_until_connected(endpoints_, patience), testing::IsEmpty());
+    MUST(admin::found_cluster(endpoints_, {.limit = patience}));
+    MUST(admin::wait_until_ready(endpoints_, patience));
+    EXPECT_THAT(admin::wait_until_connected(endpoints_, patience), testing::IsEmpty());
   }
   // Returns when every node knows the keyspace.
   void create(const topology::KeyspaceSpec& spec) {
@@ -35,7 +35,7 @@ class ClusterAt {
   void kill_and_start() {
     for (const auto& node : plan_.nodes) ASSERT_TRUE(supervisor_->kill(node.node));
     ASSERT_TRUE(supervisor_->start_all());
-    const auto ready = cluster::wait_until_ready(endpoints_, patience);
+    const auto ready = admin::wait_until_ready(endpoints_, patience);
     ASSERT_TRUE(ready.has_value()) << ready.error().detail;
   }
   std::vector<cluster::NodeReport> report() const { return supervisor_->report(); }

@@ -62,8 +62,8 @@ TEST_F(Face, HealthIsReadyWhenTheNodeIs) {
   health::HealthCheckResponse told;
   ASSERT_TRUE(watch->Read(&told));
   EXPECT_EQ(told.status(), health::HealthCheckResponse::NOT_SERVING);
-  MUST(cluster::found_cluster({address}, {.limit = test::patience}));
-  MUST(cluster::wait_until_ready({address}, test::patience));
+  MUST(admin::found_cluster({address}, {.limit = test::patience}));
+  MUST(admin::wait_until_ready({address}, test::patience));
   EXPECT_EQ(health_of(address, ""), health::HealthCheckResponse::SERVING);
   ASSERT_TRUE(watch->Read(&told));
   EXPECT_EQ(told.status(), health::HealthCheckResponse::SERVING);

@@ -56,9 +56,9 @@ class Far {
 
   // Founds the cluster through the lines of the clients.
   void found() {
-    const auto founded = cluster::found_cluster(endpoints(), {.limit = patience});
+    const auto founded = admin::found_cluster(endpoints(), {.limit = patience});
     ASSERT_TRUE(founded) << founded.error().detail;
-    const auto ready = cluster::wait_until_ready(endpoints(), patience);
+    const auto ready = admin::wait_until_ready(endpoints(), patience);
     ASSERT_TRUE(ready) << ready.error().detail;
     ASSERT_TRUE(eventually([&] { return are_lanes_up(); }));
   }

@@ -2,14 +2,14 @@
 // acknowledged write must still be there.
 #include <filesystem>
 
-#include "cluster/members.h"
+#include "admin/members.h"
 #include "tests/integration/load.h"
 #include "tests/integration/program.h"
 
 namespace rift::members_test {
 namespace {
 
-using cluster::Members;
+using admin::Members;
 using test::eventually;
 using test::Nodes;
 using test::Writer;
@@ -21,7 +21,7 @@ class Grown : public testing::Test {
   std::vector<NodeId> voters(const std::string& name) {
     const auto survey = members.survey();
     if (!survey) return {};
-    for (const cluster::Group& group : survey->groups) {
+    for (const admin::Group& group : survey->groups) {
       if (group.name == name && group.settled) return group.voters;
     }
     return {};
@@ -40,7 +40,7 @@ class Grown : public testing::Test {
   }
   std::string why(const std::string& keyspace) {
     const auto survey = members.survey();
-    return survey ? cluster::what_can_fail(*survey, *survey->catalog.find(keyspace)) : survey.error().detail;
+    return survey ? admin::what_can_fail(*survey, *survey->catalog.find(keyspace)) : survey.error().detail;
   }
   void expect_voters(const std::string& group, const std::vector<NodeId>& wanted) {
     EXPECT_TRUE(eventually([&] { return voters(group) == wanted; })) << group << ": " << why("_system");
@@ -168,7 +168,7 @@ TEST_F(Grown, ACopyOfADiskIsRefusedHoweverOftenItStarts) {
     EXPECT_TRUE(eventually([&] { return refused_at(n1) > before + 3; }));
     EXPECT_TRUE(eventually([&] { return !is_reached(n3, n1) && !is_reached(n3, n2); }));
     const std::vector<std::string> all = {nodes.node(n1).listen, nodes.node(n2).listen, nodes.node(n3).listen};
-    EXPECT_EQ(cluster::wait_until_connected(all, std::chrono::milliseconds(100)), std::vector<NodeId>{n3});
+    EXPECT_EQ(admin::wait_until_connected(all, std::chrono::milliseconds(100)), std::vector<NodeId>{n3});
     ASSERT_TRUE(nodes.supervisor().stop(n3));
   }
   put("without it");
@@ -181,7 +181,7 @@ TEST_F(Grown, LeadershipMovesAndSaysWhy) {
   ASSERT_TRUE(eventually([&] { return nodes.leader("bank") == to; }));
   const auto survey = members.survey();
   ASSERT_TRUE(survey.has_value());
-  for (const cluster::Group& group : survey->groups) {
+  for (const admin::Group& group : survey->groups) {
     if (group.name != "bank/0") continue;
     EXPECT_EQ(group.leader, to);
     EXPECT_THAT(group.replicas.at(to).history, testing::Contains(testing::Field(&RoleEvent::reason, "transfer")));
@@ -200,7 +200,7 @@ TEST_F(Grown, ALeaderThatIsAskedToLeadStays) {
     std::this_thread::sleep_for(std::chrono::milliseconds(500));
     MUST(members.transfer("bank", to));
   }
-  const cluster::Group bank = MUST(members.survey()).groups.back();
+  const admin::Group bank = MUST(members.survey()).groups.back();
   ASSERT_EQ(bank.name, "bank/0");
   EXPECT_THAT(bank.replicas.at(to).history,
               testing::Not(testing::Contains(testing::Field(&RoleEvent::reason, "preferred"))));

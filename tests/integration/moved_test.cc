@@ -2,14 +2,14 @@
 // them again, and must not take another node for them.
 #include <filesystem>
 
-#include "cluster/members.h"
+#include "admin/members.h"
 #include "tests/integration/nodes.h"
 #include "tests/integration/program.h"
 
 namespace rift::moved_test {
 namespace {
 
-using cluster::Members;
+using admin::Members;
 using test::eventually;
 using test::patience;
 
@@ -20,8 +20,8 @@ class Moved : public testing::Test {
  protected:
   Moved() {
     for (const NodeId node : {n1, n2, n3}) settle(node);
-    MUST(cluster::found_cluster({listen(n1), listen(n2), listen(n3)}, {.limit = patience}));
-    MUST(cluster::wait_until_ready({listen(n1), listen(n2), listen(n3)}, patience));
+    MUST(admin::found_cluster({listen(n1), listen(n2), listen(n3)}, {.limit = patience}));
+    MUST(admin::wait_until_ready({listen(n1), listen(n2), listen(n3)}, patience));
     MUST(AdminClient(listen(n1), patience).create_keyspace({.name = "bank", .mode = Mode::cp}));
     EXPECT_TRUE(eventually([&] { return are_together(); }));
     client = MUST(Client::connect(
@@ -154,7 +154,7 @@ TEST_F(Moved, AStrangerAtAnOldAddressIsNotTakenForTheMember) {
   const auto stranger = MUST(cluster::Supervisor::create(
       {.plan = plan, .binary = places::rift_binary(), .start_limit = patience, .stop_limit = patience}));
   ASSERT_TRUE(stranger->start(n3));
-  MUST(cluster::found_cluster({plan.nodes.front().listen}, {.limit = patience}));
+  MUST(admin::found_cluster({plan.nodes.front().listen}, {.limit = patience}));
   MUST(AdminClient(plan.nodes.front().listen, patience).create_keyspace({.name = "bank", .mode = Mode::cp}));
 
   const Members members({listen(n1), listen(n2)}, patience);
@@ -199,9 +199,9 @@ class Named : public testing::Test {
                                                    .stop_limit = patience}));
     MUST(supervisor->start_all());
     const std::vector<std::string> all = {listen(n1), listen(n2), listen(n3)};
-    MUST(cluster::found_cluster(all, {.limit = patience}));
-    MUST(cluster::wait_until_ready(all, patience));
-    EXPECT_THAT(cluster::wait_until_connected(all, patience), testing::IsEmpty());
+    MUST(admin::found_cluster(all, {.limit = patience}));
+    MUST(admin::wait_until_ready(all, patience));
+    EXPECT_THAT(admin::wait_until_connected(all, patience), testing::IsEmpty());
     MUST(AdminClient(listen(n1), patience).create_keyspace({.name = "bank", .mode = Mode::cp}));
   }
   ~Named() override { ::unsetenv("TEST_HOST_FILE"); }

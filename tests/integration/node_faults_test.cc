@@ -20,9 +20,9 @@ class NodeFaults : public ::testing::Test {
                                                     .node_faults = true}));
     for (const auto& node : plan.nodes) endpoints_[node.node] = node.listen;
     ASSERT_TRUE(supervisor_->start_all());
-    MUST(cluster::found_cluster(addresses(), {.limit = patience}));
-    MUST(cluster::wait_until_ready(addresses(), patience));
-    ASSERT_THAT(cluster::wait_until_connected(addresses(), patience), testing::IsEmpty());
+    MUST(admin::found_cluster(addresses(), {.limit = patience}));
+    MUST(admin::wait_until_ready(addresses(), patience));
+    ASSERT_THAT(admin::wait_until_connected(addresses(), patience), testing::IsEmpty());
     AdminClient admin(addresses().front(), patience);
     MUST(admin.create_keyspace({.name = "bank", .mode = Mode::cp}));
     MUST(admin.create_keyspace({.name = "carts", .mode = Mode::ap}));
@@ -110,7 +110,7 @@ TEST_F(NodeFaults, LossesOfPowerTakeNoAcknowledgedWrite) {
     const auto started = supervisor_->start(id);
     ASSERT_TRUE(started) << started.error().detail;
     // Until then, the other two are no majority without the next one.
-    ASSERT_THAT(cluster::wait_until_connected(addresses(), patience), testing::IsEmpty());
+    ASSERT_THAT(admin::wait_until_connected(addresses(), patience), testing::IsEmpty());
     ASSERT_TRUE(writes_go_on());
   }
   const auto lost = supervisor_->lose_power({NodeId(1), NodeId(2), NodeId(3)});

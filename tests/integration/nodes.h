@@ -14,10 +14,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "admin/bootstrap.h"
+#include "admin/members.h"
 #include "client/admin.h"
 #include "client/client.h"
-#include "cluster/found.h"
-#include "cluster/members.h"
 #include "cluster/supervisor.h"
 #include "tests/places.h"
 #include "tests/unit/cluster/folder.h"
@@ -50,9 +50,9 @@ class Nodes {
     MUST(supervisor_->start_all());
     auto founding = addresses();
     founding.resize(founders);
-    MUST(cluster::found_cluster(founding, {.limit = patience}));
-    MUST(cluster::wait_until_ready(founding, patience));
-    EXPECT_THAT(cluster::wait_until_connected(founding, patience), testing::IsEmpty());
+    MUST(admin::found_cluster(founding, {.limit = patience}));
+    MUST(admin::wait_until_ready(founding, patience));
+    EXPECT_THAT(admin::wait_until_connected(founding, patience), testing::IsEmpty());
   }
 
   cluster::Supervisor& supervisor() { return *supervisor_; }
@@ -94,7 +94,7 @@ class Nodes {
   // Makes the first owner the leader. Otherwise leadership may move there by itself, ten seconds
   // after the first election, and a request that is sent only once may be refused.
   void lead_from_first_owner(const std::string& name) {
-    MUST(cluster::Members(addresses()).transfer(name, keyspace(name).value().partitions.front().owners.front()));
+    MUST(admin::Members(addresses()).transfer(name, keyspace(name).value().partitions.front().owners.front()));
   }
 
   std::optional<topology::Keyspace> keyspace(const std::string& name) const {

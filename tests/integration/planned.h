@@ -30,9 +30,9 @@ class Planned {
     MUST(supervisor_->start_all());
     founders_ = addresses();
     founders_.resize(options.founders);
-    MUST(cluster::found_cluster(founders_, {.limit = patience}));
-    MUST(cluster::wait_until_ready(founders_, patience));
-    EXPECT_THAT(cluster::wait_until_connected(founders_, patience), testing::IsEmpty());
+    MUST(admin::found_cluster(founders_, {.limit = patience}));
+    MUST(admin::wait_until_ready(founders_, patience));
+    EXPECT_THAT(admin::wait_until_connected(founders_, patience), testing::IsEmpty());
     MUST(AdminClient(founders_.front(), patience).create_keyspace({.name = "bank", .mode = Mode::cp}));
     // Waits until every founder knows the keyspace.
     for (std::uint32_t id = 1; id <= options.founders; ++id) {

@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "admin/members.h"
 #include "base/node_list.h"
 #include "bench/trial_load.h"
-#include "cluster/members.h"
 #include "tests/integration/load.h"
 #include "tests/integration/program.h"
 
@@ -65,8 +65,8 @@ class Operated : public testing::Test {
                       [&](const auto& partition) { return holds(partition.owners, node); }));
   }
   bool is_every_owner_up() {
-    const auto survey = cluster::Members({nodes->node(n1).listen}).survey();
-    return survey && cluster::margins_of(*survey, *survey->catalog.find("carts")).all == 0;
+    const auto survey = admin::Members({nodes->node(n1).listen}).survey();
+    return survey && admin::margins_of(*survey, *survey->catalog.find("carts")).all == 0;
   }
 
   std::unique_ptr<test::Nodes> nodes;

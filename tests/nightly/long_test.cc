@@ -10,8 +10,8 @@
 #include <optional>
 #include <sstream>
 
+#include "admin/members.h"
 #include "base/rng.h"
-#include "cluster/members.h"
 #include "tests/integration/nodes.h"
 
 namespace rift {
@@ -173,7 +173,7 @@ TEST_F(Replaced, ADiskOfFiveGigabytesIsCopiedWhile20MegabytesASecondAreWritten) 
   std::optional<Stream> writes;
   writes.emplace(nodes_.client(), Stream::Options{.per_second = 20'000'000 / value_bytes,
                                                   .operation = [&](std::size_t i) { return put(i % hot_keys); }});
-  cluster::Members members({nodes_.node(NodeId(1)).listen, nodes_.node(NodeId(2)).listen}, test::patience);
+  admin::Members members({nodes_.node(NodeId(1)).listen, nodes_.node(NodeId(2)).listen}, test::patience);
   const auto begun = steady_clock::now();
   const auto replaced = members.replace(lost, "");
   ASSERT_TRUE(replaced.has_value()) << replaced.error().detail;

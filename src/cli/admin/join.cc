@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
+#include "admin/bootstrap.h"
+#include "admin/members.h"
 #include "base/address.h"
 #include "base/text_file.h"
 #include "base/wall.h"
@@ -13,8 +15,6 @@
 #include "cli/admin/machine.h"
 #include "cli/commands.h"
 #include "cli/common/empty_word.h"
-#include "cluster/found.h"
-#include "cluster/members.h"
 #include "server/config.h"
 #include "topology/users.h"
 
@@ -49,8 +49,8 @@ Result<void> init_machine(const SetupOptions& options) {
   const access::Identity identity =
       TRY(access::issue(authority, {.node = first_node, .hosts = own_hosts(machine), .life = node_certificate_life}));
   const std::string address = TRY(set_up_node(machine, first_node, identity));
-  if (TRY(AdminClient(address).identity()).identity.cluster.is_zero()) TRY(cluster::found_cluster({address}));
-  TRY(cluster::wait_until_ready({address}));
+  if (TRY(AdminClient(address).identity()).identity.cluster.is_zero()) TRY(admin::found_cluster({address}));
+  TRY(admin::wait_until_ready({address}));
   const std::string etc = machine.folder == Machine::usual_folder ? "" : " --etc " + shell_word(machine.folder);
   write_out(
       "n1 serves at {}, closed to strangers.\n"
@@ -100,7 +100,7 @@ Result<void> become_member(const Machine& machine, const Invitation& invitation,
   const TlsFolder root{machine.folder + "/.rift-join"};
   TRY(access::write_identity(root, {.authority = invitation.identity.authority, .own = invitation.root}));
   ::setenv("RIFT_TLS", root.path.c_str(), /*overwrite=*/1);
-  const cluster::Members members(invitation.endpoints);
+  const admin::Members members(invitation.endpoints);
   const auto joined = replaces ? members.replace(invitation.node, address) : members.add(address);
   ::setenv("RIFT_TLS", machine.tls().path.c_str(), /*overwrite=*/1);
   std::error_code ignored;
@@ -124,7 +124,7 @@ Result<void> join_machine(const SetupOptions& options) {
   const Machine machine = TRY(prepare_machine(options.machine, invitation.node));
   const std::string address = TRY(set_up_node(machine, invitation.node, invitation.identity));
   TRY(become_member(machine, invitation, address, options.replaces));
-  TRY(cluster::wait_until_ready({address}));
+  TRY(admin::wait_until_ready({address}));
   const topology::Catalog catalog = TRY(AdminClient(address).catalog());
   write_out("{} serves at {}; the cluster has {} nodes.\nTo administer it from this shell:   . {}\n",
             to_string(invitation.node), address, catalog.members.size(), shell_word(machine.folder + "/env"));

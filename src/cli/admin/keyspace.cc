@@ -188,7 +188,7 @@ Result<topology::KeyspaceAlteration> alteration_of(const KeyspaceOptions& option
 }
 
 Result<topology::Catalog> await_copies(const KeyspaceOptions& options, const topology::Catalog& changed) {
-  const cluster::Members members(TRY(endpoints_of(options.target)), parse_duration(options.limit).value());
+  const admin::Members members(TRY(endpoints_of(options.target)), parse_duration(options.limit).value());
   return await_moves(members, changed, {options.name});
 }
 

@@ -5,6 +5,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "admin/members.h"
 #include "chaos/live/network.h"
 #include "cli/admin/rebalance.h"
 #include "cli/commands.h"
@@ -13,13 +14,12 @@
 #include "cli/common/target.h"
 #include "cli/common/ticker.h"
 #include "cli/local/supervise.h"
-#include "cluster/members.h"
 
 namespace rift::cli {
 namespace {
 
 using json = nlohmann::ordered_json;
-using cluster::Members;
+using admin::Members;
 using topology::MemberChange;
 
 struct MembersOptions {
@@ -140,8 +140,7 @@ Exit promote(const Context& context, const MembersOptions& options) {
 Exit replace(const Context& context, const MembersOptions& options) {
   return run_members(context, options, "replace", [&](const Members& members) -> Result<topology::Catalog> {
     const NodeId node = TRY(chaos::live::parse_node(options.node));
-    return members.replace(node, options.address,
-                           options.accept_loss ? cluster::OnLoss::accept : cluster::OnLoss::refuse);
+    return members.replace(node, options.address, options.accept_loss ? admin::OnLoss::accept : admin::OnLoss::refuse);
   });
 }
 
@@ -152,10 +151,10 @@ Exit transfer(const Context& context, const MembersOptions& options) {
   });
 }
 
-Result<cluster::LossPlan> plan_of(const Members& members, const MembersOptions& options) {
+Result<admin::LossPlan> plan_of(const Members& members, const MembersOptions& options) {
   std::vector<NodeId> lost;
   for (const std::string& name : options.lost) lost.push_back(TRY(chaos::live::parse_node(name)));
-  return cluster::plan_loss(TRY(members.survey()), lost);
+  return admin::plan_loss(TRY(members.survey()), lost);
 }
 
 // Always explains the consequences first. Acts only with --accept-loss.

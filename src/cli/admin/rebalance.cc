@@ -4,6 +4,8 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "admin/moves.h"
+#include "admin/rebalance.h"
 #include "base/node_list.h"
 #include "cli/common/empty_word.h"
 #include "cli/common/fresh_view.h"
@@ -11,14 +13,12 @@
 #include "cli/common/target.h"
 #include "cli/common/ticker.h"
 #include "cli/local/supervise.h"
-#include "cluster/moves.h"
-#include "cluster/rebalance.h"
 
 namespace rift::cli {
 namespace {
 
 using json = nlohmann::ordered_json;
-using cluster::Rebalancing;
+using admin::Rebalancing;
 
 struct RebalanceOptions {
   Target target;
@@ -31,7 +31,7 @@ struct RebalanceOptions {
 
 std::string lines_of(const Rebalancing& rebalancing, const RebalanceOptions& options) {
   std::string text;
-  for (const cluster::Move& move : rebalancing.moves) {
+  for (const admin::Move& move : rebalancing.moves) {
     const std::string what =
         options.abort ? fmt::format("{} on {}", options.dry_run ? "would stay" : "stays", names_of(move.from))
                       : fmt::format("{} {}", options.dry_run ? "would move" : "moves", route_of(move));
@@ -63,7 +63,7 @@ void print_json(const Rebalancing& rebalancing, const RebalanceOptions& options)
                 {"moves", json::array()},
                 {"skipped", json::array()}};
   if (options.dry_run) value["state"] = "planned";
-  for (const cluster::Move& move : rebalancing.moves) {
+  for (const admin::Move& move : rebalancing.moves) {
     value["moves"].push_back({{"keyspace", move.keyspace},
                               {"partition", move.partition},
                               {"from", json_nodes(move.from)},
@@ -73,20 +73,20 @@ void print_json(const Rebalancing& rebalancing, const RebalanceOptions& options)
   write_json(value);
 }
 
-Result<topology::Catalog> finish(const cluster::Members& members, const Rebalancing& rebalancing) {
+Result<topology::Catalog> finish(const admin::Members& members, const Rebalancing& rebalancing) {
   std::set<std::string> keyspaces;
-  for (const cluster::Move& move : rebalancing.moves) keyspaces.insert(move.keyspace);
+  for (const admin::Move& move : rebalancing.moves) keyspaces.insert(move.keyspace);
   if (keyspaces.empty()) return rebalancing.map;
   return await_moves(members, rebalancing.map, keyspaces);
 }
 
-Result<Rebalancing> begin(const cluster::Members& members, const RebalanceOptions& options) {
+Result<Rebalancing> begin(const admin::Members& members, const RebalanceOptions& options) {
   using Moves = topology::KeyspaceAlteration::Moves;
-  const cluster::RebalanceRequest request{.keyspace = options.name,
-                                          .moves = options.abort ? Moves::abort : Moves::rebalance};
+  const admin::RebalanceRequest request{.keyspace = options.name,
+                                        .moves = options.abort ? Moves::abort : Moves::rebalance};
   const topology::Catalog map = TRY(members.catalog());
-  if (options.dry_run) return cluster::plan_rebalance(map, request);
-  return cluster::rebalance(map, request, [&](const auto& change) { return members.alter(change); });
+  if (options.dry_run) return admin::plan_rebalance(map, request);
+  return admin::rebalance(map, request, [&](const auto& change) { return members.alter(change); });
 }
 
 Exit rebalance(const Context& context, const RebalanceOptions& options) {
@@ -95,7 +95,7 @@ Exit rebalance(const Context& context, const RebalanceOptions& options) {
   const auto endpoints = endpoints_of(options.target);
   if (!endpoints)
     return show_error(context.format, endpoints.error(), unreachable_hint(options.target, endpoints.error()));
-  const cluster::Members members(await_fresh_view(*endpoints), *limit);
+  const admin::Members members(await_fresh_view(*endpoints), *limit);
   auto rebalancing = begin(members, options);
   if (!rebalancing) return show_error(context.format, rebalancing.error(), "rift keyspace ls" + options.target.flag());
   if (context.format == Format::text) {
@@ -117,15 +117,15 @@ Exit rebalance(const Context& context, const RebalanceOptions& options) {
 
 }  // namespace
 
-Result<topology::Catalog> await_moves(const cluster::Members& members, const topology::Catalog& changed,
+Result<topology::Catalog> await_moves(const admin::Members& members, const topology::Catalog& changed,
                                       const std::set<std::string>& keyspaces) {
   Ticker ticker;
   return members.await_moves(changed, keyspaces, [&](const std::string& line) { ticker.show(line); });
 }
 
-Result<topology::Catalog> rebalance_all(const cluster::Members& members, const topology::Catalog& map) {
+Result<topology::Catalog> rebalance_all(const admin::Members& members, const topology::Catalog& map) {
   const Rebalancing rebalancing =
-      TRY(cluster::rebalance(map, {}, [&](const auto& change) { return members.alter(change); }));
+      TRY(admin::rebalance(map, {}, [&](const auto& change) { return members.alter(change); }));
   say(stderr, lines_of(rebalancing, {}));
   return finish(members, rebalancing);
 }

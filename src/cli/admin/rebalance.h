@@ -4,8 +4,8 @@
 #include <set>
 #include <string>
 
+#include "admin/members.h"
 #include "cli/commands.h"
-#include "cluster/members.h"
 
 namespace rift::cli {
 
@@ -15,9 +15,9 @@ inline constexpr const char* limit_without_progress = "Stop waiting after this t
 void add_rebalance(CLI::App& keyspace, Context& context);
 
 // Waits for the moves that `changed` asks for in these keyspaces, and shows their progress.
-Result<topology::Catalog> await_moves(const cluster::Members& members, const topology::Catalog& changed,
+Result<topology::Catalog> await_moves(const admin::Members& members, const topology::Catalog& changed,
                                       const std::set<std::string>& keyspaces);
 // Rebalances all keyspaces, lists the moves on stderr, and waits for them.
-Result<topology::Catalog> rebalance_all(const cluster::Members& members, const topology::Catalog& map);
+Result<topology::Catalog> rebalance_all(const admin::Members& members, const topology::Catalog& map);
 
 }  // namespace rift::cli

@@ -10,6 +10,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "admin/members.h"
 #include "base/difference.h"
 #include "base/limits.h"
 #include "base/node_list.h"
@@ -19,7 +20,6 @@
 #include "cli/common/wait_line.h"
 #include "cli/data/data_hints.h"
 #include "client/admin.h"
-#include "cluster/members.h"
 
 namespace rift::cli {
 namespace {
@@ -108,7 +108,7 @@ Result<void> read_ledger(
 
 Result<Losses> gather(const ConflictsOptions& options) {
   const auto endpoints = TRY(endpoints_of(options.target));
-  const auto catalog = TRY(cluster::Members(endpoints).catalog());
+  const auto catalog = TRY(admin::Members(endpoints).catalog());
   const topology::Keyspace* named = options.keyspace.empty() ? nullptr : catalog.find(options.keyspace);
   if (!options.keyspace.empty() && named == nullptr)
     return rift::fail(Code::unknown_keyspace, "no keyspace is called '" + options.keyspace + "'");
@@ -209,7 +209,7 @@ struct KeyCopies {
 
 Result<KeyCopies> gather_copies(const InspectOptions& options) {
   const auto endpoints = TRY(endpoints_of(options.target));
-  const auto catalog = TRY(cluster::Members(endpoints).catalog());
+  const auto catalog = TRY(admin::Members(endpoints).catalog());
   const topology::Keyspace* keyspace = catalog.find(options.keyspace);
   if (keyspace == nullptr)
     return rift::fail(Code::unknown_keyspace, "no keyspace is called '" + options.keyspace + "'");

@@ -4,19 +4,19 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "admin/diagnosis.h"
 #include "cli/common/fresh_view.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
 #include "cli/common/wait_line.h"
 #include "cli/data/data_hints.h"
-#include "cluster/diagnosis.h"
 
 namespace rift::cli {
 namespace {
 
 Exit examine_cluster(const Context& context, const Target& target) {
-  const auto survey = wait_for(context.format, "the nodes", [&]() -> Result<cluster::Survey> {
-    return cluster::Members(await_fresh_view(TRY(endpoints_of(target)))).survey();
+  const auto survey = wait_for(context.format, "the nodes", [&]() -> Result<admin::Survey> {
+    return admin::Members(await_fresh_view(TRY(endpoints_of(target)))).survey();
   });
   if (!survey) return show_connect_error(context, target, survey.error());
   for (const auto& [node, reply] : survey->nodes) {
@@ -26,9 +26,9 @@ Exit examine_cluster(const Context& context, const Target& target) {
   constexpr std::array severities = {"ok", "warning", "problem"};
   auto findings = nlohmann::ordered_json::array();
   bool has_problem = false;
-  for (const cluster::Diagnosis& found : cluster::diagnose(*survey)) {
+  for (const admin::Diagnosis& found : admin::diagnose(*survey)) {
     const char* severity = severities.at(static_cast<std::size_t>(found.severity));
-    has_problem = has_problem || found.severity == cluster::Diagnosis::Severity::problem;
+    has_problem = has_problem || found.severity == admin::Diagnosis::Severity::problem;
     findings.push_back(
         {{"topic", found.topic}, {"severity", severity}, {"cause", found.cause}, {"remedy", found.remedy}});
     if (context.format == Format::json) continue;

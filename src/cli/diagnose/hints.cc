@@ -10,6 +10,8 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "admin/agreement.h"
+#include "admin/members.h"
 #include "base/wall.h"
 #include "cli/commands.h"
 #include "cli/common/await_answer.h"
@@ -18,8 +20,6 @@
 #include "cli/common/target.h"
 #include "cli/common/ticker.h"
 #include "cli/diagnose/upkeep_parts.h"
-#include "cluster/agreement.h"
-#include "cluster/members.h"
 
 namespace rift::cli {
 namespace {
@@ -100,12 +100,12 @@ void add(const HintsBetween& more, std::vector<HintsBetween>& all) {
   same->pending.dirty_since = earlier(same->pending.dirty_since, more.pending.dirty_since);
 }
 
-bool is_asked_for(const HintsOptions& options, const cluster::Group& group) {
+bool is_asked_for(const HintsOptions& options, const admin::Group& group) {
   return group.mode == Mode::ap && (options.keyspace.empty() || group.keyspace == options.keyspace);
 }
 
 Result<HintReport> look(const HintsOptions& options, const std::vector<std::string>& endpoints) {
-  const auto survey = TRY(cluster::Members(endpoints).survey());
+  const auto survey = TRY(admin::Members(endpoints).survey());
   const topology::Keyspace* named = options.keyspace.empty() ? nullptr : survey.catalog.find(options.keyspace);
   if (!options.keyspace.empty() && named == nullptr)
     return rift::fail(Code::unknown_keyspace, "no keyspace is called '" + options.keyspace + "'");
@@ -113,7 +113,7 @@ Result<HintReport> look(const HintsOptions& options, const std::vector<std::stri
     return rift::fail(Code::invalid,
                       "'" + named->name + "' is a cp keyspace: its leaders bring logs, there are no hints");
   HintReport report;
-  for (const cluster::Group& group : survey.groups) {
+  for (const admin::Group& group : survey.groups) {
     if (!is_asked_for(options, group)) continue;
     report.moving += next_owners_of(survey, group).empty() ? 0U : 1U;
     for (const NodeId owner : group.owners) {
@@ -218,7 +218,7 @@ struct ConvergeOptions {
 
 struct Compared {
   topology::Keyspace keyspace;
-  cluster::Copies copies;
+  admin::Copies copies;
   Duration took{};
   bool agrees() const { return copies.agree(); }
 };
@@ -229,11 +229,11 @@ std::string progress_of(const Compared& compared) {
 }
 
 Result<Compared> compare(const ConvergeOptions& options, const std::vector<std::string>& endpoints) {
-  const auto catalog = TRY(cluster::Members(endpoints).catalog());
+  const auto catalog = TRY(admin::Members(endpoints).catalog());
   const topology::Keyspace* keyspace = catalog.find(options.keyspace);
   if (keyspace == nullptr)
     return rift::fail(Code::unknown_keyspace, "no keyspace is called '" + options.keyspace + "'");
-  return Compared{.keyspace = *keyspace, .copies = cluster::read_copies(catalog, *keyspace)};
+  return Compared{.keyspace = *keyspace, .copies = admin::read_copies(catalog, *keyspace)};
 }
 
 std::string name_of(const topology::Keyspace& keyspace, PartitionId id) {
@@ -249,7 +249,7 @@ bool is_moving(const topology::Keyspace& keyspace, PartitionId id) {
 }
 
 void print(const Compared& compared) {
-  const cluster::Copies& copies = compared.copies;
+  const admin::Copies& copies = compared.copies;
   const auto differing = copies.differing();
   for (const PartitionId partition : differing) {
     // Group the nodes whose copies are equal.
@@ -275,7 +275,7 @@ void print(const Compared& compared) {
 }
 
 void print_json(const Compared& compared) {
-  const cluster::Copies& copies = compared.copies;
+  const admin::Copies& copies = compared.copies;
   json value = {{"schema", "rift.converge/1"},
                 {"keyspace", compared.keyspace.name},
                 {"agree", copies.agree()},

@@ -10,6 +10,8 @@
 #include <nlohmann/json.hpp>
 
 #include "access/certificates.h"
+#include "admin/members.h"
+#include "admin/moves.h"
 #include "base/wall.h"
 #include "cli/commands.h"
 #include "cli/common/fresh_view.h"
@@ -17,8 +19,6 @@
 #include "cli/common/target.h"
 #include "cli/diagnose/upkeep_parts.h"
 #include "client/admin.h"
-#include "cluster/members.h"
-#include "cluster/moves.h"
 #include "kv/full_disk.h"
 #include "kv/map_age.h"
 #include "server/metrics.h"
@@ -159,13 +159,13 @@ void print_node(const std::string& endpoint, const Result<StatusReply>& reply) {
 
 // "leader*", "voter", "learner" or "stand-in"; for several partitions "3 copies, 1*, 2 stand-ins".
 // Empty if the node holds nothing of the keyspace.
-std::string cell_of(const cluster::Survey& survey, const std::string& keyspace, NodeId node) {
+std::string cell_of(const admin::Survey& survey, const std::string& keyspace, NodeId node) {
   std::size_t copies = 0;
   std::size_t led = 0;
   std::size_t stands_in = 0;
   std::size_t joining = 0;
   std::string role;
-  for (const cluster::Group& group : survey.groups) {
+  for (const admin::Group& group : survey.groups) {
     const auto replica = group.replicas.find(node);
     if (group.keyspace != keyspace || replica == group.replicas.end()) continue;
     ++(replica->second.role == stand_in_role ? stands_in : replica->second.role == joining_role ? joining : copies);
@@ -182,38 +182,38 @@ std::string cell_of(const cluster::Survey& survey, const std::string& keyspace, 
   return text;
 }
 
-bool answers(const cluster::Survey& survey, NodeId node) {
+bool answers(const admin::Survey& survey, NodeId node) {
   const auto reply = survey.nodes.find(node);
   return reply != survey.nodes.end() && reply->second;
 }
 
 // One line, and one more for each thing that is out of the ordinary.
-void print_upkeep(const cluster::Survey& survey, const std::string& keyspace) {
-  const cluster::Upkeep upkeep = cluster::upkeep_of(survey, keyspace);
+void print_upkeep(const admin::Survey& survey, const std::string& keyspace) {
+  const admin::Upkeep upkeep = admin::upkeep_of(survey, keyspace);
   const std::string tombstones = upkeep.tombstones == 0 ? "" : "; " + counted(upkeep.tombstones, "tombstone");
   write_out("  {}{}{}\n", describe_comparisons(upkeep, wall_now()), tombstones,
             upkeep.holdups.empty() ? "" : ", held up: rift tombstones");
-  if (const auto moves = cluster::moves_in(survey, keyspace); !moves.empty()) write_out("  {}\n", describe(moves));
+  if (const auto moves = admin::moves_in(survey, keyspace); !moves.empty()) write_out("  {}\n", describe(moves));
   if (upkeep.staleness.sampled + upkeep.staleness.unchecked > 0) write_out("  {}\n", describe(upkeep.staleness));
   if (upkeep.damaged_records > 0)
     write_out("  {} found, to be mended from other copies: check the disks\n",
               counted(upkeep.damaged_records, "damaged record"));
 }
 
-void print_partitions(const cluster::Survey& survey, const std::string& keyspace) {
-  for (const cluster::Pairing& pairing : cluster::upkeep_of(survey, keyspace).pairings) {
+void print_partitions(const admin::Survey& survey, const std::string& keyspace) {
+  for (const admin::Pairing& pairing : admin::upkeep_of(survey, keyspace).pairings) {
     const std::string last = pairing.last
-                                 ? fmt::format("{}, {} differed", cluster::time_ago(pairing.last->at, wall_now()),
+                                 ? fmt::format("{}, {} differed", admin::time_ago(pairing.last->at, wall_now()),
                                                counted(pairing.last->keys_differed, "key"))
                                  : "not since its start";
     write_out("{:<16} {} compared with {} {}\n", pairing.partition, to_string(pairing.node), to_string(pairing.peer),
               last);
   }
-  for (const cluster::Move& move : cluster::moves_in(survey, keyspace))
+  for (const admin::Move& move : admin::moves_in(survey, keyspace))
     write_out("{:<16} is moving {}, {} % copied\n", move.partition, route_of(move), move.filled_percent.value_or(0));
 }
 
-void print_table(const cluster::Survey& survey) {
+void print_table(const admin::Survey& survey) {
   std::map<std::string, std::size_t> widths;
   for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
     std::size_t& width = widths[name] = std::max<std::size_t>(name.size(), 14);
@@ -232,18 +232,18 @@ void print_table(const cluster::Survey& survey) {
   }
   write_out("\n\n");
   for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
-    write_out("{}\n", cluster::what_can_fail(survey, keyspace));
+    write_out("{}\n", admin::what_can_fail(survey, keyspace));
     if (keyspace.mode == Mode::ap) print_upkeep(survey, name);
   }
 }
 
-json upkeep_json(const cluster::Survey& survey, const std::string& keyspace) {
-  const cluster::Upkeep upkeep = cluster::upkeep_of(survey, keyspace);
+json upkeep_json(const admin::Survey& survey, const std::string& keyspace) {
+  const admin::Upkeep upkeep = admin::upkeep_of(survey, keyspace);
   json value = {{"moves", json::array()},
                 {"tombstones", json_number(upkeep.tombstones)},
                 {"damaged_records", json_number(upkeep.damaged_records)},
                 {"staleness", json_staleness(upkeep.staleness)}};
-  for (const cluster::Move& move : cluster::moves_in(survey, keyspace)) {
+  for (const admin::Move& move : admin::moves_in(survey, keyspace)) {
     value["moves"].push_back({{"partition", move.partition},
                               {"from", json_nodes(move.from)},
                               {"to", json_nodes(move.to)},
@@ -252,18 +252,18 @@ json upkeep_json(const cluster::Survey& survey, const std::string& keyspace) {
   return value;
 }
 
-json to_json(const cluster::Survey& survey) {
+json to_json(const admin::Survey& survey) {
   json keyspaces = json::array();
   for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
     json leaders = json::array();
-    for (const cluster::Group& group : survey.groups) {
+    for (const admin::Group& group : survey.groups) {
       if (group.keyspace == name && group.mode == Mode::cp) leaders.push_back(group.leader.value());
     }
     keyspaces.push_back({{"name", name},
                          {"mode", std::string(to_string(keyspace.mode))},
                          {"copies", keyspace.copies},
                          {"leaders", leaders},
-                         {"what_can_fail", cluster::what_can_fail(survey, keyspace)}});
+                         {"what_can_fail", admin::what_can_fail(survey, keyspace)}});
     if (keyspace.mode == Mode::ap) keyspaces.back().update(upkeep_json(survey, name));
   }
   return keyspaces;
@@ -295,8 +295,8 @@ Exit status(const Context& context, const StatusOptions& options) {
   }
   // The state of the whole cluster, as all its members report it. With --via, the user asked only
   // for what one node reports.
-  const auto survey = target.via.empty() && reached > 0 ? cluster::Members(fresh_endpoints).survey()
-                                                        : Result<cluster::Survey>(rift::fail(Code::not_ready, ""));
+  const auto survey = target.via.empty() && reached > 0 ? admin::Members(fresh_endpoints).survey()
+                                                        : Result<admin::Survey>(rift::fail(Code::not_ready, ""));
   if (context.format == Format::json) {
     const json value = {
         {"schema", "rift.status/1"}, {"nodes", nodes}, {"keyspaces", survey ? to_json(*survey) : json::array()}};
@@ -321,7 +321,7 @@ struct Remembered {
   RoleEvent event;
 };
 
-std::vector<Remembered> memories_of(const cluster::Group& group) {
+std::vector<Remembered> memories_of(const admin::Group& group) {
   std::vector<Remembered> all;
   for (const auto& [node, replica] : group.replicas) {
     for (const RoleEvent& event : replica.history) all.push_back({node, event});
@@ -335,7 +335,7 @@ std::string clock_text(WallTime at) {
   return fmt::format("{:%F %T}.{:03}Z", fmt::gmtime(static_cast<std::time_t>(ms / 1000)), ms % 1000);
 }
 
-void print_why(const cluster::Group& group) {
+void print_why(const admin::Group& group) {
   write_out("{}: {}\n", group.name, group.leader == NodeId() ? "no leader" : "led by " + to_string(group.leader));
   for (const Remembered& memory : memories_of(group)) {
     const RoleEvent& event = memory.event;
@@ -345,7 +345,7 @@ void print_why(const cluster::Group& group) {
   }
 }
 
-json why_json(const cluster::Group& group) {
+json why_json(const admin::Group& group) {
   json value = {{"name", group.name},
                 {"partition", group.partition.value()},
                 {"leader", group.leader.value()},
@@ -362,11 +362,11 @@ Exit why_leader(const Context& context, const WhyOptions& options) {
   const auto endpoints = endpoints_of(options.target);
   if (!endpoints)
     return show_error(context.format, endpoints.error(), "rift cluster up" + options.target.cluster.flag());
-  const auto survey = cluster::Members(await_fresh_view(*endpoints)).survey();
+  const auto survey = admin::Members(await_fresh_view(*endpoints)).survey();
   if (!survey) return show_error(context.format, survey.error(), "rift status" + options.target.flag());
   json groups = json::array();
   bool found = false;
-  for (const cluster::Group& group : survey->groups) {
+  for (const admin::Group& group : survey->groups) {
     if (group.keyspace != options.group && group.name != options.group) continue;
     if (group.mode == Mode::ap) return show_error(context.format, {Code::invalid, "an ap keyspace has no leaders"});
     found = true;

@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "admin/advice.h"
 #include "base/wall.h"
 #include "cli/commands.h"
 #include "cli/common/empty_word.h"
@@ -13,7 +14,6 @@
 #include "cli/common/wait_line.h"
 #include "cli/diagnose/upkeep_parts.h"
 #include "cli/local/supervise.h"
-#include "cluster/advice.h"
 #include "server/metrics.h"
 
 namespace rift::cli {
@@ -28,9 +28,9 @@ struct UpkeepOptions {
 };
 
 // Fails if the options name a keyspace that does not exist.
-Result<cluster::Survey> survey_for(const UpkeepOptions& options) {
+Result<admin::Survey> survey_for(const UpkeepOptions& options) {
   const auto endpoints = TRY(endpoints_of(options.target));
-  cluster::Survey survey = TRY(cluster::Members(await_fresh_view(endpoints)).survey());
+  admin::Survey survey = TRY(admin::Members(await_fresh_view(endpoints)).survey());
   if (!options.keyspace.empty() && survey.catalog.find(options.keyspace) == nullptr)
     return rift::fail(Code::unknown_keyspace, "no keyspace is called '" + options.keyspace + "'");
   return survey;
@@ -43,18 +43,18 @@ Exit refuse(const Context& context, const UpkeepOptions& options, const Error& e
       is_unreachable ? unreachable_hint(options.target, error) : "rift keyspace ls" + options.target.flag());
 }
 
-void print_tombstones(const cluster::Survey& survey, const topology::Keyspace& keyspace) {
-  const cluster::Upkeep upkeep = cluster::upkeep_of(survey, keyspace.name);
+void print_tombstones(const admin::Survey& survey, const topology::Keyspace& keyspace) {
+  const admin::Upkeep upkeep = admin::upkeep_of(survey, keyspace.name);
   const std::string purged =
       upkeep.purged_until == WallTime()
           ? "the oldest deletes are not purged yet"
-          : "deletes from " + cluster::time_ago(upkeep.purged_until, wall_now()) + " and earlier are purged";
+          : "deletes from " + admin::time_ago(upkeep.purged_until, wall_now()) + " and earlier are purged";
   write_out("{}: {}\n", keyspace.name,
             upkeep.tombstones == 0 ? "no tombstones" : counted(upkeep.tombstones, "tombstone") + "; " + purged);
   for (const auto& [holder, partitions] : upkeep.holdups) {
     write_out("  {} holds up {} of {}. {}.\n", to_string(holder.first), partitions.size(),
               counted(keyspace.partitions.size(), "partition"),
-              cluster::explain_holdup(survey.catalog, holder.first, holder.second));
+              admin::explain_holdup(survey.catalog, holder.first, holder.second));
   }
   if (upkeep.tombstones > 0 && keyspace.grace) {
     write_out("  They go after node.purge_after, whoever has missed them (teaching): deleted values can come back.\n");
@@ -65,8 +65,8 @@ void print_tombstones(const cluster::Survey& survey, const topology::Keyspace& k
     write_out("  {} does not answer, so its own tombstones are not counted.\n", to_string(node));
 }
 
-json tombstones_json(const cluster::Survey& survey, const topology::Keyspace& keyspace) {
-  const cluster::Upkeep upkeep = cluster::upkeep_of(survey, keyspace.name);
+json tombstones_json(const admin::Survey& survey, const topology::Keyspace& keyspace) {
+  const admin::Upkeep upkeep = admin::upkeep_of(survey, keyspace.name);
   json value = {{"name", keyspace.name},
                 {"purge", keyspace.grace ? "grace" : "horizon"},
                 {"tombstones", json_number(upkeep.tombstones)},
@@ -78,7 +78,7 @@ json tombstones_json(const cluster::Survey& survey, const topology::Keyspace& ke
     value["holdups"].push_back({{"node", holder.first.value()},
                                 {"why", server::name_of(holder.second)},
                                 {"partitions", partitions},
-                                {"advice", cluster::explain_holdup(survey.catalog, holder.first, holder.second)}});
+                                {"advice", admin::explain_holdup(survey.catalog, holder.first, holder.second)}});
   }
   return value;
 }
@@ -107,7 +107,7 @@ Exit tombstones(const Context& context, const UpkeepOptions& options) {
   return Exit::done;
 }
 
-json to_json(const cluster::Probe& probe, std::ptrdiff_t margin) {
+json to_json(const admin::Probe& probe, std::ptrdiff_t margin) {
   return {{"level", std::string(to_string(probe.level))},
           {"keys", probe.keys},
           {"refused", probe.refused},
@@ -117,7 +117,7 @@ json to_json(const cluster::Probe& probe, std::ptrdiff_t margin) {
           {"survives_failures", margin < 0 ? json() : json(margin)}};
 }
 
-json to_json(const cluster::Advice& advice) {
+json to_json(const admin::Advice& advice) {
   json staleness;
   if (advice.keyspace.mode == Mode::ap && !advice.keyspace.atomic) {
     const auto beyond = advice.staleness.staler_than(advice.within);
@@ -135,12 +135,12 @@ json to_json(const cluster::Advice& advice) {
           {"staleness", staleness}};
 }
 
-Result<cluster::Advice> advice_for(const UpkeepOptions& options, Duration within) {
-  const cluster::Survey survey = TRY(survey_for(options));
+Result<admin::Advice> advice_for(const UpkeepOptions& options, Duration within) {
+  const admin::Survey survey = TRY(survey_for(options));
   const topology::Keyspace* keyspace = survey.catalog.find(options.keyspace);
   if (keyspace == nullptr) return rift::fail(Code::invalid, "the name of the keyspace is empty");
   const auto client = TRY(connect(options.target));
-  return cluster::measure_advice(*client, survey, *keyspace, within);
+  return admin::measure_advice(*client, survey, *keyspace, within);
 }
 
 Exit advise(const Context& context, const UpkeepOptions& options) {

@@ -8,13 +8,13 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "admin/members.h"
 #include "base/steady.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/printed.h"
 #include "cli/common/target.h"
 #include "cli/data/data_hints.h"
 #include "cli/diagnose/top_frame.h"
-#include "cluster/members.h"
 
 namespace rift::cli {
 namespace {
@@ -100,7 +100,7 @@ std::string frame_text(const TopFrame& frame) {
 
 Exit run_top(const Context& context, const TopOptions& options) {
   const auto endpoints = endpoints_of(options.target);
-  const auto catalog = endpoints ? cluster::Members(*endpoints).catalog() : tl::unexpected(endpoints.error());
+  const auto catalog = endpoints ? admin::Members(*endpoints).catalog() : tl::unexpected(endpoints.error());
   if (!catalog) return show_connect_error(context, options.target, catalog.error());
   const std::uint32_t frames = options.frames == 0 && !is_terminal(STDOUT_FILENO) ? 1 : options.frames;
   StatusPoller poller(*catalog);

@@ -16,7 +16,7 @@ std::string counted(std::uint64_t count, const std::string& noun) {
   return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
 }
 
-json json_staleness(const cluster::Staleness& staleness) {
+json json_staleness(const admin::Staleness& staleness) {
   json value = {{"sampled", json_number(staleness.sampled)},
                 {"unchecked", json_number(staleness.unchecked)},
                 {"stale", json_number(staleness.stale)},

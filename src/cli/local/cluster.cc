@@ -9,6 +9,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "admin/bootstrap.h"
 #include "base/address.h"
 #include "base/private_folder.h"
 #include "chaos/live/local_cluster.h"
@@ -17,7 +18,6 @@
 #include "cli/local/cluster_folders.h"
 #include "cli/local/lab.h"
 #include "cli/local/supervise.h"
-#include "cluster/found.h"
 #include "cluster/ownership.h"
 
 namespace rift::cli {
@@ -48,7 +48,7 @@ std::vector<std::string> listen_addresses(const cluster::Plan& plan) {
 
 // What `up --foreground -o json` prints once the cluster is up. Without --foreground, `up` starts
 // such a process and reads this line.
-json ready_line(const chaos::live::LocalCluster& cluster, const cluster::Founded& founded) {
+json ready_line(const chaos::live::LocalCluster& cluster, const admin::Founded& founded) {
   const cluster::Plan plan = cluster.plan();
   json value = {{"schema", "rift.cluster_up/1"},
                 {"event", "ready"},
@@ -116,15 +116,15 @@ Exit show_start_error(const Context& context, const Error& error, const ClusterC
 Exit run_foreground(const Context& context, const ClusterOptions& options) {
   StopSignal::block();
   auto starting = std::make_optional<StopDuringStart>();
-  cluster::Founded founded;
+  admin::Founded founded;
   // While `starting` exists, a stop signal ends this process at once. Nobody has been told yet that
   // the cluster is up.
   const auto found_or_resume_cluster = [&](const cluster::Plan& plan) -> Result<void> {
     // A node that has lost its disk is left out, not refused: `rift members replace` needs the
     // other nodes to run.
-    founded = TRY(cluster::found_or_resume(listen_addresses(plan), {.allow_teaching = options.allow_teaching}));
-    TRY(cluster::wait_until_ready(founded.endpoints));
-    for (const NodeId node : cluster::wait_until_connected(founded.endpoints)) {
+    founded = TRY(admin::found_or_resume(listen_addresses(plan), {.allow_teaching = options.allow_teaching}));
+    TRY(admin::wait_until_ready(founded.endpoints));
+    for (const NodeId node : admin::wait_until_connected(founded.endpoints)) {
       founded.left_out.push_back(fmt::format(
           "{0} runs, but the other nodes do not reach it: their logs, {1}/n*/log, say why", to_string(node), plan.dir));
     }
@@ -248,7 +248,7 @@ Exit act_on_node(const Context& context, const ClusterOptions& options, const st
 }
 
 Exit init(const Context& context, const ClusterOptions& options) {
-  const auto id = cluster::found_cluster(options.endpoints, {.allow_teaching = options.allow_teaching});
+  const auto id = admin::found_cluster(options.endpoints, {.allow_teaching = options.allow_teaching});
   if (!id) return show_cluster_error(context, id.error());
   if (context.format == Format::json) {
     write_out("{{\"schema\":\"rift.cluster_init/1\",\"cluster\":\"{}\"}}\n", to_string(*id));

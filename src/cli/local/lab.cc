@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
 
+#include "admin/bootstrap.h"
 #include "chaos/experiment/built_in.h"
 #include "chaos/lab/lab.h"
 #include "chaos/live/local_cluster.h"
@@ -14,7 +15,6 @@
 #include "cli/common/progress.h"
 #include "cli/local/scratch.h"
 #include "cli/local/supervise.h"
-#include "cluster/found.h"
 
 namespace rift::cli {
 namespace {
@@ -22,9 +22,9 @@ namespace {
 Result<void> found(const cluster::Plan& plan) {
   std::vector<std::string> endpoints;
   for (const auto& node : plan.nodes) endpoints.push_back(node.listen);
-  TRY(cluster::found_cluster(endpoints, {.allow_teaching = true}));
-  TRY(cluster::wait_until_ready(endpoints));
-  (void)cluster::wait_until_connected(endpoints);  // the lab then checks that each node serves
+  TRY(admin::found_cluster(endpoints, {.allow_teaching = true}));
+  TRY(admin::wait_until_ready(endpoints));
+  (void)admin::wait_until_connected(endpoints);  // the lab then checks that each node serves
   return {};
 }
 

@@ -1,10 +1,10 @@
 // Which nodes may be founded, and into which cluster. A cluster is founded once, by its founders,
 // on the disks that they had then.
-#include "cluster/found.h"
+#include "admin/bootstrap.h"
 
 #include <gmock/gmock.h>
 
-namespace rift::cluster {
+namespace rift::admin {
 namespace {
 
 const ClusterId ours{.high = 1, .low = 2};
@@ -99,4 +99,4 @@ TEST(PlanFounding, RefusesTwinsAndTwoClusters) {
 }
 
 }  // namespace
-}  // namespace rift::cluster
+}  // namespace rift::admin

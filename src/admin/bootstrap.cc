@@ -1,4 +1,4 @@
-#include "cluster/found.h"
+#include "admin/bootstrap.h"
 
 #include <algorithm>
 #include <chrono>
@@ -12,7 +12,7 @@
 #include "base/address.h"
 #include "topology/move.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 namespace {
 
 // Other processes cannot wake this one, so poll them.
@@ -258,4 +258,4 @@ std::vector<NodeId> wait_until_connected(const std::vector<std::string>& endpoin
   }
 }
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

@@ -1,4 +1,4 @@
-#include "cluster/agreement.h"
+#include "admin/agreement.h"
 
 #include <algorithm>
 #include <chrono>
@@ -6,14 +6,14 @@
 
 #include <fmt/format.h>
 
+#include "admin/members.h"
 #include "base/hash.h"
 #include "base/limits.h"
 #include "base/node_list.h"
 #include "client/admin.h"
-#include "cluster/members.h"
 #include "topology/moves.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 namespace {
 
 constexpr auto page_limit = std::chrono::seconds(5);
@@ -99,4 +99,4 @@ Copies read_copies(const topology::Catalog& catalog, const topology::Keyspace& k
   return copies;
 }
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

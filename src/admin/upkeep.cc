@@ -1,4 +1,4 @@
-#include "cluster/upkeep.h"
+#include "admin/upkeep.h"
 
 #include <algorithm>
 
@@ -7,7 +7,7 @@
 #include "base/node_list.h"
 #include "topology/owners.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 namespace {
 
 void add_samples(const ReplicaStatus& replica, Staleness& staleness) {
@@ -171,4 +171,4 @@ std::string explain_holdup(const topology::Catalog& catalog, NodeId node, Holdup
   return "A later release gives a reason that this program does not know";
 }
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

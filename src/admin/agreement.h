@@ -10,7 +10,7 @@
 #include "base/result.h"
 #include "topology/catalog.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 
 struct CopyDigest {
   std::uint64_t keys = 0;  // including deletes that are still kept
@@ -36,4 +36,4 @@ struct Copies {
 // Asks the owners, the next owners and the possible fallback replicas that `catalog` names.
 Copies read_copies(const topology::Catalog& catalog, const topology::Keyspace& keyspace);
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

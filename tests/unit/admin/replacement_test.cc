@@ -2,9 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "tests/unit/cluster/surveyed.h"
+#include "tests/unit/admin/surveyed.h"
 
-namespace rift::cluster::test {
+namespace rift::admin::test {
 namespace {
 
 using testing::AllOf;
@@ -164,4 +164,4 @@ TEST(CheckReplacement, IsAboutPartitionsOfThatNodeOnly) {
 }
 
 }  // namespace
-}  // namespace rift::cluster::test
+}  // namespace rift::admin::test

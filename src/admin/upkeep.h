@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/members.h"
+#include "admin/members.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 
 // The sampled reads at ONE.
 struct Staleness {
@@ -64,4 +64,4 @@ std::string describe(const Staleness& staleness);
 // Says why `node` holds up the purge, and what to do about it.
 std::string explain_holdup(const topology::Catalog& catalog, NodeId node, Holdup::Why why);
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

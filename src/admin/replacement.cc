@@ -5,10 +5,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "admin/members.h"
 #include "base/node_list.h"
-#include "cluster/members.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 namespace {
 
 // True if the node has everything that it has acknowledged. A voter of a cp group has all its data:
@@ -76,4 +76,4 @@ Result<void> check_replacement(const Survey& survey, NodeId node) {
                   missing.empty() ? "" : fmt::format(" (missing: {})", names_of({missing.begin(), missing.end()}))));
 }
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

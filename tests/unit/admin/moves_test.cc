@@ -1,13 +1,13 @@
 // Moves as an operator sees them: plans, progress, departures, and how long to wait.
-#include "cluster/moves.h"
+#include "admin/moves.h"
 
 #include <gmock/gmock.h>
 
-#include "cluster/agreement.h"
-#include "cluster/rebalance.h"
-#include "tests/unit/cluster/surveyed.h"
+#include "admin/agreement.h"
+#include "admin/rebalance.h"
+#include "tests/unit/admin/surveyed.h"
 
-namespace rift::cluster::test {
+namespace rift::admin::test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -184,4 +184,4 @@ TEST(Rebalance, ThatFailsHalfwayHasAnUnknownOutcome) {
 }
 
 }  // namespace
-}  // namespace rift::cluster::test
+}  // namespace rift::admin::test

@@ -3,9 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "tests/unit/cluster/surveyed.h"
+#include "tests/unit/admin/surveyed.h"
 
-namespace rift::cluster::test {
+namespace rift::admin::test {
 namespace {
 
 using testing::ElementsAre;
@@ -333,4 +333,4 @@ TEST(PlanLoss, SaysWhatBecomesOfAnApPartition) {
 }
 
 }  // namespace
-}  // namespace rift::cluster::test
+}  // namespace rift::admin::test

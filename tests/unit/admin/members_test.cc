@@ -1,9 +1,9 @@
 // What the user is told after a survey of the nodes.
-#include "cluster/members.h"
+#include "admin/members.h"
 
 #include <gtest/gtest.h>
 
-namespace rift::cluster {
+namespace rift::admin {
 namespace {
 
 const std::vector<NodeId> three = {NodeId(1), NodeId(2), NodeId(3)};
@@ -196,4 +196,4 @@ TEST(Transfer, IsRefusedWhereNothingCanBeLed) {
 }
 
 }  // namespace
-}  // namespace rift::cluster
+}  // namespace rift::admin

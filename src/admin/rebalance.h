@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "cluster/moves.h"
+#include "admin/moves.h"
 #include "topology/changes.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 
 struct RebalanceRequest {
   std::string keyspace{};  // empty: all to which `moves` applies
@@ -32,4 +32,4 @@ Result<Rebalancing> rebalance(const topology::Catalog& map, const RebalanceReque
 // Returns what rebalance() would do. Pure.
 Result<Rebalancing> plan_rebalance(const topology::Catalog& map, const RebalanceRequest& request);
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

@@ -15,7 +15,7 @@
 #include "base/time.h"
 #include "client/admin.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 
 // What is left to do. Positions refer to the list of nodes.
 struct Founding {
@@ -64,4 +64,4 @@ Result<void> wait_until_ready(const std::vector<std::string>& endpoints, Duratio
 std::vector<NodeId> wait_until_connected(const std::vector<std::string>& endpoints,
                                          Duration limit = std::chrono::seconds(5));
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

@@ -10,7 +10,7 @@
 #include "base/mutex.h"
 #include "client/admin.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 
 class KeptConnections {
  public:
@@ -47,4 +47,4 @@ class KeptConnections {
   std::map<std::string, AdminClient> kept_ GUARDED_BY(mutex_);
 };
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

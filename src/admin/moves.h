@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "cluster/members.h"
+#include "admin/members.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 
 struct Move {
   std::string keyspace;
@@ -65,4 +65,4 @@ class Patience {
   std::map<std::string, std::int64_t> records_;
 };
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

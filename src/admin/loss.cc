@@ -6,10 +6,10 @@
 
 #include <fmt/format.h>
 
+#include "admin/members.h"
 #include "base/node_list.h"
-#include "cluster/members.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 namespace {
 
 // Includes an election before the map can change.
@@ -346,4 +346,4 @@ Result<topology::Catalog> Members::recover(const LossPlan& plan, const Tell& tel
   return map;
 }
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

@@ -1,4 +1,4 @@
-#include "cluster/moves.h"
+#include "admin/moves.h"
 
 #include <algorithm>
 
@@ -8,7 +8,7 @@
 #include "base/node_list.h"
 #include "topology/moves.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 namespace {
 
 using Nodes = std::vector<NodeId>;
@@ -197,4 +197,4 @@ bool Patience::is_record(const std::string& name, std::int64_t value) {
   return true;
 }
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

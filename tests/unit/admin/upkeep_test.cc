@@ -1,12 +1,12 @@
 // What the reports of ap owners add up to, and the advice on levels that follows from them.
-#include "cluster/upkeep.h"
+#include "admin/upkeep.h"
 
 #include <gmock/gmock.h>
 
-#include "cluster/advice.h"
-#include "tests/unit/cluster/surveyed.h"
+#include "admin/advice.h"
+#include "tests/unit/admin/surveyed.h"
 
-namespace rift::cluster::test {
+namespace rift::admin::test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -124,4 +124,4 @@ TEST(Advice, FitsCpAndAtomicKeyspaces) {
 }
 
 }  // namespace
-}  // namespace rift::cluster::test
+}  // namespace rift::admin::test

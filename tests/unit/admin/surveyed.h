@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/members.h"
+#include "admin/members.h"
 #include "tests/kit/node_ids.h"
 
-namespace rift::cluster::test {
+namespace rift::admin::test {
 
 constexpr PartitionId bank{2};
 
@@ -75,4 +75,4 @@ struct Cluster {
   Survey survey;
 };
 
-}  // namespace rift::cluster::test
+}  // namespace rift::admin::test

@@ -1,10 +1,10 @@
-#include "cluster/diagnosis.h"
+#include "admin/diagnosis.h"
 
 #include <algorithm>
 
 #include <gtest/gtest.h>
 
-namespace rift::cluster {
+namespace rift::admin {
 namespace {
 
 TEST(Diagnosis, NamesAFollowerThatIsFarBehind) {
@@ -22,4 +22,4 @@ TEST(Diagnosis, NamesAFollowerThatIsFarBehind) {
 }
 
 }  // namespace
-}  // namespace rift::cluster
+}  // namespace rift::admin

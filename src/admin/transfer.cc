@@ -8,10 +8,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "admin/members.h"
 #include "base/node_list.h"
-#include "cluster/members.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 namespace {
 
 // Limits each call, and the time without progress. A leader gives a transfer up much sooner.
@@ -97,4 +97,4 @@ Result<std::vector<Group>> groups_to_transfer(const Survey& survey, const std::s
   return named;
 }
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

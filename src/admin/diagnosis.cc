@@ -1,4 +1,4 @@
-#include "cluster/diagnosis.h"
+#include "admin/diagnosis.h"
 
 #include <algorithm>
 #include <set>
@@ -9,7 +9,7 @@
 #include "access/certificates.h"
 #include "base/node_list.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 namespace {
 
 using Severity = Diagnosis::Severity;
@@ -197,4 +197,4 @@ std::vector<Diagnosis> diagnose(const Survey& survey) {
   return all;
 }
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

@@ -6,11 +6,11 @@
 #include <string>
 #include <vector>
 
+#include "admin/members.h"
+#include "admin/upkeep.h"
 #include "client/client.h"
-#include "cluster/members.h"
-#include "cluster/upkeep.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 
 // The reads that measured one level.
 struct Probe {
@@ -38,4 +38,4 @@ Advice measure_advice(Client& client, const Survey& survey, const topology::Keys
 // Returns one sentence.
 std::string sentence_of(const Advice& advice);
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

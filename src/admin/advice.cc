@@ -1,4 +1,4 @@
-#include "cluster/advice.h"
+#include "admin/advice.h"
 
 #include <algorithm>
 #include <chrono>
@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace rift::cluster {
+namespace rift::admin {
 namespace {
 
 using std::chrono::steady_clock;
@@ -172,4 +172,4 @@ std::string sentence_of(const Advice& advice) {
                      clause("ALL", advice.all, all_staleness, advice.margins.all));
 }
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "cluster/members.h"
+#include "admin/members.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 
 struct Diagnosis {
   enum class Severity : std::uint8_t { ok, warning, problem };
@@ -19,4 +19,4 @@ struct Diagnosis {
 // At least one for each topic.
 std::vector<Diagnosis> diagnose(const Survey& survey);
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

@@ -16,7 +16,7 @@
 #include "base/time.h"
 #include "client/admin.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 
 // One group, as reported by its leader; if several nodes claim to lead, by the one with the highest
 // term.
@@ -166,4 +166,4 @@ Margins margins_of(const Survey& survey, const topology::Keyspace& keyspace);
 // needs each level on its owners and on its next owners, so the weaker of the two counts.
 std::string what_can_fail(const Survey& survey, const topology::Keyspace& keyspace);
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

@@ -1,8 +1,8 @@
-#include "cluster/rebalance.h"
+#include "admin/rebalance.h"
 
 #include <fmt/format.h>
 
-namespace rift::cluster {
+namespace rift::admin {
 namespace {
 
 using Moves = topology::KeyspaceAlteration::Moves;
@@ -56,4 +56,4 @@ Result<Rebalancing> plan_rebalance(const topology::Catalog& map, const Rebalance
   return plan;
 }
 
-}  // namespace rift::cluster
+}  // namespace rift::admin

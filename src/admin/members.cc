@@ -1,4 +1,4 @@
-#include "cluster/members.h"
+#include "admin/members.h"
 
 #include <algorithm>
 #include <chrono>
@@ -9,15 +9,15 @@
 
 #include <fmt/format.h>
 
+#include "admin/kept_connections.h"
+#include "admin/moves.h"
 #include "base/address.h"
 #include "base/limits.h"
 #include "base/node_list.h"
-#include "cluster/kept_connections.h"
-#include "cluster/moves.h"
 #include "topology/changes.h"
 #include "topology/owners.h"
 
-namespace rift::cluster {
+namespace rift::admin {
 namespace {
 
 using topology::MemberChange;
@@ -490,4 +490,4 @@ std::string what_can_fail(const Survey& survey, const topology::Keyspace& keyspa
   return fmt::format("{}; {} stop{} writes", up, failures(worst->spare() + 1), worst->spare() == 0 ? "s" : "");
 }
 
-}  // namespace rift::cluster
+}  // namespace rift::admin
