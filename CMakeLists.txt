@@ -47,40 +47,43 @@ add_library(rift_public_headers INTERFACE)
 target_include_directories(rift_public_headers INTERFACE include)
 rift_module(sdk        DEPS topology kv caller client PUBLIC rift_public_headers)
 rift_module(server     DEPS env topology kv access wire rpc ap node engine reactor transport api redis
-                     PRIVATE tomlplusplus::tomlplusplus prometheus-cpp::core rift_asio OpenSSL::SSL)
+                       PRIVATE tomlplusplus::tomlplusplus prometheus-cpp::core rift_asio OpenSSL::SSL)
 target_compile_definitions(rift_server PRIVATE RIFT_VERSION="${PROJECT_VERSION}")
 
-rift_module(admin        COLD DEPS env topology access client)
-rift_module(cluster      COLD DIR cluster DEPS env topology access client PRIVATE rift_asio nlohmann_json::nlohmann_json)
+rift_module(admin        COLD DEPS topology access client)
+rift_module(cluster      COLD DIR cluster DEPS env PRIVATE rift_asio nlohmann_json::nlohmann_json)
 rift_module(backup       COLD HOT layer_file records
-                       DEPS topology causal kv wire ap caller client PRIVATE nlohmann_json::nlohmann_json)
+                         DEPS topology causal kv wire ap caller client PRIVATE nlohmann_json::nlohmann_json)
 rift_module(chaos_check  DIR chaos/check DEPS history)
 rift_module(chaos_fault  DIR chaos/fault)
 rift_module(chaos_load   DIR chaos/load DEPS topology kv caller history)
 rift_module(chaos_experiment COLD DIR chaos/experiment
-                       DEPS topology kv caller history chaos_check chaos_fault chaos_load
-                       PRIVATE tomlplusplus::tomlplusplus)
+                         DEPS topology kv caller history chaos_check chaos_fault chaos_load
+                         PRIVATE tomlplusplus::tomlplusplus)
 rift_module(chaos_report COLD DIR chaos/report
-                       DEPS history chaos_check chaos_fault chaos_experiment
-                       PRIVATE nlohmann_json::nlohmann_json)
+                         DEPS history chaos_check chaos_fault chaos_experiment
+                         PRIVATE nlohmann_json::nlohmann_json)
 rift_module(chaos_sim    DIR chaos/sim DEPS env topology causal wire node caller)
 rift_module(chaos_run    DIR chaos/run
-                       DEPS topology causal kv wire cp caller history chaos_sim chaos_load chaos_check chaos_fault
-                            chaos_experiment redis backup)
+                         DEPS topology causal kv wire cp caller history chaos_sim chaos_load chaos_check chaos_fault
+                              chaos_experiment)
+rift_module(chaos_storm  DIR chaos/storm
+                         DEPS topology causal kv wire caller history redis backup chaos_sim chaos_load chaos_check chaos_fault
+                              chaos_run)
 rift_module(chaos_live   DIR chaos/live
-                       DEPS env topology kv client history admin cluster chaos_load chaos_check chaos_fault chaos_experiment
-                       PRIVATE rift_asio rift_hiredis nlohmann_json::nlohmann_json)
+                         DEPS env topology kv client history admin cluster chaos_load chaos_check chaos_fault chaos_experiment
+                         PRIVATE rift_asio rift_hiredis nlohmann_json::nlohmann_json)
 
 rift_module(bench DEPS topology kv client admin cluster chaos_live PRIVATE rift_proto_stubs)
 rift_module(chaos_lab    COLD DIR chaos/lab
-                       DEPS topology kv caller client history cluster chaos_load chaos_check chaos_fault chaos_experiment
-                            chaos_live chaos_report rpc server
-                       PRIVATE nlohmann_json::nlohmann_json)
+                         DEPS topology kv caller client history cluster chaos_load chaos_check chaos_fault chaos_experiment
+                              chaos_live chaos_report rpc server
+                         PRIVATE nlohmann_json::nlohmann_json)
 rift_module(cli COLD HOT import_export/csv_row import_export/json_pair import_export/pair_file import_export/pair_table
                          common/read_text
-              DEPS env topology kv access caller client transport server admin cluster backup bench history
-                   chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_lab
-              PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json rift_edit)
+                DEPS env topology kv access caller client transport server admin cluster backup bench history
+                     chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_storm chaos_lab
+                PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json rift_edit)
 
 include(experiments)  # the files of chaos/experiment, inside the program
 include(lab)          # and those of the lab's page

@@ -15,12 +15,12 @@
 #include "chaos/run/versions.h"
 #include "history/record.h"
 
-namespace rift::chaos::sim {
+namespace rift::chaos::run {
 namespace {
 
 using Copy = std::map<std::string, InspectedKey>;  // one node's copy of one keyspace
 
-std::map<NodeId, Copy> copies_of(Cluster& cluster, const std::string& keyspace) {
+std::map<NodeId, Copy> copies_of(sim::Cluster& cluster, const std::string& keyspace) {
   std::map<NodeId, Copy> result;
   for (const NodeId id : cluster.ids()) {
     auto keys = cluster.inspect(id, keyspace);
@@ -32,7 +32,7 @@ std::map<NodeId, Copy> copies_of(Cluster& cluster, const std::string& keyspace) 
 }
 
 // The copies of the nodes that own the keyspace's first partition in the newest cluster map.
-std::map<NodeId, Copy> copies_of_cp_owners(Cluster& cluster, const std::string& keyspace) {
+std::map<NodeId, Copy> copies_of_cp_owners(sim::Cluster& cluster, const std::string& keyspace) {
   auto copies = copies_of(cluster, keyspace);
   const auto owners = cluster.owners(keyspace);
   std::erase_if(copies, [&](const auto& entry) { return !holds(owners, entry.first); });
@@ -119,7 +119,7 @@ std::vector<Answered> only(const std::vector<Answered>& answers, const std::stri
 
 }  // namespace
 
-bool has_fallback(Cluster& cluster, const std::string& keyspace) {
+bool has_fallback(sim::Cluster& cluster, const std::string& keyspace) {
   const std::vector<NodeId> ids = cluster.ids();
   const auto map = cluster.catalog();
   return std::any_of(ids.begin(), ids.end(), [&](NodeId id) {
@@ -133,7 +133,7 @@ bool has_fallback(Cluster& cluster, const std::string& keyspace) {
   });
 }
 
-std::string find_disagreement(Cluster& cluster, const std::string& keyspace) {
+std::string find_disagreement(sim::Cluster& cluster, const std::string& keyspace) {
   if (has_fallback(cluster, keyspace)) return "a fallback replica still holds writes for the owners";
   const auto copies = copies_of(cluster, keyspace);
   const auto map = cluster.keyspace(keyspace);
@@ -152,11 +152,11 @@ std::string find_disagreement(Cluster& cluster, const std::string& keyspace) {
   return {};
 }
 
-bool has_converged(Cluster& cluster, const std::string& keyspace) {
+bool has_converged(sim::Cluster& cluster, const std::string& keyspace) {
   return find_disagreement(cluster, keyspace).empty();
 }
 
-void judge_cp(Cluster& cluster, const std::string& keyspace, const check::History& history,
+void judge_cp(sim::Cluster& cluster, const std::string& keyspace, const check::History& history,
               const std::vector<Answered>& answers, std::vector<std::string>& failures) {
   // Ask only the owners. A node that was removed while it was unreachable may keep its old copy.
   const Final end = final_of(copies_of_cp_owners(cluster, keyspace), keyspace, history);
@@ -180,7 +180,7 @@ void judge_cp(Cluster& cluster, const std::string& keyspace, const check::Histor
   judge_one_version_per_value(only(answers, keyspace), end.held, failures);
 }
 
-void judge_ap(Cluster& cluster, const std::string& keyspace, const check::History& history, const SimStore& store,
+void judge_ap(sim::Cluster& cluster, const std::string& keyspace, const check::History& history, const SimStore& store,
               std::vector<std::string>& failures) {
   const auto copies = copies_of(cluster, keyspace);
   const Final end = final_of(copies, keyspace, history);
@@ -213,10 +213,10 @@ void judge_ap(Cluster& cluster, const std::string& keyspace, const check::Histor
   judge_quorums(mine, failures);
 }
 
-void judge_steps(Cluster& cluster, std::vector<std::string>& failures) {
+void judge_steps(sim::Cluster& cluster, std::vector<std::string>& failures) {
   constexpr std::size_t steps_max = 1000;
   for (const auto& [id, node] : cluster.nodes()) {
-    const SimNode::Steps& worst = node->worst_tombstone_scan();
+    const sim::SimNode::Steps& worst = node->worst_tombstone_scan();
     if (worst.rows <= steps_max) continue;
     failures.push_back(fmt::format(
         "{}: {} erased rows of table {} were stepped over in one round, at {:.3f} s: work grows with history",
@@ -234,4 +234,4 @@ void judge_sessions(const std::string& keyspace, const check::History& history, 
                   report.offenders.front().read, report.offenders.front().before));
 }
 
-}  // namespace rift::chaos::sim
+}  // namespace rift::chaos::run

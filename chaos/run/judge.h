@@ -12,27 +12,27 @@
 #include "chaos/run/sim_store.h"
 #include "chaos/sim/cluster.h"
 
-namespace rift::chaos::sim {
+namespace rift::chaos::run {
 
 // Whether a fallback replica on a running node still holds writes for the owners (ap, level ANY).
-bool has_fallback(Cluster& cluster, const std::string& keyspace);
+bool has_fallback(sim::Cluster& cluster, const std::string& keyspace);
 
 // Returns why the keyspace has not converged: a fallback replica that still holds writes, an owner
 // that cannot be inspected, or the first key whose owners differ, with the version of each. Returns
 // an empty text if it has: all owners hold the same version of every key, with the same value.
-std::string find_disagreement(Cluster& cluster, const std::string& keyspace);
-bool has_converged(Cluster& cluster, const std::string& keyspace);
+std::string find_disagreement(sim::Cluster& cluster, const std::string& keyspace);
+bool has_converged(sim::Cluster& cluster, const std::string& keyspace);
 
 // Call these two when the owners have had time to agree: an owner that is still behind counts as a
 // violation. `answers` covers all keyspaces.
-void judge_cp(Cluster& cluster, const std::string& keyspace, const check::History& history,
+void judge_cp(sim::Cluster& cluster, const std::string& keyspace, const check::History& history,
               const std::vector<Answered>& answers, std::vector<std::string>& failures);
-void judge_ap(Cluster& cluster, const std::string& keyspace, const check::History& history, const SimStore& store,
+void judge_ap(sim::Cluster& cluster, const std::string& keyspace, const check::History& history, const SimStore& store,
               std::vector<std::string>& failures);
 // A round of a shard may step over a bounded number of erased rows only: the work of a round must
 // not grow with the history of the store.
-void judge_steps(Cluster& cluster, std::vector<std::string>& failures);
+void judge_steps(sim::Cluster& cluster, std::vector<std::string>& failures);
 // Clients with tokens must read their own earlier reads and writes, whichever nodes they use (ap).
 void judge_sessions(const std::string& keyspace, const check::History& history, std::vector<std::string>& failures);
 
-}  // namespace rift::chaos::sim
+}  // namespace rift::chaos::run

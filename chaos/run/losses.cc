@@ -12,12 +12,12 @@
 #include "wire/keys.h"
 #include "wire/records.h"
 
-namespace rift::chaos::sim {
+namespace rift::chaos::run {
 namespace {
 
 using Dots = std::set<causal::Dot>;
 
-void add_versions_held(NodeId node, SimDisk& disk, const topology::Keyspace& keyspace, Dots& versions) {
+void add_versions_held(NodeId node, sim::SimDisk& disk, const topology::Keyspace& keyspace, Dots& versions) {
   constexpr std::size_t all = std::numeric_limits<std::size_t>::max();
   for (const topology::Partition& partition : keyspace.partitions) {
     if (!holds(partition.owners, node)) continue;
@@ -30,7 +30,7 @@ void add_versions_held(NodeId node, SimDisk& disk, const topology::Keyspace& key
 // Follows writes back from the given versions to every version that their writers had seen.
 class Past {
  public:
-  Past(Cluster& cluster, const SimStore& store) : cluster_(cluster), store_(store) {}
+  Past(sim::Cluster& cluster, const SimStore& store) : cluster_(cluster), store_(store) {}
 
   Dots seen_by(const Dots& versions) const {
     Dots seen = versions;
@@ -41,7 +41,7 @@ class Past {
     while (!open.empty()) {
       const causal::Dot next = open.back();
       open.pop_back();
-      const Lineage::Write* write = find(next);
+      const sim::Lineage::Write* write = find(next);
       if (write == nullptr) continue;
       if (write->over) add(*write->over);
       // A client with a token has seen the version that the token names.
@@ -51,7 +51,7 @@ class Past {
   }
 
  private:
-  const Lineage::Write* find(const causal::Dot& dot) const {
+  const sim::Lineage::Write* find(const causal::Dot& dot) const {
     const auto node = cluster_.nodes().find(dot.node);
     if (node == cluster_.nodes().end()) return nullptr;
     const auto& writes = node->second->disk().lineage().writes();
@@ -59,11 +59,11 @@ class Past {
     return it == writes.end() ? nullptr : &it->second;
   }
 
-  Cluster& cluster_;
+  sim::Cluster& cluster_;
   const SimStore& store_;
 };
 
-Dots losses_reported_by(SimNode& node, const std::string& keyspace) {
+Dots losses_reported_by(sim::SimNode& node, const std::string& keyspace) {
   Dots reported;
   for (const ConcurrentLoss& loss : ledger_of(node, keyspace)) reported.insert(dot_of(loss.loser.version));
   return reported;
@@ -71,7 +71,7 @@ Dots losses_reported_by(SimNode& node, const std::string& keyspace) {
 
 }  // namespace
 
-std::vector<ConcurrentLoss> ledger_of(SimNode& node, const std::string& keyspace) {
+std::vector<ConcurrentLoss> ledger_of(sim::SimNode& node, const std::string& keyspace) {
   std::vector<ConcurrentLoss> losses;
   std::string cursor;
   do {
@@ -88,7 +88,7 @@ causal::Dot dot_of(const Version& version) {
   return {.node = version.dot_node, .incarnation = version.dot_incarnation, .sequence = version.dot_sequence};
 }
 
-Dots find_died_with_disks(Cluster& cluster, const std::vector<Answered>& answers) {
+Dots find_died_with_disks(sim::Cluster& cluster, const std::vector<Answered>& answers) {
   Dots dead;
   for (const Answered& answer : answers) {
     const bool is_weak = answer.level == Level::one || answer.level == Level::any;
@@ -105,7 +105,7 @@ Dots find_died_with_disks(Cluster& cluster, const std::vector<Answered>& answers
   return dead;
 }
 
-std::vector<SilentLoss> find_silent_losses(Cluster& cluster, const std::string& keyspace, const SimStore& store) {
+std::vector<SilentLoss> find_silent_losses(sim::Cluster& cluster, const std::string& keyspace, const SimStore& store) {
   const auto map = cluster.keyspace(keyspace);
   if (map->atomic) return {};
   const Past past(cluster, store);
@@ -123,7 +123,7 @@ std::vector<SilentLoss> find_silent_losses(Cluster& cluster, const std::string& 
   Dots held;
   Dots told_before;
   for (auto& [id, node] : cluster.nodes()) {
-    const Lineage& lineage = node->disk().lineage();
+    const sim::Lineage& lineage = node->disk().lineage();
     held.insert(lineage.held().begin(), lineage.held().end());
     told_before.insert(lineage.losses_recorded_on_earlier_disks().begin(),
                        lineage.losses_recorded_on_earlier_disks().end());
@@ -160,7 +160,7 @@ std::string describe(const SilentLoss& loss) {
       write, to_string(*loss.untold_by));
 }
 
-void judge_ledgers(Cluster& cluster, const std::string& keyspace, std::vector<std::string>& failures) {
+void judge_ledgers(sim::Cluster& cluster, const std::string& keyspace, std::vector<std::string>& failures) {
   const auto map = cluster.keyspace(keyspace);
   for (auto& [id, node] : cluster.nodes()) {
     if (!node->is_up()) continue;
@@ -177,4 +177,4 @@ void judge_ledgers(Cluster& cluster, const std::string& keyspace, std::vector<st
   }
 }
 
-}  // namespace rift::chaos::sim
+}  // namespace rift::chaos::run

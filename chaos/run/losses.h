@@ -14,17 +14,17 @@
 #include "chaos/run/sim_store.h"
 #include "chaos/sim/cluster.h"
 
-namespace rift::chaos::sim {
+namespace rift::chaos::run {
 
 // Returns what `rift conflicts` shows of one node, which must be up.
-std::vector<ConcurrentLoss> ledger_of(SimNode& node, const std::string& keyspace);
+std::vector<ConcurrentLoss> ledger_of(sim::SimNode& node, const std::string& keyspace);
 
 // The dot (node, incarnation, sequence) identifies a write of an ap keyspace.
 causal::Dot dot_of(const Version& version);
 
 // Returns the writes that may be gone because a disk was replaced: they were acknowledged at ONE or
 // ANY, the replaced disk held them, and no remaining disk ever did.
-std::set<causal::Dot> find_died_with_disks(Cluster& cluster, const std::vector<Answered>& answers);
+std::set<causal::Dot> find_died_with_disks(sim::Cluster& cluster, const std::vector<Answered>& answers);
 
 struct SilentLoss {
   Answered write;
@@ -35,10 +35,10 @@ struct SilentLoss {
 // Returns the acknowledged writes of the keyspace that are gone silently and did not die with a
 // disk. Every node must be up. An atomic keyspace has none: it orders all writes, and its history
 // is checked for that.
-std::vector<SilentLoss> find_silent_losses(Cluster& cluster, const std::string& keyspace, const SimStore& store);
+std::vector<SilentLoss> find_silent_losses(sim::Cluster& cluster, const std::string& keyspace, const SimStore& store);
 std::string describe(const SilentLoss& loss);
 
 // Every loss that a node's ledger has recorded must still be reported by that node.
-void judge_ledgers(Cluster& cluster, const std::string& keyspace, std::vector<std::string>& failures);
+void judge_ledgers(sim::Cluster& cluster, const std::string& keyspace, std::vector<std::string>& failures);
 
-}  // namespace rift::chaos::sim
+}  // namespace rift::chaos::run

@@ -10,7 +10,7 @@
 #include "wire/keys.h"
 #include "wire/records.h"
 
-namespace rift::chaos::sim {
+namespace rift::chaos::run {
 namespace {
 
 constexpr std::size_t log_page_keys = 4096;
@@ -37,7 +37,7 @@ void Observer::compare_logs_again() {
 // check.
 void Observer::look() {
   for (const NodeId id : cluster_.ids()) {
-    SimNode& node = cluster_.node(id);
+    sim::SimNode& node = cluster_.node(id);
     if (!node.is_up()) continue;
     const std::pair now(node.life(), node.executor().tasks_begun());
     if (std::exchange(looked_[id], now) == now) continue;
@@ -90,7 +90,7 @@ void Observer::compare_logs() {
 // read once per incarnation.
 void Observer::compare_log(NodeId id, const ReplicaStatus& replica) {
   const PartitionId partition = replica.partition;
-  SimDisk& disk = cluster_.node(id).disk();
+  sim::SimDisk& disk = cluster_.node(id).disk();
   if (disk.has_refused()) return;  // its log is out of date until it accepts the batch
   // Tells which records on the disk are this replica's current ones.
   const auto space = cp::find_space(partition, disk);
@@ -130,4 +130,4 @@ void Observer::say(const std::string& rule, std::string sentence) {
   if (said_[rule]++ < said_max) broken_.push_back(std::move(sentence));
 }
 
-}  // namespace rift::chaos::sim
+}  // namespace rift::chaos::run

@@ -12,7 +12,7 @@
 #include "chaos/sim/cluster.h"
 #include "cp/replica.h"
 
-namespace rift::chaos::sim {
+namespace rift::chaos::run {
 
 class Observer {
  public:
@@ -22,7 +22,7 @@ class Observer {
     // Longer, because reading the logs is expensive.
     Duration logs_every = std::chrono::milliseconds(250);
   };
-  Observer(World& world, Cluster& cluster, const Options& options)
+  Observer(sim::World& world, sim::Cluster& cluster, const Options& options)
       : world_(world), cluster_(cluster), options_(options) {}
   Observer(const Observer&) = delete;
   Observer& operator=(const Observer&) = delete;
@@ -51,8 +51,8 @@ class Observer {
   void compare_log(NodeId id, const ReplicaStatus& replica);
   void say(const std::string& rule, std::string sentence);
 
-  World& world_;
-  Cluster& cluster_;
+  sim::World& world_;
+  sim::Cluster& cluster_;
   Options options_;
   // For each node: its incarnation and the number of tasks that it had begun, at the last check.
   std::map<NodeId, std::pair<std::uint64_t, std::uint64_t>> looked_;
@@ -68,4 +68,4 @@ class Observer {
   std::vector<std::string> broken_;
 };
 
-}  // namespace rift::chaos::sim
+}  // namespace rift::chaos::run

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-namespace rift::chaos::sim {
+namespace rift::chaos::run {
 
 void SimLinks::cut(std::uint64_t id, const fault::Links& links) {
   Fault& fault = faults_[id];
@@ -14,7 +14,7 @@ void SimLinks::cut(std::uint64_t id, const fault::Links& links) {
   }
 }
 
-void SimLinks::shape(std::uint64_t id, const fault::Links& links, const SimNetwork::LinkQuality& quality) {
+void SimLinks::shape(std::uint64_t id, const fault::Links& links, const sim::SimNetwork::LinkQuality& quality) {
   Fault& fault = faults_[id];
   fault.quality = quality;
   for (const fault::Link& link : links) fault.before[link] = cluster_.network().slowed(link.from, link.to);
@@ -22,7 +22,7 @@ void SimLinks::shape(std::uint64_t id, const fault::Links& links, const SimNetwo
 }
 
 void SimLinks::apply(const fault::Link& link) {
-  SimNetwork::LinkQuality sum;
+  sim::SimNetwork::LinkQuality sum;
   for (const auto& [id, fault] : faults_) {
     if (fault.is_cut || !fault.before.contains(link)) continue;
     sum.delay = std::max(sum.delay, fault.quality.delay);
@@ -68,4 +68,4 @@ std::vector<check::LinkProof> SimLinks::end(std::uint64_t id) {
   return proofs;
 }
 
-}  // namespace rift::chaos::sim
+}  // namespace rift::chaos::run

@@ -10,15 +10,15 @@
 #include "chaos/fault/fault.h"
 #include "chaos/sim/cluster.h"
 
-namespace rift::chaos::sim {
+namespace rift::chaos::run {
 
 class SimLinks {
  public:
-  explicit SimLinks(Cluster& cluster) : cluster_(cluster) {}
+  explicit SimLinks(sim::Cluster& cluster) : cluster_(cluster) {}
 
   void cut(std::uint64_t id, const fault::Links& links);
   // Adds the faults of all living shapes: the longest delay, the largest loss, the lowest limit.
-  void shape(std::uint64_t id, const fault::Links& links, const SimNetwork::LinkQuality& quality);
+  void shape(std::uint64_t id, const fault::Links& links, const sim::SimNetwork::LinkQuality& quality);
   // Ends the fault with this id. Returns what its cut has held on each link.
   std::vector<check::LinkProof> end(std::uint64_t id);
   // Frames that were late on each link of the shape between `running` nodes: the least of them, so
@@ -31,13 +31,13 @@ class SimLinks {
   struct Fault {
     bool is_cut = false;
     std::map<fault::Link, std::uint64_t> before;  // the counter of each link when the fault began
-    SimNetwork::LinkQuality quality{};
+    sim::SimNetwork::LinkQuality quality{};
   };
   void apply(const fault::Link& link);
 
-  Cluster& cluster_;
+  sim::Cluster& cluster_;
   std::map<std::uint64_t, Fault> faults_;
   std::map<fault::Link, std::size_t> cuts_;  // how many cuts each link has
 };
 
-}  // namespace rift::chaos::sim
+}  // namespace rift::chaos::run

@@ -9,7 +9,7 @@
 #include "chaos/run/losses.h"
 #include "history/record.h"
 
-namespace rift::chaos::sim {
+namespace rift::chaos::run {
 namespace {
 
 constexpr Duration settle_limit = std::chrono::seconds(10);
@@ -18,7 +18,7 @@ constexpr Duration restart_time = std::chrono::milliseconds(500);  // of a clean
 
 // The keys whose past an owner may have purged: those that were deleted, and those that it lacks.
 // Nothing on its disk accounts for their writes any more, so only the history judges them.
-std::set<std::string> purged_keys(Cluster& cluster, const std::string& keyspace, const SimStore& store) {
+std::set<std::string> purged_keys(sim::Cluster& cluster, const std::string& keyspace, const SimStore& store) {
   const auto map = cluster.keyspace(keyspace);
   bool has_purged = false;
   std::set<std::pair<NodeId, std::string>> held;
@@ -40,7 +40,7 @@ std::set<std::string> purged_keys(Cluster& cluster, const std::string& keyspace,
 
 }  // namespace
 
-SimStage::SimStage(std::uint64_t seed, World::Narrator narrator) : world_(seed) {
+SimStage::SimStage(std::uint64_t seed, sim::World::Narrator narrator) : world_(seed) {
   world_.set_narrator(std::move(narrator));
 }
 SimStage::~SimStage() = default;
@@ -63,14 +63,14 @@ Result<void> SimStage::set_up(const experiment::Experiment& experiment) {
     return fail(Code::unsupported,
                 "simulated nodes have no Redis port: run this experiment with --on processes, or take 'protocol' out "
                 "of its file");
-  Cluster::Options shape;
+  sim::Cluster::Options shape;
   shape.nodes = experiment.founders();
   // Prevents leadership transfers that the experiment does not ask for.
   shape.cp.spread_after = std::chrono::hours(1);
   shape.wall_offset_max = std::chrono::duration_cast<std::chrono::milliseconds>(experiment.clocks_apart);
-  cluster_ = std::make_unique<Cluster>(world_, shape);
+  cluster_ = std::make_unique<sim::Cluster>(world_, shape);
   links_ = std::make_unique<SimLinks>(*cluster_);
-  administrator_ = std::make_unique<Administrator>(*cluster_, [this] {
+  administrator_ = std::make_unique<sim::Administrator>(*cluster_, [this] {
     auto able = members();
     std::erase_if(able, [this](NodeId node) { return !is_with_majority(node); });
     return able;
@@ -129,7 +129,7 @@ bool SimStage::is_with_majority(NodeId node) {
   return static_cast<std::size_t>(reached) * 2 > all.size();
 }
 
-void SimStage::crash(NodeId node, SimDisk::Crash kind) {
+void SimStage::crash(NodeId node, sim::SimDisk::Crash kind) {
   if (!cluster_->node(node).is_up()) return;
   cluster_->node(node).crash(kind);
   store_->node_down(node);
@@ -153,7 +153,7 @@ void SimStage::restart_cleanly(Begun& begun, const fault::Nodes& nodes, std::siz
 
 void SimStage::trouble_disk(const fault::Disk& disk, bool begins) {
   for (const NodeId node : disk.nodes) {
-    SimDisk& of_node = cluster_->node(node).disk();
+    sim::SimDisk& of_node = cluster_->node(node).disk();
     switch (disk.trouble) {
       case fault::DiskTrouble::full:
         of_node.press(begins ? env::Pressure::disk_full : env::Pressure::none);
@@ -224,28 +224,29 @@ void SimStage::strike(experiment::FaultId id, Duration lasts) {
     for (const NodeId node : nodes) act(node), ++begun.done;
   };
   std::visit(
-      overloaded{[&](const fault::Cut& f) { links_->cut(id, f.links()); },
-                 [&](const fault::Delay& f) { links_->shape(id, f.links, {.delay = f.delay, .jitter = f.jitter}); },
-                 [&](const fault::Loss& f) { links_->shape(id, f.links, {.packet_loss = f.share}); },
-                 [&](const fault::Limit& f) { links_->shape(id, f.links, {.bytes_per_second = f.bytes_per_second}); },
-                 [&](const fault::Garble& f) {
-                   begun.before = cluster_->network().repeated_or_reordered();
-                   cluster_->network().set_faults({.repeat = f.repeat, .reorder = f.reorder});
-                 },
-                 [&](const fault::Reset&) {},
-                 [&](const fault::Kill& f) { each(f.nodes, [&](NodeId node) { crash(node, SimDisk::Crash::kill); }); },
-                 [&](const fault::PowerLoss& f) {
-                   each(f.nodes, [&](NodeId node) { crash(node, SimDisk::Crash::power_loss); });
-                 },
-                 [&](const fault::Pause& f) {
-                   each(f.nodes, [&](NodeId node) { cluster_->node(node).pause(lasts), paused_.insert(node); });
-                 },
-                 [&](const fault::Restart& f) { restart_cleanly(begun, f.nodes, 0); },
-                 [&](const fault::StepClock& f) {
-                   each(f.nodes, [&](NodeId node) { cluster_->node(node).executor().step_wall(f.by); });
-                 },
-                 [&](const fault::Disk& f) { trouble_disk(f, true), begun.done = f.nodes.size(); },
-                 [&](const fault::ChangeMembers& f) { change_members(f), ++begun.done; }},
+      overloaded{
+          [&](const fault::Cut& f) { links_->cut(id, f.links()); },
+          [&](const fault::Delay& f) { links_->shape(id, f.links, {.delay = f.delay, .jitter = f.jitter}); },
+          [&](const fault::Loss& f) { links_->shape(id, f.links, {.packet_loss = f.share}); },
+          [&](const fault::Limit& f) { links_->shape(id, f.links, {.bytes_per_second = f.bytes_per_second}); },
+          [&](const fault::Garble& f) {
+            begun.before = cluster_->network().repeated_or_reordered();
+            cluster_->network().set_faults({.repeat = f.repeat, .reorder = f.reorder});
+          },
+          [&](const fault::Reset&) {},
+          [&](const fault::Kill& f) { each(f.nodes, [&](NodeId node) { crash(node, sim::SimDisk::Crash::kill); }); },
+          [&](const fault::PowerLoss& f) {
+            each(f.nodes, [&](NodeId node) { crash(node, sim::SimDisk::Crash::power_loss); });
+          },
+          [&](const fault::Pause& f) {
+            each(f.nodes, [&](NodeId node) { cluster_->node(node).pause(lasts), paused_.insert(node); });
+          },
+          [&](const fault::Restart& f) { restart_cleanly(begun, f.nodes, 0); },
+          [&](const fault::StepClock& f) {
+            each(f.nodes, [&](NodeId node) { cluster_->node(node).executor().step_wall(f.by); });
+          },
+          [&](const fault::Disk& f) { trouble_disk(f, true), begun.done = f.nodes.size(); },
+          [&](const fault::ChangeMembers& f) { change_members(f), ++begun.done; }},
       begun.fault);
 }
 
@@ -300,7 +301,7 @@ Result<std::vector<InspectedKey>> SimStage::copy_of(NodeId node, const std::stri
 
 Result<std::vector<ConcurrentLoss>> SimStage::ledger_of(NodeId node, const std::string& keyspace) {
   if (!cluster_->node(node).is_up()) return fail(Code::unreachable, "it is down");
-  return sim::ledger_of(cluster_->node(node), keyspace);
+  return run::ledger_of(cluster_->node(node), keyspace);
 }
 
 void SimStage::start_sampling() { sample(); }
@@ -351,4 +352,4 @@ Result<void> SimStage::start_programs(const experiment::LoadPlan&) {
   return fail(Code::unsupported, why_no_programs());
 }
 
-}  // namespace rift::chaos::sim
+}  // namespace rift::chaos::run

@@ -15,11 +15,11 @@
 #include "chaos/run/sim_store.h"
 #include "chaos/sim/administrator.h"
 
-namespace rift::chaos::sim {
+namespace rift::chaos::run {
 
 class SimStage final : public experiment::Stage {
  public:
-  explicit SimStage(std::uint64_t seed, World::Narrator narrator = {});
+  explicit SimStage(std::uint64_t seed, sim::World::Narrator narrator = {});
   ~SimStage() override;
 
   std::string_view name() const override { return "sim"; }
@@ -46,7 +46,7 @@ class SimStage final : public experiment::Stage {
   std::uint64_t count_program_operations() override { return 0; }
   Result<std::vector<Recorded>> stop_programs() override { return std::vector<Recorded>(); }
 
-  World& world() { return world_; }
+  sim::World& world() { return world_; }
 
  private:
   struct Begun {
@@ -57,19 +57,19 @@ class SimStage final : public experiment::Stage {
   void look();
   void sample();
   void strike(experiment::FaultId id, Duration lasts);
-  void crash(NodeId node, SimDisk::Crash kind);
+  void crash(NodeId node, sim::SimDisk::Crash kind);
   void restart_cleanly(Begun& begun, const fault::Nodes& nodes, std::size_t next);
   void trouble_disk(const fault::Disk& disk, bool begins);
   void change_members(const fault::ChangeMembers& change);
   bool have_members_changed();
   bool is_with_majority(NodeId node);
 
-  World world_;
-  std::unique_ptr<Cluster> cluster_;
+  sim::World world_;
+  std::unique_ptr<sim::Cluster> cluster_;
   std::unique_ptr<SimStore> store_;
   std::unique_ptr<Observer> observer_;
   std::unique_ptr<SimLinks> links_;
-  std::unique_ptr<Administrator> administrator_;
+  std::unique_ptr<sim::Administrator> administrator_;
   std::vector<topology::KeyspaceSpec> keyspaces_;
   std::uint32_t joined_ = 0;  // nodes that steps have added
   Time zero_{};
@@ -79,4 +79,4 @@ class SimStage final : public experiment::Stage {
   std::map<std::string, std::vector<check::VersionSample>> samples_;
 };
 
-}  // namespace rift::chaos::sim
+}  // namespace rift::chaos::run

@@ -3,7 +3,7 @@
 #include "base/hash.h"
 #include "causal/clock.h"
 
-namespace rift::chaos::sim {
+namespace rift::chaos::run {
 namespace {
 
 history::Kind kind_of(Verb verb) {
@@ -17,7 +17,7 @@ bool takes_token(Verb verb) { return is_single(verb) || is_update(verb); }
 
 }  // namespace
 
-void run_load(World& world, load::Load& load, Time start, Time end) {
+void run_load(sim::World& world, load::Load& load, Time start, Time end) {
   while (world.now() < end) {
     const auto due = load.next_due();
     const Time until = due ? std::min(start + due->time_since_epoch(), end) : end;
@@ -26,13 +26,13 @@ void run_load(World& world, load::Load& load, Time start, Time end) {
   }
 }
 
-SimClient& SimStore::client(const load::Ask& ask) {
+sim::SimClient& SimStore::client(const load::Ask& ask) {
   auto& client = clients_[{ask.client, ask.node}];
   if (client == nullptr) {
-    SimClient::Options options{.sink = SinkId(1000 + ask.client), .pinned = ask.node, .caller = {}};
+    sim::SimClient::Options options{.sink = SinkId(1000 + ask.client), .pinned = ask.node, .caller = {}};
     options.caller.retry = options_.retry;
     options.caller.deduplicate = options_.deduplicate;
-    client = std::make_unique<SimClient>(cluster_.world(), cluster_.nodes(), options);
+    client = std::make_unique<sim::SimClient>(cluster_.world(), cluster_.nodes(), options);
   }
   return *client;
 }
@@ -54,7 +54,7 @@ std::optional<Version> SimStore::token_of(std::uint64_t value_hash) const {
 
 bool SimStore::may_be_beyond_drift(const Version& version, Time since) {
   if (version.hlc == 0) return false;
-  SimNode& node = cluster_.node(version.dot_node);
+  sim::SimNode& node = cluster_.node(version.dot_node);
   const bool clock_known = node.is_up() && node.executor().wall_stepped() < since;
   if (!clock_known) return true;
   // The node made the stamp at some time after `since`. Compare with its clock at `since`, when the
@@ -98,4 +98,4 @@ void SimStore::node_down(NodeId node) {
   for (auto& [pin, client] : clients_) client->node_down(node);
 }
 
-}  // namespace rift::chaos::sim
+}  // namespace rift::chaos::run

@@ -11,7 +11,7 @@
 #include "chaos/sim/cluster.h"
 #include "chaos/sim/sim_client.h"
 
-namespace rift::chaos::sim {
+namespace rift::chaos::run {
 
 // An operation that was done. `version` is what a write created or a read returned; it is zero if
 // the key had none.
@@ -41,7 +41,7 @@ class SimStore final : public load::Store {
     bool tokens = false;
   };
   // The times passed to `done` count from `start`, as in a history. Those in answers() are World's.
-  SimStore(Cluster& cluster, const Options& options, Time start)
+  SimStore(sim::Cluster& cluster, const Options& options, Time start)
       : cluster_(cluster), options_(options), start_(start) {}
 
   void submit(const load::Ask& ask, Done done) override;
@@ -54,15 +54,15 @@ class SimStore final : public load::Store {
   std::optional<Version> token_of(std::uint64_t value_hash) const;
 
  private:
-  SimClient& client(const load::Ask& ask);
+  sim::SimClient& client(const load::Ask& ask);
   caller::Operation operation_of(const load::Ask& ask);
   void note(const load::Ask& ask, const Response& response, Time invoke);
   bool may_be_beyond_drift(const Version& version, Time since);
 
-  Cluster& cluster_;
+  sim::Cluster& cluster_;
   Options options_;
   Time start_;
-  std::map<std::pair<std::uint64_t, NodeId>, std::unique_ptr<SimClient>> clients_;
+  std::map<std::pair<std::uint64_t, NodeId>, std::unique_ptr<sim::SimClient>> clients_;
   // By client and keyspace. The partition of their entries is always 0: the key is enough.
   std::map<std::pair<std::uint64_t, std::string>, caller::SeenVersions> sessions_;
   std::vector<Answered> answers_;
@@ -71,6 +71,6 @@ class SimStore final : public load::Store {
 
 // Runs the world until `end` and submits each operation of the load when it is due. The times of
 // the load count from `start`.
-void run_load(World& world, load::Load& load, Time start, Time end);
+void run_load(sim::World& world, load::Load& load, Time start, Time end);
 
-}  // namespace rift::chaos::sim
+}  // namespace rift::chaos::run

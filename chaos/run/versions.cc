@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace rift::chaos::sim {
+namespace rift::chaos::run {
 namespace {
 
 auto order(const Version& version) {
@@ -108,4 +108,4 @@ void judge_quorums(const std::vector<Answered>& answers, std::vector<std::string
   }
 }
 
-}  // namespace rift::chaos::sim
+}  // namespace rift::chaos::run

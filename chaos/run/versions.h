@@ -11,7 +11,7 @@
 
 #include "chaos/run/sim_store.h"
 
-namespace rift::chaos::sim {
+namespace rift::chaos::run {
 
 // Orders the versions of an ap keyspace.
 bool is_older(const Version& a, const Version& b);
@@ -26,4 +26,4 @@ void judge_stamps(const std::vector<Answered>& answers, std::vector<std::string>
 // one that was answered before the read began.
 void judge_quorums(const std::vector<Answered>& answers, std::vector<std::string>& failures);
 
-}  // namespace rift::chaos::sim
+}  // namespace rift::chaos::run

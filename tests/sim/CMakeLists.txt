@@ -1,4 +1,4 @@
-rift_test_program(sim_test SOURCES "*_test.cc" DEPS chaos_run)
+rift_test_program(sim_test SOURCES "*_test.cc" DEPS chaos_storm)
 file(GLOB names RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *_test.cc)
 list(TRANSFORM names REPLACE "_test\\.cc$" "")
 list(REMOVE_ITEM names rows seeds mixed)

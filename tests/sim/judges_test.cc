@@ -5,9 +5,9 @@
 
 #include "base/assert.h"
 #include "chaos/run/judge.h"
-#include "chaos/run/lives.h"
 #include "chaos/run/losses.h"
-#include "chaos/run/sim_watcher.h"
+#include "chaos/storm/loads/lives.h"
+#include "chaos/storm/loads/sim_watcher.h"
 #include "wire/keys.h"
 #include "wire/records.h"
 
@@ -25,7 +25,7 @@ class LostWrites : public ::testing::Test {
   LostWrites() {
     MUST(cluster_.found());
     MUST(cluster_.create_keyspace({.name = "carts", .mode = Mode::ap, .copies = 3, .partitions = 1}));
-    store_.emplace(cluster_, SimStore::Options{}, world_.now());
+    store_.emplace(cluster_, run::SimStore::Options{}, world_.now());
   }
 
   void put(NodeId through, const std::string& value, Level level = Level::all, const std::string& to = "carts") {
@@ -62,11 +62,11 @@ class LostWrites : public ::testing::Test {
     blind.context = {{.node = seen.node, .incarnation = seen.incarnation, .sequence = seen.sequence}};
     return blind;
   }
-  std::size_t lost() { return find_silent_losses(cluster_, "carts", *store_).size(); }
+  std::size_t lost() { return run::find_silent_losses(cluster_, "carts", *store_).size(); }
 
   World world_{7};
   Cluster cluster_{world_, {.nodes = 3, .network = {}, .disk = {}}};
-  std::optional<SimStore> store_;
+  std::optional<run::SimStore> store_;
 };
 
 TEST_F(LostWrites, NoneWhereEachWriterHadSeenTheLast) {
@@ -87,7 +87,7 @@ TEST_F(LostWrites, AVersionThatNobodyHoldsIsLostAndSoIsWhatItStoodOn) {
 // The judge must not trust the context.
 TEST_F(LostWrites, AContextIsNotBelieved) {
   put(NodeId(1), "a");
-  const causal::Envelope blind = blind_write(dot_of(store_->answers().back().version));
+  const causal::Envelope blind = blind_write(run::dot_of(store_->answers().back().version));
   change_every_disk([&](env::WriteBatch& batch) { batch.erase(env::Table::state_ap, disk_key()); });
   change_every_disk([&](env::WriteBatch& batch) { batch.put(env::Table::state_ap, disk_key(), wire::encode(blind)); });
   EXPECT_EQ(lost(), 1U);
@@ -97,12 +97,12 @@ TEST_F(LostWrites, AContextIsNotBelieved) {
 // the write, because they may be lost next.
 TEST_F(LostWrites, EachDiskThatHasHeldAWriteMustTellWhatBecameOfIt) {
   put(NodeId(1), "a");
-  const causal::Dot first = dot_of(store_->answers().back().version);
+  const causal::Dot first = run::dot_of(store_->answers().back().version);
   const auto record = MUST(cluster_.node(NodeId(1)).disk().get(env::Table::state_ap, disk_key()));
   const causal::Envelope held = MUST(wire::decode_envelope(*record));
   const causal::Envelope blind = blind_write(first);
   change_disk(NodeId(3), [&](env::WriteBatch& batch) { batch.erase(env::Table::state_ap, disk_key()); });
-  const auto silent = find_silent_losses(cluster_, "carts", *store_);
+  const auto silent = run::find_silent_losses(cluster_, "carts", *store_);
   ASSERT_EQ(silent.size(), 1U);
   EXPECT_EQ(silent.front().untold_by, NodeId(3));
   change_disk(NodeId(3), [&](env::WriteBatch& batch) {
@@ -120,7 +120,7 @@ TEST_F(LostWrites, AWriteThatNoDiskHasEverHeldDidNotDieWithOne) {
   MUST(cluster_.create_keyspace(
       {.name = "hasty", .mode = Mode::ap, .copies = 3, .partitions = 1, .durability = topology::Durability::wal}));
   const auto was_held = [this] {
-    return cluster_.node(NodeId(1)).disk().lineage().held().contains(dot_of(store_->answers().back().version));
+    return cluster_.node(NodeId(1)).disk().lineage().held().contains(run::dot_of(store_->answers().back().version));
   };
   // Repeated, because a power loss may spare the write.
   for (int i = 0; i == 0 || (i < 20 && was_held()); ++i) {
@@ -137,8 +137,8 @@ TEST_F(LostWrites, AWriteThatNoDiskHasEverHeldDidNotDieWithOne) {
     world_.run_for(seconds(5));
   }
   ASSERT_FALSE(was_held());
-  EXPECT_TRUE(find_died_with_disks(cluster_, store_->answers()).empty());
-  EXPECT_EQ(find_silent_losses(cluster_, "hasty", *store_).size(), 1U);
+  EXPECT_TRUE(run::find_died_with_disks(cluster_, store_->answers()).empty());
+  EXPECT_EQ(run::find_silent_losses(cluster_, "hasty", *store_).size(), 1U);
 }
 
 TEST_F(LostWrites, WhatOnlyAReplacedDiskHeldMayBeGoneIfItWasAcknowledgedAtOne) {
@@ -148,19 +148,19 @@ TEST_F(LostWrites, WhatOnlyAReplacedDiskHeldMayBeGoneIfItWasAcknowledgedAtOne) {
   cluster_.heal();
   MUST(cluster_.restart(NodeId(1)));
   EXPECT_EQ(lost(), 0U);
-  EXPECT_EQ(find_died_with_disks(cluster_, store_->answers()).size(), 1U);
+  EXPECT_EQ(run::find_died_with_disks(cluster_, store_->answers()).size(), 1U);
 }
 
 TEST_F(LostWrites, AreReportedForEachOwnerOfARecreatedKeyspace) {
   MUST(cluster_.create_keyspace({.name = "reborn", .mode = Mode::ap, .copies = 3, .partitions = 1}));
-  RecreatedKeyspaceLoad load(cluster_, {});
+  storm::RecreatedKeyspaceLoad load(cluster_, {});
   load.start(world_.now() + seconds(1));
   world_.run_for(seconds(3));
   ASSERT_EQ(load.open_count(), 0U);
   std::vector<std::string> failures;
   load.judge(failures);
   EXPECT_THAT(failures, IsEmpty());
-  EXPECT_EQ(find_disagreement(cluster_, "reborn"), "");
+  EXPECT_EQ(run::find_disagreement(cluster_, "reborn"), "");
   const topology::Partition partition = cluster_.keyspace("reborn")->partitions.front();
   const NodeId last = partition.owners.back();
   change_disk(last, [&](env::WriteBatch& batch) {
@@ -169,21 +169,21 @@ TEST_F(LostWrites, AreReportedForEachOwnerOfARecreatedKeyspace) {
   load.judge(failures);
   EXPECT_THAT(failures, ElementsAre(AllOf(HasSubstr(to_string(last) + " does not hold them"),
                                           HasSubstr("the first is n1.1 at version "))));
-  EXPECT_THAT(find_disagreement(cluster_, "reborn"), HasSubstr(to_string(last) + " has nothing"));
-  EXPECT_FALSE(has_converged(cluster_, "reborn"));
+  EXPECT_THAT(run::find_disagreement(cluster_, "reborn"), HasSubstr(to_string(last) + " has nothing"));
+  EXPECT_FALSE(run::has_converged(cluster_, "reborn"));
 }
 
 TEST_F(LostWrites, AreReportedForEachWatcherThatWasNotTold) {
   MUST(cluster_.create_keyspace({.name = "bank", .mode = Mode::cp, .copies = 3, .partitions = 1}));
-  std::vector<std::unique_ptr<SimWatcher>> watchers;
+  std::vector<std::unique_ptr<storm::SimWatcher>> watchers;
   for (const SinkId sink : {SinkId(800'001), SinkId(800'002)}) {
-    watchers.push_back(std::make_unique<SimWatcher>(world_, cluster_.nodes(), sink,
-                                                    caller::WatchRange{.keyspace = "bank", .from = Revision(1)}));
+    watchers.push_back(std::make_unique<storm::SimWatcher>(
+        world_, cluster_.nodes(), sink, caller::WatchRange{.keyspace = "bank", .from = Revision(1)}));
     watchers.back()->start();
   }
   const auto judge = [&] {
     std::vector<std::string> failures;
-    judge_watchers(watchers, *cluster_.keyspace("bank"), store_->answers(), failures);
+    storm::judge_watchers(watchers, *cluster_.keyspace("bank"), store_->answers(), failures);
     return failures;
   };
   put(NodeId(1), "a", Level::unspecified, "bank");

@@ -9,7 +9,7 @@
 namespace rift::chaos::sim {
 namespace {
 
-std::vector<check::Row> good_rows(const experiment::Experiment& file, SimStage& stage) {
+std::vector<check::Row> good_rows(const experiment::Experiment& file, run::SimStage& stage) {
   std::vector<check::Row> rows = MUST(experiment::run_experiment(file, stage, {})).results.rows;
   for (const check::Row& row : rows) {
     EXPECT_TRUE(row.verdict == check::Verdict::pass || row.verdict == check::Verdict::expected)
@@ -19,7 +19,7 @@ std::vector<check::Row> good_rows(const experiment::Experiment& file, SimStage& 
 }
 
 TEST(ApExperiments, OnlyAGracePeriodMakesZombies) {
-  SimStage stage(1);
+  run::SimStage stage(1);
   const auto rows = good_rows(MUST(experiment::find_experiment("zombies")), stage);
   EXPECT_GT(rows.at(0).measured.zombies.judged, 100U);
   EXPECT_TRUE(rows.at(0).measured.zombies.lost.empty());
@@ -32,7 +32,7 @@ TEST(ApExperiments, KeepEverythingWhileOneMemberJoinsAndAnotherLeaves) {
     text += "[[keyspace]]\nname = \"" + merge + "\"\nmode = \"ap\"\npartitions = 2\nmerge = \"" + merge + "\"\n";
   text += "[[step]]\nat = \"2s\"\nmembers = \"add\"\nfor = \"8s\"\n";
   text += "[[step]]\nat = \"11s\"\nmembers = \"remove n1\"\nfor = \"8s\"\n";
-  SimStage stage(1);
+  run::SimStage stage(1);
   const auto rows =
       good_rows(MUST(experiment::parse_experiment("spares = 1\nlength = \"21s\"\n" + text, "moves")), stage);
   EXPECT_GT(rows.at(2).measured.elements.judged, 500U);

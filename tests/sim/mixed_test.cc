@@ -1,10 +1,10 @@
-// Mixed runs (chaos/run/mixed_run.h). `rift sim --with mixed --seeds N` replays a failure.
+// Mixed runs (chaos/storm/mixed_run.h). `rift sim --with mixed --seeds N` replays a failure.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 #include <set>
 
-#include "chaos/run/runner.h"
+#include "chaos/storm/runner.h"
 
 namespace rift::chaos::sim {
 namespace {
@@ -16,7 +16,7 @@ TEST(Mixed, CopiesEndEqualWithoutLossOrZombie) {
   const std::uint64_t seeds = given == nullptr ? mixed_seeds : std::strtoul(given, nullptr, 10);
   std::set<std::string> reached;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-    const RunResult result = run_seed({.seed = seed, .extra = Extra::mixed});
+    const storm::RunResult result = storm::run_seed({.seed = seed, .extra = storm::Extra::mixed});
     EXPECT_TRUE(result.passed()) << "rift sim --with mixed --seeds " << seed << "\n  " << result.failures.front();
     EXPECT_GT(result.operations, 100U) << seed;
     for (const auto& [mark, count] : result.marks) reached.insert(mark);

@@ -28,7 +28,7 @@ class MatrixRows : public ::testing::TestWithParam<const experiment::BuiltIn*> {
 
 TEST_P(MatrixRows, HoldsFromEverySeed) {
   const experiment::Experiment row = experiment::parse(*GetParam());
-  SimStage probe(1);
+  run::SimStage probe(1);
   for (const experiment::Step& step : row.steps) {
     if (!probe.why_not(step).empty()) GTEST_SKIP() << probe.why_not(step);
   }
@@ -38,7 +38,7 @@ TEST_P(MatrixRows, HoldsFromEverySeed) {
     return all == Verdict::expected || (all == Verdict::pass && !check::wants_a_violation(row.demands.begin()->second));
   };
   for (std::uint64_t seed = 1; seed <= seeds_per_row() && (seed <= 2 || !is_shown()); ++seed) {
-    SimStage stage(seed);
+    run::SimStage stage(seed);
     const auto outcome = experiment::run_experiment(row, stage, {.seed = seed});
     ASSERT_TRUE(outcome.has_value()) << outcome.error().detail;
     const check::Row& result = outcome->results.rows.front();
@@ -70,7 +70,7 @@ std::string name_of(const ::testing::TestParamInfo<const experiment::BuiltIn*>& 
 INSTANTIATE_TEST_SUITE_P(All, MatrixRows, ::testing::ValuesIn(all_rows()), &name_of);
 
 TEST(Loads, BeginAndEndWhenTheFileSays) {
-  SimStage stage(1);
+  run::SimStage stage(1);
   const auto file = MUST(experiment::parse_experiment("length = \"6s\"\n[[load]]\nat = \"2s\"\nfor = \"1s\"", "part"));
   const auto operations = MUST(experiment::run_experiment(file, stage, {})).history.operations;
   ASSERT_EQ(operations.size(), static_cast<std::size_t>(file.operations()));
@@ -85,7 +85,7 @@ TEST(Lessons, TheirAnswersAreWhatHappens) {
     const experiment::Experiment lesson = experiment::parse(one);
     if (lesson.lesson.question.empty()) continue;
     ++lessons;
-    SimStage stage(1);
+    run::SimStage stage(1);
     const experiment::Outcome outcome = MUST(experiment::run_experiment(lesson, stage, {}));
     for (const check::Row& row : outcome.results.rows) {
       EXPECT_TRUE(row.verdict == Verdict::pass || row.verdict == Verdict::expected)
@@ -100,7 +100,7 @@ TEST(MatrixRow, TheSameSeedGivesTheSameTrace) {
     const experiment::Experiment row = MUST(experiment::find_experiment(name));
     std::vector<std::uint64_t> traces;
     for (int i = 0; i < 2; ++i) {
-      SimStage stage(1);
+      run::SimStage stage(1);
       EXPECT_TRUE(experiment::run_experiment(row, stage, {.seed = 1}).has_value());
       traces.push_back(stage.world().trace_hash());
     }

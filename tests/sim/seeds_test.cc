@@ -8,7 +8,7 @@
 #include <cstdlib>
 #include <set>
 
-#include "chaos/run/runner.h"
+#include "chaos/storm/runner.h"
 
 namespace rift::chaos::sim {
 namespace {
@@ -22,7 +22,7 @@ std::uint64_t seed_count() {
 constexpr std::uint64_t seeds_for_every_branch = 100;
 constexpr std::uint64_t seeds_run_twice = 50;
 
-std::string describe(const RunResult& result) {
+std::string describe(const storm::RunResult& result) {
   std::string text =
       "replay with: rift sim --seeds " + std::to_string(result.seed) + ".." + std::to_string(result.seed);
   for (const std::string& failure : result.failures) text += "\n  " + failure;
@@ -40,7 +40,7 @@ TEST(Sim, SeedsPassRepeatAndReachTheRareBranches) {
   Duration simulated{};
   const auto begun = std::chrono::steady_clock::now();
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-    const RunResult first = run_seed({.seed = seed});
+    const storm::RunResult first = storm::run_seed({.seed = seed});
     EXPECT_TRUE(first.passed()) << describe(first);
     EXPECT_GT(first.operations, 100U) << describe(first);
     EXPECT_GT(first.acknowledged_writes, 20U) << describe(first);
@@ -49,7 +49,7 @@ TEST(Sim, SeedsPassRepeatAndReachTheRareBranches) {
     with_snapshots += first.marks.contains("cp.snapshot_installed") ? 1 : 0;
     simulated += first.simulated;
     if (seed > seeds_run_twice) continue;
-    const RunResult second = run_seed({.seed = seed});
+    const storm::RunResult second = storm::run_seed({.seed = seed});
     EXPECT_EQ(first.trace_hash, second.trace_hash) << describe(first);
   }
   const std::chrono::duration<double> wall = std::chrono::steady_clock::now() - begun;
@@ -136,9 +136,9 @@ TEST(Sim, SeedsPassRepeatAndReachTheRareBranches) {
 
 // Includes the extras that the seeds do not draw at the moment.
 TEST(Sim, AStormWithAnyExtraRepeatsItself) {
-  for (const ExtraSwitch& known : extra_switches) {
-    const RunOptions options{.seed = 3, .extra = known.extra};
-    EXPECT_EQ(run_seed(options).trace_hash, run_seed(options).trace_hash) << known.name;
+  for (const storm::ExtraSwitch& known : extra_switches) {
+    const storm::RunOptions options{.seed = 3, .extra = known.extra};
+    EXPECT_EQ(storm::run_seed(options).trace_hash, storm::run_seed(options).trace_hash) << known.name;
   }
 }
 

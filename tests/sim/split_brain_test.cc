@@ -18,7 +18,7 @@ std::string reasons(const check::Row& row) {
 }
 
 TEST(SplitBrain, CpStaysRightAndApStaysThere) {
-  SimStage stage(20'261'122);
+  run::SimStage stage(20'261'122);
   const auto outcome = experiment::run_experiment(MUST(experiment::find_experiment("split-brain")), stage, {.seed = 1});
   ASSERT_TRUE(outcome.has_value()) << outcome.error().detail;
   ASSERT_EQ(outcome->results.rows.size(), 3U);

@@ -396,7 +396,7 @@ TEST_F(AgedLosses, GoWithLaterOnesAndLeaveNothingToStepOver) {
   world_.run_for(seconds(1));
   EXPECT_GE(told, 10U);
   std::vector<std::string> failures;
-  judge_steps(cluster_, failures);
+  run::judge_steps(cluster_, failures);
   EXPECT_TRUE(failures.empty()) << failures.front();
 }
 

@@ -88,7 +88,7 @@ std::vector<Need> needs() {
 
 Exit doctor(const Context& context) {
   const chaos::live::LiveStage live({});
-  const chaos::sim::SimStage sim(1);
+  const chaos::run::SimStage sim(1);
   json faults = json::array();
   json machine = json::array();
   const bool is_text = context.format == Format::text;

@@ -101,7 +101,7 @@ Result<ExperimentRan> run(const ExperimentRun& wanted, Stop& stop) {
   std::optional<Scratch> scratch;
   std::unique_ptr<experiment::Stage> stage;
   if (wanted.on == On::sim) {
-    stage = std::make_unique<chaos::sim::SimStage>(wanted.seed);
+    stage = std::make_unique<chaos::run::SimStage>(wanted.seed);
   } else {
     scratch = TRY(Scratch::make(wanted.scratch));
     if (wanted.shows_progress) tell("starting {} nodes in {}\n", wanted.experiment.founders(), scratch->path());

@@ -8,7 +8,7 @@
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
 
-#include "chaos/run/runner.h"
+#include "chaos/storm/runner.h"
 #include "cli/chaos/sim_rows.h"
 #include "cli/chaos/sim_seeds.h"
 #include "cli/commands.h"
@@ -16,7 +16,7 @@
 namespace rift::cli {
 namespace {
 
-using chaos::sim::RunResult;
+using chaos::storm::RunResult;
 
 constexpr std::uint64_t seeds_max = 10'000'000;
 constexpr std::size_t jobs_max = 256;
@@ -66,9 +66,9 @@ chaos::sim::World::Narrator narrator() {
 }
 
 // Prints the events of the first seed, then its failures.
-Exit tell_run(chaos::sim::RunOptions options) {
+Exit tell_run(chaos::storm::RunOptions options) {
   options.narrator = narrator();
-  const RunResult result = chaos::sim::run_seed(options);
+  const RunResult result = chaos::storm::run_seed(options);
   for (const std::string& failure : result.failures) write_out("failed: {}\n", failure);
   return result.passed() ? Exit::done : Exit::violation;
 }

@@ -243,7 +243,7 @@ json run_json(const BuiltIn& row, const Run& ran) {
 
 SimRow run_sim_row(const BuiltIn& row, std::uint64_t seed, std::function<void(Time, std::string_view)> narrator) {
   SimRow result{.seed = seed, .row = {}};
-  chaos::sim::SimStage stage(seed, std::move(narrator));
+  chaos::run::SimStage stage(seed, std::move(narrator));
   const auto outcome = chaos::experiment::run_experiment(parse(row), stage, {.seed = seed});
   if (outcome) result.row = outcome->results.rows.front();
   if (!outcome) result.row.reasons = {outcome.error().detail};

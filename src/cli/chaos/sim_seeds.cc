@@ -17,7 +17,7 @@
 namespace rift::cli {
 namespace {
 
-using chaos::sim::RunResult;
+using chaos::storm::RunResult;
 using json = nlohmann::ordered_json;
 
 // Added to the time that all seeds took in this process.
@@ -61,9 +61,9 @@ class Runner {
  private:
   void work() {
     for (std::uint64_t seed = next_++; seed <= options_.last_seed; seed = next_++) {
-      const RunResult result = chaos::sim::run_seed(options_of(options_, seed));
+      const RunResult result = chaos::storm::run_seed(options_of(options_, seed));
       const bool repeats =
-          !options_.twice || chaos::sim::run_seed(options_of(options_, seed)).trace_hash == result.trace_hash;
+          !options_.twice || chaos::storm::run_seed(options_of(options_, seed)).trace_hash == result.trace_hash;
       note(result, repeats);
     }
   }
@@ -153,12 +153,12 @@ Exit show(const Context& context, const Tally& tally, double wall_seconds) {
 
 std::string hash_text(std::uint64_t trace_hash) { return fmt::format("{:016x}", trace_hash); }
 
-chaos::sim::RunOptions options_of(const SeedsOptions& options, std::uint64_t seed) {
-  return {.seed = seed, .storm = options.storm_time, .extra = chaos::sim::find_extra(options.extra)};
+chaos::storm::RunOptions options_of(const SeedsOptions& options, std::uint64_t seed) {
+  return {.seed = seed, .storm = options.storm_time, .extra = chaos::storm::find_extra(options.extra)};
 }
 
 std::string trace_of(const SeedsOptions& options) {
-  return hash_text(chaos::sim::run_seed(options_of(options, options.first_seed)).trace_hash);
+  return hash_text(chaos::storm::run_seed(options_of(options, options.first_seed)).trace_hash);
 }
 
 Exit sim_seeds(const Context& context, const SeedsOptions& options) {

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "chaos/run/runner.h"
+#include "chaos/storm/runner.h"
 #include "cli/commands.h"
 
 namespace rift::cli {
@@ -23,7 +23,7 @@ struct SeedsOptions {
   std::string program = "/proc/self/exe";  // runs the first seed again
 };
 
-chaos::sim::RunOptions options_of(const SeedsOptions& options, std::uint64_t seed);
+chaos::storm::RunOptions options_of(const SeedsOptions& options, std::uint64_t seed);
 // A trace hash as --trace prints it.
 std::string hash_text(std::uint64_t trace_hash);
 // The trace hash of the first seed.

@@ -1,0 +1,51 @@
+// What administrators and bad luck do to the ap keyspaces of a mixed run, beside the storm: copies
+// are added and taken away, moves are aborted or redirected, members join and leave, and a node is
+// cut off for longer than tombstones are kept. Once in a run, an owner loses its disk or some of
+// its records rot. The new disk may start cut off, and with a slow clock.
+#pragma once
+
+#include "chaos/sim/administrator.h"
+#include "chaos/storm/loads/element_judge.h"
+
+namespace rift::chaos::storm {
+
+class Mover {
+ public:
+  // `down` is called for a node whose disk was replaced, and must tell the clients. Records rot
+  // only in `keyspaces`, but not in the first: its judge follows each version through all disks.
+  Mover(sim::Cluster& cluster, std::vector<std::string> keyspaces, std::function<void(NodeId)> down);
+
+  void start(Time end);
+  // Why the cluster has not come to rest; empty if it has.
+  std::string unfinished();
+  const Harmed& harmed() const { return harmed_; }
+  const std::map<std::string, std::uint64_t>& counts() const { return counts_; }
+
+ private:
+  void next();
+  void act();
+  void alter(std::uint32_t copies, topology::KeyspaceAlteration::Moves moves);
+  void add_member();
+  void remove_member();
+  void forget_when_free(NodeId leaver);
+  void isolate(NodeId lonely, double share_of_links = 1);
+  void harm();
+  void rot(NodeId id);
+  bool can_spare_a_copy();
+  bool keeps_something(NodeId id);
+  std::vector<NodeId> members();
+  void note(const std::string& what);
+  Rng& random() { return cluster_.world().random(); }
+
+  sim::Cluster& cluster_;
+  std::vector<std::string> keyspaces_;
+  std::function<void(NodeId)> on_down_;
+  sim::Administrator administrator_;
+  Time end_{};
+  bool is_membership_changing_ = false;
+  std::uint32_t copies_min_;  // 3 in a run that will harm a disk
+  Harmed harmed_;
+  std::map<std::string, std::uint64_t> counts_;
+};
+
+}  // namespace rift::chaos::storm
