@@ -1,4 +1,4 @@
-# Programs that measure, with the allocator and the checksums of `rift`. docs/performance.md tells how to use them.
+# Programs that measure, with the allocator and the checksums of `rift`. docs/results/performance.md tells how to use them.
 add_executable(floors floors.cc)
 target_link_libraries(floors PRIVATE rift_api rift_engine rift_flags rift_proto_stubs RocksDB::rocksdb "${RIFT_JEMALLOC_LIBRARY}")
 set_property(TARGET floors PROPERTY RIFT_STATIC_RPC ON)

@@ -1,7 +1,7 @@
 """RiftKV beside etcd and Redis, and beside what gRPC and RocksDB cost by themselves.
 
 One system runs at a time, on fresh servers, in rounds of changing order. Every figure is the median
-over the rounds. docs/performance.md explains the method.
+over the rounds. docs/results/performance.md explains the method.
 Exit code 1: a required ratio is missed, an election came in between, or a run failed.
 """
 from __future__ import annotations

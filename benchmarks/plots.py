@@ -1,4 +1,4 @@
-"""Draws the plots of docs/performance.md. It needs `scripts/setup --bench`.
+"""Draws the plots of docs/results/performance.md. It needs `scripts/setup --bench`.
 
     /usr/bin/python3 -B benchmarks/plots.py COMPARE.json SCALE.json
 """
@@ -32,7 +32,7 @@ def plot_throughput(rounds: Rounds) -> None:
         axes.set(title=title, xlabel="operations in flight", ylabel="thousands per second", ylim=(0, None))
         axes.set_xticks(range(len(IN_FLIGHT)), IN_FLIGHT)
         axes.legend(frameon=False)
-    figure.savefig(TOP / "docs/performance_throughput.png", dpi=100)
+    figure.savefig(TOP / "docs/results/throughput.png", dpi=100)
 
 
 def plot_scale(series: Figures) -> None:
@@ -45,7 +45,7 @@ def plot_scale(series: Figures) -> None:
         axes.yaxis.set_major_formatter(ticker.StrMethodFormatter("{x:,.0f}"))
     row[0].set_ylabel("µs of CPU per operation")
     row[0].legend(frameon=False)
-    figure.savefig(TOP / "docs/performance_scale.png", dpi=100)
+    figure.savefig(TOP / "docs/results/scale.png", dpi=100)
 
 
 if __name__ == "__main__":

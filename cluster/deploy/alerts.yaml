@@ -8,7 +8,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not answer."
-          remedy: "Start it, or replace it: docs/operate.md."
+          remedy: "Start it, or replace it: docs/guides/operate.md."
       - alert: RiftNodeNotReady
         expr: rift_ready == 0
         for: 5m

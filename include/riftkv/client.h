@@ -1,4 +1,4 @@
-// The C++ SDK of RiftKV. docs/clients.md is its guide.
+// The C++ SDK of RiftKV. docs/guides/clients.md is its guide.
 //
 //   auto bank = riftkv::Client::connect("127.0.0.1:7001")->keyspace("bank");
 //   bank.put("a", "1").or_throw();

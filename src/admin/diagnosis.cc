@@ -48,7 +48,7 @@ void examine_ports(Examination it) {
       it.report(
           Severity::problem,
           fmt::format("{} does not answer at {}: {}", to_string(node), member.client_address, reply.error().detail),
-          "start it, or open that port; if its disk is gone, see docs/operate.md");
+          "start it, or open that port; if its disk is gone, see docs/guides/operate.md");
       continue;
     }
     if (!reply->status.ready)

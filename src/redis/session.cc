@@ -191,7 +191,8 @@ Result<bool> Session::begin(const Words& words) {
 Result<Invocation> Session::to_invocation(const std::string& name, const Words& words) {
   const Command* found = find_command(name == "evalsha" ? "eval" : name);
   if (found == nullptr)
-    return error(fmt::format("unknown command {}; docs/redis.md of RiftKV lists the known ones", in_quotes(words[0])));
+    return error(
+        fmt::format("unknown command {}; docs/guides/redis.md of RiftKV lists the known ones", in_quotes(words[0])));
   if (!fits_arity(found->arity, words.size())) return arity_error(name);
   if (found->name == "eval") TRY(check_may_script());
   Invocation invocation = TRY(invocation_of(*found, words));

@@ -13,7 +13,7 @@ from typing import Any, Iterator
 
 import pytest
 
-# The tests start programs while clients are open: see "fork" in docs/clients.md.
+# The tests start programs while clients are open: see "fork" in docs/guides/clients.md.
 os.environ.setdefault("GRPC_ENABLE_FORK_SUPPORT", "0")
 
 TOP = Path(__file__).resolve().parents[2]
@@ -29,8 +29,8 @@ def run(*command: object, **options: Any) -> str:
 
 
 def guide(language: str, index: int = 0) -> str:
-    """A block of code in docs/clients.md."""
-    return str(re.findall(rf"^```{language}\n(.*?)^```", (TOP / "docs/clients.md").read_text(), re.S | re.M)[index])
+    """A block of code in docs/guides/clients.md."""
+    return str(re.findall(rf"^```{language}\n(.*?)^```", (TOP / "docs/guides/clients.md").read_text(), re.S | re.M)[index])
 
 
 class Cluster:

@@ -15,7 +15,7 @@ from typing import Any, Callable, Iterator, TypeVar
 import jsonschema
 import pytest
 
-os.environ.setdefault("GRPC_ENABLE_FORK_SUPPORT", "0")  # see "fork" in docs/clients.md
+os.environ.setdefault("GRPC_ENABLE_FORK_SUPPORT", "0")  # see "fork" in docs/guides/clients.md
 for variable in [name for name in os.environ if name.startswith("RIFT_") and name not in ("RIFT_BUILD", "RIFT_EARLIER")]:
     del os.environ[variable]
 

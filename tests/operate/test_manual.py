@@ -1,4 +1,4 @@
-"""docs/operate.md, block by block, on machines of their own and with the Debian package."""
+"""docs/guides/operate.md, block by block, on machines of their own and with the Debian package."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def test_every_recipe_works(tmp_path: Path) -> None:
     )
     package = next((tmp_path / "package").glob("riftkv_*.deb"))
     names = ["kv1", "kv2", "kv3", "app", "stranger"]
-    page = (TOP / "docs/operate.md").read_text()
+    page = (TOP / "docs/guides/operate.md").read_text()
     assert page.count("```sh\n") == page.count("```sh\n# on ")
     with network_of(tmp_path, names) as machines:
         for name in names:

@@ -1,4 +1,4 @@
-"""Every command beside a real Redis 7.0. The results are the table of docs/redis.md.
+"""Every command beside a real Redis 7.0. The results are the table of docs/guides/redis.md.
 
 RIFT_REWRITE_GOLDEN=1 writes that table again. RIFT_REDIS_SEEDS=N runs more random mixes.
 """
@@ -145,7 +145,7 @@ def test_the_manual_has_the_table_of_the_results(pair: Pair, findings: dict[str,
     lines = [["commands", "cp", *(f"ap `{policy}`" for policy in list(MIRRORS)[1:])], ["---"] * (1 + len(MIRRORS))]
     lines += [[" ".join(rows[verdicts]), *verdicts] for verdicts in sorted(rows, reverse=True)]
     section = PREFACE + "".join(f"| {' | '.join(line)} |\n" for line in lines)
-    page = TOP / "docs/redis.md"
+    page = TOP / "docs/guides/redis.md"
     before, _, rest = page.read_text().partition(HEADING)
     written, next_heading, after = rest.partition("\n## ")
     if os.environ.get("RIFT_REWRITE_GOLDEN"):

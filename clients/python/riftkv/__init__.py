@@ -1,4 +1,4 @@
-"""The client of RiftKV. docs/clients.md is its guide; riftkv.aio has the same for asyncio.
+"""The client of RiftKV. docs/guides/clients.md is its guide; riftkv.aio has the same for asyncio.
 
     with riftkv.connect("127.0.0.1:7001") as client:
         bank = client.keyspace("bank")
