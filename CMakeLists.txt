@@ -76,7 +76,7 @@ rift_module(chaos_live   DIR chaos/live
 
 rift_module(bench DEPS topology kv client admin cluster chaos_live PRIVATE rift_proto_stubs)
 rift_module(chaos_lab    COLD DIR chaos/lab
-                         DEPS topology kv caller client history cluster chaos_load chaos_check chaos_fault chaos_experiment
+                         DEPS topology kv caller client history admin cluster chaos_load chaos_check chaos_fault chaos_experiment
                               chaos_live chaos_report rpc server
                          PRIVATE nlohmann_json::nlohmann_json)
 rift_module(cli COLD HOT import_export/csv_row import_export/json_pair import_export/pair_file import_export/pair_table

@@ -1,8 +1,8 @@
 // A local cluster whose network can be disturbed: the nodes of the supervisor, a proxy for each
 // directed pair of nodes and for the clients pinned to each node, and the control socket for
 // `rift net` and `rift cluster`. Used by `rift cluster up`, `rift demo` and the story. It does not
-// bootstrap the cluster (see admin/bootstrap.h) and sends no requests to the nodes. Public functions
-// may be called from any thread.
+// bootstrap the cluster (see admin/bootstrap.h) and sends no requests to the nodes. Public
+// functions may be called from any thread.
 #pragma once
 
 #include <functional>

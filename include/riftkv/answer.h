@@ -39,9 +39,9 @@ class [[nodiscard]] Answer {
 
   // Asks the cluster what has become of a single write to a cp keyspace whose outcome is unknown,
   // and returns its answer. After `not_done`, no late copy can take effect. Any other answer is
-  // returned as it is, at once. It may stay unknown for good (docs/guides/clients.md), so do not ask in an
-  // endless loop. A deadline of 0 is that of the client. An add() to an ap counter that has a
-  // request id is sent again.
+  // returned as it is, at once. It may stay unknown for good (docs/guides/clients.md), so do not
+  // ask in an endless loop. A deadline of 0 is that of the client. An add() to an ap counter that
+  // has a request id is sent again.
   Answer resolve(Duration deadline = {}) const { return async_resolve(deadline).wait(); }
   Call<T> async_resolve(Duration deadline = {}) const {
     std::optional<Call<T>> call = resolver_ ? resolver_(deadline) : std::nullopt;

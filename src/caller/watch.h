@@ -56,8 +56,8 @@ struct WatchCancel {
 
 struct WatchOptions {
   bool pinned = false;  // everything goes to node 0, the pinned endpoint
-  // Nodes report progress every two seconds (cp/watch/watches.h). A node that is silent for this long is
-  // left.
+  // Nodes report progress every two seconds (cp/watch/watches.h). A node that is silent for this
+  // long is left.
   Duration silence_max = std::chrono::seconds(5);
   Duration back_off_min = std::chrono::milliseconds(20);
   Duration back_off_max = std::chrono::milliseconds(500);

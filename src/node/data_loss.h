@@ -1,6 +1,7 @@
 // What a node does after its store has lost durable batches. The engine leaves one record of the
 // loss (engine.h, Options::data_loss). Here it becomes a mark on every replica on this disk. Then
-// cp replicas recover as cp/repair/repair.h describes, and ap replicas by a resync (ap/repair/resync.h).
+// cp replicas recover as cp/repair/repair.h describes, and ap replicas by a resync
+// (ap/repair/resync.h).
 //
 // The lost batches may have held whole replicas. So this disk may have forgotten an earlier replica
 // of any partition, until the node's own replica of `_system` has recovered. The map that it then

@@ -31,7 +31,8 @@ void add_total(prometheus::Registry& registry, const std::string& name, const st
   prometheus::BuildCounter().Name(name).Help(help).Register(registry).Add(labels).Increment(value);
 }
 
-// Whether a counter of the node (node/admin/admin.cc) can fall, because it counts what exists at present.
+// Whether a counter of the node (node/admin/admin.cc) can fall, because it counts what exists at
+// present.
 bool is_level(std::string_view name) {
   return name == "open_requests" || name == "timers" || name == "shards" || name == "certificate_failures";
 }

@@ -28,8 +28,8 @@ struct ClockSkew {
 std::string to_string(const ClockSkew& skew);  // "60.000 s ahead of n2, n3"
 
 // The time by which ap versions are stamped after the wall clocks of most members were set back
-// (node/peers/stamp_time.h). By those clocks, writes would be refused, or lose to earlier ones. This time
-// runs slower than real time, so that the clocks catch up with it, and never goes back.
+// (node/peers/stamp_time.h). By those clocks, writes would be refused, or lose to earlier ones.
+// This time runs slower than real time, so that the clocks catch up with it, and never goes back.
 struct StampLead {
   static constexpr int loses_one_in = 10;
   std::chrono::milliseconds lead{};  // this time minus the node's steady clock, at `since`
@@ -54,8 +54,8 @@ struct View {
   // A majority of the members has answered, and this node's clock is not behind theirs.
   bool is_clock_checked = true;
 
-  // The time by which versions of ap keyspaces are stamped (node/peers/stamp_time.h). Stamp no write with
-  // it while clock_skew is set, whether or not there is a stamp_lead.
+  // The time by which versions of ap keyspaces are stamped (node/peers/stamp_time.h). Stamp no
+  // write with it while clock_skew is set, whether or not there is a stamp_lead.
   WallTime stamp_time(const Now& now) const { return stamp_lead ? stamp_lead->time(now.steady) : now.wall; }
   bool reaches(NodeId node) const { return std::binary_search(reachable.begin(), reachable.end(), node); }
   std::size_t count_reachable(const std::vector<NodeId>& nodes) const {

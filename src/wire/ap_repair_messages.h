@@ -12,8 +12,8 @@
 
 namespace rift::wire {
 
-// How far the sender has come in this partition; ap/purge/horizon.h explains the four times. The sender
-// has all of it on disk, with the data that it describes.
+// How far the sender has come in this partition; ap/purge/horizon.h explains the four times. The
+// sender has all of it on disk, with the data that it describes.
 struct Standing {
   std::uint32_t placement = 0;
   causal::Hlc promised{};

@@ -136,7 +136,7 @@ TEST(Sim, SeedsPassRepeatAndReachTheRareBranches) {
 
 // Includes the extras that the seeds do not draw at the moment.
 TEST(Sim, AStormWithAnyExtraRepeatsItself) {
-  for (const storm::ExtraSwitch& known : extra_switches) {
+  for (const storm::ExtraSwitch& known : storm::extra_switches) {
     const storm::RunOptions options{.seed = 3, .extra = known.extra};
     EXPECT_EQ(storm::run_seed(options).trace_hash, storm::run_seed(options).trace_hash) << known.name;
   }

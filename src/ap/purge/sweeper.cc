@@ -7,8 +7,8 @@
 namespace rift::ap {
 namespace {
 
-// Where the scrub goes on after a restart. remove_ap_replica() in node/map/replica_factory.cc deletes
-// this record by name.
+// Where the scrub goes on after a restart. remove_ap_replica() in node/map/replica_factory.cc
+// deletes this record by name.
 constexpr std::string_view scrub_name = "scrub";
 
 constexpr std::size_t page_keys_max = 256;

@@ -135,7 +135,7 @@ void add_sim(CLI::App& app, Context& context) {
   verb->add_flag("--list", options->list, "List the rows of the matrix, and run nothing");
   verb->add_option("--storm", options->storm, "Virtual time under faults, per seed")->capture_default_str();
   std::set<std::string> extras;
-  for (const auto& known : chaos::sim::extra_switches) extras.emplace(known.name);
+  for (const auto& known : chaos::storm::extra_switches) extras.emplace(known.name);
   verb->add_option("--with", options->extra, "What every storm has beyond its everyday faults (default: by the seed)")
       ->check(CLI::IsMember(extras));
   verb->add_option("--jobs", options->jobs, "Seeds at the same time (default: one per core)")

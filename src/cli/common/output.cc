@@ -120,7 +120,7 @@ std::vector<std::string> options_of(const Teaching& teaching) {
   return names;
 }
 
-std::vector<std::string> names_of(const Teaching& teaching) {
+std::vector<std::string> teaching_names(const Teaching& teaching) {
   std::vector<std::string> names;
   if (teaching.sloppy) names.emplace_back("sloppy");
   if (teaching.wall_clock) names.emplace_back("wall_clock");
@@ -149,7 +149,7 @@ json to_json(const Receipt& receipt) {
                 {"superseded", receipt.superseded},
                 {"degraded", receipt.degraded},
                 {"stand_ins", json_nodes(receipt.stand_ins)},
-                {"teaching", names_of(receipt.teaching)},
+                {"teaching", teaching_names(receipt.teaching)},
                 {"duplicate", receipt.duplicate},
                 {"wal_durability", receipt.wal_durability},
                 {"refounded", receipt.refounded},

@@ -54,7 +54,8 @@ std::string json_text(const std::string& value);  // quoted and escaped
 bool is_terminal(int fd);
 // Call this before printing a secret. If stdout is a file, it gets mode 600.
 void make_output_private();
-// Writes a result to stdout. If that fails, end_output() reports it at the end (cli/common/printed.h).
+// Writes a result to stdout. If that fails, end_output() reports it at the end
+// (cli/common/printed.h).
 void put_out(const std::string& text);
 template <class... Args>
 void write_out(fmt::format_string<Args...> format, Args&&... args) {

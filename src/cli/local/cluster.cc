@@ -204,7 +204,7 @@ Exit down(const Context& context, const ClusterOptions& options) {
   return Exit::done;
 }
 
-Exit status(const Context& context, const ClusterOptions& options) {
+Exit show_processes(const Context& context, const ClusterOptions& options) {
   const auto answer = ask_supervisor(options.cluster.folder(), {.verb = "status"});
   if (!answer) return show_cluster_error(context, answer.error(), unreachable_hint(options.cluster, answer.error()));
   json value = json::parse(*answer);
@@ -301,7 +301,7 @@ void add_cluster(CLI::App& app, Context& context) {
   up_verb->add_flag("--foreground", up_options->foreground, "Stay in the foreground; ctrl-c stops it");
   up_verb->add_option("--log-level", up_options->log_level, "debug, info, warn or error")->capture_default_str();
   add_local("down", "Stop a cluster; its data stays", down);
-  add_local("status", "Show its processes and cuts", status);
+  add_local("status", "Show its processes and cuts", show_processes);
   add_cluster_folders(*cluster, context);
 
   const std::pair<const char*, const char*> actions[] = {
