@@ -471,6 +471,8 @@ void ApReplica::check_invariants() const {
   hints_.check_invariants();
   writes_.check_invariants();
   queries_.check_invariants();
+  reads_.check_invariants();
+  delivery_.check_invariants();
 }
 
 }  // namespace rift::ap

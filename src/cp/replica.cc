@@ -284,6 +284,9 @@ void CpReplica::check_invariants() const {
   core_.applier.check_invariants();
   watches_.check_invariants();
   writes_.check_invariants();
+  reads_.check_invariants();
+  remote_reads_.check_invariants();
+  outgoing_.check_invariants();
 }
 
 }  // namespace rift::cp

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "ap/repair/pull.h"
+#include "base/assert.h"
 #include "wire/keys.h"
 
 namespace rift::ap {
@@ -364,6 +365,24 @@ Result<void> HintDelivery::progressed(NodeId target, OwnerDelivery& delivery, Tu
   const std::uint64_t page_bytes = delivery.page_bytes;
   abandon(delivery, Time::max());
   return may_go_on(delivery, page_bytes, turn) ? proceed(target, delivery, turn) : Result<void>();
+}
+
+void HintDelivery::check_invariants() const {
+  for (const auto& [target, delivery] : deliveries_) {
+    ASSERT(target != core_.self());
+    ASSERT(delivery.batch.size() <= batch_keys_max);
+    ASSERT(delivery.batch.empty() || delivery.reachable);
+    ASSERT(delivery.batch.empty() || delivery.due != Time::max());
+    std::size_t open = 0;
+    std::size_t sent_bytes = 0;
+    for (const Item& item : delivery.batch) {
+      ASSERT(item.row.has_value() != delivery.is_bulk_page);
+      if (item.state != State::settled && item.state != State::refused) ++open;
+      if (item.state == State::sent) sent_bytes += item.bytes;
+    }
+    ASSERT(delivery.open == open);
+    ASSERT(delivery.in_flight_bytes == sent_bytes);
+  }
 }
 
 }  // namespace rift::ap

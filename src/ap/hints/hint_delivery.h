@@ -45,6 +45,7 @@ class HintDelivery {
   Result<void> on_ack(NodeId from, const wire::StoreAck& ack, Turn& turn);
   // Returns when tick() is due. Also schedules idle deliveries to owners that have hints.
   Time next(Time now);
+  void check_invariants() const;
 
  private:
   // refused: the hint stays for a later pass.

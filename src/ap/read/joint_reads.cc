@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "ap/core.h"
+#include "base/assert.h"
 #include "base/node_list.h"
 #include "kv/weight.h"
 
@@ -79,6 +80,14 @@ Response JointReads::whole_of(Joint joint) {
 
 void JointReads::cancel(std::span<const RequestId> cancelled) {
   std::erase_if(joints_, [&](const auto& entry) { return is_among(cancelled, entry.second.request); });
+}
+
+void JointReads::check_invariants() const {
+  for (const auto& [call_id, joint] : joints_) {
+    ASSERT(joint.left > 0);
+    ASSERT(joint.left <= joint.items.size());
+    ASSERT(joint.left == joint.items.size() || joint.failed || joint.receipt);
+  }
 }
 
 }  // namespace rift::ap

@@ -33,6 +33,7 @@ class JointReads {
   // the answer names a version that is not durable on this node yet.
   void gather(std::uint64_t joint, std::size_t position, Response response, bool wait_for_disk, Turn& turn);
   void cancel(std::span<const RequestId> cancelled);  // sorted
+  void check_invariants() const;
 
  private:
   struct Joint {

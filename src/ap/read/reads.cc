@@ -7,6 +7,7 @@
 
 #include "ap/storage/states.h"
 #include "ap/write/quorum.h"
+#include "base/assert.h"
 #include "base/node_list.h"
 #include "kv/token.h"
 
@@ -585,6 +586,19 @@ void Reads::cancel(Cancelled cancelled) {
   for (auto entry = pending_.begin(); entry != pending_.end();)
     entry = is_among(cancelled, entry->second.request) ? end(entry) : std::next(entry);
   joints_.cancel(cancelled);
+}
+
+void Reads::check_invariants() const {
+  for (const auto& [call_id, read] : pending_) {
+    ASSERT(read.needed > 0);
+    ASSERT(read.questions <= questions_max);
+    ASSERT(read.retry_at <= read.deadline);
+    ASSERT(read.fetched_from != core_.self());
+    ASSERT(read.phase != Phase::repair || read.write_back);
+    ASSERT(read.level != Level::one || !read.write_back);
+    for (const Answer& answer : read.answers) ASSERT(std::ranges::count(read.answers, answer.node, &Answer::node) == 1);
+  }
+  joints_.check_invariants();
 }
 
 }  // namespace rift::ap

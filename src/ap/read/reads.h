@@ -59,6 +59,7 @@ class Reads {
   std::size_t size() const { return pending_.size(); }
   // Whether the version's time to live has passed, so that its key counts as absent.
   bool has_ended(const causal::Envelope& envelope, const Turn& turn) const;
+  void check_invariants() const;
 
  private:
   // What is known about one owner's copy.

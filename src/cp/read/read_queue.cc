@@ -1,6 +1,7 @@
 #include "cp/read/read_queue.h"
 
 #include <algorithm>
+#include "base/assert.h"
 
 namespace rift::cp {
 
@@ -141,6 +142,24 @@ Time ReadQueue::next_repeat() const {
     if (batch.call_id != 0) next = std::min(next, batch.sent_at + batch.patience);
   }
   return next;
+}
+
+void ReadQueue::check_invariants() const {
+  std::size_t reads = 0;
+  std::size_t local_reads = 0;
+  for (const ReadBatch& batch : batches_) {
+    ASSERT(!batch.reads.empty());
+    ASSERT(batch.index || batch.call_id != 0 || batch.read_round.number != 0);
+    ASSERT(!batch.is_local || batch.index);
+    ASSERT(batch.call_id == 0 || !batch.index);
+    ASSERT(batch.call_id == 0 || !batch.needs_all);
+    for (const PendingRead& read : batch.reads) ASSERT(next_deadline_ <= read.deadline);
+    reads += batch.reads.size();
+    if (batch.is_local) local_reads += batch.reads.size();
+  }
+  ASSERT(waiting_ == reads);
+  ASSERT(waiting_local_ == local_reads);
+  ASSERT(std::cmp_equal(waiting_for_all_, std::ranges::count(batches_, true, &ReadBatch::needs_all)));
 }
 
 }  // namespace rift::cp

@@ -76,6 +76,7 @@ class ReadQueue {
   std::size_t waiting_local() const { return waiting_local_; }
   Time next_deadline() const { return next_deadline_; }
   Time next_repeat() const;  // max: no query is open
+  void check_invariants() const;
 
  private:
   template <class Predicate>

@@ -50,6 +50,7 @@ class Reads {
   bool has_more() const { return has_more_; }  // the limit of bytes left some unserved
   // For Turn::note(): `from` has confirmed the read rounds up to this one.
   void note_confirmed(NodeId from, raft::ReadRound read_round, Turn& turn) const;
+  void check_invariants() const { queue_.check_invariants(); }
 
  private:
   // reads.cc

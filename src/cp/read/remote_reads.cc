@@ -1,6 +1,7 @@
 #include "cp/read/remote_reads.h"
 
 #include <algorithm>
+#include "base/assert.h"
 
 namespace rift::cp {
 namespace {
@@ -46,6 +47,12 @@ void RemoteReads::refuse_all(Turn& turn) {
   for (const Query& query : open_)
     core_.send(query.from, env::Lane::data, refusal_of(query.read_round.term, query.call_id), turn);
   open_.clear();
+}
+
+void RemoteReads::check_invariants() const {
+  ASSERT(open_.size() <= queries_max);
+  ASSERT(open_.empty() || core_.raft.is_leader());
+  for (const Query& query : open_) ASSERT(query.read_round.term == core_.raft.term());
 }
 
 }  // namespace rift::cp

@@ -18,6 +18,7 @@ class RemoteReads {
   void confirm(const raft::ReadReady& ready, Turn& turn);
   void refuse_all(Turn& turn);     // leadership is lost
   void clear() { open_.clear(); }  // without answers: a recovering replica is silent
+  void check_invariants() const;
 
  private:
   struct Query {

@@ -32,6 +32,7 @@ class OutgoingSnapshots {
   // leader would have to start the snapshot again, or may have compacted those entries.
   bool needs_this_leader(const GroupState& state) const;
   Time next_wake(Time now) const;
+  void check_invariants() const { sender_.check_invariants(); }
 
  private:
   // A state that may be wrong must not spread.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/assert.h"
 #include "base/node_list.h"
 
 namespace rift::cp {
@@ -176,6 +177,18 @@ Time SnapshotSender::next_wake() const {
   const Time over = std::min(progress_at_ + limits_.stall_max, pulled_at_ + limits_.patience);
   if (!is_pulled_) return std::min(over, offered_at_ + limits_.repeat);
   return may_send() ? std::min(over, next_read_) : over;
+}
+
+void SnapshotSender::check_invariants() const {
+  for (const Want& want : waiting_) ASSERT(std::ranges::count(waiting_, want.peer, &Want::peer) == 1);
+  ASSERT(is_sending() || sent_.empty());
+  if (!is_sending()) return;
+  ASSERT(meta_.index >= current_.at_least);
+  ASSERT(first_number_ <= wanted_);
+  ASSERT(wanted_ <= next_number());
+  ASSERT(is_pulled_ || sent_.empty());
+  ASSERT(offset_of(first_number_) <= offset_of(wanted_));
+  ASSERT(offset_of(wanted_) <= reader_->position().offset);
 }
 
 }  // namespace rift::cp

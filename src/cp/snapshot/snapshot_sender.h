@@ -64,6 +64,7 @@ class SnapshotSender {
   void end();
   void clear();  // empties the queue too: another node leads
   Time next_wake() const;
+  void check_invariants() const;
 
  private:
   struct SentChunk {

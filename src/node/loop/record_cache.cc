@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/assert.h"
 #include "base/hash.h"
 #include "wire/keys.h"
 
@@ -163,6 +164,13 @@ void RecordCache::grow() {
   for (Slot& slot : std::exchange(slots_, std::vector<Slot>(2 * slots_.size()))) {
     if (slot.hash != 0) find(slot.hash, slot.table, slot.key) = std::move(slot);
   }
+}
+
+void RecordCache::check_invariants() const {
+  ASSERT(2 * records_ <= slots_.size());
+  ASSERT(bytes_ >= records_ * record_overhead_bytes);
+  ASSERT(records_ > 0 || bytes_ == 0);
+  ASSERT(bytes_ <= bytes_max_);
 }
 
 }  // namespace rift::node

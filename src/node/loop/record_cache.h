@@ -49,6 +49,7 @@ class RecordCache final : public env::Reader {
 
   std::uint64_t hits() const { return hits_; }
   std::uint64_t misses() const { return misses_; }
+  void check_invariants() const;
 
  private:
   // Open addressing with linear probing. std::unordered_map follows two more pointers for each

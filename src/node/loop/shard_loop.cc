@@ -331,6 +331,9 @@ void ShardLoop::check_invariants() const {
     ASSERT(!hosted.listed || std::ranges::count(active_, partition) > 0);
     ASSERT(hosted.listed || hosted.stopped || (hosted.messages.empty() && hosted.requests.empty()));
   }
+  syncs_.check_invariants();
+  timers_.check_invariants();
+  cache_.check_invariants();
   events_.check_invariants();
 }
 

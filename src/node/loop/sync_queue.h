@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/assert.h"
 #include "base/task.h"
 #include "replica/turn.h"
 
@@ -45,6 +46,11 @@ class SyncQueue {
     Release ready = std::move(held_.front());
     held_.pop_front();
     return ready;
+  }
+  void check_invariants() const {
+    ASSERT(durable_ <= stored_);
+    ASSERT(std::ranges::is_sorted(held_, {}, &Release::batches));
+    ASSERT(held_.empty() || held_.back().batches <= stored_);
   }
 
  private:

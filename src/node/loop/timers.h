@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "base/assert.h"
 #include "base/ids.h"
 #include "base/task.h"
 #include "base/time.h"
@@ -53,6 +54,10 @@ class Timers {
     return armed_ = other;
   }
   void fired() { armed_ = Time::max(); }
+  void check_invariants() const {
+    ASSERT(wakes_.size() == by_time_.size());
+    for (const auto& [partition, at] : wakes_) ASSERT(by_time_.contains({at, partition}));
+  }
 
  private:
   std::map<PartitionId, Time> wakes_;

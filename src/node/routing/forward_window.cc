@@ -1,6 +1,7 @@
 #include "node/routing/forward_window.h"
 
 #include <algorithm>
+#include "base/assert.h"
 
 namespace rift::node {
 
@@ -22,6 +23,14 @@ bool ForwardWindow::is_new(NodeId peer, RequestId id) {
     seen.ids.erase(seen.ids.begin());
   }
   return true;
+}
+
+void ForwardWindow::check_invariants() const {
+  for (const auto& [peer, seen] : peers_) {
+    ASSERT(seen.ids.size() <= forward_window_max);
+    ASSERT(seen.ids.empty() || seen.floor < *seen.ids.begin());
+    ASSERT(seen.old_prefixes.size() <= processes_max);
+  }
 }
 
 }  // namespace rift::node

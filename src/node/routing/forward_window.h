@@ -24,6 +24,7 @@ class ForwardWindow {
   // Returns true the first time. Returns false for a repeated id, and for one too old to tell: the
   // node drops the request, and the sender ends it as unknown.
   bool is_new(NodeId peer, RequestId id);
+  void check_invariants() const;
 
  private:
   struct Seen {

@@ -60,7 +60,10 @@ class Router {
   std::size_t open_requests() const { return requests_.size(); }
   bool has_forwards() const { return requests_.next_forward_deadline().has_value(); }
   const std::map<std::string, std::uint64_t>& counters() const { return counters_; }
-  void check_invariants() const { requests_.check_invariants(); }
+  void check_invariants() const {
+    requests_.check_invariants();
+    taken_forwards_.check_invariants();
+  }
 
  private:
   // Requests::open() and finish(), with the meter.
