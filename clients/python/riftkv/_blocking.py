@@ -113,8 +113,9 @@ def _documented_as(original: object) -> Callable[[T], T]:
     return copy
 
 
-def connect(endpoints: str | Sequence[str], *, pinned: bool = False, deadline: float = 5.0, retry: Retry = Retry(),
-            read_own: bool = False, tls: str | os.PathLike[str] | None = None, token: str | None = None) -> Client:
+def connect(endpoints: str | Sequence[str] | None = None, *, pinned: bool = False, deadline: float = 5.0,
+            retry: Retry = Retry(), read_own: bool = False, tls: str | os.PathLike[str] | None = None,
+            token: str | None = None) -> Client:
     loop = _Loop()
     try:
         return Client(loop, loop.run(aio.connect(endpoints, pinned=pinned, deadline=deadline, retry=retry, read_own=read_own,

@@ -44,14 +44,16 @@ def _is_loopback(address: str) -> bool:
 
 
 class Credentials:
-    def __init__(self, tls: str | os.PathLike[str] | None, token: str | None) -> None:
-        token = token or os.environ.get("RIFT_TOKEN") or ""
-        if not token and os.environ.get("RIFT_TOKEN_FILE"):
-            token = _read(Path(os.environ["RIFT_TOKEN_FILE"])).decode("latin-1")
+    def __init__(self, tls: str | os.PathLike[str] | None, token: str | None, is_local: bool) -> None:
+        # A local cluster has no TLS, so with RIFT_TLS the variables are meant for another cluster.
+        environment = {} if is_local and "RIFT_TLS" in os.environ else dict(os.environ)
+        token = token or environment.get("RIFT_TOKEN") or ""
+        if not token and environment.get("RIFT_TOKEN_FILE"):
+            token = _read(Path(environment["RIFT_TOKEN_FILE"])).decode("latin-1")
         # A token is ASCII. So this removes line ends, a byte order mark and the zeros of UTF-16.
         self._token = "".join(letter for letter in token if " " < letter <= "~")
         self._tls = None
-        if tls := tls or os.environ.get("RIFT_TLS"):
+        if tls := tls or environment.get("RIFT_TLS"):
             folder = Path(tls)
             own = [_read(folder / name) for name in ("tls.key", "tls.crt") if (folder / "tls.crt").exists()]
             for what, path in (("the CA certificate", folder / "ca.crt"), ("the certificate", folder / "tls.crt")):

@@ -28,6 +28,7 @@ from typing import Any, AsyncIterator, Callable, Iterable, Mapping, Sequence, Ty
 from riftkv import _txn
 from riftkv._caller import Caller, failure_of
 from riftkv._credentials import Credentials
+from riftkv._discovery import local_endpoints
 from riftkv._errors import Failure, NotDone, Unknown
 from riftkv._load import load
 from riftkv._lock import Lock
@@ -42,24 +43,28 @@ T = TypeVar("T")
 PAGE_KEYS_MAX = 1000
 
 
-async def connect(endpoints: str | Sequence[str], *, pinned: bool = False, deadline: float = 5.0,
+async def connect(endpoints: str | Sequence[str] | None = None, *, pinned: bool = False, deadline: float = 5.0,
                   retry: Retry = Retry(), read_own: bool = False, tls: str | os.PathLike[str] | None = None,
                   token: str | None = None) -> Client:
     """Returns when a node has answered. Else NotDone says what was wrong with each endpoint.
 
-    endpoints  any nodes as "host:port", in a list or with commas between; the client finds the others
+    endpoints  any nodes as "host:port", as a list or comma-separated; the client discovers the others.
+               Default: RIFT_ENDPOINTS, or else the local cluster (`rift cluster up`, RIFT_CLUSTER)
     pinned     talk to the only endpoint, whichever node leads or owns a key; for experiments with a split
     deadline   of connecting, and of calls that set none
     read_own   get() returns nothing older than this client has seen of the key, for the 4,096 used last
     tls        for a closed cluster: a folder with ca.crt, and perhaps tls.crt and tls.key; default: RIFT_TLS
     token      from `rift auth add`; default: RIFT_TOKEN, or the content of RIFT_TOKEN_FILE
     """
+    is_local = endpoints is None and not os.environ.get("RIFT_ENDPOINTS")
+    if endpoints is None:
+        endpoints = local_endpoints() if is_local else os.environ["RIFT_ENDPOINTS"]
     addresses = re.findall(r"[^\s,]+", endpoints) if isinstance(endpoints, str) else list(endpoints)
     for address in addresses:
         check_endpoint(address)
     if not addresses or (pinned and len(addresses) > 1):
         raise NotDone("invalid", "a pinned client has exactly one endpoint" if addresses else "no endpoint to connect to")
-    nodes = Nodes(addresses, pinned, Credentials(tls, token))
+    nodes = Nodes(addresses, pinned, Credentials(tls, token, is_local))
     try:
         await nodes.fetch_map(time.monotonic() + deadline)
         return Client(Caller(nodes, deadline, retry, read_own))
