@@ -8,6 +8,7 @@ target_link_libraries(libriftkv_link_test PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,
 add_test(NAME link.libriftkv COMMAND libriftkv_link_test)
 set_tests_properties(link.libriftkv PROPERTIES LABELS unit)
 rift_entry(unit.python_lint COMMAND "${CMAKE_SOURCE_DIR}/scripts/python" check BUSY)
+rift_pytest(unit.python_imports test_imports.py)
 
 add_executable(trouble trouble.cc)
 target_compile_options(trouble PRIVATE -O0 ${rift_warnings})

@@ -10,8 +10,8 @@ twice. Times are in seconds.
 """
 from riftkv import aio
 from riftkv._blocking import Client, Keyspace, Lock, Txn, Watch, connect
-from riftkv._errors import ConditionFailed, Failure, NotDone, NoValue, Unknown
-from riftkv._values import Change, Changes, Committed, Deleted, Item, Level, Range, Receipt, Retry, Version, Written
+from riftkv._errors import ConditionFailed, Failure, NotDone, Unknown
+from riftkv._values import Change, Changes, Committed, Deleted, Item, Level, NoValue, Range, Receipt, Retry, Version, Written
 
 __all__ = [
     "Change", "Changes", "Client", "Committed", "ConditionFailed", "Deleted", "Failure", "Item", "Keyspace", "Level",

@@ -14,9 +14,10 @@ import threading
 import weakref
 from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Coroutine, Iterable, Iterator, Mapping, Sequence, TypeVar
 
-from riftkv import _txn, aio
+import riftkv.aio as aio
 from riftkv._errors import Failure, NotDone, Unknown
 from riftkv._nodes import closing
+from riftkv._txn import Builder
 from riftkv._values import Changes, Data, Item, Level, Range, Retry
 
 if TYPE_CHECKING:
@@ -213,7 +214,7 @@ async def _next_page(pages: AsyncIterator[list[Item]]) -> list[Item]:
     return []
 
 
-class Txn(_txn.Builder):
+class Txn(Builder):
     def __init__(self, client: Client, txn: aio.Txn) -> None:
         super().__init__(txn._keyspace)
         self._draft = txn._draft

@@ -1,10 +1,9 @@
 """The two outcomes beside done, as exceptions."""
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Awaitable, Callable
+from typing import Any, Awaitable, Callable
 
-if TYPE_CHECKING:
-    from riftkv._values import Item
+from riftkv._values import Item
 
 
 class Failure(Exception):
@@ -47,7 +46,3 @@ class Unknown(Failure):
 
     def __reduce__(self) -> tuple[Any, ...]:
         return type(self), self.args  # only its own client can resolve it
-
-
-class NoValue(LookupError):
-    """The program has asked a result for something that it does not have."""

@@ -7,11 +7,14 @@ import re
 from dataclasses import dataclass, field
 from typing import Literal, TypeVar, Union
 
-from riftkv._errors import NoValue
 from riftkv.v1 import kv_pb2 as kv
 
 Data = Union[str, bytes]  # text is stored as UTF-8
 T = TypeVar("T")
+
+
+class NoValue(LookupError):
+    """The result does not contain the requested value, for example because the key is absent."""
 
 
 def to_bytes(data: Data) -> bytes:

@@ -25,7 +25,6 @@ import re
 import time
 from typing import Any, AsyncIterator, Callable, Iterable, Mapping, Sequence, TypeVar
 
-from riftkv import _txn
 from riftkv._caller import Caller, failure_of
 from riftkv._credentials import Credentials
 from riftkv._discovery import local_endpoints
@@ -33,6 +32,7 @@ from riftkv._errors import Failure, NotDone, Unknown
 from riftkv._load import load
 from riftkv._lock import Lock
 from riftkv._nodes import Nodes, check_endpoint
+from riftkv._txn import Builder, committed, operation_of, unchanged
 from riftkv._values import Committed, Data, Deleted, Item, Level, Range, Receipt, Retry, Version, Written, to_bytes, to_ms
 from riftkv._watch import Watch
 from riftkv.v1 import kv_pb2 as kv
@@ -227,7 +227,7 @@ class Keyspace:
                   deadline: float | None = None, retry: Retry | None = None, sure: bool = False,
                   request_id: str = "") -> Written:
         """cp: writes the key of `seen`. Raises ConditionFailed if it has changed since."""
-        cas = kv.CompareAndSetOperation(condition=_txn.unchanged(seen), value=to_bytes(value), ttl_ms=to_ms(ttl))
+        cas = kv.CompareAndSetOperation(condition=unchanged(seen), value=to_bytes(value), ttl_ms=to_ms(ttl))
         operation = self._operation(seen.key, level, request_id, compare_and_set=cas)
         return await self._caller.call(operation, _if_done(operation.key, _written), deadline, retry, sure)
 
@@ -327,7 +327,7 @@ class Keyspace:
         return await unknown._resolve(deadline)
 
 
-class Txn(_txn.Builder):
+class Txn(Builder):
     def __init__(self, keyspace: Keyspace) -> None:
         super().__init__(keyspace.name)
         self._owner = keyspace
@@ -335,6 +335,6 @@ class Txn(_txn.Builder):
     async def commit(self, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None, retry: Retry | None = None,
                      sure: bool = False, request_id: str = "") -> Committed:
         """Raises ConditionFailed, as cas() does, if a condition does not hold."""
-        built = _txn.operation_of(self._draft)
+        built = operation_of(self._draft)
         operation = self._owner._operation(built.key, level, request_id, txn=built.txn)
-        return await self._owner._caller.call(operation, lambda reply: _txn.committed(built.txn, reply), deadline, retry, sure)
+        return await self._owner._caller.call(operation, lambda reply: committed(built.txn, reply), deadline, retry, sure)
