@@ -80,8 +80,8 @@ Final final_of(const std::map<NodeId, Copy>& copies, const std::string& keyspace
 void judge_written(const check::History& history, const std::string& keyspace, const check::FinalState& held,
                    std::vector<std::string>& failures) {
   for (const check::ForeignValue& foreign : check::find_foreign_values(history.operations, keyspace, held)) {
-    failures.push_back(fmt::format("{}: the end holds \"{}\" of {}, which {}", keyspace, foreign.value, foreign.key,
-                                   foreign.refused ? "was reported as not done" : "nobody wrote"));
+    failures.push_back(fmt::format("{}: the final value is \"{}\" for key {}, which {}", keyspace, foreign.value,
+                                   foreign.key, foreign.refused ? "was reported as not done" : "no client wrote"));
   }
 }
 
@@ -134,13 +134,13 @@ bool has_fallback(sim::Cluster& cluster, const std::string& keyspace) {
 }
 
 std::string find_disagreement(sim::Cluster& cluster, const std::string& keyspace) {
-  if (has_fallback(cluster, keyspace)) return "a fallback replica still holds writes for the owners";
+  if (has_fallback(cluster, keyspace)) return "a fallback replica still has pending hints";
   const auto copies = copies_of(cluster, keyspace);
   const auto map = cluster.keyspace(keyspace);
-  if (!map) return "the cluster map does not have it";
+  if (!map) return "the keyspace is not in the cluster map";
   for (const topology::Partition& partition : map->partitions) {
     for (const NodeId owner : partition.owners) {
-      if (!copies.contains(owner)) return fmt::format("{} owns a part of it and cannot be inspected", to_string(owner));
+      if (!copies.contains(owner)) return fmt::format("the replica on {} cannot be inspected", to_string(owner));
     }
   }
   for (const std::string& key : keys_of(copies)) {
@@ -164,7 +164,7 @@ void judge_cp(sim::Cluster& cluster, const std::string& keyspace, const check::H
   const auto report = check::check_linearizable(history.operations, keyspace, end.values);
   if (report.answer != check::Linearizable::yes) {
     failures.push_back(fmt::format("{} is not linearizable{}: key {}: {}", keyspace,
-                                   report.answer == check::Linearizable::no ? "" : " as far as can be told",
+                                   report.answer == check::Linearizable::no ? "" : " (the check was inconclusive)",
                                    report.findings.front().key, report.findings.front().reason));
   }
   for (const auto& [key, values] : end.values) {
@@ -172,7 +172,7 @@ void judge_cp(sim::Cluster& cluster, const std::string& keyspace, const check::H
   }
   const auto lost = check::find_lost_writes(history.operations, keyspace, end.values);
   if (!lost.lost.empty()) {
-    failures.push_back(fmt::format("{}: {} acknowledged writes are gone, the first is operation {}", keyspace,
+    failures.push_back(fmt::format("{}: {} acknowledged writes are lost, the first is operation {}", keyspace,
                                    lost.lost.size(), lost.lost.front()));
   }
   const auto stale = check::find_stale_reads(history.operations, keyspace);
@@ -203,8 +203,8 @@ void judge_ap(sim::Cluster& cluster, const std::string& keyspace, const check::H
   }
   const auto stale = check::find_stale_reads(history.operations, keyspace);
   if (!stale.phantoms.empty()) {
-    failures.push_back(fmt::format("{}: operation {} returned a value that nobody can have written", keyspace,
-                                   stale.phantoms.front()));
+    failures.push_back(
+        fmt::format("{}: operation {} returned a value that no client wrote", keyspace, stale.phantoms.front()));
   }
   for (const SilentLoss& loss : find_silent_losses(cluster, keyspace, store)) failures.push_back(describe(loss));
   judge_ledgers(cluster, keyspace, failures);
@@ -218,9 +218,10 @@ void judge_steps(sim::Cluster& cluster, std::vector<std::string>& failures) {
   for (const auto& [id, node] : cluster.nodes()) {
     const sim::SimNode::Steps& worst = node->worst_tombstone_scan();
     if (worst.rows <= steps_max) continue;
-    failures.push_back(fmt::format(
-        "{}: {} erased rows of table {} were stepped over in one round, at {:.3f} s: work grows with history",
-        to_string(id), worst.rows, static_cast<int>(worst.table), to_seconds(worst.at.time_since_epoch())));
+    failures.push_back(
+        fmt::format("{}: a node skipped {} deleted rows of table {} in one loop iteration, at {:.3f} s: its work grows "
+                    "with history",
+                    to_string(id), worst.rows, static_cast<int>(worst.table), to_seconds(worst.at.time_since_epoch())));
     return;
   }
 }
@@ -230,8 +231,8 @@ void judge_sessions(const std::string& keyspace, const check::History& history, 
       check::find_broken_sessions(history.operations, keyspace, check::NewerBy::time_and_version, /*by_tokens=*/true);
   if (report.broken() == 0) return;
   failures.push_back(
-      fmt::format("{}: a client with tokens went back: operation {} read less than operation {} had told", keyspace,
-                  report.offenders.front().read, report.offenders.front().before));
+      fmt::format("{}: session guarantee violated: operation {} read an older version than operation {} had returned",
+                  keyspace, report.offenders.front().read, report.offenders.front().before));
 }
 
 }  // namespace rift::chaos::run

@@ -150,14 +150,11 @@ std::vector<SilentLoss> find_silent_losses(sim::Cluster& cluster, const std::str
 }
 
 std::string describe(const SilentLoss& loss) {
-  const std::string write = fmt::format("{}: {} at version {} was acknowledged, and is gone", loss.write.keyspace,
+  const std::string write = fmt::format("{}: {} at version {} was acknowledged, and is lost", loss.write.keyspace,
                                         loss.write.key, history::version_text(loss.write.version));
-  if (!loss.untold_by)
-    return write + ": no disk holds it, or a version whose writer had seen it, and no ledger tells of it";
-  return fmt::format(
-      "{}: {} has held it, what it holds now was written by somebody who had not seen it, and its "
-      "ledger does not tell",
-      write, to_string(*loss.untold_by));
+  if (!loss.untold_by) return write + ": no replica has the write or a successor of it, and no lost-write log lists it";
+  return fmt::format("{}: {} replaced the write with a concurrent one, but its lost-write log does not list it", write,
+                     to_string(*loss.untold_by));
 }
 
 void judge_ledgers(sim::Cluster& cluster, const std::string& keyspace, std::vector<std::string>& failures) {
@@ -169,9 +166,9 @@ void judge_ledgers(sim::Cluster& cluster, const std::string& keyspace, std::vect
       const bool is_here = std::any_of(map->partitions.begin(), map->partitions.end(),
                                        [&, id = partition](const auto& held) { return held.id == id; });
       if (!is_here || reported.contains(dot)) continue;
-      failures.push_back(fmt::format(
-          "{}: the ledger of {} has taken the loss of the write {}.{:x}.{}, and does not tell of it any more", keyspace,
-          to_string(id), to_string(dot.node), dot.incarnation, dot.sequence));
+      failures.push_back(
+          fmt::format("{}: the lost-write log of {} recorded the write {}.{:x}.{}, but no longer lists it", keyspace,
+                      to_string(id), to_string(dot.node), dot.incarnation, dot.sequence));
       return;
     }
   }

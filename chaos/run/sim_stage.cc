@@ -47,22 +47,22 @@ SimStage::~SimStage() = default;
 
 std::string SimStage::why_not(const experiment::Step& step) const {
   const bool is_failing = step.action == experiment::Action::disk && step.trouble == fault::DiskTrouble::failing_sync;
-  if (is_failing) return "the simulated disks have no failing syncs";
+  if (is_failing) return "the simulator does not support failing disk syncs";
   const auto has_clients = [](const auto& group) {
     return std::any_of(group.begin(), group.end(), [](const auto& one) { return one.role == fault::Role::clients; });
   };
   if (std::any_of(step.where.groups.begin(), step.where.groups.end(), has_clients))
-    return "the simulated clients are no part of the network";
+    return "the simulator does not support faults on client links";
   if (step.action == experiment::Action::reset)
-    return "the simulated network resets connections only at the end of a cut";
+    return "the simulator resets connections only when a network partition heals";
   return {};
 }
 
 Result<void> SimStage::set_up(const experiment::Experiment& experiment) {
   if (experiment.protocol == experiment::Protocol::redis)
     return fail(Code::unsupported,
-                "simulated nodes have no Redis port: run this experiment with --on processes, or take 'protocol' out "
-                "of its file");
+                "simulated nodes have no Redis port: run this experiment with --on processes, or remove 'protocol' "
+                "from its file");
   sim::Cluster::Options shape;
   shape.nodes = experiment.founders();
   // Prevents leadership transfers that the experiment does not ask for.
@@ -257,7 +257,7 @@ Result<experiment::Effect> SimStage::end(experiment::FaultId id) {
     effect.proofs.push_back({.what = what, .count = count});
   };
   const auto shaped = [&] {
-    proven("messages that were late on every link", links_->slowed(id, running()));
+    proven("delayed messages on every link", links_->slowed(id, running()));
     links_->end(id);
   };
   const auto start_again = [&](const fault::Nodes& nodes) {
@@ -271,7 +271,7 @@ Result<experiment::Effect> SimStage::end(experiment::FaultId id) {
           [&](const fault::Loss&) { shaped(); }, [&](const fault::Limit&) { shaped(); },
           [&](const fault::Garble&) {
             cluster_->network().set_faults({});
-            proven("messages repeated or out of order", cluster_->network().repeated_or_reordered() - begun.before);
+            proven("duplicated or reordered messages", cluster_->network().repeated_or_reordered() - begun.before);
           },
           [&](const fault::Reset&) {},
           [&](const fault::Kill& f) { start_again(f.nodes), proven("killed nodes", begun.done); },
@@ -285,22 +285,22 @@ Result<experiment::Effect> SimStage::end(experiment::FaultId id) {
             for (const NodeId node : f.nodes) {
               if (cluster_->node(node).is_up()) cluster_->node(node).executor().step_wall(-f.by);
             }
-            proven("clocks that jumped", begun.done);
+            proven("clock jumps", begun.done);
           },
-          [&](const fault::Disk& f) { trouble_disk(f, false), proven("troubled disks", begun.done); },
-          [&](const fault::ChangeMembers&) { proven("changes of members", have_members_changed() ? begun.done : 0); }},
+          [&](const fault::Disk& f) { trouble_disk(f, false), proven("disk faults", begun.done); },
+          [&](const fault::ChangeMembers&) { proven("membership changes", have_members_changed() ? begun.done : 0); }},
       begun.fault);
   return effect;
 }
 
 Result<std::vector<InspectedKey>> SimStage::copy_of(NodeId node, const std::string& keyspace) {
   auto copy = cluster_->inspect(node, keyspace);
-  if (!copy) return fail(Code::unreachable, "it has no copy of " + keyspace);
+  if (!copy) return fail(Code::unreachable, "the node has no replica of " + keyspace);
   return std::move(*copy);
 }
 
 Result<std::vector<ConcurrentLoss>> SimStage::ledger_of(NodeId node, const std::string& keyspace) {
-  if (!cluster_->node(node).is_up()) return fail(Code::unreachable, "it is down");
+  if (!cluster_->node(node).is_up()) return fail(Code::unreachable, "the node is down");
   return run::ledger_of(cluster_->node(node), keyspace);
 }
 
@@ -343,7 +343,7 @@ std::vector<std::string> SimStage::broken(const std::string& keyspace) {
       }
     }
     if (has_fallback(*cluster_, keyspace))
-      broken.emplace_back("long after the heal a node still keeps writes for owners");
+      broken.emplace_back("a node still has pending hints long after the network healed");
   }
   return broken;
 }

@@ -24,7 +24,9 @@ class SimStage final : public experiment::Stage {
 
   std::string_view name() const override { return "sim"; }
   std::string why_not(const experiment::Step& step) const override;
-  std::string why_no_programs() const override { return "the simulator runs no programs, only workloads"; }
+  std::string why_no_programs() const override {
+    return "the simulator runs only built-in workloads, not external programs";
+  }
   Result<void> set_up(const experiment::Experiment& experiment) override;
   void start(std::function<void(Time, const experiment::Statuses&)> watch) override;
   void zero_clock() override;

@@ -53,7 +53,7 @@ void judge_one_version_per_value(const std::vector<Answered>& answers, const std
       if (!answer.value || version.empty()) continue;
       const auto [it, is_new] = versions.emplace(std::tuple(answer.keyspace, answer.key, *answer.value), version);
       if (is_new || it->second == version) continue;
-      failures.push_back(fmt::format("{}: the write of {} to {} was carried out twice: it has the versions {} and {}",
+      failures.push_back(fmt::format("{}: the write of {} to {} was applied twice: it has the versions {} and {}",
                                      answer.keyspace, *answer.value, answer.key, it->second, version));
       return;
     }
@@ -71,7 +71,7 @@ void judge_stamps(const std::vector<Answered>& answers, std::vector<std::string>
     const auto [it, is_new] =
         dots.emplace(std::tuple(version.dot_node, version.dot_incarnation, version.dot_sequence), &answer);
     if (is_new) continue;
-    failures.push_back(fmt::format("{}: the dot of {} was given to two writes, of {} and of {}", answer.keyspace,
+    failures.push_back(fmt::format("{}: the write id of version {} was used twice, for {} and for {}", answer.keyspace,
                                    history::version_text(version), it->second->key, answer.key));
     return;
   }
@@ -80,9 +80,10 @@ void judge_stamps(const std::vector<Answered>& answers, std::vector<std::string>
     for (const Answered* write : by_start(writes)) {
       const Answered* before = seen.largest_before(write->invoke);
       if (before == nullptr || is_older(before->version, write->version)) continue;
-      failures.push_back(fmt::format("{}: {} stamped {} with {} after it had stamped {} with {}", write->keyspace,
-                                     to_string(disk.first), write->key, history::version_text(write->version),
-                                     before->key, history::version_text(before->version)));
+      failures.push_back(
+          fmt::format("{}: timestamps went backwards: {} wrote {} with version {} after {} with version {}",
+                      write->keyspace, to_string(disk.first), write->key, history::version_text(write->version),
+                      before->key, history::version_text(before->version)));
       return;
     }
   }
@@ -99,10 +100,10 @@ void judge_quorums(const std::vector<Answered>& answers, std::vector<std::string
     for (const Answered* read : by_start(operations)) {
       const Answered* before = seen.largest_before(read->invoke);
       if (before == nullptr || read->is_write() || !is_older(read->version, before->version)) continue;
-      failures.push_back(
-          fmt::format("{}: a read of {} at {} returned version {} although {} had been answered before it began",
-                      key.first, key.second, to_string(read->level), history::version_text(read->version),
-                      history::version_text(before->version)));
+      failures.push_back(fmt::format(
+          "{}: a read of {} at {} returned version {}, although version {} had been returned before the read began",
+          key.first, key.second, to_string(read->level), history::version_text(read->version),
+          history::version_text(before->version)));
       return;
     }
   }

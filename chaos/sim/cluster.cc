@@ -89,7 +89,7 @@ Result<void> Cluster::found() {
     });
   }
   if (!wait([&] { return founded == nodes_.size(); }, start_timeout))
-    return fail(Code::timeout, "founding did not end");
+    return fail(Code::timeout, "the cluster bootstrap timed out");
   if (refused) return tl::unexpected<Error>(*refused);
   if (!wait([&] { return leader_of("_system").has_value(); }, start_timeout))
     return fail(Code::timeout, "_system elected no leader");

@@ -49,7 +49,8 @@ void SimClient::node_down(NodeId node) {
   const auto it = links_.find(node);
   if (it == links_.end()) return;
   const auto open = std::exchange(it->second.open, {});
-  for (const RequestId id : open) caller_.receive(refuse(id, Code::disconnected, "the node went away"), world_.now());
+  for (const RequestId id : open)
+    caller_.receive(refuse(id, Code::disconnected, "the connection to the node was lost"), world_.now());
   pump();
 }
 

@@ -90,7 +90,7 @@ Result<void> SimDisk::apply(const env::WriteBatch& batch) {
   // The node is dead and will not see the result.
   if (fuse_ != nullptr && !fuse_->step()) return {};
   has_refused_ = refuses_ && !batch.empty();
-  if (has_refused_) return fail(Code::overloaded, "the disk has no room for the log");
+  if (has_refused_) return fail(Code::overloaded, "the disk has no space for the write-ahead log");
   live_.apply(batch);
   tombstones_.note(batch);
   unsynced_.push_back(batch);

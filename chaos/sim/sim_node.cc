@@ -100,7 +100,7 @@ void SimNode::wipe() {
   crash(SimDisk::Crash::kill);
   disk_.wipe();
   wiped_at_ = world_.now();
-  world_.tell(fmt::format("{}  has another disk", to_string(options_.id)));
+  world_.tell(fmt::format("{}  gets a new disk", to_string(options_.id)));
 }
 
 void SimNode::crash_soon(std::uint32_t steps, SimDisk::Crash kind, std::function<void()> down) {

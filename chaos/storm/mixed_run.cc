@@ -84,8 +84,8 @@ std::string await_rest(sim::Cluster& cluster, Mover& mover, MergeLoad& merges,
 void judge_atomic(const check::History& history, std::vector<std::string>& failures) {
   const auto report = check::check_linearizable(history.operations, "carts");
   if (report.answer != check::Linearizable::no) return;
-  failures.push_back(fmt::format("carts is atomic, and not linearizable: key {}: {}", report.findings.front().key,
-                                 report.findings.front().reason));
+  failures.push_back(fmt::format("the atomic keyspace carts is not linearizable: key {}: {}",
+                                 report.findings.front().key, report.findings.front().reason));
 }
 
 }  // namespace
@@ -137,9 +137,9 @@ RunResult run_mixed(const RunOptions& options) {
   storm.calm();
   run::run_load(world, *carts, start, end + mixed_calm_time);
   if (!cluster.wait([&] { return carts->open_count() + merges.open_count() == 0; }, mixed_drain_time))
-    result.failures.push_back("operations have had no answer long after their deadline");
+    result.failures.push_back("operations got no response long after their deadline");
   if (const std::string why = await_rest(cluster, mover, merges, keyspaces); !why.empty())
-    result.failures.push_back("no rest long after the heal: " + why);
+    result.failures.push_back("the cluster has not settled long after the network healed: " + why);
   backups.judge(result.failures);
   redis.judge(result.failures);
   merges.judge(mover.harmed(), result.failures);

@@ -135,7 +135,7 @@ std::vector<NodeId> members_of(sim::Cluster& cluster) {
 // replica that knows exactly the voters which the map demands.
 std::string map_mismatch(sim::Cluster& cluster, const std::string& name) {
   const auto keyspace = cluster.keyspace(name);
-  if (!keyspace) return "no running node knows the map";
+  if (!keyspace) return "no running node has the cluster map";
   for (const topology::Partition& partition : keyspace->partitions) {
     auto wanted = topology::group_spec(*keyspace, partition).voters;
     std::sort(wanted.begin(), wanted.end());
@@ -148,8 +148,8 @@ std::string map_mismatch(sim::Cluster& cluster, const std::string& name) {
       auto voters = replica->voters;
       std::sort(voters.begin(), voters.end());
       if (replica->settled && voters == wanted) continue;
-      return fmt::format("{} knows of the voters {} of partition {}, {}; the map wishes {}", to_string(owner),
-                         names_of(voters), partition.id.value(), replica->settled ? "settled" : "on the move",
+      return fmt::format("{} has the voters {} for partition {}, {}; the cluster map specifies {}", to_string(owner),
+                         names_of(voters), partition.id.value(), replica->settled ? "settled" : "changing",
                          names_of(wanted));
     }
   }
@@ -159,7 +159,7 @@ std::string map_mismatch(sim::Cluster& cluster, const std::string& name) {
 // All administrative requests must be complete, and every cp group must match the cluster map.
 void demand_reconciled(sim::Cluster& cluster, const Storm& storm, std::vector<std::string>& failures) {
   if (!cluster.wait([&] { return storm.is_administered(); }, reconcile_time)) {
-    failures.push_back("what an administrator began in the storm has not ended long after the heal: " +
+    failures.push_back("an administrative operation is still unfinished long after the network healed: " +
                        storm.last_refusal());
     return;
   }
@@ -170,8 +170,8 @@ void demand_reconciled(sim::Cluster& cluster, const Storm& storm, std::vector<st
     // map_mismatch() reads the map each time, because it still changes: a replaced disk joins again
     // once its group has removed the old one.
     if (cluster.wait([&, &name = name] { return map_mismatch(cluster, name).empty(); }, reconcile_time)) continue;
-    failures.push_back(
-        fmt::format("{}: long after the heal it is not what the map says: {}", name, map_mismatch(cluster, name)));
+    failures.push_back(fmt::format("{}: the replicas do not match the cluster map long after the network healed: {}",
+                                   name, map_mismatch(cluster, name)));
   }
 }
 
@@ -204,7 +204,7 @@ void demand_progress(sim::Cluster& cluster, run::SimStore& store, bool is_clock_
     if (why.empty()) return;
     // The clock of this node jumped ahead while it was cut off, and its stamps are still ahead.
     if (is_clock_off && why.starts_with(to_string(Code::clock_skewed))) return;
-    failures.push_back(fmt::format("{}: no progress of {}s through {} after the heal: {}", keyspace,
+    failures.push_back(fmt::format("{}: {}s through {} still fail after the network healed: {}", keyspace,
                                    verb == Verb::get ? "read" : "delete", to_string(id), why));
   };
   for (const NodeId id : members_of(cluster)) {
@@ -218,8 +218,8 @@ void demand_progress(sim::Cluster& cluster, run::SimStore& store, bool is_clock_
 
 void demand_convergence(sim::Cluster& cluster, const std::string& keyspace, std::vector<std::string>& failures) {
   if (cluster.wait([&] { return run::has_converged(cluster, keyspace); }, converge_time)) return;
-  failures.push_back(
-      fmt::format("{} has not converged after the heal: {}", keyspace, run::find_disagreement(cluster, keyspace)));
+  failures.push_back(fmt::format("{} has not converged after the network healed: {}", keyspace,
+                                 run::find_disagreement(cluster, keyspace)));
 }
 
 // Whether every watch has delivered all acknowledged writes.
@@ -303,7 +303,7 @@ RunResult run_seed(const RunOptions& options) {
   };
   cluster.wait([&] { return open_count() == 0; }, drain_time);
   if (open_count() != 0) {
-    result.failures.push_back(fmt::format("{} operations have had no answer long after their deadline", open_count()));
+    result.failures.push_back(fmt::format("{} operations got no response long after their deadline", open_count()));
   }
   demand_reconciled(cluster, storm, result.failures);
   if (extras.is(Extra::slow_syncs)) extras.trials.slow_syncs("bank", result.failures);
@@ -312,7 +312,8 @@ RunResult run_seed(const RunOptions& options) {
   for (const std::string keyspace : {"bank", "things", "carts"}) demand_convergence(cluster, keyspace, result.failures);
   const auto bank = cluster.keyspace("bank");
   if (!bank || !cluster.wait([&] { return have_caught_up(watching, *bank, store.answers()); }, converge_time)) {
-    result.failures.push_back("a watch of bank has not been told all that was acknowledged, long after the heal");
+    result.failures.push_back(
+        "a watch on the keyspace bank still lacks acknowledged writes long after the network healed");
   }
   for (const auto& watcher : watching) watcher->stop();
   if (bank) judge_watchers(watching, *bank, store.answers(), result.failures);

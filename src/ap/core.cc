@@ -67,13 +67,13 @@ bool Core::on_damage(const Error& error, Turn& turn) {
   const bool has_others = placement.owner() && (placement.copies() > 1 || placement.joins(self()));
   // A damaged record must not keep a former owner from handing the others over.
   if (!placement.owner() && placement.number() > 0) {
-    LOG_ERROR(turn.log(), "ap.damaged", "partition={} {}: the record is not handed over", options.partition.value(),
-              error.detail);
+    LOG_ERROR(turn.log(), "ap.damaged", "partition={} {}: the corrupt record is not sent to other replicas",
+              options.partition.value(), error.detail);
     lives_end_at = options.stamper->last_sequence();
     return true;
   }
   LOG_ERROR(turn.log(), "ap.damaged", "partition={} {}: {}", options.partition.value(), error.detail,
-            has_others ? "this copy recovers from the other owners" : "no other owner can supply it");
+            has_others ? "this replica is repaired from the others" : "no other replica can supply it");
   if (!has_others) return false;
   MARK(turn.recorder(), "ap.damage_found");
   is_resyncing = has_new_damage = true;
@@ -135,16 +135,16 @@ std::optional<Response> Core::refuse_out_of_reach(const Request& request, Level 
   if (reachable >= needed && placement.owners_meet(level, is_reached)) return std::nullopt;
   if (reachable >= needed) {
     return refuse(request.id, Code::level_unreachable,
-                  fmt::format("{} is moving, so level {} needs its share of the present and of the next owners; {} "
-                              "reaches too few",
+                  fmt::format("{} is moving to other nodes, so level {} needs enough of both its old and its new "
+                              "replicas; {} can reach too few",
                               options.name, to_string(level), to_string(self())),
-                  "a lower level, another node, or `rift keyspace rebalance --abort`");
+                  "use a lower consistency level or another node, or run `rift keyspace rebalance --abort`");
   }
   const bool may_ask_less = !placement.keyspace().atomic || level == Level::all;
   return refuse(request.id, Code::level_unreachable,
-                fmt::format("{} reaches {} of {} owners of {}, level {} needs {}", to_string(self()), reachable,
+                fmt::format("{} can reach {} of {} replicas of {}, but level {} needs {}", to_string(self()), reachable,
                             placement.copies(), options.name, to_string(level), needed),
-                may_ask_less ? "a lower level, or another node" : "another node");
+                may_ask_less ? "use a lower consistency level, or another node" : "use another node");
 }
 
 }  // namespace rift::ap

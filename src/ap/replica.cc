@@ -24,12 +24,12 @@ Response refuse_verb(const Request& request) {
     case Verb::lock:
     case Verb::unlock:
       return refuse(request.id, Code::unsupported,
-                    "an ap keyspace has no compare-and-set, transaction or lock: its owners accept writes "
-                    "independently, so none of them can decide a condition",
+                    "an ap keyspace does not support compare-and-set, transactions or locks, because its replicas "
+                    "accept writes independently",
                     "use a cp keyspace");
     case Verb::resolve:
       return refuse(request.id, Code::unsupported,
-                    "an ap keyspace keeps no op ids: the outcome of a write cannot be asked for later",
+                    "an ap keyspace does not store operation ids, so it cannot look up the outcome of an earlier write",
                     "read the key back, or use a cp keyspace");
     case Verb::get:
     case Verb::put:
@@ -46,10 +46,10 @@ Response refuse_verb(const Request& request) {
     case Verb::verify:
       break;
   }
-  return refuse(
-      request.id, Code::unsupported,
-      "an ap keyspace has no history and no order of writes: it cannot delete a range at once, watch or compact",
-      "use a cp keyspace");
+  return refuse(request.id, Code::unsupported,
+                "an ap keyspace does not support range deletes, watches or compaction, because it has no ordered "
+                "history of writes",
+                "use a cp keyspace");
 }
 
 // Refuses a version in Request::seen that no node can have given to a client.
@@ -58,9 +58,9 @@ std::optional<Response> refuse_token(const Request& request, const causal::Stamp
   const causal::Stamp seen = stamp_of(request.seen);
   if (plausible(seen) && !stamper.never_issued(seen.dot)) return std::nullopt;
   return refuse(request.id, Code::invalid,
-                fmt::format("the request's token {} names a version that {} has never made", token_text(request.seen),
+                fmt::format("the session token {} refers to a version that {} never wrote", token_text(request.seen),
                             to_string(seen.dot.node)),
-                "pass on the version of an earlier answer as it was, or none");
+                "pass the token of an earlier response unchanged, or omit it");
 }
 
 // The messages that a fallback replica takes: copies for the owners, questions about what it
@@ -102,7 +102,7 @@ Result<std::unique_ptr<ApReplica>> ApReplica::create(const Options& options, con
   ASSERT(options.repair != nullptr && options.scrub != nullptr);
   auto replica = std::unique_ptr<ApReplica>(new ApReplica(options));
   replica->core_.placement.observe(view, turn.now());
-  if (!replica->core_.placement.serves()) return fail(Code::wrong_node, "this node is no owner of the partition");
+  if (!replica->core_.placement.serves()) return fail(Code::wrong_node, "this node is not a replica of the partition");
   ASSERT(options.stamper->node() == view->self);
   TRY(replica->open(turn));
   return replica;
@@ -162,7 +162,7 @@ void ApReplica::submit(std::span<Request> requests, Turn& turn) {
 
 Result<void> ApReplica::submit_one(const Request& request, Turn& turn) {
   if (stopped_) {
-    turn.reply(refuse(request.id, Code::not_ready, "this replica has stopped: " + *stopped_, "ask another owner"));
+    turn.reply(refuse(request.id, Code::not_ready, "this replica has stopped: " + *stopped_, "use another replica"));
     return {};
   }
   auto refused = refuse_as_fallback(request);
@@ -223,14 +223,15 @@ std::optional<Response> ApReplica::refuse_as_fallback(const Request& request) co
   const Placement& placement = core_.placement;
   if (placement.owner() && !placement.joins(core_.self())) return std::nullopt;
   if (placement.serves() && may_use_fallback(request.verb, request.level, placement.sloppy())) return std::nullopt;
-  return refuse(request.id, Code::wrong_node, "this node is no owner of the key", "ask again with the newest map");
+  return refuse(request.id, Code::wrong_node, "this node is not a replica of the key",
+                "refresh the cluster map and retry");
 }
 
 std::optional<Response> ApReplica::refuse_any(const Request& request) const {
   if (request.level != Level::any || !core_.placement.keyspace().atomic) return std::nullopt;
   return refuse(request.id, Code::unsupported,
-                core_.options.name + " is of an atomic keyspace: a majority of its owners acknowledges each write",
-                "write at level majority");
+                core_.options.name + " belongs to an atomic keyspace, where every write needs a quorum of replicas",
+                "write with MAJORITY");
 }
 
 void ApReplica::receive(NodeId from, env::Lane, const Bytes& message, Turn& turn) {

@@ -19,14 +19,14 @@ ReplicaStatus ApReplica::status() const {
   status.pending = writes_.size() + queries_.size() + reads_.size();
   status.hints = hints_.total();
   status.debts = hints_.pending();
-  if (core_.horizon.is_behind()) status.last_change = "it has yet to compare with an owner that has all the data";
+  if (core_.horizon.is_behind()) status.last_change = "waiting for anti-entropy with a complete replica";
   if (core_.is_resyncing) {
-    status.last_change = fmt::format("its disk lacks writes that it had acknowledged: it awaits what {} hold",
+    status.last_change = fmt::format("this replica lost acknowledged writes, and is fetching them from {}",
                                      names_of({resync_.awaited().begin(), resync_.awaited().end()}));
   }
   if (const auto& awaited = resync_.awaited_after_loss(); !core_.catching_up() && !awaited.empty()) {
     status.last_change =
-        fmt::format("{} of its owners were lost: until {} have brought what they hold, level majority hears {} owners",
+        fmt::format("{} replicas were lost: until the resync from {} completes, a MAJORITY read needs {} replicas",
                     core_.copies_relied_on - core_.placement.copies(), names_of({awaited.begin(), awaited.end()}),
                     core_.owners_to_hear(Level::majority));
   }

@@ -35,14 +35,14 @@ Result<Duration> cpu_time_of(const std::vector<int>& pids) {
     clockid_t clock{};
     timespec used{};
     if (::clock_getcpuclockid(pid, &clock) != 0 || ::clock_gettime(clock, &used) != 0)
-      return fail(Code::invalid, fmt::format("no process {} runs on this machine", pid));
+      return fail(Code::invalid, fmt::format("no process with pid {} runs on this machine", pid));
     sum += std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
   }
   return sum;
 }
 
 std::string how_far(const LoadPlan& plan, Duration took) {
-  if (plan.fill) return fmt::format("writing {} keys to read: {:.0f} s", plan.options->keys, to_seconds(took));
+  if (plan.fill) return fmt::format("preloading {} keys: {:.0f} s", plan.options->keys, to_seconds(took));
   return fmt::format("measuring: {:.0f} s of {:.0f}", to_seconds(took),
                      to_seconds(plan.options->warmup + plan.options->duration));
 }
@@ -60,19 +60,21 @@ std::string_view to_string(BenchTarget target) {
 
 Result<void> check(const BenchOptions& options) {
   if (options.endpoints.empty()) return fail(Code::invalid, "no endpoints");
-  if (options.verb != Verb::get && options.verb != Verb::put) return fail(Code::invalid, "the benchmark puts or gets");
+  if (options.verb != Verb::get && options.verb != Verb::put)
+    return fail(Code::invalid, "the benchmark supports only put and get");
   if (options.clients == 0 || options.clients > clients_max)
     return fail(Code::invalid, fmt::format("clients: 1 to {}", clients_max));
   if (options.in_flight < options.clients || options.in_flight > in_flight_max) {
-    return fail(Code::invalid, fmt::format("in flight: at least one per client, at most {}", in_flight_max));
+    return fail(Code::invalid, fmt::format("--in-flight must be between the number of clients and {}", in_flight_max));
   }
   if (options.value_size > limits::value_bytes_max)
-    return fail(Code::too_large, fmt::format("a value has at most {} bytes", limits::value_bytes_max));
-  if (options.keys == 0) return fail(Code::invalid, "at least one key");
+    return fail(Code::too_large, fmt::format("values are limited to {} bytes", limits::value_bytes_max));
+  if (options.keys == 0) return fail(Code::invalid, "--keys must be at least 1");
   if (options.duration <= Duration::zero() || options.warmup < Duration::zero())
-    return fail(Code::invalid, "a run takes some time");
+    return fail(Code::invalid, "--duration must be greater than zero");
   if (options.target != BenchTarget::rift && options.shape == BenchShape::pipe) {
-    return fail(Code::unsupported, fmt::format("{} has no pipe; use the unary shape", to_string(options.target)));
+    return fail(Code::unsupported,
+                fmt::format("{} does not support --shape pipe; use --shape unary", to_string(options.target)));
   }
   TRY(cpu_time_of(options.server_pids));
   return {};

@@ -26,7 +26,7 @@ Result<void> await_map_everywhere(const topology::Catalog& catalog) {
   for (const auto& [node, member] : catalog.members) {
     AdminClient admin(member.client_address);
     while (TRY(admin.status()).status.epoch < catalog.epoch) {
-      if (steady_now() > give_up) return fail(Code::not_ready, to_string(node) + " has not heard of the keyspace");
+      if (steady_now() > give_up) return fail(Code::not_ready, to_string(node) + " does not know the keyspace yet");
       std::this_thread::sleep_for(std::chrono::milliseconds(10));
     }
   }
@@ -45,12 +45,12 @@ Result<void> prepare_keyspace(const BenchOptions& options) {
   const topology::Keyspace* keyspace = catalog->find(options.keyspace);
   if (keyspace != nullptr && keyspace->mode != options.mode) {
     return fail(Code::invalid,
-                "keyspace " + options.keyspace + " exists and is " + std::string(to_string(keyspace->mode)));
+                "keyspace " + options.keyspace + " already exists with mode " + std::string(to_string(keyspace->mode)));
   }
   TRY(await_map_everywhere(*catalog));
   const auto client = TRY(Client::connect({.endpoints = options.endpoints, .deadline = settle_limit}));
   const Answer first = client->put(options.keyspace, "bench/start", "x");
-  if (!first.is_done()) return fail(first.code, "the keyspace takes no writes: " + first.why);
+  if (!first.is_done()) return fail(first.code, "the keyspace does not accept writes: " + first.why);
   // Leadership would move to the first owner by itself, in the middle of the run. It still does if
   // this transfer fails.
   if (is_new && keyspace != nullptr && options.mode == Mode::cp)
@@ -62,7 +62,7 @@ Result<ClusterState> read_rift_state(const BenchOptions& options) {
   ClusterState state;
   const auto catalog = TRY(AdminClient(options.endpoints.front()).catalog());
   const topology::Keyspace* keyspace = catalog.find(options.keyspace);
-  if (keyspace == nullptr) return fail(Code::unknown_keyspace, "no keyspace is called " + options.keyspace);
+  if (keyspace == nullptr) return fail(Code::unknown_keyspace, "there is no keyspace named " + options.keyspace);
   const topology::Partition& first = keyspace->partitions.front();
   std::map<PartitionId, std::uint64_t> terms;
   for (const auto& [node, member] : catalog.members) {
@@ -79,7 +79,7 @@ Result<ClusterState> read_rift_state(const BenchOptions& options) {
     const topology::Member* owner = catalog.member(first.owners.front());
     if (owner != nullptr) state.leader = owner->client_address;
   }
-  if (state.leader.empty()) return fail(Code::no_leader, "nobody leads " + options.keyspace);
+  if (state.leader.empty()) return fail(Code::no_leader, "no leader for " + options.keyspace);
   return state;
 }
 
@@ -96,7 +96,7 @@ Result<ClusterState> read_etcd_state(const BenchOptions& options) {
     state.term = std::max(state.term, answer.raft_term());
     if (answer.leader() != 0 && answer.leader() == answer.header().member_id()) state.leader = endpoint;
   }
-  if (state.leader.empty()) return fail(Code::no_leader, "no endpoint of etcd leads");
+  if (state.leader.empty()) return fail(Code::no_leader, "none of the etcd endpoints is the leader");
   return state;
 }
 

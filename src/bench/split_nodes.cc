@@ -32,7 +32,7 @@ Result<double> cpu_seconds_of(int pid) {
   for (int field = 3; field < 14; ++field) rest >> skipped;
   std::uint64_t user = 0;
   std::uint64_t system = 0;
-  if (!(rest >> user >> system)) return fail(Code::io, fmt::format("/proc/{}/stat is not what it should be", pid));
+  if (!(rest >> user >> system)) return fail(Code::io, fmt::format("/proc/{}/stat has an unexpected format", pid));
   return static_cast<double>(user + system) / static_cast<double>(::sysconf(_SC_CLK_TCK));
 }
 
@@ -58,7 +58,7 @@ Result<void> SplitNodes::start(const Options& options) {
       .name = keyspace, .mode = Mode::ap, .copies = options.copies, .partitions = options.partitions};
   catalog_ = TRY(AdminClient(endpoints().front(), start_limit).create_keyspace(spec));
   for (const Time give_up = now() + start_limit; !runs_every_copy(); std::this_thread::sleep_for(poll_period)) {
-    if (now() > give_up) return fail(Code::timeout, "not every node runs its copies of the keyspace in time");
+    if (now() > give_up) return fail(Code::timeout, "timed out waiting for all replicas of the keyspace to start");
   }
   return {};
 }
@@ -105,7 +105,7 @@ Result<void> SplitNodes::wait_until_delivered(Duration limit) const {
     const auto left = undelivered();
     if (left && *left == 0) return {};
   }
-  return fail(Code::timeout, "the nodes still owe each other writes");
+  return fail(Code::timeout, "the nodes still have pending hints");
 }
 
 Result<SplitNodes::Usage> SplitNodes::usage() const {

@@ -25,7 +25,7 @@ Result<std::unique_ptr<TrialLoad>> write_while_away(const TrialRun& run, std::ui
   options.in_flight_max = fill_in_flight;
   auto load = TRY(TrialLoad::start(std::move(options)));
   for (const Time limit = TrialLoad::now() + fill_limit; load->acknowledged() < run.options.away_writes;) {
-    if (TrialLoad::now() > limit) return fail(Code::timeout, "the writes while the follower is away take too long");
+    if (TrialLoad::now() > limit) return fail(Code::timeout, "timed out writing data while the follower was down");
     rest(std::chrono::milliseconds(10));
   }
   load->stop();
@@ -72,19 +72,21 @@ Result<CatchUpRound> bring_back_one(TrialRun& run, std::uint32_t number) {
   round.busy = percentile(put_latencies(samples, since, until), 0.99);
   round.snapshots = snapshots_installed(run, away);  // since the node was started again
   if (round.snapshots == 0) {
-    return fail(Code::condition_failed,
-                fmt::format("not shown: the log alone brought {} back, no snapshot was installed; write more meanwhile",
-                            to_string(away)));
+    return fail(
+        Code::condition_failed,
+        fmt::format(
+            "nothing to measure: {} caught up from the log, without a snapshot; write more data while it is down",
+            to_string(away)));
   }
   TRY(read_back(run, *written, away));
-  tell_progress(run, "brought back", away, round.took);
+  tell_progress(run, "caught up", away, round.took);
   return round;
 }
 
 Result<TrialReport> catch_up(TrialRun& run) {
-  Figure took{.name = "catch_up", .title = "from the start until it is level", .values = {}};
-  Figure calm{.name = "calm_p99", .title = "p99 of puts before", .values = {}};
-  Figure busy{.name = "catch_up_p99", .title = "p99 of puts meanwhile", .values = {}};
+  Figure took{.name = "catch_up", .title = "from restart until caught up", .values = {}};
+  Figure calm{.name = "calm_p99", .title = "put p99 before the catch-up", .values = {}};
+  Figure busy{.name = "catch_up_p99", .title = "put p99 during the catch-up", .values = {}};
   std::vector<double> factors;
   std::uint64_t snapshots = 0;
   for (std::uint32_t i = 0; i < run.options.rounds; ++i) {
@@ -95,7 +97,7 @@ Result<TrialReport> catch_up(TrialRun& run) {
     if (round.calm > Duration::zero()) factors.push_back(to_seconds(round.busy) / to_seconds(round.calm));
     snapshots += round.snapshots;
   }
-  TrialReport report{.schema = "rift.bench.catch_up/1", .title = "catch-up, a follower was away", .may_fail = true};
+  TrialReport report{.schema = "rift.bench.catch_up/1", .title = "catch-up of a restarted follower", .may_fail = true};
   report.figures = {std::move(took), std::move(calm), std::move(busy)};
   report.counts = {{"away_writes", std::to_string(run.options.away_writes)}, {"snapshots", std::to_string(snapshots)}};
   report.numbers = {{"p99_factor", median(std::move(factors))}};

@@ -15,7 +15,8 @@ constexpr auto period = std::chrono::milliseconds(20);
 
 Result<std::unique_ptr<DiskProbe>> DiskProbe::start(const std::string& folder) {
   const int file = ::open((folder + "/disk_probe").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
-  if (file < 0) return fail(Code::io, std::string("the disk cannot be probed: ") + std::strerror(errno));
+  if (file < 0)
+    return fail(Code::io, std::string("cannot measure the sync latency of the disk: ") + std::strerror(errno));
   std::unique_ptr<DiskProbe> probe(new DiskProbe(file));
   probe->thread_ = std::thread([raw = probe.get()] { raw->run(); });
   return probe;

@@ -31,7 +31,7 @@ Result<Duration> kill_the_leader(TrialRun& run) {
 }
 
 Result<TrialReport> failover(TrialRun& run) {
-  Figure outage{.name = "outage", .title = "first write of a later leader", .values = {}};
+  Figure outage{.name = "outage", .title = "until a new leader commits a write", .values = {}};
   for (std::uint32_t round = 0; round < run.options.rounds; ++round) {
     rest(failover_calm_time);
     outage.values.push_back(TRY(kill_the_leader(run)));

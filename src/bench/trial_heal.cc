@@ -48,7 +48,7 @@ Result<std::unique_ptr<TrialLoad>> write_during_split(const SplitNodes& nodes, c
                                     .in_flight_max = fill_in_flight}));
   const std::uint64_t wanted = keys_to_write(nodes, options.keys);
   for (const Time limit = TrialLoad::now() + fill_limit; load->acknowledged() < wanted;) {
-    if (TrialLoad::now() > limit) return fail(Code::timeout, "the writes during the split take too long");
+    if (TrialLoad::now() > limit) return fail(Code::timeout, "timed out writing data during the network partition");
     rest(std::chrono::milliseconds(10));
   }
   load->stop();
@@ -79,7 +79,8 @@ Result<HealRound> split_and_heal(SplitNodes& nodes, const SplitTrialOptions& opt
   if (const auto differing = copies.differing(); !differing.empty()) {
     verdict.lost += differing.size();
     verdict.complaints.push_back(
-        fmt::format("{} of {} partitions differ although nobody owes anything", differing.size(), copies.held.size()));
+        fmt::format("the replicas of {} of {} partitions differ, although no hints are pending", differing.size(),
+                    copies.held.size()));
   }
   TRY(judge_load(*written, verdict));
   round.diverged = count_parted(nodes, copies) - parted_before;
@@ -87,17 +88,17 @@ Result<HealRound> split_and_heal(SplitNodes& nodes, const SplitTrialOptions& opt
   round.bytes_per_key = static_cast<double>(after.bytes_between - before.bytes_between) /
                         static_cast<double>(std::max<std::uint64_t>(round.diverged, 1));
   if (options.tell) {
-    options.tell(
-        fmt::format("healed after {:.0f} s: {} keys agreed in {:.0f} ms, {:.1f} CPU seconds, {:.0f} bytes per key",
-                    to_seconds(healed - since), round.diverged, to_milliseconds(round.took), round.cpu_seconds,
-                    round.bytes_per_key));
+    options.tell(fmt::format(
+        "network healed after {:.0f} s: {} keys converged in {:.0f} ms, {:.1f} CPU seconds, {:.0f} bytes per key",
+        to_seconds(healed - since), round.diverged, to_milliseconds(round.took), round.cpu_seconds,
+        round.bytes_per_key));
   }
   return round;
 }
 
 Result<TrialReport> heal(SplitNodes& nodes, const SplitTrialOptions& options) {
   TrialVerdict verdict;
-  Figure took{.name = "converged", .title = "from the heal until all copies agree", .values = {}};
+  Figure took{.name = "converged", .title = "from heal until replicas converge", .values = {}};
   std::vector<double> cpu;
   std::vector<double> bytes;
   std::uint64_t diverged = 0;
@@ -108,7 +109,7 @@ Result<TrialReport> heal(SplitNodes& nodes, const SplitTrialOptions& options) {
     bytes.push_back(round.bytes_per_key);
     diverged += round.diverged;
   }
-  TrialReport report{.schema = "rift.bench.heal/1", .title = "heal, an ap keyspace was split"};
+  TrialReport report{.schema = "rift.bench.heal/1", .title = "convergence of an ap keyspace after a network partition"};
   report.figures = {std::move(took)};
   report.counts = {{"diverged_keys", std::to_string(diverged)}};
   report.numbers = {{"cpu_seconds", median(std::move(cpu))}, {"bytes_per_key", median(std::move(bytes))}};

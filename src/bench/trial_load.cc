@@ -151,10 +151,10 @@ void TrialLoad::ended(const Sample& begun, const Answer& answer, std::uint64_t n
     if (!answer.is_done() || is_missing) {
       is_missing ? ++stale_ : ++failed_;
       if (complaints_.size() < complaints_max) {
-        complaints_.push_back(fmt::format("{} {}: {} after {} ms and {} attempts: {}", sample.is_read ? "get" : "put",
-                                          key(number), is_missing ? "acknowledged, and absent" : to_string(answer.code),
-                                          (sample.ended - sample.due) / std::chrono::milliseconds(1), answer.attempts,
-                                          answer.why));
+        complaints_.push_back(
+            fmt::format("{} {}: {} after {} ms and {} attempts: {}", sample.is_read ? "get" : "put", key(number),
+                        is_missing ? "acknowledged, but missing" : to_string(answer.code),
+                        (sample.ended - sample.due) / std::chrono::milliseconds(1), answer.attempts, answer.why));
       }
     }
   }
@@ -188,8 +188,9 @@ std::vector<std::string> TrialLoad::complaints() const {
 // Puts it before the failed requests, which a trial may allow.
 void TrialLoad::complain_of_loss(std::uint64_t number, const Answer& answer) {
   const std::lock_guard lock(mutex_);
-  complaints_.insert(complaints_.begin(), fmt::format("{} was acknowledged and is {}", key(number),
-                                                      answer.found ? "another value" : "absent"));
+  complaints_.insert(complaints_.begin(),
+                     fmt::format("the write of {} was acknowledged, but the key is {}", key(number),
+                                 answer.found ? "set to a different value" : "absent"));
 }
 
 Result<std::uint64_t> TrialLoad::count_lost(const std::string& pin) {

@@ -73,7 +73,7 @@ Result<TrialNodes::Leader> TrialNodes::leader() const {
     }
     if (best.node != NodeId()) return best;
   }
-  return fail(Code::no_leader, fmt::format("nobody leads {}", keyspace));
+  return fail(Code::no_leader, fmt::format("no leader for {}", keyspace));
 }
 
 Result<void> TrialNodes::wait_until_caught_up(Duration limit) const {
@@ -90,7 +90,7 @@ Result<void> TrialNodes::wait_until_caught_up(Duration limit) const {
     for (const auto& [node, replica] : all) caught_up = caught_up && replica.applied >= target;
     if (has_leader && caught_up) return {};
   }
-  return fail(Code::timeout, "not every node has caught up in time");
+  return fail(Code::timeout, "timed out waiting for all nodes to catch up");
 }
 
 }  // namespace rift::bench

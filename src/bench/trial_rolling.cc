@@ -29,9 +29,9 @@ Duration stay_calm(const TrialRun& run) {
 }
 
 Result<TrialReport> roll(TrialRun& run) {
-  Figure leader{.name = "leader_gap", .title = "gap when the leader stops", .values = {}};
-  Figure follower{.name = "follower_gap", .title = "gap when a follower stops", .values = {}};
-  Figure calm{.name = "calm_gap", .title = "gap in two calm seconds", .values = {}};
+  Figure leader{.name = "leader_gap", .title = "write pause, leader stopped", .values = {}};
+  Figure follower{.name = "follower_gap", .title = "write pause, follower stopped", .values = {}};
+  Figure calm{.name = "calm_gap", .title = "write pause, 2 s without faults", .values = {}};
   for (std::uint32_t round = 0; round < run.options.rounds; ++round) {
     calm.values.push_back(stay_calm(run));
     const auto leads = TRY(run.nodes->leader());
@@ -39,7 +39,8 @@ Result<TrialReport> roll(TrialRun& run) {
     const NodeId follows = TRY(run.some_follower());
     follower.values.push_back(TRY(stop_and_restart(run, follows)));
   }
-  TrialReport report{.schema = "rift.bench.rolling/1", .title = "rolling, SIGTERM of the leader and of a follower"};
+  TrialReport report{.schema = "rift.bench.rolling/1",
+                     .title = "rolling restart, SIGTERM of the leader and of a follower"};
   report.figures = {std::move(leader), std::move(follower), std::move(calm)};
   return report;
 }

@@ -25,7 +25,7 @@ Result<TrialReport> measure(TrialRun& run, const std::function<Result<TrialRepor
   report.is_violation = verdict.lost > 0 || verdict.stale > 0 || (verdict.failed > 0 && !report.may_fail);
   report.puts_per_second = run.options.rate;
   report.too_slow = too_slow(report.figures.front(), run.options.p95_max);
-  report.figures.push_back({.name = "disk_sync", .title = "a small sync of the disk", .values = run.disk->all()});
+  report.figures.push_back({.name = "disk_sync", .title = "disk sync latency", .values = run.disk->all()});
   return report;
 }
 
@@ -45,7 +45,7 @@ Result<NodeId> TrialRun::some_follower() const {
   for (const auto& [node, replica] : nodes->replicas()) {
     if (node != leader) return node;
   }
-  return fail(Code::invalid, "a cluster of one has no follower");
+  return fail(Code::invalid, "a single-node cluster has no follower");
 }
 
 Result<void> TrialRun::bring_back(NodeId node) {
@@ -74,9 +74,8 @@ Result<void> judge_load(TrialLoad& load, TrialVerdict& verdict) {
 
 void tell_progress(TrialRun& run, std::string_view what, NodeId node, Duration value) {
   if (!run.options.tell) return;
-  run.options.tell(fmt::format("{} {}: {:.1f} ms; the slowest sync of the disk since the last: {:.1f} ms", what,
-                               to_string(node), to_milliseconds(value),
-                               to_milliseconds(percentile(run.disk->take(), 1))));
+  run.options.tell(fmt::format("{} {}: {:.1f} ms; slowest disk sync in this round: {:.1f} ms", what, to_string(node),
+                               to_milliseconds(value), to_milliseconds(percentile(run.disk->take(), 1))));
 }
 
 void rest(Duration time) { std::this_thread::sleep_for(time); }

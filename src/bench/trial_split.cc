@@ -69,7 +69,7 @@ chaos::live::Groups each_alone(std::uint32_t nodes) {
 Result<TrialReport> split(SplitNodes& nodes, const SplitTrialOptions& options) {
   TrialVerdict verdict;
   Figure calm{.name = "calm_p99", .title = "p99 before", .values = {}};
-  Figure cut{.name = "split_p99", .title = "p99 while every node is alone", .values = {}};
+  Figure cut{.name = "split_p99", .title = "p99 with every node isolated", .values = {}};
   std::vector<double> factors;
   double worst = 1;
   for (std::uint32_t i = 0; i < options.rounds; ++i) {
@@ -86,16 +86,19 @@ Result<TrialReport> split(SplitNodes& nodes, const SplitTrialOptions& options) {
     worst = std::min(worst, alone.worst_share);
     if (before.p99 > Duration::zero()) factors.push_back(to_seconds(alone.p99) / to_seconds(before.p99));
     if (options.tell) {
-      options.tell(fmt::format("every node alone: {:.2f} % done on the worst node, p99 {:.1f} ms against {:.1f} ms",
-                               100 * alone.worst_share, to_milliseconds(alone.p99), to_milliseconds(before.p99)));
+      options.tell(fmt::format(
+          "every node isolated: {:.2f} % of requests done on the worst node, p99 {:.1f} ms ({:.1f} ms when connected)",
+          100 * alone.worst_share, to_milliseconds(alone.p99), to_milliseconds(before.p99)));
     }
   }
   const auto copies = TRY(nodes.compare());
   if (const auto differing = copies.differing(); !differing.empty()) {
     verdict.lost += differing.size();
-    verdict.complaints.push_back(fmt::format("{} partitions differ although nobody owes anything", differing.size()));
+    verdict.complaints.push_back(
+        fmt::format("the replicas of {} partitions differ, although no hints are pending", differing.size()));
   }
-  TrialReport report{.schema = "rift.bench.split/1", .title = "split, every node of an ap keyspace alone"};
+  TrialReport report{.schema = "rift.bench.split/1",
+                     .title = "availability of an ap keyspace with every node isolated"};
   report.figures = {std::move(cut), std::move(calm)};
   report.numbers = {{"available_worst", worst}, {"p99_factor", median(std::move(factors))}};
   report.puts_per_second = options.rate;

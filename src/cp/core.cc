@@ -58,36 +58,37 @@ Response Core::refusal(RequestId id, Code code, std::string why, std::string hin
 // As in "n1 reaches 2 of 5 voters of bank/0, needs 3, for 14 s".
 std::string Core::why_no_leader(Time now) const {
   const raft::Config* config = raft.config();
-  if (config == nullptr) return fmt::format("{} is no member of {} yet", to_string(options.self), options.name);
+  if (config == nullptr) return fmt::format("{} is not a member of {} yet", to_string(options.self), options.name);
   const std::string since = roles.no_leader_since() == Time::max()
                                 ? ""
                                 : fmt::format(", for {:.1f} s", to_seconds(now - roles.no_leader_since()));
-  if (!view) return fmt::format("{} knows no leader of {}{}", to_string(options.self), options.name, since);
+  if (!view) return fmt::format("{} does not know the leader of {}{}", to_string(options.self), options.name, since);
   // In a joint configuration each half needs its own majority. Name the half that lacks it.
   const auto reaches_enough = [&](const std::vector<NodeId>& voters) {
     return 2 * view->count_reachable(voters) > voters.size();
   };
   const bool is_outgoing = config->is_joint() && reaches_enough(config->voters) && !reaches_enough(config->outgoing);
   const std::vector<NodeId>& half = is_outgoing ? config->outgoing : config->voters;
-  const std::string counted =
-      fmt::format("{} reaches {} of {} {}voters of {}, needs {}", to_string(options.self), view->count_reachable(half),
-                  half.size(), is_outgoing ? "outgoing " : "", options.name, half.size() / 2 + 1);
+  const std::string counted = fmt::format("{} can reach {} of {} {}voters of {}, but a quorum needs {}",
+                                          to_string(options.self), view->count_reachable(half), half.size(),
+                                          is_outgoing ? "outgoing " : "", options.name, half.size() / 2 + 1);
   if (!reaches_enough(half)) return counted + since;
   // A voter does not forget a silent leader while its own term or vote waits for the disk.
   if (raft.leader() != NodeId(0))
-    return fmt::format("{} has not heard of {}, who led {}, for {:.1f} s", to_string(options.self),
+    return fmt::format("{} has not heard from {}, the last leader of {}, for {:.1f} s", to_string(options.self),
                        to_string(raft.leader()), options.name, to_seconds(now - roles.leader_heard()));
   return fmt::format("{} has no leader at the moment{} ({})", options.name, since, counted);
 }
 
 std::string Core::why_no_copy() const {
-  return fmt::format("{} has no copy of {} yet: the group's leader is to bring it one", to_string(options.self),
+  return fmt::format("{} has no data for {} yet, and is waiting for it from the leader", to_string(options.self),
                      options.name);
 }
 
 std::string Core::why_not_leader() const {
-  if (raft.is_leader()) return fmt::format("{} hands the leadership of {} over", to_string(options.self), options.name);
-  return fmt::format("{} leads {}", to_string(raft.leader()), options.name);
+  if (raft.is_leader())
+    return fmt::format("{} is transferring the leadership of {}", to_string(options.self), options.name);
+  return fmt::format("{} is the leader of {}", to_string(raft.leader()), options.name);
 }
 
 std::optional<NodeId> Core::unreachable_voter() const {

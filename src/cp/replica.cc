@@ -39,7 +39,7 @@ Result<std::unique_ptr<CpReplica>> CpReplica::create(Options options, Turn& turn
   replica->share_memory(turn);
   if (replica->core_.view) replica->membership_.observe(*replica->core_.view, now);
   replica->run(turn, [](Round&) { return Result<void>(); });
-  if (replica->stopped_) return fail(Code::corruption, "the replica failed at its start");
+  if (replica->stopped_) return fail(Code::corruption, "the replica failed to start");
   return replica;
 }
 
@@ -185,7 +185,7 @@ Result<void> CpReplica::transfer(NodeId to, Turn& turn) {
 
 void CpReplica::hand_over(Turn& turn) {
   run(turn, [&](Round& round) -> Result<void> {
-    watches_.end_all(Code::not_ready, core_.options.name + " stops on this node", turn);
+    watches_.end_all(Code::not_ready, core_.options.name + " is stopping on this node", turn);
     leadership_.leave(round);
     return {};
   });

@@ -45,7 +45,8 @@ Result<std::vector<Operation>> deletes_of_ranges(const History& history) {
     const bool has_end = range->expected && !range->expected->empty();
     for (auto key = all.lower_bound(std::string(range->key.view())); key != all.end(); ++key) {
       if (has_end && key->first >= range->expected->view()) break;
-      if (deletes.size() == deletes_max) return fail(Code::too_large, "too many keys were deleted by ranges");
+      if (deletes.size() == deletes_max)
+        return fail(Code::too_large, "the range deletes in this history cover too many keys to check");
       Operation one = *range;
       one.kind = Kind::erase;
       one.key = key->second;

@@ -43,13 +43,12 @@ bool parse_prefixed(std::string_view text, char prefix, auto& out) {
 }
 
 std::string_view expected_of(std::string_view member) {
-  if (member == "time" || member == "start") return ": it is a whole number of nanoseconds, without quotes";
-  if (member == "index" || member == "process") return ": it is a whole number, without quotes";
-  if (member == "type") return ": it is invoke, ok, fail or info";
-  if (member != "value") return "; docs/reference/history.md describes it";
-  return ": it is [\"key\", value], with a string as the key. Jepsen's histories of one register have no keys; add "
-         "one: "
-         "jq -c 'select(.process != \"nemesis\") | .value |= [\"k\", .]'. Elle's transactions cannot be checked";
+  if (member == "time" || member == "start") return ": expected an integer number of nanoseconds, without quotes";
+  if (member == "index" || member == "process") return ": expected an integer, without quotes";
+  if (member == "type") return ": expected invoke, ok, fail or info";
+  if (member != "value") return "; see docs/reference/history.md";
+  return ": expected [\"key\", value], with a string as the key. Jepsen's single-register histories have no keys; add "
+         "one: jq -c 'select(.process != \"nemesis\") | .value |= [\"k\", .]'. Elle's transactions cannot be checked";
 }
 
 class LineReader {
@@ -62,19 +61,20 @@ class LineReader {
     const bool is_object = json_.take('{');
     if (json_.peek(':') || json_.peek('#'))
       return wrong("this looks like EDN; convert it to JSON, one object per line");
-    if (is_array) return wrong("a JSON array; a history has one object per line: jq -c '.[]' FILE | rift check -");
-    if (!is_object) return wrong("no object; a history has one JSON object per line");
-    if (json_.at_end()) return wrong("an object over several lines; join them: jq -c . FILE | rift check -");
+    if (is_array)
+      return wrong("found a JSON array, but a history has one object per line: jq -c '.[]' FILE | rift check -");
+    if (!is_object) return wrong("not a JSON object; a history has one object per line");
+    if (json_.at_end()) return wrong("an object spans several lines; join them: jq -c . FILE | rift check -");
     if (!json_.take('}')) {
       do {
         const auto name = json_.string_in(name_);
         if (!name || !json_.take(':')) return wrong("no key");
         const std::string_view key = *name;
-        if (!member(key)) return wrong(fmt::format("the member \"{}\" is malformed{}", key, expected_of(key)));
+        if (!member(key)) return wrong(fmt::format("the field \"{}\" is malformed{}", key, expected_of(key)));
       } while (json_.take(','));
-      if (!json_.take('}')) return wrong("the object does not end");
+      if (!json_.take('}')) return wrong("unterminated JSON object");
     }
-    if (!json_.at_end()) return wrong("text after the object");
+    if (!json_.at_end()) return wrong("unexpected text after the JSON object");
     if (!line_.time) return wrong("\"time\" is missing: nanoseconds of a monotonic clock");
     if (!line_.type) return wrong("\"type\" is missing: invoke, ok, fail or info");
     if (!line_.has_value) return wrong("\"value\" is missing, such as [\"key\", \"value\"]");
@@ -317,16 +317,16 @@ class HistoryReader::Impl {
   Result<void> interpret(Line& line) {
     const auto kind = parse_kind(line.f);
     if (!kind) {
-      return rift::fail(Code::invalid, fmt::format("unknown operation \"{}\"; known are read, write, cas, delete, add, "
-                                                   "append, incr, buy, lock, unlock, transfer and other",
+      return rift::fail(Code::invalid, fmt::format("unknown operation \"{}\"; expected read, write, cas, delete, add, "
+                                                   "append, incr, buy, lock, unlock, transfer or other",
                                                    line.f));
     }
-    if (!line.has_key) return rift::fail(Code::invalid, "an operation without a key");
+    if (!line.has_key) return rift::fail(Code::invalid, "the operation has no key");
     Operation& op = line.op;
     op.kind = *kind;
     if (op.kind == Kind::cas) {
       if (!line.has_items || line.items.size() != 2)
-        return rift::fail(Code::invalid, "the value of a cas is [key, [expected, new]]");
+        return rift::fail(Code::invalid, "the value of a cas must be [key, [expected, new]]");
       op.expected = line.items[0];
       op.value = line.items[1];
     } else if (line.has_items) {
@@ -336,7 +336,7 @@ class HistoryReader::Impl {
     }
     if (op.kind != Kind::increment) return {};
     if (op.value && !parse_number(op.value->view(), op.amount))
-      return rift::fail(Code::invalid, "the value of an incr is [key, number]");
+      return rift::fail(Code::invalid, "the value of an incr must be [key, number]");
     if (!op.value) op.amount = 1;
     op.value.reset();
     return {};
@@ -357,11 +357,12 @@ class HistoryReader::Impl {
     Operation& op = line.op;
     const bool needs_value = op.kind == Kind::write || op.kind == Kind::cas || op.kind == Kind::add ||
                              op.kind == Kind::append || op.kind == Kind::lock;
-    if (needs_value && !op.value) return rift::fail(Code::invalid, "a write without a value");
+    if (needs_value && !op.value) return rift::fail(Code::invalid, "the write has no value");
     op.invoke = Time(Duration(*line.time));
     op.outcome = Outcome::unknown;
     const auto [at, is_new] = open_.emplace(op.process, history_.operations.size());
-    if (!is_new) return rift::fail(Code::invalid, fmt::format("process {} already has an operation open", op.process));
+    if (!is_new)
+      return rift::fail(Code::invalid, fmt::format("process {} already has a pending operation", op.process));
     history_.operations.push_back(std::move(op));
     return {};
   }
@@ -369,14 +370,15 @@ class HistoryReader::Impl {
   Result<void> complete(const Line& line) {
     const auto found = open_.find(line.op.process);
     if (found == open_.end()) {
-      return rift::fail(Code::invalid, fmt::format("process {} has no operation open; an operation in one line also "
-                                                   "needs \"start\"",
-                                                   line.op.process));
+      return rift::fail(
+          Code::invalid,
+          fmt::format("process {} has no pending operation; an operation recorded in a single line needs \"start\"",
+                      line.op.process));
     }
     Operation& op = history_.operations[found->second];
     open_.erase(found);
     if (op.kind != line.op.kind || op.key != line.op.key)
-      return rift::fail(Code::invalid, "the completion is of another operation");
+      return rift::fail(Code::invalid, "the completion does not match the pending operation of its process");
     op.completion_index = line.op.index;
     op.complete = Time(Duration(*line.time));
     if (op.complete < op.invoke) return rift::fail(Code::invalid, "an operation ends before it begins");

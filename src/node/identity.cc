@@ -51,8 +51,8 @@ Result<StartState> load_identity(env::Reader& reader, NodeId self, Rng& rng, env
   if (stored) {
     const auto record = TRY(wire::decode_identity(*stored));
     if (record.node != self) {
-      return fail(Code::invalid, fmt::format("the data directory belongs to {}, this node is configured as {}; "
-                                             "point node.data at its own directory",
+      return fail(Code::invalid, fmt::format("the data directory belongs to {}, but this node is configured as {}; set "
+                                             "node.data to this node's directory",
                                              to_string(record.node), to_string(self)));
     }
     state.identity = NodeIdentity{.node = self, .cluster = record.cluster, .disk = record.disk, .incarnation = 0};

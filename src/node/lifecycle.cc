@@ -93,7 +93,7 @@ void Node::wait_until_idle(Time give_up, Task done) {
     leave_clean_mark(give_up, std::move(done));
   } else if (now >= give_up) {
     LOG_WARN(env_.log, "node.unclean_stop",
-             "writes are still in flight; the next start compares with the other owners");
+             "writes are still in flight; the node will resync with the other replicas at its next start");
     done();
   } else {
     loop_.call_at(now + stop_poll,
@@ -133,14 +133,15 @@ void Node::leave_clean_mark(Time give_up, Task done) {
                wire::encode_u64(replicas_.stamper().last_sequence()));
     } else {
       MARK(env_.recorder, "node.stop_without_mark");
-      LOG_WARN(env_.log, "node.unclean_stop", "not every replica runs; the next start compares with the other owners");
+      LOG_WARN(env_.log, "node.unclean_stop",
+               "some replicas are not running; the node will resync with the other replicas at its next start");
     }
     loop_.when_durable([shared] {
       if (*shared) (*shared)();
     });
     loop_.call_at(std::max(give_up, turn.now().steady + mark_patience), [this, shared] {
       if (!*shared) return;
-      LOG_WARN(env_.log, "node.stop_without_disk", "the disk has not taken the mark of a clean stop");
+      LOG_WARN(env_.log, "node.stop_without_disk", "could not write the clean-shutdown marker to disk");
       (*shared)();
     });
   });

@@ -195,7 +195,7 @@ void Mover::rot(NodeId id) {
 std::string Mover::unfinished() {
   if (administrator_.open_count() > 0) return "a request is refused: " + administrator_.last_refusal();
   const auto map = cluster_.catalog();
-  if (!map) return "no node has the map";
+  if (!map) return "no node has the cluster map";
   for (const auto& [name, keyspace] : map->keyspaces) {
     for (const topology::Partition& partition : keyspace.partitions) {
       if (partition.next_owners.empty()) continue;
@@ -209,7 +209,7 @@ std::string Mover::unfinished() {
       if (replica.role != "owner")
         return fmt::format("{} is {} on {}: {}", replica.name, replica.role, to_string(id), replica.last_change);
       if (replica.counters.at("tombstones") > 0)
-        return fmt::format("{} keeps tombstones on {}, {} members hold it up", replica.name, to_string(id),
+        return fmt::format("{} still has tombstones on {}; {} members block the purge", replica.name, to_string(id),
                            replica.holdups.size());
     }
   }

@@ -92,7 +92,7 @@ void Storm::remove_guest(NodeId id) {
     MARK(&cluster_.world().recorder(), "sim.late_wish_carried_out");
     admin.alter_keyspace({.name = bank->name, .read = {}, .write = {}, .copies = initial_nodes_},
                          [done = std::move(done)](const Result<topology::Catalog>&) {
-                           done(fail(Code::not_ready, "its copies had to be lowered once more"));
+                           done(fail(Code::not_ready, "the replication factor had to be lowered again"));
                          });
   };
   administrator_.change(verb, [this, id] { forget_when_removed(id); });

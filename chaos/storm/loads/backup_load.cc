@@ -75,7 +75,8 @@ Result<void> BackupLoad::check_at_rest() {
 }
 
 void BackupLoad::judge(std::vector<std::string>& failures) {
-  if (const auto checked = check_at_rest(); !checked) failures.push_back("backup at rest: " + checked.error().detail);
+  if (const auto checked = check_at_rest(); !checked)
+    failures.push_back("backup of the idle cluster: " + checked.error().detail);
 }
 
 }  // namespace rift::chaos::storm

@@ -60,8 +60,8 @@ std::string ElementJudge::find_wrong(const Key& key, const Read& read, const Har
   };
   for (const std::string& name : read.elements) {
     const auto found = key.elements.find(name);
-    if (found == key.elements.end() || !may(found->second.adds)) return "has " + name + ", which nobody has added";
-    if (must(found->second.removals)) return "has " + name + ", which was removed: a zombie";
+    if (found == key.elements.end() || !may(found->second.adds)) return "has " + name + ", which no client added";
+    if (must(found->second.removals)) return "has " + name + ", which was removed earlier";
   }
   for (const auto& [name, element] : key.elements) {
     if (!read.elements.contains(name) && must(element.adds) && !may(element.removals))

@@ -68,8 +68,7 @@ std::size_t LeaseLoad::count_left() {
 
 void LeaseLoad::judge(std::vector<std::string>& failures) {
   if (!cluster_.wait([this] { return count_left() == 0; }, gone_within))
-    failures.push_back(
-        fmt::format("{}: {} of {} copies of short-lived keys do not go", keyspace_, count_left(), keys_));
+    failures.push_back(fmt::format("{}: {} of {} expired records were not deleted", keyspace_, count_left(), keys_));
 }
 
 }  // namespace rift::chaos::storm

@@ -92,8 +92,10 @@ void RecreatedKeyspaceLoad::read_older(Client& client) {
         --open_;
         const Response& response = completion.response;
         if (response.outcome != Outcome::done || !response.found || known_to(client) != incarnation) return;
-        ghosts_.push_back(fmt::format("{} was written in the life of partition {}, and {} gave it to a client of {}",
-                                      old.key, old.incarnation.value(), to_string(client.node), incarnation.value()));
+        ghosts_.push_back(
+            fmt::format("{} was written to partition {}, but {} returned it for partition {}, after the keyspace was "
+                        "dropped and created again",
+                        old.key, old.incarnation.value(), to_string(client.node), incarnation.value()));
       });
 }
 
@@ -110,7 +112,7 @@ void RecreatedKeyspaceLoad::judge_copy(const topology::Partition& partition, Nod
                                        std::vector<std::string>& failures) {
   const auto keys = cluster_.inspect(owner, options_.keyspace);
   if (!keys) {
-    failures.push_back(fmt::format("{}: its owner {} cannot be inspected", options_.keyspace, to_string(owner)));
+    failures.push_back(fmt::format("{}: the replica on {} cannot be inspected", options_.keyspace, to_string(owner)));
     return;
   }
   std::set<std::string> held;
@@ -121,8 +123,7 @@ void RecreatedKeyspaceLoad::judge_copy(const topology::Partition& partition, Nod
   const auto lost = std::find_if(written_.begin(), written_.end(), is_lost);
   if (lost == written_.end()) return;
   failures.push_back(fmt::format(
-      "{}: {} writes were acknowledged to clients that knew of its life in partition {}, and {} does not hold them: "
-      "the first is {} at version {}, through {}",
+      "{}: {} acknowledged writes to partition {} are missing on {}: the first is {} at version {}, through {}",
       options_.keyspace, std::count_if(written_.begin(), written_.end(), is_lost), partition.id.value(),
       to_string(owner), lost->key, history::version_text(lost->version), to_string(lost->through)));
 }
@@ -141,8 +142,10 @@ void RecreatedKeyspaceLoad::judge_revisions(std::vector<std::string>& failures) 
   Revision highest;
   for (const auto& [incarnation, span] : spans) {
     if (span.first <= highest) {
-      failures.push_back(fmt::format("{}: the life of partition {} has revision {} again, after {} in an earlier one",
-                                     options_.keyspace, incarnation.value(), span.first.value(), highest.value()));
+      failures.push_back(
+          fmt::format("{}: the recreated keyspace reuses a revision: partition {} has revision {}, but the dropped "
+                      "keyspace had reached {}",
+                      options_.keyspace, incarnation.value(), span.first.value(), highest.value()));
       return;
     }
     highest = std::max(highest, span.second);

@@ -221,7 +221,7 @@ std::string MergeLoad::find_refusal() {
       });
     }
   }
-  return cluster_.wait([this] { return open_ == 0; }, last_read_timeout) ? *refusal : "a write has no answer";
+  return cluster_.wait([this] { return open_ == 0; }, last_read_timeout) ? *refusal : "a write got no response";
 }
 
 void MergeLoad::judge(const Harmed& harmed, std::vector<std::string>& failures) {
@@ -229,7 +229,7 @@ void MergeLoad::judge(const Harmed& harmed, std::vector<std::string>& failures) 
     for (const std::string& key : keys_[keyspace.name]) read(keyspace, key, true);
   }
   if (!cluster_.wait([this] { return open_ == 0; }, 2 * last_read_timeout))
-    failures.push_back("the last reads have had no answer");
+    failures.push_back("the final reads got no response");
   if (!unread_.empty()) failures.push_back(unread_.front());
   judge_.judge(harmed, failures);
 }

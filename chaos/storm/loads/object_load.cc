@@ -127,7 +127,7 @@ Result<void> ObjectLoad::open() {
     made.operands.ensure().then_steps.push_back(put_step(account(i), opening_balance));
   const auto opened = ask_and_wait(*actors_.front(), made);
   if (!opened || opened->outcome != Outcome::done)
-    return fail(Code::timeout, "the accounts could not be opened: " + (opened ? opened->why : "no answer"));
+    return fail(Code::timeout, "the accounts could not be created: " + (opened ? opened->why : "no answer"));
   std::string balances;
   for (std::size_t i = 0; i < account_count; ++i) balances += std::to_string(opening_balance) + ' ';
   record(check::Kind::write, wallet, {.outcome = Outcome::done, .invoke = {}, .complete = {}}).value = balances;
@@ -286,7 +286,7 @@ void ObjectLoad::erase_range(Actor& actor) {
           if (erased.outcome != Outcome::done) return;
           ask(actor, range_of(Verb::scan, prefix, partition), [this, prefix](const Response& left, const Attempted&) {
             if (left.outcome == Outcome::done && left.results && !left.results->items.empty())
-              stale_reads_.push_back(fmt::format("{} was there after its range had been deleted",
+              stale_reads_.push_back(fmt::format("{} still existed after its range was deleted",
                                                  left.results->items.front().key.to_string()));
           });
         });
@@ -302,9 +302,9 @@ caller::Operation ObjectLoad::range_of(Verb verb, const std::string& prefix, Par
 
 void ObjectLoad::judge_expiry(Actor& actor, std::vector<std::string>& failures) {
   if (!expired_early_.empty())
-    failures.push_back(fmt::format("{}: {} was gone before its time", options_.keyspace, expired_early_.front()));
+    failures.push_back(fmt::format("{}: {} expired before its TTL", options_.keyspace, expired_early_.front()));
   const auto keyspace = cluster_.keyspace(options_.keyspace);
-  if (!keyspace) return failures.push_back(options_.keyspace + ": nobody knows the keyspace at the end");
+  if (!keyspace) return failures.push_back(options_.keyspace + ": no node knows the keyspace at the end of the run");
   for (const topology::Partition& partition : keyspace->partitions) judge_expiry(actor, partition.id, failures);
 }
 
@@ -319,7 +319,7 @@ void ObjectLoad::judge_expiry(Actor& actor, PartitionId partition, std::vector<s
     return left && left->outcome == Outcome::done && left->results && left->results->items.empty();
   };
   if (cluster_.wait(nothing_is_left, object_patience)) return;
-  failures.push_back(fmt::format("{}: keys whose time has passed long ago are still there: {}", options_.keyspace,
+  failures.push_back(fmt::format("{}: keys still exist long after their TTL: {}", options_.keyspace,
                                  !left || left->outcome != Outcome::done ? "no answer"
                                  : left->results && !left->results->items.empty()
                                      ? left->results->items.front().key.to_string()

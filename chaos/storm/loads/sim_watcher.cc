@@ -37,7 +37,7 @@ void SimWatcher::node_down(NodeId node) {
   const auto it = links_.find(node);
   if (it == links_.end()) return;
   for (const RequestId id : std::exchange(it->second.open, {}))
-    watch_.receive(refuse(id, Code::disconnected, "the node went away"), world_.now());
+    watch_.receive(refuse(id, Code::disconnected, "the connection to the node was lost"), world_.now());
   pump();
 }
 
@@ -62,15 +62,16 @@ void SimWatcher::take(caller::WatchBatch batch) {
     // missing.
     const Revision last = events.empty() ? Revision() : events.back().revision;
     if (event.revision != last && event.revision != next(last)) {
-      failures_.push_back(fmt::format("partition {}: a watcher was told revision {} after {}", batch.partition.value(),
+      failures_.push_back(fmt::format("partition {}: a watcher received revision {} after {}", batch.partition.value(),
                                       event.revision.value(), last.value()));
     }
     events.push_back(std::move(event));
   }
   const Revision last = events.empty() ? Revision() : events.back().revision;
   if (last != batch.revision) {
-    failures_.push_back(fmt::format("partition {}: a watcher was told all up to {}, and the last event was {}",
-                                    batch.partition.value(), batch.revision.value(), last.value()));
+    failures_.push_back(
+        fmt::format("partition {}: a watcher received a progress notice for revision {}, but its last event was {}",
+                    batch.partition.value(), batch.revision.value(), last.value()));
   }
 }
 
@@ -159,7 +160,8 @@ void judge_compacted(const SimWatcher& watcher, std::vector<std::string>& failur
   const bool is_behind =
       std::any_of(position.begin(), position.end(), [&](const auto& at) { return at.second < compacted; });
   if (is_behind || (position.empty() && compacted > Revision())) return;
-  failures.push_back(fmt::format("a watch ended as compacted up to {}, and had been told more", compacted.value()));
+  failures.push_back(fmt::format("a watch failed as compacted up to revision {}, although it had received later events",
+                                 compacted.value()));
 }
 
 // Whether the watch was told this write. The events of a partition ascend by revision.
@@ -186,9 +188,9 @@ void judge_events(const SimWatcher& watcher, std::size_t number, const topology:
     const auto at = position.find(partition);
     if (watcher.ended() && (at == position.end() || at->second < revision)) continue;
     if (is_told(watcher, partition, answer)) continue;
-    failures.push_back(
-        fmt::format("{}: the write of {} in partition {} at revision {} was acknowledged, and watcher {} was not told",
-                    keyspace.name, answer.key, partition.value(), revision.value(), number));
+    failures.push_back(fmt::format(
+        "{}: the write of {} in partition {} at revision {} was acknowledged, but watcher {} did not receive it",
+        keyspace.name, answer.key, partition.value(), revision.value(), number));
     return;
   }
 }
@@ -209,7 +211,7 @@ void judge_watchers(const std::vector<std::unique_ptr<SimWatcher>>& watchers, co
       if (others == watchers.front()->events().end()) continue;
       const auto both = static_cast<std::ptrdiff_t>(std::min(events.size(), others->second.size()));
       if (!std::equal(events.begin(), events.begin() + both, others->second.begin()))
-        failures.push_back(fmt::format("partition {}: two watchers were told different things", partition.value()));
+        failures.push_back(fmt::format("partition {}: two watchers received different events", partition.value()));
     }
     judge_events(watcher, i + 1, keyspace, answers, failures);
   }

@@ -103,11 +103,10 @@ void Trials::slow_syncs(const std::string& keyspace, std::vector<std::string>& f
     if (cluster_.world().now() > until) break;
   }
   if (!stays) {
-    failures.push_back(
-        fmt::format("{}: no leader that stays for {:.0f} s came within {:.0f} s while each disk takes {:.0f} s to "
-                    "sync; terms {} to {}",
-                    keyspace, to_seconds(leader_stays), to_seconds(syncs_until_a_leader * sync), to_seconds(sync),
-                    before.value(), term_of(keyspace).value()));
+    failures.push_back(fmt::format(
+        "{}: no leader stayed in office for {:.0f} s within {:.0f} s, with disk syncs of {:.0f} s; terms {} to {}",
+        keyspace, to_seconds(leader_stays), to_seconds(syncs_until_a_leader * sync), to_seconds(sync), before.value(),
+        term_of(keyspace).value()));
   }
   for (const NodeId id : cluster_.ids()) cluster_.node(id).disk().stall(Duration(0));
 }
@@ -152,7 +151,7 @@ void Trials::forgotten_outcome(const std::string& keyspace, std::vector<std::str
     cluster_.wait(are_answered, 2 * trial_patience);
     is_unknown = *outcome == Outcome::unknown;
   }
-  if (!is_unknown) failures.push_back(keyspace + ": no write could be made to end unknown");
+  if (!is_unknown) failures.push_back(keyspace + ": the test could not provoke a write with an UNKNOWN outcome");
   while (sent < writes_after_unknown) {
     while (*open < writes_at_once) put(trial_patience);
     if (!cluster_.wait([&] { return *open < writes_at_once / 2; }, 2 * trial_patience)) break;
@@ -161,8 +160,8 @@ void Trials::forgotten_outcome(const std::string& keyspace, std::vector<std::str
   const std::size_t bytes = largest_dedup_row(topology::place(*cluster_.keyspace(keyspace), "{restless}1").id);
   if (bytes <= dedup_row_bytes_max) return;
   failures.push_back(
-      fmt::format("{}: after an unknown write and {} others the servers keep {} bytes for one client, and write them "
-                  "again with each of its writes; a few dozen outcomes take less than {}",
+      fmt::format("{}: after one UNKNOWN write and {} others, the deduplication record of one client has {} bytes; "
+                  "expected less than {}",
                   keyspace, sent, bytes, dedup_row_bytes_max));
 }
 
@@ -190,16 +189,17 @@ void Trials::short_lived_writes(const std::string& keyspace, std::vector<std::st
       if (!written || written->code != Code::clock_skewed) break;
     }
     if (!written || written->outcome != Outcome::done) {
-      failures.push_back(fmt::format("{}: {}, whose version is of the far future, cannot be written: {}", keyspace, key,
-                                     written ? written->why : "no answer"));
+      failures.push_back(fmt::format("{}: {} has a timestamp in the far future and cannot be overwritten: {}", keyspace,
+                                     key, written ? written->why : "no answer"));
       continue;
     }
     cluster_.world().run_for(expiry_time);
     const auto read = ask(owner, operation_on(keyspace, Verb::get, key));
     if (read && read->outcome == Outcome::done && !read->found) continue;
     failures.push_back(fmt::format(
-        "{}: {}, whose version is of the far future, was written for {:.1f} s and is {} {:.0f} s later", keyspace, key,
-        to_seconds(short_ttl), read && read->found ? "still there" : "not readable", to_seconds(expiry_time)));
+        "{}: {} has a timestamp in the far future, was overwritten with a TTL of {:.1f} s, and is {} {:.0f} s later",
+        keyspace, key, to_seconds(short_ttl), read && read->found ? "still there" : "not readable",
+        to_seconds(expiry_time)));
   }
 }
 

@@ -132,7 +132,7 @@ Result<std::uint64_t> Sweeper::sweep_page(Turn& turn) {
 
 void Sweeper::end_job(Turn& turn) {
   if (!core_.records.sums().end_recount(turn) && !has_unreadable_)
-    core_.on_damage({Code::corruption, "the records of a range do not add up to its sum"}, turn);
+    core_.on_damage({Code::corruption, "the records of a key range do not match its checksum"}, turn);
   if (job_ != Job::scrub) return;
   scrub_leaf_ = scrub_end_ % Sums::leaf_count;
   const std::string key = wire::partition_meta_key(core_.options.partition, scrub_name);

@@ -68,8 +68,8 @@ Response JointReads::whole_of(Joint joint) {
     return std::move(*joint.failed);
   }
   if (joint.bytes > bytes_max) {
-    return refuse(joint.request, Code::too_large, fmt::format("together the values exceed {} bytes", bytes_max),
-                  "ask for fewer keys at once");
+    return refuse(joint.request, Code::too_large, fmt::format("the values exceed {} bytes in total", bytes_max),
+                  "read fewer keys per request");
   }
   Response response;
   response.id = joint.request;

@@ -35,7 +35,7 @@ void Reads::fill_value(Response& response, ByteView key, const std::optional<cau
   const auto filled =
       fill_item(item, *envelope, core_.placement.keyspace().merge, {.partition = core_.options.partition, .key = key});
   if (!filled) {
-    response = refuse(response.id, Code::not_ready, filled.error().detail, "ask another owner");
+    response = refuse(response.id, Code::not_ready, filled.error().detail, "use another replica");
     return;
   }
   response.found = item.found;
@@ -53,10 +53,11 @@ bool Reads::pass_write_on(const Pending& read, Turn& turn) {
   const auto slot = core_.records.load(turn, read.key);
   const bool has_lost_it = slot && read.best && !has_seen_entries(slot->held, *read.best);
   if (has_lost_it || std::any_of(read.answers.begin(), read.answers.end(), is_own_and_stale)) {
-    turn.reply(refuse(read.request, Code::not_ready,
-                      fmt::format("{} is catching up or has no space, and cannot take in what is to be removed",
-                                  to_string(core_.self())),
-                      "ask another owner"));
+    turn.reply(refuse(
+        read.request, Code::not_ready,
+        fmt::format("{} is catching up or out of disk space, so it cannot fetch the values that this write must remove",
+                    to_string(core_.self())),
+        "use another replica"));
     return true;
   }
   gathered_.push_back(*read.write);
@@ -75,9 +76,9 @@ bool Reads::refuse_if_full(RequestId request, Part part, Turn& turn) {
   MARK(turn.recorder(), "ap.no_room_for_reads");
   answer(part,
          refuse(request, Code::overloaded,
-                fmt::format("reads that wait for other nodes hold {} bytes of values in {}", room.bytes_max(),
+                fmt::format("too many pending reads: they hold {} bytes of values on {}", room.bytes_max(),
                             to_string(core_.self())),
-                "retry, and ask for fewer or smaller values at once"),
+                "retry with fewer concurrent reads or smaller values"),
          false, turn);
   return true;
 }
@@ -92,11 +93,11 @@ bool Reads::refuse_if_hopeless(const Pending& read, Turn& turn) {
   if (behind.empty() || left >= read.needed) return false;
   Response response = refuse(
       read.request, Code::level_unreachable,
-      fmt::format("{} of the owners of {} lack what their disks have lost until the others have brought it back: {} of "
-                  "{} are left to answer {}, level {} needs {}",
-                  names_of(behind), core_.options.name, left, read.answers.size(), to_string(core_.self()),
-                  to_string(read.level), read.needed),
-      "retry, or a lower level; `rift status` tells when they have caught up");
+      fmt::format(
+          "{} replicas of {} lost data and are still catching up: {} of {} can respond to {}, but level {} needs {}",
+          names_of(behind), core_.options.name, left, read.answers.size(), to_string(core_.self()),
+          to_string(read.level), read.needed),
+      "retry, or use a lower consistency level; `rift status` shows when the replicas have caught up");
   response.receipt = core_.receipt(read.asked);
   answer(read.part, std::move(response), false, turn);
   return true;
@@ -134,7 +135,7 @@ void Reads::reply(const Pending& read, Turn& turn) {
   // If a newer version is known but its value has not arrived, this copy speaks for no other
   // owner.
   const bool is_stale = read.phase == Phase::fetch;
-  if (is_stale) response.why = "another owner holds a newer version, and has not handed it over in time";
+  if (is_stale) response.why = "another replica has a newer version, but did not send it in time";
   for (const Answer& answer : read.answers) {
     const bool is_joining = core_.placement.joins(answer.node) && read.level != Level::one && answer.answered;
     if (!is_stale && (counts(read, answer) || is_joining)) core_.acknowledge(receipt, answer.node);
@@ -154,9 +155,9 @@ void Reads::reply_degraded(const Pending& read, Turn& turn) {
   Response response;
   response.id = read.request;
   fill_value(response, read.key, read.best, turn);
-  response.why =
-      fmt::format("{} of the {} owners that level {} counts hold what was read; a later read may find an older version",
-                  holders(read), read.needed, to_string(read.level));
+  response.why = fmt::format(
+      "only {} of the {} replicas that level {} needs have this value; a later read may return an older version",
+      holders(read), read.needed, to_string(read.level));
   Receipt& receipt = response.receipt;
   receipt = core_.receipt(read.asked);
   receipt.reached = level_reached(holders(read), core_.placement.copies());
@@ -177,12 +178,12 @@ void Reads::give_up(const Pending& read, Turn& turn) {
   const bool unread = read.phase == Phase::fetch || counted(read) >= read.needed;
   Response response =
       refuse(read.request, Code::timeout,
-             unrepaired ? fmt::format("{} of the {} owners that level {} counts could be made to hold what was read",
+             unrepaired ? fmt::format("read repair reached only {} of the {} replicas that level {} needs",
                                       holders(read), read.needed, to_string(read.level))
-             : unread   ? "the newest version is known, and no owner has handed it over, from its disk, in time"
-                        : fmt::format("fewer than {} owners answered in time, level {} needs them", read.needed,
+             : unread   ? "timed out while fetching the newest version from another replica"
+                        : fmt::format("fewer than {} replicas responded in time, too few for level {}", read.needed,
                                       to_string(read.level)),
-             unrepaired ? "retry" : "retry, or read at a lower level");
+             unrepaired ? "retry" : "retry, or use a lower consistency level");
   response.outcome = Outcome::not_done;  // a read has no effect
   response.receipt = core_.receipt(read.asked);
   answer(read.part, std::move(response), false, turn);
@@ -199,10 +200,10 @@ void Reads::refuse_token(const Pending& read, Turn& turn) {
   const Version found = version_of(newest_of(read));
   Response response = refuse(
       read.request, Code::token_not_met,
-      fmt::format("the request's token is {}, and of {} owners {} answered {} and hold {}",
+      fmt::format("the session token requires version {}; of {} replicas, {} responded to {}, with {}",
                   token_text(version_of(read.seen)), read.answers.size(), names_of(heard), to_string(core_.self()),
                   found == Version{} ? "no version of the key" : "nothing newer than " + token_text(found)),
-      "ask another node, or without the token");
+      "use another node, or read without the session token");
   response.version = found;
   response.receipt = core_.receipt(read.asked);
   response.receipt.acknowledged_by = std::move(heard);
@@ -212,8 +213,8 @@ void Reads::refuse_token(const Pending& read, Turn& turn) {
 void Reads::let_go(Turn& turn) {
   for (const auto& [call_id, read] : pending_) {
     answer(read.part,
-           refuse(read.request, Code::wrong_node, "this node is no owner of the key any more",
-                  "ask again with the newest map"),
+           refuse(read.request, Code::wrong_node, "this node is no longer a replica of the key",
+                  "refresh the cluster map and retry"),
            false, turn);
   }
   pending_.clear();

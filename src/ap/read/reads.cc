@@ -29,8 +29,8 @@ bool Reads::has_ended(const causal::Envelope& envelope, const Turn& turn) const 
 Result<void> Reads::submit(const Request& request, Turn& turn) {
   // This token is a log index of a cp group. An ap client names a version instead: Request::seen.
   if (request.token != 0) {
-    turn.reply(refuse(request.id, Code::unsupported, "an ap keyspace does not know a read token",
-                      "read at level majority, or use a cp keyspace"));
+    turn.reply(refuse(request.id, Code::unsupported, "an ap keyspace does not accept the read token of a cp keyspace",
+                      "read with MAJORITY, or use a cp keyspace"));
     return {};
   }
   return request.verb == Verb::multi_get ? submit_joint(request, turn) : read_key(request, Part(), turn);
@@ -75,10 +75,10 @@ Result<void> Reads::submit_joint(const Request& request, Turn& turn) {
   const auto& steps = request.operands->then_steps;
   if (pending_.size() + steps.size() > core_.options.bounds.pending_reads_max) {
     MARK(turn.recorder(), "ap.reads_overflow");
-    turn.reply(refuse(
-        request.id, Code::overloaded,
-        fmt::format("{} reads of {} are under way in {}", pending_.size(), core_.options.name, to_string(core_.self())),
-        "retry"));
+    turn.reply(refuse(request.id, Code::overloaded,
+                      fmt::format("too many pending reads: {} for {} on {}", pending_.size(), core_.options.name,
+                                  to_string(core_.self())),
+                      "retry"));
     return {};
   }
   Part part{.joint = core_.new_call_id(), .position = 0};
@@ -431,7 +431,7 @@ Result<void> Reads::on_versions(NodeId from, const wire::VersionsReply& reply, T
   // A later digest of a node that has acknowledged the merged state includes that state.
   if (!answer->answered || lacks_winner(read, *answer)) answer->digest = reply.digest;
   answer->answered = true;
-  turn.note({read.request, from, "has told its version"});
+  turn.note({read.request, from, "reported its version"});
   answer->catching_up = reply.catching_up;
   if (reply.found) answer->stamp = std::max(answer->stamp, reply.stamp);
   read.purged_to = std::max(read.purged_to, reply.purged_to);
@@ -512,7 +512,7 @@ Result<void> Reads::on_ack(NodeId from, const wire::StoreAck& ack, Turn& turn) {
       answer->answered = true;
       answer->stamp = std::max(answer->stamp, ack.winner);
       answer->digest = entry->second.best_digest;
-      turn.note({entry->second.request, from, "has stored the newest version"});
+      turn.note({entry->second.request, from, "stored the newest version"});
       break;
     case wire::StoreResult::clock_skew:
     case wire::StoreResult::refused:

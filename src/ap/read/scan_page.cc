@@ -42,21 +42,20 @@ std::optional<Response> refuse_scan(const Core& core, const Request& request) {
   const Placement& placement = core.placement;
   if (placement.keyspace().atomic) {
     return refuse(request.id, Code::unsupported,
-                  core.options.name + " is of an atomic keyspace: its keys are read by majority, a scan is of one copy",
-                  "read the keys that you know, or use a keyspace that is not atomic");
+                  core.options.name +
+                      " belongs to an atomic keyspace, which cannot be scanned: its reads need a quorum, and a scan "
+                      "reads one replica",
+                  "read the keys individually, or use a keyspace that is not atomic");
   }
   if (placement.read_level(request.level) != Level::one) {
-    return refuse(
-        request.id, Code::unsupported,
-        fmt::format("an ap keyspace is scanned at level ONE: a page is what one owner holds, it cannot be of {}",
-                    to_string(request.level)),
-        "ONE, and read at a higher level the keys that matter");
+    return refuse(request.id, Code::unsupported,
+                  fmt::format("an ap keyspace supports scans only at level ONE, not at {}", to_string(request.level)),
+                  "scan with ONE, then read the important keys at a higher consistency level");
   }
   if (!core.catching_up()) return std::nullopt;
-  return refuse(
-      request.id, Code::level_unreachable,
-      fmt::format("{} lacks what its disk has lost until the others have brought it back", to_string(core.self())),
-      "another owner");
+  return refuse(request.id, Code::level_unreachable,
+                fmt::format("{} lost data and is still catching up from the other replicas", to_string(core.self())),
+                "use another replica");
 }
 
 }  // namespace

@@ -20,10 +20,11 @@ void mark_gap(PartitionId partition, env::WriteBatch& batch) {
 Result<void> take_gap(Core& core, Turn& turn) {
   const std::string key = mark_key(core.options.partition);
   if (!TRY(turn.get(env::Table::meta, key))) return {};
-  const Error lost{Code::corruption, "records were lost in a damaged block of the store"};
+  const Error lost{Code::corruption, "records were lost in a corrupt block of the store"};
   if (!core.on_damage(lost, turn) && core.placement.owner())
-    return fail(lost.code,
-                lost.detail + ", and this is the only copy: restore the node's folder, or drop the keyspace");
+    return fail(
+        lost.code,
+        lost.detail + ", and this is the only replica: restore the node's data directory, or drop the keyspace");
   turn.erase(env::Table::meta, key);
   return {};
 }

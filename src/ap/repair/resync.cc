@@ -119,7 +119,8 @@ void Resync::follow_loss(Turn& turn) {
   awaited_after_loss_ = other_owners();
   std::erase_if(awaited_after_loss_, [this](NodeId owner) { return core_.placement.joins(owner); });
   MARK(turn.recorder(), "ap.owners_lost");
-  LOG_INFO(turn.log(), "ap.owners_lost", "partition={} owners={} of {}: asks the others for what those owed",
+  LOG_INFO(turn.log(), "ap.owners_lost",
+           "partition={} owners={} of {}: replicas were lost with their pending hints; resyncing from the others",
            core_.options.partition.value(), copies, core_.copies_relied_on);
   end_loss(turn);
 }

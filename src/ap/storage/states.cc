@@ -114,7 +114,7 @@ Result<causal::State> open_context(const Bytes& context, const ContextOwner& own
   auto state = wire::decode_state(body);
   const bool is_sealed = context.view().starts_with(seal_of(body, owner));
   if (is_sealed && state && state->entries.empty() && state->base == 0) return state;
-  return fail(Code::invalid, "the context is not from a read of this key in this keyspace");
+  return fail(Code::invalid, "the causal context does not come from a read of this key in this keyspace");
 }
 
 }  // namespace rift::ap

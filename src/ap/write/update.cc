@@ -39,13 +39,14 @@ Response refuse_verb(const Request& request, Merge policy, const std::string& na
   };
   if (policy == Merge::set) return refusal("is a keyspace of sets", "add or remove elements, or delete the key");
   if (policy == Merge::counter && request.verb == Verb::del)
-    return refusal("is a keyspace of counters, which cannot be deleted: two deletes at once would both subtract",
-                   "increment by the negative of its value");
+    return refusal(
+        "is a keyspace of counters, which cannot be deleted: two concurrent deletes would subtract the value twice",
+        "increment by the negative of its value");
   if (policy == Merge::counter) return refusal("is a keyspace of counters", "increment the key");
   if (request.verb == Verb::increment)
-    return refusal("is an ap keyspace without counters: its owners would overwrite each other's increments",
+    return refusal("is an ap keyspace without counters: its replicas would overwrite each other's increments",
                    "use a cp keyspace, or create one with `--mode ap --merge counter`");
-  return refusal("holds no sets", "create a keyspace with `--mode ap --merge set`");
+  return refusal("is not a keyspace of sets", "create a keyspace with `--mode ap --merge set`");
 }
 
 std::size_t entry_bytes(const causal::State& state) {
@@ -60,10 +61,11 @@ std::optional<Response> refuse_for_policy(const Request& request, const Core& co
   if (!has_verb(policy, request.verb)) return refuse_verb(request, policy, name);
   if (!request.operands) return std::nullopt;
   if (!request.operands->context.empty() && policy != Merge::siblings)
-    return refuse(request.id, Code::unsupported, name + " keeps no siblings, so it takes no context", "leave it out");
+    return refuse(request.id, Code::unsupported,
+                  name + " does not keep siblings, so it does not accept a causal context", "omit the context");
   if (request.operands->ttl > Duration::zero() && policy != Merge::lww)
-    return refuse(request.id, Code::unsupported, name + " merges the writes of a key, so it has no time to live",
-                  "leave the time to live out, or use `--merge lww`");
+    return refuse(request.id, Code::unsupported, name + " merges concurrent writes, so it does not support a TTL",
+                  "omit the TTL, or use a keyspace with `--merge lww`");
   return std::nullopt;
 }
 
@@ -96,7 +98,7 @@ Result<void> Update::replace_siblings(const Request& request) {
     const bool brings_writers = std::any_of(context.writers.begin(), context.writers.end(), is_news);
     state_ = causal::merge(state_, context);
     if (brings_writers && state_.writers.size() > context_writers_max)
-      return fail(Code::invalid, "the context names too many writers; write through the node that gave it out");
+      return fail(Code::invalid, "the causal context lists too many writers; write through the node that returned it");
   } else if (request.verb == Verb::del) {
     state_.entries.clear();
   }
@@ -126,7 +128,7 @@ Result<void> Update::increment(const Request& request) {
   delta_ = request.operands->delta;
   std::int64_t sum = 0;
   if (__builtin_add_overflow(causal::total_of(state_), delta_, &sum))
-    return fail(Code::invalid, "the sum does not fit 64 bits");
+    return fail(Code::invalid, "the result would overflow a 64-bit integer");
   return {};
 }
 
@@ -139,8 +141,8 @@ Result<void> Update::check_size(const causal::State& before) const {
   const bool is_restoring = core_->placement.keyspace().is_restoring;
   const std::size_t bytes_max = is_restoring ? limits::value_bytes_max : limits::merged_bytes_max;
   if (policy == Merge::counter && adds_entries && count > limits::counter_ids_max) {
-    return fail(Code::overloaded, fmt::format("the counter remembers {} request ids, the most that it can; it forgets "
-                                              "them after some minutes in which all members answer",
+    return fail(Code::overloaded, fmt::format("the counter has reached its limit of {} request ids; old ids expire "
+                                              "once all members have been reachable for a few minutes",
                                               limits::counter_ids_max));
   }
   if (policy == Merge::siblings && adds_entries && count > limits::siblings_max && !is_restoring) {
@@ -152,15 +154,18 @@ Result<void> Update::check_size(const causal::State& before) const {
   for (const Bytes& value : added_) bytes += value.size() + limits::merged_entry_bytes;
   const bool grows = adds_entries || policy == Merge::counter;
   if (grows && state_.writers.size() * limits::merged_entry_bytes > limits::merged_bytes_max)
-    return fail(Code::overloaded, "the key remembers too many writers; it forgets them once all members answer");
+    return fail(Code::overloaded,
+                "the key's version vector has too many entries; it is pruned once all members are reachable");
   const auto is_large = [](const Bytes& value) { return value.size() > limits::merged_bytes_max; };
   if (std::any_of(added_.begin(), added_.end(), is_large))
     return fail(Code::too_large,
-                fmt::format("a value of this keyspace has at most {} bytes", limits::merged_bytes_max));
+                fmt::format("values in this keyspace are limited to {} bytes", limits::merged_bytes_max));
   if (bytes <= bytes_max || bytes <= entry_bytes(before)) return {};
-  return fail(Code::too_large,
-              fmt::format("with this write the key would have {} bytes, the limit is {} (each value counts {} more)",
-                          bytes, bytes_max, limits::merged_entry_bytes));
+  return fail(
+      Code::too_large,
+      fmt::format(
+          "this write would grow the key to {} bytes, the limit is {} (including {} bytes of overhead per value)",
+          bytes, bytes_max, limits::merged_entry_bytes));
 }
 
 // A life may go on only while this copy holds all its writes. That is sure if it began after the

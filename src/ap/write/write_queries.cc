@@ -21,8 +21,8 @@ Result<void> WriteQueries::submit(const Request& request, Turn& turn) {
   }
   if (request.operands && request.operands->ttl > Duration::zero()) {
     turn.reply(refuse(request.id, Code::unsupported,
-                      core_.options.name + " is of an atomic keyspace, whose reads must not go by a clock, as the end "
-                                           "of a time to live would make them",
+                      core_.options.name + " belongs to an atomic keyspace, which does not support a TTL: linearizable "
+                                           "reads must not depend on clocks",
                       "use a cp keyspace, or an ap keyspace that is not atomic"));
     return {};
   }
@@ -30,8 +30,8 @@ Result<void> WriteQueries::submit(const Request& request, Turn& turn) {
   if (queries_.size() >= bounds.pending_writes_max || bytes_ + bytes_of(request) > bounds.pending_bytes_max) {
     MARK(turn.recorder(), "ap.queries_overflow");
     turn.reply(refuse(request.id, Code::overloaded,
-                      fmt::format("{} has {} writes of {} under way that ask what the owners hold",
-                                  to_string(core_.self()), queries_.size(), core_.options.name),
+                      fmt::format("{} has too many pending atomic writes: {} for {}", to_string(core_.self()),
+                                  queries_.size(), core_.options.name),
                       "retry"));
     return {};
   }
@@ -98,13 +98,12 @@ bool WriteQueries::refuse_if_hopeless(const Query& query, std::size_t needed, Tu
     }
   }
   if (behind.empty() || left >= needed) return false;
-  turn.reply(refuse(
-      query.request.id, Code::level_unreachable,
-      fmt::format("{} of the owners of {} lack what their disks have lost until the others have brought it back: {} of "
-                  "{} are left to tell {} the newest version, an atomic write needs {}",
-                  names_of(behind), core_.options.name, left, core_.placement.copies(), to_string(core_.self()),
-                  needed),
-      "retry; `rift status` tells when they have caught up"));
+  turn.reply(refuse(query.request.id, Code::level_unreachable,
+                    fmt::format("{} replicas of {} lost data and are still catching up: {} of {} can respond to {}, "
+                                "but an atomic write needs {}",
+                                names_of(behind), core_.options.name, left, core_.placement.copies(),
+                                to_string(core_.self()), needed),
+                    "retry; `rift status` shows when the replicas have caught up"));
   return true;
 }
 
@@ -125,10 +124,10 @@ Result<void> WriteQueries::on_deadline(std::uint64_t call_id, Turn& turn) {
   if (now >= query.deadline) {
     ++core_.counters.levels_missed;
     turn.reply(refuse(query.request.id, Code::level_unreachable,
-                      fmt::format("fewer than {} owners of {} told {} in time what they hold, which an atomic write "
-                                  "asks first; nothing was written",
+                      fmt::format("an atomic write first reads the current version, but fewer than {} replicas of {} "
+                                  "responded to {} in time; nothing was written",
                                   core_.owners_to_hear(Level::majority), core_.options.name, to_string(core_.self())),
-                      "retry, or another node"));
+                      "retry, or use another node"));
     end(entry);
     return {};
   }
@@ -155,8 +154,8 @@ void WriteQueries::cancel(Cancelled cancelled) {
 
 void WriteQueries::let_go(Turn& turn) {
   for (const auto& [call_id, query] : queries_) {
-    turn.reply(refuse(query.request.id, Code::wrong_node, "this node is no owner of the key any more",
-                      "ask again with the newest map"));
+    turn.reply(refuse(query.request.id, Code::wrong_node, "this node is no longer a replica of the key",
+                      "refresh the cluster map and retry"));
   }
   queries_.clear();
   bytes_ = 0;

@@ -26,8 +26,8 @@ std::optional<Response> Writes::refusal(const Request& request, Turn& turn) cons
     return refuse(request.id, Code::disk_full, describe_full_disk(core_.self(), turn.space()), full_disk_hint);
   }
   if (turn.pressure() == env::Pressure::stalled && takes_space) {
-    return refuse(request.id, Code::overloaded, fmt::format("the store of {} is catching up", to_string(core_.self())),
-                  "retry");
+    return refuse(request.id, Code::overloaded,
+                  fmt::format("the store of {} is behind with compaction", to_string(core_.self())), "retry");
   }
   // With a clock that is ahead, this write would beat later ones of other nodes. With one that is
   // behind, it would lose to earlier ones.
@@ -35,15 +35,16 @@ std::optional<Response> Writes::refusal(const Request& request, Turn& turn) cons
   if (const auto& skew = placement.clock_skew(); skew && !by_wall) {
     MARK(turn.recorder(), "ap.refused_clock_is_off");
     return refuse(request.id, Code::clock_skewed,
-                  fmt::format("the clock of {} is {}; it stamps no writes, reads go on", to_string(core_.self()),
-                              topology::to_string(*skew)),
-                  fmt::format("write through another node, and set the clock of {} right", to_string(core_.self())));
+                  fmt::format("the clock of {} is {}; the node refuses ap writes, but still serves reads",
+                              to_string(core_.self()), topology::to_string(*skew)),
+                  fmt::format("write through another node, and correct the clock of {}", to_string(core_.self())));
   }
   if (core_.horizon.awaits_clock_check()) {
-    return refuse(request.id, Code::not_ready,
-                  fmt::format("{} has a new disk, and no majority of the members has confirmed its clock yet",
-                              to_string(core_.self())),
-                  "write through another node");
+    return refuse(
+        request.id, Code::not_ready,
+        fmt::format("{} has a new data directory, and has not yet checked its clock against a majority of the members",
+                    to_string(core_.self())),
+        "write through another node");
   }
   // If this node's clock was set back, its earlier stamps are ahead of all clocks. The next stamp
   // would be too, and would beat later writes of other nodes. A keyspace ordered by bare wall
@@ -52,8 +53,8 @@ std::optional<Response> Writes::refusal(const Request& request, Turn& turn) cons
   if (placement.copies() > 1 && ahead > ahead.zero() && !by_wall) {
     MARK(turn.recorder(), "ap.refused_stamps_are_ahead");
     return refuse(request.id, Code::clock_skewed,
-                  fmt::format("{} has stamped writes that its clock, which was set back, has yet to reach; it stamps "
-                              "none for {} ms, reads go on",
+                  fmt::format("the clock of {} was set back behind its latest write; the node refuses ap writes for {} "
+                              "ms, but still serves reads",
                               to_string(core_.self()), ahead.count()),
                   "write through another node");
   }
@@ -64,10 +65,9 @@ std::optional<Response> Writes::refusal(const Request& request, Turn& turn) cons
 // its writes the clocks of others.
 std::optional<Response> Writes::refuse_seen(const Request& request, const causal::Stamp& known, Turn& turn) const {
   if (request.seen != Version{} && core_.placement.keyspace().wall_clock) {
-    return refuse(
-        request.id, Code::unsupported,
-        core_.options.name + " is ordered by bare wall clocks: no write stands above what its client has seen",
-        "write without a token, or use a keyspace with hybrid clocks");
+    return refuse(request.id, Code::unsupported,
+                  core_.options.name + " orders writes by wall clock only, so it cannot honor a session token",
+                  "write without a session token, or use a keyspace with hybrid logical clocks");
   }
   const causal::Hlc seen = stamp_of(request.seen).hlc;
   const causal::Hlc reached = std::max(known.hlc, core_.options.stamper->latest());
@@ -78,10 +78,9 @@ std::optional<Response> Writes::refuse_seen(const Request& request, const causal
   ++core_.counters.clock_skew_refused;
   return refuse(
       request.id, Code::clock_skewed,
-      fmt::format("the request's token {} is of a version stamped {} ms ahead of the clock of {}, which follows "
-                  "a client's word for {} ms at most",
+      fmt::format("the session token {} is {} ms ahead of the clock of {}; the limit is {} ms",
                   token_text(request.seen), (seen.wall() - wall).count(), to_string(core_.self()), most.count()),
-      "write through a node that holds that version, or without the token");
+      "write through a node that has that version, or without the session token");
 }
 
 // Like a token, a context must not drag this node's clock along.
@@ -93,9 +92,9 @@ std::optional<Response> Writes::refuse_update(const Request& request, const Resu
   if (update->above() <= std::max(known, core_.options.stamper->latest()) || ahead <= most) return std::nullopt;
   ++core_.counters.clock_skew_refused;
   return refuse(request.id, Code::clock_skewed,
-                fmt::format("the context names a write that was stamped {} ms ahead of the clock of {}", ahead.count(),
-                            to_string(core_.self())),
-                "write through the node that gave out the context");
+                fmt::format("the causal context refers to a write whose timestamp is {} ms ahead of the clock of {}",
+                            ahead.count(), to_string(core_.self())),
+                "write through the node that returned the context");
 }
 
 causal::Stamper::Issued Writes::issue(causal::Hlc above, Turn& turn) {
@@ -169,7 +168,7 @@ Result<void> Writes::submit(const Request& request, const causal::Stamp& newest_
   const causal::Stamp above = std::max({known, stamp_of(request.seen), {.hlc = core_.horizon.known(), .dot = {}}});
   if (!has_room_above(above)) {
     turn.reply(refuse(request.id, Code::invalid,
-                      "the key holds a version from the end of time, as no honest node writes it: none can stand above",
+                      "the key has a version with the highest possible timestamp, so it cannot be overwritten",
                       "use another key"));
     return {};
   }
@@ -220,7 +219,7 @@ Result<void> Writes::begin(const Request& request, Slot slot, causal::Hlc above,
                   .is_repeated = update && update->is_repeated(),
                   .losses = core_.counters.damaged_records};
   send_copies(call_id, pending, envelope, issued, turn);
-  turn.note({request.id, core_.self(), "has stamped the write and sent the copies"});
+  turn.note({request.id, core_.self(), "timestamped the write and sent it to the replicas"});
   // Hint unreachable owners at once. A coordinator that is not an owner hints all of them.
   for (const NodeId owner : *core_.placement.owners()) {
     if (!core_.placement.owner() || !core_.placement.reaches(owner)) TRY(hint(pending, owner, turn));
@@ -312,7 +311,7 @@ Result<void> Writes::hint(Pending& pending, NodeId target, Turn& turn) {
     return {};
   TRY(hints_.add(turn, target, pending.key, pending.stamp));
   pending.hinted_owners.push_back(target);
-  turn.note({pending.request, target, "will get the write by a hint"});
+  turn.note({pending.request, target, "will get the write by hinted handoff"});
   return {};
 }
 
@@ -352,14 +351,14 @@ Result<void> Writes::on_ack(NodeId from, const wire::StoreAck& ack, Turn& turn) 
       pending.newest = std::max(pending.newest, ack.winner);
       pending.highest_placement = std::max(pending.highest_placement, ack.placement);
       pending.quorum.acknowledge(from);
-      turn.note({pending.request, from, "has stored its copy"});
+      turn.note({pending.request, from, "stored the write"});
       break;
     case wire::StoreResult::clock_skew:
     case wire::StoreResult::refused:
       // Do not send the copy again as a client's write; a hint delivers it later.
       if (ack.result == wire::StoreResult::clock_skew) ++core_.counters.clock_skew_refused;
       pending.quorum.reject(from);
-      turn.note({pending.request, from, "has refused its copy"});
+      turn.note({pending.request, from, "rejected the write"});
       TRY(hint(pending, from, turn));
       break;
   }
@@ -373,7 +372,7 @@ Result<void> Writes::on_durable(Turn& turn) {
     const auto entry = pending_.find(*call_id);
     if (entry == pending_.end()) continue;
     entry->second.quorum.acknowledge(core_.self());
-    turn.note({entry->second.request, core_.self(), "has its copy on disk"});
+    turn.note({entry->second.request, core_.self(), "has the write on disk"});
     TRY(answer_if_decided(entry->second, turn));
     if (finished(entry->second)) finish(entry);
   }
@@ -387,12 +386,11 @@ Result<void> Writes::on_deadline(std::uint64_t call_id, Turn& turn) {
   TRY(hint_missing(pending, turn));
   if (!std::exchange(pending.is_overdue, true)) TRY(ask_fallbacks(call_id, pending, turn));
   if (pending.client_waits && turn.now().steady >= pending.deadline) {
-    TRY(answer(
-        pending, Code::level_missed,
-        fmt::format(
-            "{} of {} owners acknowledged in time, level {} needs {}; the write may still take effect everywhere",
-            pending.quorum.count(), core_.placement.copies(), to_string(pending.level), pending.quorum.needed()),
-        turn));
+    TRY(answer(pending, Code::level_missed,
+               fmt::format(
+                   "{} of {} replicas acknowledged in time, but level {} needs {}; the write may still take effect",
+                   pending.quorum.count(), core_.placement.copies(), to_string(pending.level), pending.quorum.needed()),
+               turn));
   }
   if (finished(pending)) {
     finish(entry);
@@ -431,7 +429,7 @@ Result<void> Writes::answer_if_decided(Pending& pending, Turn& turn) {
   return answer(
       pending, Code::level_missed,
       fmt::format(
-          "level {} needs {} owners and too many refused the copy (clock skew, or no space); it is written on {}",
+          "level {} needs {} replicas, but too many rejected the write (clock skew or a full disk); it is stored on {}",
           to_string(pending.level), pending.quorum.needed(), to_string(core_.self())),
       turn);
 }
@@ -450,7 +448,7 @@ Result<void> Writes::answer(Pending& pending, Code code, std::string why, Turn& 
   response.why = std::move(why);
   if (code != Code::ok) {
     ++core_.counters.levels_missed;
-    response.hint = "read it back before deciding; hints bring it to the other owners";
+    response.hint = "read the key before you retry; hinted handoff will deliver the write to the other replicas";
   }
   response.version = version_of(pending.stamp);
   response.found = !pending.value.empty();
@@ -511,10 +509,11 @@ Result<void> Writes::let_go(Turn& turn) {
   TRY(drain(turn));
   for (auto& [call_id, pending] : pending_) {
     if (!pending.client_waits) continue;
-    TRY(answer(pending, Code::level_missed,
-               fmt::format("{} is no owner of the key any more: the write may have taken effect at the others",
-                           to_string(core_.self())),
-               turn));
+    TRY(answer(
+        pending, Code::level_missed,
+        fmt::format("{} is no longer a replica of the key; the write may have taken effect on the other replicas",
+                    to_string(core_.self())),
+        turn));
   }
   pending_.clear();
   own_disk_.clear();

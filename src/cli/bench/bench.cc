@@ -76,26 +76,26 @@ CLI::App* add_trial(CLI::App& bench, Context& context, const char* name, const c
   auto options = std::make_shared<bench::TrialOptions>(defaults);
   CLI::App* verb = bench.add_subcommand(name, about);
   verb->footer(std::string("Example:  rift bench ") + name + " --rounds 1");
-  verb->add_option("--nodes", options->nodes, "Processes, each a voter")
+  verb->add_option("--nodes", options->nodes, "Number of nodes; all are voters")
       ->check(CLI::Range(3, 9))
       ->capture_default_str();
   verb->add_option("--rounds", options->rounds)->check(CLI::Range(1, 1000))->capture_default_str();
   verb->add_option("--rate", options->rate, "Puts per second; half as many gets")
       ->check(CLI::Range(1, 100'000))
       ->capture_default_str();
-  verb->add_option("--value-size", options->value_size, "Bytes of a value")
+  verb->add_option("--value-size", options->value_size, "Value size in bytes")
       ->check(CLI::Range(0, 100'000))
       ->capture_default_str();
-  verb->add_flag("--keep", options->keep, "Keep the folder with the logs of the nodes");
+  verb->add_flag("--keep", options->keep, "Keep the directory with the node logs");
   add_format(*verb, context);
   verb->callback([&context, options, trial] { context.exit = start_trial(context, *options, trial); });
   if (trial == bench::run_catch_up_trial) {
-    verb->add_option("--writes", options->away_writes, "Written while the follower is away")->capture_default_str();
+    verb->add_option("--writes", options->away_writes, "Amount of data to write while the follower is down")
+        ->capture_default_str();
   } else {
     const auto limit = [options](const std::uint32_t& ms) { options->p95_max = std::chrono::milliseconds(ms); };
     verb->add_option_function<std::uint32_t>(
-            "--p95-max", limit,
-            "Milliseconds: exit code 1 when the p95 without the leader is above (default: no limit)")
+            "--p95-max", limit, "Exit with code 1 if the p95 outage exceeds this many milliseconds (default: no limit)")
         ->check(CLI::Range(1, 600'000));
   }
   return verb;
@@ -104,19 +104,21 @@ CLI::App* add_trial(CLI::App& bench, Context& context, const char* name, const c
 void add_split_trial(CLI::App& bench, Context& context) {
   auto options = std::make_shared<bench::SplitTrialOptions>();
   auto phase = std::make_shared<std::string>("10s");
-  CLI::App* verb = bench.add_subcommand("split", "A cluster of its own: an ap keyspace whose nodes are all alone");
-  verb->add_option("--nodes", options->nodes, "Processes, each with a copy of everything")
+  CLI::App* verb =
+      bench.add_subcommand("split", "Measure ap availability with every node isolated, on a temporary cluster");
+  verb->add_option("--nodes", options->nodes, "Number of nodes; each replicates all keys")
       ->check(CLI::Range(2, 9))
       ->capture_default_str();
   verb->add_option("--rounds", options->rounds)->check(CLI::Range(1, 1000))->capture_default_str();
   verb->add_option("--rate", options->rate, "Puts per second at ONE, over all nodes; half as many gets")
       ->check(CLI::Range(10, 100'000))
       ->capture_default_str();
-  verb->add_option("--phase", *phase, "Time of each half of a round: calm, and cut")->capture_default_str();
-  verb->add_flag("--keep", options->keep, "Keep the folder with the logs of the nodes");
+  verb->add_option("--phase", *phase, "Duration of each half of a round: connected, then isolated")
+      ->capture_default_str();
+  verb->add_flag("--keep", options->keep, "Keep the directory with the node logs");
   verb->footer(
-      "Example:  rift bench split --rounds 1\n"
-      "Exit code 4 when a node that is alone has done less than 99 % of what it was asked.");
+      "Example:  rift bench split --rounds 1\nThe exit code is 4 if an isolated node completes less than 99 % of its "
+      "requests.");
   add_format(*verb, context);
   verb->callback([&context, options, phase] {
     const auto time = parse_lifetime(*phase);  // refuses 0
@@ -130,20 +132,23 @@ void add_heal_trial(CLI::App& bench, Context& context) {
   auto options = std::make_shared<bench::SplitTrialOptions>();
   options->rounds = 1;
   auto cut = std::make_shared<std::string>("60s");
-  CLI::App* verb = bench.add_subcommand("heal", "A cluster of its own: an ap keyspace, split 2 | 3 and healed");
+  CLI::App* verb =
+      bench.add_subcommand("heal", "Measure ap convergence after a network partition, on a temporary cluster");
   verb->footer("Example:  rift bench heal --keys 1000 --cut 5s");
   verb->add_option("--rounds", options->rounds)->check(CLI::Range(1, 1000))->capture_default_str();
-  verb->add_option("--keys", options->keys, "Written during the split, each with owners on both sides")
+  verb->add_option("--keys", options->keys,
+                   "Number of keys to write during the network partition; each has replicas on both sides")
       ->check(CLI::Range(1, 10'000'000))
       ->capture_default_str();
-  verb->add_option("--cut", *cut, "How long it is split, at least")->capture_default_str();
-  verb->add_option("--value-size", options->value_size, "Bytes of a value")
+  verb->add_option("--cut", *cut, "Minimum duration of the network partition")->capture_default_str();
+  verb->add_option("--value-size", options->value_size, "Value size in bytes")
       ->check(CLI::Range(0, 100'000))
       ->capture_default_str();
-  verb->add_flag("--keep", options->keep, "Keep the folder with the logs of the nodes");
+  verb->add_flag("--keep", options->keep, "Keep the directory with the node logs");
   const auto limit = [options](const std::uint32_t& ms) { options->p95_max = std::chrono::milliseconds(ms); };
   verb->add_option_function<std::uint32_t>(
-          "--p95-max", limit, "Milliseconds: exit code 1 when the copies needed longer (default: no limit)")
+          "--p95-max", limit,
+          "Exit with code 1 if convergence takes longer than this many milliseconds (default: no limit)")
       ->check(CLI::Range(1, 600'000));
   add_format(*verb, context);
   verb->callback([&context, options, cut] {
@@ -159,32 +164,35 @@ void add_heal_trial(CLI::App& bench, Context& context) {
 void add_bench(CLI::App& app, Context& context) {
   auto flags = std::make_shared<Flags>();
   bench::BenchOptions& bench_options = flags->bench;
-  CLI::App* verb = app.add_subcommand("bench", "Measure: a fixed number of operations in flight for some seconds");
+  CLI::App* verb = app.add_subcommand("bench", "Measure throughput and latency");
   CLI::Option* endpoints = verb->add_option("--endpoints", flags->target.endpoints,
                                             "All nodes, host:port (default: those of the local cluster)")
                                ->delimiter(',')
                                ->envname("RIFT_ENDPOINTS");
   refuse_empty(endpoints, "the local cluster");
   add_cluster_choice(*verb, flags->target.cluster);
-  verb->add_option("--target", flags->system, "rift, etcd, or empty: a gRPC server that answers at once")
+  verb->add_option("--target", flags->system,
+                   "Server to measure: rift, etcd, or empty (a gRPC server that does no work)")
       ->check(CLI::IsMember({"rift", "etcd", "empty"}))
       ->capture_default_str();
-  verb->add_option("--shape", flags->shape, "unary calls, or pipe: the SDK's stream of batches")
+  verb->add_option("--shape", flags->shape,
+                   "unary (one gRPC call per request) or pipe (batches on a stream, as the SDK sends them)")
       ->check(CLI::IsMember({"unary", "pipe"}))
       ->capture_default_str();
   verb->add_option("--verb", flags->verb, "put or get")->check(CLI::IsMember({"put", "get"}))->capture_default_str();
   verb->add_option("--mode", flags->mode, "cp or ap")->check(CLI::IsMember({"cp", "ap"}))->capture_default_str();
-  verb->add_option("--ks", bench_options.keyspace, "Keyspace; made if it does not exist")->capture_default_str();
-  verb->add_option("-c,--level", flags->level, "one, majority or all (default: the keyspace's)")
+  verb->add_option("--ks", bench_options.keyspace, "Keyspace; created if it does not exist")->capture_default_str();
+  verb->add_option("-c,--level", flags->level, "Consistency level: one, majority or all (default: the keyspace's)")
       ->check(CLI::IsMember({"one", "majority", "all"}));
   verb->add_option("--clients", bench_options.clients, "Connections")->capture_default_str();
   verb->add_option("--in-flight", bench_options.in_flight, "Operations in flight, over all connections")
       ->capture_default_str();
-  verb->add_option("--value-size", bench_options.value_size, "Bytes of a value")->capture_default_str();
-  verb->add_option("--keys", bench_options.keys, "Different keys")->capture_default_str();
-  verb->add_option("--duration", flags->duration, "Time measured")->capture_default_str();
-  verb->add_option("--warmup", flags->warmup, "Time before that")->capture_default_str();
-  verb->add_option("--pids", bench_options.server_pids, "Servers on this machine: also report their CPU per operation")
+  verb->add_option("--value-size", bench_options.value_size, "Value size in bytes")->capture_default_str();
+  verb->add_option("--keys", bench_options.keys, "Number of distinct keys")->capture_default_str();
+  verb->add_option("--duration", flags->duration, "Duration of the measurement")->capture_default_str();
+  verb->add_option("--warmup", flags->warmup, "Warm-up time before the measurement")->capture_default_str();
+  verb->add_option("--pids", bench_options.server_pids,
+                   "Process ids of servers on this machine, to report their CPU time per operation")
       ->delimiter(',')
       ->check(CLI::PositiveNumber);
   verb->footer("Example:  rift bench --shape pipe --mode cp --in-flight 256 --duration 10s");
@@ -194,12 +202,12 @@ void add_bench(CLI::App& app, Context& context) {
   verb->callback([&context, flags, chosen] {
     if (chosen->get_subcommands().empty()) context.exit = run_load(context, *flags);
   });
-  add_trial(*verb, context, "failover", "A cluster of its own: kill the leader, again and again", {},
+  add_trial(*verb, context, "failover", "Measure failover after killing the leader, on a temporary cluster", {},
             bench::run_failover_trial);
-  add_trial(*verb, context, "rolling", "A cluster of its own: stop and start its nodes in order", {},
+  add_trial(*verb, context, "rolling", "Measure write pauses during a rolling restart, on a temporary cluster", {},
             bench::run_rolling_trial);
-  add_trial(*verb, context, "catch-up", "A cluster of its own: a follower that was away comes back", {.rounds = 5},
-            bench::run_catch_up_trial);
+  add_trial(*verb, context, "catch-up", "Measure how fast a restarted follower catches up, on a temporary cluster",
+            {.rounds = 5}, bench::run_catch_up_trial);
   add_split_trial(*verb, context);
   add_heal_trial(*verb, context);
 }

@@ -111,7 +111,7 @@ void show_bench(Format format, const bench::BenchOptions& options, const bench::
 Exit show_trial(Format format, std::uint32_t nodes, const bench::TrialResult& result) {
   const auto& report = result.report;
   if (report) format == Format::json ? print_json(nodes, *report) : print_text(nodes, *report);
-  if (!result.kept_folder.empty()) tell("the logs of the nodes stay in {}\n", result.kept_folder);
+  if (!result.kept_folder.empty()) tell("the node logs are kept in {}\n", result.kept_folder);
   if (!report) return show_error(format, report.error());
   if (report->too_slow) tell("{}\n", *report->too_slow);
   if (report->is_violation) return Exit::violation;

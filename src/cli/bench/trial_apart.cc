@@ -49,7 +49,7 @@ TrialEnd wait_for_trial(pid_t trial, const std::set<pid_t>& older_children) {
 Exit run_in_own_process(Format format, const std::function<Exit(const std::string& folder)>& trial) {
   std::string folder = (fs::temp_directory_path() / "rift-trial-XXXXXX").string();
   if (::mkdtemp(folder.data()) == nullptr)
-    return show_error(format, {Code::io, "cannot make a folder for the trial: " + folder});
+    return show_error(format, {Code::io, "cannot create a directory for the benchmark: " + folder});
   ::signal(SIGCHLD, SIG_DFL);          // if ignored, the exit status of the trial would be lost
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // orphaned nodes of the trial become our children
   sigset_t old_mask;
@@ -58,7 +58,7 @@ Exit run_in_own_process(Format format, const std::function<Exit(const std::strin
   const std::set<pid_t> older_children = children_in_session();
   const pid_t parent = ::getpid();
   const pid_t pid = ::fork();
-  if (pid < 0) return show_error(format, {Code::io, "cannot start the trial"});
+  if (pid < 0) return show_error(format, {Code::io, "cannot start the benchmark"});
   if (pid == 0) {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (::getppid() != parent) ::_exit(127);  // the parent died before prctl()
@@ -72,7 +72,7 @@ Exit run_in_own_process(Format format, const std::function<Exit(const std::strin
     fs::remove_all(folder, ignored);
     StopSignal::die_of(ended.stopped_by);
   }
-  tell("the trial was killed by signal {}; the logs of the nodes stay in {}\n", WTERMSIG(ended.status), folder);
+  tell("the benchmark was killed by signal {}; the node logs are kept in {}\n", WTERMSIG(ended.status), folder);
   return static_cast<Exit>(128 + WTERMSIG(ended.status));
 }
 

@@ -85,8 +85,8 @@ std::optional<std::int64_t> incremented(const std::optional<wire::CpValue>& old,
 }
 
 std::string_view why_not_incremented(const std::optional<wire::CpValue>& old) {
-  return is_live(old) && !number_in(old->value) ? "the key holds no decimal number of 64 bits"
-                                                : "the sum does not fit 64 bits";
+  return is_live(old) && !number_in(old->value) ? "the value is not a 64-bit decimal integer"
+                                                : "the result would overflow a 64-bit integer";
 }
 
 Result<Applied> execute(const wire::Command& command, State& state, Turn& turn) {

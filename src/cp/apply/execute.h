@@ -37,7 +37,8 @@ bool is_executable(const wire::Command& command);
 bool holds(const Condition& condition, const std::optional<wire::CpValue>& old);
 // Only lock, unlock and expire write a key that is a lock.
 inline bool is_locked(const std::optional<wire::CpValue>& value) { return is_live(value) && value->lock; }
-constexpr std::string_view why_locked = "the key is a lock: it is freed by its holder, or by time";
+constexpr std::string_view why_locked =
+    "the key is a lock; it cannot be changed until its holder releases it or its lease expires";
 
 // Returns the new number; an absent key counts as 0. Nothing: the value is no number, or the sum
 // does not fit.

@@ -13,11 +13,12 @@ Result<Applied> execute_lock(const wire::Command& command, State& state, Turn& t
   const auto old = TRY(state.read(command.key, turn));
   const bool held = is_locked(old) && old->value == command.value;
   if (is_live(old) && !held) {
-    return condition_failed(old, old->lock ? "another one holds the lock" : "the key holds a value and is no lock");
+    return condition_failed(
+        old, old->lock ? "the lock is held by another client" : "the key has an ordinary value and is not a lock");
   }
   const bool only_keeps = command.condition.kind == Condition::Kind::created;
   if (only_keeps && !(held && old->create_revision == Revision(command.condition.version)))
-    return condition_failed(old, held ? "the lock was let go and taken again since" : "nobody holds the lock");
+    return condition_failed(old, held ? "the lock has since been released and acquired again" : "the lock is not held");
   const Duration expiry = state.expiry_after(command.operands->ttl);
   Applied result;
   if (held) {
@@ -39,7 +40,7 @@ Result<Applied> execute_lock(const wire::Command& command, State& state, Turn& t
 Result<Applied> execute_unlock(const wire::Command& command, State& state, Turn& turn) {
   const auto old = TRY(state.read(command.key, turn));
   if (!is_locked(old) || old->value != command.value) {
-    return condition_failed(old, is_locked(old) ? "another one holds the lock" : "nobody holds this lock");
+    return condition_failed(old, is_locked(old) ? "the lock is held by another client" : "the lock is not held");
   }
   const wire::CpValue now = tombstone(*old, state.spend());
   state.store(command.key, old, now, Event::Kind::del, turn);

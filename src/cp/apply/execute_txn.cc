@@ -133,7 +133,8 @@ Result<Applied> execute_txn(const Operands& operands, State& state, Turn& turn) 
     Item item;
     if (auto instead = TRY(run(step, draft, item))) return std::move(*instead);
     bytes += item.key.size() + item.value.size();
-    if (bytes > answer_bytes_max) return refused(Code::too_large, Outcome::not_done, "what the steps read is too much");
+    if (bytes > answer_bytes_max)
+      return refused(Code::too_large, Outcome::not_done, "the transaction reads more data than fits in one response");
     results.items.push_back(std::move(item));
   }
   results.revision = draft.write();

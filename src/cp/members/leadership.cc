@@ -93,7 +93,7 @@ Result<void> Leadership::transfer_to(NodeId to, Round& round) {
   if (core_.raft.is_transferring()) return fail(Code::overloaded, core_.why_not_leader());
   if (to == core_.options.self) return {};
   if (!core_.raft.config()->stays_voter(to))
-    return fail(Code::invalid, fmt::format("{} does not vote in {}", to_string(to), core_.options.name));
+    return fail(Code::invalid, fmt::format("{} is not a voter of {}", to_string(to), core_.options.name));
   return core_.raft.transfer(to, round.context, raft::Reason::asked);
 }
 

@@ -44,11 +44,10 @@ Result<RecoveredGroup> recover_quorum(const QuorumRecoveryOptions& options, Turn
   const NodeId survivor = options.survivor;
   if (TRY(read_health(partition, turn)) == Health::recovering)
     return fail(Code::invalid,
-                to_string(survivor) + " has lost durable writes itself: it cannot be what is gone on from");
+                to_string(survivor) + " has lost durable writes, so the Raft group cannot be recovered from it");
   Space space = TRY(find_space(partition, turn));
   const Recovered found = TRY(recover(space, turn));
-  if (found.raft.configs.empty())
-    return fail(Code::invalid, to_string(survivor) + " has no configuration of this group: it holds nothing of it");
+  if (found.raft.configs.empty()) return fail(Code::invalid, to_string(survivor) + " has no data for this Raft group");
   const Applier applier = TRY(apply_rest(space, turn));
 
   const auto old_log = wire::log_range(partition, space.group, LogIndex(0), LogIndex(~std::uint64_t{0}));

@@ -75,8 +75,8 @@ Result<void> Reads::answer_multi_get(const Operands& operands, Response& respons
     bytes += item.key.size() + item.value.size();
     if (bytes > bytes_max) {
       const RequestId id = response.id;
-      response = core_.refusal(id, Code::too_large, fmt::format("together the values exceed {} bytes", bytes_max),
-                               "ask for fewer keys at once");
+      response = core_.refusal(id, Code::too_large, fmt::format("the values exceed {} bytes in total", bytes_max),
+                               "read fewer keys per request");
       return {};
     }
     response.results->items.push_back(std::move(item));
@@ -93,19 +93,19 @@ void Reads::refuse_expired(Turn& turn) {
 
 // Names what the reads were still waiting for.
 std::string Reads::why_expired(const ReadBatch& batch) const {
-  if (!batch.index) return "no majority confirmed the read in the time allowed";
+  if (!batch.index) return "timed out waiting for a quorum to confirm the read";
   if (batch.needs_all && batch.read_round > echoed_by_all())
-    return "not every voter confirmed the read in the time allowed";
+    return "timed out waiting for all voters to confirm the read";
   const std::string self = to_string(core_.options.self);
-  if (*batch.index <= core_.applier.index()) return self + " had too much else to read in the time allowed";
+  if (*batch.index <= core_.applier.index()) return self + " was too busy with other reads to respond in time";
   return fmt::format("{} has applied {} only up to index {}, and {} a later one", self, core_.options.name,
-                     core_.applier.index().value(), batch.is_local ? "the read's token names" : "the read needs");
+                     core_.applier.index().value(), batch.is_local ? "the read token requires" : "the read needs");
 }
 
 void Reads::refuse_unreachable(Turn& turn) {
   if (!queue_.waits_for_all()) return;
   if (const auto missing = core_.unreachable_voter())
-    refuse(queue_.take_all_level(), Code::level_unreachable, to_string(*missing) + " cannot be reached", turn);
+    refuse(queue_.take_all_level(), Code::level_unreachable, to_string(*missing) + " is unreachable", turn);
 }
 
 void Reads::refuse_all(const std::string& why, Turn& turn) {
@@ -119,9 +119,9 @@ void Reads::refuse(const std::vector<PendingRead>& reads, Code code, const std::
   for (const PendingRead& read : reads) {
     std::string hint;
     if (read.level == Level::one) {
-      hint = "another node may have it; MAJORITY finds it wherever a majority is reached";
+      hint = "use another node, or read with MAJORITY";
     } else if (code == Code::no_leader) {
-      hint = "ONE reads this node's own copy, which may be old";
+      hint = "use ONE to read this node's replica, which may be stale";
     }
     Response response = core_.refusal(read.id, code, why, std::move(hint));
     response.outcome = Outcome::not_done;

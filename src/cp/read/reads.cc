@@ -64,7 +64,7 @@ Result<void> Reads::submit(std::vector<Request> reads, Round& round) {
 // when they came, or the later index that the client has seen elsewhere, named by its token.
 void Reads::add_local(std::vector<PendingRead> reads, LogIndex index, Turn& turn) {
   if (queue_.waiting_local() + reads.size() > waiting_local_reads_max)
-    return refuse(reads, Code::overloaded, "too many reads of this replica's own copy wait", turn);
+    return refuse(reads, Code::overloaded, "too many reads at level ONE are pending on this replica", turn);
   queue_.add(ReadBatch{.reads = std::move(reads), .is_local = true, .index = index});
 }
 
@@ -76,7 +76,7 @@ Result<void> Reads::start_all(std::vector<PendingRead> reads, Round& round) {
   }
   if (const auto missing = core_.unreachable_voter(); missing && core_.raft.is_leader()) {
     refuse(reads, Code::level_unreachable,
-           fmt::format("{} cannot be reached, and ALL needs every voter", to_string(*missing)), round.turn);
+           fmt::format("{} is unreachable, and level ALL needs every voter", to_string(*missing)), round.turn);
     return {};
   }
   return start(std::move(reads), true, round);
@@ -105,7 +105,7 @@ Result<void> Reads::probe_freshness(Round& round) {
 // Starts one read round (on the leader) or one query (on a follower) for all of these reads.
 Result<void> Reads::start(std::vector<PendingRead> reads, bool needs_all, Round& round) {
   if (queue_.waiting() - queue_.waiting_local() + reads.size() > waiting_reads_max) {
-    refuse(reads, Code::overloaded, "too many reads wait for a majority", round.turn);
+    refuse(reads, Code::overloaded, "too many reads are waiting for a quorum", round.turn);
     return {};
   }
   const NodeId leader = core_.raft.leader();
@@ -190,7 +190,7 @@ Result<void> Reads::on_reply(NodeId from, const wire::ReadIndexReply& reply, Rou
   if (round.turn.takes_notes()) {
     for (const ReadBatch& batch : queue_.batches()) {
       if (batch.call_id != reply.token) continue;
-      for (const PendingRead& read : batch.reads) round.turn.note({read.id, from, "has told the index to read at"});
+      for (const PendingRead& read : batch.reads) round.turn.note({read.id, from, "returned the read index"});
     }
   }
   queue_.answer(from, reply.token, reply.index);
@@ -202,7 +202,7 @@ void Reads::note_confirmed(NodeId from, raft::ReadRound read_round, Turn& turn) 
   if (!turn.takes_notes()) return;
   for (const ReadBatch& batch : queue_.batches()) {
     if (batch.read_round.term != read_round.term || batch.read_round > read_round) continue;
-    for (const PendingRead& read : batch.reads) turn.note({read.id, from, "has confirmed the leader"});
+    for (const PendingRead& read : batch.reads) turn.note({read.id, from, "confirmed the leader"});
   }
 }
 

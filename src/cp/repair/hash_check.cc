@@ -90,7 +90,7 @@ Result<HashCheck::Finding> HashCheck::judge(Round& round) {
       // Store the dispute first, for a restart must remember it. The next verdict stops the
       // replica.
       if (checks_.is_disputed())
-        return fail(Code::io, "the states of the voters differ, and none is that of a majority");
+        return fail(Code::io, "the state hashes of the voters differ, and no hash has a majority");
       checks_.dispute();
       begin_dispute(round.turn);
       next_ask_ = round.context.now;
@@ -143,9 +143,11 @@ std::string HashCheck::why_disputed() const {
   const auto others = names_of(checks_.diverged(), ", ");
   const raft::Config* config = core_.raft.config();
   const auto silent = config != nullptr ? names_of(checks_.silent_voters(*config), ", ") : std::string();
-  return fmt::format("the state of {} is disputed: {} differs from {}, and no majority is known to have either{}",
-                     core_.options.name, to_string(core_.options.self), others.empty() ? "another" : others,
-                     silent.empty() ? "" : "; it waits for " + silent);
+  return fmt::format(
+      "the replicas of {} have diverged: the state hash of {} differs from that of {}, and neither has a known "
+      "majority{}",
+      core_.options.name, to_string(core_.options.self), others.empty() ? "another" : others,
+      silent.empty() ? "" : "; waiting for " + silent);
 }
 
 }  // namespace rift::cp

@@ -29,8 +29,9 @@ Result<void> CpReplica::judge_state(Round& round) {
       stop_serving(hash_check_.why_disputed(), round.turn);
       break;
     case HashCheck::Finding::diverged:
-      LOG_ERROR(round.turn.log(), "cp.quarantined", "group={} applied={}: its state is not that of the majority",
-                core_.options.name, core_.applier.index().value());
+      LOG_ERROR(round.turn.log(), "cp.quarantined",
+                "group={} applied={}: this replica's state hash differs from the majority's", core_.options.name,
+                core_.applier.index().value());
       MARK(round.turn.recorder(), "cp.quarantined");
       distrust(Health::quarantined, round.turn);
       break;
@@ -56,8 +57,8 @@ void CpReplica::stop_serving(const std::string& why, Turn& turn) {
 }
 
 std::string CpReplica::why_distrusted() const {
-  return fmt::format("{} does not trust its own copy of {} and waits for another one", to_string(core_.options.self),
-                     core_.options.name);
+  return fmt::format("{} has a corrupt or incomplete replica of {}, and is waiting for a snapshot",
+                     to_string(core_.options.self), core_.options.name);
 }
 
 // Called after an error. If a record was damaged, others on this disk may be too, so the replica
@@ -82,8 +83,9 @@ bool CpReplica::become_recovering(const Error& error, Turn& turn) {
     return {};
   }();
   if (!emptied) return false;
-  LOG_ERROR(turn.log(), "cp.forgetful", "group={}: {}; it is silent until it is refilled", core_.options.name,
-            error.detail);
+  LOG_ERROR(turn.log(), "cp.forgetful",
+            "group={}: {}; the replica neither votes nor serves requests until it receives a snapshot",
+            core_.options.name, error.detail);
   MARK(turn.recorder(), "cp.forgetful");
   ++repairs_;
   incoming_.give_up();

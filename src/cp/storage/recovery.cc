@@ -44,7 +44,7 @@ Result<void> read_tail(LogIndex from, StoredLog& log, raft::Restored& restored) 
     if (page.empty()) break;
     for (raft::Entry& entry : page) {
       if (!tail.empty() && entry.term < tail.back().term) {
-        return fail(Code::corruption, fmt::format("the term falls at entry {}", entry.index.value()));
+        return fail(Code::corruption, fmt::format("the term decreases at log entry {}", entry.index.value()));
       }
       bytes += entry.payload.size();
       tail.push_back(std::move(entry));
@@ -61,7 +61,7 @@ Result<void> read_tail(LogIndex from, StoredLog& log, raft::Restored& restored) 
 }
 
 Result<void> verify_applied(const wire::AppliedRecord& applied, const LogFloor& floor, StoredLog& log) {
-  if (applied.index < floor.index) return fail(Code::corruption, "entries that were not applied are gone from the log");
+  if (applied.index < floor.index) return fail(Code::corruption, "unapplied entries are missing from the log");
   if (applied.index == LogIndex(0)) return {};
   const auto term = applied.index == floor.index ? std::optional(floor.term) : TRY(log.term(applied.index));
   if (!term)
@@ -69,7 +69,7 @@ Result<void> verify_applied(const wire::AppliedRecord& applied, const LogFloor& 
                 fmt::format("entry {} was applied and is missing from the log", applied.index.value()));
   if (*term == applied.term) return {};
   return fail(Code::corruption,
-              fmt::format("entry {} was applied in another term than the log says", applied.index.value()));
+              fmt::format("entry {} was applied with a term that differs from the log's", applied.index.value()));
 }
 
 }  // namespace
@@ -77,7 +77,8 @@ Result<void> verify_applied(const wire::AppliedRecord& applied, const LogFloor& 
 Result<void> bootstrap(const BootstrapOptions& options, Turn& turn) {
   const Space space{.partition = options.partition, .generation = options.generation};
   const auto create_key = wire::partition_meta_key(options.partition, "create");
-  if (TRY(turn.get(env::Table::meta, create_key))) return fail(Code::already_exists, "this replica was born before");
+  if (TRY(turn.get(env::Table::meta, create_key)))
+    return fail(Code::already_exists, "this replica is already initialized");
   raft::Config config;
   config.voters = options.voters;
   std::sort(config.voters.begin(), config.voters.end());
@@ -92,7 +93,7 @@ Result<void> bootstrap(const BootstrapOptions& options, Turn& turn) {
                       .payload = {}};
     first.payload = wire::encode_commands(options.first);
     if (first.payload.size() > limits::entry_bytes_max)
-      return fail(Code::too_large, "the first entry is above entry_bytes_max");
+      return fail(Code::too_large, "the first log entry exceeds the size limit");
     put_entry(space, first, turn);
   }
   turn.put(env::Table::meta, create_key, wire::encode(config));
@@ -150,16 +151,18 @@ Result<Recovered> recover(Space space, Turn& turn) {
   // and a log.
   const bool created = TRY(turn.get(env::Table::meta, wire::partition_meta_key(space.partition, "create"))).has_value();
   const bool whole = hard_state && applied && found.raft.last_index != LogIndex(0);
-  if (created && !whole) return fail(Code::corruption, "a record of the replica's birth is missing");
-  if (!hard_state && found.raft.last_index != LogIndex(0)) return fail(Code::corruption, "a log without a stored term");
+  if (created && !whole) return fail(Code::corruption, "the replica's initial record is missing");
+  if (!hard_state && found.raft.last_index != LogIndex(0))
+    return fail(Code::corruption, "the Raft log exists, but the stored term is missing");
   if (hard_state && found.raft.last_term > hard_state->term)
     return fail(Code::corruption, "the log is ahead of the stored term");
 
   found.config_indexes = TRY(read_config_indexes(space, turn));
   if (!found.config_indexes.empty() && found.config_indexes.back() > found.raft.last_index)
-    return fail(Code::corruption, "the configuration lies behind the end of the log");
+    return fail(Code::corruption, "the index of the Raft configuration is past the end of the log");
   found.raft.configs = TRY(read_configs(found.config_indexes, found, log));
-  if (created && found.raft.configs.empty()) return fail(Code::corruption, "the configuration's place is missing");
+  if (created && found.raft.configs.empty())
+    return fail(Code::corruption, "the index of the Raft configuration is missing");
   return found;
 }
 

@@ -12,7 +12,8 @@ Result<Generation> read_generation(PartitionId partition, std::string_view name,
   const auto stored = TRY(reader.get(env::Table::meta, wire::partition_meta_key(partition, name)));
   if (!stored) return first_generation;
   const std::uint64_t value = TRY(wire::decode_u64(*stored));
-  if (value == 0 || value > generation_max) return fail(Code::corruption, "an impossible generation");
+  if (value == 0 || value > generation_max)
+    return fail(Code::corruption, "the replica's stored generation number is invalid");
   return Generation(static_cast<std::uint32_t>(value));
 }
 

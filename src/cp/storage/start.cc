@@ -39,7 +39,8 @@ Result<Start> load_start(Space space, const Options& options, Turn& turn) {
   const Health health = TRY(read_health(space.partition, turn));
   auto start = load_all(space, health, options, turn);
   if (start || start.error().code != Code::corruption || !others_can_restore(space, options, turn)) return start;
-  LOG_ERROR(turn.log(), "cp.forgetful", "group={}: {}; it is silent until it is refilled", options.name,
+  LOG_ERROR(turn.log(), "cp.forgetful",
+            "group={}: {}; the replica neither votes nor serves requests until it receives a snapshot", options.name,
             start.error().detail);
   return begin_with_nothing(space, options, turn);
 }

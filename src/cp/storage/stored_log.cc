@@ -19,7 +19,7 @@ Result<raft::ConfigAt> read_config(Space space, LogIndex index, Reader& reader) 
   if (!record) return fail(Code::corruption, fmt::format("entry {} is missing from the log", index.value()));
   const auto entry = TRY(wire::decode_log_record(*record, index));
   if (entry.kind != raft::EntryKind::config) {
-    return fail(Code::corruption, fmt::format("entry {} should be a configuration", index.value()));
+    return fail(Code::corruption, fmt::format("log entry {} should be a Raft configuration", index.value()));
   }
   return raft::ConfigAt{.index = index, .config = TRY(raft::decode_config(entry.payload))};
 }
@@ -60,8 +60,7 @@ Result<std::vector<raft::Entry>> StoredLog::page(LogIndex from, std::size_t byte
   for (const auto& record : records) {
     const LogIndex found = TRY(wire::parse_log_key(record.key));
     if (found != expected) {
-      return fail(Code::corruption,
-                  fmt::format("the log has entry {} where {} belongs", found.value(), expected.value()));
+      return fail(Code::corruption, fmt::format("found log entry {}, expected {}", found.value(), expected.value()));
     }
     entries.push_back(TRY(wire::decode_log_record(record.value, expected)));
     expected = next(expected);

@@ -8,7 +8,7 @@ namespace {
 // After this time without a leader, a replica ends its watches: it gets no new events, but
 // another node may.
 constexpr Duration leaderless_patience = std::chrono::seconds(3);
-constexpr std::string_view resume_elsewhere = "resume from the revision told, at another node";
+constexpr std::string_view resume_elsewhere = "resume the watch on another node, from the reported revision";
 
 }  // namespace
 
@@ -29,7 +29,7 @@ void WatchFeed::open(const Request& request, Round& round) {
   // Without a copy, "from now on" would mean from the group's first revision on.
   if (!core_.has_copy()) {
     round.turn.reply(
-        core_.refusal(request.id, Code::not_ready, core_.why_no_copy(), "watch at another node, or try again later"));
+        core_.refusal(request.id, Code::not_ready, core_.why_no_copy(), "watch on another node, or retry later"));
     return;
   }
   // Revision 1 means "from the beginning", even if this group's revisions start later.

@@ -23,10 +23,10 @@ void own(Event& event) {
 }
 
 Response refuse_compacted(RequestId id, Revision wanted, Revision compacted) {
-  Response response = refuse(
-      id, Code::compacted,
-      fmt::format("revision {} is no longer in the history, which begins after {}", wanted.value(), compacted.value()),
-      "read the state anew, then watch from the revision after the one that the read names");
+  Response response = refuse(id, Code::compacted,
+                             fmt::format("revision {} has been compacted; the history begins after revision {}",
+                                         wanted.value(), compacted.value()),
+                             "read the keys again, then watch from the revision of that read plus one");
   response.results.emplace().compacted = compacted;
   return response;
 }
@@ -47,9 +47,10 @@ void Watches::open(const Request& request, const wire::AppliedRecord& applied, T
     return;
   }
   if (watchers_.size() >= watches_per_partition_max) {
-    answers_.push_back({.response = refuse(request.id, Code::overloaded, "too many watches of this partition here",
-                                           "another of its nodes may have room"),
-                        .last = true});
+    answers_.push_back(
+        {.response = refuse(request.id, Code::overloaded, "this node has too many watches on this partition",
+                            "watch on another replica"),
+         .last = true});
     return;
   }
   if (watchers_.empty()) served_ = live_ = next(applied.revision);

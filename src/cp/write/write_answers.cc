@@ -9,16 +9,17 @@
 namespace rift::cp {
 namespace {
 
-constexpr std::string_view not_on_all_voters = "done, but not acknowledged by every voter in time";
+constexpr std::string_view not_on_all_voters = "the write is committed, but not every voter acknowledged it in time";
 
 std::string why_not(const Applied& result) {
   if (!result.why.empty()) return std::string(result.why);
-  if (result.code == Code::refused) return "this operation never happened, and a late copy of it will be refused";
+  if (result.code == Code::refused) return "this operation was never applied, and will be rejected if it arrives later";
   if (result.code == Code::dedup_expired)
-    return "what is remembered of this client's operations no longer covers this one";
-  if (result.code == Code::overloaded) return "too many clients have come lately for one more to be remembered";
+    return "the operation is too old: its outcome is no longer in the deduplication table";
+  if (result.code == Code::overloaded)
+    return "the deduplication table is full: too many new clients have written recently";
   if (result.code != Code::condition_failed) return "the operation was refused when it was applied";
-  return result.seen_omitted ? "the condition did not hold; the value seen then was too large to be kept"
+  return result.seen_omitted ? "the condition did not hold; the value at that time was too large to keep for a retry"
                              : "the condition did not hold";
 }
 
@@ -65,7 +66,7 @@ Response Writes::response_to(const Waiter& waiter, const raft::Entry& entry, con
   if (result.code != Code::ok) {
     response.why = why_not(result);
   } else if (result.seen_omitted) {
-    response.why = "it was done before; what it read was too large to be kept";
+    response.why = "the operation was already applied; its results were too large to keep for a retry";
   }
   return response;
 }
@@ -76,7 +77,7 @@ void Writes::answer_superseded(const raft::Superseded& superseded, Turn& turn) {
     ++core_.counters.superseded;
     MARK(turn.recorder(), "cp.superseded");
     turn.reply(core_.refusal(waiter.id, Code::superseded_entry,
-                             "another leader's entry took this one's place: it did not happen", "try again"));
+                             "the write was not applied: a new leader overwrote its log entry", "retry"));
   }
 }
 
@@ -86,10 +87,11 @@ void Writes::expire_proposed(Turn& turn) {
     ++core_.counters.unknown;
     const bool lost = !core_.raft.is_leader() || core_.raft.term() != term;
     const Code code = lost ? Code::leadership_lost : Code::timeout;
-    const std::string why = lost ? fmt::format("{} lost the leadership of {} before a majority had the write",
+    const std::string why = lost ? fmt::format("{} lost the leadership of {} before the write was committed",
                                                to_string(core_.options.self), core_.options.name)
-                                 : "no majority had the write in the time allowed; it may still happen";
-    turn.reply(core_.refusal(waiter.id, code, why, "ask again with the same op id, or resolve it"));
+                                 : "timed out waiting for a quorum; the write may still take effect";
+    turn.reply(
+        core_.refusal(waiter.id, code, why, "retry with the same operation id, or look up the outcome with resolve()"));
   }
 }
 
@@ -131,8 +133,9 @@ void Writes::end_ack_waits(Turn& turn) {
 
 void Writes::expire_queued(Turn& turn) {
   for (const RequestId id : queue_.take_expired(turn.now().steady)) {
-    Response response = core_.refusal(
-        id, Code::timeout, "earlier writes found no majority in the time allowed; this one was not proposed");
+    Response response =
+        core_.refusal(id, Code::timeout,
+                      "the write was never proposed: it timed out behind earlier writes that are waiting for a quorum");
     response.outcome = Outcome::not_done;
     turn.reply(std::move(response));
   }

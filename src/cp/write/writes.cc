@@ -63,7 +63,7 @@ void Writes::hold_or_refuse(std::vector<Request> writes, Round& round) {
   const bool full = proposals_.waiting() + queue_.size() + writes.size() > waiting_writes_max ||
                     queue_.bytes() > core_.options.raft.uncommitted_bytes_max;
   if (full) {
-    refuse_all(ids_of(writes), Code::overloaded, "too many writes wait for a majority", "try again later", round.turn);
+    refuse_all(ids_of(writes), Code::overloaded, "too many writes are waiting for a quorum", "retry later", round.turn);
     return;
   }
   MARK(round.turn.recorder(), "cp.writes_held");
@@ -98,7 +98,7 @@ std::vector<Request> Writes::admit(std::vector<Request> writes, Turn& turn) {
     };
     if (request.level == Level::all && missing) {
       return refused(Code::level_unreachable,
-                     fmt::format("{} cannot be reached, and ALL needs every voter", to_string(*missing)),
+                     fmt::format("{} is unreachable, and level ALL needs every voter", to_string(*missing)),
                      "try MAJORITY");
     }
     // Writes to the system partition may free space too: they drop keyspaces and add members.
@@ -107,12 +107,12 @@ std::vector<Request> Writes::admit(std::vector<Request> writes, Turn& turn) {
       case env::Pressure::none:
         if (!crowded) return false;
         return refused(Code::disk_full,
-                       fmt::format("the disk of {} is full, and without it {} has no majority with room",
+                       fmt::format("the disk of {} is full, and {} has no quorum without that node",
                                    to_string(*crowded), core_.options.name),
                        full_disk_hint);
       case env::Pressure::stalled:
         return refused(Code::overloaded, fmt::format("the store of {} cannot keep up", to_string(core_.options.self)),
-                       "try again later; deletes are still taken");
+                       "retry later; deletes are still accepted");
       case env::Pressure::disk_full:
         return refused(Code::disk_full, describe_full_disk(core_.options.self, turn.space()), full_disk_hint);
     }
@@ -127,11 +127,11 @@ Result<void> Writes::propose(std::vector<Request> writes, Round& round) {
   if (core_.unapplied.bytes() > core_.options.raft.uncommitted_bytes_max) {
     MARK(round.turn.recorder(), "cp.unapplied_full");
     refuse_all(ids, Code::overloaded, fmt::format("the disk of {} cannot keep up", to_string(core_.options.self)),
-               "try again later", round.turn);
+               "retry later", round.turn);
     return {};
   }
   if (proposals_.waiting() + writes.size() > waiting_writes_max) {
-    refuse_all(ids, Code::overloaded, "too many writes wait for a majority", "try again later", round.turn);
+    refuse_all(ids, Code::overloaded, "too many writes are waiting for a quorum", "retry later", round.turn);
     return {};
   }
   const bool needs_all =
@@ -145,7 +145,7 @@ Result<void> Writes::propose(std::vector<Request> writes, Round& round) {
   const auto proposed = core_.propose(entries, round);
   if (!proposed) {
     const Error& error = proposed.error();
-    refuse_all(ids, error.code, error.detail, "try again later", round.turn);
+    refuse_all(ids, error.code, error.detail, "retry later", round.turn);
     if (!took_no_effect(error.code)) return fail(error.code, error.detail);
     return {};
   }

@@ -47,8 +47,8 @@ void Node::identity(Done<NodeIdentity> done) { done(identity_); }
 
 void Node::catalog(Done<topology::Catalog> done) {
   if (!map_.catalog()) {
-    done(fail(Code::not_ready,
-              why_claimed().value_or("this node is not part of a cluster yet; found one with `rift cluster init`")));
+    done(fail(Code::not_ready, why_claimed().value_or(
+                                   "this node is not part of a cluster yet; bootstrap one with `rift cluster init`")));
     return;
   }
   done(*map_.catalog());
@@ -68,10 +68,11 @@ void Node::status(Done<NodeStatus> done) {
                     .counters = counters_};
   if (!ready_) status.not_ready_because = "starting";
   if (ready_ && !map_.catalog())
-    status.not_ready_because = why_claimed().value_or("not founded: no `rift cluster init` has named this node");
+    status.not_ready_because = why_claimed().value_or(
+        "not bootstrapped: run `rift cluster init` with this node, or add it with `rift members add`");
   if (is_gone) {
     status.not_ready_because = fmt::format(
-        "removed from the cluster, or leaving it: stop this process once `rift members list` names {} no more",
+        "this node is leaving the cluster or was removed: stop it once `rift members list` no longer shows {}",
         to_string(options_.self));
   }
   if (stopping_) status.not_ready_because = "stopping";
@@ -106,9 +107,8 @@ void Node::status(Done<NodeStatus> done) {
 std::optional<std::string> Node::why_claimed() const {
   if (!claim_ || loop_.now().steady - claim_->at > claim_patience) return std::nullopt;
   return fmt::format(
-      "not founded, but {0} dials this node: cluster {1} knows {2}. If its old disk is gone, `rift members replace "
-      "{2}` "
-      "gives it this one; if it was being added, repeat `rift members add`",
+      "not bootstrapped, but {0} of cluster {1} expects this node to be member {2}. If its old data is lost, run `rift "
+      "members replace {2}`; if it was being added, repeat `rift members add`",
       to_string(claim_->by), to_string(claim_->cluster), to_string(options_.self));
 }
 
@@ -116,13 +116,13 @@ void Node::found(topology::Catalog first, Done<void> done) {
   const topology::Member* self = first.member(options_.self);
   if (!ready_) return done(fail(Code::not_ready, "this node is starting"));
   if (self == nullptr)
-    return done(fail(Code::invalid, to_string(options_.self) + " is not among the founding members"));
+    return done(fail(Code::invalid, to_string(options_.self) + " is not one of the initial members"));
   if (self->disk != identity_.disk)
-    return done(fail(Code::invalid, "the founding record names another disk for this node"));
+    return done(fail(Code::invalid, "the bootstrap record lists this node with a different data directory"));
   if (first.find(topology::system_keyspace_name) == nullptr)
-    return done(fail(Code::invalid, "the founding record has no _system"));
+    return done(fail(Code::invalid, "the bootstrap record lacks the keyspace _system"));
   if (const auto sound = topology::verify(first); !sound)
-    return done(fail(Code::invalid, "the founding record cannot be: " + sound.error().detail));
+    return done(fail(Code::invalid, "the bootstrap record is invalid: " + sound.error().detail));
   // Compare inside the job: a second call may come before the first one is stored or durable.
   loop_.run([this, first = std::move(first), done = std::move(done)](Turn& turn) {
     const Bytes record = wire::encode(first);
@@ -147,7 +147,7 @@ void Node::found(topology::Catalog first, Done<void> done) {
 // crash leaves all of them or none. An invalid founding record leaves none either.
 Result<void> Node::write_founding(const topology::Catalog& first, const Bytes& record, Turn& turn) {
   const topology::Keyspace& system = *first.find(topology::system_keyspace_name);
-  if (system.partitions.size() != 1) return fail(Code::invalid, "_system has one partition");
+  if (system.partitions.size() != 1) return fail(Code::invalid, "the keyspace _system must have exactly one partition");
   TRY(bootstrap(replicas_.seed(system, system.partitions.front()), &first, turn));
   identity_.cluster = first.cluster;
   env::WriteBatch identity;
@@ -176,19 +176,20 @@ Result<topology::Catalog> Node::readable_by_all(Result<topology::Catalog> change
   if (topology::names_users_or_restores(*changed) && !topology::names_users_or_restores(*map_.catalog())) {
     if (const auto older = peers_.without_users(*changed); !older.empty())
       return fail(Code::invalid,
-                  names_of(older) + " must be upgraded first: earlier releases know no users and no restores");
+                  names_of(older) + " must be upgraded first: earlier releases do not support users or restores");
   }
   if (!topology::names_merges_or_moves(*changed) || topology::names_merges_or_moves(*map_.catalog())) return changed;
   const std::vector<NodeId> older = peers_.without_merges(*changed);
   if (older.empty()) return changed;
-  return fail(Code::invalid, fmt::format("{} must be upgraded first: earlier releases know no merge policy but lww "
-                                         "and no Redis databases, and cannot move partitions of ap keyspaces",
+  return fail(Code::invalid, fmt::format("{} must be upgraded first: earlier releases do not support merge policies "
+                                         "other than lww, Redis databases, or moving ap partitions",
                                          names_of(older)));
 }
 
 void Node::try_change(std::shared_ptr<CatalogAttempt> attempt) {
   if (!map_.catalog()) {
-    attempt->done(fail(Code::not_ready, "this node is not part of a cluster yet; found one with `rift cluster init`"));
+    attempt->done(
+        fail(Code::not_ready, "this node is not part of a cluster yet; bootstrap one with `rift cluster init`"));
     return;
   }
   if (map_.revision() == 0) {  // `_system` has not applied its first entry here yet
@@ -242,10 +243,10 @@ void Node::confirm(std::shared_ptr<CatalogAttempt> attempt, Result<topology::Cat
     const bool is_old = is_read && response.version.modify_revision.value() > seen;
     if (!is_old && (is_read || !answer)) return attempt->done(answer);
     if (!answer) return retry_change(attempt, answer.error());
-    if (is_old) return retry_change(attempt, Error{Code::not_ready, "this node's map lags behind"});
+    if (is_old) return retry_change(attempt, Error{Code::not_ready, "this node's cluster map is out of date"});
     // The read changed nothing, so the error must not leave the outcome open.
     Error error{took_no_effect(response.code) ? response.code : Code::no_leader,
-                "nobody confirms that there is nothing to change: " + response.why};
+                "the cluster map seems to need no change, but no quorum confirmed that: " + response.why};
     if (is_worth_retrying(error.code)) return retry_change(attempt, std::move(error));
     attempt->done(tl::unexpected<Error>(std::move(error)));
   };

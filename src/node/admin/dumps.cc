@@ -25,13 +25,13 @@ bool is_sound(std::string_view role) {
 
 Result<std::uint64_t> Dumps::begin(const topology::Keyspace& keyspace, PartitionId partition) {
   const Replica* replica = loop_.replica(partition);
-  if (replica == nullptr) return fail(Code::wrong_node, "this node has no copy of the partition");
+  if (replica == nullptr) return fail(Code::wrong_node, "this node has no replica of the partition");
   if (const std::string role = replica->status().role; !is_sound(role))
-    return fail(Code::wrong_node, fmt::format("the copy on this node is not complete ({})", role));
+    return fail(Code::wrong_node, fmt::format("the replica on this node is incomplete ({})", role));
   const auto is_of_keyspace = [&](const auto& dump) { return dump.second.keyspace == keyspace.id; };
   if (open_.size() >= dumps_max || std::ranges::count_if(open_, is_of_keyspace) >= std::ptrdiff_t{keyspace_dumps_max})
     return fail(Code::overloaded,
-                "too many backups or exports read from this node; abandoned ones end within half a minute");
+                "too many backups or exports are reading from this node; abandoned ones expire after 30 s");
   loop_.reader();  // stores the writes that wait for a later round
   auto snapshot = store_.pin();
   const StateView view = TRY(view_state(keyspace.mode, partition, loop_.now().wall, *snapshot));
@@ -60,7 +60,9 @@ Result<DumpPage> Dumps::read(const topology::Keyspace& keyspace, const DumpReque
   const std::uint64_t id = request.dump != 0 ? request.dump : TRY(begin(keyspace, request.partition));
   const auto found = open_.find(id);
   if (found == open_.end() || found->second.partition != request.partition)
-    return fail(Code::compacted, "the dump has ended: the node was restarted, or no page was read for half a minute");
+    return fail(
+        Code::compacted,
+        "the snapshot for this backup or export has expired: the node restarted, or the client read nothing for 30 s");
   Dump& dump = found->second;
   dump.end = loop_.now().steady + dump_idle_max;
   env::Range rest = dump.view.range;

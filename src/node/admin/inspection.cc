@@ -71,7 +71,8 @@ void Node::inspect_key(std::string keyspace, Bytes key, Done<KeyView> done) {
   const auto known = find_keyspace(map_, keyspace);
   if (!known) return done(tl::unexpected<Error>(known.error()));
   const topology::Keyspace* found = *known;
-  if (key.empty() || key.size() > limits::key_bytes_max) return done(fail(Code::invalid, "a key has 1 to 4096 bytes"));
+  if (key.empty() || key.size() > limits::key_bytes_max)
+    return done(fail(Code::invalid, "a key must be 1 to 4096 bytes long"));
   const topology::Partition& partition = topology::place(*found, key.view());
   auto view = read_key(*found, partition, key.view(), loop_.reader());
   if (view) {
@@ -99,7 +100,7 @@ void Node::conflicts(std::string keyspace, std::string cursor, std::uint32_t los
   const topology::Keyspace* found = *known;
   if (found->mode == Mode::cp)
     return done(
-        fail(Code::invalid, "'" + keyspace + "' is a cp keyspace: its writes have one order, none is thrown away"));
+        fail(Code::invalid, "'" + keyspace + "' is a cp keyspace, which has no conflicts: Raft orders all its writes"));
   done(loss_page(*found, cursor, std::clamp<std::size_t>(losses_max, 1, limits::scan_page_keys_max)));
 }
 

@@ -100,9 +100,10 @@ void Node::drop_keyspace(std::string name, Done<topology::Catalog> done) {
       // The caller may have meant the later keyspace, if this node's map was old when it was asked.
       // So do not answer unknown_keyspace: callers conclude from it that the name is free.
       if (dropped->first_partition.value_or(first) != first)
-        return fail(Code::condition_failed, "the '" + dropped->name +
-                                                "' that this node knew was dropped, and another one was created, "
-                                                "which stays; repeat the command to drop that one");
+        return fail(
+            Code::condition_failed,
+            "the '" + dropped->name +
+                "' keyspace was dropped and created again in the meantime; repeat the command to drop the new one");
       dropped->first_partition = first;
       dropped->mode = keyspace->mode;
     }
@@ -118,8 +119,8 @@ void Node::drop_keyspace(std::string name, Done<topology::Catalog> done) {
     // writes the first such map if the group went through quorum recovery.
     if (changed && topology::names_eras(*changed) && !topology::names_eras(catalog) && peers_.has_older(catalog))
       return fail(Code::invalid, "'" + dropped->name +
-                                     "' was recovered with accepted loss, and members of an older release " +
-                                     "could not read the map without it: upgrade them first");
+                                     "' went through quorum recovery, and members that run an older release " +
+                                     "could not read the cluster map after this drop: upgrade them first");
     return changed;
   };
   change_catalog(change, [this, dropped](Result<topology::Catalog> changed) {
@@ -194,10 +195,9 @@ void Node::await_drop_heard(std::shared_ptr<DroppedKeyspace> dropped) {
   if (unaware.empty() && dropped->refusal) return dropped->done(tl::unexpected(*dropped->refusal));
   if (unaware.empty()) return dropped->done(dropped->catalog);
   if (loop_.now().steady >= dropped->deadline) {
-    return dropped->done(
-        fail(Code::timeout, fmt::format("'{}' was dropped, but {} have not heard of it: if they run, they may go on "
-                                        "answering clients that have not heard of it either",
-                                        dropped->name, names_of(unaware))));
+    return dropped->done(fail(Code::timeout, fmt::format("'{}' was dropped, but {} did not acknowledge that: until "
+                                                         "they reconnect, they may still serve the keyspace",
+                                                         dropped->name, names_of(unaware))));
   }
   loop_.call_at(loop_.now().steady + hearing_poll_interval, [this, dropped] { await_drop_heard(dropped); });
 }

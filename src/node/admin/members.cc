@@ -36,12 +36,12 @@ void Node::join(topology::Catalog catalog, Done<void> done) {
   if (!ready_) return done(fail(Code::not_ready, "this node is starting"));
   const topology::Member* self = catalog.member(options_.self);
   if (const auto sound = topology::verify(catalog); catalog.cluster.is_zero() || !sound)
-    return done(fail(Code::invalid, "this is not the map of a founded cluster" +
+    return done(fail(Code::invalid, "the cluster map does not belong to a bootstrapped cluster" +
                                         (sound ? std::string() : ": " + sound.error().detail)));
-  if (self == nullptr) return done(fail(Code::invalid, "the map does not name " + to_string(options_.self)));
+  if (self == nullptr) return done(fail(Code::invalid, "the cluster map does not list " + to_string(options_.self)));
   if (self->disk != identity_.disk)
-    return done(fail(Code::invalid, fmt::format("the map names another disk for {0}; `rift members replace {0}` tells "
-                                                "the cluster that the old one is gone",
+    return done(fail(Code::invalid, fmt::format("{0} is already a member, with a different data directory; if that "
+                                                "data is lost, run `rift members replace {0}`",
                                                 to_string(options_.self))));
   // Compare inside the job: a second call may come before the first one is stored or durable.
   loop_.run([this, catalog = std::move(catalog), done = std::move(done)](Turn& turn) {
@@ -93,7 +93,7 @@ void Node::fail_late_joins() {
   while (!joins_.waiting.empty() && joins_.waiting.front().deadline <= loop_.now().steady) {
     const Done<void> done = std::move(joins_.waiting.front().done);
     joins_.waiting.pop_front();
-    done(fail(Code::timeout, "no member of the map that this node was shown has told it of that map yet"));
+    done(fail(Code::timeout, "this node is waiting for an existing member to confirm the cluster map"));
   }
 }
 
@@ -142,7 +142,7 @@ void Node::on_moved_member(env::ConnectionId connection, NodeId from, const topo
                  [this, member](const Result<topology::Catalog>& changed) {
                    under_way_.moved_members.erase(member.node);
                    if (!changed) return;  // the member repeats its message
-                   LOG_INFO(env_.log, "node.member_moved", "{} serves clients at {} and peers at {} now",
+                   LOG_INFO(env_.log, "node.member_moved", "{} now serves clients at {} and peers at {}",
                             to_string(member.node), member.client_address, member.peer_address);
                  });
 }

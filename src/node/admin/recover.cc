@@ -16,7 +16,8 @@ void Node::recover(topology::AcceptedLoss loss, Done<topology::Catalog> done) {
   if (survivor == loss.survivors.end()) return write_loss(std::move(loss), std::move(done));
   if (survivor->second != options_.self) {
     return done(fail(Code::invalid,
-                     fmt::format("_system is founded again by its survivor: ask {}", to_string(survivor->second))));
+                     fmt::format("only the surviving replica can recover the keyspace _system: send the request to {}",
+                                 to_string(survivor->second))));
   }
   loop_.run([this, loss = std::move(loss), done = std::move(done)](Turn& turn) {
     if (auto founded = recover_system(turn); !founded) return done(tl::unexpected<Error>(founded.error()));
@@ -39,7 +40,7 @@ Result<void> Node::recover_system(Turn& turn) {
   if (times_refounded(TRY(group_generation(partition.id, turn))) >= times) return {};
   const Replica* replica = loop_.replica(partition.id);
   if (replica != nullptr && replica->status().leader != NodeId())
-    return fail(Code::invalid, "_system has a leader: it has not lost its majority");
+    return fail(Code::invalid, "the keyspace _system needs no recovery: it has a quorum and a leader");
   TRY(recover_quorum_here(partition, times, turn));
   start_replica(system, partition, turn);
   turn.begin(PartitionId());  // the job goes on for the node itself
@@ -52,7 +53,7 @@ Result<void> Node::recover_quorum_here(const topology::Partition& partition, std
   if (!founded) turn.abandon();  // everything stays as it was
   turn.end();
   if (!founded) return founded;
-  drop_replica(partition.id, Code::no_leader, "the group is founded again");
+  drop_replica(partition.id, Code::no_leader, "the Raft group is restarting for quorum recovery");
   MARK(env_.recorder, "node.refounded");
   ++counters_["refoundings"];
   return {};
@@ -86,11 +87,11 @@ Result<void> Node::follow_recovery(const topology::Partition& partition, Turn& t
   if (!TRY(is_superseded(partition, turn))) return {};
   if (partition.survivor == options_.self && !TRY(is_recovering(partition.id, turn))) {
     const auto founded = recover_quorum_here(partition, partition.refounded, turn);
-    if (!founded) drop_replica(partition.id, Code::no_leader, "the group could not be founded again here");
+    if (!founded) drop_replica(partition.id, Code::no_leader, "quorum recovery of the Raft group failed on this node");
     return founded;
   }
   if (!holds(partition.owners, options_.self)) return restart_as_learner(partition, turn);
-  drop_replica(partition.id, Code::no_leader, "the group is founded again elsewhere");
+  drop_replica(partition.id, Code::no_leader, "another node is recovering the Raft group");
   return {};
 }
 
@@ -121,7 +122,7 @@ Result<void> Node::restart_as_learner(const topology::Partition& partition, Turn
   const bool recovering = TRY(is_recovering(partition.id, turn));
   MARK(env_.recorder, "node.began_anew");
   turn.begin(partition.id);
-  remove_stored_replica(partition.id, Code::wrong_node, "the group was founded again without this replica", turn);
+  remove_stored_replica(partition.id, Code::wrong_node, "the Raft group was recovered without this replica", turn);
   const auto begun = holds(partition.owners, options_.self) ? bootstrap_learner(partition, turn) : Result<void>();
   if (!begun) turn.abandon();  // the old replica stays on the disk, until a later message or map
   if (begun && recovering) mark_recovering(partition.id, turn);

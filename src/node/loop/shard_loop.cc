@@ -204,7 +204,7 @@ void ShardLoop::round() {
   in_round_ = false;
   if (env_.clock.now().steady - now.steady > slow_round) {
     ++counters_.slow_rounds;
-    LOG_WARN(env_.log, "node.slow_round", "a round took {:.0f} ms",
+    LOG_WARN(env_.log, "node.slow_round", "one iteration of the event loop took {:.0f} ms",
              to_milliseconds(env_.clock.now().steady - now.steady));
   }
   // While the store refuses the batch, tasks wait for the next attempt, at pending_.due().

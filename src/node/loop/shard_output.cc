@@ -67,8 +67,9 @@ void ShardLoop::refuse_waiting_reads(std::vector<Reply>& replies) {
 }
 
 Response ShardLoop::no_room(RequestId request) const {
-  return refuse(request, Code::overloaded, "the disk of " + to_string(options_.self) + " has no room for its log",
-                "ask another node, or make room on the disk");
+  return refuse(request, Code::overloaded,
+                "the disk of " + to_string(options_.self) + " has no space for the write-ahead log",
+                "use another node, or free disk space");
 }
 
 // Drops waiting messages above the limit. Peers ask again for what they need, and replicas repeat

@@ -60,7 +60,7 @@ void Node::adopt(topology::Catalog catalog) {
   // partitions.
   if (is_first && replicas_.ledger().forget_dropped()) delete_dropped_losses();
   if (map_.catalog()->member(options_.self) == nullptr)
-    LOG_WARN(env_.log, "node.no_member", "the map does not name this node any more");
+    LOG_WARN(env_.log, "node.no_member", "this node is no longer in the cluster map");
   liveness_.set_members(*map_.catalog());
   peers_.set_identity(identity_, starts_, map_.catalog()->epoch);
   finish_joins();
@@ -117,7 +117,7 @@ void Node::remove_released_replicas() {
   if (released.empty()) return;
   loop_.run([this, released](Turn& turn) {
     for (const PartitionId partition : released)
-      remove_stored_replica(partition, Code::wrong_node, "this node owns the partition no longer", turn);
+      remove_stored_replica(partition, Code::wrong_node, "this node is no longer a replica of the partition", turn);
   });
 }
 

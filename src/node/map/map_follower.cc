@@ -40,7 +40,7 @@ Result<std::optional<topology::Catalog>> MapFollower::load(const ClusterId& clus
   }
   if (auto pulled = TRY(load_pulled()); pulled && (!known || pulled->epoch > known->epoch)) known = std::move(pulled);
   if (!known) {
-    return fail(Code::corruption, "the identity names a cluster, but the record of its founding is missing");
+    return fail(Code::corruption, "the data directory belongs to a cluster, but its bootstrap record is missing");
   }
   return known;
 }
@@ -50,8 +50,7 @@ Result<std::optional<topology::Catalog>> MapFollower::load_pulled() {
   if (!stored) return std::optional<topology::Catalog>();
   const auto message = TRY(wire::decode<wire::NodeMessage>(*stored));
   const auto* push = std::get_if<wire::MapPush>(&message);
-  if (push == nullptr)
-    return fail(Code::corruption, "the record of the map that this node was told is another message");
+  if (push == nullptr) return fail(Code::corruption, "the stored cluster map has the wrong record type");
   note_pulled(push->revision);
   return std::optional(TRY(wire::decode_catalog(push->catalog)));
 }
@@ -62,7 +61,7 @@ std::optional<topology::Catalog> MapFollower::read(Turn& turn) {
     return turn.get(env::Table::state_cp, store_key_);
   }();
   if (!stored) {
-    LOG_ERROR(env_.log, "node.catalog_unreadable", "{}; the map stays at its last version", stored.error().detail);
+    LOG_ERROR(env_.log, "node.catalog_unreadable", "{}; keeping the previous cluster map", stored.error().detail);
   }
   return stored && *stored ? decode_map(**stored) : std::nullopt;
 }
@@ -72,7 +71,7 @@ std::optional<topology::Catalog> MapFollower::decode_map(const Bytes& stored) {
   if (!value || value->deleted) return std::nullopt;
   auto decoded = wire::decode_catalog(value->value);
   if (!decoded) {
-    LOG_ERROR(env_.log, "node.catalog_malformed", "{}; the map stays at its last good version", decoded.error().detail);
+    LOG_ERROR(env_.log, "node.catalog_malformed", "{}; keeping the last valid cluster map", decoded.error().detail);
     return std::nullopt;
   }
   revision_ = value->modify_revision.value();
@@ -110,12 +109,12 @@ bool MapFollower::set_view(topology::View next) {
     LOG_INFO(env_.log, "node.reachable", "{} of {} members", next.reachable.size(), catalog_->members.size());
   }
   if (!is_same_clock && next.clock_skew) {
-    LOG_WARN(env_.log, "node.clock_skewed", "the clock is {}; this node coordinates no writes of ap keyspaces",
+    LOG_WARN(env_.log, "node.clock_skewed", "the clock is {}; this node refuses to coordinate ap writes",
              topology::to_string(*next.clock_skew));
   }
   if (next.stamp_lead && last && !last->stamp_lead) {
     LOG_WARN(env_.log, "node.clocks_set_back",
-             "the clocks of most members were set back; versions of ap keyspaces go on from where they were");
+             "the clocks of most members were set back; ap timestamps continue from their previous value");
   }
   view_ = std::make_shared<const topology::View>(std::move(next));
   return true;
@@ -152,7 +151,8 @@ void MapFollower::note_epoch(NodeId from, MapEpoch epoch) {
 }
 
 void MapFollower::note_unknown_partition(NodeId from, PartitionId partition) {
-  LOG_DEBUG(env_.log, "node.unknown_partition", "{} speaks of partition {}", to_string(from), partition.value());
+  LOG_DEBUG(env_.log, "node.unknown_partition", "{} sent a message for the unknown partition {}", to_string(from),
+            partition.value());
   if (catalog_ && lag_.epoch > catalog_->epoch) lag_.since = Time();
 }
 

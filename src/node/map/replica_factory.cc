@@ -225,8 +225,8 @@ Result<void> recover_quorum(const topology::Partition& partition, NodeId self, s
       cp::recover_quorum({.partition = partition.id, .survivor = self, .times = times, .era = partition.era}, turn));
   put_group_generation(partition.id, group_generation(times, self), turn);
   LOG_WARN(turn.log(), "node.refounded",
-           "partition={} times={} survivor={} committed={} taken_for_committed={}: what only the lost members held "
-           "after that is gone",
+           "partition={} times={} survivor={} committed={} taken_for_committed={}: later entries that only the lost "
+           "members had are lost",
            partition.id.value(), times, to_string(self), found.committed.value(), found.last.value());
   return {};
 }

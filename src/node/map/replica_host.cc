@@ -66,7 +66,8 @@ Result<void> ReplicaHost::ensure_bootstrap(const ReplicaSeed& seed, Turn& turn) 
   if (TRY(has_replica(partition, turn))) return {};
   const auto removed = TRY(removal_epoch(partition, turn));
   // A map from before the removal may still name this node as an owner.
-  if (removed && *removed >= map_.catalog()->epoch) return fail(Code::invalid, "it has been buried here");
+  if (removed && *removed >= map_.catalog()->epoch)
+    return fail(Code::invalid, "the replica was already removed from this node");
   // The first log entries of `_system` also hold the catalog. Only a node on which found() was
   // called writes them; the other founders begin as learners.
   const bool founder = TRY(may_found(*map_.catalog(), seed.keyspace, seed.partition, options_.self, turn));
@@ -162,7 +163,8 @@ std::vector<PartitionId> ReplicaHost::take_dropped(Turn& turn) {
     return {};
   }();
   if (!searched)
-    LOG_ERROR(turn.log(), "node.burial_failed", "{}; it is tried again with the next map", searched.error().detail);
+    LOG_ERROR(turn.log(), "node.burial_failed", "{}; retrying at the next change of the cluster map",
+              searched.error().detail);
   return dropped;
 }
 
@@ -173,7 +175,7 @@ std::vector<ReplicaStatus> ReplicaHost::not_running() const {
     const bool is_sound = replica.role != "repair" && replica.role != "quarantined";
     if (is_sound) replica.role = "superseded";
     replica.leader = NodeId();
-    replica.last_change = "its group was founded again elsewhere, and the new one has not been heard";
+    replica.last_change = "another node recovered this Raft group; waiting for the new leader";
     replica.counters["awaits_successor"] = 1;
     // `rift members recover` of the first release looks for this name, which running replicas use
     // for lost writes.

@@ -24,8 +24,8 @@ bool Node::accept(env::ConnectionId connection, env::Lane lane, ByteView hello) 
   if (!verdict.peer) {
     ++counters_["hellos_refused"];
     if (const auto times = peers_.count_refusal(decoded->node, verdict.why, loop_.now().steady)) {
-      LOG_WARN(env_.log, "node.peer_refused", "{} says hello, refused{}: {}", to_string(decoded->node),
-               *times > 1 ? fmt::format(" {} times since this was last said", *times) : "", verdict.why);
+      LOG_WARN(env_.log, "node.peer_refused", "rejected a peer connection from {}{}: {}", to_string(decoded->node),
+               *times > 1 ? fmt::format(" ({} times since the last report)", *times) : "", verdict.why);
     }
     return false;
   }
@@ -47,7 +47,7 @@ void Node::closed(env::ConnectionId connection) {
 
 void Node::on_disconnect(NodeId peer, env::Lane lane) {
   if (lane == env::Lane::control) return;  // it carries no answers
-  router_.on_disconnect(peer, "the connection from " + to_string(peer) + " broke before its answer came");
+  router_.on_disconnect(peer, "the connection from " + to_string(peer) + " broke before the response arrived");
 }
 
 void Node::receive(env::ConnectionId connection, env::Lane lane, Bytes frame) {
@@ -91,7 +91,7 @@ void Node::link_up(NodeId peer, env::Lane lane) {
 void Node::link_down(NodeId peer, env::Lane lane) {
   LOG_DEBUG(env_.log, "node.link_down", "to={} lane={}", to_string(peer), static_cast<int>(lane));
   if (lane != env::Lane::data) return;  // requests are forwarded on the data lane only
-  router_.on_disconnect(peer, "the connection to " + to_string(peer) + " broke before it answered");
+  router_.on_disconnect(peer, "the connection to " + to_string(peer) + " broke before the response arrived");
 }
 
 void Node::on_node_message(env::ConnectionId connection, NodeId from, const Bytes& message) {

@@ -179,38 +179,39 @@ std::uint64_t Peers::start_of(NodeId peer, const DiskId& disk) const {
 
 Peers::Verdict Peers::judge(const wire::Hello& hello, const topology::Catalog* catalog) {
   if (identity_.cluster.is_zero() || catalog == nullptr)
-    return {.peer = std::nullopt, .why = "this node is not founded yet"};
+    return {.peer = std::nullopt, .why = "this node is not bootstrapped yet"};
   if (hello.cluster != identity_.cluster)
-    return {.peer = std::nullopt, .why = "it belongs to cluster " + to_string(hello.cluster)};
+    return {.peer = std::nullopt, .why = "the peer belongs to cluster " + to_string(hello.cluster)};
   if (hello.protocol_min > protocol_newest || hello.protocol_max < wire::protocol_version) {
-    return {.peer = std::nullopt,
-            .why = fmt::format("it speaks protocols {}-{}", hello.protocol_min, hello.protocol_max)};
+    return {
+        .peer = std::nullopt,
+        .why = fmt::format("the peer supports only protocol versions {}-{}", hello.protocol_min, hello.protocol_max)};
   }
   if (hello.node == identity_.node)
     return {.peer = std::nullopt,
-            .why = "it comes in this node's own name: two processes are called " + to_string(identity_.node)};
+            .why = "duplicate node id: the peer and this node are both configured as " + to_string(identity_.node)};
   const topology::Member* member = catalog->member(hello.node);
   if (member == nullptr) return {.peer = std::nullopt, .why = to_string(hello.node) + " is not a member"};
   if (member->state == topology::MemberState::lost) {
     MARK(env_.recorder, "node.lost_disk_refused");
     return {.peer = std::nullopt,
-            .why = to_string(hello.node) + " was given up as lost: the cluster went on without what its disk holds"};
+            .why = to_string(hello.node) +
+                   " was declared lost in a quorum recovery, and must not rejoin with its old data"};
   }
   if (member->disk != hello.disk) {
     return {.peer = std::nullopt,
-            .why = fmt::format("{0} comes with another disk than the cluster knows; if the old one is gone for good, "
-                               "`rift members replace {0}`",
+            .why = fmt::format("{0} has a different data directory than the cluster expects; if its old data is lost, "
+                               "run `rift members replace {0}`",
                                to_string(hello.node))};
   }
   const std::uint64_t known = start_of(hello.node, hello.disk);
   if (!has_seen_start(hello.starts, known)) {
     MARK(env_.recorder, "node.old_disk_refused");
-    return {
-        .peer = std::nullopt,
-        .why = fmt::format("{0} comes from an old or copied disk: it knows nothing of its start {1:x}, which this node "
-                           "has seen; if what "
-                           "it wrote since is gone for good, `rift members replace {0}` with an empty data directory",
-                           to_string(hello.node), known)};
+    return {.peer = std::nullopt,
+            .why = fmt::format(
+                "{0} runs on an outdated or copied data directory, which has no record of its run {1:x}; if its newer "
+                "data is lost, start it with an empty data directory and run `rift members replace {0}`",
+                to_string(hello.node), known)};
   }
   const bool raised = hello.starts.front() != known;
   starts_[start_name(hello.node, hello.disk)] = hello.starts.front();

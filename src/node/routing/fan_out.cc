@@ -95,7 +95,7 @@ void FanOut::take(Response part) {
   Open& open = it->second;
   const std::size_t bytes = part.results && !part.results->items.empty() ? weight(part) : 0;
   if (held_bytes_ + bytes > fan_out_bytes_max)
-    part = refuse(id, Code::overloaded, "too many large reads over several partitions are open in this node");
+    part = refuse(id, Code::overloaded, "too many large multi-partition reads are pending on this node");
   open.held_bytes += bytes;
   held_bytes_ += bytes;
   part.id = RequestId(id.value() % parts_max);

@@ -55,7 +55,7 @@ NodeId Router::server_of(const topology::Partition& partition, Mode mode) const 
 void Router::forward(Origin origin, Request request, const topology::Keyspace& keyspace,
                      const topology::Partition& partition) {
   if (request.forwarded) {
-    requests_.answer(origin, refuse(request.id, Code::wrong_node, "this node does not own the key's partition"));
+    requests_.answer(origin, refuse(request.id, Code::wrong_node, "this node is not a replica of the key"));
     return;
   }
   const NodeId target = server_of(partition, keyspace.mode);
@@ -68,7 +68,7 @@ void Router::forward(Origin origin, Request request, const topology::Keyspace& k
   if (target == NodeId()) {
     requests_.answer(origin,
                      refuse(request.id, out_of_reach(keyspace.mode),
-                            fmt::format("{} reaches none of the {} owners of {}", to_string(options_.self),
+                            fmt::format("{} can reach none of the {} replicas of {}", to_string(options_.self),
                                         partition.owners.size(), topology::partition_name(keyspace, partition))));
     return;
   }
@@ -79,7 +79,7 @@ void Router::forward(Origin origin, Request request, const topology::Keyspace& k
 void Router::send_forward(RequestId id, NodeId to, Request request) {
   OpenRequest* open = requests_.find(id);
   requests_.forward(id, to);
-  if (meter_.takes_notes()) on_note({id, to, "is sent the request"});
+  if (meter_.takes_notes()) on_note({id, to, "is the target of the forwarded request"});
   request.id = id;
   request.forwarded = true;
   request.budget = budget_to_pass_on(open->deadline - loop_.now().steady);
@@ -193,8 +193,8 @@ void Router::fail_unsent_forwards(const std::vector<RequestId>& ids) {
     if (open == nullptr) continue;
     // Only a request to an ap keyspace keeps its copy while it is forwarded.
     fail_forwards({id}, out_of_reach(open->copy ? Mode::ap : Mode::cp),
-                  fmt::format("{} cannot reach {}, which serves this key; nothing was sent", to_string(options_.self),
-                              to_string(open->forwarded_to)));
+                  fmt::format("{} cannot reach {}, which serves this key; the request was not forwarded",
+                              to_string(options_.self), to_string(open->forwarded_to)));
   }
 }
 
@@ -211,7 +211,7 @@ void Router::fail_forwards(const std::vector<RequestId>& ids, Code code, const s
 
 void Router::expire_forwards() {
   fail_forwards(requests_.forwards_due(loop_.now().steady), Code::timeout,
-                "the node it was forwarded to has not answered in time");
+                "the request was forwarded to another node, which did not respond in time");
   if (const auto next = requests_.next_forward_deadline()) arm_forward_timer(*next);
 }
 
@@ -235,7 +235,8 @@ void Router::answer_peer(NodeId peer, Response response) {
     if (loop_.outbox().send_alone(peer, env::Lane::bulk, map_.durable_epoch(), message)) return;
     if (may_be_refused(response)) {
       MARK(env_.recorder, "node.forward_answer_refused");
-      response = refuse_for_room(response, "the way back to " + to_string(peer) + " has no room for a large answer");
+      response =
+          refuse_for_room(response, "the send queue to " + to_string(peer) + " is too full for a large response");
     }
   }
   loop_.outbox().add(peer, env::Lane::data, PartitionId(),

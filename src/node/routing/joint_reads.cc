@@ -92,7 +92,7 @@ class MultiGet final : public Gathering {
       }
     }
     if (bytes <= limits::value_bytes_max) return whole;
-    return fail(Code::too_large, fmt::format("the values have {} bytes together, the limit is {}; ask for fewer keys",
+    return fail(Code::too_large, fmt::format("the values total {} bytes, the limit is {}; read fewer keys per request",
                                              bytes, limits::value_bytes_max));
   }
 
@@ -172,7 +172,7 @@ class HashedScan final : public Gathering {
 // A token is a log index of one partition; another partition might never reach it.
 Result<void> check_token(const Request& request, std::size_t partitions) {
   if (request.token == 0 || partitions == 1) return {};
-  return fail(Code::invalid, fmt::format("a token is of one partition, and this reads {}", partitions));
+  return fail(Code::invalid, fmt::format("a read token covers one partition, but this request reads {}", partitions));
 }
 
 }  // namespace
@@ -194,9 +194,10 @@ Result<std::unique_ptr<JointRequest>> join_scan(const Request& request, ByteView
   const auto at = std::find_if(partitions.begin(), partitions.end(),
                                [id](const topology::Partition& partition) { return partition.id.value() == id; });
   if (at == partitions.end()) {
-    return fail(Code::invalid, fmt::format("this is no cursor of '{}', or the keyspace was dropped and created again; "
-                                           "pass on the next_key of the page before, or begin anew",
-                                           keyspace.name));
+    return fail(Code::invalid,
+                fmt::format("invalid scan cursor for '{}' (the keyspace may have been dropped and created again); pass "
+                            "the next_key of the previous page, or restart the scan",
+                            keyspace.name));
   }
   const PartitionId following = std::next(at) == partitions.end() ? PartitionId() : std::next(at)->id;
   return std::unique_ptr<JointRequest>(std::make_unique<HashedScan>(request, reader.rest(), at->id, following));

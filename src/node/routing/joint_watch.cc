@@ -73,10 +73,9 @@ Result<std::unique_ptr<JointRequest>> join_watch(const Request& request, ByteVie
     if (!begins_now) known[partition.id] = named ? named.mapped() : unnamed;
   }
   if (!given.empty()) {
-    return fail(Code::invalid,
-                fmt::format("the position names partition {}, which '{}' does not have: it is of another "
-                            "keyspace, or this one was dropped and created again since",
-                            given.begin()->first.value(), keyspace.name));
+    return fail(Code::invalid, fmt::format("the resume position refers to partition {}, which '{}' does not have: it "
+                                           "belongs to another keyspace, or this one was dropped and created again",
+                                           given.begin()->first.value(), keyspace.name));
   }
   return std::unique_ptr<JointRequest>(std::make_unique<JointWatch>(request, std::move(partitions), std::move(known)));
 }

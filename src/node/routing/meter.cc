@@ -33,7 +33,7 @@ void Meter::begin_trace(RequestId request, const Tracing& tracing, Time now) {
                       .explains = tracing.explains,
                       .trace = {.traceparent = with_span(tracing.traceparent, request.value())}};
   if (tracing.explains) ++explained_;
-  note({request, self_, "has taken the request"}, now);
+  note({request, self_, "received the request"}, now);
 }
 
 void Meter::note(const Note& note, Time now) {
@@ -48,7 +48,7 @@ void Meter::note(const Note& note, Time now) {
 
 void Meter::end(const Arrival& arrival, Response& response, Time now) {
   if (!traced_.empty()) {
-    note({response.id, self_, "answers the client"}, now);
+    note({response.id, self_, "responded to the client"}, now);
     response.trace = take_trace(response.id);
   }
   if (arrival.kind.verb == Verb::watch) return;  // it is meant to last

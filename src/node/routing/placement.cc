@@ -24,12 +24,13 @@ Result<const topology::Partition*> named_partition(const topology::Keyspace& key
   // The client's map is from before the keyspace was dropped and created again, or newer than this
   // node's. The client fetches the newest map and starts again.
   if (wanted != PartitionId()) {
-    return fail(Code::unknown_keyspace, fmt::format("'{}' has no partition {}: it was dropped and created again",
-                                                    keyspace.name, wanted.value()));
+    return fail(Code::unknown_keyspace,
+                fmt::format("'{}' has no partition {}: the keyspace was dropped and created again", keyspace.name,
+                            wanted.value()));
   }
   return fail(
       Code::invalid,
-      fmt::format("name one of the {} partitions of '{}' (ids {} to {})", keyspace.partitions.size(), keyspace.name,
+      fmt::format("specify one of the {} partitions of '{}' (ids {} to {})", keyspace.partitions.size(), keyspace.name,
                   keyspace.partitions.front().id.value(), keyspace.partitions.back().id.value()));
 }
 
@@ -43,7 +44,8 @@ Result<void> check_one_partition(const topology::Keyspace& keyspace, const topol
                      std::any_of(operands.then_steps.begin(), operands.then_steps.end(), step_elsewhere) ||
                      std::any_of(operands.else_steps.begin(), operands.else_steps.end(), step_elsewhere);
   if (!apart) return {};
-  return fail(Code::invalid, "the keys fall into several partitions; a {tag} in each key keeps them together");
+  return fail(Code::invalid,
+              "the keys belong to different partitions; put the same hash tag, such as {tag}, in each key");
 }
 
 }  // namespace
@@ -57,17 +59,18 @@ Level default_level(const topology::Keyspace& keyspace, Verb verb) {
 Result<const topology::Partition*> partition_of(const topology::Keyspace& keyspace, const Request& request) {
   if (keyspace.mode == Mode::cp && request.seen != Version{}) {
     return fail(Code::invalid,
-                fmt::format("'{}' is a cp keyspace: what a client has seen of it is told by a token, not "
-                            "by a version",
+                fmt::format("'{}' is a cp keyspace: it accepts a read token, not the session token of an ap keyspace",
                             keyspace.name));
   }
   if (keyspace.mode == Mode::cp && request.operands && !request.operands->cursor.empty()) {
-    return fail(Code::invalid, fmt::format("'{}' is a cp keyspace: its scan goes on from a key", keyspace.name));
+    return fail(Code::invalid,
+                fmt::format("'{}' is a cp keyspace: continue its scan from a key, not from a cursor", keyspace.name));
   }
   if (keyspace.mode == Mode::cp && request.level == Level::any) {
-    return fail(Code::invalid, fmt::format("'{}' is a cp keyspace: only its voters can acknowledge a write, no node "
-                                           "stands in for them",
-                                           keyspace.name));
+    return fail(
+        Code::invalid,
+        fmt::format("'{}' is a cp keyspace, which does not support level ANY: only Raft voters can acknowledge a write",
+                    keyspace.name));
   }
   const bool merges = request.verb == Verb::add || request.verb == Verb::remove ||
                       (request.operands && !request.operands->context.empty());

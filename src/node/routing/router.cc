@@ -12,7 +12,7 @@ namespace rift::node {
 namespace {
 
 constexpr std::string_view not_founded = "this node is not part of a cluster yet";
-constexpr std::string_view found_hint = "found one with `rift cluster init`";
+constexpr std::string_view found_hint = "bootstrap a cluster with `rift cluster init`";
 // After the process has stood still, requests from before may arrive for this long.
 constexpr Duration old_requests_come_for = std::chrono::seconds(1);
 
@@ -25,7 +25,9 @@ Teaching teaching_of(const topology::Keyspace& keyspace) {
 
 // Clients and a restore never write at the same time, so no old value replaces a newer one.
 Response refuse_for_restore(const Request& request, const topology::Keyspace& keyspace) {
-  if (request.restores) return refuse(request.id, Code::invalid, keyspace.name + " is open: its restore has ended");
+  if (request.restores)
+    return refuse(request.id, Code::invalid,
+                  keyspace.name + " is no longer being restored, and rejects the writes of a restore");
   return refuse(request.id, Code::not_ready, keyspace.name + " is being restored from a backup",
                 "wait for `rift backup restore`; if that was interrupted, run it again");
 }
@@ -55,7 +57,7 @@ void Router::give_up(RequestId request) {
 void Router::submit(SinkId id, std::vector<Request> requests) {
   for (Request& request : requests) {
     if (is_write(request.verb) && request.keyspace.starts_with('_')) {
-      requests_.answer(id, refuse(request.id, Code::invalid, request.keyspace + " is written by the cluster itself",
+      requests_.answer(id, refuse(request.id, Code::invalid, request.keyspace + " is read-only for clients",
                                   "use `rift keyspace create` or `drop`"));
       continue;
     }
@@ -83,7 +85,7 @@ Result<const topology::Keyspace*> Router::find_keyspace(const Request& request) 
   const topology::Keyspace* keyspace = map_.catalog()->find(request.keyspace);
   if (keyspace != nullptr) return keyspace;
   if (request.epoch > map_.catalog()->epoch) {
-    return fail(Code::wrong_node, fmt::format("this node's map has epoch {}, the request's {}",
+    return fail(Code::wrong_node, fmt::format("this node has cluster map version {}, but the request has version {}",
                                               map_.catalog()->epoch.value(), request.epoch.value()));
   }
   // refuse_unplaced() expects the name alone.
@@ -127,8 +129,9 @@ void Router::route(Origin origin, Request request) {
   }
   if (may_be_old(request)) {
     MARK(env_.recorder, "node.old_first_write_refused");
-    requests_.answer(origin, refuse(request.id, Code::not_ready, "this node has stood still for more than a minute",
-                                    "send it again"));
+    requests_.answer(origin,
+                     refuse(request.id, Code::not_ready,
+                            "the request may be outdated: this node was paused for more than a minute", "retry"));
     return;
   }
   const auto found = find_keyspace(request);
@@ -145,7 +148,8 @@ void Router::route(Origin origin, Request request) {
   const bool is_elsewhere = placed ? (*placed)->id != request.partition : request.forwarded;
   if (is_named && is_elsewhere) {
     MARK(env_.recorder, "node.another_partition_named");
-    Response refusal = refuse(request.id, Code::wrong_node, "this node's map has another partition for the key");
+    Response refusal =
+        refuse(request.id, Code::wrong_node, "this node's cluster map assigns the key to a different partition");
     refusal.receipt.served_by = options_.self;
     return requests_.answer(origin, std::move(refusal));
   }
@@ -157,9 +161,9 @@ void Router::route(Origin origin, Request request) {
 
   if (requests_.size() >= open_requests_max) {
     ++counters_["refused_overloaded"];
-    requests_.answer(
-        origin, refuse(request.id, Code::overloaded, fmt::format("{} requests are open in this node", requests_.size()),
-                       "slow down, or spread the load over more nodes"));
+    requests_.answer(origin, refuse(request.id, Code::overloaded,
+                                    fmt::format("too many pending requests on this node ({})", requests_.size()),
+                                    "slow down, or spread the load over more nodes"));
     return;
   }
   if (keyspace.mode == Mode::ap && keyspace.merge != topology::Merge::counter && request.op &&
@@ -197,7 +201,8 @@ void Router::serve(Origin origin, Request request, const topology::Keyspace& key
   const RequestId id = open_request(std::move(origin), request, keyspace, may_forward);
   if (!loop_.submit(std::move(request))) {
     ++counters_["refused_overloaded"];
-    finish(refuse(id, Code::overloaded, fmt::format("{} requests wait in this node", limits::shard_inbox_requests_max),
+    finish(refuse(id, Code::overloaded,
+                  fmt::format("too many queued requests on this node ({})", limits::shard_inbox_requests_max),
                   "slow down, or spread the load over more nodes"));
   }
 }
@@ -210,8 +215,7 @@ void Router::on_reply(Response response, bool last) {
     last = true;
   }
   if (open->forwarded_to == NodeId() && forward_to_leader(*open, response)) return;
-  if (open->forwarded_to != NodeId() && meter_.takes_notes())
-    on_note({response.id, open->forwarded_to, "has answered"});
+  if (open->forwarded_to != NodeId() && meter_.takes_notes()) on_note({response.id, open->forwarded_to, "responded"});
   if (forward_to_next_owner(*open, response)) return;
   note_leader(*open, response);
   if (response.receipt.served_by == NodeId())
@@ -240,7 +244,7 @@ void Router::on_removed(PartitionId partition, Code code, const std::string& why
 void Router::on_stopped(PartitionId partition, const std::string& reason) {
   for (const RequestId id : requests_.of_partition(partition)) {
     const OpenRequest* open = requests_.find(id);
-    Response response = refuse(id, Code::corruption, "the replica has stopped: " + reason, "try another node");
+    Response response = refuse(id, Code::corruption, "the replica has stopped: " + reason, "use another node");
     if (!is_write(open->verb)) response.outcome = Outcome::not_done;
     finish(std::move(response));
   }
