@@ -106,7 +106,7 @@ TEST_P(FullDiskOf, RefusesPutsAndGetsRoomByDeletes) {
   EXPECT_EQ(refused.outcome, Outcome::not_done);
   EXPECT_THAT(refused.why, testing::ContainsRegex(
                                "the disk of n[1-3] is full(: [0-9]+ MiB are free, and the store keeps [1-9][0-9]* "
-                               "MiB|, and without it things/[0-9]+ has no majority with room)"));
+                               "MiB|, and things/[0-9]+ has no quorum without that node)"));
   EXPECT_EQ(refused.hint, "delete keys, which is still taken, or make room on the disk");
   EXPECT_GT(done_ * value_bytes, disk_mebibytes * limits::mebi / 16);
 

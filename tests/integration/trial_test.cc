@@ -64,7 +64,7 @@ TEST_F(Trial, AFollowerThatWasAwayCatchesUpUnderLoad) {
 TEST_F(Trial, ACatchUpByTheLogAloneShowsNothing) {
   const auto finished = program_.run({"bench", "catch-up", "--rounds", "1", "--writes", "100", "-o", "json"});
   EXPECT_EQ(finished.exit, 2) << finished.out;
-  EXPECT_NE(finished.out.find("no snapshot was installed"), std::string::npos) << finished.out;
+  EXPECT_NE(finished.out.find("without a snapshot"), std::string::npos) << finished.out;
 }
 
 TEST_F(Trial, EveryNodeOfAnApKeyspaceAnswersAlone) {

@@ -100,9 +100,9 @@ def test_prometheus_loads_the_rules_and_answers_every_panel(closed: Cluster, tmp
 def test_explain_shows_each_replica_with_its_time(closed: Cluster) -> None:
     for words, step, nodes in (
         ("put --ks bank a 1 -c all", "has the log entry on disk", 3),
-        ("get --ks bank a -c all", "has confirmed the leader", 2),
+        ("get --ks bank a -c all", "confirmed the leader", 2),
         ("put --ks carts a 1 -c all", "has (stored )?its copy", 3),
-        ("get --ks carts a -c all", "has told its version", 2),
+        ("get --ks carts a -c all", "reported its version", 2),
     ):
         told = closed.rift.attempt(words + " --explain").stderr
         times = [float(time) for time in re.findall(r"([\d.]+) ms  n", told)]
@@ -114,7 +114,7 @@ def test_explain_finds_a_leader_that_has_moved(closed: Cluster) -> None:
     for node in ("n1", "n2", "n3"):
         closed.rift(f"members transfer bank {node}")
         told = closed.rift.attempt("put --ks bank a 1 -c all --explain").stderr
-        assert told.count("has taken the request") == 1 and told.count("has the log entry on disk") == 3, told
+        assert told.count("received the request") == 1 and told.count("has the log entry on disk") == 3, told
 
 
 def test_a_traceparent_comes_back_with_the_span_of_the_node(closed: Cluster) -> None:

@@ -167,7 +167,7 @@ TEST_F(LostWrites, AreReportedForEachOwnerOfARecreatedKeyspace) {
     batch.erase(env::Table::state_ap, wire::ap_data_key(partition.id, Generation(1), ByteView("n1.1")));
   });
   load.judge(failures);
-  EXPECT_THAT(failures, ElementsAre(AllOf(HasSubstr(to_string(last) + " does not hold them"),
+  EXPECT_THAT(failures, ElementsAre(AllOf(HasSubstr("are missing on " + to_string(last)),
                                           HasSubstr("the first is n1.1 at version "))));
   EXPECT_THAT(run::find_disagreement(cluster_, "reborn"), HasSubstr(to_string(last) + " has nothing"));
   EXPECT_FALSE(run::has_converged(cluster_, "reborn"));
@@ -192,7 +192,7 @@ TEST_F(LostWrites, AreReportedForEachWatcherThatWasNotTold) {
   watchers.back()->stop();
   put(NodeId(1), "b", Level::unspecified, "bank");
   world_.run_for(seconds(2));
-  EXPECT_THAT(judge(), ElementsAre(AllOf(HasSubstr("the write of k "), HasSubstr("watcher 2 was not told"))));
+  EXPECT_THAT(judge(), ElementsAre(AllOf(HasSubstr("the write of k "), HasSubstr("watcher 2 did not receive it"))));
 }
 
 }  // namespace

@@ -94,7 +94,7 @@ bool Reads::refuse_if_hopeless(const Pending& read, Turn& turn) {
   Response response = refuse(
       read.request, Code::level_unreachable,
       fmt::format(
-          "{} replicas of {} lost data and are still catching up: {} of {} can respond to {}, but level {} needs {}",
+          "{} lost data of {} and must catch up first: {} of {} replicas can respond to {}, but level {} needs {}",
           names_of(behind), core_.options.name, left, read.answers.size(), to_string(core_.self()),
           to_string(read.level), read.needed),
       "retry, or use a lower consistency level; `rift status` shows when the replicas have caught up");

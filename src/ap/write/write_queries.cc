@@ -99,7 +99,7 @@ bool WriteQueries::refuse_if_hopeless(const Query& query, std::size_t needed, Tu
   }
   if (behind.empty() || left >= needed) return false;
   turn.reply(refuse(query.request.id, Code::level_unreachable,
-                    fmt::format("{} replicas of {} lost data and are still catching up: {} of {} can respond to {}, "
+                    fmt::format("{} lost data of {} and must catch up first: {} of {} replicas can respond to {}, "
                                 "but an atomic write needs {}",
                                 names_of(behind), core_.options.name, left, core_.placement.copies(),
                                 to_string(core_.self()), needed),

@@ -90,7 +90,7 @@ CLI::App* add_trial(CLI::App& bench, Context& context, const char* name, const c
   add_format(*verb, context);
   verb->callback([&context, options, trial] { context.exit = start_trial(context, *options, trial); });
   if (trial == bench::run_catch_up_trial) {
-    verb->add_option("--writes", options->away_writes, "Amount of data to write while the follower is down")
+    verb->add_option("--writes", options->away_writes, "Number of writes while the follower is down")
         ->capture_default_str();
   } else {
     const auto limit = [options](const std::uint32_t& ms) { options->p95_max = std::chrono::milliseconds(ms); };

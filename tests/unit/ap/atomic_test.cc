@@ -247,7 +247,7 @@ TEST_F(ApAtomic, T39AForgetfulOwnerIsNotCountedInTheQuery) {
     const Response refused = write(n, "second");
     EXPECT_EQ(refused.code, Code::level_unreachable);
     EXPECT_EQ(refused.outcome, Outcome::not_done);
-    EXPECT_THAT(refused.why, testing::HasSubstr("n3 of the owners of k/0"));
+    EXPECT_THAT(refused.why, testing::HasSubstr("n3 lost data of k/0"));
   }
   c.set_filter({});
   c.heal_and_see();

@@ -254,7 +254,7 @@ TEST_F(ApCatchingUp, T39ALevelThatCannotBeMetWithoutItIsRefusedAtOnceAndByName) 
   for (const std::uint32_t n : {1U, 2U, 3U}) {
     const auto reply = read(n, Level::all);
     EXPECT_EQ(reply->code, Code::level_unreachable) << n;
-    EXPECT_THAT(reply->why, testing::HasSubstr("n1 of the owners of k/0"));
+    EXPECT_THAT(reply->why, testing::HasSubstr("n1 lost data of k/0"));
     EXPECT_EQ(read(n, Level::majority)->value, Bytes("v")) << "n2 and n3 are a majority";
   }
   EXPECT_LT(c.now() - before, milliseconds(100));

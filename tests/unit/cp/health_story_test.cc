@@ -127,7 +127,7 @@ TEST_F(Health, WithoutAMajorityTheGroupStops) {
   }
   for (const NodeId n : group.all()) {
     ASSERT_TRUE(group.at(n).failure().has_value()) << to_string(n);
-    EXPECT_NE(group.at(n).failure()->find("none is that of a majority"), std::string::npos);
+    EXPECT_NE(group.at(n).failure()->find("no hash has a majority"), std::string::npos);
   }
 }
 

@@ -177,7 +177,7 @@ TEST(CpReads, OneThatExpiresBehindLargeAnswersBlamesNeitherTheMajorityNorItsToke
     ASSERT_TRUE(expired.has_value());
     EXPECT_EQ(expired->code, Code::timeout);
     EXPECT_EQ(expired->outcome, Outcome::not_done);
-    EXPECT_NE(expired->why.find("too much else to read"), std::string::npos) << expired->why;
+    EXPECT_NE(expired->why.find("too busy with other reads"), std::string::npos) << expired->why;
   }
 }
 

@@ -217,9 +217,10 @@ TEST(HistoryJson, SaysWhatALineLacks) {
   EXPECT_THAT(why("{\"type\":\"ok\",\"value\":[\"k\",null]" + rest), HasSubstr("\"time\" is missing"));
   EXPECT_THAT(why("{\"time\":1,\"value\":[\"k\",null]" + rest), HasSubstr("\"type\" is missing"));
   EXPECT_THAT(why("{\"time\":1,\"type\":\"ok\"" + rest), HasSubstr("\"value\" is missing"));
-  EXPECT_THAT(why("{\"time\":1,\"type\":\"ok\",\"value\":[\"k\",null]" + rest), HasSubstr("also needs \"start\""));
+  EXPECT_THAT(why("{\"time\":1,\"type\":\"ok\",\"value\":[\"k\",null]" + rest),
+              HasSubstr("single line needs \"start\""));
   EXPECT_THAT(why("{\"time\":1,\"type\":\"ok\",\"value\":[\"k\",null],\"process\":1,\"f\":\"get\"}"),
-              HasSubstr("unknown operation \"get\"; known are read, write"));
+              HasSubstr("unknown operation \"get\"; expected read, write"));
 }
 
 TEST(HistoryJson, SurvivesFlippedBitsAndCuts) {

@@ -115,7 +115,7 @@ TEST(PeersJudge, RefusesItsOwnName) {
   wire::Hello twin = f.hello();
   twin.node = f.identity.node;
   twin.disk = f.identity.disk;
-  EXPECT_THAT(f.refusal(twin), testing::HasSubstr("in this node's own name"));
+  EXPECT_THAT(f.refusal(twin), testing::HasSubstr("duplicate node id"));
 }
 
 TEST(PeersJudge, RefusesAWipedDisk) {
@@ -140,7 +140,7 @@ TEST(PeersJudge, RefusesAnOldOrCopiedDisk) {
            {incarnation_of(5, 1), incarnation_of(4, 45), incarnation_of(3, 33), incarnation_of(2, 22)},
            {incarnation_of(6, 1), incarnation_of(5, 1), incarnation_of(4, 45), incarnation_of(3, 33),
             incarnation_of(2, 22)}})
-    EXPECT_THAT(f.refusal(f.hello_with(copy)), testing::HasSubstr("an old or copied disk"));
+    EXPECT_THAT(f.refusal(f.hello_with(copy)), testing::HasSubstr("outdated or copied data directory"));
   EXPECT_EQ(f.known(2), incarnation_of(4, 44));
   EXPECT_EQ(f.recorder.marks().at("node.old_disk_refused"), 4u);
 }
@@ -152,7 +152,8 @@ TEST(PeersJudge, FollowsARestart) {
       f.judge(f.hello_with({incarnation_of(6, 1), incarnation_of(5, 1), incarnation_of(4, 44), incarnation_of(3, 33)}));
   EXPECT_EQ(verdict.peer, NodeId(2));
   EXPECT_TRUE(verdict.raised);
-  EXPECT_THAT(f.refusal(f.hello()), testing::HasSubstr("an old or copied disk")) << "the earlier one may not come back";
+  EXPECT_THAT(f.refusal(f.hello()), testing::HasSubstr("outdated or copied data directory"))
+      << "the earlier one may not come back";
 }
 
 // After very many restarts, or after losing records, a disk no longer remembers the start that its
@@ -161,7 +162,7 @@ TEST(PeersJudge, BelievesADiskThatRemembersLaterStartsOnly) {
   PeersFixture f;
   ASSERT_TRUE(f.judge(f.hello()).peer);
   EXPECT_THAT(f.refusal(f.hello_with({incarnation_of(5, 1), incarnation_of(4, 1)})),
-              testing::HasSubstr("an old or copied disk"));
+              testing::HasSubstr("outdated or copied data directory"));
   EXPECT_EQ(f.refusal(f.hello_with({incarnation_of(1028, 1)})), "accepted");
 }
 
@@ -169,10 +170,10 @@ TEST(PeersJudge, RefusesAProtocolItDoesNotSpeak) {
   PeersFixture f;
   wire::Hello newer = f.hello();
   newer.protocol_min = newer.protocol_max = protocol_newest + 1;
-  EXPECT_THAT(f.refusal(newer), testing::HasSubstr("protocols"));
+  EXPECT_THAT(f.refusal(newer), testing::HasSubstr("protocol versions"));
   wire::Hello older = f.hello();
   older.protocol_min = older.protocol_max = 0;
-  EXPECT_THAT(f.refusal(older), testing::HasSubstr("protocols"));
+  EXPECT_THAT(f.refusal(older), testing::HasSubstr("protocol versions"));
   wire::Hello wide = f.hello();
   wide.protocol_min = 0;
   wide.protocol_max = 99;
@@ -202,7 +203,7 @@ TEST(Peers, RememberTheStartsOnTheirDisk) {
   EXPECT_EQ(f.known(2), incarnation_of(9, 9));
   EXPECT_EQ(f.known(12), incarnation_of(2, 2));
   EXPECT_EQ(f.known(1), 0u);
-  EXPECT_THAT(f.refusal(f.hello()), testing::HasSubstr("an old or copied disk"));
+  EXPECT_THAT(f.refusal(f.hello()), testing::HasSubstr("outdated or copied data directory"));
 }
 
 TEST(Peers, RefuseADiskWithAnUnreadableStart) {
