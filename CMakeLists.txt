@@ -1,5 +1,11 @@
 cmake_minimum_required(VERSION 3.25)
-project(riftkv VERSION 0.1.0 LANGUAGES C CXX)
+
+# The version is kept in the Python package, because pip builds that directory without the rest.
+set(riftkv_version_file "${CMAKE_CURRENT_LIST_DIR}/clients/python/pyproject.toml")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${riftkv_version_file}")
+file(STRINGS "${riftkv_version_file}" riftkv_version_line REGEX "^version = ")
+string(REGEX MATCH "[0-9.]+" riftkv_version "${riftkv_version_line}")
+project(riftkv VERSION "${riftkv_version}" LANGUAGES C CXX)
 
 # Inside another project (FetchContent, add_subdirectory) there is only the SDK: riftkv::client.
 if(NOT PROJECT_IS_TOP_LEVEL)

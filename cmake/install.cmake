@@ -34,6 +34,7 @@ set(package_dir "${CMAKE_INSTALL_LIBDIR}/cmake/riftkv")
 install(TARGETS riftkv_client EXPORT riftkv ARCHIVE COMPONENT sdk INCLUDES DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
 install(DIRECTORY include/riftkv DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}" COMPONENT sdk)
 install(EXPORT riftkv NAMESPACE riftkv:: FILE riftkv-targets.cmake DESTINATION "${package_dir}" COMPONENT sdk)
+# Not SameMajorVersion: programs that ask for 0.1 build with 1.x.
 write_basic_package_version_file("${made}/riftkv-config-version.cmake" COMPATIBILITY AnyNewerVersion)
 install(FILES "${given}/riftkv-config.cmake" "${made}/riftkv-config-version.cmake" cmake/sdk_packages.cmake
         DESTINATION "${package_dir}" COMPONENT sdk)

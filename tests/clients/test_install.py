@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from conftest import BUILD, GUIDE_PRINTS, Cluster, guide, run
+from conftest import BUILD, GUIDE_PRINTS, TOP, Cluster, guide, run
 
 
 @pytest.fixture(scope="module")
@@ -31,6 +31,17 @@ def test_the_programs_of_the_guide_run(prefix: Path, fresh: Cluster, tmp_path: P
         flags = run("pkg-config", "--cflags", "--libs", "riftkv", env={**os.environ, "PKG_CONFIG_PATH": folders})
         run("g++", "-std=c++20", "hello.cc", *flags.split(), "-o", "hello", cwd=tmp_path)
     assert run(tmp_path / "hello", fresh.addresses[0]) == GUIDE_PRINTS[program]
+
+
+def test_all_packages_have_one_version_and_accept_programs_for_0_1(prefix: Path, tmp_path: Path) -> None:
+    (version,) = re.findall(r'^version = "(.*)"', (TOP / "clients/python/pyproject.toml").read_text(), re.M)
+    assert run(prefix / "bin/rift", "--version") == f"rift {version}\n"
+    assert f"Version: {version}\n" in next(prefix.rglob("riftkv.pc")).read_text()
+    (tmp_path / "CMakeLists.txt").write_text("""cmake_minimum_required(VERSION 3.25)
+        project(earlier CXX)
+        find_package(riftkv 0.1 REQUIRED)
+        message(STATUS "riftkv ${riftkv_VERSION}")""")
+    assert f"riftkv {version}\n" in run("cmake", "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={prefix}", ".", cwd=tmp_path)
 
 
 def test_the_headers_show_nothing_of_the_inside(prefix: Path) -> None:
