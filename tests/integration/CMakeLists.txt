@@ -13,7 +13,7 @@ add_dependencies(integration_test rift two_networks test_host)
 # Each file is one entry in ctest, with these options (cmake/rift_test.cmake).
 set(options_of_answers SECONDS 40)
 set(options_of_chaos SECONDS 40)
-set(options_of_cli SECONDS 35)
+set(options_of_cli_faults SECONDS 35)
 set(options_of_expiry ALONE)
 set(options_of_far ALONE LONG)
 set(options_of_folders SECONDS 40)
@@ -24,7 +24,7 @@ set(options_of_story SECONDS 30)
 set(options_of_trial ALONE LONG)
 
 # These cases have a second entry, NAME.timed: they judge a time, or how well clients are served.
-set(timed_in_cli "CliTest.AMinorityRefusesInCp*")
+set(timed_in_cli_faults "CliTest.AMinorityRefusesInCp*")
 set(timed_in_moved "Named.ANodeWhoseNameLeads*")
 set(timed_in_redis_experiment "RedisExperiment.ASplitGives*")
 set(timed_in_story "Story.ASplitOfFive*")
