@@ -1,24 +1,21 @@
 // `rift hints`: shows pending hints between the owners of ap keyspaces, or waits until they are
-// delivered. `rift converge`: waits until all copies of a keyspace agree.
+// delivered.
 #include <algorithm>
 #include <chrono>
-#include <functional>
 #include <map>
-#include <thread>
 
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "admin/agreement.h"
 #include "admin/members.h"
 #include "base/wall.h"
 #include "cli/commands.h"
-#include "cli/common/await_answer.h"
 #include "cli/common/fresh_view.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
-#include "cli/common/ticker.h"
+#include "cli/diagnose/await_until.h"
+#include "cli/diagnose/converge.h"
 #include "cli/diagnose/upkeep_parts.h"
 
 namespace rift::cli {
@@ -26,9 +23,6 @@ namespace {
 
 using json = nlohmann::ordered_json;
 using std::chrono::steady_clock;
-
-// We must poll: other processes cannot wake this one.
-constexpr auto converge_poll_period = std::chrono::milliseconds(100);
 
 std::string age_of(WallTime at) {
   const auto ms = (wall_now() - at).count();
@@ -41,22 +35,6 @@ std::string size_of(std::uint64_t bytes) {
   if (bytes < 10'240) return fmt::format("{} B", bytes);
   if (bytes < 10'485'760) return fmt::format("{} KiB", bytes / 1024);
   return fmt::format("{} MiB", bytes / 1'048'576);
-}
-
-// Repeats `ask` until `is_awaited` accepts the answer, or until `deadline`. Meanwhile shows the
-// `progress` of the answers that were not accepted.
-template <class Ask, class IsAwaited, class Progress>
-auto await_until(steady_clock::time_point deadline, const Ask& ask, const IsAwaited& is_awaited,
-                 const Progress& progress) {
-  Ticker ticker;
-  const auto pause = [&](const auto& result) {
-    if (steady_clock::now() >= deadline) return false;
-    ticker.show(result ? progress(*result) : result.error().detail);
-    std::this_thread::sleep_for(converge_poll_period);
-    return true;
-  };
-  return await_answer(
-      ask, [&](const auto& answer) { return std::invoke(is_awaited, answer); }, pause);
 }
 
 struct HintsOptions {
@@ -210,105 +188,6 @@ Exit hints(const Context& context, const HintsOptions& options) {
   return waits && !report->is_clear() ? Exit::not_done : Exit::done;
 }
 
-struct ConvergeOptions {
-  Target target;
-  std::string keyspace;
-  std::string within = "60s";
-};
-
-struct Compared {
-  topology::Keyspace keyspace;
-  admin::Copies copies;
-  Duration took{};
-  bool agrees() const { return copies.agree(); }
-};
-
-std::string progress_of(const Compared& compared) {
-  return fmt::format("{} of {} partitions differ, {} owners do not answer", compared.copies.differing().size(),
-                     compared.keyspace.partitions.size(), compared.copies.silent.size());
-}
-
-Result<Compared> compare(const ConvergeOptions& options, const std::vector<std::string>& endpoints) {
-  const auto catalog = TRY(admin::Members(endpoints).catalog());
-  const topology::Keyspace* keyspace = catalog.find(options.keyspace);
-  if (keyspace == nullptr)
-    return rift::fail(Code::unknown_keyspace, "no keyspace is called '" + options.keyspace + "'");
-  return Compared{.keyspace = *keyspace, .copies = admin::read_copies(catalog, *keyspace)};
-}
-
-std::string name_of(const topology::Keyspace& keyspace, PartitionId id) {
-  for (const topology::Partition& partition : keyspace.partitions) {
-    if (partition.id == id) return topology::partition_name(keyspace, partition);
-  }
-  return keyspace.name;
-}
-
-bool is_moving(const topology::Keyspace& keyspace, PartitionId id) {
-  return std::any_of(keyspace.partitions.begin(), keyspace.partitions.end(),
-                     [&](const topology::Partition& it) { return it.id == id && !it.next_owners.empty(); });
-}
-
-void print(const Compared& compared) {
-  const admin::Copies& copies = compared.copies;
-  const auto differing = copies.differing();
-  for (const PartitionId partition : differing) {
-    // Group the nodes whose copies are equal.
-    std::map<std::uint64_t, std::pair<std::uint64_t, std::string>> states;  // by hash: keys, nodes
-    for (const auto& [node, digest] : copies.held.at(partition)) {
-      auto& [keys, nodes] = states[digest.hash];
-      keys = std::max(keys, digest.keys);
-      nodes += (nodes.empty() ? "" : " ") + to_string(node);
-    }
-    write_out("{:<16} differs:", name_of(compared.keyspace, partition));
-    for (const auto& [hash, state] : states) write_out("  {} keys on {}", state.first, state.second);
-    write_out("{}\n", is_moving(compared.keyspace, partition) ? "  (it is moving)" : "");
-  }
-  for (const auto& [node, why] : copies.silent)
-    write_out("{} does not answer: what it holds is unknown ({})\n", to_string(node), why);
-  if (copies.agree()) {
-    write_out("all copies of {} agree: {} keys, deleted ones included, after {:.1f} s\n", compared.keyspace.name,
-              copies.keys(), to_seconds(compared.took));
-  } else {
-    write_out("the copies of {} did not come to agree in {:.0f} s; what is owed: rift hints\n", compared.keyspace.name,
-              to_seconds(compared.took));
-  }
-}
-
-void print_json(const Compared& compared) {
-  const admin::Copies& copies = compared.copies;
-  json value = {{"schema", "rift.converge/1"},
-                {"keyspace", compared.keyspace.name},
-                {"agree", copies.agree()},
-                {"keys", json_number(copies.keys())},
-                {"took_ms", json_number(static_cast<std::uint64_t>(to_seconds(compared.took) * 1000))},
-                {"differing", json::array()},
-                {"silent", json::array()}};
-  for (const PartitionId partition : copies.differing()) {
-    json held = json::array();
-    for (const auto& [node, digest] : copies.held.at(partition)) {
-      held.push_back({{"node", node.value()}, {"keys", json_number(digest.keys)}, {"hash", json_number(digest.hash)}});
-    }
-    value["differing"].push_back({{"partition", name_of(compared.keyspace, partition)}, {"copies", held}});
-  }
-  for (const auto& [node, why] : copies.silent) value["silent"].push_back({{"node", node.value()}, {"why", why}});
-  write_json(value);
-}
-
-Exit converge(const Context& context, const ConvergeOptions& options) {
-  const auto limit = parse_duration(options.within);
-  if (!limit) return show_error(context.format, limit.error(), "rift converge carts --within 30s");
-  const auto configured = endpoints_of(options.target);
-  if (!configured) return show_error(context.format, configured.error(), "rift keyspace ls" + options.target.flag());
-  const auto begun = steady_clock::now();
-  const auto endpoints = await_fresh_view(*configured);
-  auto compared = await_until(
-      begun + *limit, [&] { return compare(options, endpoints); }, &Compared::agrees, progress_of);
-  if (!compared) return show_error(context.format, compared.error(), "rift keyspace ls" + options.target.flag());
-  compared->took = std::chrono::duration_cast<Duration>(steady_clock::now() - begun);
-  context.format == Format::json ? print_json(*compared) : print(*compared);
-  return compared->copies.agree() ? Exit::done : Exit::not_done;
-}
-
 }  // namespace
 
 void add_hints(CLI::App& app, Context& context) {
@@ -325,17 +204,7 @@ void add_hints(CLI::App& app, Context& context) {
   add_format(*verb, context);
   verb->callback([&context, options] { context.exit = hints(context, *options); });
 
-  auto converge_options = std::make_shared<ConvergeOptions>();
-  CLI::App* converge_verb = app.add_subcommand("converge", "Wait until all copies of a keyspace agree");
-  converge_verb->footer(
-      "Reads every copy whole and compares; under a load copies differ by what is under way.\n"
-      "In an ap keyspace a delete agrees with an absent key, and the next owners of a move count too.\n"
-      "Example:  rift converge carts --within 30s   (exit 2: they differ)");
-  converge_verb->add_option("keyspace", converge_options->keyspace, "The keyspace")->required();
-  converge_verb->add_option("--within", converge_options->within, "How long to wait")->capture_default_str();
-  add_survey_target(*converge_verb, converge_options->target);
-  add_format(*converge_verb, context);
-  converge_verb->callback([&context, converge_options] { context.exit = converge(context, *converge_options); });
+  add_converge(app, context);
 }
 
 }  // namespace rift::cli

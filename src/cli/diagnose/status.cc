@@ -1,10 +1,8 @@
 // `rift status`: what every node reports, which nodes hold and lead what, and which failures the
-// cluster can still survive. `rift why-leader`: the last elections of a group, as each node
-// remembers them.
+// cluster can still survive.
 #include <algorithm>
 #include <set>
 
-#include <fmt/chrono.h>
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
@@ -17,7 +15,9 @@
 #include "cli/common/fresh_view.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
+#include "cli/diagnose/report_parts.h"
 #include "cli/diagnose/upkeep_parts.h"
+#include "cli/diagnose/why_leader.h"
 #include "client/admin.h"
 #include "kv/full_disk.h"
 #include "kv/map_age.h"
@@ -34,14 +34,6 @@ json to_json(const std::map<std::string, std::uint64_t>& counters) {
   json value = json::object();
   for (const auto& [name, count] : counters) value[name] = json_number(count);
   return value;
-}
-
-json to_json(const RoleEvent& event) {
-  return {{"wall_ms", json_number(static_cast<std::uint64_t>(event.at.time_since_epoch().count()))},
-          {"role", event.role},
-          {"term", json_number(event.term.value())},
-          {"leader", event.leader.value()},
-          {"reason", event.reason}};
 }
 
 json to_json(const Comparison& comparison) {
@@ -74,7 +66,7 @@ json to_json(const ReplicaStatus& replica) {
   for (const Comparison& comparison : replica.comparisons) value["comparisons"].push_back(to_json(comparison));
   for (const Holdup& holdup : replica.holdups)
     value["holdups"].push_back({{"node", holdup.node.value()}, {"why", server::name_of(holdup.why)}});
-  for (const RoleEvent& event : replica.history) value["history"].push_back(to_json(event));
+  for (const RoleEvent& event : replica.history) value["history"].push_back(json_role_event(event));
   return value;
 }
 
@@ -309,91 +301,6 @@ Exit status(const Context& context, const StatusOptions& options) {
   }
   if (reached > 0) return Exit::done;
   return is_denied ? Exit::not_done : Exit::unreachable;
-}
-
-struct WhyOptions {
-  Target target;
-  std::string group;
-};
-
-struct Remembered {
-  NodeId node;
-  RoleEvent event;
-};
-
-std::vector<Remembered> memories_of(const admin::Group& group) {
-  std::vector<Remembered> all;
-  for (const auto& [node, replica] : group.replicas) {
-    for (const RoleEvent& event : replica.history) all.push_back({node, event});
-  }
-  std::stable_sort(all.begin(), all.end(), [](const auto& a, const auto& b) { return a.event.at < b.event.at; });
-  return all;
-}
-
-std::string clock_text(WallTime at) {
-  const auto ms = at.time_since_epoch().count();
-  return fmt::format("{:%F %T}.{:03}Z", fmt::gmtime(static_cast<std::time_t>(ms / 1000)), ms % 1000);
-}
-
-void print_why(const admin::Group& group) {
-  write_out("{}: {}\n", group.name, group.leader == NodeId() ? "no leader" : "led by " + to_string(group.leader));
-  for (const Remembered& memory : memories_of(group)) {
-    const RoleEvent& event = memory.event;
-    write_out("  {}  {:<4} term {:<5} {:<13} leader {:<5} {}\n", clock_text(event.at), to_string(memory.node),
-              event.term.value(), event.role, event.leader == NodeId() ? "none" : to_string(event.leader),
-              event.reason);
-  }
-}
-
-json why_json(const admin::Group& group) {
-  json value = {{"name", group.name},
-                {"partition", group.partition.value()},
-                {"leader", group.leader.value()},
-                {"events", json::array()}};
-  for (const Remembered& memory : memories_of(group)) {
-    json event = {{"node", memory.node.value()}};
-    event.update(to_json(memory.event));
-    value["events"].push_back(event);
-  }
-  return value;
-}
-
-Exit why_leader(const Context& context, const WhyOptions& options) {
-  const auto endpoints = endpoints_of(options.target);
-  if (!endpoints)
-    return show_error(context.format, endpoints.error(), "rift cluster up" + options.target.cluster.flag());
-  const auto survey = admin::Members(await_fresh_view(*endpoints)).survey();
-  if (!survey) return show_error(context.format, survey.error(), "rift status" + options.target.flag());
-  json groups = json::array();
-  bool found = false;
-  for (const admin::Group& group : survey->groups) {
-    if (group.keyspace != options.group && group.name != options.group) continue;
-    if (group.mode == Mode::ap) return show_error(context.format, {Code::invalid, "an ap keyspace has no leaders"});
-    found = true;
-    if (context.format == Format::json) {
-      groups.push_back(why_json(group));
-    } else {
-      print_why(group);
-    }
-  }
-  if (!found)
-    return show_error(context.format, {Code::unknown_keyspace, "no keyspace or partition is called " + options.group},
-                      "rift keyspace ls" + options.target.flag());
-  if (context.format == Format::json) {
-    const json value = {{"schema", "rift.why_leader/1"}, {"groups", groups}};
-    write_json(value);
-  }
-  return Exit::done;
-}
-
-void add_why_leader(CLI::App& app, Context& context) {
-  auto options = std::make_shared<WhyOptions>();
-  CLI::App* verb = app.add_subcommand("why-leader", "The last elections of a group, as each node remembers them");
-  verb->footer("Example:  rift why-leader bank");
-  verb->add_option("group", options->group, "A keyspace, or one partition of it: bank, bank/0")->required();
-  add_survey_target(*verb, options->target);
-  add_format(*verb, context);
-  verb->callback([&context, options] { context.exit = why_leader(context, *options); });
 }
 
 }  // namespace

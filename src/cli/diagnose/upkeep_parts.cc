@@ -5,12 +5,29 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "cli/common/fresh_view.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/output.h"
+#include "cli/local/supervise.h"
 
 namespace rift::cli {
 
 using json = nlohmann::ordered_json;
+
+Result<admin::Survey> survey_for(const UpkeepOptions& options) {
+  const auto endpoints = TRY(endpoints_of(options.target));
+  admin::Survey survey = TRY(admin::Members(await_fresh_view(endpoints)).survey());
+  if (!options.keyspace.empty() && survey.catalog.find(options.keyspace) == nullptr)
+    return rift::fail(Code::unknown_keyspace, "no keyspace is called '" + options.keyspace + "'");
+  return survey;
+}
+
+Exit show_upkeep_error(const Context& context, const UpkeepOptions& options, const Error& error) {
+  const bool is_unreachable = error.code == Code::unreachable;
+  return show_error(
+      context.format, error,
+      is_unreachable ? unreachable_hint(options.target, error) : "rift keyspace ls" + options.target.flag());
+}
 
 std::string counted(std::uint64_t count, const std::string& noun) {
   return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");

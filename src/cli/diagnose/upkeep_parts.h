@@ -6,8 +6,19 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "admin/upkeep.h"
+#include "cli/common/target.h"
 
 namespace rift::cli {
+
+struct UpkeepOptions {
+  Target target;
+  std::string keyspace;
+  std::string within = "100ms";
+};
+
+// Fails if the options name a keyspace that does not exist.
+Result<admin::Survey> survey_for(const UpkeepOptions& options);
+Exit show_upkeep_error(const Context& context, const UpkeepOptions& options, const Error& error);
 
 // Returns "1 tombstone" or "12 tombstones".
 std::string counted(std::uint64_t count, const std::string& noun);

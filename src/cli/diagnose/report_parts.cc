@@ -1,0 +1,42 @@
+#include "cli/diagnose/report_parts.h"
+
+#include <fmt/chrono.h>
+#include <nlohmann/json.hpp>
+
+#include "cli/common/json_parts.h"
+#include "cli/common/output.h"
+
+namespace rift::cli {
+
+using json = nlohmann::ordered_json;
+
+std::string moment_text(WallTime at) {
+  const auto ms = at.time_since_epoch().count();
+  return fmt::format("{:%F %T}.{:03}Z", fmt::gmtime(static_cast<std::time_t>(ms / 1000)), ms % 1000);
+}
+
+// The lower 16 bits of an hlc are a counter (causal/version.h).
+WallTime written_at(const Version& version) { return WallTime(std::chrono::milliseconds(version.hlc >> 16U)); }
+
+std::string quoted_start(std::string_view part, std::size_t size) {
+  const std::string text(part.substr(0, shown_bytes_max));
+  return json_text(text) + (part.size() > shown_bytes_max ? "..." : "") +
+         (size > shown_bytes_max ? fmt::format(" ({} bytes)", size) : "");
+}
+std::string quoted_start(std::string_view bytes) { return quoted_start(bytes, bytes.size()); }
+
+json silent_json(const std::map<NodeId, std::string>& silent) {
+  json value = json::array();
+  for (const auto& [node, why] : silent) value.push_back({{"node", node.value()}, {"why", why}});
+  return value;
+}
+
+json json_role_event(const RoleEvent& event) {
+  return {{"wall_ms", json_number(static_cast<std::uint64_t>(event.at.time_since_epoch().count()))},
+          {"role", event.role},
+          {"term", json_number(event.term.value())},
+          {"leader", event.leader.value()},
+          {"reason", event.reason}};
+}
+
+}  // namespace rift::cli
