@@ -118,9 +118,16 @@ void add_verbs(CLI::App& app, Context& context) {
   add_lab(app, context);
   add_cluster(app, context);
   add_keyspace(app, context);
-  add_data(app, context);
+  add_get(app, context);
+  add_put(app, context);
+  add_del(app, context);
+  add_cas(app, context);
+  add_set_commands(app, context);
   add_members(app, context);
-  add_keys(app, context);
+  add_scan(app, context);
+  add_mget(app, context);
+  add_incr(app, context);
+  add_compact(app, context);
   add_mput(app, context);
   add_txn(app, context);
   add_watch(app, context);

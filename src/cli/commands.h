@@ -26,14 +26,21 @@ void add_serve(CLI::App& app, Context& context);
 void add_cluster(CLI::App& app, Context& context);
 void add_net(CLI::App& app, Context& context);
 void add_keyspace(CLI::App& app, Context& context);
-void add_data(CLI::App& app, Context& context);  // get, put, del, cas
+void add_get(CLI::App& app, Context& context);
+void add_put(CLI::App& app, Context& context);
+void add_del(CLI::App& app, Context& context);
+void add_cas(CLI::App& app, Context& context);
+void add_set_commands(CLI::App& app, Context& context);  // add, remove
 void add_members(CLI::App& app, Context& context);
 void add_status(CLI::App& app, Context& context);     // status, why-leader
 void add_hints(CLI::App& app, Context& context);      // hints, converge
 void add_upkeep(CLI::App& app, Context& context);     // tombstones, advise
 void add_conflicts(CLI::App& app, Context& context);  // conflicts, inspect
-void add_keys(CLI::App& app, Context& context);       // scan, mget, incr, compact
-void add_mput(CLI::App& app, Context& context);       // mput, import
+void add_scan(CLI::App& app, Context& context);
+void add_mget(CLI::App& app, Context& context);
+void add_incr(CLI::App& app, Context& context);
+void add_compact(CLI::App& app, Context& context);
+void add_mput(CLI::App& app, Context& context);  // mput, import
 void add_txn(CLI::App& app, Context& context);
 void add_watch(CLI::App& app, Context& context);
 void add_lock(CLI::App& app, Context& context);  // lock, unlock

@@ -9,6 +9,7 @@
 #include "cli/common/target.h"
 #include "cli/common/text_options.h"
 #include "cli/common/wait_line.h"
+#include "cli/data/data_command.h"
 #include "cli/data/data_hints.h"
 #include "cli/data/txn_text.h"
 
@@ -99,7 +100,7 @@ void add_txn(CLI::App& app, Context& context) {
   command->add_option("--ks", options->keyspace, "Keyspace")->required();
   command->add_option("statements", options->lines, "Statements (default: from standard input)");
   add_text_options(*command, options->file, "Read them from this file; - is standard input");
-  command->add_option("-c,--level", options->level, "one, majority or all (default: the keyspace's)");
+  add_level_option(*command, options->level);
   add_target(*command, options->target);
   add_format(*command, context);
   command->callback([&context, options] { context.exit = txn(context, *options); });

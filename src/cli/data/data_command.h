@@ -1,0 +1,33 @@
+// What the commands on the data of one keyspace share. Main thread only.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "cli/common/target.h"
+
+namespace rift::cli {
+
+struct DataOptions {
+  Target target;
+  std::string keyspace;
+  std::string level;  // empty: the keyspace's default
+};
+
+struct CommandHelp {
+  const char* name;
+  const char* description;
+  const char* example;
+};
+
+// Adds a command that has --ks. `options` must live as long as `app`.
+CLI::App& add_data_command(CLI::App& app, const CommandHelp& help, DataOptions& options);
+CLI::Option* add_level_option(CLI::App& command, std::string& level);
+
+// Shows an error that the parser could not detect, and returns Exit::usage.
+Exit refuse_arguments(const Context& context, const Error& error);
+
+// Connects and calls `use`, or shows why that is impossible.
+Exit with_client(const Context& context, const DataOptions& options, const std::function<Exit(Client&, Level)>& use);
+
+}  // namespace rift::cli

@@ -1,0 +1,132 @@
+// `rift del`: deletes one key, or a range of keys.
+#include <fmt/core.h>
+#include <CLI/CLI.hpp>
+
+#include "base/coding.h"
+#include "cli/common/empty_word.h"
+#include "cli/data/key_command.h"
+
+namespace rift::cli {
+namespace {
+
+struct DelOptions : KeyOptions {
+  std::string range_end;
+  bool is_prefix = false;
+  bool is_all = false;
+  CLI::Option* key_option = nullptr;
+  CLI::Option* range_option = nullptr;
+};
+
+Result<void> check_extent(const DelOptions& options) {
+  const bool is_range = options.is_prefix || options.range_option->count() > 0;
+  if (options.key_option->count() > 0 && options.is_all && !is_range)
+    return rift::fail(
+        Code::invalid,
+        "--all beside a key needs --prefix or --range; alone it means every key. Separate --endpoints with commas");
+  // The key may have ended up in the list of --endpoints, which takes every word that follows.
+  if (options.key_option->count() == 0 && options.is_all && is_range)
+    return rift::fail(Code::invalid, "--prefix and --range need a key, if only an empty one ('')");
+  return {};
+}
+
+// What `del` deletes: one key, or a range.
+struct Extent {
+  bool is_range = false;
+  std::string end;       // of the range; empty: no upper bound
+  std::string surprise;  // what an empty bound selects, in words; empty if --all confirms it
+};
+
+Extent extent_of(const DelOptions& options) {
+  const bool has_end = options.range_option->count() > 0;
+  const bool is_everything = options.is_all && options.key_option->count() == 0;
+  Extent extent{.is_range = options.is_prefix || has_end || is_everything,
+                .end = options.is_prefix ? end_of_prefix(options.key) : options.range_end,
+                .surprise = {}};
+  const bool is_open = options.key.empty() || (has_end && options.range_end.empty());
+  if (!extent.is_range || options.is_all || !is_open) return extent;
+  extent.surprise = "every key of " + shell_word(options.keyspace);
+  if (!options.key.empty()) extent.surprise += " from " + shell_word(options.key) + " on";
+  if (!extent.end.empty()) extent.surprise += " before " + shell_word(extent.end);
+  return extent;
+}
+
+// The command that lists what is left of a range whose delete may have ended half-way.
+std::string scan_of_the_rest(const DelOptions& options) {
+  std::string bounds;
+  if (options.is_prefix && !options.key.empty()) bounds = " " + shell_word("--prefix=" + options.key);
+  if (options.range_option->count() > 0) {
+    const bool has_dash = options.key.starts_with('-') || options.range_end.starts_with('-');
+    bounds = (has_dash ? " -- " : " ") + shell_word(options.key);
+    if (!options.range_end.empty()) bounds += " " + shell_word(options.range_end);
+  }
+  return fmt::format("rift scan --ks {}{} --keys-only{}   (some of the keys may still be there)",
+                     shell_word(options.keyspace), options.target.flag(), bounds);
+}
+
+// For a script, which cannot be asked before: reports afterwards what an empty bound has deleted.
+void tell_surprise(const Extent& extent, const Answer& reply) {
+  if (extent.surprise.empty() || !reply.is_done() || !reply.results) return;
+  tell("an empty bound meant {}: {} deleted; say --all where that is meant\n", extent.surprise, reply.results->deleted);
+}
+
+Answer delete_range(Client& client, const DelOptions& options, const Extent& extent, Level level) {
+  Answer reply = client.del_range(options.keyspace, options.key, extent.end, {.level = level});
+  // The bound of a range is no key, so reading it would prove nothing.
+  if (reply.outcome == Outcome::unknown && reply.hint.empty()) reply.hint = scan_of_the_rest(options);
+  return reply;
+}
+
+Exit run_del(const Context& context, const DelOptions& options) {
+  if (const auto checked = check_extent(options); !checked) return refuse_arguments(context, checked.error());
+  const auto operation = key_operation(options, Verb::del);
+  const Extent extent = extent_of(options);
+  if (!operation || !extent.is_range) return run_key_call(context, options, {.operation = operation});
+  if (!extent.surprise.empty() && can_ask(context.format) &&
+      !is_confirmed("an empty bound means " + extent.surprise + ": delete them?")) {
+    return show_error(context.format, {Code::invalid, "nothing was deleted: nobody said yes"},
+                      "the same with --all, where " + extent.surprise + " is meant");
+  }
+  const auto send = [&](Client& client) { return delete_range(client, options, extent, operation->level); };
+  const auto show = [&](const Show& how, const Answer& reply) {
+    if (!can_ask(context.format)) tell_surprise(extent, reply);
+    return show_response(how, options.key, reply);
+  };
+  return run_key_call(context, options, {.operation = operation, .send = send, .show = show});
+}
+
+void add_delete_options(CLI::App& command, DelOptions& options) {
+  CLI::Option* prefix = command.add_flag("--prefix", options.is_prefix, "Every key that begins with this one (cp)");
+  options.range_option =
+      command.add_option("--range", options.range_end, "Every key from this one up to here, exclusive (cp)")
+          ->excludes(prefix);
+  // Only --all makes the key optional. Otherwise the list of --endpoints could take the key as
+  // well.
+  const auto take_all = [&options] {
+    options.is_all = true;
+    options.key_option->required(false);
+  };
+  CLI::Option* all = command
+                         .add_flag_callback("--all", take_all,
+                                            "Every key (cp); beside an empty KEY or --range: it is meant, do not ask")
+                         ->trigger_on_parse();
+  for (CLI::Option* of_one_key :
+       {add_seen_option(command, options), add_context_option(command, options, "all siblings")})
+    of_one_key->excludes(prefix)->excludes(options.range_option)->excludes(all);
+}
+
+}  // namespace
+
+void add_del(CLI::App& app, Context& context) {
+  const auto options = std::make_shared<DelOptions>();
+  const CommandHelp help{.name = "del",
+                         .description = "Delete a key",
+                         .example = "rift del --ks bank acct:1   |   rift del --ks bank acct: --prefix"};
+  CLI::App& command = add_key_command(app, help, *options);
+  options->key_option = command.get_option("key");
+  add_delete_options(command, *options);
+  add_target(command, options->target);
+  add_format(command, context);
+  command.callback([&context, options] { context.exit = run_del(context, *options); });
+}
+
+}  // namespace rift::cli
