@@ -90,7 +90,7 @@ bool readable(int fd, std::chrono::steady_clock::time_point deadline) {
 
 Result<Child> Child::start(const Options& options) {
   int pipe_ends[2];
-  if (::pipe2(pipe_ends, O_CLOEXEC) != 0) return io_error("cannot make a pipe");
+  if (::pipe2(pipe_ends, O_CLOEXEC) != 0) return io_error("cannot create a pipe");
   const int errors = ::open(options.stderr_path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
   if (errors < 0) {
     ::close(pipe_ends[0]);
@@ -162,7 +162,7 @@ bool Child::reap(int options) {
 bool Child::is_running() { return !reap(WNOHANG); }
 
 Result<void> Child::signal(int number) {
-  if (!is_running()) return rift::fail(Code::invalid, "the process has ended: " + exit_text_);
+  if (!is_running()) return rift::fail(Code::invalid, "the process has exited: " + exit_text_);
   if (::kill(pid_, number) != 0) return io_error(fmt::format("cannot signal process {}", pid_));
   return {};
 }

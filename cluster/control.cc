@@ -61,7 +61,7 @@ class Session : public std::enable_shared_from_this<Session> {
 
 Result<void> check_path(const std::string& path) {
   if (path.size() < sizeof(sockaddr_un::sun_path)) return {};
-  return rift::fail(Code::invalid, fmt::format("{} is too long for a socket: choose a shorter --dir", path));
+  return rift::fail(Code::invalid, fmt::format("the socket path {} is too long: choose a shorter --dir", path));
 }
 
 // Identifies the file at the path; nothing if there is none.
@@ -165,7 +165,7 @@ ControlServer::ControlServer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)
 ControlServer::~ControlServer() = default;
 
 Result<std::unique_ptr<ControlServer>> ControlServer::create(const std::string& path, Handler handler, unsigned mode) {
-  if (TRY(has_listener(path))) return rift::fail(Code::already_exists, "a supervisor already runs here: " + path);
+  if (TRY(has_listener(path))) return rift::fail(Code::already_exists, "a supervisor is already listening on " + path);
   ::unlink(path.c_str());
   try {
     return std::unique_ptr<ControlServer>(new ControlServer(std::make_unique<Impl>(path, std::move(handler), mode)));
@@ -193,8 +193,9 @@ Result<std::string> control_call(const std::string& path, const std::string& lin
   if (failed) {
     const auto foreign =
         failed.value() == EACCES ? why_foreign(std::filesystem::path(path).parent_path()) : std::nullopt;
-    return rift::fail(Code::unreachable,
-                      foreign.value_or(fmt::format("no supervisor answers on {}: {}", path, failed.message())));
+    return rift::fail(
+        Code::unreachable,
+        foreign.value_or(fmt::format("cannot reach the local cluster's supervisor at {}: {}", path, failed.message())));
   }
 
   const std::string request = line + '\n';
@@ -212,7 +213,7 @@ Result<std::string> control_call(const std::string& path, const std::string& lin
   if (!answered) {
     socket.close(failed);
     io.run();
-    return rift::fail(Code::disconnected, fmt::format("the supervisor on {} gave no answer", path));
+    return rift::fail(Code::disconnected, fmt::format("the local cluster's supervisor at {} did not respond", path));
   }
   std::string answer;
   std::istream stream(&buffer);

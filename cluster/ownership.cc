@@ -27,8 +27,9 @@ std::optional<uid_t> foreign_owner(const fs::path& folder) {
 std::optional<std::string> describe(const fs::path& folder) {
   const auto owner = foreign_owner(folder);
   if (!owner) return std::nullopt;
-  return fmt::format("{} belongs to {}, and this is {}: choose another folder with --dir, or have {} give you that one",
-                     folder.string(), account_name(*owner), account_name(::geteuid()), account_name(*owner));
+  return fmt::format(
+      "{} belongs to {}, but you are {}: choose another directory with --dir, or ask {} to change its owner",
+      folder.string(), account_name(*owner), account_name(::geteuid()), account_name(*owner));
 }
 
 }  // namespace

@@ -31,7 +31,7 @@ std::string json_string(const std::string& text) {
 Result<void> check_folder(const std::string& dir) {
   if (json::parse(json_string(dir)) == json(dir)) return {};
   return rift::fail(Code::invalid,
-                    fmt::format("the folder of a local cluster must be UTF-8, and {} is not", json_string(dir)));
+                    fmt::format("the path of a local cluster must be UTF-8, but {} is not", json_string(dir)));
 }
 
 constexpr std::size_t name_max = 64;
@@ -82,15 +82,15 @@ Result<void> check_name(const std::string& name) {
       std::all_of(name.begin(), name.end(), is_name_letter)) {
     return {};
   }
-  return rift::fail(Code::invalid,
-                    fmt::format("{} cannot name a local cluster: a name is 1 to {} of the letters a-z, A-Z, digits, "
-                                "'.', '_' and '-', and does not start with '.'",
-                                json_string(name), name_max));
+  return rift::fail(Code::invalid, fmt::format("{} is not a valid cluster name: use 1 to {} letters (a-z, A-Z), "
+                                               "digits, '.', '_' or '-', and do not start with '.'",
+                                               json_string(name), name_max));
 }
 
 Result<Plan> make_plan(std::string name, std::string dir, std::uint32_t nodes) {
   if (nodes == 0 || nodes > limits::members_max) {
-    return rift::fail(Code::invalid, fmt::format("a cluster has 1 to {} nodes, not {}", limits::members_max, nodes));
+    return rift::fail(Code::invalid,
+                      fmt::format("a cluster must have 1 to {} nodes, not {}", limits::members_max, nodes));
   }
   TRY(check_name(name));
   TRY(check_folder(dir));
@@ -162,7 +162,7 @@ Result<Plan> read_plan(const std::string& dir) {
     for (const json& node : document.at("nodes")) plan.nodes.push_back(node_from_json(node));
     return plan;
   } catch (const json::exception& error) {
-    return rift::fail(Code::invalid, fmt::format("{} is damaged: {}", path, error.what()));
+    return rift::fail(Code::invalid, fmt::format("{} is corrupt: {}", path, error.what()));
   }
 }
 

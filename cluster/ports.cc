@@ -109,7 +109,7 @@ std::vector<std::string> taken_ports(const NodePlan& node) {
   std::vector<std::string> taken;
   for (const Use& use : uses) {
     if (const auto holder = holder_of(node.*use.address))
-      taken.push_back(fmt::format("{}, where it serves {}, is taken by {}", node.*use.address, use.what, *holder));
+      taken.push_back(fmt::format("{}, its address for {}, is in use by {}", node.*use.address, use.what, *holder));
   }
   return taken;
 }
@@ -125,21 +125,20 @@ Result<std::vector<std::string>> replace_taken_ports(Plan& plan, ClientPorts cli
       const auto holder = holder_of(address);
       if (!holder) continue;
       if (use.address == &NodePlan::listen && clients == ClientPorts::stay) {
-        in_the_way.push_back(
-            fmt::format("{} serves clients at {}, which {} has", to_string(node.node), address, *holder));
+        in_the_way.push_back(fmt::format("{} needs its client address {}, which is in use by {}", to_string(node.node),
+                                         address, *holder));
         continue;
       }
       const std::string other = other_address(plan);
       if (other.empty()) return rift::fail(Code::io, "too few free ports on 127.0.0.1");
-      moved.push_back(
-          fmt::format("{} serves {} at {} now: {} has {}", to_string(node.node), use.what, other, *holder, address));
+      moved.push_back(fmt::format("{} now serves {} at {}, because {} is using {}", to_string(node.node), use.what,
+                                  other, *holder, address));
       address = other;
     }
   }
   if (in_the_way.empty()) return moved;
   return rift::fail(Code::not_ready,
-                    fmt::format("{}. End that program, or say --new-ports: then clients that know only the "
-                                "old address have to be told the new one",
+                    fmt::format("{}. Stop that program, or pass --new-ports and give your clients the new address",
                                 fmt::join(in_the_way, "; ")));
 }
 

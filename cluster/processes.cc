@@ -92,7 +92,7 @@ std::optional<std::string> listener_on(std::uint16_t port) {
         command.begin(), command.end(), [](unsigned char c) { return c < ' '; }, ' ');
     return fmt::format("{} (pid {})", command, process.pid);
   }
-  return "a program of " + account_name(listener->account);
+  return "a process owned by " + account_name(listener->account);
 }
 
 }  // namespace rift::cluster

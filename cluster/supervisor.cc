@@ -159,7 +159,9 @@ class Supervisor::Impl {
     if (!lost) return {};
     const auto now = options_.lock->renamed_to();
     const std::string remedy =
-        now ? fmt::format("; it is {} now: `rift cluster up --dir` with that path starts the cluster there", *now) : "";
+        now ? fmt::format("; it is now at {}: run `rift cluster up --dir` with that path to start the cluster there",
+                          *now)
+            : "";
     return rift::fail(Code::not_ready, *lost + remedy);
   }
 
@@ -180,7 +182,8 @@ class Supervisor::Impl {
 
   Result<void> launch(NodeId id) {
     Node& node = *TRY(find(id));
-    if (node.child && node.child->is_running()) return rift::fail(Code::already_exists, to_string(id) + " is running");
+    if (node.child && node.child->is_running())
+      return rift::fail(Code::already_exists, to_string(id) + " is already running");
     TRY(demand_folder());
     if (node.faults) node.faults->set_power_lost(false);
     // The node cannot use the path from files(). It inherits the lock, which stays held until the
@@ -202,14 +205,13 @@ class Supervisor::Impl {
     if (line && says_listening(*line)) return {};
     // A process that ends closes its output a moment earlier.
     const bool ended = node.child->wait(std::chrono::milliseconds(line ? 0 : 200));
-    const std::string state = ended ? node.child->exit_text() : "it does not listen";
+    const std::string state = ended ? node.child->exit_text() : "it is not listening";
     node.child->kill();
     TRY(demand_folder());
     if (const auto taken = taken_ports(node.plan); !taken.empty()) {
-      return rift::fail(
-          Code::not_ready,
-          fmt::format("{} did not start: {}. Repeat the command; if it says this again, end that program first",
-                      to_string(id), fmt::join(taken, "; ")));
+      return rift::fail(Code::not_ready,
+                        fmt::format("{} did not start: {}. Retry; if the error persists, stop that program first",
+                                    to_string(id), fmt::join(taken, "; ")));
     }
     return rift::fail(Code::io, fmt::format("{} did not start ({}); its log {} ends with: {}", to_string(id), state,
                                             log_path(options_.plan, id), last_line(log_path(options_.plan, id))));
@@ -277,7 +279,7 @@ class Supervisor::Impl {
   Result<env::FaultBoard*> faults_of(NodeId id) {
     const Node& node = *TRY(find(id));
     if (node.faults) return node.faults.get();
-    return rift::fail(Code::invalid, to_string(id) + " was started without faults");
+    return rift::fail(Code::invalid, to_string(id) + " was started without fault injection");
   }
 
   Result<void> set_clock_offset(NodeId id, std::chrono::milliseconds offset) {
@@ -300,9 +302,10 @@ class Supervisor::Impl {
     Child& child = *nodes_.at(id).child;
     if (!child.wait(options_.stop_limit)) child.kill();
     if (child.exit_text() == fmt::format("exit status {}", env::power_loss_status)) return {};
-    return rift::fail(Code::io, fmt::format("{} has ended, but not by the loss of its power ({}): its disk may have "
-                                            "kept what was not synced",
-                                            to_string(id), child.exit_text()));
+    return rift::fail(
+        Code::io,
+        fmt::format("{} exited ({}), but not from the simulated power loss: unsynced writes may still be on its disk",
+                    to_string(id), child.exit_text()));
   }
 
   Result<void> lose_power(const std::vector<NodeId>& nodes) {

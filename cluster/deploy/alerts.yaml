@@ -7,82 +7,82 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer."
-          remedy: "Start it, or replace it: docs/guides/operate.md."
+          summary: "{{ $labels.instance }} is down or unreachable."
+          remedy: "Restart or replace the node; see docs/guides/operate.md."
       - alert: RiftNodeNotReady
         expr: rift_ready == 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} runs, but serves nobody."
-          remedy: "rift doctor says why."
+          summary: "{{ $labels.instance }} is running, but is not ready to serve requests."
+          remedy: "Run `rift doctor` to find the cause."
       - alert: RiftNoLeader
         expr: max by (job, partition) (rift_raft_is_leader) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Partition {{ $labels.partition }} has no leader."
-          remedy: "rift why-leader, and rift status."
+          summary: "Partition {{ $labels.partition }} has no Raft leader."
+          remedy: "Run `rift status` to check that a quorum is up, and `rift why-leader` for recent elections."
       - alert: RiftManyElections
         expr: max by (job, partition) (delta(rift_raft_term[10m])) > 5
         for: 0m
         labels: {severity: warning}
         annotations:
-          summary: "Partition {{ $labels.partition }} changes its leader often."
-          remedy: "Look for a slow disk or a lossy line: rift why-leader."
+          summary: "Partition {{ $labels.partition }} had more than 5 leader elections in 10 minutes."
+          remedy: "Run `rift why-leader`, and check for a slow disk or packet loss."
       - alert: RiftReplicaLags
         expr: rift_raft_peer_lag_entries > 10000
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.peer }} lags in partition {{ $labels.partition }}."
-          remedy: "Check its disk and its line."
+          summary: "{{ $labels.peer }} is more than 10,000 Raft log entries behind in partition {{ $labels.partition }}."
+          remedy: "Check the disk and the network connection of the lagging node."
       - alert: RiftHintsWait
         expr: sum by (job, instance) (rift_replica_hints) > 0
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} keeps writes for an owner that it cannot reach."
-          remedy: "rift hints names the owner."
+          summary: "{{ $labels.instance }} has had pending hints for 30 minutes."
+          remedy: "Run `rift hints` to find the replica that is missing writes."
       - alert: RiftDiskFills
         expr: rift_disk_free_bytes < 2 * rift_disk_reserve_bytes
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} will soon refuse puts."
-          remedy: "Delete keys, or give the disk more room."
+          summary: "{{ $labels.instance }} is low on disk space and will soon reject puts."
+          remedy: "Delete keys, or add disk space."
       - alert: RiftClockIsOff
         expr: rift_clock_skew_seconds != 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} takes no ap writes, because its clock is off."
-          remedy: "Run chrony or systemd-timesyncd there."
+          summary: "{{ $labels.instance }} rejects writes to ap keyspaces because of clock skew."
+          remedy: "Synchronize the node's clock with chrony or systemd-timesyncd."
       - alert: RiftSlowRequests
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(rift_request_duration_seconds_bucket[5m]))) > 0.25
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "One request in a hundred takes more than 250 ms on {{ $labels.instance }}."
-          remedy: "rift top, and --explain on one request."
+          summary: "The p99 request latency is above 250 ms on {{ $labels.instance }}."
+          remedy: "Run `rift top` to see the load, and repeat a slow request with --explain."
       - alert: RiftUnknownOutcomes
         expr: sum by (job) (rate(rift_requests_total{outcome="unknown"}[5m])) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Requests keep ending with an unknown outcome."
-          remedy: "rift doctor."
+          summary: "Requests keep ending as UNKNOWN: clients cannot know whether they took effect."
+          remedy: "Run `rift doctor` to find the cause."
       - alert: RiftCertificateEnds
         expr: rift_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         for: 0m
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of {{ $labels.instance }} ends within 30 days."
-          remedy: "Renew it with rift certs node."
+          summary: "The node or CA certificate of {{ $labels.instance }} expires within 30 days."
+          remedy: "Renew a node certificate with `rift certs node`. For the CA, see docs/reference/security.md."
       - alert: RiftInsecure
         expr: rift_insecure == 1
         for: 0m
         labels: {severity: warning}
         annotations:
-          summary: "Everybody who reaches {{ $labels.instance }} can read and delete everything."
-          remedy: "Set node.tls."
+          summary: "Anyone who can reach {{ $labels.instance }} can read and delete all data."
+          remedy: "Set node.tls to enable TLS and authentication."

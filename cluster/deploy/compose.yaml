@@ -1,4 +1,4 @@
-# Three closed nodes on one machine, from the image of the Containerfile.
+# Three nodes with TLS and authentication on one machine, from the image of the Containerfile.
 #   rift certs init && for n in n1 n2 n3; do rift certs node $n; done
 #   sudo chown -R 10001 n1-tls n2-tls n3-tls
 #   docker compose up -d

@@ -1,4 +1,4 @@
-# Three closed nodes, from the image of the Containerfile. The pod riftkv-0 is n1.
+# Three nodes with TLS, from the image of the Containerfile. The pod riftkv-0 is n1.
 # Load the image into the cluster (kind load docker-image riftkv:local), or push it and edit `image`.
 #   rift certs init && for n in n1 n2 n3; do rift certs node $n; done
 #   kubectl create secret generic riftkv-tls --from-file=n1-tls/ca.crt $(for n in n1 n2 n3; do

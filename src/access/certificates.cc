@@ -39,7 +39,7 @@ tl::unexpected<Error> openssl_failed() {
   const char* reason = ERR_reason_error_string(ERR_get_error());
   ERR_clear_error();
   return fail(Code::io,
-              fmt::format("OpenSSL cannot make the certificate: {}", reason != nullptr ? reason : "no reason given"));
+              fmt::format("OpenSSL cannot create the certificate: {}", reason != nullptr ? reason : "no reason given"));
 }
 
 Bio reader_of(const std::string& text) { return Bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size()))); }
@@ -54,7 +54,7 @@ Result<Chain> parse_chain(const std::string& pem, const char* what) {
   while (X509* one = PEM_read_bio_X509(reader.get(), nullptr, no_password, nullptr)) sk_X509_push(chain.get(), one);
   ERR_clear_error();
   if (sk_X509_num(chain.get()) <= 0)
-    return fail(Code::invalid, fmt::format("{} holds no certificate in PEM form", what));
+    return fail(Code::invalid, fmt::format("{} contains no certificate in PEM format", what));
   return chain;
 }
 
@@ -62,7 +62,7 @@ Result<Key> parse_key_of(X509* certificate, const std::string& pem, const char* 
   Key key(PEM_read_bio_PrivateKey(reader_of(pem).get(), nullptr, no_password, nullptr));
   const bool fits = key && X509_check_private_key(certificate, key.get()) == 1;
   ERR_clear_error();
-  if (!key) return fail(Code::invalid, fmt::format("{} holds no private key in PEM form without a password", what));
+  if (!key) return fail(Code::invalid, fmt::format("{} contains no unencrypted private key in PEM format", what));
   if (!fits) return fail(Code::invalid, fmt::format("{} is the key of another certificate", what));
   return key;
 }
@@ -128,7 +128,7 @@ Result<std::string> alternative_name(const std::string& given) {
   if (host.empty() || host.find_first_not_of(letters) != host.npos || host.ends_with(node_name_suffix) ||
       host.ends_with('.'))
     return fail(Code::invalid,
-                fmt::format("'{}' is no host: write an IP address or a DNS name, without a port", given));
+                fmt::format("'{}' is not a valid host: use an IP address or a DNS name, without a port", given));
   return "DNS:" + host;
 }
 
@@ -180,7 +180,7 @@ Result<Identity> issue(const KeyPair& authority, const Subject& subject) {
   const bool is_node = subject.node != NodeId();
   const std::string names = TRY(names_of(subject));
   if (X509_cmp_current_time(X509_get0_notAfter(issuer)) < 0)
-    return fail(Code::invalid, "the CA certificate has expired; make a new CA with `rift certs init --ca FOLDER`");
+    return fail(Code::invalid, "the CA certificate has expired; create a new CA with `rift certs init --ca DIR`");
   const Draft draft{.common_name = is_node ? to_string(subject.node) : subject.user,
                     .life = subject.life,
                     .extensions = {{NID_basic_constraints, "critical,CA:FALSE"},
@@ -200,7 +200,7 @@ Result<KeyPair> read_authority(const std::string& folder) {
 Result<void> write_authority(const std::string& folder, const KeyPair& authority) {
   if (std::error_code ignored; std::filesystem::exists(folder + "/ca.crt", ignored))
     return fail(Code::already_exists,
-                folder + " holds an authority already; a new one would lock out all its certificates");
+                folder + " already contains a CA; replacing it would invalidate every certificate that it has signed");
   TRY(make_outer_folder(folder));
   TRY(write_durably(folder + "/ca.key", authority.key, Readers::owner));
   return write_durably(folder + "/ca.crt", authority.certificate, Readers::everybody);
@@ -214,10 +214,11 @@ Result<void> check_renewal(const TlsFolder& folder, const Identity& renewed) {
   const auto subject_of = [](const Chain& chain) { return X509_get_subject_name(sk_X509_value(chain.get(), 0)); };
   if (held->authority.find(renewed.authority) == std::string::npos)
     return fail(Code::invalid, folder.path +
-                                   " belongs to another authority. Name that one with --ca. To change "
-                                   "the authority, first append the new ca.crt to the old one everywhere");
+                                   " belongs to a different CA. Pass that CA with --ca. To rotate the CA, first append "
+                                   "the new ca.crt to the old one on every node and client");
   if (X509_NAME_cmp(subject_of(*old_chain), subject_of(new_chain)) != 0)
-    return fail(Code::invalid, folder.path + " holds the certificate of another node or user; name another --out");
+    return fail(Code::invalid,
+                folder.path + " contains the certificate of another node or user; choose a different --out");
   return {};
 }
 
@@ -279,10 +280,10 @@ std::vector<std::string> hosts_of(const TlsFolder& folder) {
 
 std::string expiry_warning(WallTime end, WallTime now) {
   if (end == WallTime() || end - now >= expiry_notice) return {};
-  if (end <= now) return "has ended";
+  if (end <= now) return "has expired";
   const auto days = std::chrono::floor<std::chrono::days>(end - now).count();
-  return days < 2 ? fmt::format("ends in {} h", std::chrono::floor<std::chrono::hours>(end - now).count())
-                  : fmt::format("ends in {} days", days);
+  return days < 2 ? fmt::format("expires in {} h", std::chrono::floor<std::chrono::hours>(end - now).count())
+                  : fmt::format("expires in {} days", days);
 }
 
 }  // namespace rift::access

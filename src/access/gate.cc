@@ -74,8 +74,9 @@ Result<void> Gate::admit(const Caller& caller) const {
   if (knows(caller)) return {};
   ++refusals().denied;
   if (caller.kind == Caller::Kind::node)
-    return fail(Code::denied,
-                "this is the certificate of a node that is not a member; use that of a member or of root");
+    return fail(
+        Code::denied,
+        "the client certificate belongs to a node that is not a member; use the certificate of a member or of root");
   return fail(Code::denied, "no valid token or certificate");
 }
 
@@ -85,7 +86,7 @@ Result<void> Gate::admit(const Caller& caller, Role role, std::string_view keysp
   ++refusals().denied;
   const bool is_cluster = !topology::is_name(keyspace);
   return fail(Code::denied,
-              fmt::format("{0} lacks the role {1} in {2}; an administrator can give it: rift auth grant {0} --{1} {3}",
+              fmt::format("{0} lacks the role {1} in {2}; an administrator can grant it: rift auth grant {0} --{1} {3}",
                           caller.name, to_string(is_cluster ? Role::admin : role),
                           is_cluster ? "the cluster" : keyspace, is_cluster ? "'*'" : keyspace));
 }
@@ -101,8 +102,9 @@ Result<void> Gate::charge(const Caller& caller, Time now) {
   const Time next = std::max(paid_until, now) + burst / options_.requests_per_second_max;
   if (next > now + burst) {
     ++refusals().client_rate;
-    return fail(Code::overloaded, fmt::format("more than {} requests a second from {} (node.client_rate)",
-                                              options_.requests_per_second_max, caller.name));
+    return fail(Code::overloaded,
+                fmt::format("rate limit exceeded: more than {} requests per second from {} (node.client_rate)",
+                            options_.requests_per_second_max, caller.name));
   }
   paid_until = next;
   return {};

@@ -13,7 +13,8 @@ namespace rift::access {
 
 Result<std::string> make_token() {
   std::array<unsigned char, 32> secret{};
-  if (RAND_bytes(secret.data(), secret.size()) != 1) return fail(Code::io, "the system gives no random numbers");
+  if (RAND_bytes(secret.data(), secret.size()) != 1)
+    return fail(Code::io, "cannot get random bytes from the operating system");
   return fmt::format("{}{:02x}", token_prefix, fmt::join(secret, ""));
 }
 

@@ -156,7 +156,9 @@ class TypedCall final : public AdminCall {
   // Call this before asking Admin for a page. Returns false if the call was refused.
   bool reserve_page() {
     has_page_ = owner_.reserve_page();
-    if (!has_page_) fail({Code::overloaded, "too many pages are being read from this node; ask again"});
+    if (!has_page_)
+      fail({Code::overloaded,
+            "this node is serving too many concurrent backup, inspect or conflicts requests; retry later"});
     return has_page_;
   }
 
@@ -191,7 +193,7 @@ class TypedCall final : public AdminCall {
     is_running_ = true;
     if (const auto admitted = admit_call(owner_.gate(), caller_, asked); !admitted) return fail(admitted.error());
     if (owner_.is_stopping()) return fail({Code::not_ready, "the node is stopping"});
-    if (owner_.is_full()) return fail({Code::overloaded, "too many administration calls at once"});
+    if (owner_.is_full()) return fail({Code::overloaded, "too many concurrent admin requests"});
     run_(owner_, asked, *this);
   }
   void finished(bool) {
@@ -238,7 +240,7 @@ void found(AdminCalls& calls, const v1::FoundRequest& request, TypedCall<v1::Fou
   *message.mutable_members() = request.members();
   auto members = rpc::to_catalog(message);
   if (!members) return call.fail(members.error());
-  if (members->cluster.is_zero()) return call.fail({Code::invalid, "a cluster id is not zero"});
+  if (members->cluster.is_zero()) return call.fail({Code::invalid, "the cluster id must not be zero"});
   std::vector<topology::Member> founding;
   for (auto& [node, member] : members->members) founding.push_back(std::move(member));
   auto first = topology::found(members->cluster, std::move(founding), request.allow_teaching());
@@ -279,7 +281,8 @@ void drop_keyspace(AdminCalls& calls, const v1::DropKeyspaceRequest& request,
     admin.catalog([&admin, name, done](const Result<topology::Catalog>& catalog) {
       const topology::Keyspace* keyspace = catalog ? catalog->find(name) : nullptr;
       if (keyspace != nullptr && keyspace->is_restoring) return admin.drop_keyspace(name, done);
-      done(fail(Code::already_exists, "another command has opened or dropped " + name + " meanwhile"));
+      done(fail(Code::already_exists,
+                "another command has restored or dropped the keyspace " + name + " in the meantime"));
     });
   });
 }

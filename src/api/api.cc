@@ -59,7 +59,7 @@ class Api::Impl {
   void shutdown() {
     if (!std::exchange(is_running_, false)) return;
     if (!ask_all(&Server::drain, drain_patience))
-      LOG_WARN(*options_.log, "api.not_drained", "some requests end without an answer");
+      LOG_WARN(*options_.log, "api.not_drained", "shutting down with requests still in flight; they get no response");
     acceptor_->stop();
     {
       std::vector<std::jthread> stopping;  // all at once, because each may wait for slow readers

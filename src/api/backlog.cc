@@ -9,9 +9,9 @@ std::size_t footprint(const Response& response) { return weight(response); }
 
 void bound_answer(AdmittedAnswer& answer, std::size_t unsent_bytes) {
   if (unsent_bytes <= connection_answer_bytes_max || !may_be_refused(answer.response)) return;
-  answer = {.response = refuse_for_room(answer.response,
-                                        fmt::format("more than {} bytes of answers wait to be sent in this stream",
-                                                    connection_answer_bytes_max))};
+  answer = {.response = refuse_for_room(
+                answer.response,
+                fmt::format("more than {} bytes of responses are queued on this stream", connection_answer_bytes_max))};
 }
 
 bool WatchBacklog::admit(const AdmittedAnswer& answer, std::size_t unsent_bytes) {
@@ -24,8 +24,8 @@ bool WatchBacklog::admit(const AdmittedAnswer& answer, std::size_t unsent_bytes)
 Response WatchBacklog::refusal(RequestId id) const {
   Response response =
       refuse(id, Code::overloaded,
-             was_denied_ ? "the answers that wait in this node, to all its clients, leave no room for another"
-                         : fmt::format("this watch is not read fast enough: more than {} bytes wait to be sent",
+             was_denied_ ? "this node's response buffer, which all clients share, is full"
+                         : fmt::format("the client is reading this watch too slowly: more than {} bytes are queued",
                                        watch_backlog_bytes_max),
              last_admitted_ ? fmt::format("watch again from revision {}", last_admitted_->value() + 1) : "watch again");
   if (last_admitted_) response.results.emplace().revision = *last_admitted_;

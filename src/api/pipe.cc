@@ -163,14 +163,14 @@ void PipeCall::take(v1::PipeRequest& batch) {
   if (static_cast<std::size_t>(batch.ids_size()) > refused_ids_max) {
     ++owner_.gate().refusals().batch_size;
     return finish(
-        {grpc::StatusCode::INVALID_ARGUMENT,
-         fmt::format("too_large: {} ids; a batch has at most {} operations", batch.ids_size(), limits::batch_ops_max)});
+        {grpc::StatusCode::INVALID_ARGUMENT, fmt::format("too_large: {} ids; a batch can have at most {} operations",
+                                                         batch.ids_size(), limits::batch_ops_max)});
   }
   cancel_some(batch);
   if (owner_.is_draining()) return refuse_all(batch, Code::not_ready, why_stopping);
   if (batch.ids_size() != batch.operations_size()) {
     return refuse_all(batch, Code::invalid,
-                      fmt::format("{} ids for {} operations", batch.ids_size(), batch.operations_size()));
+                      fmt::format("the batch has {} ids for {} operations", batch.ids_size(), batch.operations_size()));
   }
   // Counts only keys and the values of puts, and programs may rely on that. take_one() bounds the
   // memory of all operations, whatever their kind.
@@ -179,9 +179,9 @@ void PipeCall::take(v1::PipeRequest& batch) {
     bytes += operation.key().size() + operation.put().value().size();
   if (static_cast<std::size_t>(batch.ids_size()) > limits::batch_ops_max || bytes > limits::batch_bytes_max) {
     ++owner_.gate().refusals().batch_size;
-    return refuse_all(
-        batch, Code::too_large,
-        fmt::format("a batch has at most {} operations and {} bytes", limits::batch_ops_max, limits::batch_bytes_max));
+    return refuse_all(batch, Code::too_large,
+                      fmt::format("a batch can have at most {} operations and {} bytes", limits::batch_ops_max,
+                                  limits::batch_bytes_max));
   }
   std::vector<Request> requests;
   requests.reserve(static_cast<std::size_t>(batch.ids_size()));
@@ -201,8 +201,8 @@ bool PipeCall::take_one(std::uint64_t id, v1::Operation& operation, std::vector<
   const std::size_t bytes = request ? weight_in_flight(*request) : 0;
   // The client could not tell the answers of two operations with one id apart.
   if (!open_.emplace(id, Open{.bytes = bytes, .is_watch = is_watch}).second) {
-    finish(
-        {grpc::StatusCode::INVALID_ARGUMENT, fmt::format("invalid: operation id {} is still open in this stream", id)});
+    finish({grpc::StatusCode::INVALID_ARGUMENT,
+            fmt::format("invalid: operation id {} is already in use on this stream", id)});
     return false;
   }
   if (request && open_bytes_ > 0 && open_bytes_ + bytes > limits::connection_in_flight_bytes_max) {
@@ -212,7 +212,8 @@ bool PipeCall::take_one(std::uint64_t id, v1::Operation& operation, std::vector<
   }
   if (is_watch && open_watches_ >= limits::watches_per_connection_max) {
     ++owner_.gate().refusals().streams;
-    request = fail(Code::overloaded, fmt::format("{} watches are open in this stream", open_watches_));
+    request =
+        fail(Code::overloaded, fmt::format("too many watches: {} are already open on this stream", open_watches_));
   }
   if (!request) {
     open_.erase(id);

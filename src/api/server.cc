@@ -51,7 +51,7 @@ class Server::Impl {
     server_ = builder.BuildAndStart();
     if (server_ == nullptr) {
       loop_->stop();
-      return fail(Code::io, "gRPC cannot start its server");
+      return fail(Code::io, "cannot start the gRPC server");
     }
     unary_ = make_unary_calls(context, kv_);
     pipe_ = make_pipe_calls(context, kv_);

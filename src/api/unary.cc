@@ -169,7 +169,9 @@ void UnaryCall::accepted(bool ok) {
   if (request_.ByteSizeLong() > kept_bytes_max) request_ = v1::ExecuteRequest();
   if (!request) return answer(refuse(RequestId(id_), request.error().code, std::move(request.error().detail)));
   if (request->verb == Verb::watch)
-    return answer(refuse(RequestId(id_), Code::unsupported, "Execute gives one answer", "use the call Watch, or Pipe"));
+    return answer(refuse(RequestId(id_), Code::unsupported,
+                         "Execute cannot run a watch, because it returns a single response",
+                         "use the Watch or Pipe RPC"));
   request->budget = budget_within_deadline(request->budget);
   const std::size_t bytes = weight_in_flight(*request);
   if (!owner_.has_room(bytes)) {

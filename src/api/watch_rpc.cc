@@ -74,7 +74,8 @@ void WatchCall::begin() {
   v1::ExecuteRequest asked;
   if (const grpc::Status decoded = decode_request(received, asked); !decoded.ok()) return finish(decoded);
   auto request = rpc::to_request(only_request, *asked.mutable_operation());
-  if (request && request->verb != Verb::watch) request = fail(Code::invalid, "Watch takes a watch operation");
+  if (request && request->verb != Verb::watch)
+    request = fail(Code::invalid, "the Watch RPC accepts only a watch operation");
   if (!request) return end(request.error().code, std::move(request.error().detail));
   if (auto admitted = admit(owner_.gate(), caller_, *request); !admitted)
     return end(admitted.error().code, std::move(admitted.error().detail));

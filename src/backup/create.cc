@@ -53,7 +53,7 @@ Result<std::vector<const topology::Keyspace*>> choose_keyspaces(const topology::
   for (const auto& [name, keyspace] : catalog.keyspaces) {
     if (name.starts_with('_') || (!names.empty() && std::ranges::count(names, name) == 0)) continue;
     if (keyspace.is_restoring) {
-      reporter.warn(name + " is left out: it is being restored");
+      reporter.warn(name + " is skipped: it is being restored");
     } else {
       chosen.push_back(&keyspace);
     }
@@ -89,8 +89,10 @@ class Writer {
       saved.partitions.push_back(TRY(save(keyspace, partition)));
     saved.unread.assign(unread_.begin(), unread_.end());
     if (!unread_.empty())
-      reporter_.warn(fmt::format("{}: {} could not be read; writes at level ONE that no other owner has are missing",
-                                 keyspace.name, names_of(saved.unread)));
+      reporter_.warn(
+          fmt::format("{}: {} could not be read; the backup lacks any writes at consistency level ONE that reached no "
+                      "other replica",
+                      keyspace.name, names_of(saved.unread)));
     return saved;
   }
 
@@ -165,7 +167,7 @@ Result<std::vector<topology::User>> users_of(Client& client, const topology::Cat
   if (catalog.users.empty()) return users;
   const Answer read = client.get(std::string(topology::system_keyspace_name), "nothing", {.level = Level::one});
   if (read.code == Code::denied) {
-    reporter.warn("the users are left out: only an administrator of the cluster can back them up");
+    reporter.warn("users are skipped: only a cluster administrator can back them up");
     return users;
   }
   if (!read.is_done()) return fail(read.code, read.why);
@@ -196,7 +198,7 @@ Result<Manifest> create(Client& client, const CreateOptions& options, const Repo
   TRY(make_outer_folder(options.folder));
   const int lock = ::open(options.folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   const bool is_taken = ::flock(lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-  auto made = is_taken ? fail(Code::overloaded, "another backup is being written into " + options.folder)
+  auto made = is_taken ? fail(Code::overloaded, "another backup is being written to " + options.folder)
                        : create_locked(client, options, reporter);
   ::close(lock);
   return made;

@@ -50,7 +50,7 @@ Result<std::vector<caller::Operation>> Filler::writes_for(const Record& record) 
     const ByteView number = values_of(record).front();
     write.verb = Verb::increment;
     if (std::from_chars(number.begin(), number.end(), write.operands.ensure().delta).ec != std::errc())
-      return fail(Code::corruption, "a counter in the backup is no number");
+      return fail(Code::corruption, "a counter in the backup is not a number");
     return std::vector{write};
   }
   std::vector<caller::Operation> puts;

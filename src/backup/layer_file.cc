@@ -25,7 +25,7 @@ void put_sized(std::string& out, ByteView bytes) {
 Result<Bytes> take_sized(KeyReader& reader) {
   const std::uint32_t size = TRY(reader.u32());
   const ByteView rest = reader.rest();
-  if (size > rest.size()) return fail(Code::corruption, "a length reaches beyond its record");
+  if (size > rest.size()) return fail(Code::corruption, "a field extends past the end of its record");
   reader = KeyReader(rest.substr(size));
   return Bytes(rest.substr(0, size));
 }
@@ -38,7 +38,7 @@ class LayerReader {
     if (!file_.is_open()) file_.open(path_, std::ios::binary);
     if (!file_.is_open()) return fail(Code::corruption, fmt::format("cannot read {}: {}", path_, std::strerror(errno)));
     auto record = read();
-    if (!record) return fail(Code::corruption, fmt::format("{} is damaged: {}", path_, record.error().detail));
+    if (!record) return fail(Code::corruption, fmt::format("{} is corrupt: {}", path_, record.error().detail));
     return record;
   }
 
@@ -46,8 +46,8 @@ class LayerReader {
   Result<std::optional<Record>> read() {
     if (file_.peek() == std::ifstream::traits_type::eof()) {
       if (bytes_ != expected_.bytes)
-        return fail(Code::corruption, fmt::format("it has {} of {} bytes", bytes_, expected_.bytes));
-      if (crc_ != expected_.crc) return fail(Code::corruption, "its checksum is wrong");
+        return fail(Code::corruption, fmt::format("it has {} bytes, expected {}", bytes_, expected_.bytes));
+      if (crc_ != expected_.crc) return fail(Code::corruption, "checksum mismatch");
       return std::nullopt;
     }
     const Bytes length = TRY(take(sizeof(std::uint32_t)));
@@ -59,7 +59,7 @@ class LayerReader {
 
   Result<Bytes> take(std::size_t size) {
     std::string bytes(size, '\0');
-    if (!file_.read(bytes.data(), std::ssize(bytes))) return fail(Code::corruption, "it ends within a record");
+    if (!file_.read(bytes.data(), std::ssize(bytes))) return fail(Code::corruption, "the last record is truncated");
     bytes_ += size;
     crc_ = crc32c(bytes, crc_);
     return Bytes(std::move(bytes));
@@ -87,7 +87,7 @@ std::string encode(const Record& record) {
 Result<Record> decode_record(const Bytes& body) {
   KeyReader reader(body);
   const std::uint64_t expiry_ms = TRY(reader.u64());
-  if (expiry_ms > expiry_ms_max) return fail(Code::corruption, "a key expires in no known year");
+  if (expiry_ms > expiry_ms_max) return fail(Code::corruption, "a key's expiry time is out of range");
   Record record{.expiry = WallTime(std::chrono::milliseconds(expiry_ms))};
   record.item.key = TRY(take_sized(reader));
   std::vector<Bytes> values;

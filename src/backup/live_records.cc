@@ -23,7 +23,7 @@ class NodeDump {
   static Result<std::shared_ptr<NodeDump>> begin(const topology::Catalog& catalog, NodeId node, DumpRequest request,
                                                  Nodes& nodes) {
     const topology::Member* member = catalog.member(node);
-    if (member == nullptr) return fail(Code::wrong_node, to_string(node) + " is no member any more");
+    if (member == nullptr) return fail(Code::wrong_node, to_string(node) + " is no longer a member");
     auto dump = std::make_shared<NodeDump>(nodes, *member, std::move(request));
     TRY(dump->fetch());
     return dump;
@@ -164,8 +164,8 @@ Result<void> check_majorities(const OwnerDumps& opened) {
     const auto read = std::ranges::count_if(*owners, [&](NodeId owner) { return !holds(opened.unread, owner); });
     if (owners->empty() || read >= topology::majority(static_cast<std::uint32_t>(owners->size()))) continue;
     return fail(Code::level_unreachable,
-                fmt::format("no majority of {} can be read: {}",
-                            owners == &partition.owners ? "its owners" : "the owners to which it is moving",
+                fmt::format("cannot read from a majority of {}: {}",
+                            owners == &partition.owners ? "its replicas" : "the replicas that it is moving to",
                             fmt::join(opened.reasons, "; ")));
   }
   return {};

@@ -92,13 +92,13 @@ topology::User to_user(const json& given) {
 // A manifest must not lead out of its folder, and its names are printed.
 Result<void> check_names(const Manifest& manifest) {
   for (const SavedKeyspace& keyspace : manifest.keyspaces) {
-    if (!topology::is_name(keyspace.spec.name)) return fail(Code::corruption, "it names no valid keyspace");
+    if (!topology::is_name(keyspace.spec.name)) return fail(Code::corruption, "it contains an invalid keyspace name");
     for (const SavedPartition& partition : keyspace.partitions) {
       for (const Layer& layer : partition.layers) {
         if (layer.path != fmt::format("{}/{}.layer", layer.path.substr(0, layer.path.find_first_not_of("0123456789")),
                                       partition.id.value()) ||
             layer.path.starts_with('/'))
-          return fail(Code::corruption, "it names a file outside the backup");
+          return fail(Code::corruption, "it refers to a file outside the backup");
       }
     }
   }
@@ -107,10 +107,10 @@ Result<void> check_names(const Manifest& manifest) {
 
 Result<Manifest> to_manifest(json given) {
   if (given.at("schema").get<std::string>() != manifest_schema)
-    return fail(Code::unsupported, "a newer release has written it; use that one");
+    return fail(Code::unsupported, "it was written by a newer release of RiftKV; use that release");
   const std::uint32_t crc = given.at("crc");
   given.erase("crc");
-  if (crc32c(given.dump()) != crc) return fail(Code::corruption, "its checksum is wrong");
+  if (crc32c(given.dump()) != crc) return fail(Code::corruption, "checksum mismatch");
   Manifest manifest{.number = given.at("number"),
                     .cluster = given.at("cluster"),
                     .made_at = WallTime(std::chrono::milliseconds(number_at(given, "made_at_ms")))};
@@ -154,9 +154,9 @@ Result<Manifest> parse_manifest(const std::string& text) {
   try {
     return to_manifest(json::parse(text, is_shallow));
   } catch (const json::exception&) {
-    return fail(Code::corruption, "it is not the manifest of a backup");
+    return fail(Code::corruption, "it is not a backup manifest");
   } catch (const std::logic_error&) {  // from std::stoull
-    return fail(Code::corruption, "a number in it is none");
+    return fail(Code::corruption, "it contains an invalid number");
   }
 }
 
@@ -178,9 +178,11 @@ std::vector<std::uint32_t> numbers_in(const std::string& folder) {
 Result<Manifest> read_manifest(const std::string& folder, std::uint32_t number) {
   const std::vector<std::uint32_t> numbers = numbers_in(folder);
   if (numbers.empty())
-    return fail(Code::invalid, folder + " holds no backup; name the folder that `rift backup create` was given");
+    return fail(Code::invalid,
+                folder + " contains no backup; use the directory that you passed to `rift backup create`");
   if (number != 0 && !std::ranges::binary_search(numbers, number))
-    return fail(Code::invalid, fmt::format("{} holds no backup {}; its newest is {}", folder, number, numbers.back()));
+    return fail(Code::invalid,
+                fmt::format("{} contains no backup {}; the latest is backup {}", folder, number, numbers.back()));
   const std::string path =
       fmt::format("{}/{}/manifest.json", folder, subfolder_of(number != 0 ? number : numbers.back()));
   const auto text = read_text(path, manifest_bytes_max);

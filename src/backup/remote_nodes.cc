@@ -21,7 +21,7 @@ Result<DumpPage> RemoteNodes::dump(const topology::Member& member, const DumpReq
   AdminClient& admin = admin_of(member);
   if (!admin.wait_until_reachable(silent_.contains(member.node) ? silent_connect_limit : connect_limit)) {
     silent_.insert(member.node);
-    return fail(Code::unreachable, "it does not answer");
+    return fail(Code::unreachable, "the node is unreachable");
   }
   auto page = admin.dump(request);
   // A paused node keeps its connection, so only a new one shows quickly that it is silent.

@@ -50,11 +50,13 @@ void warn_of_the_rest(Inventory rest, const Manifest& restored, const topology::
   for (const topology::User& user : restored.users) rest.users.erase(user.name);
   for (const auto& [name, number] : rest.keyspaces) {
     if (!is_open_in(before, name))
-      reporter.warn(fmt::format("not restored: the keyspace {0}; to get it, use --number {1} --ks {0}", name, number));
+      reporter.warn(
+          fmt::format("keyspace {0} was not restored; to restore it, use --number {1} --ks {0}", name, number));
   }
   for (const auto& [name, number] : rest.users) {
     if (!before.users.contains(name) && topology::is_name(name))
-      reporter.warn(fmt::format("not restored: the user {}; to get it, use --number {} --skip-existing", name, number));
+      reporter.warn(
+          fmt::format("user {} was not restored; to restore it, use --number {} --skip-existing", name, number));
   }
 }
 
@@ -70,11 +72,14 @@ Result<void> skip_existing(Manifest& manifest, const topology::Catalog& catalog,
   if (!open.empty() && !is_wanted && !is_repeated) {
     const std::string others =
         left.empty() ? "" : fmt::format(" restore only {} (--skip-existing),", fmt::join(left, ", "));
-    return fail(Code::already_exists,
-                fmt::format("the keyspace {0} exists. Restore beside it (--ks {0} --as NAME),{1} or drop it",
-                            open.front(), others));
+    return fail(
+        Code::already_exists,
+        fmt::format(
+            "keyspace {0} already exists. Restore it under another name (--ks {0} --as NAME),{1} or drop it first",
+            open.front(), others));
   }
-  for (const std::string& name : open) reporter.warn(fmt::format("the keyspace {} exists, and stays as it is", name));
+  for (const std::string& name : open)
+    reporter.warn(fmt::format("keyspace {} already exists and is left unchanged", name));
   manifest.skipped = open;
   std::erase_if(manifest.keyspaces, [&](const SavedKeyspace& saved) { return is_open_in(catalog, saved.spec.name); });
   return {};
@@ -86,9 +91,11 @@ Result<Manifest> select(Manifest manifest, const RestoreOptions& options, const 
     if (std::ranges::any_of(manifest.keyspaces, [&](const SavedKeyspace& saved) { return saved.spec.name == name; }))
       continue;
     const std::string other =
-        inventory.keyspaces.contains(name) ? fmt::format("; --number {} has it", inventory.keyspaces.at(name)) : "";
+        inventory.keyspaces.contains(name)
+            ? fmt::format("; use --number {} for a backup that contains it", inventory.keyspaces.at(name))
+            : "";
     return fail(Code::unknown_keyspace,
-                fmt::format("backup {} holds no keyspace '{}'{}", manifest.number, name, other));
+                fmt::format("backup {} contains no keyspace '{}'{}", manifest.number, name, other));
   }
   if (!options.keyspaces.empty())
     std::erase_if(manifest.keyspaces, [&](const SavedKeyspace& saved) {
@@ -96,7 +103,7 @@ Result<Manifest> select(Manifest manifest, const RestoreOptions& options, const 
     });
   if (!options.keyspaces.empty() || !options.new_name.empty()) manifest.users.clear();
   if (!options.new_name.empty() && manifest.keyspaces.size() != 1)
-    return fail(Code::invalid, "a new name is for one keyspace; choose it with --ks");
+    return fail(Code::invalid, "--as renames a single keyspace; choose it with --ks");
   for (SavedKeyspace& saved : manifest.keyspaces) {
     topology::KeyspaceSpec& spec = saved.spec;
     if (!options.new_name.empty()) spec.name = options.new_name;
@@ -140,9 +147,9 @@ Result<void> await_owners(const topology::Catalog& catalog, const topology::Keys
     for (auto reply = admin.status(); !reply || !has_all_copies(node, reply->status.replicas, keyspace);
          reply = admin.status()) {
       if (steady_now() > end)
-        return fail(
-            Code::level_unreachable,
-            fmt::format("an ap keyspace is restored on all its owners, but {} does not answer", to_string(node)));
+        return fail(Code::level_unreachable,
+                    fmt::format("restoring an ap keyspace requires all of its replicas, but {} is unreachable",
+                                to_string(node)));
       std::this_thread::sleep_for(owners_poll_period);
     }
   }
@@ -179,10 +186,10 @@ Result<void> compare(Nodes& nodes, const SavedKeyspace& saved, const topology::K
     TRY(add_to(found, live.records, "comparing " + keyspace.name, reporter));
   }
   if (found.hash != saved.digest().hash)
-    return fail(Code::corruption, "what the nodes hold has another hash than the backup");
+    return fail(Code::corruption, "the hash of the restored data does not match the backup");
   if (found.keys < saved.digest().keys)
-    reporter.warn(fmt::format("{}: the time to live of {} keys has ended since the backup", keyspace.name,
-                              saved.digest().keys - found.keys));
+    reporter.warn(
+        fmt::format("{}: {} keys have expired since the backup", keyspace.name, saved.digest().keys - found.keys));
   return {};
 }
 
@@ -196,7 +203,8 @@ Result<void> restore_keyspace(Client& client, AdminClient& admin, const std::str
   const topology::Keyspace* keyspace = catalog.find(name);
   if (keyspace == nullptr || !keyspace->is_restoring) {
     TRY(admin.drop_keyspace(name));
-    return fail(Code::unsupported, "this node runs an earlier release, which cannot restore; upgrade all nodes first");
+    return fail(Code::unsupported,
+                "this node runs an earlier release, which cannot restore backups; upgrade all nodes first");
   }
   if (keyspace->mode == Mode::ap) TRY(await_owners(catalog, *keyspace));
   RemoteNodes nodes(client);
@@ -222,7 +230,7 @@ Result<void> verify(const std::string& folder, const std::vector<SavedKeyspace>&
       TRY(add_to(found, read_saved(folder, saved.spec.mode, partition), "verifying " + saved.spec.name, reporter));
     if (found != saved.digest())
       return fail(Code::corruption,
-                  fmt::format("the files of {} have another hash than the manifest", saved.spec.name));
+                  fmt::format("the files of {} do not match the hash in the manifest", saved.spec.name));
   }
   return {};
 }
@@ -237,7 +245,7 @@ Result<Manifest> restore(Client& client, AdminClient& admin, const RestoreOption
   TRY(verify(options.folder, manifest.keyspaces, reporter));
   for (const topology::User& user : manifest.users) {
     if (before.users.contains(user.name) && before.users.at(user.name) != user) {
-      reporter.warn(fmt::format("the user {} exists, and stays as it is", user.name));
+      reporter.warn(fmt::format("user {} already exists and is left unchanged", user.name));
     } else {
       TRY(admin.change_users({.kind = topology::UserChange::Kind::add, .user = user}));
     }

@@ -19,7 +19,7 @@ bool is_ipv6(const std::string& host) {
 }  // namespace
 
 Result<Address> parse_address(std::string_view text) {
-  constexpr const char* example = "write host:port, such as 127.0.0.1:7001 or [::1]:7001";
+  constexpr const char* example = "use host:port, such as 127.0.0.1:7001 or [::1]:7001";
   const auto colon = text.rfind(':');
   if (colon == std::string_view::npos || colon == 0) return fail(Code::invalid, example);
   Address address{.host = std::string(text.substr(0, colon))};
@@ -41,7 +41,7 @@ Result<void> check_endpoint(const std::string& text) {
   }
   const auto address = parse_address(text);
   if (address) return {};
-  return fail(Code::invalid, fmt::format("'{}' is no address of a node: {}", text, address.error().detail));
+  return fail(Code::invalid, fmt::format("'{}' is not a valid node address: {}", text, address.error().detail));
 }
 
 std::string to_string(const Address& address) {

@@ -28,7 +28,7 @@ void put_u32(std::string& out, std::uint32_t value) { put_memory_of(out, __built
 void put_u64(std::string& out, std::uint64_t value) { put_memory_of(out, __builtin_bswap64(value)); }
 
 Result<ByteView> KeyReader::take(std::size_t size) {
-  if (rest_.size() < size) return fail(Code::corruption, "key is shorter than its layout");
+  if (rest_.size() < size) return fail(Code::corruption, "stored key is too short");
   const ByteView taken = rest_.substr(0, size);
   rest_.remove_prefix(size);
   return taken;

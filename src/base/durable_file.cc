@@ -30,7 +30,7 @@ Result<DurableFile> DurableFile::create(const std::string& path, Readers readers
   std::error_code absent;
   const auto present = std::filesystem::status(path, absent);
   if (!absent && !std::filesystem::is_regular_file(present))
-    return fail(Code::invalid, path + " is no ordinary file, and is not replaced");
+    return fail(Code::invalid, path + " is not a regular file; refusing to replace it");
   DurableFile made;
   const std::string behind_links = std::filesystem::canonical(path, absent);
   made.path_ = absent ? path : behind_links;

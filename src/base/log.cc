@@ -55,7 +55,7 @@ class LineSink final : public spdlog::sinks::base_sink<spdlog::details::null_mut
   void sink_it_(const spdlog::details::log_msg& message) override {
     spdlog::memory_buf_t line;
     formatter_->format(message, line);
-    if (!file_.write({line.data(), line.size()})) throw spdlog::spdlog_ex("a line is lost");
+    if (!file_.write({line.data(), line.size()})) throw spdlog::spdlog_ex("cannot write a log line");
   }
   void flush_() override {}
 
@@ -173,7 +173,7 @@ class Writer {
   void tell_omitted(Time now) {
     for (LogPace::Omitted& omitted : pace_.take_omitted(now)) {
       tell(std::move(omitted.event),
-           fmt::format("{} more such lines were left out; the last: {}", omitted.lines, omitted.last));
+           fmt::format("{} similar lines were suppressed; the last: {}", omitted.lines, omitted.last));
     }
   }
 

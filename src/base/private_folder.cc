@@ -14,7 +14,7 @@ namespace {
 Result<mode_t> mode_of(const std::string& path) {
   struct stat now {};
   if (::stat(path.c_str(), &now) == 0) return now.st_mode & ALLPERMS;
-  return fail(Code::io, fmt::format("cannot look at {}: {}", path, std::strerror(errno)));
+  return fail(Code::io, fmt::format("cannot access {}: {}", path, std::strerror(errno)));
 }
 
 bool is_shared(mode_t mode) { return (mode & S_ISGID) != 0 && (mode & S_IRWXG) != 0; }
@@ -24,7 +24,7 @@ bool is_shared(mode_t mode) { return (mode & S_ISGID) != 0 && (mode & S_IRWXG) !
 Result<void> make_private_folder(const std::string& path) {
   std::error_code error;
   std::filesystem::create_directories(path, error);
-  if (error) return fail(Code::io, fmt::format("cannot make {}: {}", path, error.message()));
+  if (error) return fail(Code::io, fmt::format("cannot create {}: {}", path, error.message()));
   const mode_t mode = TRY(mode_of(path));
   const mode_t allowed = S_IRWXU | (is_shared(mode) ? S_ISGID | S_IRWXG : 0U);
   // chmod fails if the folder belongs to another account, as a mounted volume may. Leave it then.

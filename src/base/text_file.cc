@@ -51,9 +51,10 @@ Result<std::vector<char>> read_rest(std::FILE* file, const std::string& name) {
     bytes.resize(std::max(2 * size, 64 * limits::kibi));
     size += std::fread(bytes.data() + size, 1, bytes.size() - size, file);
     if (size > TextFile::held_bytes_max) {
-      return fail(Code::too_large, fmt::format("{} has more than {} MiB and would be held in memory; save it as a "
-                                               "file in UTF-8",
-                                               name, TextFile::held_bytes_max / limits::mebi));
+      return fail(
+          Code::too_large,
+          fmt::format("{} has more than {} MiB, too much to buffer in memory; save it as a regular file in UTF-8", name,
+                      TextFile::held_bytes_max / limits::mebi));
     }
   } while (size == bytes.size());
   bytes.resize(size);
@@ -63,7 +64,7 @@ Result<std::vector<char>> read_rest(std::FILE* file, const std::string& name) {
 Result<std::vector<char>> to_utf8(std::vector<char> bytes, const std::string& encoding, const std::string& name) {
   const iconv_t converter = ::iconv_open("UTF-8", encoding.c_str());
   if (converter == reinterpret_cast<iconv_t>(-1))
-    return fail(Code::invalid, fmt::format("no encoding is called '{}'; iconv -l lists them", encoding));
+    return fail(Code::invalid, fmt::format("unknown encoding '{}'; `iconv -l` lists the valid names", encoding));
   std::vector<char> text(bytes.size() + bytes.size() / 2 + 16);
   char* from = bytes.data();
   std::size_t left = bytes.size();
@@ -80,8 +81,8 @@ Result<std::vector<char>> to_utf8(std::vector<char> bytes, const std::string& en
   text.resize(size);
   if (error == 0) return text;
   return fail(Code::invalid,
-              fmt::format("{}:{}: byte {} of the file is no {}", name, 1 + std::count(text.begin(), text.end(), '\n'),
-                          bytes.size() - left + 1, encoding));
+              fmt::format("{}:{}: byte {} of the file is not valid {}", name,
+                          1 + std::count(text.begin(), text.end(), '\n'), bytes.size() - left + 1, encoding));
 }
 
 // Whether the next eight bytes are ASCII without a NUL, as nearly all are.
@@ -134,7 +135,7 @@ Result<void> TextFile::convert_to_utf8() {
   const std::string_view first = read_head();
   if (std::ferror(file_.get()) != 0) return unreadable();
   if (first.starts_with(archive_mark) && !options_.takes_bytes)
-    return fail(Code::invalid, name_ + " is a workbook or an archive and no text; save the sheet as CSV");
+    return fail(Code::invalid, name_ + " is a workbook or an archive, not a text file; save the sheet as CSV");
   const std::string encoding = options_.encoding.empty() ? guess_encoding(first) : options_.encoding;
   // UTF-8 is converted only to find invalid bytes, and `takes_bytes` accepts them.
   const bool stays = options_.takes_bytes && names_utf8(encoding);
@@ -208,7 +209,7 @@ Result<void> TextFile::check(std::string_view text) const {
     }
     const std::size_t length = text[at] == '\0' ? 0 : utf8_length(text.substr(at));
     if (length == 0) {
-      return refuse(fmt::format("byte {} of the line is 0x{:02X}, which is no UTF-8 text; {}", at + 1,
+      return refuse(fmt::format("byte {} of the line is 0x{:02X}, which is not valid UTF-8; {}", at + 1,
                                 static_cast<unsigned char>(text[at]), options_.way_out));
     }
     at += length;

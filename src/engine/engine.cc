@@ -202,32 +202,36 @@ Result<Findings> examine(const Options& options, const StoreDirectory& directory
   std::error_code ignored;
   if (fs::exists(options.path + "/CURRENT", ignored)) {
     if (!recorded) {
-      return fail(Code::corruption,
-                  "store " + options.path +
-                      ": the file 'witness' is missing, so a lost tail could not be seen; restore the "
-                      "directory from a backup, or give the node an empty one and let its peers refill it");
+      return fail(
+          Code::corruption,
+          "store " + options.path +
+              ": the file 'witness' is missing, so the node cannot check for lost writes; restore the directory from a "
+              "backup, or start the node with an empty one and rebuild it with `rift members replace`");
     }
     if (const auto checked = check_manifest(options.path, recorded->manifest); !checked) {
-      return fail(Code::corruption, "store " + options.path + ": " + checked.error().detail +
-                                        "; nothing was changed; restore the directory " +
-                                        "from a backup, or give the node an empty one and let its peers refill it");
+      return fail(Code::corruption,
+                  "store " + options.path + ": " + checked.error().detail +
+                      "; nothing was changed; restore the directory " +
+                      "from a backup, or start the node with an empty one and rebuild it with `rift members replace`");
     }
     const Findings found = TRY(inspect(options, recorded->batch));
     if (!found.lost.empty()) {
-      LOG_ERROR(options.log, "engine.amnesia", "store {}: {}; it is cut there and must be refilled by its peers",
+      LOG_ERROR(options.log, "engine.amnesia",
+                "store {}: {}; the log is truncated there, and the node must recover the lost writes from its peers",
                 directory.path(), directory.readable(found.lost));
     } else if (found.dropped > 0) {
       LOG_WARN(options.log, "engine.torn_tail",
-               "store {}: {} batches behind a torn one are dropped; none of them was durable", directory.path(),
+               "store {}: discarded {} batches after a torn write; none of them was durable", directory.path(),
                found.dropped);
     }
     return found;
   }
   // A crash during the creation of the store may leave files, but no durable data.
   if (recorded.value_or(DurableMark{}).batch > 0 || has_tables(options.path)) {
-    return fail(Code::corruption, "store " + options.path +
-                                      ": the file CURRENT is missing, but data was stored here; restore the directory "
-                                      "from a backup, or give the node an empty one and let its peers refill it");
+    return fail(Code::corruption,
+                "store " + options.path +
+                    ": the file CURRENT is missing, but data was stored here; restore the directory from a backup, or "
+                    "start the node with an empty one and rebuild it with `rift members replace`");
   }
   return Findings{};
 }
@@ -252,9 +256,11 @@ Result<void> open_database(const Options& options, Database& database, std::uint
   const auto read = raw->Get(rocksdb::ReadOptions(), raw->DefaultColumnFamily(), marker_key, &stored);
   const auto marker = read.ok() ? decode_marker(stored) : Marker{};
   if ((!read.ok() && !read.IsNotFound()) || !marker || marker->number != last_valid) {
-    return fail(Code::corruption, "store " + options.path + " was recovered to another batch than was found in it (" +
+    return fail(Code::corruption, "store " + options.path +
+                                      " did not recover to the last valid batch in its write-ahead log (" +
                                       read.ToString() +
-                                      "); restore it from a backup, or let the node's peers refill it");
+                                      "); restore the directory from a backup, or start the node with an empty one and "
+                                      "rebuild it with `rift members replace`");
   }
   return {};
 }
@@ -271,7 +277,7 @@ Result<void> write_losses(const std::vector<Options::DataLossRecord>& records, s
   rocksdb::WriteOptions synced;
   synced.sync = true;
   if (status.ok()) status = database.db->Write(synced, &batch);
-  if (!status.ok()) return tl::unexpected(to_error(status, "cannot write down that the store has forgotten"));
+  if (!status.ok()) return tl::unexpected(to_error(status, "cannot record that the store has lost writes"));
   return {};
 }
 
@@ -303,7 +309,7 @@ class RocksEngine::Impl {
         disk_(DiskThread::Options{.sync_log = [db = database_->db.get()]() -> Result<void> {
                                     const auto status = db->SyncWAL();
                                     if (!status.ok())
-                                      return tl::unexpected(to_error(status, "a sync of the log failed"));
+                                      return tl::unexpected(to_error(status, "cannot sync the write-ahead log"));
                                     return {};
                                   },
                                   .applied = applied_,
@@ -348,7 +354,7 @@ class RocksEngine::Impl {
   std::unique_ptr<env::Snapshot> pin() { return std::make_unique<PinnedView>(database_); }
 
   Result<void> apply(const env::WriteBatch& batch) {
-    if (database_->failure.failed()) return fail(Code::io, "the store has failed before");
+    if (database_->failure.failed()) return fail(Code::io, "the store is unusable after an earlier failure");
     if (batch.empty()) return {};
     look_at_disk(batch.bytes());
     // A node that starts on a full disk must write a few small records before it can accept
@@ -478,7 +484,7 @@ class RocksEngine::Impl {
   }
 
   // The only error that is not fatal: the shard loop keeps the batch and applies it later.
-  static Result<void> refuse() { return fail(Code::overloaded, "the disk has no room for the store's log"); }
+  static Result<void> refuse() { return fail(Code::overloaded, "the disk has no space for the write-ahead log"); }
 
   std::shared_ptr<Database> database_;
   rocksdb::WriteBatch scratch_;         // the current batch in RocksDB's form
@@ -508,7 +514,7 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::create(const Options& asked) {
   const auto database = std::make_shared<Database>(options, std::move(directory));
   auto impl = Impl::open(options, database);
   if (!impl) return fail(impl.error().code, database->directory->readable(impl.error().detail));
-  LOG_INFO(options.log, "engine.open", "store {} holds {} batches", asked.path, (*impl)->stats().last_batch);
+  LOG_INFO(options.log, "engine.open", "opened store {} at write batch {}", asked.path, (*impl)->stats().last_batch);
   return std::unique_ptr<RocksEngine>(new RocksEngine(std::move(*impl)));
 }
 

@@ -22,10 +22,10 @@ void Failure::report(const Error& error) {
   if (failed_.exchange(true, std::memory_order_acq_rel)) return;
   const auto in_place = directory_.check();
   const Error cause = in_place ? Error{error.code, directory_.readable(error.detail)} : in_place.error();
-  LOG_ERROR(log_, "engine.fatal", "{} ({}); the process ends now and nothing is retried: {}", cause.detail,
-            to_string(cause.code),
+  LOG_ERROR(log_, "engine.fatal", "{} ({}); the node is exiting: {}", cause.detail, to_string(cause.code),
             in_place ? "check the disk, then start the node again"
-                     : "put the store back, or give the node an empty directory and let its peers refill it");
+                     : "put the data directory back, or start the node with an empty one and rebuild it with `rift "
+                       "members replace`");
   if (on_fatal_) {
     on_fatal_(cause);
     return;

@@ -13,7 +13,7 @@ using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 
-IOStatus no_space() { return IOStatus::NoSpace("No space left on device", "the fault board fills the disk"); }
+IOStatus no_space() { return IOStatus::NoSpace("No space left on device", "injected fault"); }
 
 // Runs `call`, a sync by RocksDB that returns a status.
 template <class F>
@@ -24,7 +24,7 @@ IOStatus sync(DiskFaults& faults, const std::string& path, F call) {
     return status.ok();
   });
   if (is_synced || !status.ok()) return status;
-  return IOStatus::IOError("the fault board fails the sync of " + path, std::strerror(EIO));
+  return IOStatus::IOError("injected fault: cannot sync " + path, std::strerror(EIO));
 }
 
 // A file that RocksDB writes. It only ever appends.

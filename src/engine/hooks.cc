@@ -115,7 +115,9 @@ class CompactionOutput final : public rocksdb::FSWritableFileOwnerWrapper {
 
  private:
   bool is_full() const { return room_.free() < room_.flush_reserve(); }
-  static rocksdb::IOStatus refusal() { return rocksdb::IOStatus::NoSpace("what is left is kept for the log"); }
+  static rocksdb::IOStatus refusal() {
+    return rocksdb::IOStatus::NoSpace("the remaining space is reserved for the write-ahead log");
+  }
   const Room& room_;
 };
 
@@ -162,7 +164,7 @@ class Hooks::Listener final : public rocksdb::EventListener {
     }
     if (status->IsNoSpace() && reason == Reason::kCompaction) {
       if (!is_shortage_logged_.exchange(true))
-        LOG_WARN(parts_.log, "engine.no_room", "{}", why(*status, "a compaction waits"));
+        LOG_WARN(parts_.log, "engine.no_room", "{}", why(*status, "a compaction is waiting for disk space"));
       *status = rocksdb::Status::OK();  // otherwise the next flush would fail with this error too
       return;
     }
@@ -173,10 +175,10 @@ class Hooks::Listener final : public rocksdb::EventListener {
     if (status->IsNoSpace() && (!is_log || (reason == Reason::kWriteCallback && is_suspended()))) {
       if (!is_suspended_.exchange(true))
         LOG_ERROR(parts_.log, "engine.suspended", "{}",
-                  why(*status, "the store takes no writes until the disk has room"));
+                  why(*status, "the store rejects writes until disk space is freed"));
       return;
     }
-    parts_.failure.report(to_error(*status, "background work of the store failed"));
+    parts_.failure.report(to_error(*status, "a background flush or compaction failed"));
   }
   // Comes before OnBackgroundError(), which does not name the table.
   void OnSubcompactionCompleted(const rocksdb::SubcompactionJobInfo& info) override {
@@ -184,7 +186,7 @@ class Hooks::Listener final : public rocksdb::EventListener {
   }
   void OnErrorRecoveryEnd(const rocksdb::BackgroundErrorRecoveryInfo& info) override {
     if (!info.new_bg_error.ok() || !is_suspended_.exchange(false)) return;
-    LOG_INFO(parts_.log, "engine.resumed", "the disk has room again; the store takes writes");
+    LOG_INFO(parts_.log, "engine.resumed", "disk space is available again; the store accepts writes");
   }
   // Each thread reports its own changes after it has released RocksDB's lock, so the end of a stall
   // may be reported before its beginning. A report only says that the state must be read again.

@@ -16,7 +16,8 @@ namespace {
 constexpr std::size_t reported_gaps_max = 10'000;  // far more than is worth reporting
 
 constexpr const char* advice =
-    "restore the directory from a backup, or give the node an empty one and let its peers refill it";
+    "restore the directory from a backup, or start the node with an empty one and rebuild it with `rift members "
+    "replace`";
 
 // Finds the marker, which is the first operation of every batch. Only RocksDB writes a batch
 // without operations: into the first log after a recovery that stopped at a torn record.
@@ -92,10 +93,9 @@ Result<std::vector<std::string>> known_families(const Options& options) {
     bool known = name == rocksdb::kDefaultColumnFamilyName;
     for (std::size_t i = 0; i < env::table_count; ++i) known = known || name == table_name(static_cast<env::Table>(i));
     if (!known) {
-      return fail(Code::corruption,
-                  fmt::format("store {} has a table '{}' that this version does not know; start it with the version "
-                              "that made it",
-                              options.path, name));
+      return fail(Code::corruption, fmt::format("store {} has a table '{}' that this version does not know; start the "
+                                                "node with the version that created it",
+                                                options.path, name));
     }
   }
   return found;
@@ -115,7 +115,7 @@ void MarkerChain::observe(const Marker& marker, const std::string& file) {
 }
 
 void MarkerChain::stranger(const std::string& file) {
-  if (disorder_.empty()) disorder_ = file + ": a record without a batch number";
+  if (disorder_.empty()) disorder_ = file + ": a record has no batch number";
 }
 
 Result<MarkerChain::Verdict> MarkerChain::judge(std::uint64_t flushed, std::uint64_t recorded) const {
@@ -127,10 +127,11 @@ Result<MarkerChain::Verdict> MarkerChain::judge(std::uint64_t flushed, std::uint
   verdict.durable = durable;
   verdict.last_valid = gap == gaps_.end() ? std::max(flushed, last_.number) : std::max(flushed, gap->before);
   if (durable <= verdict.last_valid) return verdict;
-  verdict.lost = gap == gaps_.end()
-                     ? fmt::format("the log ends at batch {}, but batch {} was durable", verdict.last_valid, durable)
-                     : fmt::format("batches {} to {} are missing from the log before {}, but batch {} was durable",
-                                   verdict.last_valid + 1, gap->after - 1, gap->file, durable);
+  verdict.lost =
+      gap == gaps_.end()
+          ? fmt::format("the write-ahead log ends at batch {}, but batch {} was durable", verdict.last_valid, durable)
+          : fmt::format("batches {} to {} are missing from the write-ahead log before {}, but batch {} was durable",
+                        verdict.last_valid + 1, gap->after - 1, gap->file, durable);
   return verdict;
 }
 
@@ -157,7 +158,8 @@ Result<Findings> inspect(const Options& options, std::uint64_t recorded) {
   std::string stored;
   const auto read = db->Get(rocksdb::ReadOptions(), db->DefaultColumnFamily(), marker_key, &stored);
   for (auto* handle : handles) db->DestroyColumnFamilyHandle(handle);
-  if (!read.ok() && !read.IsNotFound()) return tl::unexpected(to_error(read, where + " has lost its batch number"));
+  if (!read.ok() && !read.IsNotFound())
+    return tl::unexpected(to_error(read, where + ": cannot read the last batch number"));
   const auto flushed = read.ok() ? decode_marker(stored) : Marker{};
   if (!flushed) return fail(Code::corruption, where + " has an unreadable batch number; " + advice);
 

@@ -85,16 +85,17 @@ Result<ManifestMark> mark_manifest(const std::string& store, const ManifestMark&
 
 Result<void> check_manifest(const std::string& store, const ManifestMark& mark) {
   const auto number = current_number(store);
-  if (!number) return fail(Code::corruption, store + "/CURRENT is damaged");
+  if (!number) return fail(Code::corruption, store + "/CURRENT is corrupt");
   if (*number < mark.number)
-    return fail(Code::corruption, fmt::format("{}/CURRENT names an older manifest than was durable", store));
+    return fail(Code::corruption,
+                fmt::format("{}/CURRENT points to an older manifest than the last one synced", store));
   if (*number > mark.number) return {};  // RocksDB completes a new manifest before CURRENT names it
   const std::string path = file_name(store, *number);
   const File file(path);
   if (file.descriptor() < 0) return fail(Code::corruption, path + " is missing");
   const auto hash = hash_prefix(file.descriptor(), mark.bytes);
-  if (!hash) return fail(Code::corruption, path + " has lost its end");
-  if (*hash != mark.hash) return fail(Code::corruption, path + " is damaged");
+  if (!hash) return fail(Code::corruption, path + " is truncated");
+  if (*hash != mark.hash) return fail(Code::corruption, path + " is corrupt");
   return {};
 }
 

@@ -129,8 +129,8 @@ bool Reclaimer::merge(Spans& spans) {
     }
   }
   if ((failed.ok() && is_empty(spans)) || is_merge_cancelled_) return true;
-  LOG_WARN(log_, "engine.not_reclaimed", "what was deleted still takes space: {}",
-           failed.ok() ? "there is no room to merge it" : failed.ToString());
+  LOG_WARN(log_, "engine.not_reclaimed", "cannot reclaim the disk space of deleted data: {}",
+           failed.ok() ? "not enough free space for a compaction" : failed.ToString());
   return false;
 }
 

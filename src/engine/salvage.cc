@@ -75,14 +75,14 @@ class Copy {
   Result<void> add(const rocksdb::Slice& key, const rocksdb::Slice& value) {
     if (!file_) {
       file_.emplace(rocksdb::EnvOptions(), options_);
-      TRY(check(file_->Open(folder_ + "/" + std::to_string(++files_)), "cannot begin a copy"));
+      TRY(check(file_->Open(folder_ + "/" + std::to_string(++files_)), "cannot create the salvage file"));
     }
-    TRY(check(file_->Put(key, value), "cannot write the copy"));
+    TRY(check(file_->Put(key, value), "cannot write the salvage file"));
     return file_->FileSize() < options_.target_file_size_base ? Result<void>() : end_file();
   }
   // Syncs the file.
   Result<void> end_file() {
-    if (file_) TRY(check(file_->Finish(), "cannot write the copy"));
+    if (file_) TRY(check(file_->Finish(), "cannot write the salvage file"));
     file_.reset();
     return {};
   }
@@ -168,7 +168,7 @@ class DamagedTable {
       gaps_.push_back({.first = next, .last = end_of_gap(next)});
       if (gaps_.back().last == end) return {};
     }
-    return fail(Code::corruption, fmt::format("the table is damaged in more than {} places", gaps_max));
+    return fail(Code::corruption, fmt::format("the table is corrupt in more than {} places", gaps_max));
   }
 
   rocksdb::DB& db_;
@@ -189,7 +189,7 @@ Salvage::Salvage(const Options& options, const StoreDirectory& directory)
 
 void Salvage::note(const std::string& table, const std::string& why) {
   if (!options_ || !options_->reopen || table != table_name(options_->table) || is_noted_.exchange(true)) return;
-  LOG_ERROR(log_, "engine.damaged", "table {}: {}; the store is opened again to save what is readable", table,
+  LOG_ERROR(log_, "engine.damaged", "table {}: {}; reopening the store to salvage the readable data", table,
             directory_.readable(why));
   options_->reopen();
 }
@@ -207,8 +207,9 @@ Result<void> Salvage::run(rocksdb::DB& db, rocksdb::ColumnFamilyHandle*& family,
   if (exists(path_of(finished_name))) {
     TRY(replace(db, family));
   } else if (!prepared) {
-    LOG_ERROR(log_, "engine.not_salvaged", "table {} stays damaged, and is not compacted until the next start: {}",
-              family->GetName(), directory_.readable(prepared.error().detail));
+    LOG_ERROR(log_, "engine.not_salvaged",
+              "table {} is still corrupt, and will not be compacted until the next start: {}", family->GetName(),
+              directory_.readable(prepared.error().detail));
     options_.reset();
     return {};
   }
@@ -217,7 +218,8 @@ Result<void> Salvage::run(rocksdb::DB& db, rocksdb::ColumnFamilyHandle*& family,
 
 // Copies even if it finds no gap: the damage may be where only a compaction reads.
 Result<void> Salvage::prepare(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& family, const RecordGaps& record_gaps) {
-  LOG_WARN(log_, "engine.salvaging", "table {} is copied; that takes as long as reading it", family.GetName());
+  LOG_WARN(log_, "engine.salvaging", "salvaging table {}: copying all of its readable records, which may take a while",
+           family.GetName());
   const std::string folder = path_of(unfinished_name);
   TRY(remove_folder(folder));
   TRY(make_directories(folder));
@@ -225,14 +227,14 @@ Result<void> Salvage::prepare(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& fami
   const auto gaps = TRY(DamagedTable(db, family).copy_to(copy));
   for (const env::Range& only : options_->only_copies) {
     if (std::ranges::none_of(gaps, [&](const env::Range& gap) { return overlap(gap, only); })) continue;
-    return fail(
-        Code::corruption,
-        "the damage may hit a keyspace with one copy; read from it what you need, drop it, and start the node again");
+    return fail(Code::corruption,
+                "the corruption may affect a keyspace with a single replica; export the data that you need, drop the "
+                "keyspace, and restart the node");
   }
   TRY(copy.end_file());
   TRY(sync_directory(folder));
   TRY(record_gaps(gaps));
-  LOG_WARN(log_, "engine.salvaged", "table {}: ranges of keys that were unreadable: {}", family.GetName(), gaps.size());
+  LOG_WARN(log_, "engine.salvaged", "salvaged table {}; unreadable key ranges: {}", family.GetName(), gaps.size());
   return rename_durably(folder, path_of(finished_name));
 }
 
@@ -244,13 +246,14 @@ Result<void> Salvage::replace(rocksdb::DB& db, rocksdb::ColumnFamilyHandle*& fam
     files.push_back(it->path());
   TRY(check(error, path_of(finished_name)));
 
-  TRY(check(db.DropColumnFamily(family), "cannot drop the damaged table"));
+  TRY(check(db.DropColumnFamily(family), "cannot drop the corrupt table"));
   rocksdb::ColumnFamilyHandle* fresh = nullptr;
   TRY(check(db.CreateColumnFamily(db.GetOptions(family), family->GetName(), &fresh), "cannot create the table"));
   db.DestroyColumnFamilyHandle(std::exchange(family, fresh)).PermitUncheckedError();
   rocksdb::IngestExternalFileOptions unchanged;
   unchanged.write_global_seqno = false;
-  if (!files.empty()) TRY(check(db.IngestExternalFile(family, files, unchanged), "cannot fill the table"));
+  if (!files.empty())
+    TRY(check(db.IngestExternalFile(family, files, unchanged), "cannot load the salvaged data into the table"));
   TRY(rename_durably(path_of(finished_name), path_of(unfinished_name)));
   return remove_folder(path_of(unfinished_name));
 }

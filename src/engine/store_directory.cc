@@ -61,7 +61,7 @@ void StoreDirectory::keep_from_cleaners() const { (void)::flock(directory_.descr
 
 Result<StoreDirectory::Opened> StoreDirectory::identify(int descriptor, const std::string& name) const {
   struct stat found {};
-  if (::fstat(descriptor, &found) != 0) return fail(Code::io, "cannot look at " + name + ": " + std::strerror(errno));
+  if (::fstat(descriptor, &found) != 0) return fail(Code::io, "cannot access " + name + ": " + std::strerror(errno));
   return Opened{.descriptor = descriptor, .device = found.st_dev, .inode = found.st_ino};
 }
 
@@ -96,9 +96,8 @@ void StoreDirectory::drop(const std::string& name) {
 
 Result<void> StoreDirectory::check() const {
   const auto gone = [](const std::string& what) {
-    return fail(Code::io,
-                what + " was removed, renamed or replaced while the node was running: what it writes now would be " +
-                    "gone after a restart");
+    return fail(Code::io, what + " was removed, renamed or replaced while the node was running: new writes would be " +
+                              "lost after a restart");
   };
   // Other errors, such as a lack of memory or permission, prove nothing.
   const auto is_gone = [](int looked, const Opened& file, const struct stat& found) {

@@ -86,8 +86,8 @@ Result<Slot> newest(int file, const std::string& path) {
   if (best) return *best;
   return fail(Code::corruption,
               path +
-                  " is damaged: how much of the store is durable is not known; restore the directory from a "
-                  "backup, or give the node an empty one and let its peers refill it");
+                  " is corrupt, so the node cannot check for lost writes; restore the directory from a backup, or "
+                  "start the node with an empty one and rebuild it with `rift members replace`");
 }
 
 }  // namespace

@@ -17,7 +17,7 @@ constexpr std::uint64_t board_magic = 0x6472616f62746672;  // "rftboard"
 constexpr std::uint32_t board_version = 1;
 
 Error io_error(const std::string& what, const std::string& path) {
-  return Error{Code::io, "cannot " + what + " the fault board " + path + ": " + std::strerror(errno)};
+  return Error{Code::io, "cannot " + what + " the fault injection file " + path + ": " + std::strerror(errno)};
 }
 
 // Closes the file at the end of a scope. A mapping stays valid without it.
@@ -59,7 +59,8 @@ Result<std::unique_ptr<FaultBoard>> FaultBoard::create(const std::string& path) 
   std::uint64_t magic = 0;
   const ssize_t found = ::pread(file.descriptor, &magic, sizeof magic, 0);
   if (found < 0) return tl::unexpected(io_error("read", path));
-  if (found != 0 && magic != board_magic) return fail(Code::invalid, path + " exists and is no fault board");
+  if (found != 0 && magic != board_magic)
+    return fail(Code::invalid, path + " exists and is not a fault injection file");
   // Written, not mapped: on a full disk, the first access to a page without a block is a SIGBUS.
   const Fields fresh;
   if (::pwrite(file.descriptor, &fresh, sizeof fresh, 0) != static_cast<ssize_t>(sizeof fresh))
@@ -72,11 +73,12 @@ Result<std::unique_ptr<const FaultBoard>> FaultBoard::open(const std::string& pa
   if (file.descriptor < 0) return tl::unexpected(io_error("open", path));
   struct stat info {};
   if (::fstat(file.descriptor, &info) != 0) return tl::unexpected(io_error("read", path));
-  if (info.st_size < static_cast<off_t>(sizeof(Fields))) return fail(Code::invalid, path + " is no fault board");
+  if (info.st_size < static_cast<off_t>(sizeof(Fields)))
+    return fail(Code::invalid, path + " is not a fault injection file");
   std::unique_ptr<const FaultBoard> board(new FaultBoard(*TRY(map(file.descriptor, PROT_READ, path))));
-  if (board->fields_.magic != board_magic) return fail(Code::invalid, path + " is no fault board");
+  if (board->fields_.magic != board_magic) return fail(Code::invalid, path + " is not a fault injection file");
   if (board->fields_.version != board_version)
-    return fail(Code::invalid, path + " is a fault board of another version of RiftKV");
+    return fail(Code::invalid, path + " is a fault injection file from another version of RiftKV");
   return board;
 }
 

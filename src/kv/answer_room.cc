@@ -25,8 +25,8 @@ AdmittedAnswer AnswerRoom::admit(Response response) {
   if (!has_room && answer.response.more) {
     answer.is_denied = true;
   } else if (!has_room && may_be_refused(answer.response)) {
-    answer.response =
-        refuse_for_room(answer.response, fmt::format("more than {} bytes of answers wait in this node", bytes_max_));
+    answer.response = refuse_for_room(
+        answer.response, fmt::format("more than {} bytes of responses are queued on this node", bytes_max_));
   } else {
     answer.place = hold(bytes);
   }
@@ -39,8 +39,8 @@ bool may_be_refused(const Response& response) {
 }
 
 Response refuse_for_room(const Response& response, const std::string& why) {
-  Response refusal =
-      refuse(response.id, Code::overloaded, why, "ask for fewer or smaller values at once, and read the answers");
+  Response refusal = refuse(response.id, Code::overloaded, why,
+                            "request fewer or smaller values at a time, and read the pending responses");
   refusal.receipt.asked = response.receipt.asked;
   refusal.receipt.served_by = response.receipt.served_by;
   refusal.receipt.leader = response.receipt.leader;

@@ -20,7 +20,7 @@ std::size_t room_for_peers(const env::Space& disk) {
 
 std::string describe_full_disk(NodeId node, const env::Space& space) {
   if (space.reserve_bytes == 0) return fmt::format("the disk of {} is full", to_string(node));
-  return fmt::format("the disk of {} is full: {} MiB are free, and the store keeps {} MiB for its own work",
+  return fmt::format("the disk of {} is full: {} MiB are free, and {} MiB are reserved for the storage engine",
                      to_string(node), space.free_bytes / limits::mebi, space.reserve_bytes / limits::mebi);
 }
 

@@ -22,6 +22,6 @@ constexpr std::size_t full_disk_batch_bytes_max = 2 * limits::mebi;
 std::size_t room_for_peers(const env::Space& disk);
 
 std::string describe_full_disk(NodeId node, const env::Space& space);
-inline constexpr const char* full_disk_hint = "delete keys, which is still taken, or make room on the disk";
+inline constexpr const char* full_disk_hint = "delete keys (deletes are still accepted), or free disk space";
 
 }  // namespace rift

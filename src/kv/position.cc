@@ -42,7 +42,7 @@ Result<WatchPosition> parse_watch_position(std::string_view text) {
   for (bool has_more = !text.empty(); has_more;) {
     const std::size_t comma = text.find(',');
     if (position.size() == limits::partitions_per_keyspace_max || !add_entry(text.substr(0, comma), position))
-      return fail(Code::invalid, "this is no position of a watch, such as 3:120,4:77; pass on what a watch has told");
+      return fail(Code::invalid, "invalid watch position; use one that a watch has reported, such as 3:120,4:77");
     has_more = comma != std::string_view::npos;
     if (has_more) text.remove_prefix(comma + 1);
   }

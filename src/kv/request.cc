@@ -39,7 +39,7 @@ Result<void> validate_key(ByteView key) {
 
 Result<void> validate_ttl(Duration ttl) {
   if (ttl >= Duration::zero() && ttl <= limits::ttl_max) return {};
-  return fail(Code::invalid, fmt::format("the time to live must be between 0 and {} s", to_seconds(limits::ttl_max)));
+  return fail(Code::invalid, fmt::format("the TTL must be between 0 and {} s", to_seconds(limits::ttl_max)));
 }
 
 Result<void> validate_condition(const Condition& condition) {
@@ -50,13 +50,15 @@ Result<void> validate_condition(const Condition& condition) {
 // The verb of a step is a get by default, so a forgotten verb would write nothing, and say done.
 Result<void> validate_operands_of(const Step& step) {
   if (!step.value.empty() && step.verb != Verb::put)
-    return fail(Code::invalid, "a step has a value, but is no put: set its verb, or leave the value out");
+    return fail(Code::invalid,
+                "a transaction step has a value, but is not a put: set its `verb` field, or omit the value");
   if (step.delta != 0 && step.verb != Verb::increment)
-    return fail(Code::invalid, "a step has a delta, but is no increment: set its verb, or leave the delta out");
+    return fail(Code::invalid,
+                "a transaction step has a delta, but is not an increment: set its `verb` field, or omit the delta");
   if (step.ttl != Duration::zero() && step.verb != Verb::put && step.verb != Verb::increment)
-    return fail(Code::invalid, "a step has a time to live, but is no put or increment");
+    return fail(Code::invalid, "a transaction step has a TTL, but is not a put or increment");
   if (step.keeps_ttl && (step.verb != Verb::put || step.ttl != Duration::zero()))
-    return fail(Code::invalid, "only a put without a time to live can keep the old one");
+    return fail(Code::invalid, "only a put without a new TTL can keep the existing TTL");
   return {};
 }
 
@@ -65,11 +67,12 @@ Result<void> validate_steps(const std::vector<Step>& steps, Verb verb) {
     TRY(validate_key(step.key));
     TRY(validate_ttl(step.ttl));
     if (step.value.size() > limits::value_bytes_max)
-      return fail(Code::too_large, fmt::format("a value is above the limit of {} bytes", limits::value_bytes_max));
+      return fail(Code::too_large, fmt::format("a value exceeds the limit of {} bytes", limits::value_bytes_max));
     const bool is_step =
         step.verb == Verb::get || step.verb == Verb::put || step.verb == Verb::del || step.verb == Verb::increment;
     if (!is_step || (verb == Verb::multi_get && step.verb != Verb::get))
-      return fail(Code::invalid, "a step must be a get, put, delete or increment; of a multi-get, a get");
+      return fail(Code::invalid,
+                  "a transaction step must be a get, put, delete or increment; a multi-get allows only gets");
     TRY(validate_operands_of(step));
   }
   return {};
@@ -78,54 +81,59 @@ Result<void> validate_steps(const std::vector<Step>& steps, Verb verb) {
 Result<void> validate_merging(const Request& request) {
   const bool changes_set = request.verb == Verb::add || request.verb == Verb::remove;
   const std::size_t elements = request.operands ? request.operands->elements.size() : 0;
-  if (changes_set && elements == 0) return fail(Code::invalid, "nothing to do: no elements");
-  if (!changes_set && elements > 0) return fail(Code::invalid, "only add and remove have elements");
+  if (changes_set && elements == 0) return fail(Code::invalid, "add and remove need at least one element");
+  if (!changes_set && elements > 0) return fail(Code::invalid, "only add and remove accept elements");
   if (elements > limits::batch_ops_max)
-    return fail(Code::too_large, fmt::format("{} elements in one, the limit is {}", elements, limits::batch_ops_max));
+    return fail(Code::too_large,
+                fmt::format("the request has {} elements, the limit is {}", elements, limits::batch_ops_max));
   const bool has_context = request.operands && !request.operands->context.empty();
   if (has_context && request.verb != Verb::put && request.verb != Verb::del)
-    return fail(Code::invalid, "only a put or delete hands back a context");
+    return fail(Code::invalid, "only a put or delete accepts a causal context");
   return {};
 }
 
 Result<void> validate_operands(const Request& request) {
   const bool is_lock = request.verb == Verb::lock || request.verb == Verb::unlock;
-  if (is_lock && request.value.empty()) return fail(Code::invalid, "a lock has a holder: its name is empty");
+  if (is_lock && request.value.empty()) return fail(Code::invalid, "the name of the lock holder must not be empty");
   const bool needs_steps = request.verb == Verb::txn || request.verb == Verb::multi_get;
   if (!request.operands) {
-    if (needs_steps) return fail(Code::invalid, "nothing to do: no steps");
+    if (needs_steps) return fail(Code::invalid, "the transaction or multi-get has no operations");
     if (request.verb == Verb::increment) return fail(Code::invalid, "an increment needs a delta");
-    if (request.verb == Verb::lock) return fail(Code::invalid, "a lock needs a time to live");
+    if (request.verb == Verb::lock) return fail(Code::invalid, "a lock needs a TTL");
     return {};
   }
   const Operands& operands = *request.operands;
-  if (operands.range_end.size() > limits::key_bytes_max) return fail(Code::too_large, "the range's end is too long");
+  if (operands.range_end.size() > limits::key_bytes_max)
+    return fail(Code::too_large, "the end key of the range is too long");
   if (operands.cursor.size() > limits::key_bytes_max) return fail(Code::too_large, "the cursor is too long");
   if (!operands.cursor.empty() && request.verb != Verb::scan)
-    return fail(Code::invalid, "only a scan, or a watch that names no partition, goes on from a cursor");
+    return fail(Code::invalid, "only a scan, or a watch without a partition, accepts a cursor");
   if (operands.keys_max > limits::scan_page_keys_max)
-    return fail(Code::invalid, fmt::format("a page has at most {} keys", limits::scan_page_keys_max));
+    return fail(Code::invalid, fmt::format("a page can have at most {} keys", limits::scan_page_keys_max));
   TRY(validate_ttl(operands.ttl));
-  if (request.verb == Verb::lock && operands.ttl == Duration::zero())
-    return fail(Code::invalid, "a lock needs a time to live");
+  if (request.verb == Verb::lock && operands.ttl == Duration::zero()) return fail(Code::invalid, "a lock needs a TTL");
   const std::size_t steps = operands.then_steps.size() + operands.else_steps.size();
   const std::size_t total = steps + operands.compares.size();
   if (needs_steps ? steps == 0 : total > 0) {
-    return fail(Code::invalid, needs_steps ? "nothing to do: no steps" : "only a txn or multi-get has steps");
+    return fail(Code::invalid, needs_steps ? "the transaction or multi-get has no operations"
+                                           : "only a transaction or multi-get accepts steps");
   }
   const std::size_t most = request.verb == Verb::multi_get ? limits::batch_ops_max : limits::txn_operations_max;
-  if (total > most) return fail(Code::too_large, fmt::format("{} operations in one, the limit is {}", total, most));
+  if (total > most)
+    return fail(Code::too_large, fmt::format("the request has {} operations, the limit is {}", total, most));
   if (request.verb == Verb::multi_get && total > operands.then_steps.size())
-    return fail(Code::invalid, "a multi-get has keys only");
+    return fail(Code::invalid, "a multi-get accepts only keys, not comparisons or an else branch");
   for (const Compare& compare : operands.compares) {
     TRY(validate_key(compare.key));
     TRY(validate_condition(compare.condition));
-    if (compare.condition.kind == Condition::Kind::none) return fail(Code::invalid, "a compare without a condition");
+    if (compare.condition.kind == Condition::Kind::none)
+      return fail(Code::invalid, "a comparison in the transaction has no condition");
   }
   TRY(validate_steps(operands.then_steps, request.verb));
   TRY(validate_steps(operands.else_steps, request.verb));
   if (size_of(operands) > limits::value_bytes_max)
-    return fail(Code::too_large, fmt::format("together the operations exceed {} bytes", limits::value_bytes_max));
+    return fail(Code::too_large,
+                fmt::format("the total size of the operations exceeds {} bytes", limits::value_bytes_max));
   return {};
 }
 
@@ -144,29 +152,33 @@ Result<void> validate_sizes(const Request& request) {
   if (request.key.size() + request.value.size() + request.condition.value.size() >
       limits::value_bytes_max + limits::key_bytes_max) {
     return fail(Code::too_large,
-                fmt::format("expected and new value together exceed {} bytes; compare by version instead",
+                fmt::format("the expected and new values together exceed {} bytes; compare by version instead",
                             limits::value_bytes_max));
   }
   return {};
 }
 
 Result<void> validate_enums(const Request& request) {
-  if (request.verb < Verb::get || request.verb > Verb::remove) return fail(Code::invalid, "unknown verb");
+  if (request.verb < Verb::get || request.verb > Verb::remove) return fail(Code::invalid, "unknown operation type");
   if (request.level > Level::any)
-    return fail(Code::invalid, "unknown level; use one, majority or all, or any for a single write of an ap keyspace");
+    return fail(Code::invalid,
+                "unknown consistency level; use ONE, MAJORITY or ALL, or ANY for a single-key write to an ap keyspace");
   if (request.level == Level::any && request.verb != Verb::put && request.verb != Verb::del && !is_update(request.verb))
-    return fail(Code::invalid, "level any is for single writes: what stands in for an owner is not read");
+    return fail(Code::invalid, "consistency level ANY is only for single-key writes; use ONE, MAJORITY or ALL");
   return validate_condition(request.condition);
 }
 
 Result<void> validate_op(const Request& request) {
-  if (request.verb == Verb::resolve && !request.op) return fail(Code::invalid, "resolve needs an op id");
+  if (request.verb == Verb::resolve && !request.op)
+    return fail(Code::invalid, "resolve needs the op id of the write to look up");
   if (!request.op) return {};
   if (request.op->client.is_zero() || request.op->sequence == 0)
-    return fail(Code::invalid, "an op id has a client and a sequence from 1");
-  if (request.op->floor > request.op->sequence) return fail(Code::invalid, "the op id's floor is above its sequence");
+    return fail(Code::invalid, "an op id needs a non-zero client id and a sequence number of at least 1");
+  if (request.op->floor > request.op->sequence)
+    return fail(Code::invalid, "the `floor` of an op id must not exceed its `sequence`");
   if (request.op->sequence - request.op->floor >= limits::dedup_window_max) {
-    return fail(Code::invalid, fmt::format("more than {} operations open for one client", limits::dedup_window_max));
+    return fail(Code::invalid,
+                fmt::format("more than {} operations are in flight for one client", limits::dedup_window_max));
   }
   return {};
 }
@@ -176,11 +188,11 @@ Result<void> validate_seen(const Request& request) {
   const Version& seen = request.seen;
   if (seen == Version{}) return {};
   if (!is_single(request.verb) && !is_update(request.verb))
-    return fail(Code::invalid, "only a read or write of one key names the version that its client has seen");
+    return fail(Code::invalid, "only a single-key read or write accepts a `seen` version (read token)");
   const bool of_ap = seen.create_revision == Revision() && seen.modify_revision == Revision() && seen.version == 0;
   if (of_ap && seen.hlc != 0 && seen.dot_node != NodeId() && seen.dot_sequence != 0) return {};
   return fail(Code::invalid,
-              "the version seen is not one of an ap keyspace; pass on hlc and dot as an answer gave them");
+              "the `seen` version is not from an ap keyspace; pass hlc and dot unchanged from an earlier response");
 }
 
 }  // namespace
@@ -197,10 +209,10 @@ Result<void> validate(const Request& request) {
     return fail(Code::invalid, "cas needs a condition: expected value, version or absent");
   const bool is_fenced = request.verb == Verb::lock && request.condition.kind == Condition::Kind::created;
   if (request.verb != Verb::cas && conditional && !is_fenced)
-    return fail(Code::invalid, "only cas takes a condition; a keep-alive of a lock, its fence");
+    return fail(Code::invalid, "only cas accepts a condition, except that a lock renewal accepts its fencing token");
   if (request.budget < Duration::zero() || request.budget > limits::request_budget_max) {
     return fail(Code::invalid,
-                fmt::format("the time allowed must be between 0 and {} s", to_seconds(limits::request_budget_max)));
+                fmt::format("the timeout must be between 0 and {} s", to_seconds(limits::request_budget_max)));
   }
   return {};
 }

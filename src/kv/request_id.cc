@@ -26,12 +26,12 @@ ByteView least_key(const Request& request) {
 
 Result<OpId> op_of_request_id(ByteView id, const Request& request) {
   if (id.size() > request_id_bytes_max) {
-    return fail(Code::too_large, fmt::format("a request id has at most {} bytes", request_id_bytes_max));
+    return fail(Code::too_large, fmt::format("a request id can have at most {} bytes", request_id_bytes_max));
   }
   if (request.verb == Verb::resolve)
-    return fail(Code::invalid, "a request id needs no resolve: send the write again with the same id");
-  if (!is_write(request.verb)) return fail(Code::invalid, "only a write has a request id");
-  if (request.op) return fail(Code::invalid, "a write has an op id or a request id, not both");
+    return fail(Code::invalid, "resolve does not accept a request id; retry the write with the same id instead");
+  if (!is_write(request.verb)) return fail(Code::invalid, "only a write accepts a request id");
+  if (request.op) return fail(Code::invalid, "a write can have an op id or a request id, not both");
   const auto hash = [&](char half) {
     return xxh3_64(fmt::format("{}{}:{}{}", half, id.size(), id, least_key(request)));
   };
@@ -44,8 +44,8 @@ Result<OpId> op_of_request_id(ByteView id, const Request& request) {
 bool is_of_request_id(const OpId& op) { return op.sequence >= request_id_sequence; }
 
 Response refuse_request_id(RequestId id, const std::string& keyspace) {
-  return refuse(id, Code::unsupported, keyspace + " is an ap keyspace: it cannot tell a repeated write from a new one",
-                "leave the request id out, or use a cp keyspace or an ap keyspace of counters");
+  return refuse(id, Code::unsupported, keyspace + " is an ap keyspace, which cannot deduplicate writes by request id",
+                "omit the request id, or use a cp keyspace or an ap keyspace of counters");
 }
 
 }  // namespace rift

@@ -57,9 +57,9 @@ Result<Version> parse_token(std::string_view text) {
   // Refuse other spellings of the same numbers, such as a sign or leading zeros: token_text()
   // never produces them.
   if (is_read && node != 0 && version.dot_sequence != 0 && token_text(version) == text) return version;
-  return fail(
-      Code::invalid,
-      fmt::format("'{}' is no read token: pass on what an answer of an ap keyspace shows as its token", shown(text)));
+  return fail(Code::invalid,
+              fmt::format("'{}' is not a read token; use the token from an earlier read or write in an ap keyspace",
+                          shown(text)));
 }
 
 }  // namespace rift

@@ -10,18 +10,21 @@ namespace {
 // message's term can have.
 Result<void> validate(const Append& message) {
   if (message.prev_term > message.term)
-    return fail(Code::invalid, "an append whose previous entry is from a later term");
+    return fail(Code::invalid, "AppendEntries has a previous entry from a later term");
   Term term = message.prev_term;
   LogIndex index = message.prev_index;
   for (const Entry& entry : message.entries) {
     index = next(index);
-    if (entry.index != index || index == LogIndex(0)) return fail(Code::invalid, "an append with a gap");
-    if (entry.term < term || entry.term > message.term) return fail(Code::invalid, "an append whose terms fall");
+    if (entry.index != index || index == LogIndex(0))
+      return fail(Code::invalid, "AppendEntries has a gap between log indexes");
+    if (entry.term < term || entry.term > message.term)
+      return fail(Code::invalid, "AppendEntries has terms out of order");
     if (entry.log_time < Duration::zero() || entry.log_time > log_time_max)
-      return fail(Code::invalid, "an append with an absurd log time");
-    if (entry.payload.size() > limits::entry_bytes_max) return fail(Code::invalid, "an append with an oversized entry");
+      return fail(Code::invalid, "AppendEntries has a timestamp out of range");
+    if (entry.payload.size() > limits::entry_bytes_max)
+      return fail(Code::invalid, "AppendEntries has an oversized entry");
     if (entry.kind == EntryKind::config && !decode_config(entry.payload)) {
-      return fail(Code::invalid, "an append with a malformed config");
+      return fail(Code::invalid, "AppendEntries has a malformed configuration");
     }
     term = entry.term;
   }
@@ -43,7 +46,8 @@ std::optional<Term> claimed_term(const Append& message, LogIndex index) {
 Result<void> Raft::follow(NodeId from, Term term, const Context& context) {
   const NodeId known = leader();
   if (term == hard_state_.term && known != NodeId(0) && known != from) {
-    return fail(Code::invalid, to_string(from) + " claims a term that " + to_string(known) + " leads");
+    return fail(Code::invalid,
+                to_string(from) + " claims to be the leader of a term that " + to_string(known) + " leads");
   }
   const bool is_followed = term == hard_state_.term && known == from;
   if (!is_followed) become_follower(term, from, Reason::leader_heard, context.now);
@@ -100,7 +104,7 @@ Result<void> Raft::on(NodeId from, Append& message, const Context& context) {
 Result<void> Raft::validate_against_log(const Append& message, const Context& context) const {
   const auto claimed = claimed_term(message, commit_);
   if (claimed && claimed != TRY(log_.term(commit_, context.log))) {
-    return fail(Code::invalid, "an append that contradicts a committed entry");
+    return fail(Code::invalid, "AppendEntries conflicts with a committed entry");
   }
   return validate_configs(message);
 }
@@ -123,7 +127,7 @@ Result<void> Raft::accept(Append& message, const Context& context) {
       const auto term = TRY(log_.term(entry.index, context.log));
       if (term == std::optional(entry.term)) continue;
       if (entry.index <= verified_) {
-        return fail(Code::invalid, "an append that contradicts an earlier one of the same leader");
+        return fail(Code::invalid, "AppendEntries conflicts with an earlier entry from the same leader");
       }
       MARK(context.recorder, "raft.conflicting_suffix_truncated");
       TRY(truncate(entry.index, context));
@@ -145,7 +149,7 @@ Result<void> Raft::validate_configs(const Append& message) const {
     Config later = TRY(decode_config(entry.payload));
     const Config* earlier = newest ? &*newest : config_at(std::max(message.prev_index, commit_));
     if (earlier != nullptr && !may_follow(later, *earlier)) {
-      return fail(Code::invalid, "an append with a config that cannot follow the one before it");
+      return fail(Code::invalid, "AppendEntries has an invalid configuration change");
     }
     newest = std::move(later);
   }

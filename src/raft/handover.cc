@@ -6,9 +6,11 @@ namespace rift::raft {
 
 Result<void> Raft::transfer(NodeId to, const Context& context, Reason why) {
   auto* leader = std::get_if<Leader>(&state_);
-  if (leader == nullptr) return fail(Code::not_leader, "this replica does not lead");
+  if (leader == nullptr) return fail(Code::not_leader, "this replica is not the leader");
   if (to == options_.self || !config()->stays_voter(to))
-    return fail(Code::invalid, to_string(to) + " cannot take over");
+    return fail(
+        Code::invalid,
+        to_string(to) + " cannot take over leadership: the target must be another voter that stays in the Raft group");
   start_transfer(to, why, context.now);
   maybe_check_invariants();
   return {};

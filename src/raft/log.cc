@@ -50,7 +50,7 @@ Result<LogPosition> Log::position(LogIndex index, LogReader& reader) const {
   }
   const auto entries = TRY(reader.read(index, index, 0));
   if (entries.size() != 1 || entries.front().index != index)
-    return fail(Code::corruption, "the store's log does not hold entry " + std::to_string(index.value()));
+    return fail(Code::corruption, "the stored Raft log is missing entry " + std::to_string(index.value()));
   return LogPosition{.index = index, .term = entries.front().term, .log_time = entries.front().log_time};
 }
 
@@ -62,7 +62,7 @@ Result<LogIndex> Log::last_index_up_to_term(LogIndex index, Term limit, LogReade
   while (low < high) {
     const std::uint64_t middle = low + (high - low + 1) / 2;
     const auto found = TRY(term(LogIndex(middle), reader));
-    if (!found) return fail(Code::corruption, "the log has a hole at " + std::to_string(middle));
+    if (!found) return fail(Code::corruption, "the Raft log has a gap at index " + std::to_string(middle));
     if (*found <= limit) {
       low = middle;
     } else {
@@ -82,7 +82,8 @@ Result<std::vector<Entry>> Log::read(LogIndex from, LogIndex to, std::size_t byt
     auto entries = TRY(reader.read(from, stored_to, bytes_max));
     if (entries.empty() || entries.size() > stored_to - from + 1 || entries.front().index != from ||
         entries.back().index - from + 1 != entries.size()) {
-      return fail(Code::corruption, "the store's log does not hold what it should at " + std::to_string(from.value()));
+      return fail(Code::corruption,
+                  "the stored Raft log has missing or unexpected entries from index " + std::to_string(from.value()));
     }
     return entries;
   }

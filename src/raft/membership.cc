@@ -12,16 +12,17 @@ namespace rift::raft {
 Result<LogIndex> Raft::change_config(Config target, const Context& context) {
   auto* leader = std::get_if<Leader>(&state_);
   if (leader == nullptr || leader->transfer_to != NodeId(0))
-    return fail(Code::not_leader, "this replica does not lead");
-  if (target.is_joint()) return fail(Code::invalid, "the target is never joint: how to get there is decided here");
+    return fail(Code::not_leader, "this replica is not the leader");
+  if (target.is_joint())
+    return fail(Code::invalid, "the target of a membership change must not be a joint configuration");
   TRY(validate(target));
   if (commit_ < leader->term_start) {
     MARK(context.recorder, "raft.change_refused_before_noop");
-    return fail(Code::overloaded, "this leader has committed nothing in its term yet");
+    return fail(Code::overloaded, "the leader has not yet committed an entry in its term");
   }
   if (!config_settled()) {
     MARK(context.recorder, "raft.change_refused_unsettled");
-    return fail(Code::overloaded, "another change of the members is under way");
+    return fail(Code::overloaded, "another membership change is in progress");
   }
   Config step = TRY(step_towards(target, context));
   if (step != *config()) append_config(step, context);

@@ -8,7 +8,7 @@ namespace rift::raft {
 namespace {
 
 Result<void> validate(const Options& options) {
-  if (options.self == NodeId(0)) return fail(Code::invalid, "a raft replica needs a node id");
+  if (options.self == NodeId(0)) return fail(Code::invalid, "a Raft replica needs a node id");
   if (options.heartbeat_interval <= Duration::zero())
     return fail(Code::invalid, "heartbeat_interval must be above zero");
   if (options.election_timeout_min <= options.heartbeat_interval) {
@@ -40,38 +40,41 @@ bool is_contiguous_tail(const Restored& restored) {
 // configuration.
 Result<void> validate_start(const Restored& restored) {
   if (restored.first_index == LogIndex(1)) {
-    if (restored.before_term != Term(0)) return fail(Code::corruption, "a term before the first entry");
+    if (restored.before_term != Term(0))
+      return fail(Code::corruption, "the Raft log starts at index 1, but records a term before it");
     return {};
   }
-  if (restored.before_term == Term(0)) return fail(Code::corruption, "the term before the log's start is missing");
+  if (restored.before_term == Term(0))
+    return fail(Code::corruption, "the Raft log lacks the term of its last compacted entry");
   const bool is_empty = restored.last_index < restored.first_index;
   if (is_empty ? restored.last_term != restored.before_term : restored.last_term < restored.before_term)
-    return fail(Code::corruption, "the log contradicts the place where it starts");
+    return fail(Code::corruption, "the last term of the Raft log conflicts with its last compacted entry");
   if (!restored.tail.empty() && restored.tail.front().term < restored.before_term)
-    return fail(Code::corruption, "the log's terms fall behind its start");
-  if (restored.configs.empty()) return fail(Code::corruption, "a log that starts behind a snapshot has a raft config");
+    return fail(Code::corruption, "a Raft log entry has a lower term than the last compacted entry");
+  if (restored.configs.empty()) return fail(Code::corruption, "the compacted Raft log has no configuration");
   return {};
 }
 
 // The store's answers are input: a contradiction is corruption, not a failed assertion.
 Result<void> validate(const Restored& restored) {
   if (restored.last_term > restored.hard_state.term)
-    return fail(Code::corruption, "the log is ahead of the stored term");
-  if (restored.applied > restored.last_index) return fail(Code::corruption, "applied beyond the end of the log");
+    return fail(Code::corruption, "the Raft log is ahead of the stored term");
+  if (restored.applied > restored.last_index)
+    return fail(Code::corruption, "the applied index is past the end of the Raft log");
   if (restored.first_index == LogIndex(0) || restored.first_index > next(restored.last_index)) {
-    return fail(Code::corruption, "the log's first index lies behind its end");
+    return fail(Code::corruption, "the first index of the Raft log is out of range");
   }
   TRY(validate_start(restored));
   if (next(restored.applied) < restored.first_index)
-    return fail(Code::corruption, "unapplied entries are no longer stored");
-  if (!is_contiguous_tail(restored)) return fail(Code::corruption, "the log's tail is not contiguous");
+    return fail(Code::corruption, "unapplied entries are missing from the Raft log");
+  if (!is_contiguous_tail(restored)) return fail(Code::corruption, "the tail of the Raft log is not contiguous");
   for (std::size_t i = 0; i < restored.configs.size(); ++i) {
     TRY(validate(restored.configs[i].config));
     const bool ascends = i == 0 || restored.configs[i - 1].index < restored.configs[i].index;
     if (!ascends || restored.configs[i].index > restored.last_index)
-      return fail(Code::corruption, "misplaced raft config");
+      return fail(Code::corruption, "a Raft configuration has an invalid log index");
     if (i > 0 && !may_follow(restored.configs[i].config, restored.configs[i - 1].config))
-      return fail(Code::corruption, "a raft config that cannot follow the one before it");
+      return fail(Code::corruption, "the Raft log has an invalid configuration change");
   }
   return {};
 }
@@ -100,9 +103,10 @@ Raft::Raft(Options options, Restored restored, Rng rng, Time now)
 }
 
 Result<void> Raft::step(NodeId from, Message message, const Context& context) {
-  if (from == options_.self || from == NodeId(0)) return fail(Code::invalid, "a raft message from " + to_string(from));
+  if (from == options_.self || from == NodeId(0))
+    return fail(Code::invalid, "a Raft message has the invalid sender " + to_string(from));
   if (!is_credible(std::visit([](const auto& body) { return body.term; }, message)))
-    return fail(Code::invalid, "an absurd term");
+    return fail(Code::invalid, "the term of a Raft message is out of range");
   TRY(std::visit([&](auto& body) { return on(from, body, context); }, message));
   maybe_check_invariants();
   return {};

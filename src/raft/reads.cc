@@ -12,12 +12,12 @@ namespace rift::raft {
 // below it.
 Result<ReadRound> Raft::read(const Context& context) {
   auto* leader = std::get_if<Leader>(&state_);
-  if (leader == nullptr) return fail(Code::not_leader, "this replica does not lead");
+  if (leader == nullptr) return fail(Code::not_leader, "this replica is not the leader");
   const LogIndex index = std::max(commit_, leader->term_start);
   if (!leader->read_open) {
     if (leader->reads.size() >= reads_pending_max) {
       MARK(context.recorder, "raft.read_refused_pending");
-      return fail(Code::overloaded, "too many rounds of reads wait for a quorum");
+      return fail(Code::overloaded, "too many linearizable reads are waiting for a quorum");
     }
     leader->read_open = true;
     leader->reads.push_back({.number = ++leader->read_position, .index = index});
@@ -37,7 +37,8 @@ Result<void> Raft::on(NodeId from, const HeartbeatAck& message, const Context& c
   if (leader == nullptr || message.term != hard_state_.term) return {};
   const auto peer = leader->peers.find(from);
   if (peer == leader->peers.end()) return {};
-  if (message.read_position > leader->read_position) return fail(Code::invalid, "an echo of a position never sent");
+  if (message.read_position > leader->read_position)
+    return fail(Code::invalid, "a follower acknowledged a ReadIndex request that was never sent");
   Progress& progress = peer->second;
   progress.contacted(context.now);
   progress.echoed(message.read_position);

@@ -9,20 +9,20 @@ namespace rift::raft {
 
 Result<Proposed> Raft::propose(std::span<const Proposal> proposals, const Context& context) {
   auto* leader = std::get_if<Leader>(&state_);
-  if (leader == nullptr) return fail(Code::not_leader, "this replica does not lead");
+  if (leader == nullptr) return fail(Code::not_leader, "this replica is not the leader");
   if (leader->transfer_to != NodeId(0)) {
-    return fail(Code::not_leader, "leadership is being handed over to " + to_string(leader->transfer_to));
+    return fail(Code::not_leader, "leadership is being transferred to " + to_string(leader->transfer_to));
   }
-  if (proposals.empty()) return fail(Code::invalid, "an empty proposal");
+  if (proposals.empty()) return fail(Code::invalid, "the Raft proposal is empty");
   std::size_t bytes = 0;
   for (const Proposal& proposal : proposals) {
     if (proposal.payload.size() > limits::entry_bytes_max)
-      return fail(Code::too_large, "an entry above entry_bytes_max");
+      return fail(Code::too_large, "the Raft log entry exceeds the size limit");
     bytes += proposal.payload.size();
   }
   if (leader->uncommitted_bytes + bytes > options_.uncommitted_bytes_max) {
     MARK(context.recorder, "raft.proposal_refused_uncommitted_bytes");
-    return fail(Code::overloaded, "too many uncommitted bytes");
+    return fail(Code::overloaded, "the Raft log has too many uncommitted bytes");
   }
   leader->uncommitted_bytes += bytes;
   const Proposed proposed{.term = hard_state_.term, .first = next(log_.last_index())};
@@ -111,7 +111,7 @@ Result<bool> Raft::send_append(NodeId to, Progress& progress, Fill fill, const C
   }
   const LogIndex prev = previous(progress.next());
   const auto prev_term = TRY(log_.term(prev, context.log));
-  if (!prev_term) return fail(Code::corruption, "the log has a hole at " + std::to_string(prev.value()));
+  if (!prev_term) return fail(Code::corruption, "the Raft log has a gap at index " + std::to_string(prev.value()));
   Append append{
       .term = hard_state_.term, .prev_index = prev, .prev_term = *prev_term, .commit = commit_, .entries = {}};
   const LogIndex end = last_index_for(to);
@@ -142,7 +142,8 @@ Result<void> Raft::on(NodeId from, const AppendAck& message, const Context& cont
   if (peer == leader->peers.end()) return {};
   Progress& progress = peer->second;
   if (message.accepted) {
-    if (message.match > log_.last_index()) return fail(Code::invalid, "an ack beyond the end of the log");
+    if (message.match > log_.last_index())
+      return fail(Code::invalid, "a follower acknowledged an index past the end of the Raft log");
     progress.contacted(context.now);
     const LogIndex before = progress.match();
     progress.accepted(message.match, log_.first_index(), context.now);

@@ -10,7 +10,7 @@ Result<SnapshotMeta> Raft::snapshot_meta(LogReader& log) const {
   const auto at =
       std::find_if(configs_.rbegin(), configs_.rend(), [&](const ConfigAt& it) { return it.index <= applied_; });
   if (applied_ == LogIndex(0) || at == configs_.rend())
-    return fail(Code::not_ready, "nothing to take a snapshot of yet");
+    return fail(Code::not_ready, "there is no applied state to snapshot yet");
   const LogPosition last = TRY(log_.position(applied_, log));
   return SnapshotMeta{.index = last.index, .term = last.term, .log_time = last.log_time, .config = *at};
 }
@@ -18,7 +18,8 @@ Result<SnapshotMeta> Raft::snapshot_meta(LogReader& log) const {
 // Only applied entries may go: they are committed, durable here and part of the state.
 Result<void> Raft::compacted(LogIndex first_index, const Context& context) {
   if (first_index <= log_.first_index()) return {};
-  if (first_index > next(applied_)) return fail(Code::invalid, "the log is needed from what is not applied yet on");
+  if (first_index > next(applied_))
+    return fail(Code::invalid, "cannot compact Raft log entries that are not yet applied");
   TRY(log_.compact(first_index, context.log));
   maybe_check_invariants();
   return {};
@@ -36,21 +37,21 @@ void Raft::snapshot_failed(NodeId node) {
 Result<void> Raft::install(NodeId from, Term term, const SnapshotMeta& meta, const Context& context) {
   TRY(validate(meta.config.config));
   if (meta.index == LogIndex(0) || meta.term == Term(0) || meta.term > term)
-    return fail(Code::invalid, "a snapshot of nothing");
-  if (meta.index > index_max || !is_credible(term)) return fail(Code::invalid, "a snapshot of an absurd place");
+    return fail(Code::invalid, "the snapshot has an invalid index or term");
+  if (meta.index > index_max || !is_credible(term))
+    return fail(Code::invalid, "the index or term of the snapshot is out of range");
   if (meta.log_time < Duration::zero() || meta.log_time > log_time_max)
-    return fail(Code::invalid, "a snapshot of an absurd time");
+    return fail(Code::invalid, "the timestamp of the snapshot is out of range");
   if (meta.config.index == LogIndex(0) || meta.config.index > meta.index)
-    return fail(Code::invalid, "a snapshot whose config lies behind it");
-  if (is_leader()) return fail(Code::invalid, "a leader takes no snapshot");
+    return fail(Code::invalid, "the configuration of the snapshot has an invalid log index");
+  if (is_leader()) return fail(Code::invalid, "a leader cannot install a snapshot");
   if (meta.index <= commit_ || TRY(log_.term(meta.index, context.log)) == std::optional(meta.term)) {
     MARK(context.recorder, "raft.snapshot_not_needed");
-    if (meta.index <= commit_ || term != hard_state_.term)
-      return fail(Code::invalid, "the snapshot brings nothing new");
+    if (meta.index <= commit_ || term != hard_state_.term) return fail(Code::invalid, "the snapshot is stale");
     verified_ = std::max(verified_, meta.index);
     TRY(commit_to(meta.index, context));
     maybe_check_invariants();
-    return fail(Code::invalid, "the log holds what the snapshot brings");
+    return fail(Code::invalid, "the Raft log already contains the entries of the snapshot");
   }
   if (term >= hard_state_.term) {
     TRY(follow(from, term, context));

@@ -24,7 +24,7 @@ void put_nodes(std::string& out, const std::vector<NodeId>& nodes) {
 
 Result<std::vector<NodeId>> take_nodes(KeyReader& reader) {
   const std::uint32_t count = TRY(reader.u32());
-  if (count > limits::members_max) return fail(Code::corruption, "a raft config names more members than are allowed");
+  if (count > limits::members_max) return fail(Code::corruption, "the Raft configuration has too many members");
   std::vector<NodeId> nodes;
   for (std::uint32_t i = 0; i < count; ++i) nodes.emplace_back(TRY(reader.u32()));
   return nodes;
@@ -43,16 +43,16 @@ std::vector<NodeId> Config::all_voters() const {
 }
 
 Result<void> validate(const Config& config) {
-  if (config.voters.empty()) return fail(Code::invalid, "a raft config needs a voter");
+  if (config.voters.empty()) return fail(Code::invalid, "a Raft configuration needs at least one voter");
   if (config.voters.size() + config.learners.size() > limits::members_max ||
       config.outgoing.size() > limits::members_max)
-    return fail(Code::invalid, "too many members");
+    return fail(Code::invalid, "the Raft configuration has too many members");
   if (!is_sorted_set(config.voters) || !is_sorted_set(config.outgoing) || !is_sorted_set(config.learners)) {
-    return fail(Code::invalid, "the members of a raft config must be sorted and unique");
+    return fail(Code::invalid, "the members of a Raft configuration must be sorted and unique");
   }
-  if (config.is_member(NodeId(0))) return fail(Code::invalid, "node 0 is nobody");
+  if (config.is_member(NodeId(0))) return fail(Code::invalid, "node id 0 is invalid; ids start at 1");
   for (const NodeId learner : config.learners) {
-    if (config.stays_voter(learner)) return fail(Code::invalid, to_string(learner) + " is voter and learner");
+    if (config.stays_voter(learner)) return fail(Code::invalid, to_string(learner) + " is both a voter and a learner");
   }
   return {};
 }
@@ -80,9 +80,9 @@ Result<Config> decode_config(ByteView bytes) {
   config.learners = TRY(take_nodes(reader));
   if (!reader.rest().empty()) {
     config.outgoing = TRY(take_nodes(reader));
-    if (!config.is_joint()) return fail(Code::corruption, "an empty half of a raft config");
+    if (!config.is_joint()) return fail(Code::corruption, "a joint Raft configuration has no outgoing voters");
   }
-  if (!reader.rest().empty()) return fail(Code::corruption, "bytes behind the end of a raft config");
+  if (!reader.rest().empty()) return fail(Code::corruption, "a Raft configuration has trailing bytes");
   if (const auto valid = validate(config); !valid) return fail(Code::corruption, valid.error().detail);
   return config;
 }

@@ -153,7 +153,7 @@ Result<std::unique_ptr<Reactor>> Reactor::create(const std::string& name) {
   try {
     return std::unique_ptr<Reactor>(new Reactor(std::make_unique<Impl>(name)));
   } catch (const std::system_error& e) {  // asio throws when file descriptors run out
-    return fail(Code::io, "cannot create the reactor of shard " + name + ": " + e.what());
+    return fail(Code::io, "cannot create the event loop of shard " + name + ": " + e.what());
   }
 }
 

@@ -93,9 +93,9 @@ Result<void> Run::load(const Item& item) {
   const std::vector<Bytes>& values = item.collection->values;
   if (merge == Merge::set) draft.at(item.key).value = Set(values.begin(), values.end());
   if (merge == Merge::set || values.size() == 1 || job.writes) return {};
-  return tl::unexpected(unsupported(
-      fmt::format("{} has {} siblings, and Redis has no reply for that; read them with `rift get` or an SDK",
-                  in_quotes(item.key), values.size())));
+  return tl::unexpected(unsupported(fmt::format(
+      "{} has {} siblings (concurrent values), which Redis commands cannot return; read them with `rift get` or an SDK",
+      in_quotes(item.key), values.size())));
 }
 
 // The reply counts what the read has found. The writes go out whatever that was: another owner may
@@ -146,7 +146,7 @@ void Run::on_written(const Response& response) {
 
 Error needs_agreement(const std::string& what, const topology::Keyspace& keyspace) {
   return unsupported(fmt::format(
-      "{} needs agreement, and {} is an ap keyspace, whose copies take writes without it; it works in a cp keyspace",
+      "{} needs consensus, but {} is an ap keyspace, whose replicas accept writes independently; use a cp keyspace",
       upper(what), keyspace.name));
 }
 
@@ -157,17 +157,16 @@ Result<void> check_for_ap(const Invocation& invocation, const topology::Keyspace
   if (!verb) {
     Error refusal = needs_agreement(name == "set" ? "set nx|xx|get|keepttl" : name, keyspace);
     if (name == "set" || name == "mset" || name.ends_with("expire"))
-      refusal.detail += "; here, SET writes one key, with EX or PX but without a condition";
+      refusal.detail += "; an ap keyspace supports only an unconditional SET of one key, optionally with EX or PX";
     return tl::unexpected(std::move(refusal));
   }
   const Merge needed = verb == Verb::increment                  ? Merge::counter
                        : verb == Verb::put || verb == Verb::del ? Merge::lww
                                                                 : Merge::set;
   if (keyspace.merge == needed || (verb == Verb::del && keyspace.merge != Merge::counter)) return {};
-  return tl::unexpected(
-      unsupported(fmt::format("{} does not merge in {}, an ap keyspace with --merge {}; it works in a cp keyspace, or "
-                              "in an ap keyspace with --merge {}",
-                              upper(name), keyspace.name, to_string(keyspace.merge), to_string(needed))));
+  return tl::unexpected(unsupported(fmt::format(
+      "{} is not supported in {}, an ap keyspace with --merge {}; use a cp keyspace, or an ap keyspace with --merge {}",
+      upper(name), keyspace.name, to_string(keyspace.merge), to_string(needed))));
 }
 
 void run_on_ap(Job job, const topology::Keyspace& keyspace, StoreCalls& store, Rng& random) {

@@ -86,7 +86,7 @@ Result<Invocation> invocation_of(const Command& command, Words words) {
   auto keys = TRY(keys_of(command, words));
   for (const Bytes& key : keys) {
     if (key.empty() || key.size() > limits::key_bytes_max)
-      return error(fmt::format("a key has 1 to {} bytes", limits::key_bytes_max));
+      return error(fmt::format("a key must have 1 to {} bytes", limits::key_bytes_max));
   }
   const int flags = flags_of(command, words);
   return Invocation{.command = &command, .words = std::move(words), .keys = std::move(keys), .flags = flags};

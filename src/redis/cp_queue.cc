@@ -59,7 +59,7 @@ void CpQueue::take_group() {
       continue;
     }
     job.finish(Reply::error(
-        fmt::format("ERR too many keys at once: the limit is {} for reading, {} for MSET, and {} otherwise",
+        fmt::format("ERR too many keys in one request: the limit is {} for reading, {} for MSET, and {} otherwise",
                     limits::batch_ops_max, limits::txn_operations_max, limits::txn_operations_max / 2)));
     footprint = {};
     bytes = 0;
@@ -141,7 +141,7 @@ void CpQueue::on_txn(const Response& response, bool has_compares) {
     return put_back(Reply::error("REFUSED nothing was changed: clients of other nodes kept changing the same keys"));
   if (is_weaker(response.receipt.reached, response.receipt.asked)) {
     for (std::string& reply : replies_)
-      reply = encode(Reply::error("UNKNOWN a majority has the write, but not all copies have confirmed it"),
+      reply = encode(Reply::error("UNKNOWN a majority has the write, but not all replicas have acknowledged it"),
                      Protocol::resp2);
   }
   finish();

@@ -21,8 +21,8 @@ Result<void> Draft::reserve(Entry& entry, std::size_t bytes) {
     entry.weight_bound = entry.value ? weight_of(*entry.value) : 0;
   if (entry.weight_bound + bytes > collection_bytes_max) {
     return error(
-        fmt::format("a hash, set, list or sorted set holds at most {} bytes, and each element counts {} more; spread "
-                    "it over several keys",
+        fmt::format("a hash, set, list or sorted set can hold at most {} bytes, including {} bytes of overhead per "
+                    "element; spread it over several keys",
                     collection_bytes_max, element_overhead_bytes));
   }
   entry.weight_bound += bytes;
@@ -39,7 +39,7 @@ void Draft::settle(const Bytes& key, std::size_t changes) {
 Result<void> Draft::put(const Bytes& key, Value value, std::optional<Duration> ttl) {
   const Bytes* text = std::get_if<Bytes>(&value);
   if (text != nullptr && text->size() > limits::value_bytes_max)
-    return error(fmt::format("a value has at most {} bytes", limits::value_bytes_max));
+    return error(fmt::format("a value can have at most {} bytes", limits::value_bytes_max));
   Entry& entry = at(key);
   entry.value = std::move(value);
   entry.is_changed = true;

@@ -26,10 +26,10 @@ std::string run_with_time_limit(const Job& job, const Context& context, std::str
   for (const Invocation& invocation : job.invocations) {
     if (std::chrono::steady_clock::now() > deadline) {
       for (auto& [key, entry] : before) context.draft.at(key) = std::move(entry);
-      return encode(
-          Reply::error(fmt::format("ERR the transaction was stopped and has changed nothing: it may take {} ms",
-                                   to_milliseconds(multi_time_max))),
-          job.protocol);
+      return encode(Reply::error(fmt::format(
+                        "ERR the transaction was stopped and has changed nothing: it exceeded the time limit of {} ms",
+                        to_milliseconds(multi_time_max))),
+                    job.protocol);
     }
     encode(run(invocation, context), job.protocol, reply);
   }

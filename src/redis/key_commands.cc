@@ -114,8 +114,8 @@ Result<Duration> to_ttl(const Call& call, ByteView unit, ByteView word) {
   milliseconds ttl = unit.starts_with("ex") ? seconds(number) : milliseconds(number);
   if (unit.ends_with("at")) ttl -= call.now.time_since_epoch();
   if (ttl > std::chrono::floor<milliseconds>(limits::ttl_max)) {
-    return error(fmt::format("invalid expire time in '{}' command: a key lives for at most {} s, or for ever",
-                             lower(call.words[0]), to_seconds(limits::ttl_max)));
+    return error(fmt::format("invalid expire time in '{}' command: the maximum TTL is {} s", lower(call.words[0]),
+                             to_seconds(limits::ttl_max)));
   }
   return Duration(std::max(ttl, milliseconds(0)));
 }

@@ -88,7 +88,7 @@ Result<bool> Parser::read_inline() {
   }
   // A web page can make a browser send a request to this port, with commands in its body.
   const bool is_http = words_.size() == 3 && words_.back().view().starts_with("HTTP/1.");
-  if (is_http) return protocol_error("this port speaks the protocol of Redis, not HTTP");
+  if (is_http) return protocol_error("this port speaks the Redis protocol, not HTTP");
   return true;
 }
 
@@ -96,7 +96,7 @@ Result<bool> Parser::read_count() {
   const auto count = TRY(read_header('*'));
   if (!count) return false;
   if (*count > static_cast<std::int64_t>(arguments_max))
-    return protocol_error(fmt::format("a command has at most {} arguments", arguments_max));
+    return protocol_error(fmt::format("a command can have at most {} arguments", arguments_max));
   words_left_ = static_cast<std::size_t>(std::max<std::int64_t>(*count, 0));
   words_.reserve(std::min<std::size_t>(words_left_, 8));
   return true;
@@ -109,13 +109,14 @@ Result<bool> Parser::read_word() {
     if (*size < 0) return protocol_error("invalid bulk length");
     word_bytes_ = static_cast<std::size_t>(*size);
     if (*word_bytes_ > command_bytes_max - bytes_) {
-      return protocol_error(
-          fmt::format("a command has at most {} bytes, and a value {}", command_bytes_max, limits::value_bytes_max));
+      return protocol_error(fmt::format("a command can have at most {} bytes, and a value at most {}",
+                                        command_bytes_max, limits::value_bytes_max));
     }
     bytes_ += *word_bytes_;
   }
   if (rest().size() < *word_bytes_ + 2) return false;
-  if (rest().substr(*word_bytes_, 2) != "\r\n") return protocol_error("a string is longer than its length says");
+  if (rest().substr(*word_bytes_, 2) != "\r\n")
+    return protocol_error("a bulk string is longer than its declared length");
   words_.emplace_back(rest().substr(0, *word_bytes_));
   begin_ += *std::exchange(word_bytes_, std::nullopt) + 2;
   --words_left_;

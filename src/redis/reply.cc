@@ -81,9 +81,10 @@ void encode(const Reply& reply, Protocol protocol, std::string& out) {
   put(reply, protocol, out);
   if (out.size() <= reply_bytes_max) return;
   out.resize(before);
-  put_line('-',
-           fmt::format("ERR the command ran, but its reply exceeds {} bytes; ask for less at once", reply_bytes_max),
-           out);
+  put_line(
+      '-',
+      fmt::format("ERR the command ran, but its reply exceeds {} bytes; request less data at a time", reply_bytes_max),
+      out);
 }
 
 std::string encode(const Reply& reply, Protocol protocol) {

@@ -105,7 +105,7 @@ void check_limits(lua_State* lua, lua_Debug*) {
   const bool is_late = std::chrono::steady_clock::now() > script.deadline;
   script.is_over_limit =
       script.is_over_limit || is_late || script.calls > queued_commands_max || script.reply_bytes > reply_bytes_max;
-  if (script.is_over_limit) luaL_error(lua, "over the limit");
+  if (script.is_over_limit) luaL_error(lua, "the script exceeded a resource limit");
 }
 
 void push_text(lua_State* lua, ByteView text) { lua_pushlstring(lua, text.data(), text.size()); }
@@ -185,7 +185,7 @@ Result<Reply> run_command(lua_State* lua) {
     const bool is_number = lua_type(lua, i) == LUA_TNUMBER;  // Lua would round it to 14 digits
     words.push_back(is_number ? Bytes(fmt::format("{:.17g}", lua_tonumber(lua, i))) : text_at(lua, i));
     bytes += words.back().size();
-    if (bytes > command_bytes_max) return error(fmt::format("a command has at most {} bytes", command_bytes_max));
+    if (bytes > command_bytes_max) return error(fmt::format("a command can have at most {} bytes", command_bytes_max));
   }
   const Command* command = words.empty() ? nullptr : find_command(lower(words[0]));
   if (command == nullptr || command->name == "eval")
@@ -254,13 +254,14 @@ Reply to_error(lua_State* lua) {
       if (has_texts && text_at(lua, -2).view() == "err") return Reply::error(text_at(lua, -1));
     }
   }
-  return Reply::error("ERR the script has failed");
+  return Reply::error("ERR the script failed");
 }
 
 // As in Redis, a script that fails keeps what it has written. One that is stopped keeps nothing.
 Result<Reply> eval(const Call& call) {
   // Lua does not check compiled code, so such code can leave the interpreter.
-  if (call.words[1].view().starts_with(LUA_SIGNATURE[0])) return error("a script must be source code");
+  if (call.words[1].view().starts_with(LUA_SIGNATURE[0]))
+    return error("a script must be source code, not Lua bytecode");
   Script script{.call = call, .keys = call.from(3).first(TRY(to_count(call.words[2])))};
   const Draft before = call.draft;
   const std::unique_ptr<lua_State, void (*)(lua_State*)> lua(lua_newstate(allocate, &script), lua_close);
@@ -270,8 +271,8 @@ Result<Reply> eval(const Call& call) {
   if (lua && !script.is_over_limit) return to_error(lua.get());
   call.draft = before;
   return error(
-      fmt::format("the script was stopped and has changed nothing: it may take {} ms and {} bytes, call {} commands "
-                  "and return {} bytes",
+      fmt::format("the script was stopped and has changed nothing: it exceeded a limit ({} ms, {} bytes of memory, {} "
+                  "commands or {} bytes of replies)",
                   to_milliseconds(script_time_max), script_memory_bytes_max, queued_commands_max, reply_bytes_max));
 }
 

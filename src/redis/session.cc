@@ -150,7 +150,8 @@ Result<const topology::Keyspace*> Session::keyspace(access::Role role) const {
   }
   if (!settings_.user.empty()) return error("there is no keyspace " + in_quotes(settings_.user));
   return error(fmt::format(
-      "no keyspace is database {0}; create one: rift keyspace create NAME --mode cp --redis-db {0}", settings_.db));
+      "no keyspace is mapped to database {0}; create one: rift keyspace create NAME --mode cp --redis-db {0}",
+      settings_.db));
 }
 
 Result<bool> Session::begin(const Words& words) {
@@ -191,8 +192,8 @@ Result<bool> Session::begin(const Words& words) {
 Result<Invocation> Session::to_invocation(const std::string& name, const Words& words) {
   const Command* found = find_command(name == "evalsha" ? "eval" : name);
   if (found == nullptr)
-    return error(
-        fmt::format("unknown command {}; docs/guides/redis.md of RiftKV lists the known ones", in_quotes(words[0])));
+    return error(fmt::format("unknown command {}; see RiftKV's docs/guides/redis.md for the supported commands",
+                             in_quotes(words[0])));
   if (!fits_arity(found->arity, words.size())) return arity_error(name);
   if (found->name == "eval") TRY(check_may_script());
   Invocation invocation = TRY(invocation_of(*found, words));

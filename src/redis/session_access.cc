@@ -94,7 +94,8 @@ Result<void> Session::log_in(ByteView user, ByteView password) {
   const auto chosen = keyspace();
   if (chosen) return {};
   if (chosen.error().code == Code::denied) return tl::unexpected(chosen.error());
-  return fail(Code::invalid, "WRONGPASS the user name chooses the keyspace, and none is called " + in_quotes(user));
+  return fail(Code::invalid,
+              "WRONGPASS the user name selects the keyspace, and there is no keyspace " + in_quotes(user));
 }
 
 Session::Answer Session::auth(const Words& words) {

@@ -20,7 +20,7 @@ bool is_for_patterns(const Words& words) { return lower(words[0]).starts_with('p
 
 Result<void> check_channel(ByteView name) {
   if (name.size() > limits::key_bytes_max)
-    return error(fmt::format("a channel has at most {} bytes", limits::key_bytes_max));
+    return error(fmt::format("a channel name can have at most {} bytes", limits::key_bytes_max));
   return {};
 }
 
@@ -64,7 +64,7 @@ Session::Answer Session::subscribe(const Words& words) {
   const bool has_patterns = is_for_patterns(words);
   const auto names = std::span(words).subspan(1);
   if (channels_.size() + patterns_.size() + names.size() > subscriptions_max)
-    return error(fmt::format("a connection has at most {} subscriptions", subscriptions_max));
+    return error(fmt::format("a connection can have at most {} subscriptions", subscriptions_max));
   for (const Bytes& name : names) TRY(has_patterns ? check_pattern(name) : check_channel(name));
   for (const Bytes& name : names) {
     (has_patterns ? patterns_ : channels_).insert(name);
@@ -92,7 +92,7 @@ Session::Answer Session::publish(const Words& words) {
   TRY(check_role(access::Role::write, channels_name));
   TRY(check_channel(words[1]));
   if (words[2].size() > limits::value_bytes_max)
-    return error(fmt::format("a message has at most {} bytes", limits::value_bytes_max));
+    return error(fmt::format("a message can have at most {} bytes", limits::value_bytes_max));
   shared_.published.push_back({.channel = words[1], .message = words[2]});
   return Reply::integer(deliver(shared_, shared_.published.back()));
 }

@@ -136,7 +136,7 @@ Session::Answer Session::level(const Words& words) {
     return Reply::bulk(Bytes(settings_.level == Level::unspecified ? "default" : to_string(settings_.level)));
   const auto chosen = is_word(words[1], "default") ? Level::unspecified : parse_level(lower(words[1]));
   if (words.size() > 2 || !chosen || chosen == Level::any)
-    return error("RIFT.LEVEL takes one, majority, all or default");
+    return error("RIFT.LEVEL accepts one, majority, all or default");
   settings_.level = *chosen;
   return Reply::ok();
 }
@@ -187,7 +187,8 @@ Session::Answer Session::info(const Words& words) {
 Session::Answer Session::config(const Words& words) {
   if (!is_subcommand(words, "get", -3))
     return error(
-        "only CONFIG GET works; a node has its settings from node.toml, and a keyspace from `rift keyspace alter`");
+        "only CONFIG GET is supported; change node settings in node.toml, and keyspace settings with `rift keyspace "
+        "alter`");
   const Hash known = {{"appendonly", "yes"},
                       {"databases", std::to_string(topology::redis_db_max + 1)},
                       {"maxmemory", "0"},

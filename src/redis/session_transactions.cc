@@ -14,7 +14,8 @@ Result<void> Session::enqueue(Invocation invocation) {
   if (chosen.mode == Mode::ap) return tl::unexpected(needs_agreement("multi", chosen));
   Job& job = *transaction_.queued;
   if (job.invocations.size() == queued_commands_max || job.bytes + bytes_of(invocation.words) > command_bytes_max)
-    return error(fmt::format("a MULTI has at most {} commands and {} bytes", queued_commands_max, command_bytes_max));
+    return error(
+        fmt::format("a MULTI can have at most {} commands and {} bytes", queued_commands_max, command_bytes_max));
   job.add(std::move(invocation));
   return {};
 }
@@ -48,7 +49,7 @@ Session::Answer Session::watch(const Words& words) {
   const topology::Keyspace& chosen = *TRY(keyspace());
   if (chosen.mode == Mode::ap) return tl::unexpected(needs_agreement("watch", chosen));
   if (!transaction_.watched.empty() && transaction_.watched_in != chosen.id)
-    return error("keys of another keyspace are watched already");
+    return error("this connection is already watching keys in another keyspace");
   if (transaction_.watched.size() + words.size() - 1 > limits::txn_operations_max)
     return error(fmt::format("at most {} keys can be watched", limits::txn_operations_max));
   transaction_.watched_in = chosen.id;

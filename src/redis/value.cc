@@ -27,14 +27,14 @@ class Elements {
   bool is_at_end() const { return rest_.empty(); }
   Result<Bytes> string() {
     const std::uint32_t size = TRY(KeyReader(rest_).u32());
-    if (size > rest_.size() - sizeof(size)) return fail(Code::corruption, "an element is cut short");
+    if (size > rest_.size() - sizeof(size)) return fail(Code::corruption, "a stored element is truncated");
     Bytes element = rest_.slice(sizeof(size), size);
     rest_ = rest_.slice(sizeof(size) + size);
     return element;
   }
   Result<double> score() {
     const auto number = std::bit_cast<double>(TRY(KeyReader(rest_).u64()));
-    if (std::isnan(number)) return fail(Code::corruption, "a score is no number");
+    if (std::isnan(number)) return fail(Code::corruption, "a stored score is not a number");
     rest_ = rest_.slice(sizeof(number));
     return number;
   }
@@ -77,7 +77,7 @@ Result<Value> decode_marked(char type, const Bytes& rest) {
   if (type == 'l') return decode<List>(rest);
   if (type == 'z') return decode<SortedSet>(rest);
   if (type == 'b' && rest.view().starts_with(mark)) return Value(rest);
-  return fail(Code::corruption, "an unknown type");
+  return fail(Code::corruption, "a stored value has an unknown type");
 }
 
 // Calls `string` and `score` for the parts of a value, in their stored order.

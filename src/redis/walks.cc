@@ -60,7 +60,7 @@ Result<void> Walks::scan(const Order& order) {
     const auto found = cursors_.find(options.cursor);
     if (found == cursors_.end() || found->second.keyspace != order.keyspace.id)
       return error(
-          fmt::format("invalid cursor: a node knows only the last {} that it gave out; begin again at 0", cursors_max));
+          fmt::format("invalid cursor: a node remembers only its last {} cursors; restart the scan at 0", cursors_max));
     request.operands->cursor = found->second.position;
   }
   const bool holds_sets = order.keyspace.merge == topology::Merge::set;
@@ -98,7 +98,7 @@ void Walks::list_page(const std::shared_ptr<Listing>& listing) {
     }
     if (listing->keys > counted_keys_max || listing->bytes > reply_bytes_max) {
       return listing->done(
-          Reply::error(fmt::format("ERR the keyspace has more than {} keys, or the reply more than {} bytes; use SCAN",
+          Reply::error(fmt::format("ERR the keyspace has more than {} keys, or the reply exceeds {} bytes; use SCAN",
                                    counted_keys_max, reply_bytes_max)));
     }
     listing->request.operands->cursor = response.results->next_key;

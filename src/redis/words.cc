@@ -121,7 +121,7 @@ Result<Span> to_span(ByteView first, ByteView last, std::size_t size) {
 
 Result<void> check_pattern(ByteView pattern) {
   if (pattern.size() > pattern_bytes_max)
-    return error(fmt::format("a pattern has at most {} bytes", pattern_bytes_max));
+    return error(fmt::format("a pattern can have at most {} bytes", pattern_bytes_max));
   return {};
 }
 

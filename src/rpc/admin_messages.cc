@@ -67,7 +67,7 @@ Result<topology::KeyspaceAlteration> to_alteration(const v1::AlterKeyspaceReques
   if (read != Level::unspecified) change.read = read;
   if (write != Level::unspecified) change.write = write;
   if (!v1::AlterKeyspaceRequest::Moves_IsValid(message.moves()))
-    return fail(Code::invalid, fmt::format("unknown kind {} of moves", static_cast<int>(message.moves())));
+    return fail(Code::invalid, fmt::format("unknown value {} in the `moves` field", static_cast<int>(message.moves())));
   change.moves = static_cast<topology::KeyspaceAlteration::Moves>(message.moves());
   if (message.has_redis_db()) change.redis_db = message.redis_db();
   change.drops_redis_db = message.drops_redis_db();
@@ -86,7 +86,7 @@ void fill(const topology::MemberChange& change, v1::MemberChange& message) {
 Result<topology::MemberChange> to_change(const v1::MemberChange& message) {
   using Kind = topology::MemberChange::Kind;
   if (message.kind() == v1::MemberChange::KIND_UNSPECIFIED || !v1::MemberChange::Kind_IsValid(message.kind()))
-    return fail(Code::invalid, fmt::format("unknown change {} of the members", static_cast<int>(message.kind())));
+    return fail(Code::invalid, fmt::format("unknown membership change type {}", static_cast<int>(message.kind())));
   topology::MemberChange change;
   change.kind = static_cast<Kind>(message.kind());
   change.node = NodeId(message.node());
@@ -103,7 +103,7 @@ void fill(const topology::UserChange& change, v1::ChangeUsersRequest& message) {
 Result<topology::UserChange> to_user_change(const v1::ChangeUsersRequest& message) {
   if (message.kind() == v1::ChangeUsersRequest::KIND_UNSPECIFIED ||
       !v1::ChangeUsersRequest::Kind_IsValid(message.kind()))
-    return fail(Code::invalid, fmt::format("unknown change {} of the users", static_cast<int>(message.kind())));
+    return fail(Code::invalid, fmt::format("unknown user change type {}", static_cast<int>(message.kind())));
   return topology::UserChange{.kind = static_cast<topology::UserChange::Kind>(message.kind()),
                               .user = TRY(to_user(message.user()))};
 }

@@ -9,14 +9,15 @@ namespace rift::rpc {
 namespace v1 = riftkv::v1;
 
 Result<Level> to_level(v1::Level level) {
-  if (!v1::Level_IsValid(level)) return fail(Code::invalid, fmt::format("unknown level {}", static_cast<int>(level)));
+  if (!v1::Level_IsValid(level))
+    return fail(Code::invalid, fmt::format("unknown consistency level {}", static_cast<int>(level)));
   return static_cast<Level>(level);
 }
 
 Result<Mode> to_mode(v1::Mode mode) {
   if (mode == v1::MODE_CP) return Mode::cp;
   if (mode == v1::MODE_AP) return Mode::ap;
-  return fail(Code::invalid, "a keyspace is cp or ap");
+  return fail(Code::invalid, "the keyspace mode must be cp or ap");
 }
 
 Result<topology::Durability> to_durability(v1::Durability durability) {
@@ -63,7 +64,7 @@ Result<topology::Keyspace> to_keyspace(const v1::Keyspace& message) {
     topology::Partition partition;
     partition.id = PartitionId(p.id());
     partition.owners = to_nodes(p.owners());
-    if (partition.owners.empty()) return fail(Code::invalid, "a partition of " + message.name() + " has no owner");
+    if (partition.owners.empty()) return fail(Code::invalid, "a partition of " + message.name() + " has no replicas");
     // An older map names no founders: its owners never changed.
     partition.founders = p.founders().empty() ? partition.owners : to_nodes(p.founders());
     partition.evicted = to_nodes(p.evicted());
@@ -111,7 +112,7 @@ void fill_keyspace(const topology::Keyspace& keyspace, v1::Keyspace& message) {
 }  // namespace
 
 Result<topology::Member> to_member(const v1::Member& message) {
-  if (message.node() == 0) return fail(Code::invalid, "node id 0 is nobody");
+  if (message.node() == 0) return fail(Code::invalid, "node id 0 is invalid; ids start at 1");
   if (message.state() < v1::MEMBER_STATE_ACTIVE || message.state() > v1::MEMBER_STATE_LOST)
     return fail(Code::invalid, fmt::format("unknown member state {}", static_cast<int>(message.state())));
   return topology::Member{.node = NodeId(message.node()),
@@ -143,14 +144,14 @@ Result<topology::Catalog> to_catalog(const v1::Catalog& message) {
   for (const v1::Member& m : message.members()) {
     const topology::Member member = TRY(to_member(m));
     if (!catalog.members.emplace(member.node, member).second) {
-      return fail(Code::invalid, "two members are called " + to_string(member.node));
+      return fail(Code::invalid, "duplicate member " + to_string(member.node));
     }
   }
   for (const v1::Keyspace& k : message.keyspaces()) {
     topology::Keyspace keyspace = TRY(to_keyspace(k));
     const std::string name = keyspace.name;
     if (!catalog.keyspaces.emplace(name, std::move(keyspace)).second)
-      return fail(Code::invalid, "two keyspaces are called " + name);
+      return fail(Code::invalid, "duplicate keyspace " + name);
   }
   for (const v1::User& user : message.users()) catalog.users[user.name()] = TRY(to_user(user));
   return catalog;

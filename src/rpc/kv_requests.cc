@@ -26,7 +26,7 @@ void take_ttl(std::uint64_t ttl_ms, Request& request) {
 Result<void> take_multi_get(v1::MultiGetOperation& message, Request& request) {
   if (static_cast<std::size_t>(message.keys_size()) > limits::batch_ops_max)
     return fail(Code::too_large,
-                fmt::format("{} keys in one, the limit is {}", message.keys_size(), limits::batch_ops_max));
+                fmt::format("the request has {} keys, the limit is {}", message.keys_size(), limits::batch_ops_max));
   request.verb = Verb::multi_get;
   Operands& operands = request.operands.ensure();
   for (std::string& key : *message.mutable_keys())
@@ -39,7 +39,7 @@ using Elements = google::protobuf::RepeatedPtrField<std::string>;
 Result<void> take_elements(Verb verb, Elements& elements, Request& request) {
   if (static_cast<std::size_t>(elements.size()) > limits::batch_ops_max)
     return fail(Code::too_large,
-                fmt::format("{} elements in one, the limit is {}", elements.size(), limits::batch_ops_max));
+                fmt::format("the request has {} elements, the limit is {}", elements.size(), limits::batch_ops_max));
   request.verb = verb;
   for (std::string& element : elements) request.operands.ensure().elements.emplace_back(std::move(element));
   return {};
@@ -211,7 +211,7 @@ Result<void> take_verb(v1::Operation& operation, Request& request) {
     case v1::Operation::VERB_NOT_SET:
       break;
   }
-  return fail(Code::invalid, "the operation has no verb that this node knows");
+  return fail(Code::invalid, "the operation type is missing, or this node does not support it");
 }
 
 void fill_op(const OpId& id, v1::OpId& message) {
@@ -259,10 +259,10 @@ void fill(const Request& request, v1::Operation& operation) {
 Result<Request> to_request(RequestId id, v1::Operation& operation) {
   Request request;
   request.id = id;
-  if (operation.keyspace().empty()) return fail(Code::invalid, "the operation names no keyspace");
+  if (operation.keyspace().empty()) return fail(Code::invalid, "the operation does not specify a keyspace");
   if (operation.keyspace().size() > limits::keyspace_name_bytes_max) {
     return fail(Code::unknown_keyspace,
-                fmt::format("a keyspace name has at most {} bytes", limits::keyspace_name_bytes_max));
+                fmt::format("a keyspace name can have at most {} bytes", limits::keyspace_name_bytes_max));
   }
   if (operation.budget_ms() > budget_ms_max) {
     return fail(Code::invalid, fmt::format("budget_ms is {}, the limit is {}", operation.budget_ms(), budget_ms_max));

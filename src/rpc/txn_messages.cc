@@ -120,7 +120,7 @@ Result<void> take_txn(v1::TxnOperation& message, Request& request) {
   const int total = message.compares_size() + message.then_steps_size() + message.else_steps_size();
   if (static_cast<std::size_t>(total) > limits::txn_operations_max)
     return fail(Code::too_large,
-                fmt::format("{} operations in one, the limit is {}", total, limits::txn_operations_max));
+                fmt::format("the request has {} operations, the limit is {}", total, limits::txn_operations_max));
   request.verb = Verb::txn;
   Operands& operands = request.operands.ensure();
   for (v1::Compare& compare : *message.mutable_compares()) {

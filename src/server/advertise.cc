@@ -129,8 +129,8 @@ Result<std::string> choose_advertised(const std::string& setting, const std::str
   std::vector<std::string> names;
   for (const HostAddress& host : hosts) names.push_back(host.host);
   const std::string missing_setting = setting == "node.listen" ? "node.advertise" : "node.peer_advertise";
-  return fail(Code::invalid, fmt::format("{} is {}, which nobody else can dial, and this machine has several addresses "
-                                         "({}); say which one others use, such as {} = \"{}\"",
+  return fail(Code::invalid, fmt::format("{} is the wildcard address {}, and this machine has several addresses ({}); "
+                                         "choose the one to advertise, such as {} = \"{}\"",
                                          setting, listen, fmt::join(names, ", "), missing_setting, to_string(address)));
 }
 

@@ -110,7 +110,8 @@ Result<ByteStream> StreamMaker::accept(int descriptor) {
     context_ = load_context(folder_).value_or(context_);  // a renewal may be half done
   }
   std::shared_ptr<SSL> tls(SSL_new(context_.get()), SSL_free);
-  if (!tls || SSL_set_fd(tls.get(), descriptor) != 1) return fail(Code::io, "no memory for a TLS connection");
+  if (!tls || SSL_set_fd(tls.get(), descriptor) != 1)
+    return fail(Code::io, "cannot allocate memory for a TLS connection");
   SSL_set_accept_state(tls.get());
   return ByteStream(descriptor, std::move(tls));
 }

@@ -18,7 +18,7 @@ void CertificateWatch::look(WallTime now) {
   const std::string trouble = found ? "" : found.error().detail;
   if (std::exchange(trouble_, trouble) != trouble && !found) LOG_ERROR(log_, "server.certificate", "{}", trouble);
   if (found && end_.exchange(*found) != *found) {
-    LOG_INFO(log_, "server.certificate", "renewed; new connections use the new one");
+    LOG_INFO(log_, "server.certificate", "the certificate was renewed; new connections use it");
     next_warning_ = {};
     note_who_expires();
   }

@@ -45,7 +45,7 @@ Result<std::string> canonical_key(const std::string& key, const std::string& whe
   if (std::find(known_keys.begin(), known_keys.end(), key) != known_keys.end()) return key;
   if (key.starts_with("dial.")) {
     if (const auto node = parse_node(std::string_view(key).substr(5))) return "dial." + to_string(*node);
-    return fail(Code::invalid, fmt::format("{}: '{}' names no node; write [dial] n2 = \"host:port\"", where, key));
+    return fail(Code::invalid, fmt::format("{}: '{}' does not name a node; use [dial] n2 = \"host:port\"", where, key));
   }
   return fail(Code::invalid,
               fmt::format("{}: unknown key '{}'; did you mean '{}'?", where, key, nearest(key, known_keys)));
@@ -57,7 +57,8 @@ Result<void> flatten(const toml::table& table, const std::string& prefix, const 
     const std::string where = fmt::format("{}:{}:{}", path, node.source().begin.line, node.source().begin.column);
     if (const auto* inner = node.as_table()) {
       if (key != "node" && key != "dial") {
-        return fail(Code::invalid, fmt::format("{}: unknown section [{}]; there are [node] and [dial]", where, key));
+        return fail(Code::invalid,
+                    fmt::format("{}: unknown section [{}]; the valid sections are [node] and [dial]", where, key));
       }
       TRY(flatten(*inner, key, path, settings));
       continue;
@@ -71,7 +72,7 @@ Result<void> flatten(const toml::table& table, const std::string& prefix, const 
                flag && (key == "node.insecure" || key == "node.client_cert_auth")) {
       settings[key] = *flag ? "true" : "false";
     } else {
-      return fail(Code::invalid, fmt::format("{}: '{}' must be a string or a whole number", where, key));
+      return fail(Code::invalid, fmt::format("{}: '{}' must be a string or an integer", where, key));
     }
   }
   return {};
@@ -117,7 +118,7 @@ Result<void> read_environment(const ConfigSource& source, Settings& settings, Co
       std::vector<std::string> known;
       for (const std::string& one : known_keys) known.push_back(variable_of(one));
       return fail(Code::invalid,
-                  fmt::format("environment: {} sets no known key; did you mean {}?", name, nearest(name, known)));
+                  fmt::format("environment: {} is not a known setting; did you mean {}?", name, nearest(name, known)));
     }
   }
   return {};
@@ -126,7 +127,8 @@ Result<void> read_environment(const ConfigSource& source, Settings& settings, Co
 Result<void> read_overrides(const std::vector<std::string>& overrides, Settings& settings) {
   for (const std::string& text : overrides) {
     const auto equals = text.find('=');
-    if (equals == std::string::npos) return fail(Code::invalid, fmt::format("--set {}: write --set key=value", text));
+    if (equals == std::string::npos)
+      return fail(Code::invalid, fmt::format("--set {}: expected --set key=value", text));
     const std::string key = TRY(canonical_key(text.substr(0, equals), "--set"));
     settings[key] = text.substr(equals + 1);
   }
@@ -162,8 +164,7 @@ Result<std::uint32_t> parse_limit(const std::string& key, const std::string& tex
   std::uint32_t limit = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), limit);
   if (error == std::errc() && end == text.data() + text.size() && limit <= most) return limit;
-  return fail(Code::invalid,
-              fmt::format("{} is '{}'; use a whole number up to {}, or 0 for no limit", key, text, most));
+  return fail(Code::invalid, fmt::format("{} is '{}'; use a number from 1 to {}, or 0 for no limit", key, text, most));
 }
 
 // Accepts what parse_duration() does, and days: "7d".
@@ -173,7 +174,7 @@ Result<Duration> parse_period(const std::string& key, const std::string& text) {
   const auto time = parse_duration(is_days ? text.substr(0, text.size() - 1) + "h" : text);
   if (time && *time <= period_max / factor && *time * factor >= period_min) return *time * factor;
   return fail(Code::invalid,
-              fmt::format("{} is '{}'; use a time from 1ms to 365d, such as 500ms, 10s, 2m or 24h", key, text));
+              fmt::format("{} is '{}'; use a duration from 1ms to 365d, such as 500ms, 10s, 2m or 24h", key, text));
 }
 
 // Returns the bytes per second of "16MiB", "500 kB/s" or "100mbit". A bare number counts bytes.
@@ -189,8 +190,9 @@ Result<std::uint64_t> parse_repair_rate(const std::string& text) {
   const auto unit = units.find(name);
   const double rate = error == std::errc() && unit != units.end() ? number * unit->second : 0;
   if (rate >= repair_rate_min && rate <= repair_rate_max) return static_cast<std::uint64_t>(rate);
-  return fail(Code::invalid,
-              fmt::format("node.repair_rate is '{}'; use a size per second from 1kB, such as 16MiB or 100mbit", text));
+  return fail(
+      Code::invalid,
+      fmt::format("node.repair_rate is '{}'; use a rate of at least 1kB per second, such as 16MiB or 100mbit", text));
 }
 
 // Whether gRPC can dial this name, although nobody can listen on it: "dns:///kv-1:7001" or
@@ -209,7 +211,7 @@ Result<std::string> read_address(const std::string& key, const std::string& text
   // These listeners do not resolve names.
   if ((key == "node.http" || key == "node.redis_listen") && !is_ip_address(address->host)) {
     return fail(Code::invalid,
-                fmt::format("{} is '{}'; write an IP address and a port, such as 127.0.0.1:8001", key, text));
+                fmt::format("{} is '{}'; use an IP address and a port, such as 127.0.0.1:8001", key, text));
   }
   return to_string(*address);
 }
@@ -219,7 +221,7 @@ Result<std::string> read_address(const std::string& key, const std::string& text
 Result<std::string> read_data_path(const std::string& path) {
   std::error_code ignored;
   if ((path != "~" && !path.starts_with("~/")) || std::filesystem::exists(path, ignored)) return path;
-  return fail(Code::invalid, fmt::format("node.data is '{}'; write the whole path: only a shell knows ~", path));
+  return fail(Code::invalid, fmt::format("node.data is '{}'; use the full path, because ~ is not expanded", path));
 }
 
 Result<Config> interpret(const Settings& settings, const std::string& path) {
@@ -227,7 +229,7 @@ Result<Config> interpret(const Settings& settings, const std::string& path) {
   for (const auto& [key, value] : settings) {
     if (key == "node.id") {
       const auto node = parse_node(value);
-      if (!node) return fail(Code::invalid, fmt::format("node.id is '{}'; it is a number from 1", value));
+      if (!node) return fail(Code::invalid, fmt::format("node.id is '{}'; use a positive integer", value));
       config.node = *node;
     } else if (key == "node.data") {
       config.data = TRY(read_data_path(value));
@@ -275,8 +277,8 @@ Result<Config> interpret(const Settings& settings, const std::string& path) {
     const std::string where = path.empty() || settings.contains(key) ? "" : " in " + path;
     return fail(Code::invalid, fmt::format("{} is missing{}; {}", key, where, advice));
   };
-  if (config.node == NodeId()) return missing("node.id", "give this node a number from 1");
-  if (config.data.empty()) return missing("node.data", "name a directory for this node's data");
+  if (config.node == NodeId()) return missing("node.id", "set it to a positive integer that is unique in the cluster");
+  if (config.data.empty()) return missing("node.data", "set it to this node's data directory");
   if (config.listen.empty() || config.peer_listen.empty())
     return fail(Code::invalid, "node.listen and node.peer_listen cannot be empty");
   if (config.requires_client_certificate && !config.tls.is_set())
@@ -334,7 +336,7 @@ Result<Config> load_config(const ConfigSource& source) {
     config->environment = std::move(environment);
   } else if (!environment.taken.empty()) {
     // The wrong value may come from the environment, not from the file.
-    config.error().detail += fmt::format(" (the environment says {})", fmt::join(environment.taken, " "));
+    config.error().detail += fmt::format(" (set in the environment: {})", fmt::join(environment.taken, " "));
   }
   return config;
 }

@@ -8,48 +8,52 @@ namespace rift::server {
 std::span<const ConfigKey> described_keys() {
   static constexpr auto keys = std::to_array<ConfigKey>({
       {"node.id", "1", false,
-       "The number of this node, from 1. Each node of a cluster has another one. It must be set, and stays with the "
+       "The id of this node: a positive integer, unique in the cluster. Required. It cannot change once the node has "
        "data."},
       {"node.data", R"("/var/lib/riftkv")", false,
-       "The folder of this node's data. It must be set, and is created if it is missing."},
+       "The data directory. Required. The node creates it if it is missing."},
       {"node.listen", R"("127.0.0.1:0")", true,
-       "The address for clients (gRPC). Port 0 picks a free one. Beyond loopback, it needs tls or insecure."},
-      {"node.peer_listen", R"("127.0.0.1:0")", true, "The address for the other nodes (gRPC)."},
+       "The listen address for clients (gRPC). Port 0 picks a free port. A non-loopback address requires node.tls or "
+       "node.insecure."},
+      {"node.peer_listen", R"("127.0.0.1:0")", true, "The listen address for other nodes (gRPC)."},
       {"node.http", R"("127.0.0.1:8001")", false,
-       "The IP address and port for metrics and health checks. Without it, there is no HTTP."},
+       "The IP address and port for metrics and health checks. If unset, HTTP is disabled."},
       {"node.redis_listen", R"("127.0.0.1:6379")", false,
-       "The IP address and port for Redis clients. Without it, there is no Redis port."},
+       "The IP address and port for Redis clients. If unset, the Redis port is disabled."},
       {"node.advertise", R"("kv1.example:7001")", false,
-       "Where clients are told to find this node, if that is not its listen address."},
+       "The address advertised to clients, if it differs from node.listen."},
       {"node.peer_advertise", R"("kv1.example:7101")", false,
-       "Where other nodes are told to find this node, if that is not its peer_listen address."},
+       "The address advertised to other nodes, if it differs from node.peer_listen."},
       {"node.tls", R"("/etc/riftkv/tls")", false,
-       "A folder with ca.crt, tls.crt and tls.key. With it, the node speaks TLS 1.3 and serves only users with a token "
-       "or a certificate. Renewed files are read without a restart."},
+       "A directory with ca.crt, tls.crt and tls.key. If set, the node uses TLS 1.3, and clients must authenticate "
+       "with a token or a certificate. Renewed files are reloaded without a restart."},
       {"node.insecure", "false", true,
-       "Allows addresses beyond loopback without tls. Everybody who reaches them can read, change and delete "
-       "everything."},
+       "Allows non-loopback addresses without TLS and authentication. Anyone who can connect can read, change and "
+       "delete all data."},
       {"node.client_cert_auth", "false", true,
-       "With tls, gRPC clients need a certificate of the CA to connect. A token alone is then not enough."},
+       "Requires gRPC clients to present a certificate signed by the CA; a token alone is not enough. Needs node.tls."},
       {"node.client_rate", "0", true,
-       "The most requests for keys in a second from one user, or from one IP address of anonymous clients. "
-       "0: no limit."},
-      {"node.client_connections", "4096", true, "The most connections from one IP address to each port. 0: no limit."},
+       "The maximum number of key-value requests per second from one user, or from one IP address for anonymous "
+       "clients. 0 means no limit."},
+      {"node.client_connections", "4096", true,
+       "The maximum number of connections from one IP address to each port. 0 means no limit."},
       {"node.log", R"("/var/lib/riftkv/node.log")", false,
-       "The log file, rotated at 16 MiB. Without it, the log goes to standard error."},
-      {"node.log_level", R"("info")", true, "How much is logged: debug, info, warn or error."},
-      {"node.slow_after", R"("1s")", true, "A request that takes this long is logged, but at most one a second."},
+       "The log file, rotated at 16 MiB. If unset, the node logs to standard error."},
+      {"node.log_level", R"("info")", true, "The log level: debug, info, warn or error."},
+      {"node.slow_after", R"("1s")", true, "Requests that take at least this long are logged, at most one per second."},
       {"node.shards", R"("auto")", true,
-       "The threads that run replicas, from 1 to 64. auto: half of the cores, but at most 8."},
+       "The number of threads that run replicas, from 1 to 64. auto uses half of the cores, up to 8."},
       {"node.compare_every", R"("10s")", true,
-       "ap: the time between two comparisons of a partition with the same other owner."},
-      {"node.purge_after", R"("1m")", true, "ap: a tombstone stays at least this long."},
+       "For ap keyspaces: the interval between anti-entropy rounds, for each partition and peer replica."},
+      {"node.purge_after", R"("1m")", true,
+       "For ap keyspaces: the minimum time that a tombstone is kept before it is purged."},
       {"node.repair_rate", R"("16MiB")", true,
-       "ap: what comparisons and moves on this node read and copy in a second."},
+       "For ap keyspaces: the maximum amount of data per second that this node reads and transfers for anti-entropy "
+       "and partition moves."},
       {"node.scrub_every", R"("24h")", true,
-       "ap: how often the node reads each of its copies whole, to find damaged records."},
+       "For ap keyspaces: how often the node reads each of its replicas in full to detect corrupt records."},
       {"node.faults", R"("/tmp/faults")", false,
-       "For experiments only: a file through which a local supervisor disturbs this node's clock and disk. All "
+       "For experiments only: the file through which a local cluster injects clock and disk faults into this node. All "
        "addresses must be on loopback."},
   });
   return keys;

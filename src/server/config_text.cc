@@ -28,7 +28,7 @@ std::string key_text(const ConfigKey& key) {
 
 std::string config_text(const std::map<std::string, std::string>& settings) {
   std::string text =
-      "# The settings of one RiftKV node. After a change: rift config check, then restart the node.\n[node]\n";
+      "# The settings of one RiftKV node. After a change, run `rift config check` and restart the node.\n[node]\n";
   for (const ConfigKey& key : described_keys()) {
     const auto set = settings.find(std::string(key.name));
     text += "\n" + (set == settings.end()
@@ -36,7 +36,7 @@ std::string config_text(const std::map<std::string, std::string>& settings) {
                         : fmt::format("{}{} = {}\n", as_comment(key.meaning), short_name(key), set->second));
   }
   return text +
-         "\n# Addresses at which this node dials others, instead of those that they advertise.\n# [dial]\n# n2 = "
+         "\n# Addresses that this node uses to reach its peers, instead of the ones they advertise.\n# [dial]\n# n2 = "
          "\"10.0.0.2:7101\"\n";
 }
 

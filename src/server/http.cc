@@ -127,7 +127,7 @@ class Http::Impl {
   void refuse_length(Number number, const std::string& head) {
     const bool is_line_too_long = head.find("\r\n") == std::string::npos;
     write(number, HttpAnswer{.status = is_line_too_long ? 414 : 431,
-                             .body = fmt::format("a request has at most {} bytes\n", request_bytes_max)});
+                             .body = fmt::format("a request can have at most {} bytes\n", request_bytes_max)});
   }
 
   void respond(Number number, Connection& connection) {

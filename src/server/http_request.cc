@@ -54,9 +54,9 @@ std::optional<RequestLine> parse_request_line(std::string_view line) {
 
 std::variant<HttpRequest, HttpAnswer> parse_http_request(std::string_view line) {
   const auto request = parse_request_line(line);
-  if (!request) return HttpAnswer{.status = 400, .body = "no request of HTTP/1.1\n"};
+  if (!request) return HttpAnswer{.status = 400, .body = "malformed HTTP/1.1 request\n"};
   if (request->method != "GET" && request->method != "HEAD")
-    return HttpAnswer{.status = 405, .body = "only GET and HEAD\n"};
+    return HttpAnswer{.status = 405, .body = "only GET and HEAD are supported\n"};
   return HttpRequest{.path = std::string(request->path), .is_head = request->method == "HEAD"};
 }
 

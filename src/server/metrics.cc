@@ -39,8 +39,10 @@ bool is_level(std::string_view name) {
 
 void add_node_counter(prometheus::Registry& registry, const std::string& name, std::uint64_t value) {
   if (is_level(name))
-    return add_gauge(registry, "rift_node_" + name, "now in the node: " + name, {}, static_cast<double>(value));
-  add_total(registry, "rift_node_" + name + "_total", "node counter " + name, {}, static_cast<double>(value));
+    return add_gauge(registry, "rift_node_" + name, "Current value of the node gauge " + name, {},
+                     static_cast<double>(value));
+  add_total(registry, "rift_node_" + name + "_total", "Total of the node counter " + name, {},
+            static_cast<double>(value));
 }
 
 Labels labels_of(const ReplicaStatus& replica) {
@@ -64,26 +66,29 @@ struct ApMetric {
   std::string_view help;
 };
 constexpr ApMetric ap_metrics[] = {
-    {"keys", "rift_ap_keys", "keys in this copy"},
-    {"tombstones", "rift_ap_tombstones", "deletes that this copy still keeps"},
-    {"purged", "rift_ap_purged_total", "tombstones that were purged"},
-    {"comparisons", "rift_ap_comparisons_total", "finished comparisons with other owners"},
-    {"compare_bytes", "rift_ap_compare_bytes_total", "bytes sent and received for comparisons"},
-    {"keys_fetched", "rift_ap_keys_fetched_total", "keys that comparisons and moves have fetched"},
-    {"scrubs", "rift_ap_scrubs_total", "finished scrubs of this copy"},
-    {"damaged_records", "rift_ap_damaged_records_total", "records that were found damaged"},
-    {"reads_sampled", "rift_ap_reads_sampled_total", "reads at ONE that were checked against the other owners"},
-    {"reads_stale", "rift_ap_reads_stale_total", "sampled reads that had missed a write"},
-    {"reads_unchecked", "rift_ap_reads_unchecked", "samples that wait for an owner, or were given up"}};
+    {"keys", "rift_ap_keys", "Number of keys in this replica."},
+    {"tombstones", "rift_ap_tombstones", "Number of tombstones in this replica."},
+    {"purged", "rift_ap_purged_total", "Tombstones purged from this replica."},
+    {"comparisons", "rift_ap_comparisons_total", "Anti-entropy rounds completed with other replicas."},
+    {"compare_bytes", "rift_ap_compare_bytes_total", "Bytes sent and received for anti-entropy."},
+    {"keys_fetched", "rift_ap_keys_fetched_total", "Keys fetched by anti-entropy and partition moves."},
+    {"scrubs", "rift_ap_scrubs_total", "Completed scrubs of this replica."},
+    {"damaged_records", "rift_ap_damaged_records_total", "Corrupt records detected in this replica."},
+    {"reads_sampled", "rift_ap_reads_sampled_total",
+     "Reads at consistency level ONE that were sampled and checked against the other replicas."},
+    {"reads_stale", "rift_ap_reads_stale_total", "Sampled reads that returned stale data."},
+    {"reads_unchecked", "rift_ap_reads_unchecked",
+     "Sampled reads whose staleness check is waiting for a replica or was abandoned."}};
 
 void add_comparisons(prometheus::Registry& registry, const ReplicaStatus& replica, const Labels& labels) {
   for (const Comparison& comparison : replica.comparisons) {
     const Labels of_peer = with(labels, "peer", to_string(comparison.peer));
-    add_gauge(registry, "rift_ap_last_comparison_timestamp_seconds", "when this copy was last compared with the peer's",
-              of_peer, static_cast<double>(comparison.at.time_since_epoch().count()) / 1000);
+    add_gauge(registry, "rift_ap_last_comparison_timestamp_seconds",
+              "Unix time of this replica's last anti-entropy round with the peer.", of_peer,
+              static_cast<double>(comparison.at.time_since_epoch().count()) / 1000);
     add_gauge(registry, "rift_ap_last_comparison_differing_keys",
-              "keys that this copy lacked then, or held in an older version", of_peer,
-              static_cast<double>(comparison.keys_differed));
+              "Keys that were missing or outdated in this replica in its last anti-entropy round with the peer.",
+              of_peer, static_cast<double>(comparison.keys_differed));
   }
 }
 
@@ -92,14 +97,14 @@ void add_staleness(prometheus::Registry& registry, const ReplicaStatus& replica,
   for (const StaleAge& age : stale_ages) {
     const std::string bound = age.most == Duration::max() ? "+Inf" : fmt::format("{:g}", to_seconds(age.most));
     add_total(registry, "rift_ap_reads_stale_by_age_total",
-              "stale reads, each under the first bound in seconds that holds", with(labels, "up_to", bound),
-              counter_of(replica, age.counter));
+              "Stale reads by staleness in seconds. The up_to buckets are not cumulative.",
+              with(labels, "up_to", bound), counter_of(replica, age.counter));
   }
   for (const StaleVersions& versions : stale_versions) {
     const std::string bound = &versions == std::end(stale_versions) - 1 ? "+Inf" : std::to_string(versions.most);
     add_total(registry, "rift_ap_reads_stale_by_versions_total",
-              "stale reads, each under the first bound of missed versions that holds", with(labels, "up_to", bound),
-              counter_of(replica, versions.counter));
+              "Stale reads by number of missed versions. The up_to buckets are not cumulative.",
+              with(labels, "up_to", bound), counter_of(replica, versions.counter));
   }
 }
 
@@ -110,14 +115,16 @@ void add_ap_replica(prometheus::Registry& registry, const ReplicaStatus& replica
     const auto add = name.ends_with("_total") ? add_total : add_gauge;
     add(registry, std::string(name), std::string(help), labels, counter_of(replica, counter));
   }
-  add_gauge(registry, "rift_ap_purged_until_timestamp_seconds", "older tombstones are purged; 0: none yet", labels,
+  add_gauge(registry, "rift_ap_purged_until_timestamp_seconds",
+            "Unix time up to which tombstones are purged, or 0 before the first purge.", labels,
             counter_of(replica, "horizon_ms") / 1000);
   if (replica.role == joining_role) {
-    add_gauge(registry, "rift_ap_move_filled_ratio", "how much of a moving partition this new owner has fetched",
-              labels, counter_of(replica, "filled_percent") / 100);
+    add_gauge(registry, "rift_ap_move_filled_ratio",
+              "Fraction of a moving partition that this new replica has fetched.", labels,
+              counter_of(replica, "filled_percent") / 100);
   }
   for (const Holdup& holdup : replica.holdups) {
-    add_gauge(registry, "rift_ap_purge_held_up", "1 while this member holds up the purge of tombstones",
+    add_gauge(registry, "rift_ap_purge_held_up", "1 while the node in the 'by' label blocks the purge of tombstones.",
               with(with(labels, "by", to_string(holdup.node)), "why", name_of(holdup.why)), 1);
   }
   add_comparisons(registry, replica, labels);
@@ -133,13 +140,14 @@ void add_latencies(prometheus::Registry& registry, const Latencies& latencies) {
                            {"level", std::string(to_string(kind.level))}};
     prometheus::BuildHistogram()
         .Name("rift_request_duration_seconds")
-        .Help("from the arrival of a client's request in the node to its answer")
+        .Help("Latency of client requests in seconds, from arrival at this node to the response.")
         .Register(registry)
         .Add(labels, bounds)
         .ObserveMultiple({latency.buckets.begin(), latency.buckets.end()}, to_seconds(latency.sum));
     for (const auto& [outcome, name] :
          {std::pair{Outcome::done, "done"}, {Outcome::not_done, "not_done"}, {Outcome::unknown, "unknown"}}) {
-      add_total(registry, "rift_requests_total", "answered requests of clients", with(labels, "outcome", name),
+      add_total(registry, "rift_requests_total", "Client requests that this node has responded to, by outcome.",
+                with(labels, "outcome", name),
                 static_cast<double>(latency.outcomes[static_cast<std::size_t>(outcome)]));
     }
   }
@@ -150,34 +158,40 @@ void add_machine(prometheus::Registry& registry, const NodeStatus& status) {
     add_gauge(registry, name, help, {}, static_cast<double>(value));
   };
   const ProcessStatus& process = status.process;
-  add_gauge(registry, "rift_build_info", "always 1; the label names the release", {{"version", process.release}}, 1);
-  add("rift_insecure", "1 if everybody who reaches this node can use it", process.exposure == Exposure::insecure);
-  add("process_resident_memory_bytes", "memory of the process", process.resident_bytes);
-  add("process_max_fds", "the limit of open files", process.open_files_max);
+  add_gauge(registry, "rift_build_info", "Always 1. The version label is the RiftKV release.",
+            {{"version", process.release}}, 1);
+  add("rift_insecure", "1 if this node listens on a non-loopback address without TLS and authentication.",
+      process.exposure == Exposure::insecure);
+  add("process_resident_memory_bytes", "Resident memory size in bytes.", process.resident_bytes);
+  add("process_max_fds", "Maximum number of open file descriptors.", process.open_files_max);
   if (process.certificate_end != WallTime())
-    add("rift_certificate_expiry_timestamp_seconds", "when the certificate of this node or its authority ends",
+    add("rift_certificate_expiry_timestamp_seconds",
+        "Unix time at which the node certificate or the CA certificate expires, whichever is earlier.",
         process.certificate_end.time_since_epoch().count() / 1000);
   if (!status.disk) return;
-  add("rift_disk_free_bytes", "free space on the disk of the store", status.disk->free_bytes);
-  add("rift_disk_reserve_bytes", "with less free space than this, puts are refused", status.disk->reserve_bytes);
+  add("rift_disk_free_bytes", "Free bytes on the disk that holds the data directory.", status.disk->free_bytes);
+  add("rift_disk_reserve_bytes", "Reserved disk space in bytes. Puts are rejected when less than this is free.",
+      status.disk->reserve_bytes);
 }
 
 void add_cp_replica(prometheus::Registry& registry, const ReplicaStatus& replica, const Labels& labels) {
   const auto behind = [](LogIndex from, LogIndex to) {
     return static_cast<double>(std::max(from, to).value() - from.value());
   };
-  add_gauge(registry, "rift_raft_term", "current term", labels, static_cast<double>(replica.term.value()));
-  add_gauge(registry, "rift_raft_commit_index", "last committed log index", labels,
+  add_gauge(registry, "rift_raft_term", "Current Raft term.", labels, static_cast<double>(replica.term.value()));
+  add_gauge(registry, "rift_raft_commit_index", "Index of the last committed Raft log entry.", labels,
             static_cast<double>(replica.commit.value()));
-  add_gauge(registry, "rift_raft_is_leader", "1 on the leader", labels, replica.role == "leader" ? 1 : 0);
-  add_gauge(registry, "rift_raft_has_leader", "1 while this replica knows a leader", labels,
+  add_gauge(registry, "rift_raft_is_leader", "1 if this replica is the leader of its Raft group.", labels,
+            replica.role == "leader" ? 1 : 0);
+  add_gauge(registry, "rift_raft_has_leader", "1 if this replica knows the leader of its Raft group.", labels,
             replica.leader == NodeId() ? 0 : 1);
-  add_gauge(registry, "rift_raft_apply_lag_entries", "committed entries that are not applied yet", labels,
+  add_gauge(registry, "rift_raft_apply_lag_entries", "Raft log entries that are committed but not yet applied.", labels,
             behind(replica.applied, replica.commit));
-  add_total(registry, "rift_raft_role_changes_total", "changes of role or leader, as in elections", labels,
+  add_total(registry, "rift_raft_role_changes_total", "Changes of this replica's Raft role or leader.", labels,
             counter_of(replica, "role_changes"));
   for (const PeerProgress& peer : replica.peers) {
-    add_gauge(registry, "rift_raft_peer_lag_entries", "on the leader: entries that the peer lacks",
+    add_gauge(registry, "rift_raft_peer_lag_entries",
+              "Raft log entries by which the peer lags behind. Reported by the leader.",
               with(labels, "peer", to_string(peer.node)), behind(peer.match, replica.last));
   }
 }
@@ -202,28 +216,29 @@ std::string_view name_of(Holdup::Why why) {
 
 std::string metrics_text(const NodeStatus& status) {
   prometheus::Registry registry;
-  add_gauge(registry, "rift_ready", "1 when this node serves requests", {}, status.ready ? 1 : 0);
-  add_gauge(registry, "rift_map_epoch", "version of the newest cluster map on this node's disk", {},
+  add_gauge(registry, "rift_ready", "1 if this node is ready to serve requests.", {}, status.ready ? 1 : 0);
+  add_gauge(registry, "rift_map_epoch", "Version of the latest cluster map stored on this node.", {},
             static_cast<double>(status.epoch.value()));
   if (status.map_age) {
-    add_gauge(registry, "rift_map_age_seconds", "since this node last knew a leader of the cluster map", {},
+    add_gauge(registry, "rift_map_age_seconds",
+              "Seconds since this node last knew a leader of the Raft group that stores the cluster map.", {},
               to_seconds(*status.map_age));
   }
-  add_gauge(registry, "rift_reachable_nodes", "members that answer pings, this node included", {},
+  add_gauge(registry, "rift_reachable_nodes", "Number of members that respond to pings, including this node.", {},
             static_cast<double>(status.reachable.size()));
-  add_gauge(
-      registry, "rift_clock_skew_seconds",
-      "how far this node's clock is ahead of most members' (negative: behind), beyond the drift bound; 0: it is within",
-      {}, status.clock_skew ? to_seconds(status.clock_skew->ahead) : 0);
+  add_gauge(registry, "rift_clock_skew_seconds",
+            "Seconds by which this node's clock is ahead of most members (negative: behind), or 0 if the skew is "
+            "within the allowed limit.",
+            {}, status.clock_skew ? to_seconds(status.clock_skew->ahead) : 0);
   add_machine(registry, status);
   add_latencies(registry, status.latencies);
   for (const auto& [name, value] : status.counters) add_node_counter(registry, name, value);
   for (const ReplicaStatus& replica : status.replicas) {
     const auto labels = labels_of(replica);
-    add_gauge(registry, "rift_replica_pending", "requests or writes in flight", labels,
+    add_gauge(registry, "rift_replica_pending", "Requests or writes in flight in this replica.", labels,
               static_cast<double>(replica.pending));
-    add_gauge(registry, "rift_replica_hints", "keys kept for owners that have not acknowledged them", labels,
-              static_cast<double>(replica.hints));
+    add_gauge(registry, "rift_replica_hints", "Pending hints: keys waiting for hinted handoff to other replicas.",
+              labels, static_cast<double>(replica.hints));
     if (replica.mode == Mode::cp) {
       add_cp_replica(registry, replica, labels);
     } else {

@@ -65,7 +65,7 @@ void PortWatch::run() {
     if (now.trouble != last.trouble && !now.trouble.empty())
       LOG_WARN(options_.log, "server.port_silent", "{}", now.trouble);
     if (now.trouble.empty() && !last.trouble.empty())
-      LOG_INFO(options_.log, "server.ports_answer", "all of them again");
+      LOG_INFO(options_.log, "server.ports_answer", "all ports of this node are responding again");
     options_.on_change(now);
     last = std::move(now);
   }
@@ -82,11 +82,11 @@ std::string PortWatch::dial_all() {
     std::string trouble = dial(port);
     if (!trouble.empty()) trouble = dial(port);
     if (trouble.empty()) continue;
-    trouble = port.name + " does not answer: " + trouble;
+    trouble = port.name + " is not responding: " + trouble;
     if (port.was_reached) return trouble;
     if (!std::exchange(port.is_logged, true))
-      LOG_WARN(options_.log, "server.port_not_watched", "{}; others may reach it, so the node is ready all the same",
-               trouble);
+      LOG_WARN(options_.log, "server.port_not_watched",
+               "{}; the node still reports ready, because the port may be reachable from other machines", trouble);
   }
   return "";
 }
@@ -100,7 +100,7 @@ std::string PortWatch::dial(Dialled& port) const {
   }
   if (!last.trouble.empty() || !port.all_threads_answer || port.all_threads_answer(options_.patience))
     return last.trouble;
-  return fmt::format("one of its threads is silent for {} s", to_seconds(options_.patience));
+  return fmt::format("one of its threads has been stalled for {} s", to_seconds(options_.patience));
 }
 
 // Waits for the first byte: a gRPC server speaks first. With TLS it does not, so we end our half of
@@ -124,14 +124,14 @@ PortWatch::Attempt PortWatch::dial(const rpc::Endpoint& endpoint) const {
     sockaddr_storage peer{};
     socklen_t size = sizeof peer;
     return {.is_reached = ::getpeername(socket.get(), reinterpret_cast<sockaddr*>(&peer), &size) == 0,
-            .trouble = fmt::format("silent for {} s", to_seconds(options_.patience))};
+            .trouble = fmt::format("timed out after {} s", to_seconds(options_.patience))};
   }
   char greeting = 0;
   const ssize_t received = ::recv(socket.get(), &greeting, 1, 0);
   if (received > 0 || (received == 0 && options_.has_tls)) return {.is_reached = true, .trouble = ""};
   if (received < 0 && errno != ECONNRESET) return {.trouble = std::strerror(errno)};
   return {.is_reached = true,
-          .trouble = "it has no room for another connection; close some, or raise the limit of open files (ulimit -n)"};
+          .trouble = "it cannot accept more connections; close some, or raise the open file limit (ulimit -n)"};
 }
 
 }  // namespace rift::server

@@ -47,7 +47,7 @@ Result<WallTime> check_certificate(const Config& config) {
   const auto identity = access::read_identity(config.tls);
   const auto end = identity ? access::check_node_identity(*identity, config.node) : tl::unexpected(identity.error());
   if (end) return end;
-  return fail(Code::invalid, fmt::format("node.tls {}: {}; `rift certs node {}` makes the files", config.tls.path,
+  return fail(Code::invalid, fmt::format("node.tls {}: {}; create the files with `rift certs node {}`", config.tls.path,
                                          end.error().detail, to_string(config.node)));
 }
 
@@ -55,11 +55,11 @@ Result<Preflight> check_before_start(const Config& config) {
   TRY(check_ports_differ(config));
   std::error_code ignored;
   if (std::filesystem::is_regular_file(config.data, ignored))
-    return fail(Code::invalid, fmt::format("node.data {} is a file; name a folder", config.data));
+    return fail(Code::invalid, fmt::format("node.data {} is a file, not a directory", config.data));
   const FolderMark mark = read_mark(config);
   if (mark.format > stored_format) {
-    return fail(Code::invalid, fmt::format("{} has the stored format {} of a newer release; RiftKV {} reads formats up "
-                                           "to {}. Start the newer release again",
+    return fail(Code::invalid, fmt::format("{} uses storage format {} of a newer release; RiftKV {} reads formats up "
+                                           "to {}. Start the node with the newer release",
                                            config.data, mark.format, RIFT_VERSION, stored_format));
   }
   if (config.tls.is_set())
@@ -71,9 +71,10 @@ Result<Preflight> check_before_start(const Config& config) {
                                      std::filesystem::exists(config.data + "/store/CURRENT", ignored);
   if (mark.is_inherited || is_of_earlier_release)
     return Preflight{.exposure = Exposure::insecure, .is_inherited = true};
-  return fail(Code::invalid, fmt::format("other machines can reach {}, and could read and delete everything. Set "
-                                         "node.tls (`rift init` and `rift join` do), or say --insecure",
-                                         fmt::join(exposed, " and ")));
+  return fail(Code::invalid,
+              fmt::format("other machines can reach {} without authentication, and could read and delete all data. Set "
+                          "node.tls (`rift init` and `rift join` do), or pass --insecure",
+                          fmt::join(exposed, " and ")));
 }
 
 Result<void> mark_data_folder(const Config& config, const Preflight& checked) {

@@ -269,7 +269,7 @@ Result<void> wait_until_started(Process& process) {
   };
   process.reactor->executor().post([poll] { (*poll)(); });
   if (started->get_future().wait_for(ready_patience) != std::future_status::ready) {
-    return fail(Code::io, "the store was not durable within a minute: is the disk stalled?");
+    return fail(Code::io, "the first disk sync did not finish within a minute; check whether the disk is stalled");
   }
   return {};
 }
@@ -292,7 +292,7 @@ bool follow_address(Advertised& port, const std::vector<HostAddress>& hosts, Log
   const std::string known_trouble = port.trouble();
   const bool is_other = port.follow(hosts);
   if (!port.trouble().empty() && port.trouble() != known_trouble)
-    LOG_WARN(log, "server.advertise", "{}; until then it stays {}", port.trouble(), port.address());
+    LOG_WARN(log, "server.advertise", "{}; until then the node advertises {}", port.trouble(), port.address());
   return is_other;
 }
 
@@ -301,8 +301,9 @@ void follow_addresses(Process& process) {
   const auto hosts = host_addresses();
   const bool is_other_for_clients = follow_address(process.clients, hosts, *process.log);
   if (!follow_address(process.peers, hosts, *process.log) && !is_other_for_clients) return;
-  LOG_INFO(*process.log, "server.advertise", "this machine has another address: clients are told {}, nodes {}",
-           process.clients.address(), process.peers.address());
+  LOG_INFO(*process.log, "server.advertise",
+           "this machine's address has changed: advertising {} to clients and {} to peers", process.clients.address(),
+           process.peers.address());
   advertise(process);
 }
 
@@ -334,7 +335,8 @@ void stop(Process& process) {
   auto stopped = std::make_shared<std::promise<void>>();
   process.reactor->executor().post([&process, stopped] { process.node->stop([stopped] { stopped->set_value(); }); });
   if (stopped->get_future().wait_for(stop_patience) != std::future_status::ready) {
-    LOG_WARN(*process.log, "server.unclean_stop", "the node did not come to rest within {} s", stop_patience.count());
+    LOG_WARN(*process.log, "server.unclean_stop", "the node did not shut down cleanly within {} s",
+             stop_patience.count());
   }
   if (process.redis) process.redis->stop();
   process.api->shutdown();
@@ -346,29 +348,29 @@ void stop(Process& process) {
 
 void log_environment(const Config::Environment& environment, Log& log) {
   if (!environment.taken.empty())
-    LOG_INFO(log, "server.environment", "settings taken from it: {}", fmt::join(environment.taken, " "));
+    LOG_INFO(log, "server.environment", "settings from the environment: {}", fmt::join(environment.taken, " "));
   if (!environment.ignored.empty())
-    LOG_INFO(log, "server.environment", "ignored, no settings of a node: {}", fmt::join(environment.ignored, " "));
+    LOG_INFO(log, "server.environment", "ignored variables that are not node settings: {}",
+             fmt::join(environment.ignored, " "));
 }
 
 Result<Advertised> choose_address(Advertised::Port port, Log& log) {
   auto chosen = TRY(Advertised::choose(port, host_addresses()));
   if (port.advertise.empty() && chosen.address() != port.listen)
-    LOG_INFO(log, "server.advertise", "{} is {}: others are told {}", port.setting, port.listen, chosen.address());
+    LOG_INFO(log, "server.advertise", "{} is {}: advertising {}", port.setting, port.listen, chosen.address());
   return chosen;
 }
 
 void log_open_files(Log& log) {
   const int limit = rpc::open_files_limit();
   if (limit < rpc::open_files_min) {
-    LOG_WARN(
-        log, "server.open_files",
-        "only {} may be open, and a node needs {}: a burst of connections can leave the store none, which ends the "
-        "node; raise the limit (ulimit -n, or LimitNOFILE= of its systemd unit)",
-        limit, rpc::open_files_min);
+    LOG_WARN(log, "server.open_files",
+             "the open file limit is {}, but a node needs {}: a burst of connections can leave the store without file "
+             "descriptors and crash the node; raise the limit (ulimit -n, or LimitNOFILE= in the systemd unit)",
+             limit, rpc::open_files_min);
     return;
   }
-  LOG_INFO(log, "server.open_files", "{} may be open: room for about {} connections of clients", limit,
+  LOG_INFO(log, "server.open_files", "the open file limit is {}, enough for about {} client connections", limit,
            rpc::share_open_files(limit).clients_end - open_files_at_rest);
 }
 
@@ -377,11 +379,12 @@ Result<void> decide_access(const Config& config, Process& process) {
   process.certificate = std::make_unique<CertificateWatch>(config, *process.log, process.preflight.certificate_end);
   process.gate = {.is_closed = config.tls.is_set(), .requests_per_second_max = config.client_rate};
   if (process.preflight.exposure != Exposure::insecure) return {};
-  LOG_WARN(*process.log, "server.insecure", "everybody who reaches {} can read and delete everything{}",
+  LOG_WARN(*process.log, "server.insecure",
+           "TLS and authentication are off: anyone who can reach {} can read and delete all data{}",
            fmt::join(exposed_listeners(config), " or "),
-           process.preflight.is_inherited
-               ? "; set node.tls, or node.insecure = true: a new data folder needs one of them"
-               : "");
+           process.preflight.is_inherited ? "; set node.tls or node.insecure = true: with a new data directory, the "
+                                            "node will not start without one of them"
+                                          : "");
   return {};
 }
 
@@ -390,8 +393,8 @@ Result<void> accept_faults(const Config& config, Process& process) {
   if (config.faults.empty()) return {};
   process.faults = TRY(env::FaultBoard::open(config.faults));
   process.shifted_clock = std::make_unique<ShiftedClock>(process.reactor->clock(), *process.faults);
-  LOG_WARN(*process.log, "server.faults", "{} may disturb the clock and the disk of this node: for experiments only",
-           config.faults);
+  LOG_WARN(*process.log, "server.faults",
+           "clock and disk fault injection is enabled through {}; use it for experiments only", config.faults);
   return {};
 }
 

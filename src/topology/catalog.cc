@@ -22,18 +22,22 @@ Level default_level(const KeyspaceSpec& spec) {
 Result<void> check_spec(const Catalog& catalog, const KeyspaceSpec& spec, std::uint32_t copies,
                         std::uint32_t partitions) {
   if (!is_name(spec.name)) {
-    return fail(Code::invalid,
-                fmt::format("a keyspace name has 1 to {} letters, digits, '-', '_' or '.', and no leading '_'",
-                            limits::keyspace_name_bytes_max));
+    return fail(
+        Code::invalid,
+        fmt::format("a keyspace name must have 1 to {} letters, digits, '-', '_' or '.', and must not start with '_'",
+                    limits::keyspace_name_bytes_max));
   }
-  if (spec.era_min > era_max / 2) return fail(Code::invalid, "an era that nobody has counted to");
+  if (spec.era_min > era_max / 2)
+    return fail(Code::invalid, "the starting revision of the keyspace (era_min) is out of range");
   if (catalog.find(spec.name) != nullptr)
-    return fail(Code::already_exists, "keyspace " + spec.name + " exists already");
+    return fail(Code::already_exists, "keyspace " + spec.name + " already exists");
   if (const auto nodes = active_members(catalog).size(); copies > nodes) {
-    return fail(Code::invalid, fmt::format("{} copies need {} nodes, the cluster has {}", copies, copies, nodes));
+    return fail(Code::invalid,
+                fmt::format("replication factor {} needs {} nodes, but the cluster has {}", copies, copies, nodes));
   }
   if (partitions > limits::partitions_per_keyspace_max) {
-    return fail(Code::too_large, fmt::format("at most {} partitions", limits::partitions_per_keyspace_max));
+    return fail(Code::too_large,
+                fmt::format("a keyspace can have at most {} partitions", limits::partitions_per_keyspace_max));
   }
   return {};
 }
@@ -41,56 +45,61 @@ Result<void> check_spec(const Catalog& catalog, const KeyspaceSpec& spec, std::u
 Result<void> check_atomic(const Keyspace& keyspace) {
   if (!keyspace.atomic) return {};
   if (keyspace.mode != Mode::ap)
-    return fail(Code::invalid, keyspace.name + " is cp, and linearizable without `atomic`: that is for ap keyspaces");
+    return fail(
+        Code::invalid,
+        keyspace.name + " is a cp keyspace, which is already linearizable; the atomic option is only for ap keyspaces");
   if (keyspace.durability != Durability::fsync) {
-    return fail(Code::invalid, keyspace.name +
-                                   " is atomic, so its durability is fsync: what a majority has acknowledged must "
-                                   "outlive a power loss");
+    return fail(
+        Code::invalid,
+        keyspace.name + " is atomic, so its durability must be fsync: acknowledged writes must survive a power loss");
   }
   if (keyspace.read != Level::majority || keyspace.write != Level::majority)
-    return fail(Code::invalid, keyspace.name + " is atomic: it is read and written by majority, at no other level");
+    return fail(Code::invalid, keyspace.name + " is atomic, so its read and write consistency levels must be MAJORITY");
   if (keyspace.sloppy || keyspace.wall_clock || keyspace.grace)
-    return fail(Code::invalid, keyspace.name + " is atomic: its majorities are of owners, and no clock orders it");
+    return fail(Code::invalid,
+                keyspace.name + " is atomic, so it cannot use sloppy quorums, `--clock wall` or `--purge grace`");
   return {};
 }
 
 Result<void> check_merge(const Keyspace& keyspace) {
   if (keyspace.merge == Merge::lww) return {};
   if (keyspace.mode != Mode::ap)
-    return fail(Code::invalid, keyspace.name + " is cp: its writes have one order, so there is nothing to merge");
+    return fail(Code::invalid,
+                keyspace.name + " is a cp keyspace: its writes are totally ordered, so there is nothing to merge");
   if (keyspace.atomic)
-    return fail(Code::invalid, keyspace.name + " is atomic: its writes have one order, so there is nothing to merge");
+    return fail(Code::invalid,
+                keyspace.name + " is atomic: its writes are totally ordered, so there is nothing to merge");
   if (keyspace.wall_clock || keyspace.grace)
-    return fail(Code::invalid, keyspace.name + ": `--clock wall` and `--purge grace` go with `--merge lww` only");
+    return fail(Code::invalid, keyspace.name + ": `--clock wall` and `--purge grace` require `--merge lww`");
   return {};
 }
 
 Result<void> check_teaching(const Catalog& catalog, const Keyspace& keyspace) {
   if (!is_teaching(keyspace)) return {};
-  const std::string_view what = keyspace.sloppy       ? "sloppy quorums"
-                                : keyspace.wall_clock ? "versions by the bare wall clock"
-                                : keyspace.grace      ? "a purge after a grace period"
+  const std::string_view what = keyspace.sloppy       ? "a sloppy quorum"
+                                : keyspace.wall_clock ? "ordering writes by wall clock"
+                                : keyspace.grace      ? "purging tombstones after a grace period"
                                                       : "durability none";
   if (keyspace.mode != Mode::ap)
-    return fail(Code::invalid, fmt::format("{} is cp; {} is a teaching variant of ap keyspaces", keyspace.name, what));
+    return fail(Code::invalid, fmt::format("{} is a cp keyspace; {} is an unsafe teaching option for ap keyspaces only",
+                                           keyspace.name, what));
   if (catalog.allow_teaching) return {};
-  return fail(Code::invalid, fmt::format("{} loses acknowledged writes so that people can watch it; this cluster was "
-                                         "not founded for that: `rift cluster up --allow-teaching` (or `cluster init "
-                                         "--allow-teaching`) founds one that is",
-                                         what));
+  return fail(
+      Code::invalid,
+      fmt::format("{} can lose acknowledged writes and is meant for teaching only; it requires a cluster bootstrapped "
+                  "with `rift cluster up --allow-teaching` or `rift cluster init --allow-teaching`",
+                  what));
 }
 
 Result<void> check_redis_db(const Catalog& catalog, const Keyspace& keyspace) {
   if (!keyspace.redis_db) return {};
   if (*keyspace.redis_db > redis_db_max)
-    return fail(Code::invalid, fmt::format("a Redis database has a number from 0 to {}", redis_db_max));
+    return fail(Code::invalid, fmt::format("the Redis database number must be from 0 to {}", redis_db_max));
   for (const auto& [name, other] : catalog.keyspaces) {
     if (name == keyspace.name || other.redis_db != keyspace.redis_db) continue;
-    return fail(
-        Code::invalid,
-        fmt::format(
-            "{0} is Redis database {1}; choose another number, or free it: rift keyspace alter {0} --redis-db none",
-            name, *keyspace.redis_db));
+    return fail(Code::invalid, fmt::format("{0} is already mapped to Redis database {1}; choose another number, or "
+                                           "free it: rift keyspace alter {0} --redis-db none",
+                                           name, *keyspace.redis_db));
   }
   return {};
 }
@@ -146,9 +155,9 @@ const Partition* Catalog::partition(PartitionId id) const {
 }
 
 Result<Catalog> found(ClusterId cluster, std::vector<Member> members, bool allow_teaching) {
-  if (members.empty()) return fail(Code::invalid, "a cluster is founded by at least one node");
+  if (members.empty()) return fail(Code::invalid, "bootstrapping a cluster requires at least one node");
   if (members.size() > limits::members_max)
-    return fail(Code::too_large, fmt::format("at most {} nodes", limits::members_max));
+    return fail(Code::too_large, fmt::format("a cluster can have at most {} nodes", limits::members_max));
   Catalog catalog;
   catalog.cluster = cluster;
   catalog.epoch = MapEpoch(1);
@@ -156,7 +165,7 @@ Result<Catalog> found(ClusterId cluster, std::vector<Member> members, bool allow
   Partition partition;
   partition.id = system_partition;
   for (Member& member : members) {
-    if (member.node == NodeId()) return fail(Code::invalid, "node id 0 is nobody");
+    if (member.node == NodeId()) return fail(Code::invalid, "node id 0 is invalid; ids start at 1");
     // A node that is alone needs no address.
     const bool needs_none = members.size() == 1 && member.client_address.empty() && member.peer_address.empty();
     if (!needs_none) TRY(check_addresses(member));
@@ -164,7 +173,7 @@ Result<Catalog> found(ClusterId cluster, std::vector<Member> members, bool allow
     member.state = MemberState::active;
     member.first_partition = PartitionId();
     if (!catalog.members.emplace(node, std::move(member)).second) {
-      return fail(Code::invalid, "two founding nodes are called " + to_string(node));
+      return fail(Code::invalid, "two of the initial nodes have the id " + to_string(node));
     }
   }
   for (const auto& [node, member] : catalog.members) partition.owners.push_back(node);
@@ -242,7 +251,7 @@ bool may_be_fallback(const Catalog& catalog, const Keyspace& keyspace, NodeId no
 Result<void> check_promises(const Catalog& catalog, const Keyspace& keyspace) {
   TRY(check_redis_db(catalog, keyspace));
   if (keyspace.read == Level::any || keyspace.write == Level::any)
-    return fail(Code::invalid, "level any is asked for by a single write: a keyspace's level counts owners");
+    return fail(Code::invalid, "consistency level ANY cannot be a keyspace default; set it on individual writes");
   TRY(check_atomic(keyspace));
   TRY(check_merge(keyspace));
   return check_teaching(catalog, keyspace);
@@ -250,7 +259,8 @@ Result<void> check_promises(const Catalog& catalog, const Keyspace& keyspace) {
 
 Result<Catalog> drop_keyspace(const Catalog& catalog, std::string_view name) {
   if (name == system_keyspace_name) return fail(Code::invalid, "_system holds the cluster map and cannot be dropped");
-  if (catalog.find(name) == nullptr) return fail(Code::unknown_keyspace, "no keyspace is called " + std::string(name));
+  if (catalog.find(name) == nullptr)
+    return fail(Code::unknown_keyspace, "there is no keyspace named " + std::string(name));
   Catalog result = catalog;
   result.epoch = MapEpoch(catalog.epoch.value() + 1);
   const auto dropped = result.keyspaces.find(std::string(name));

@@ -30,9 +30,10 @@ Catalog with_next_epoch(const Catalog& catalog) {
 Keyspace& system_of(Catalog& catalog) { return catalog.keyspaces.at(std::string(system_keyspace_name)); }
 
 Result<void> check_new_member(const Member& member) {
-  if (member.node == NodeId()) return fail(Code::invalid, "node id 0 is nobody");
+  if (member.node == NodeId()) return fail(Code::invalid, "node id 0 is invalid; ids start at 1");
   TRY(check_addresses(member));
-  if (member.disk.is_zero()) return fail(Code::invalid, to_string(member.node) + " has not said which disk it has");
+  if (member.disk.is_zero())
+    return fail(Code::invalid, to_string(member.node) + " has not reported the id of its data directory");
   return {};
 }
 
@@ -40,9 +41,13 @@ Result<void> check_other_nodes(const Catalog& catalog, const Member& member) {
   for (const auto& [node, other] : catalog.members) {
     if (node == member.node) continue;
     if (other.disk == member.disk)
-      return fail(Code::invalid, fmt::format("{} is known with this disk: a copied data directory", to_string(node)));
+      return fail(
+          Code::invalid,
+          fmt::format(
+              "this node's data directory has the same id as that of {}; use an empty one, not a copied data directory",
+              to_string(node)));
     if (other.peer_address == member.peer_address)
-      return fail(Code::invalid, fmt::format("{} has the address {} already", to_string(node), other.peer_address));
+      return fail(Code::invalid, fmt::format("{} already has the address {}", to_string(node), other.peer_address));
   }
   return {};
 }
@@ -56,7 +61,8 @@ Result<const Member*> find_member(const Catalog& catalog, NodeId node) {
 // all owners in the map may be lost, while other nodes have the data. Other members replace them.
 Result<void> set_copies(Catalog& catalog, Keyspace& keyspace, std::uint32_t copies) {
   if (const auto nodes = active_members(catalog).size(); copies > nodes)
-    return fail(Code::invalid, fmt::format("{} copies need {} nodes, the cluster has {}", copies, copies, nodes));
+    return fail(Code::invalid,
+                fmt::format("replication factor {} needs {} nodes, but the cluster has {}", copies, copies, nodes));
   for (Partition& partition : keyspace.partitions) {
     while (partition.owners.size() < copies) partition.owners.push_back(choose_another_owner(catalog, partition));
     while (partition.owners.size() > copies) partition.owners.pop_back();
@@ -78,8 +84,8 @@ Result<void> find_substitutes(Catalog& catalog, Keyspace& keyspace, NodeId leave
     const NodeId substitute = choose_another_owner(catalog, partition);
     if (substitute == NodeId()) {
       return fail(Code::invalid,
-                  fmt::format("without {} there are too few nodes for {} copies of {}; lower them first: "
-                              "rift keyspace alter {} --copies {}",
+                  fmt::format("without {} there are too few nodes for replication factor {} of {}; lower it first: "
+                              "rift keyspace alter {} --replication-factor {}",
                               to_string(leaver), keyspace.copies, keyspace.name, keyspace.name, keyspace.copies - 1));
     }
     *at = substitute;
@@ -118,8 +124,8 @@ Result<void> check_other_owners(const Catalog& catalog, NodeId node) {
       if (partition.owners != Nodes{node}) continue;
       return fail(
           Code::invalid,
-          fmt::format("the map names no other owner of {0} than {1}. First name another one, which copies the data "
-                      "from the node that has it: rift keyspace alter {2} --copies 2",
+          fmt::format("the cluster map lists {1} as the only replica of {0}. First add a second replica, which fetches "
+                      "the data from the node that has it: rift keyspace alter {2} --replication-factor 2",
                       partition_name(keyspace, partition), to_string(node), name));
     }
   }
@@ -162,7 +168,7 @@ void stop_moves(Catalog& catalog, Keyspace& keyspace) {
 Result<void> check_has_data(const Catalog& catalog, const Keyspace& keyspace) {
   for (const Partition& partition : keyspace.partitions) {
     if (keyspace.mode == Mode::cp || catalog.member(partition.owners.front())->state != MemberState::lost) continue;
-    return fail(Code::invalid, fmt::format("all owners of {} are lost, so it cannot move; drop {}",
+    return fail(Code::invalid, fmt::format("all replicas of {} are lost, so it cannot move; drop {}",
                                            partition_name(keyspace, partition), keyspace.name));
   }
   return {};
@@ -171,9 +177,10 @@ Result<void> check_has_data(const Catalog& catalog, const Keyspace& keyspace) {
 Result<void> alter_owners(Catalog& catalog, Keyspace& keyspace, const KeyspaceAlteration& change) {
   using Moves = KeyspaceAlteration::Moves;
   if (change.moves == Moves::abort) {
-    if (change.copies != 0) return fail(Code::invalid, "abort the moves first, then change the copies");
+    if (change.copies != 0)
+      return fail(Code::invalid, "abort the partition moves first, then change the replication factor");
     if (keyspace.mode == Mode::cp)
-      return fail(Code::invalid, keyspace.name + " is cp: its groups change their members step by step, without abort");
+      return fail(Code::invalid, keyspace.name + " is a cp keyspace: Raft membership changes cannot be aborted");
     stop_moves(catalog, keyspace);
     return {};
   }
@@ -187,15 +194,16 @@ Result<void> alter_owners(Catalog& catalog, Keyspace& keyspace, const KeyspaceAl
 }  // namespace
 
 Result<Catalog> alter_keyspace(const Catalog& catalog, const KeyspaceAlteration& change) {
-  if (catalog.find(change.name) == nullptr) return fail(Code::unknown_keyspace, "no keyspace is called " + change.name);
+  if (catalog.find(change.name) == nullptr)
+    return fail(Code::unknown_keyspace, "there is no keyspace named " + change.name);
   if (change.name == system_keyspace_name)
     return fail(Code::invalid,
-                "_system has a copy on every node and is read and written by majority; `rift members promote` chooses "
-                "its voters");
+                "_system cannot be altered: it has a replica on every node and always uses MAJORITY; choose its voters "
+                "with `rift members promote`");
   Catalog result = with_next_epoch(catalog);
   Keyspace& keyspace = result.keyspaces.at(change.name);
   if (change.first_partition != PartitionId() && change.first_partition != keyspace.partitions.front().id)
-    return fail(Code::condition_failed, change.name + " was dropped and created again meanwhile");
+    return fail(Code::condition_failed, change.name + " was dropped and created again while this command was running");
   if (change.read) keyspace.read = *change.read;
   if (change.write) keyspace.write = *change.write;
   if (change.redis_db || change.drops_redis_db) keyspace.redis_db = change.redis_db;
@@ -215,21 +223,21 @@ Result<Catalog> add_member(const Catalog& catalog, Member member) {
     if (known->disk == member.disk && known->state == MemberState::active) {
       Catalog moved = TRY(move_member(catalog, member));
       if (moved.epoch != catalog.epoch) return moved;
-      return fail(Code::already_exists, to_string(node) + " is a member already");
+      return fail(Code::already_exists, to_string(node) + " is already a member");
     }
     return fail(
         Code::invalid,
         known->state == MemberState::leaving
             ? fmt::format("{} is leaving; finish `rift members remove {}` first", to_string(node), to_string(node))
         : known->state == MemberState::lost
-            ? fmt::format("{0} was given up; finish `rift members remove {0}` first", to_string(node))
-            : fmt::format("{} is a member with another disk; `rift members replace {}` says that "
-                          "the old one is gone",
+            ? fmt::format("{0} was declared lost; finish `rift members remove {0}` first", to_string(node))
+            : fmt::format("{} is already a member, with a different data directory; if its old data is lost, run `rift "
+                          "members replace {}`",
                           to_string(node), to_string(node)));
   }
   TRY(check_other_nodes(catalog, member));
   if (catalog.members.size() >= limits::members_max)
-    return fail(Code::too_large, fmt::format("at most {} nodes", limits::members_max));
+    return fail(Code::too_large, fmt::format("a cluster can have at most {} nodes", limits::members_max));
   Catalog result = with_next_epoch(catalog);
   member.state = MemberState::active;
   // The disk is empty, so it cannot bootstrap groups that exist already.
@@ -254,7 +262,7 @@ Result<Catalog> remove_member(const Catalog& catalog, NodeId node) {
 Result<Catalog> forget_member(const Catalog& catalog, NodeId node) {
   const Member* member = TRY(find_member(catalog, node));
   if (member->state == MemberState::active)
-    return fail(Code::invalid, to_string(node) + " is not leaving; `rift members remove` comes first");
+    return fail(Code::invalid, to_string(node) + " is still an active member; run `rift members remove` first");
   for (const auto& [name, keyspace] : catalog.keyspaces) {
     for (const Partition& partition : keyspace.partitions) {
       if (!holds(partition.owners, node)) continue;
@@ -262,8 +270,8 @@ Result<Catalog> forget_member(const Catalog& catalog, NodeId node) {
         return fail(Code::invalid, fmt::format("{} is still moving away from {}", partition_name(keyspace, partition),
                                                to_string(node)));
       }
-      return fail(Code::invalid, fmt::format("{} held the last copy of {}; drop that keyspace first", to_string(node),
-                                             partition_name(keyspace, partition)));
+      return fail(Code::invalid, fmt::format("{} held the last replica of {}; drop that keyspace first",
+                                             to_string(node), partition_name(keyspace, partition)));
     }
   }
   Catalog result = with_next_epoch(catalog);
@@ -274,17 +282,17 @@ Result<Catalog> forget_member(const Catalog& catalog, NodeId node) {
 
 Result<Catalog> promote_member(const Catalog& catalog, NodeId node, NodeId instead_of) {
   const Member* member = TRY(find_member(catalog, node));
-  if (member->state != MemberState::active) return fail(Code::invalid, to_string(node) + " is leaving");
+  if (member->state != MemberState::active) return fail(Code::invalid, to_string(node) + " is leaving the cluster");
   Catalog result = with_next_epoch(catalog);
   Keyspace& system = system_of(result);
   Nodes& owners = system.partitions.front().owners;
   const auto rank = [&](NodeId n) { return static_cast<std::uint32_t>(find(owners, n) - owners.begin()); };
-  if (rank(node) < system.copies) return fail(Code::already_exists, to_string(node) + " is a voter of _system already");
+  if (rank(node) < system.copies) return fail(Code::already_exists, to_string(node) + " is already a voter of _system");
   if (instead_of != NodeId() && rank(instead_of) >= system.copies)
-    return fail(Code::invalid, to_string(instead_of) + " is no voter of _system");
+    return fail(Code::invalid, to_string(instead_of) + " is not a voter of _system");
   if (instead_of == NodeId() && system.copies >= system_voters_max) {
-    return fail(Code::invalid, fmt::format("_system has {} voters, the most there are; name the one that gives way: "
-                                           "rift members promote {} --instead-of NODE",
+    return fail(Code::invalid, fmt::format("_system already has the maximum of {} voters; choose one to demote: rift "
+                                           "members promote {} --instead-of NODE",
                                            system.copies, to_string(node)));
   }
   if (instead_of != NodeId()) {
@@ -299,8 +307,10 @@ Result<Catalog> promote_member(const Catalog& catalog, NodeId node, NodeId inste
 Result<Catalog> replace_member(const Catalog& catalog, const Member& member) {
   TRY(check_new_member(member));
   const Member* known = TRY(find_member(catalog, member.node));
-  if (known->state != MemberState::active) return fail(Code::invalid, to_string(member.node) + " is leaving");
-  if (known->disk == member.disk) return fail(Code::already_exists, to_string(member.node) + " has this disk already");
+  if (known->state != MemberState::active)
+    return fail(Code::invalid, to_string(member.node) + " is leaving the cluster");
+  if (known->disk == member.disk)
+    return fail(Code::already_exists, to_string(member.node) + " is already registered with this data directory");
   TRY(check_other_nodes(catalog, member));
   TRY(check_other_owners(catalog, member.node));
   Catalog result = with_next_epoch(catalog);
@@ -343,7 +353,7 @@ Result<Catalog> change_members(const Catalog& catalog, const MemberChange& chang
     case MemberChange::Kind::replace:
       return replace_member(catalog, change.member);
   }
-  return fail(Code::invalid, "unknown change of the members");
+  return fail(Code::invalid, "unknown membership change type");
 }
 
 }  // namespace rift::topology

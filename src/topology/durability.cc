@@ -18,7 +18,7 @@ Result<Durability> parse_durability(const std::string& text) {
   for (const auto durability : {Durability::fsync, Durability::wal, Durability::none}) {
     if (text == to_string(durability)) return durability;
   }
-  return fail(Code::invalid, "unknown durability '" + text + "'; there are fsync, wal and none");
+  return fail(Code::invalid, "unknown durability '" + text + "'; use fsync, wal or none");
 }
 
 std::string_view to_string(Merge merge) {
@@ -39,7 +39,7 @@ Result<Merge> parse_merge(const std::string& text) {
   for (const auto merge : {Merge::lww, Merge::siblings, Merge::set, Merge::counter}) {
     if (text == to_string(merge)) return merge;
   }
-  return fail(Code::invalid, "unknown merge policy '" + text + "'; there are lww, siblings, set and counter");
+  return fail(Code::invalid, "unknown merge policy '" + text + "'; use lww, siblings, set or counter");
 }
 
 }  // namespace rift::topology

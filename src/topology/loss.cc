@@ -17,20 +17,26 @@ namespace {
 // a new disk that holds nothing.
 Result<void> check_survivor(const Keyspace& keyspace, const Partition& partition, const Member* survivor) {
   const std::string name = partition_name(keyspace, partition);
-  if (keyspace.mode != Mode::cp) return fail(Code::invalid, name + " is an ap partition: it has no majority to lose");
+  if (keyspace.mode != Mode::cp)
+    return fail(Code::invalid, name + " is an ap partition; quorum recovery applies only to cp partitions");
   if (survivor == nullptr || survivor->state == MemberState::lost)
-    return fail(Code::invalid, "the survivor of " + name + " is lost, or no member");
+    return fail(Code::invalid, "the node chosen to recover " + name + " is lost or is not a member");
   if (holds(partition.evicted, survivor->node))
-    return fail(Code::invalid, fmt::format("{} is no survivor of {}", to_string(survivor->node), name));
+    return fail(Code::invalid,
+                fmt::format("{} was evicted from the Raft group of {}, so it cannot be used for recovery",
+                            to_string(survivor->node), name));
   return {};
 }
 
 Result<void> check(const Catalog& catalog, const AcceptedLoss& loss) {
   if (catalog.epoch != loss.epoch) {
-    return fail(Code::invalid, fmt::format("the map has changed since it was looked at (epoch {}, now {}); look again",
-                                           loss.epoch.value(), catalog.epoch.value()));
+    return fail(
+        Code::invalid,
+        fmt::format(
+            "the cluster map has changed from version {} to {} since the recovery was planned; run the command again",
+            loss.epoch.value(), catalog.epoch.value()));
   }
-  if (loss.lost.empty()) return fail(Code::invalid, "nobody was named as lost");
+  if (loss.lost.empty()) return fail(Code::invalid, "no lost nodes were specified");
   for (const NodeId node : loss.lost) {
     if (catalog.member(node) == nullptr)
       return fail(Code::invalid, to_string(node) + " is not a member of this cluster");
@@ -46,12 +52,13 @@ Result<void> check(const Catalog& catalog, const AcceptedLoss& loss) {
     }
   }
   if (found != loss.survivors.size())
-    return fail(Code::invalid, "a survivor was named of a partition that there is not");
+    return fail(Code::invalid, "the recovery plan refers to a partition that does not exist");
   const auto& system = catalog.find(system_keyspace_name)->partitions.front().owners;
   // A survivor is a member that stays, and holds the map too.
   if (loss.survivors.empty() &&
       std::all_of(system.begin(), system.end(), [&](NodeId n) { return holds(loss.lost, n); }))
-    return fail(Code::invalid, "nobody would be left who holds the map: `rift members add` another node first");
+    return fail(Code::invalid,
+                "no remaining node would have the cluster map; first add a node with `rift members add`");
   return {};
 }
 
@@ -116,8 +123,9 @@ void add_missing_owners(Catalog& catalog, Keyspace& keyspace) {
 Result<void> skip_used_numbers(Catalog& catalog) {
   const auto room = [](std::uint32_t next) { return ~std::uint32_t{0} - next > lost_ids_stride; };
   if (!room(catalog.next_partition.value()) || !room(catalog.next_keyspace.value()))
-    return fail(Code::invalid, "the cluster has no ids of partitions and keyspaces left");
-  if (catalog.epoch.value() > epoch_max - lost_epochs_stride) return fail(Code::invalid, "the map has no epochs left");
+    return fail(Code::invalid, "the cluster has run out of partition or keyspace ids");
+  if (catalog.epoch.value() > epoch_max - lost_epochs_stride)
+    return fail(Code::invalid, "the cluster map has run out of version numbers");
   catalog.epoch = MapEpoch(catalog.epoch.value() + lost_epochs_stride);
   catalog.next_partition = PartitionId(catalog.next_partition.value() + lost_ids_stride);
   catalog.next_keyspace = KeyspaceId(catalog.next_keyspace.value() + lost_ids_stride);

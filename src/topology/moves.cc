@@ -133,7 +133,8 @@ void restart_move(Partition& partition) {
 
 Result<void> place_copies(const Catalog& catalog, Keyspace& keyspace, std::uint32_t copies, Spread spread) {
   if (const auto nodes = active_members(catalog).size(); copies > nodes)
-    return fail(Code::invalid, fmt::format("{} copies need {} nodes, the cluster has {}", copies, copies, nodes));
+    return fail(Code::invalid,
+                fmt::format("replication factor {} needs {} nodes, but the cluster has {}", copies, copies, nodes));
   Plan plan(catalog, keyspace);
   plan.set_copies(copies);
   if (spread == Spread::even) plan.spread();

@@ -12,14 +12,16 @@ constexpr std::size_t user_name_bytes_max = 63;  // of one label of a DNS name
 Result<void> check_user(const User& user) {
   TRY(check_user_name(user.name));
   if (user.name == root_user)
-    return fail(Code::invalid,
-                "root may always do everything, and has no token; `rift certs client root` identifies it");
+    return fail(
+        Code::invalid,
+        "root always has full access and cannot have a token; create its certificate with `rift certs client root`");
   if (!user.token_hash.empty() && user.token_hash.size() != token_hash_bytes)
-    return fail(Code::invalid, "the hash of a token is a SHA-256");
-  if (user.grants.size() > grants_max) return fail(Code::too_large, fmt::format("at most {} roles", grants_max));
+    return fail(Code::invalid, "a token hash must be a SHA-256 digest");
+  if (user.grants.size() > grants_max)
+    return fail(Code::too_large, fmt::format("a user can have at most {} roles", grants_max));
   for (const Grant& grant : user.grants) {
     if (grant.keyspace != every_keyspace && !is_name(grant.keyspace))
-      return fail(Code::invalid, "a role names a keyspace, or '*' for all of them");
+      return fail(Code::invalid, "a role needs a valid keyspace name, or '*' for all keyspaces");
   }
   return {};
 }
@@ -43,7 +45,7 @@ Result<void> apply_to(std::map<std::string, User>& users, const UserChange& chan
     User added{.name = asked.name, .token_hash = asked.token_hash};
     grant_all(added, asked.grants);
     if (users.try_emplace(added.name, added).first->second == added) return {};
-    return fail(Code::already_exists, fmt::format("the user {} exists already", asked.name));
+    return fail(Code::already_exists, fmt::format("user {} already exists", asked.name));
   }
   const auto found = users.find(asked.name);
   if (found == users.end()) return fail(Code::invalid, fmt::format("there is no user {}", asked.name));
@@ -64,7 +66,7 @@ Result<void> check_user_name(std::string_view name) {
   constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyz0123456789-_";
   if (!name.empty() && name.size() <= user_name_bytes_max && name.find_first_not_of(letters) == name.npos) return {};
   return fail(Code::invalid,
-              fmt::format("a user name has 1 to {} small letters, digits, '-' or '_'", user_name_bytes_max));
+              fmt::format("a user name must have 1 to {} lowercase letters, digits, '-' or '_'", user_name_bytes_max));
 }
 
 bool has_role(const User& user, Role role, std::string_view keyspace) {
@@ -82,7 +84,8 @@ Result<Catalog> change_users(const Catalog& catalog, const UserChange& change) {
   std::size_t grants = 0;
   for (const auto& [name, user] : result.users) grants += user.grants.size();
   if (result.users.size() > users_max || grants > grants_max)
-    return fail(Code::too_large, fmt::format("at most {} users, with {} roles in all", users_max, grants_max));
+    return fail(Code::too_large,
+                fmt::format("a cluster can have at most {} users and {} roles in total", users_max, grants_max));
   result.epoch = MapEpoch(catalog.epoch.value() + 1);
   return result;
 }

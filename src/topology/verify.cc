@@ -17,37 +17,38 @@ bool names_node_zero(const std::vector<NodeId>& nodes) {
 
 Result<void> verify_members(const Catalog& catalog) {
   if (catalog.members.empty() || catalog.members.size() > limits::members_max)
-    return fail(Code::invalid, "no members, or too many");
+    return fail(Code::invalid, "the number of members is out of range");
   for (const auto& [node, member] : catalog.members) {
-    if (node == NodeId() || member.node != node) return fail(Code::invalid, "a member that is nobody");
+    if (node == NodeId() || member.node != node) return fail(Code::invalid, "a member has an invalid node id");
   }
   return {};
 }
 
 Result<void> verify_partition(const Partition& partition, const Catalog& catalog) {
   if (partition.id == PartitionId() || partition.id >= catalog.next_partition)
-    return fail(Code::invalid, "a partition id that was never given out");
-  if (partition.era > era_max) return fail(Code::invalid, "an era that nobody has counted to");
-  if (partition.owners.empty()) return fail(Code::invalid, "a partition without owners");
-  if (!is_set(partition.owners)) return fail(Code::invalid, "an owner named twice");
-  if (!is_set(partition.founders)) return fail(Code::invalid, "a founder named twice");
-  if (!is_set(partition.evicted)) return fail(Code::invalid, "a node evicted twice");
-  if (names_node_zero(partition.founders)) return fail(Code::invalid, "founder 0");
-  if (names_node_zero(partition.evicted)) return fail(Code::invalid, "node 0 evicted");
-  if (!is_set(partition.next_owners)) return fail(Code::invalid, "a next owner named twice");
-  if (partition.full_copies > limits::members_max) return fail(Code::invalid, "more copies than there can be members");
+    return fail(Code::invalid, "a partition id was never allocated");
+  if (partition.era > era_max) return fail(Code::invalid, "a partition's recovery generation (era) is out of range");
+  if (partition.owners.empty()) return fail(Code::invalid, "a partition has no replicas");
+  if (!is_set(partition.owners)) return fail(Code::invalid, "a partition lists a replica twice");
+  if (!is_set(partition.founders)) return fail(Code::invalid, "a partition lists an initial voter twice");
+  if (!is_set(partition.evicted)) return fail(Code::invalid, "a partition lists an evicted node twice");
+  if (names_node_zero(partition.founders)) return fail(Code::invalid, "an initial voter has node id 0");
+  if (names_node_zero(partition.evicted)) return fail(Code::invalid, "an evicted node has id 0");
+  if (!is_set(partition.next_owners)) return fail(Code::invalid, "a partition move lists a target replica twice");
+  if (partition.full_copies > limits::members_max)
+    return fail(Code::invalid, "a partition's replica count exceeds the maximum cluster size");
   for (const NodeId owner : holders_of(partition)) {
-    if (!catalog.members.contains(owner)) return fail(Code::invalid, "an owner that is no member");
+    if (!catalog.members.contains(owner)) return fail(Code::invalid, "a replica is on a node that is not a member");
   }
   return {};
 }
 
 Result<void> verify_system(const Catalog& catalog) {
   const Keyspace* system = catalog.find(system_keyspace_name);
-  if (system == nullptr) return fail(Code::invalid, "it has no _system");
+  if (system == nullptr) return fail(Code::invalid, "the _system keyspace is missing");
   const bool is_one = system->id == system_keyspace && system->mode == Mode::cp && system->partitions.size() == 1 &&
                       system->partitions.front().id == system_partition;
-  if (!is_one) return fail(Code::invalid, "its _system is not the one partition 1");
+  if (!is_one) return fail(Code::invalid, "_system must be a cp keyspace with the single partition 1");
   return {};
 }
 
@@ -55,22 +56,23 @@ Result<void> verify_system(const Catalog& catalog) {
 
 Result<void> verify(const Catalog& catalog) {
   if (catalog.epoch == MapEpoch() || catalog.epoch.value() > epoch_max)
-    return fail(Code::invalid, "an epoch that nobody has counted to");
-  if (catalog.next_era > era_max) return fail(Code::invalid, "an era that nobody has counted to");
+    return fail(Code::invalid, "the cluster map version is out of range");
+  if (catalog.next_era > era_max) return fail(Code::invalid, "the next recovery generation (era) is out of range");
   TRY(verify_members(catalog));
   TRY(verify_system(catalog));
   std::set<PartitionId> partitions;
   for (const auto& [name, keyspace] : catalog.keyspaces) {
-    if (keyspace.name != name || name.empty()) return fail(Code::invalid, "a keyspace under another name");
-    if (keyspace.id >= catalog.next_keyspace) return fail(Code::invalid, "a keyspace id that was never given out");
-    if (keyspace.copies == 0) return fail(Code::invalid, "a keyspace without copies");
-    if (keyspace.partitions.empty()) return fail(Code::invalid, "a keyspace without partitions");
+    if (keyspace.name != name || name.empty())
+      return fail(Code::invalid, "a keyspace has an empty or inconsistent name");
+    if (keyspace.id >= catalog.next_keyspace) return fail(Code::invalid, "a keyspace id was never allocated");
+    if (keyspace.copies == 0) return fail(Code::invalid, "a keyspace has replication factor 0");
+    if (keyspace.partitions.empty()) return fail(Code::invalid, "a keyspace has no partitions");
     TRY(check_promises(catalog, keyspace));
     for (const Partition& partition : keyspace.partitions) {
-      if (!partitions.insert(partition.id).second) return fail(Code::invalid, "two partitions with one id");
+      if (!partitions.insert(partition.id).second) return fail(Code::invalid, "two partitions have the same id");
       TRY(verify_partition(partition, catalog));
       if (!partition.next_owners.empty() && (keyspace.mode == Mode::cp || partition.placement == 0))
-        return fail(Code::invalid, "a move that nobody has begun");
+        return fail(Code::invalid, "a partition has target replicas, but no move in progress");
     }
   }
   return {};

@@ -117,19 +117,19 @@ grpc::ByteBuffer encode_part(const Bytes& part) {
 
 Result<std::vector<Bytes>> FrameReader::read(const grpc::ByteBuffer& message) {
   std::vector<grpc::Slice> slices;
-  if (!message.Dump(&slices).ok()) return fail(Code::invalid, "a message that cannot be read");
+  if (!message.Dump(&slices).ok()) return fail(Code::invalid, "cannot read the peer message");
   std::vector<Bytes> frames;
   Cursor cursor(slices);
   while (!cursor.at_end()) {
     const auto tag = cursor.varint();
     if (tag != std::uint64_t{frame_tag} && tag != std::uint64_t{part_tag})
-      return fail(Code::invalid, "a field that is no frame");
+      return fail(Code::invalid, "the peer message has a field that is not a frame");
     const auto size = cursor.varint();
-    if (!size) return fail(Code::invalid, "a frame without a length");
-    if (*size == 0) return fail(Code::invalid, "an empty frame");
+    if (!size) return fail(Code::invalid, "a frame has no length");
+    if (*size == 0) return fail(Code::invalid, "a frame is empty");
     if (begun_.size() + *size > limits::frame_bytes_max)
-      return fail(Code::invalid, "a frame of " + std::to_string(begun_.size() + *size) + " bytes");
-    if (!cursor.read(*size, begun_)) return fail(Code::invalid, "a frame that ends early");
+      return fail(Code::invalid, "a frame is too large: " + std::to_string(begun_.size() + *size) + " bytes");
+    if (!cursor.read(*size, begun_)) return fail(Code::invalid, "a frame is truncated");
     if (tag == std::uint64_t{frame_tag}) frames.emplace_back(std::exchange(begun_, {}));
   }
   return frames;

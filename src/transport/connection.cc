@@ -62,7 +62,7 @@ class StreamConnection final : public Connection {
 
   void end() override {
     if (requested_.is_pending()) return;  // the server's shutdown ends this operation
-    finish({grpc::StatusCode::UNAVAILABLE, "the node stops"});
+    finish({grpc::StatusCode::UNAVAILABLE, "the node is stopping"});
   }
 
  private:
@@ -83,12 +83,12 @@ class StreamConnection final : public Connection {
     if (context_.method() != connect_method) {
       finish({grpc::StatusCode::UNIMPLEMENTED, "this port is for other nodes: clients use the node's client address"});
     } else if (options_.sender_of && !is_certified(any_node_name)) {
-      finish({grpc::StatusCode::PERMISSION_DENIED, "the certificate is not that of a node"});
+      finish({grpc::StatusCode::PERMISSION_DENIED, "the peer's certificate is not a node certificate"});
     } else if (!lane) {
-      finish({grpc::StatusCode::INVALID_ARGUMENT, "unknown lane"});
+      finish({grpc::StatusCode::INVALID_ARGUMENT, "unknown peer connection type (lane)"});
     } else if (options_.self != NodeId() && !expected_node.empty() && expected_node != to_string(options_.self)) {
       ++options_.counters[static_cast<std::size_t>(*lane)].turned_away;
-      finish({grpc::StatusCode::PERMISSION_DENIED, "this is the address of " + to_string(options_.self)});
+      finish({grpc::StatusCode::PERMISSION_DENIED, "wrong node: this is the address of " + to_string(options_.self)});
     } else if (!has_room) {
       finish({grpc::StatusCode::RESOURCE_EXHAUSTED, "too many connections"});
     } else {
@@ -123,7 +123,7 @@ class StreamConnection final : public Connection {
     } else if (frames->size() == 1) {
       ask_shard(frames->front());
     } else {
-      reject_message("the first message must hold one frame");
+      reject_message("the first message must contain exactly one frame");
     }
   }
 
@@ -142,7 +142,7 @@ class StreamConnection final : public Connection {
   void ask_shard(Bytes hello) {
     if (options_.sender_of && !is_certified(certified_name(options_.sender_of(hello)))) {
       ++counters().turned_away;
-      return finish({grpc::StatusCode::PERMISSION_DENIED, "the certificate is that of another node"});
+      return finish({grpc::StatusCode::PERMISSION_DENIED, "the peer's certificate belongs to another node"});
     }
     auto answer = [id = options_.id, mailbox = options_.loop.mailbox(), delivery = options_.delivery,
                    with_self = options_.with_self](bool accepted) {

@@ -16,7 +16,7 @@ constexpr std::size_t connections_max = 4 * limits::members_max * env::lane_coun
 
 tl::unexpected<Error> cannot_listen(const std::string& address, const std::string& why) {
   return fail(Code::io, "cannot listen for other nodes on " + address + ": " + why +
-                            "; stop what uses the address or set another peer_listen");
+                            "; stop the process that uses the address, or change node.peer_listen");
 }
 
 }  // namespace
@@ -50,7 +50,7 @@ Result<std::unique_ptr<Listener>> Listener::create(const Options& options, std::
   listener->server_ = builder.BuildAndStart();
   if (!listener->server_) {
     listener->loop_->stop();
-    return cannot_listen(options.listen, "gRPC cannot start its server");
+    return cannot_listen(options.listen, "cannot start the gRPC server");
   }
   listener->acceptor_ = std::move(*acceptor);
   listener->acceptor_->start(std::move(connections));

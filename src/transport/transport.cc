@@ -215,7 +215,7 @@ Transport::~Transport() = default;
 Result<std::unique_ptr<Transport>> Transport::create(const Options& options) {
   auto delivery = std::make_shared<Delivery>(options.executor);
   auto listener = TRY(Listener::create(options, delivery));
-  LOG_INFO(options.log, "transport.listen", "{} port {}", options.listen, listener->port());
+  LOG_INFO(options.log, "transport.listen", "listening for peers on {}, port {}", options.listen, listener->port());
   return std::unique_ptr<Transport>(
       new Transport(std::make_unique<Impl>(options, std::move(delivery), std::move(listener))));
 }

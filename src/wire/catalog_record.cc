@@ -117,7 +117,7 @@ Result<topology::Catalog> decode_catalog(ByteView bytes) {
   for (auto& member : stored.members) {
     const NodeId node = member.node;
     if (!catalog.members.emplace(node, std::move(member)).second)
-      return fail(Code::corruption, "catalog: two members with one id");
+      return fail(Code::corruption, "cluster map: duplicate member id");
   }
   for (auto& keyspace : stored.keyspaces) {
     for (auto& partition : keyspace.partitions) {
@@ -126,14 +126,14 @@ Result<topology::Catalog> decode_catalog(ByteView bytes) {
     }
     const std::string name = keyspace.name;
     if (!catalog.keyspaces.emplace(name, std::move(keyspace)).second)
-      return fail(Code::corruption, "catalog: two keyspaces with one name");
+      return fail(Code::corruption, "cluster map: duplicate keyspace name");
   }
   for (const auto& user : stored.users) {
     if (!catalog.users.emplace(user.name, user).second)
-      return fail(Code::corruption, "catalog: two users with one name");
+      return fail(Code::corruption, "cluster map: duplicate user name");
   }
   if (const auto sound = topology::verify(catalog); !sound)
-    return fail(Code::corruption, "catalog: " + sound.error().detail);
+    return fail(Code::corruption, "cluster map: " + sound.error().detail);
   return catalog;
 }
 

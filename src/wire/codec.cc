@@ -91,10 +91,11 @@ Result<Message> decode(const Bytes& bytes) {
   proto::Parser parser(bytes, &bytes);
   if (!parser.next()) return fail(Code::corruption, "peer message: empty or malformed");
   const Content content{.kind = parser.number(), .fields = parser.delimited_field(), .owner = bytes};
-  if (parser.next() || parser.why() != nullptr) return fail(Code::corruption, "peer message: not exactly one kind");
+  if (parser.next() || parser.why() != nullptr)
+    return fail(Code::corruption, "peer message: expected exactly one message type");
   std::optional<Result<Message>> parsed;
   if (!Kind<Message>::parse(content, parsed))
-    return fail(Code::corruption, "peer message: unknown kind " + std::to_string(content.kind));
+    return fail(Code::corruption, "peer message: unknown type " + std::to_string(content.kind));
   return std::move(*parsed);
 }
 template Result<NodeMessage> decode(const Bytes& bytes);
@@ -117,7 +118,7 @@ Bytes encode_hello(const Hello& hello) { return Bytes(proto::serialize(hello)); 
 Result<Hello> decode_hello(ByteView bytes) {
   Hello hello = TRY(proto::parse<Hello>(bytes, nullptr, "hello"));
   if (hello.protocol_min > hello.protocol_max) return fail(Code::corruption, "hello: protocol range is empty");
-  if (!is_list_of_starts(hello.starts)) return fail(Code::corruption, "hello: no starts of a disk");
+  if (!is_list_of_starts(hello.starts)) return fail(Code::corruption, "hello: invalid restart history");
   return hello;
 }
 

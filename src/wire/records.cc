@@ -143,17 +143,17 @@ Bytes encode_starts(const std::vector<std::uint64_t>& starts) { return proto::st
 
 Result<std::vector<std::uint64_t>> decode_starts(ByteView bytes) {
   auto starts = TRY(proto::load<proto::Starts>(bytes, nullptr, "starts")).starts;
-  if (!is_list_of_starts(starts)) return fail(Code::corruption, "starts: not a list of them, newest first");
+  if (!is_list_of_starts(starts)) return fail(Code::corruption, "restart history: invalid or out of order");
   return starts;
 }
 
 Bytes encode_config_indexes(const std::vector<LogIndex>& list) { return proto::store(proto::ConfigIndexes{list}); }
 
 Result<std::vector<LogIndex>> decode_config_indexes(ByteView bytes) {
-  auto indexes = TRY(proto::load<proto::ConfigIndexes>(bytes, nullptr, "config places")).indexes;
+  auto indexes = TRY(proto::load<proto::ConfigIndexes>(bytes, nullptr, "Raft configuration indexes")).indexes;
   if (std::adjacent_find(indexes.begin(), indexes.end(), std::greater_equal<>()) != indexes.end() ||
       (!indexes.empty() && indexes.front() == LogIndex(0)))
-    return fail(Code::corruption, "config places: not ascending");
+    return fail(Code::corruption, "Raft configuration indexes: out of order");
   return indexes;
 }
 
@@ -167,7 +167,7 @@ Bytes encode(const raft::Config& config) { return proto::store(config); }
 Result<raft::Config> decode_config(ByteView bytes) {
   raft::Config config = TRY(proto::load<raft::Config>(bytes, nullptr, "config"));
   if (const auto valid = raft::validate(config); !valid)
-    return fail(Code::corruption, "config: " + valid.error().detail);
+    return fail(Code::corruption, "Raft configuration: " + valid.error().detail);
   return config;
 }
 
@@ -176,7 +176,7 @@ Bytes encode(const raft::ConfigAt& config) { return proto::store(config); }
 Result<raft::ConfigAt> decode_config_at(ByteView bytes) {
   raft::ConfigAt config = TRY(proto::load<raft::ConfigAt>(bytes, nullptr, "config"));
   if (const auto valid = raft::validate(config.config); !valid)
-    return fail(Code::corruption, "config: " + valid.error().detail);
+    return fail(Code::corruption, "Raft configuration: " + valid.error().detail);
   return config;
 }
 
@@ -187,7 +187,7 @@ Result<raft::SnapshotMeta> decode_snapshot_meta(ByteView bytes) {
   if (const auto valid = raft::validate(meta.config.config); !valid)
     return fail(Code::corruption, "snapshot meta: " + valid.error().detail);
   if (meta.config.index > meta.index)
-    return fail(Code::corruption, "snapshot meta: the config lies behind the snapshot");
+    return fail(Code::corruption, "snapshot meta: the configuration is newer than the snapshot");
   return meta;
 }
 
@@ -200,7 +200,7 @@ Result<DedupRow> decode_dedup_row(ByteView bytes) {
   DedupRow row = TRY(proto::load<DedupRow>(bytes, nullptr, "dedup row"));
   for (std::size_t i = 1; i < row.outcomes.size(); ++i) {
     if (row.outcomes[i - 1].sequence >= row.outcomes[i].sequence)
-      return fail(Code::corruption, "dedup row: sequences do not ascend");
+      return fail(Code::corruption, "dedup row: sequence numbers are out of order");
   }
   return row;
 }
@@ -218,8 +218,8 @@ Bytes encode_log_record(const raft::Entry& entry) { return proto::store_checked(
 Result<raft::Entry> decode_log_record(ByteView bytes, LogIndex expected) {
   raft::Entry entry = TRY(proto::load_checked<raft::Entry>(bytes, nullptr, "log record"));
   if (entry.index != expected) {
-    return fail(Code::corruption, "log record: holds index " + std::to_string(entry.index.value()) +
-                                      " in the place of " + std::to_string(expected.value()));
+    return fail(Code::corruption, "log record: found index " + std::to_string(entry.index.value()) + ", expected " +
+                                      std::to_string(expected.value()));
   }
   return entry;
 }
@@ -233,7 +233,8 @@ Bytes encode(const causal::State& state) { return proto::store(state); }
 
 Result<causal::State> decode_state(const Bytes& bytes) {
   causal::State state = TRY(proto::load<causal::State>(bytes, &bytes, "state"));
-  if (!causal::is_well_formed(state)) return fail(Code::corruption, "state: out of order, or an entry is unseen");
+  if (!causal::is_well_formed(state))
+    return fail(Code::corruption, "CRDT state: entries are out of order or missing from the causal context");
   return state;
 }
 
@@ -253,7 +254,7 @@ Bytes encode(LedgerRecord record) {
   return proto::store_checked(record);
 }
 Result<LedgerRecord> decode_ledger(const Bytes& bytes) {
-  return proto::load_checked<LedgerRecord>(bytes, &bytes, "ledger record");
+  return proto::load_checked<LedgerRecord>(bytes, &bytes, "lost-write log record");
 }
 
 }  // namespace rift::wire

@@ -91,7 +91,7 @@ def test_redis_py_chooses_the_keyspace(cluster: Cluster) -> None:
     python_client(cluster, db=DB["lww"]).set("chosen", "ap")
     assert redis.from_url(f"redis://lww:any@127.0.0.1:{cluster.ports['n1']}").get("chosen") == b"ap"
     assert python_client(cluster).get("chosen") is None
-    with pytest.raises(redis.RedisError, match="none is called 'nobody'"):
+    with pytest.raises(redis.RedisError, match="there is no keyspace 'nobody'"):
         python_client(cluster, username="nobody", password="any").ping()
     with pytest.raises(redis.RedisError, match="--redis-db 9"):
         python_client(cluster, db=9).ping()

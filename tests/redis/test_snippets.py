@@ -107,5 +107,5 @@ def test_it_runs_or_is_refused_by_name(cluster: Cluster, snippet: Callable[[Any]
         if refused is None:
             snippet(client)
             return
-        with pytest.raises(redis.ResponseError, match=f"^UNSUPPORTED {refused} .* {keyspace}.* it works in a cp keyspace"):
+        with pytest.raises(redis.ResponseError, match=f"^UNSUPPORTED {refused} .* {keyspace}.* use a cp keyspace"):
             snippet(client)

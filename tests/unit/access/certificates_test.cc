@@ -36,8 +36,8 @@ TEST(Certificates, AHostCannotSmuggleInAnotherName) {
 TEST(Certificates, TheWarningBeginsThirtyDaysBefore) {
   const WallTime end(days(20'000));
   EXPECT_EQ(expiry_warning(end, end - days(30)), "");
-  EXPECT_EQ(expiry_warning(end, end - days(29)), "ends in 29 days");
-  EXPECT_EQ(expiry_warning(end, end), "has ended");
+  EXPECT_EQ(expiry_warning(end, end - days(29)), "expires in 29 days");
+  EXPECT_EQ(expiry_warning(end, end), "has expired");
   EXPECT_EQ(expiry_warning({}, end), "");
 }
 

@@ -65,7 +65,7 @@ TEST(Address, SaysWhatToWriteInstead) {
                            "127.0.0.1 x:7001"}) {
     const auto address = parse_address(text);
     ASSERT_FALSE(address.has_value()) << text;
-    EXPECT_EQ(address.error().detail, "write host:port, such as 127.0.0.1:7001 or [::1]:7001");
+    EXPECT_EQ(address.error().detail, "use host:port, such as 127.0.0.1:7001 or [::1]:7001");
   }
 }
 
@@ -76,7 +76,7 @@ TEST(Endpoint, IsHostAndPortOrANameOfGrpc) {
     const auto checked = check_endpoint(text);
     ASSERT_FALSE(checked) << text;
     EXPECT_NE(checked.error().detail.find(text), std::string::npos) << checked.error().detail;
-    EXPECT_NE(checked.error().detail.find("write host:port"), std::string::npos) << checked.error().detail;
+    EXPECT_NE(checked.error().detail.find("use host:port"), std::string::npos) << checked.error().detail;
   }
 }
 

@@ -149,7 +149,7 @@ TEST_F(ProcessLogTest, AnEventThatNeverEndsIsCounted) {
     LOG_INFO(*log, "test.other", "event");
   }
   const std::string text = text_of(path);
-  EXPECT_THAT(text, HasSubstr("test.again 500 more such lines were left out; the last: number 1499"));
+  EXPECT_THAT(text, HasSubstr("test.again 500 similar lines were suppressed; the last: number 1499"));
   EXPECT_THAT(text, HasSubstr("test.other event"));
 }
 

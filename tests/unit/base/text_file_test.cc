@@ -81,12 +81,13 @@ TEST_F(TextFileTest, ReadsUtf8AndUtf16WithAndWithoutAMark) {
 
 TEST_F(TextFileTest, ReadsAnEncodingThatIsNamed) {
   EXPECT_EQ(MUST(lines_of({.path = write("Zo\xEB\n5 \x80"), .encoding = "windows-1252"})), (Lines{"Zoë", "5 €"}));
-  EXPECT_THAT(refusal("a", "klingon"), HasSubstr("no encoding is called 'klingon'"));
-  EXPECT_THAT(refusal("a\0\n\0b"s, "UTF-16LE"), HasSubstr("text:2: byte 5 of the file is no UTF-16LE"));
+  EXPECT_THAT(refusal("a", "klingon"), HasSubstr("unknown encoding 'klingon'"));
+  EXPECT_THAT(refusal("a\0\n\0b"s, "UTF-16LE"), HasSubstr("text:2: byte 5 of the file is not valid UTF-16LE"));
 }
 
 TEST_F(TextFileTest, RefusesBytesThatAreNoTextUnlessTheyAreMeant) {
-  EXPECT_THAT(refusal("a\nZo\xEB\n"), HasSubstr("text:2: byte 3 of the line is 0xEB, which is no UTF-8 text; save it"));
+  EXPECT_THAT(refusal("a\nZo\xEB\n"),
+              HasSubstr("text:2: byte 3 of the line is 0xEB, which is not valid UTF-8; save it"));
   EXPECT_THAT(refusal("a\nb\0c\n"s), HasSubstr("text:2: byte 2 of the line is 0x00"));
   EXPECT_THAT(refusal("PK\x03\x04..."), HasSubstr("a workbook"));
   EXPECT_EQ(MUST(lines_of({.path = write("Zo\xEB\0\n"s), .takes_bytes = true})), (Lines{"Zo\xEB\0"s}));

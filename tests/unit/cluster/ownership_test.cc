@@ -23,7 +23,7 @@ TEST(Foreign, IsAFolderThatAnotherAccountKeepsToItself) {
   EXPECT_EQ(why_foreign(mine.path() + "/new/c"), std::nullopt);
   const Nobody nobody;
   const std::string why = why_foreign("/usr/rift-test/c").value_or("");
-  EXPECT_EQ(why.find("/usr belongs to root, and this is "), 0U) << why;
+  EXPECT_EQ(why.find("/usr belongs to root, but you are "), 0U) << why;
   EXPECT_NE(why.find("--dir"), std::string::npos) << why;
 }
 

@@ -30,7 +30,7 @@ TEST(TakenPorts, AreNamedWithWhoHasThem) {
   const NodePlan node = MUST(make_plan("test", "/nowhere", 1)).nodes.front();
   EXPECT_THAT(taken_ports(node), IsEmpty());
   const Listener other(node.http);
-  EXPECT_THAT(taken_ports(node), ElementsAre(AllOf(HasSubstr(node.http + ", where it serves http"), HasSubstr(me))));
+  EXPECT_THAT(taken_ports(node), ElementsAre(AllOf(HasSubstr(node.http + ", its address for http"), HasSubstr(me))));
 }
 
 TEST(TakenPorts, AreLeftWhereNobodyElseKnowsThem) {
@@ -64,7 +64,7 @@ TEST(TakenPorts, OfClientsAreLeftOnlyWhenThatIsSaid) {
   const auto refused = replace_taken_ports(plan, ClientPorts::stay);
   ASSERT_FALSE(refused);
   EXPECT_THAT(refused.error().detail,
-              AllOf(HasSubstr("n2 serves clients at " + known), HasSubstr(me), HasSubstr("--new-ports")));
+              AllOf(HasSubstr("n2 needs its client address " + known), HasSubstr(me), HasSubstr("--new-ports")));
   EXPECT_EQ(plan.nodes[1].listen, known);
   EXPECT_EQ(MUST(replace_taken_ports(plan, ClientPorts::move)).size(), 1U);
   EXPECT_NE(plan.nodes[1].listen, known);

@@ -124,14 +124,14 @@ TEST_F(Damage, RefusesALostTail) {
   fs::resize_file(files(".log").back(), 0);
   const Error error = refusal();
   EXPECT_EQ(error.code, Code::corruption);
-  EXPECT_THAT(error.detail, HasSubstr("the log ends at batch 0, but batch 10 was durable"));
+  EXPECT_THAT(error.detail, HasSubstr("the write-ahead log ends at batch 0, but batch 10 was durable"));
 }
 
 TEST_F(Damage, RefusesALogThatEndsBeforeItsSyncRecord) {
   make_store(10, 10);
   const auto log = files(".log").back();
   fs::resize_file(log, fs::file_size(log) - 20);
-  EXPECT_THAT(refusal().detail, HasSubstr("the log ends at batch 9, but batch 10 was durable"));
+  EXPECT_THAT(refusal().detail, HasSubstr("the write-ahead log ends at batch 9, but batch 10 was durable"));
 }
 
 // With Options::data_loss, the store is not refused. It drops everything from the first missing
@@ -299,9 +299,9 @@ TEST_F(Damage, RefusesAManifestThatIsCutOrFlipped) {
     if (!name.starts_with("MANIFEST")) continue;
     for (std::uintmax_t left = 0; left < size; left += 1 + size / 40) {
       fs::resize_file(in(copy("cut"), name), left);
-      EXPECT_THAT(refusal("cut").detail, HasSubstr("has lost its end"));
+      EXPECT_THAT(refusal("cut").detail, HasSubstr("is truncated"));
       flip_byte(in(copy("flipped"), name), left);
-      EXPECT_THAT(refusal("flipped").detail, HasSubstr("is damaged"));
+      EXPECT_THAT(refusal("flipped").detail, HasSubstr("is corrupt"));
     }
   }
 }

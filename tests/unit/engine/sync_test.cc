@@ -111,7 +111,7 @@ TEST_F(SyncTest, AFailureBehindTheScenesIsFatalOnce) {
   run_until([&] { return failed_syncs() == 1; });
   for (int i = 0; i < 300 && fatal().empty(); ++i) executor_.run_for(std::chrono::milliseconds(10));
   ASSERT_EQ(fatal().size(), 1U);
-  EXPECT_THAT(fatal().front().detail, HasSubstr("background work of the store failed"));
+  EXPECT_THAT(fatal().front().detail, HasSubstr("a background flush or compaction failed"));
   bool answered = false;
   engine_->sync([&] { answered = true; });
   executor_.run_for(std::chrono::milliseconds(100));

@@ -147,7 +147,7 @@ TEST_F(RedisOnCp, KeysOfSeveralPartitionsAreRefused) {
 TEST_F(RedisOnCp, ACollectionStopsAtItsLimitAndCanStillShrink) {
   const std::string push = "rpush l " + std::string(60'000, 'x');
   for (int i = 1; i <= 8; ++i) ASSERT_EQ(ask(a, push), ":" + std::to_string(i));
-  EXPECT_THAT(ask(a, push), StartsWith("-ERR a hash, set, list or sorted set holds at most"));
+  EXPECT_THAT(ask(a, push), StartsWith("-ERR a hash, set, list or sorted set can hold at most"));
   EXPECT_EQ(ask(a, "ltrim l 1 -1\n" + push), "+OK :8");
 }
 

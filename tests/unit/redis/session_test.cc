@@ -94,7 +94,7 @@ TEST_F(RedisSession, OtherClientsAreServedBetweenTwoScripts) {
 }
 
 TEST_F(RedisSession, AFailedSelectDoesNotLeaveTheOldKeyspaceSelected) {
-  EXPECT_THAT(ask(a, "select 9\nset k v"), HasSubstr("--redis-db 9 -ERR no keyspace is database 9"));
+  EXPECT_THAT(ask(a, "select 9\nset k v"), HasSubstr("--redis-db 9 -ERR no keyspace is mapped to database 9"));
   EXPECT_THAT(ask(a, "auth _system x"), StartsWith("-WRONGPASS"));
 }
 

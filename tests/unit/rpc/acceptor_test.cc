@@ -170,7 +170,7 @@ TEST(Acceptor, EndsConnectionsOfClientsThatVanished) {
 
 TEST(Acceptor, SaysWhatIsWrongWithAnAddress) {
   for (const auto& [address, why] : std::vector<std::pair<std::string, std::string>>{
-           {"127.0.0.1", "write host:port"}, {"203.0.113.1:0", "Cannot assign requested address"}}) {
+           {"127.0.0.1", "use host:port"}, {"203.0.113.1:0", "Cannot assign requested address"}}) {
     const auto made = Acceptor::create({.address = address, .descriptors_end = many});
     ASSERT_FALSE(made.has_value()) << address;
     EXPECT_NE(made.error().detail.find(why), std::string::npos) << made.error().detail;

@@ -59,16 +59,16 @@ TEST(RpcCatalog, IsRefusedWhenItContradictsItself) {
   expect_refused(nobody, "node id 0");
   auto twins = written();
   *twins.add_members() = twins.members(0);
-  expect_refused(twins, "two members");
+  expect_refused(twins, "duplicate member");
   auto names = written();
   *names.add_keyspaces() = names.keyspaces(0);
-  expect_refused(names, "two keyspaces");
+  expect_refused(names, "duplicate keyspace");
   auto empty = written();
   empty.mutable_keyspaces(0)->clear_partitions();
   expect_refused(empty, "no partition");
   auto orphan = written();
   orphan.mutable_keyspaces(0)->mutable_partitions(0)->clear_owners();
-  expect_refused(orphan, "no owner");
+  expect_refused(orphan, "no replicas");
 }
 
 TEST(RpcCatalog, IsRefusedForAValueThatThisVersionDoesNotKnow) {
@@ -77,7 +77,7 @@ TEST(RpcCatalog, IsRefusedForAValueThatThisVersionDoesNotKnow) {
   expect_refused(mode, "cp or ap");
   auto level = written();
   level.mutable_keyspaces(0)->set_read(static_cast<v1::Level>(77));
-  expect_refused(level, "unknown level");
+  expect_refused(level, "unknown consistency level");
   auto durability = written();
   durability.mutable_keyspaces(0)->set_durability(static_cast<v1::Durability>(77));
   expect_refused(durability, "unknown durability");

@@ -72,7 +72,7 @@ TEST(Advertised, SaysWhyItCannotFollowToSeveralNetworks) {
   EXPECT_FALSE(told.follow({loop_of_containers, wired}));
   EXPECT_EQ(told.address(), "127.0.0.1:7001");
   EXPECT_FALSE(told.has_network());
-  EXPECT_THAT(told.trouble(), HasSubstr("say which one others use, such as node.advertise = \"172.17.0.1:7001\""));
+  EXPECT_THAT(told.trouble(), HasSubstr("choose the one to advertise, such as node.advertise = \"172.17.0.1:7001\""));
   EXPECT_TRUE(told.follow({loop_of_containers, wireless}));
   EXPECT_EQ(told.address(), "192.168.1.7:7001");
   EXPECT_EQ(told.trouble(), "");
@@ -93,7 +93,7 @@ TEST(Advertised, KeepsWhatTheUserSays) {
 TEST(Advertise, AsksWhereNothingTellsWhichAddressOthersUse) {
   const auto none = choose_advertised("node.peer_listen", "0.0.0.0:7101", {loop_of_containers, wired});
   ASSERT_FALSE(none.has_value());
-  EXPECT_THAT(none.error().detail, HasSubstr("node.peer_listen is 0.0.0.0:7101, which nobody else can dial"));
+  EXPECT_THAT(none.error().detail, HasSubstr("node.peer_listen is the wildcard address 0.0.0.0:7101"));
   EXPECT_THAT(none.error().detail, HasSubstr("172.17.0.1, 10.0.0.7"));
   EXPECT_THAT(none.error().detail, HasSubstr("node.peer_advertise = \"172.17.0.1:7101\""));
 }

@@ -111,7 +111,8 @@ TEST(Config, NamesTheEnvironmentBesideWhatItRefuses) {
   const File file("[node]\nid = 3\ndata = \"/data\"\n");
   EXPECT_THAT(
       refusal({.path = file.path(), .overrides = {}, .environment = {{"RIFT_NODE_DATA", ""}}}),
-      HasSubstr("node.data is missing; name a directory for this node's data (the environment says RIFT_NODE_DATA=)"));
+      HasSubstr(
+          "node.data is missing; set it to this node's data directory (set in the environment: RIFT_NODE_DATA=)"));
 }
 
 // The variables that Kubernetes sets for services with the names rift-node and rift-node-http.
@@ -134,7 +135,7 @@ TEST(Config, IgnoresWhatAnOrchestratorTellsOfItsServices) {
   EXPECT_TRUE(config->environment.taken.empty());
   EXPECT_EQ(config->environment.ignored.size(), environment.size());
   source.environment = {{"RIFT_NODE_PORT", "7001"}};
-  EXPECT_THAT(refusal(source), HasSubstr("RIFT_NODE_PORT sets no known key"));
+  EXPECT_THAT(refusal(source), HasSubstr("RIFT_NODE_PORT is not a known setting"));
 }
 
 TEST(Config, NamesTheNearestSpellingAndThePlace) {
@@ -144,21 +145,21 @@ TEST(Config, NamesTheNearestSpellingAndThePlace) {
   EXPECT_THAT(why, HasSubstr(":3:"));
   EXPECT_THAT(refusal(with({"node.dta=x"})), HasSubstr("did you mean 'node.data'?"));
   EXPECT_THAT(refusal({.path = {}, .overrides = {}, .environment = {{"RIFT_NODE_LISTN", "x"}}}),
-              HasSubstr("RIFT_NODE_LISTN sets no known key; did you mean RIFT_NODE_LISTEN?"));
+              HasSubstr("RIFT_NODE_LISTN is not a known setting; did you mean RIFT_NODE_LISTEN?"));
 }
 
 TEST(Config, RefusesWhatItCannotMean) {
   EXPECT_THAT(refusal({.path = {}, .overrides = {"node.data=x"}, .environment = {}}), HasSubstr("node.id is missing"));
   EXPECT_THAT(refusal({.path = {}, .overrides = {"node.id=1"}, .environment = {}}), HasSubstr("node.data is missing"));
   EXPECT_THAT(refusal(with({"node.id=0"})), HasSubstr("node.id is '0'"));
-  EXPECT_THAT(refusal(with({"node.data=~/d"})), HasSubstr("only a shell knows ~"));
+  EXPECT_THAT(refusal(with({"node.data=~/d"})), HasSubstr("~ is not expanded"));
   EXPECT_THAT(refusal(with({"node.id=-3"})), HasSubstr("node.id is '-3'"));
-  EXPECT_THAT(refusal(with({"node.listen=nowhere"})), HasSubstr("node.listen is 'nowhere'; write host:port"));
-  EXPECT_THAT(refusal(with({"node.listen=h:65536"})), HasSubstr("write host:port"));
+  EXPECT_THAT(refusal(with({"node.listen=nowhere"})), HasSubstr("node.listen is 'nowhere'; use host:port"));
+  EXPECT_THAT(refusal(with({"node.listen=h:65536"})), HasSubstr("use host:port"));
   EXPECT_THAT(refusal(with({"node.listen="})), HasSubstr("cannot be empty"));
   EXPECT_THAT(refusal(with({"node.log_level=loud"})), HasSubstr("use debug, info, warn or error"));
-  EXPECT_THAT(refusal(with({"dial.everybody=h:1"})), HasSubstr("names no node"));
-  EXPECT_THAT(refusal(with({"node.id"})), HasSubstr("write --set key=value"));
+  EXPECT_THAT(refusal(with({"dial.everybody=h:1"})), HasSubstr("does not name a node"));
+  EXPECT_THAT(refusal(with({"node.id"})), HasSubstr("expected --set key=value"));
 }
 
 TEST(Config, RefusesASectionThatItDoesNotKnowEvenAnEmptyOne) {
@@ -196,7 +197,7 @@ TEST(Config, RefusesToSwitchTheRepairOff) {
 
 TEST(Config, WantsAnIpAddressForHttp) {
   EXPECT_THAT(refusal(with({"node.http=localhost:0"})),
-              HasSubstr("node.http is 'localhost:0'; write an IP address and a port"));
+              HasSubstr("node.http is 'localhost:0'; use an IP address and a port"));
   EXPECT_TRUE(load_config(with({"node.http=127.0.0.1:0"})).has_value());
   EXPECT_TRUE(load_config(with({"node.http=::1:8001"})).has_value());
   EXPECT_TRUE(load_config(with({"node.http="})).has_value());
@@ -211,7 +212,7 @@ TEST(Config, KeepsTheBracketsOfIpv6) {
   EXPECT_EQ(config->http, "[::1]:8001");
   EXPECT_EQ(config->advertise, "[2001:DB8::1]:7001");
   EXPECT_EQ(config->dial.at(NodeId(2)), "[::1]:9002");
-  EXPECT_THAT(refusal(with({"node.listen=::1"})), HasSubstr("node.listen is '::1'; write host:port"));
+  EXPECT_THAT(refusal(with({"node.listen=::1"})), HasSubstr("node.listen is '::1'; use host:port"));
 }
 
 TEST(Config, TakesWhatGrpcCanDial) {
@@ -221,9 +222,9 @@ TEST(Config, TakesWhatGrpcCanDial) {
     EXPECT_EQ(config->advertise, name);
     EXPECT_EQ(config->peer_advertise, name);
     EXPECT_EQ(config->dial.at(NodeId(2)), name);
-    EXPECT_THAT(refusal(with({"node.listen=" + name})), HasSubstr("write host:port"));
+    EXPECT_THAT(refusal(with({"node.listen=" + name})), HasSubstr("use host:port"));
   }
-  EXPECT_THAT(refusal(with({"node.advertise=dns:///kv-1"})), HasSubstr("write host:port"));
+  EXPECT_THAT(refusal(with({"node.advertise=dns:///kv-1"})), HasSubstr("use host:port"));
 }
 
 TEST(Config, ReadsAFileHoweverAnEditorHasSavedIt) {
@@ -241,10 +242,11 @@ TEST(Config, ReadsAFileHoweverAnEditorHasSavedIt) {
   }
   const File empty("\xFF\xFE");
   EXPECT_THAT(refusal({.path = empty.path(), .overrides = {}, .environment = {}}),
-              HasSubstr("node.id is missing in " + empty.path() + "; give this node a number from 1"));
+              HasSubstr("node.id is missing in " + empty.path() +
+                        "; set it to a positive integer that is unique in the cluster"));
   const File latin1("# Zo\xEB\n" + text);
   EXPECT_THAT(refusal({.path = latin1.path(), .overrides = {}, .environment = {}}),
-              HasSubstr(":1: byte 5 of the line is 0xEB, which is no UTF-8 text; save it as UTF-8"));
+              HasSubstr(":1: byte 5 of the line is 0xEB, which is not valid UTF-8; save it as UTF-8"));
 }
 
 TEST(Config, EverySettingStandsInTheReference) {
@@ -260,7 +262,7 @@ TEST(Config, RefusesAFileThatItCannotRead) {
   EXPECT_THAT(refusal({.path = broken.path(), .overrides = {}, .environment = {}}), HasSubstr(":1:"));
   const File list("[node]\nid = [1]\n");
   EXPECT_THAT(refusal({.path = list.path(), .overrides = {}, .environment = {}}),
-              HasSubstr("must be a string or a whole number"));
+              HasSubstr("must be a string or an integer"));
 }
 
 }  // namespace

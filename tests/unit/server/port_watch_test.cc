@@ -79,12 +79,13 @@ TEST(PortWatch, TellsOfAPortThatFallsSilentAndOfItsReturn) {
   EXPECT_EQ(reports.last().trouble, "");
   peers.set_greets(false);
   ASSERT_TRUE(eventually([&] { return !reports.last().trouble.empty(); }));
-  EXPECT_EQ(reports.last().trouble, "node.peer_listen " + peers.address() + " does not answer: silent for 0.2 s");
+  EXPECT_EQ(reports.last().trouble,
+            "node.peer_listen " + peers.address() + " is not responding: timed out after 0.2 s");
   peers.set_greets(true);
   ASSERT_TRUE(eventually([&] { return reports.last().trouble.empty(); }));
   clients.close();
   ASSERT_TRUE(eventually([&] { return !reports.last().trouble.empty(); }));
-  EXPECT_EQ(reports.last().trouble, "node.listen " + clients.address() + " does not answer: Connection refused");
+  EXPECT_EQ(reports.last().trouble, "node.listen " + clients.address() + " is not responding: Connection refused");
 }
 
 TEST(PortWatch, TellsOfASilentThreadThatItsDialsDoNotReach) {
@@ -99,7 +100,7 @@ TEST(PortWatch, TellsOfASilentThreadThatItsDialsDoNotReach) {
                          .on_change = reports.take(),
                          .period = milliseconds(5)});
   ASSERT_TRUE(eventually([&] { return !reports.last().trouble.empty(); }));
-  EXPECT_THAT(reports.last().trouble, testing::EndsWith("one of its threads is silent for 5 s"));
+  EXPECT_THAT(reports.last().trouble, testing::EndsWith("one of its threads has been stalled for 5 s"));
 }
 
 // A process that is paused while it dials finds its time over when it resumes. This says nothing

@@ -120,12 +120,13 @@ TEST(CreateKeyspace, RefusesAnAtomicOneThatCouldNotBeByName) {
     return made ? "made" : std::string(to_string(made.error().code)) + ": " + made.error().detail;
   };
   EXPECT_EQ(told([](KeyspaceSpec&) {}), "made");
-  EXPECT_EQ(told([](KeyspaceSpec& w) { w.mode = Mode::cp; }),
-            "invalid: seats is cp, and linearizable without `atomic`: that is for ap keyspaces");
+  EXPECT_EQ(
+      told([](KeyspaceSpec& w) { w.mode = Mode::cp; }),
+      "invalid: seats is a cp keyspace, which is already linearizable; the atomic option is only for ap keyspaces");
   EXPECT_EQ(told([](KeyspaceSpec& w) { w.durability = Durability::wal; }),
-            "invalid: seats is atomic, so its durability is fsync: what a majority has acknowledged must outlive a "
+            "invalid: seats is atomic, so its durability must be fsync: acknowledged writes must survive a "
             "power loss");
-  const std::string by_majority = "invalid: seats is atomic: it is read and written by majority, at no other level";
+  const std::string by_majority = "invalid: seats is atomic, so its read and write consistency levels must be MAJORITY";
   EXPECT_EQ(told([](KeyspaceSpec& w) { w.read = Level::one; }), by_majority);
   EXPECT_EQ(told([](KeyspaceSpec& w) { w.write = Level::all; }), by_majority);
 }
@@ -147,22 +148,22 @@ TEST(CreateKeyspace, RefusesTeachingVariantsWhereTheClusterDoesNotAllowThemAndWh
   EXPECT_EQ(told(true, sloppy), "a teaching variant");
   EXPECT_EQ(told(true, wall), "a teaching variant");
   EXPECT_EQ(told(true, none), "a teaching variant");
-  EXPECT_THAT(told(false, sloppy), testing::HasSubstr("sloppy quorums loses acknowledged writes"));
+  EXPECT_THAT(told(false, sloppy), testing::HasSubstr("a sloppy quorum can lose acknowledged writes"));
   EXPECT_THAT(told(false, wall), testing::HasSubstr("--allow-teaching"));
-  EXPECT_THAT(told(false, none), testing::HasSubstr("durability none loses acknowledged writes"));
+  EXPECT_THAT(told(false, none), testing::HasSubstr("durability none can lose acknowledged writes"));
   for (const auto change : {+[](KeyspaceSpec& w) { w.sloppy = true; }, +[](KeyspaceSpec& w) { w.wall_clock = true; }}) {
     EXPECT_THAT(told(true,
                      [&](KeyspaceSpec& w) {
                        change(w);
                        w.mode = Mode::cp;
                      }),
-                testing::HasSubstr("a teaching variant of ap keyspaces"));
+                testing::HasSubstr("an unsafe teaching option for ap keyspaces only"));
     EXPECT_THAT(told(true,
                      [&](KeyspaceSpec& w) {
                        change(w);
                        w.atomic = true;
                      }),
-                testing::HasSubstr("no clock orders it"));
+                testing::HasSubstr("cannot use sloppy quorums, `--clock wall`"));
   }
 }
 
@@ -171,7 +172,7 @@ TEST(CreateKeyspace, RefusesLevelAnyAsADefault) {
   asked.write = Level::any;
   const auto made = create_keyspace(founded(5), asked);
   ASSERT_FALSE(made);
-  EXPECT_THAT(made.error().detail, testing::HasSubstr("a single write"));
+  EXPECT_THAT(made.error().detail, testing::HasSubstr("individual writes"));
 }
 
 TEST(CreateKeyspace, HasNoMoreCopiesThanASmallClusterHasNodes) {

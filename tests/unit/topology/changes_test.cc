@@ -108,9 +108,9 @@ TEST(AlterKeyspace, ChangesLevelsAndCopies) {
 TEST(AlterKeyspace, AnAtomicKeyspaceStaysAtMajority) {
   const Catalog catalog = MUST(create_keyspace(cluster(3), {.name = "seats", .mode = Mode::ap, .atomic = true}));
   expect_refused(alter_keyspace(catalog, {.name = "seats", .read = Level::one, .write = {}}), Code::invalid,
-                 "by majority");
+                 "MAJORITY");
   expect_refused(alter_keyspace(catalog, {.name = "seats", .read = {}, .write = Level::all}), Code::invalid,
-                 "by majority");
+                 "MAJORITY");
   EXPECT_EQ(MUST(alter_keyspace(catalog, {.name = "seats", .read = Level::majority, .write = {}})), catalog);
 }
 
@@ -181,10 +181,10 @@ TEST(AddMember, RefusesAKnownNodeACopiedDiskAndATakenAddress) {
   expect_refused(add_member(catalog, member(4, 2)), Code::invalid, "copied");
   Member same_address = member(4);
   same_address.peer_address = "p1";
-  expect_refused(add_member(catalog, same_address), Code::invalid, "n1 has the address p1");
+  expect_refused(add_member(catalog, same_address), Code::invalid, "n1 already has the address p1");
   Member no_disk = member(4);
   no_disk.disk = {};
-  expect_refused(add_member(catalog, no_disk), Code::invalid, "disk");
+  expect_refused(add_member(catalog, no_disk), Code::invalid, "id of its data directory");
   expect_refused(add_member(catalog, Member{}), Code::invalid, "node id 0");
 }
 
@@ -192,10 +192,11 @@ TEST(AddMember, RefusesAMemberThatNobodyCanReach) {
   for (std::string Member::*address : {&Member::client_address, &Member::peer_address}) {
     Member added = member(4);
     (added.*address).clear();
-    expect_refused(add_member(cluster(3), added), Code::invalid, "n4 has not said where it is");
+    expect_refused(add_member(cluster(3), added), Code::invalid, "n4 has not reported its client and peer addresses");
     Member replaced = member(2, 99);
     (replaced.*address).clear();
-    expect_refused(replace_member(cluster(3), replaced), Code::invalid, "n2 has not said where it is");
+    expect_refused(replace_member(cluster(3), replaced), Code::invalid,
+                   "n2 has not reported its client and peer addresses");
   }
 }
 
@@ -240,12 +241,12 @@ TEST(AlterKeyspace, GivesARedisDatabaseToOneKeyspaceAtATime) {
 
 TEST(RemoveMember, RefusesWhatWouldLeaveTooFew) {
   expect_refused(remove_member(with(cluster(3), "bank"), NodeId(1)), Code::invalid,
-                 "rift keyspace alter bank --copies 2");
+                 "rift keyspace alter bank --replication-factor 2");
   expect_refused(remove_member(with(cluster(5), "cart", Mode::ap, 5), NodeId(1)), Code::invalid,
-                 "rift keyspace alter cart --copies 4");
+                 "rift keyspace alter cart --replication-factor 4");
   expect_refused(remove_member(cluster(1), NodeId(1)), Code::invalid, "last member");
   expect_refused(remove_member(cluster(3), NodeId(9)), Code::invalid, "not a member");
-  expect_refused(forget_member(cluster(3), NodeId(1)), Code::invalid, "not leaving");
+  expect_refused(forget_member(cluster(3), NodeId(1)), Code::invalid, "still an active member");
   // If a change is refused half way, the catalog stays unchanged.
   const Catalog catalog = with(with(cluster(4), "a"), "b", Mode::ap, 4);
   const Catalog before = catalog;
@@ -257,7 +258,7 @@ TEST(PromoteMember, TakesAVotersPlaceOrAFreeOne) {
   Catalog catalog = cluster(7);
   expect_refused(promote_member(catalog, NodeId(6), {}), Code::invalid, "--instead-of");
   expect_refused(promote_member(catalog, NodeId(2), {}), Code::already_exists, "voter");
-  expect_refused(promote_member(catalog, NodeId(6), NodeId(7)), Code::invalid, "no voter");
+  expect_refused(promote_member(catalog, NodeId(6), NodeId(7)), Code::invalid, "not a voter");
   expect_refused(promote_member(catalog, NodeId(9), {}), Code::invalid, "not a member");
   catalog = MUST(promote_member(catalog, NodeId(6), NodeId(2)));
   EXPECT_EQ(system_spec(catalog), (GroupSpec{.voters = nodes({1, 6, 3, 4, 5}), .learners = nodes({2, 7})}));
@@ -355,7 +356,7 @@ TEST(Evicted, TheMarksOfAForgottenNodeGoWithItsGroupsWord) {
 }
 
 TEST(ReplaceMember, RefusesWhatCannotBe) {
-  expect_refused(replace_member(cluster(3), member(2)), Code::already_exists, "this disk");
+  expect_refused(replace_member(cluster(3), member(2)), Code::already_exists, "this data directory");
   expect_refused(replace_member(cluster(3), member(9)), Code::invalid, "not a member");
   expect_refused(replace_member(cluster(3), member(2, 3)), Code::invalid, "copied");
 }
@@ -365,8 +366,8 @@ TEST(ReplaceMember, TheOnlyOwnerOfACpPartitionGetsANewDiskWhenThereIsAnother) {
   const Catalog catalog = with(with(cluster(3), "single", Mode::cp, 1), "double", Mode::cp, 2);
   const NodeId only = first(catalog, "single").owners[0];
   const Member renewed = member(only.value(), 99);
-  expect_refused(replace_member(catalog, renewed), Code::invalid, "no other owner of single/0");
-  expect_refused(replace_member(catalog, renewed), Code::invalid, "rift keyspace alter single --copies 2");
+  expect_refused(replace_member(catalog, renewed), Code::invalid, "the only replica of single/0");
+  expect_refused(replace_member(catalog, renewed), Code::invalid, "rift keyspace alter single --replication-factor 2");
   const Catalog altered = MUST(alter_keyspace(catalog, {.name = "single", .read = {}, .write = {}, .copies = 2}));
   EXPECT_TRUE(replace_member(altered, renewed).has_value());
   const NodeId other = first(catalog, "double").owners[first(catalog, "double").owners[0] == only ? 1 : 0];
@@ -413,7 +414,7 @@ TEST(MoveMember, RefusesAnybodyElse) {
   const Catalog catalog = cluster(3);
   Member other = member(2, 99);
   other.peer_address = "elsewhere";
-  expect_refused(move_member(catalog, other), Code::invalid, "another disk");
+  expect_refused(move_member(catalog, other), Code::invalid, "a different data directory");
   expect_refused(add_member(catalog, other), Code::invalid, "members replace");
   expect_refused(move_member(catalog, member(9)), Code::invalid, "not a member");
   Member nowhere = member(2);

@@ -52,13 +52,14 @@ TEST(Verify, RefusesAnAtomicKeyspaceThatIsNone) {
 }
 
 TEST(Verify, RefusesAnEpochThatEndsAllChange) {
-  EXPECT_EQ(told([](Catalog& map) { map.epoch = MapEpoch(~std::uint64_t{0}); }), "an epoch that nobody has counted to");
-  EXPECT_EQ(told([](Catalog& map) { map.epoch = MapEpoch(); }), "an epoch that nobody has counted to");
+  EXPECT_EQ(told([](Catalog& map) { map.epoch = MapEpoch(~std::uint64_t{0}); }),
+            "the cluster map version is out of range");
+  EXPECT_EQ(told([](Catalog& map) { map.epoch = MapEpoch(); }), "the cluster map version is out of range");
 }
 
 TEST(Verify, RefusesAMapWithoutSystemOrWithAnotherOne) {
-  EXPECT_EQ(told([](Catalog& map) { map.keyspaces.erase("_system"); }), "it has no _system");
-  const std::string other = "its _system is not the one partition 1";
+  EXPECT_EQ(told([](Catalog& map) { map.keyspaces.erase("_system"); }), "the _system keyspace is missing");
+  const std::string other = "_system must be a cp keyspace with the single partition 1";
   EXPECT_EQ(told([](Catalog& map) { system_keyspace(map).partitions[0].id = PartitionId(3); }), other);
   EXPECT_EQ(told([](Catalog& map) { system_keyspace(map).partitions.clear(); }), other);
   EXPECT_EQ(told([](Catalog& map) { system_keyspace(map).mode = Mode::ap; }), other);
@@ -66,27 +67,33 @@ TEST(Verify, RefusesAMapWithoutSystemOrWithAnotherOne) {
 }
 
 TEST(Verify, RefusesPartitionsThatNobodyCanServe) {
-  EXPECT_EQ(told([](Catalog& map) { first_partition(map).owners.clear(); }), "a partition without owners");
-  EXPECT_EQ(told([](Catalog& map) { first_partition(map).owners.emplace_back(9); }), "an owner that is no member");
-  EXPECT_EQ(told([](Catalog& map) { first_partition(map).owners.emplace_back(1); }), "an owner named twice");
-  EXPECT_EQ(told([](Catalog& map) { first_partition(map).founders.emplace_back(1); }), "a founder named twice");
-  EXPECT_EQ(told([](Catalog& map) { first_partition(map).founders.emplace_back(0); }), "founder 0");
-  EXPECT_EQ(told([](Catalog& map) { first_partition(map).evicted = {NodeId(1), NodeId(1)}; }), "a node evicted twice");
-  EXPECT_EQ(told([](Catalog& map) { first_partition(map).evicted = {NodeId()}; }), "node 0 evicted");
-  EXPECT_EQ(told([](Catalog& map) { bank_keyspace(map).partitions.clear(); }), "a keyspace without partitions");
-  EXPECT_EQ(told([](Catalog& map) { bank_keyspace(map).copies = 0; }), "a keyspace without copies");
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).owners.clear(); }), "a partition has no replicas");
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).owners.emplace_back(9); }),
+            "a replica is on a node that is not a member");
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).owners.emplace_back(1); }),
+            "a partition lists a replica twice");
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).founders.emplace_back(1); }),
+            "a partition lists an initial voter twice");
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).founders.emplace_back(0); }),
+            "an initial voter has node id 0");
+  EXPECT_EQ(told([](Catalog& map) {
+              first_partition(map).evicted = {NodeId(1), NodeId(1)};
+            }),
+            "a partition lists an evicted node twice");
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).evicted = {NodeId()}; }), "an evicted node has id 0");
+  EXPECT_EQ(told([](Catalog& map) { bank_keyspace(map).partitions.clear(); }), "a keyspace has no partitions");
+  EXPECT_EQ(told([](Catalog& map) { bank_keyspace(map).copies = 0; }), "a keyspace has replication factor 0");
 }
 
 TEST(Verify, RefusesIdsThatCannotBe) {
-  const std::string never = "a partition id that was never given out";
+  const std::string never = "a partition id was never allocated";
   EXPECT_EQ(told([](Catalog& map) { first_partition(map).id = map.next_partition; }), never);
   EXPECT_EQ(told([](Catalog& map) { first_partition(map).id = PartitionId(); }), never);
-  EXPECT_EQ(told([](Catalog& map) { first_partition(map).id = PartitionId(3); }), "two partitions with one id");
-  EXPECT_EQ(told([](Catalog& map) { bank_keyspace(map).id = map.next_keyspace; }),
-            "a keyspace id that was never given out");
-  EXPECT_EQ(told([](Catalog& map) { bank_keyspace(map).name = "x"; }), "a keyspace under another name");
-  EXPECT_EQ(told([](Catalog& map) { map.members.at(NodeId(1)).node = NodeId(2); }), "a member that is nobody");
-  EXPECT_EQ(told([](Catalog& map) { map.members.clear(); }), "no members, or too many");
+  EXPECT_EQ(told([](Catalog& map) { first_partition(map).id = PartitionId(3); }), "two partitions have the same id");
+  EXPECT_EQ(told([](Catalog& map) { bank_keyspace(map).id = map.next_keyspace; }), "a keyspace id was never allocated");
+  EXPECT_EQ(told([](Catalog& map) { bank_keyspace(map).name = "x"; }), "a keyspace has an empty or inconsistent name");
+  EXPECT_EQ(told([](Catalog& map) { map.members.at(NodeId(1)).node = NodeId(2); }), "a member has an invalid node id");
+  EXPECT_EQ(told([](Catalog& map) { map.members.clear(); }), "the number of members is out of range");
 }
 
 }  // namespace

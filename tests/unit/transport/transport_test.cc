@@ -174,7 +174,7 @@ TEST(Transport, RefusesAPortInUseInOneClearLine) {
   EXPECT_EQ(second.error().code, Code::io);
   EXPECT_EQ(second.error().detail,
             "cannot listen for other nodes on " + first.address() +
-                ": Address already in use; stop what uses the address or set another peer_listen");
+                ": Address already in use; stop the process that uses the address, or change node.peer_listen");
 }
 
 TEST(Transport, RefusesAnAddressThatIsNone) {

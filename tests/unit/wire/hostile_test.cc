@@ -157,7 +157,7 @@ TEST(HostileMessages, UnknownKindsAreRefused) {
       decode_message(Bytes(encode_message(MapPull{}).to_string() + encode_message(MapPush{}).to_string())),
       "two kinds");
   expect_corruption(decode_message(Bytes("\x90\x01\x05")), "a kind that is no message");
-  EXPECT_EQ(decode<ApMessage>(encode_message(MapPull{})).error().detail, "peer message: unknown kind 18")
+  EXPECT_EQ(decode<ApMessage>(encode_message(MapPull{})).error().detail, "peer message: unknown type 18")
       << "it is of another protocol";
 }
 
