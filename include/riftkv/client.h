@@ -1,6 +1,6 @@
 // The C++ SDK of RiftKV. docs/guides/clients.md is its guide.
 //
-//   auto bank = riftkv::Client::connect("127.0.0.1:7001")->keyspace("bank");
+//   auto bank = riftkv::Client::connect()->keyspace("bank");
 //   bank.put("a", "1").or_throw();
 //   for (const riftkv::Item& item : bank.scan("acct:")) std::cout << item.value() << '\n';
 //
@@ -20,10 +20,14 @@ namespace riftkv {
 // client, keyspace, scan, watch or lock goes away. That may happen in a callback too.
 class Client {
  public:
-  // Done when a node has answered. Else the error says what was wrong with each endpoint.
+  // Finds the cluster as `rift` does: RIFT_ENDPOINTS, or else the local cluster that
+  // `rift cluster up` started (RIFT_CLUSTER selects one by name).
+  static Answer<Client> connect();
+  // Done when a node has responded. Otherwise the error says why each endpoint failed.
   static Answer<Client> connect(const ClientOptions& options);
-  // `endpoints` is "host:port", or several of them with commas between.
+  // `endpoints` is "host:port", or a comma-separated list. It must not be empty.
   static Answer<Client> connect(std::string_view endpoints);
+  static Call<Client> async_connect();
   // In a coroutine, keep the options in a variable: GCC 12 corrupts them inside a co_await.
   static Call<Client> async_connect(const ClientOptions& options);
   static Call<Client> async_connect(std::string_view endpoints);

@@ -41,7 +41,9 @@ struct Retry {
 };
 
 struct ClientOptions {
-  std::vector<std::string> endpoints{};  // any nodes, as "host:port"; the client finds the others
+  // Any nodes, as "host:port"; the client discovers the others. If empty: RIFT_ENDPOINTS, or else
+  // the local cluster.
+  std::vector<std::string> endpoints{};
   // Talk to the only endpoint, whichever node leads or owns a key. For experiments with a split.
   bool pinned = false;
   Duration deadline = std::chrono::seconds(5);  // of connecting, and of calls that set none

@@ -70,10 +70,14 @@ Result<std::string> token_of_environment() {
 
 Result<Dialer> Dialer::create(Credentials credentials) {
   Dialer dialer;
-  dialer.token_ = only_token(credentials.token.empty() ? TRY(token_of_environment()) : credentials.token);
+  if (credentials.uses_environment) {
+    if (credentials.token.empty()) credentials.token = TRY(token_of_environment());
+    if (credentials.tls.empty()) credentials.tls = variable("RIFT_TLS");
+  }
+  dialer.token_ = only_token(credentials.token);
   if (dialer.token_.size() > token_bytes_max)
     return fail(Code::invalid, "this is too long for a token; `rift auth add` prints one");
-  const TlsFolder folder{credentials.tls.empty() ? variable("RIFT_TLS") : credentials.tls};
+  const TlsFolder folder{credentials.tls};
   if (!folder.is_set()) return dialer;
   TRY(check_readable(folder.authority(), "the authority in the TLS folder"));
   if (::access(folder.certificate().c_str(), F_OK) == 0) {

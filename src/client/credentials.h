@@ -10,7 +10,8 @@ struct Credentials {
   // A folder with the authority's ca.crt. If it also has tls.crt and tls.key, they identify the
   // user, and no token is needed.
   std::string tls{};
-  std::string token{};  // without TLS, it is sent to loopback addresses only
+  std::string token{};           // without TLS, it is sent to loopback addresses only
+  bool uses_environment = true;  // if false, empty fields stay empty
 };
 
 }  // namespace rift

@@ -1,10 +1,8 @@
-// Client, and the calls of Keyspace that read and write keys.
+// The calls of Keyspace that read and write keys.
 #include <algorithm>
-#include <thread>
 
 #include <fmt/core.h>
 
-#include "base/address.h"
 #include "client/batch.h"
 #include "sdk/access.h"
 
@@ -60,17 +58,6 @@ Call<T> write_call(const std::shared_ptr<detail::Core>& core, Operation operatio
 
 Version version_in(const rift::Answer& answer) { return Access::version(answer.version); }
 
-ClientOptions options_for(std::string_view endpoints) {
-  ClientOptions options;
-  constexpr std::string_view separators = ", \t\r\n";
-  for (std::size_t at = 0; (at = endpoints.find_first_not_of(separators, at)) != std::string_view::npos;) {
-    const std::size_t end = endpoints.find_first_of(separators, at);
-    options.endpoints.emplace_back(endpoints.substr(at, end - at));
-    at = end;
-  }
-  return options;
-}
-
 // Follows the puts of one put_all(), on the client's thread.
 struct Loading {
   Pairs pairs;
@@ -101,40 +88,6 @@ struct Loading {
 };
 
 }  // namespace
-
-Answer<Client> Client::connect(const ClientOptions& options) {
-  const auto refused = [](const rift::Error& error) {
-    return Access::failed<Client>({.code = static_cast<Code>(error.code), .why = error.detail});
-  };
-  for (const std::string& endpoint : options.endpoints) {
-    if (const auto checked = rift::check_endpoint(endpoint); !checked) return refused(checked.error());
-  }
-  if (options.pinned && options.endpoints.size() != 1)
-    return refused({rift::Code::invalid, "a pinned client has exactly one endpoint"});
-  if (options.deadline <= Duration::zero()) return refused({rift::Code::invalid, "a client needs a deadline above 0"});
-  auto connected = rift::Client::connect({.endpoints = options.endpoints,
-                                          .pin = options.pinned ? options.endpoints.front() : "",
-                                          .deadline = options.deadline,
-                                          .connect_deadline = options.deadline,
-                                          .read_own = options.read_own,
-                                          .retry_policy = detail::policy_of(options.retry),
-                                          .prefers_one_node = options.prefers_one_node,
-                                          .credentials = {.tls = options.tls, .token = options.token}});
-  if (!connected) return refused(connected.error());
-  return Access::done(Client(std::make_shared<detail::Core>(detail::Core{std::move(*connected)})));
-}
-
-Answer<Client> Client::connect(std::string_view endpoints) { return connect(options_for(endpoints)); }
-Call<Client> Client::async_connect(std::string_view endpoints) { return async_connect(options_for(endpoints)); }
-
-// There is no client yet whose thread could do it.
-Call<Client> Client::async_connect(const ClientOptions& options) {
-  return Access::call<Client>(nullptr, [options](Call<Client>::Callback done) {
-    std::thread([options, done = std::move(done)] { done(connect(options)); }).detach();
-  });
-}
-
-std::uint64_t Client::resends() const { return core_->client->resends(); }
 
 Call<Item> Keyspace::async_get(std::string_view key, const ReadOptions& options) const {
   Operation operation = on_key(detail::read_of(name_, options), Verb::get, key);
