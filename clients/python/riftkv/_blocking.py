@@ -51,6 +51,10 @@ class _Loop:
         self._loop.close()
 
     def run(self, work: Coroutine[Any, Any, T]) -> T:
+        # Check before locking: the lock may be held by a thread that only the parent has.
+        if os.getpid() != self._process:
+            work.close()
+            raise NotDone("invalid", "this client belongs to the process before the fork", "connect again")
         with self._lock:
             if refusal := self._refusal():
                 work.close()
@@ -73,8 +77,6 @@ class _Loop:
     def _refusal(self) -> NotDone | None:
         if self._is_closed:
             return closing()
-        if os.getpid() != self._process:
-            return NotDone("invalid", "this client belongs to the process before the fork", "connect again")
         if threading.current_thread() is self._thread:
             return NotDone("in_callback", "a callback must not wait for its own client, whose thread it runs on")
         return None
