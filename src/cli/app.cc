@@ -10,6 +10,7 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/commands.h"
+#include "cli/common/command_names.h"
 #include "cli/common/dash_word.h"
 #include "cli/common/printed.h"
 #include "cli/shell/completion.h"
@@ -51,24 +52,6 @@ Format asked_format(const std::vector<std::string>& words) {
   return Format::text;
 }
 
-std::string verb_names(const CLI::App& app) {
-  std::string names;
-  for (const CLI::App* verb : app.get_subcommands([](const CLI::App*) { return true; })) {
-    names += (names.empty() ? "" : ", ") + verb->get_name();
-  }
-  return names;
-}
-
-// The first word that is neither a flag nor an output format was meant as the verb.
-std::string why_no_verb(const CLI::App& app) {
-  const std::vector<std::string> words = app.remaining();
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    const bool is_format = i > 0 && (words[i - 1] == "-o" || words[i - 1] == "--output");
-    if (!is_format && !words[i].starts_with('-')) return fmt::format("unknown verb '{}'", words[i]);
-  }
-  return "a verb is missing";
-}
-
 // Without a filter, get_subcommands() returns only the verbs that the user chose.
 const CLI::App& chosen_verb(const CLI::App& app) {
   const CLI::App* verb = &app;
@@ -76,26 +59,30 @@ const CLI::App& chosen_verb(const CLI::App& app) {
   return *verb;
 }
 
-std::string command_of(const CLI::App& verb) {
-  return (verb.get_parent() != nullptr ? command_of(*verb.get_parent()) + " " : "") + verb.get_name();
+// etcdctl reads ranges with `get`, so its users try the flags of `rift scan` there.
+bool is_meant_as_scan(const CLI::App& verb) {
+  return verb.get_name() == "get" && std::ranges::any_of(verb.remaining(), [](const std::string& word) {
+           const std::string flag = word.substr(0, word.find('='));
+           return flag == "--prefix" || flag == "--range" || flag == "--from-key" || flag == "--keys-only";
+         });
 }
 
-Exit refuse_usage(const CLI::App& app, const CLI::ParseError& error, const std::vector<std::string>& words) {
-  const CLI::App& verb = chosen_verb(app);
-  const std::string command = command_of(verb);
-  const std::string verbs = verb_names(verb);
-  const bool is_unexpected = error.get_exit_code() == static_cast<int>(CLI::ExitCodes::ExtrasError);
-  const bool is_missing = error.get_exit_code() == static_cast<int>(CLI::ExitCodes::RequiredError);
-  std::string why = error.what();
-  if (!verbs.empty() && (is_unexpected || is_missing)) {
-    why = fmt::format("{}; the verbs of {} are {}", why_no_verb(verb), command, verbs);
-  } else if (is_unexpected) {
-    // Empty if the unexpected words stood before the verb: then they are not among its own.
-    const std::string words_left = unexpected_words(verb);
-    why = words_left.empty() ? "options stand behind the verb" : "not expected: " + words_left;
+UsageError explain_parse_error(const CLI::App& verb, const CLI::ParseError& error,
+                               const std::vector<std::string>& words) {
+  if (is_meant_as_scan(verb)) {
+    return {.why = "`rift get` reads one key; use `rift scan` for a prefix or a range",
+            .hint = "rift scan --ks KEYSPACE --prefix PREFIX   |   rift scan --help"};
   }
+  const bool is_unexpected = error.get_exit_code() == static_cast<int>(CLI::ExitCodes::ExtrasError);
+  // Also empty if the unexpected words belong to a parent of the verb.
+  const std::string unexpected = is_unexpected ? unexpected_words(verb) : "";
   const std::string more = dash_advice(verb, words);
-  show_error(asked_format(words), {Code::invalid, why}, command + " --help" + (more.empty() ? "" : "   |   " + more));
+  return {.why = unexpected.empty() ? error.what() : "unexpected argument: " + unexpected,
+          .hint = command_of(verb) + " --help" + (more.empty() ? "" : "   |   " + more)};
+}
+
+Exit refuse_usage(const UsageError& error, const std::vector<std::string>& words) {
+  show_error(asked_format(words), {Code::invalid, error.why}, error.hint);
   return Exit::usage;
 }
 
@@ -112,7 +99,8 @@ void drop_foreign_credentials(const CLI::App& verb) {
   for (const char* name : {"RIFT_TLS", "RIFT_TOKEN", "RIFT_TOKEN_FILE"}) ::unsetenv(name);
 }
 
-// The help lists the verbs in this order. The last two calls change the verbs added before them.
+// A new verb also needs a place in the groups of shell/help.cc. The last two calls change the verbs
+// added before them.
 void add_verbs(CLI::App& app, Context& context) {
   add_demo(app, context);
   add_lab(app, context);
@@ -169,15 +157,14 @@ void guard_delete_all(CLI::App& app, const std::vector<std::string>& words) {
 
 // The parser calls the verb back, so the verb runs inside this function.
 Exit parse(CLI::App& app, const Context& context, const std::vector<std::string>& words) {
+  if (const auto error = check_command_names(app, words)) return refuse_usage(*error, words);
   try {
     guard_delete_all(app, words);
     std::vector<std::string> marked = mark_values(app, words);
-    // The parser's own flag would ignore -o json.
-    if (!marked.empty() && marked.front() == "--version") marked.front() = "version";
     std::reverse(marked.begin(), marked.end());  // CLI11 expects a vector in reverse order
     app.parse(std::move(marked));
   } catch (const CLI::ParseError& error) {
-    if (error.get_exit_code() != 0) return refuse_usage(app, error, words);
+    if (error.get_exit_code() != 0) return refuse_usage(explain_parse_error(chosen_verb(app), error, words), words);
     std::ostringstream help;  // only if the user asked for it
     app.exit(error, help);
     write_out("{}", help.str());
@@ -190,24 +177,22 @@ Exit parse(CLI::App& app, const Context& context, const std::vector<std::string>
 
 int run(int argc, char** argv) {
   reserve_standard_descriptors();
-  CLI::App app(
-      "RiftKV: a replicated key-value store whose keyspaces choose their side of CAP, and a network that you can cut.",
-      "rift");
+  CLI::App app("RiftKV: a replicated key-value store with CP and AP keyspaces and built-in fault injection.", "rift");
   use_own_help(app);
   app.require_subcommand(1);
-  app.set_help_all_flag("--help-all", "Help for every verb");
+  app.set_help_all_flag("--help-all", "Print the help of every command");
   app.footer(
       "A first look:      rift demo\n"
       "A local cluster:   rift cluster up && rift keyspace create bank --mode cp && rift put --ks bank a 1\n"
       "Exit codes:        0 done, 1 usage, 2 not done, 3 unknown, 4 a checker found a violation, 5 unreachable");
-  app.set_version_flag("--version", "rift " RIFT_VERSION, "Print the version, as `rift version` does");
+  app.set_version_flag("--version", "rift " RIFT_VERSION, "Print the version");
   Context context;
   add_verbs(app, context);
   app.parse_complete_callback([&app] { drop_foreign_credentials(chosen_verb(app)); });
   if (argc > 1 && argv[1] == complete_word) return print_completions(app, {argv + 2, argv + argc});
   Exit exit = Exit::usage;
   try {
-    exit = parse(app, context, {argv + std::min(argc, 1), argv + argc});
+    exit = parse(app, context, with_real_names(app, {argv + std::min(argc, 1), argv + argc}));
   } catch (const std::exception& error) {  // from a library; our own code throws nothing
     tell("rift: {}\n", error.what());
   }

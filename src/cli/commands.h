@@ -66,7 +66,8 @@ void add_manual(CLI::App& app);  // manual, completion
 void add_format(CLI::App& app, Context& context, bool has_raw = false);
 
 // Makes the verbs added so far refuse invalid values of --level, --ttl, --lease and --await, and
-// take a missing --ks from RIFT_KEYSPACE.
+// take a missing --ks from RIFT_KEYSPACE. Every flag for a level then accepts "quorum" and any
+// letter case.
 void check_shared_options(CLI::App& app);
 
 // Adds an option that accepts only a complete number within the range of the type. CLI11 alone

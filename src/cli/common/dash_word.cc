@@ -95,13 +95,14 @@ std::string dash_advice(const CLI::App& verb, const std::vector<std::string>& wo
   const bool has_dashes = std::find(words.begin(), words.end(), "--") != words.end();
   if (has_dashes || !is_named(verb, "--ks") || std::none_of(words.begin(), words.end(), is_doubtful)) return {};
   // Only `rift incr` has --by: a word like -3 was meant as the amount.
-  if (is_named(verb, "--by")) return "--by -3 takes away";
-  return "behind -- a key or value may begin with a dash";
+  if (is_named(verb, "--by")) return "--by -3 to subtract";
+  return "put -- before a key or value that begins with a dash";
 }
 
 void explain_dashes(CLI::App& app) {
   for (CLI::App* verb : app.get_subcommands([](CLI::App* each) { return is_named(*each, "--ks"); })) {
-    verb->footer(verb->get_footer() + "\nBehind -- no word is an option: there a key or value may begin with a dash.");
+    verb->footer(verb->get_footer() +
+                 "\nPut -- before a key or value that begins with a dash. No flags may follow it.");
   }
 }
 

@@ -1,6 +1,4 @@
 // Options that many verbs share, and the parsing of their values. Declared in cli/commands.h.
-#include <algorithm>
-#include <cctype>
 #include <charconv>
 #include <cstdlib>
 #include <limits>
@@ -9,6 +7,7 @@
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
 
+#include "base/utf8.h"
 #include "cli/commands.h"
 #include "cli/common/empty_word.h"
 #include "cluster/plan.h"
@@ -43,8 +42,8 @@ void add_cluster_choice(CLI::App& app, ClusterChoice& choice) {
   app.add_option_function<std::string>("--name", choose, "Name of the local cluster")
       ->envname("RIFT_CLUSTER")
       ->default_str(choice.name);
-  refuse_empty(app.add_option("--dir", choice.dir, "Its folder, instead of the one that belongs to the name"),
-               "the cluster of --name");
+  refuse_empty(app.add_option("--dir", choice.dir, "Directory of the local cluster (overrides --name)"),
+               "the cluster that --name selects");
 }
 
 namespace {
@@ -56,12 +55,28 @@ CLI::Option* add_whole_number(CLI::App& app, const std::string& name, Number& va
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
     if (error != std::errc() || end != text.data() + text.size() || text.empty()) {
       throw CLI::ValidationError(
-          name, fmt::format("'{}' is no whole number from {} to {}", text, std::numeric_limits<Number>::min(),
+          name, fmt::format("'{}' is not an integer from {} to {}", text, std::numeric_limits<Number>::min(),
                             std::numeric_limits<Number>::max()));
     }
     value = number;
   };
   return app.add_option_function<std::string>(name, take, help)->default_str(std::to_string(value));
+}
+
+// The name that parse_level() knows for MAJORITY or quorum. Any other text stays as it is.
+std::string real_level_name(const std::string& text) {
+  const std::string lower = ascii_lower(text);
+  if (lower == "quorum") return "majority";
+  return parse_level(lower) ? lower : text;
+}
+
+// A transformation runs before the option's own checks.
+void accept_level_aliases(CLI::App& command) {
+  if (command.get_name() == "auth") return;  // its --read and --write name keyspaces
+  for (const char* flag : {"--level", "--read", "--write"}) {
+    if (CLI::Option* option = command.get_option_no_throw(flag)) option->transform(real_level_name);
+  }
+  for (CLI::App* below : command.get_subcommands([](CLI::App*) { return true; })) accept_level_aliases(*below);
 }
 
 }  // namespace
@@ -83,10 +98,11 @@ void add_format(CLI::App& app, Context& context, bool has_raw) {
   };
   std::vector<std::string> forms = {"text", "json"};
   if (has_raw) forms.emplace_back("raw");
-  app.add_option_function<std::string>("-o,--output", choose, "Form of the output")->check(CLI::IsMember(forms));
+  app.add_option_function<std::string>("-o,--output", choose, "Output format")->check(CLI::IsMember(forms));
 }
 
 void check_shared_options(CLI::App& app) {
+  accept_level_aliases(app);
   const auto refuse = [](const auto& parse, const std::string& advice = {}) {
     return CLI::Validator(
         [parse, advice](const std::string& text) {
@@ -102,20 +118,17 @@ void check_shared_options(CLI::App& app) {
     if (CLI::Option* await = verb->get_option_no_throw("--await")) await->check(refuse(parse_duration));
     if (CLI::Option* lease = verb->get_option_no_throw("--lease")) lease->check(refuse(parse_lifetime));
     if (CLI::Option* ttl = verb->get_option_no_throw("--ttl"))
-      ttl->check(refuse(parse_lifetime, "; without it the key stays"));
+      ttl->check(refuse(parse_lifetime, "; omit --ttl for a key that never expires"));
   }
 }
 
 Result<Level> level_of(const std::string& text) {
   if (text.empty()) return Level::unspecified;
-  std::string lower = text;  // the documentation writes MAJORITY
-  std::transform(lower.begin(), lower.end(), lower.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  const auto level = parse_level(lower);
+  const auto level = parse_level(real_level_name(text));
   if (level) return *level;
-  return rift::fail(
-      Code::invalid,
-      "unknown level '" + text + "'; levels are one, majority and all, and any for single writes to ap keyspaces");
+  return rift::fail(Code::invalid,
+                    "unknown consistency level '" + text +
+                        "'; use one, majority (or quorum) or all. Single writes to ap keyspaces also accept 'any'");
 }
 
 }  // namespace rift::cli

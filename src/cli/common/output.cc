@@ -184,36 +184,39 @@ std::string node_list(const std::vector<NodeId>& nodes) {
   return text;
 }
 
-std::string receipt_line(const Response& response) {
+std::string receipt_line(const Show& show, const Response& response) {
   const Receipt& receipt = response.receipt;
   std::string text = receipt.reached == Level::unspecified ? "" : fmt::format("level {}", to_string(receipt.reached));
   const bool is_raised = receipt.asked != Level::unspecified && is_weaker(receipt.asked, receipt.reached);
-  if (is_raised) text += fmt::format(" (asked {})", to_string(receipt.asked));
-  if (!receipt.acknowledged_by.empty()) text += fmt::format("   held by {}", node_list(receipt.acknowledged_by));
-  if (!receipt.stand_ins.empty()) text += fmt::format("   of them no owners: {}", node_list(receipt.stand_ins));
+  if (is_raised) text += fmt::format(" (requested {})", to_string(receipt.asked));
+  if (!receipt.acknowledged_by.empty())
+    text += fmt::format("   acknowledged by {}", node_list(receipt.acknowledged_by));
+  if (!receipt.stand_ins.empty()) text += fmt::format("   fallback replicas: {}", node_list(receipt.stand_ins));
   if (response.version.modify_revision.value() != 0) {
     text += fmt::format("   revision {}", response.version.modify_revision.value());
   }
-  if (response.version.hlc != 0)
-    text += fmt::format("   hlc {}   token {}", response.version.hlc, token_text(response.version));
+  if (response.version.hlc != 0 && show.with_hlc) text += fmt::format("   hlc {}", response.version.hlc);
+  if (response.version.hlc != 0) text += "   read token " + token_text(response.version);
   if (!receipt.hinted.empty()) {
-    text += fmt::format("   hints kept for {}", node_list(receipt.hinted));
+    text += fmt::format("   hints stored for {}", node_list(receipt.hinted));
   } else if (receipt.hints_left != 0) {
-    text += fmt::format("   hints kept for {} more", receipt.hints_left);
+    text += fmt::format("   pending hints: {}", receipt.hints_left);
   }
-  if (receipt.superseded) text += "   a newer version had already won";
+  if (receipt.superseded) text += "   superseded by a newer version";
   if (receipt.superseded && receipt.superseded_by != Version{}) {
     const Version& winner = receipt.superseded_by;
-    text += fmt::format(" (hlc {}, written by {})", winner.hlc, to_string(winner.dot_node));
+    text += fmt::format(" ({}written by {})", show.with_hlc ? fmt::format("hlc {}, ", winner.hlc) : "",
+                        to_string(winner.dot_node));
   }
-  if (receipt.duplicate) text += "   was done before";
+  if (receipt.duplicate) text += "   duplicate request, already applied";
   return text;
 }
 
 // Prints what a reader must know before trusting the answer.
 void show_caveats(const Receipt& receipt) {
-  if (receipt.degraded) tell("degraded: less stands behind this than was asked for\n");
-  for (const std::string& name : options_of(receipt.teaching)) tell("teaching keyspace: {}\n", name);
+  if (receipt.degraded) tell("degraded: this response has a weaker guarantee than the requested consistency level\n");
+  for (const std::string& name : options_of(receipt.teaching))
+    tell("teaching keyspace: {} deliberately weakens its guarantees\n", name);
   if (receipt.map_age >= map_age_shown) tell("the node's cluster map {}\n", describe_map_age(receipt.map_age));
 }
 
@@ -225,6 +228,9 @@ std::string with_level_flags(std::string_view hint) {
   while (!hint.empty()) {
     const std::size_t end = std::min(hint.find_first_of(" ,.;:()`'"), hint.size());
     const auto found = flags.find(hint.substr(0, end));
+    for (const std::string_view noun : {"consistency level ", "level "}) {  // the flag says that
+      if (found != flags.end() && text.ends_with(noun)) text.resize(text.size() - noun.size());
+    }
     text += found == flags.end() ? hint.substr(0, end) : found->second;
     if (end < hint.size()) text += hint[end];
     hint.remove_prefix(std::min(end + 1, hint.size()));
@@ -246,10 +252,12 @@ void show_items(const std::vector<Item>& items, bool keys_only) {
     const std::span<const Bytes> values = values_of(item);
     return item.found && (has_break(item.key) || (!keys_only && std::any_of(values.begin(), values.end(), has_break)));
   });
-  if (is_ambiguous) tell("a key or a value here has a line break in it: -o json tells them apart\n");
+  if (is_ambiguous) tell("a key or value contains a line break; use -o json for unambiguous output\n");
   if (!keys_only &&
       std::any_of(items.begin(), items.end(), [](const Item& item) { return has_siblings(item.collection); }))
-    tell("a key here has several siblings, a line for each: rift get and -o json show their context\n");
+    tell(
+        "a key has several siblings (concurrent values), printed one per line; rift get or -o json shows their "
+        "context\n");
   for (const Item& item : items) {
     if (item.found && keys_only) {
       write_out("{}\n", for_stdout(item.key));
@@ -265,15 +273,15 @@ void show_results(const Show& show, const Response& response) {
   const Results& results = *response.results;
   const std::string took = fmt::format("{:.1f} ms", to_milliseconds(show.took));
   if (show.verb == "txn" && !results.succeeded && results.items.empty() && results.revision == Revision()) {
-    write_out("DONE   nothing was changed: a condition does not hold   {}\n", took);
+    write_out("DONE   nothing was changed: a condition is false   {}\n", took);
   } else if (show.verb == "txn") {
-    write_out("DONE   {} steps ran   {}   {}\n", results.succeeded ? "then" : "else",
+    write_out("DONE   the '{}' branch ran   {}   {}\n", results.succeeded ? "then" : "else",
               results.revision == Revision() ? "nothing changed" : fmt::format("revision {}", results.revision.value()),
               took);
   } else if (show.verb == "del") {
     write_out("DONE   {} deleted   {}\n", results.deleted, took);
   } else if (show.verb == "compact") {
-    write_out("DONE   history begins after revision {}   {}\n", results.compacted.value(), took);
+    write_out("DONE   history compacted up to revision {}   {}\n", results.compacted.value(), took);
   }
   show_items(results.items, show.keys_only);
 }
@@ -281,11 +289,11 @@ void show_results(const Show& show, const Response& response) {
 void show_values(const Collection& collection) {
   const std::vector<Bytes>& values = collection.values;
   if (!client::is_set(collection)) {
-    tell("{} siblings, the oldest first: their writers had not seen each other; put --context replaces them\n",
+    tell("{} siblings (concurrent values), oldest first; use put --context to replace them with one value\n",
          values.size());
   }
   if (std::any_of(values.begin(), values.end(), has_break))
-    tell("a value here has a line break in it: -o json tells them apart\n");
+    tell("a value contains a line break; use -o json for unambiguous output\n");
   for (const Bytes& value : values) write_out("{}\n", for_stdout(value));
 }
 
@@ -299,11 +307,11 @@ void show_value(const Show& show, const Response& response) {
   } else if (show.value_file.empty()) {
     write_out("{}", show.format == Format::raw ? std::string(value) : for_stdout(value) + "\n");
   } else {
-    write_out("DONE   {} bytes in {}   {:.1f} ms\n", value.size(), show.value_file, to_milliseconds(show.took));
+    write_out("DONE   {} bytes written to {}   {:.1f} ms\n", value.size(), show.value_file, to_milliseconds(show.took));
   }
   if (response.collection && !client::is_set(*response.collection))
     tell("context {}\n", context_text(response.collection->context.view()));
-  if (response.receipt.duplicate) tell("was counted before\n");
+  if (response.receipt.duplicate) tell("duplicate request: the increment was already applied\n");
 }
 
 void show_text(const Show& show, const Response& response) {
@@ -314,17 +322,17 @@ void show_text(const Show& show, const Response& response) {
     } else if (response.results) {
       show_results(show, response);
     } else {
-      write_out("DONE   {}   {:.1f} ms\n", receipt_line(response), to_milliseconds(show.took));
+      write_out("DONE   {}   {:.1f} ms\n", receipt_line(show, response), to_milliseconds(show.took));
     }
     if (is_below_level(response)) {
-      tell("level {} was asked, {} was reached{}{}\n", to_string(response.receipt.asked),
+      tell("consistency level {} was requested, but only {} was reached{}{}\n", to_string(response.receipt.asked),
            to_string(response.receipt.reached), response.why.empty() ? "" : ": ", response.why);
     }
     if (show.with_token && is_read && response.version.hlc != 0) tell("token {}\n", token_text(response.version));
     if (show.is_next_page) return;
     const std::string staleness = staleness_text(response.receipt);
     // Scans of ap keyspaces have no level above ONE.
-    if (!staleness.empty()) tell("{}{}\n", staleness, show.verb == "scan" ? "" : "; -c majority asks more of them");
+    if (!staleness.empty()) tell("{}{}\n", staleness, show.verb == "scan" ? "" : "; use -c majority for a quorum read");
     show_caveats(response.receipt);
     return;
   }
@@ -436,7 +444,7 @@ bool is_terminal(int fd) { return ::isatty(fd) == 1; }
 void make_output_private() {
   struct stat output {};
   if (::fstat(STDOUT_FILENO, &output) == 0 && S_ISREG(output.st_mode) && ::fchmod(STDOUT_FILENO, 0600) != 0)
-    tell("Cannot give the file mode 600: other users may be able to read it.\n");
+    tell("Cannot set the mode of the output file to 600: other users may be able to read it.\n");
 }
 
 void say(std::FILE* stream, const std::string& text) {

@@ -35,6 +35,7 @@ struct Show {
   std::string_view verb;
   Duration took{};
   bool with_token = false;           // of a read: print its token on stderr (text)
+  bool with_hlc = false;             // of a write: print its timestamp (text)
   bool keys_only = false;            // of a scan: print no values (text)
   bool is_next_page = false;         // of a scan: do not repeat the note on staleness
   std::string_view value_file = {};  // of a read: the file that has the value (text)

@@ -14,17 +14,17 @@ constexpr std::size_t seen_bytes_max = 200;
 std::string age_text(const Receipt& receipt) {
   if (receipt.staleness_bound)
     return fmt::format("which is at most {:.1f} s behind", to_seconds(*receipt.staleness_bound));
-  if (receipt.map_age == map_age_unknown) return "and has had no majority in reach since it started";
+  if (receipt.map_age == map_age_unknown) return "and has not reached a quorum since it started";
   if (receipt.map_age >= map_age_fresh)
-    return fmt::format("and has had no majority in reach for {:.0f} s", to_seconds(receipt.map_age));
-  return "and nothing proves how old that is";
+    return fmt::format("and has not reached a quorum for {:.0f} s", to_seconds(receipt.map_age));
+  return "whose lag is unknown";
 }
 
 }  // namespace
 
 std::string staleness_text(const Receipt& receipt) {
   if (receipt.read_path != ReadPath::local) return {};
-  return fmt::format("may be stale: {} answered from its own copy, {}", to_string(receipt.served_by),
+  return fmt::format("may be stale: {} read only its local replica, {}", to_string(receipt.served_by),
                      age_text(receipt));
 }
 
@@ -35,7 +35,7 @@ std::string seen_text(const Response& response) {
   std::size_t end = seen_bytes_max;
   // Do not cut a UTF-8 character.
   while (end > 0 && (static_cast<unsigned char>(value[end]) & 0xC0U) == 0x80U) --end;
-  return fmt::format("{}...   ({} bytes; rift get shows them all)", value.substr(0, end), value.size());
+  return fmt::format("{}...   ({} bytes; rift get shows the full value)", value.substr(0, end), value.size());
 }
 
 }  // namespace rift::cli

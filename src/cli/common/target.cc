@@ -38,7 +38,7 @@ Result<std::vector<std::string>> all_endpoints(const Target& target) {
         fmt::format("no endpoints: {}, and neither --endpoints nor RIFT_ENDPOINTS is set", plan.error().detail));
   }
   if (cluster::FolderLock::is_free(plan->dir))
-    return rift::fail(Code::unreachable, fmt::format("the cluster in {} is down", plan->dir));
+    return rift::fail(Code::unreachable, fmt::format("the local cluster in {} is down", plan->dir));
   std::vector<std::string> endpoints;
   for (const auto& node : plan->nodes) endpoints.push_back(node.listen);
   return endpoints;
@@ -61,7 +61,7 @@ Result<std::string> address_of(const Target& target, NodeId node) {
     if (member != nullptr) return member->client_address;
     return rift::fail(Code::invalid, "there is no node " + to_string(node));
   }
-  return rift::fail(Code::unreachable, "no endpoint answers");
+  return rift::fail(Code::unreachable, "no endpoint responds");
 }
 
 Result<std::string> pin_of(const Target& target) {
@@ -103,24 +103,24 @@ std::string Target::flag() const {
 
 void add_target(CLI::App& app, Target& target) {
   CLI::Option* endpoints = app.add_option("--endpoints", target.endpoints,
-                                          "Nodes to talk to, host:port (default: those of the local cluster)")
+                                          "Nodes to connect to, as host:port,host:port (default: the local cluster)")
                                ->delimiter(',')
                                ->envname("RIFT_ENDPOINTS");
   refuse_empty(endpoints, "the local cluster");
   refuse_empty(
-      app.add_option("--via", target.via, "Talk to this node only, whoever leads or owns the key: n3 or host:port"),
+      app.add_option("--via", target.via,
+                     "Send requests only to this node, even if it is not the leader or a replica: n3 or host:port"),
       "any node");
-  target.deadline_option =
-      app.add_option(
-             "--deadline", target.deadline,
-             "Time allowed. Unless this is given, large values have more of it on a slow line, and a refusal by "
-             "the node of --via is told after 1.5 s")
-          ->capture_default_str();
+  target.deadline_option = app.add_option("--deadline", target.deadline,
+                                          "Request timeout. If not set, large values get extra time, and a request "
+                                          "that the --via node rejects is retried for only 1.5 s")
+                               ->capture_default_str();
   const CLI::Option* keyspace = app.get_option_no_throw("--ks");
   const bool has_no_single_answer =
       app.get_name() == "watch" || app.get_name() == "inspect" || app.get_name() == "export";
   if (keyspace != nullptr && keyspace->get_required() && !has_no_single_answer) {
-    app.add_flag("--explain", target.explains, "Show on stderr what each replica did for the request, and when");
+    app.add_flag("--explain", target.explains,
+                 "Print a trace of the request on stderr: the steps of each replica, with timings");
     target.keyspace_option = keyspace;
   }
   add_cluster_choice(app, target.cluster);
@@ -129,7 +129,7 @@ void add_target(CLI::App& app, Target& target) {
 void add_survey_target(CLI::App& app, Target& target) {
   add_target(app, target);
   app.get_option("--via")->description(
-      "Go by the cluster map of this node: n3 or host:port; the members that it names are asked as well");
+      "Read the list of members from this node (n3 or host:port); all members are still queried");
   target.deadline_option->description(deadline_without_effect);
 }
 
@@ -141,7 +141,7 @@ Result<std::vector<std::string>> endpoints_of(const Target& target) {
 
 Result<std::unique_ptr<Client>> connect(const Target& target) {
   const Duration deadline = TRY(parse_duration(target.deadline));
-  if (deadline <= Duration::zero()) return rift::fail(Code::invalid, "--deadline must be longer than nothing");
+  if (deadline <= Duration::zero()) return rift::fail(Code::invalid, "--deadline must be greater than zero");
   ClientOptions options{.endpoints = {}, .deadline = deadline, .connect_deadline = deadline};
   options.endpoints = TRY(endpoints_of(target));
   if (!target.via.empty()) options.pin = options.endpoints.front();
@@ -189,7 +189,7 @@ Result<std::string> admin_endpoint(const Target& target) {
     if (const auto asked = admin.identity(); !asked && asked.error().code == Code::unreachable)
       cause = fmt::format("; {}: {}", endpoint, asked.error().detail);
   }
-  return rift::fail(Code::unreachable, fmt::format("none of {} nodes answers{}", endpoints.size(), cause));
+  return rift::fail(Code::unreachable, fmt::format("no endpoint responds ({} tried){}", endpoints.size(), cause));
 }
 
 }  // namespace rift::cli

@@ -26,13 +26,16 @@ struct Target {
   CLI::Option* deadline_option = nullptr;        // tells whether the user has set --deadline
   // " --endpoints A,B", or the flag of the local cluster, for the commands that we print.
   std::string flag() const;
+  // False if the user has named an address. `rift cluster` and `rift net` are then no valid advice.
+  bool is_local() const { return endpoints.empty() && via.find(':') == std::string::npos; }
 };
 
 void add_target(CLI::App& app, Target& target);
 // For verbs that ask all members of the cluster. Their --via only chooses whose map names these.
 void add_survey_target(CLI::App& app, Target& target);
 // The help of --deadline for verbs that take the flag and have limits of their own.
-inline constexpr const char* deadline_without_effect = "Without effect here: each node has a few seconds to answer";
+inline constexpr const char* deadline_without_effect =
+    "Ignored by this command: each node has a few seconds to respond";
 
 // The node of --via alone, or else all that are named. Errors: invalid; unreachable, if none are
 // named and the local cluster is down.

@@ -9,10 +9,10 @@ namespace rift::cli {
 void add_text_options(CLI::App& app, TextOptions& options, const std::string& file_help) {
   refuse_empty(app.add_option("--file", options.path, file_help), "no file");
   refuse_empty(app.add_option("--encoding", options.encoding,
-                              "Of the file, as `iconv -l` names it (default: UTF-8 or UTF-16, whichever it is)"),
+                              "Encoding of the file, as listed by `iconv -l` (default: detect UTF-8 or UTF-16)"),
                "UTF-8 or UTF-16");
   app.add_flag("--exact", options.is_exact,
-               "Take what is refused as a likely mistake: bytes that are no text, a key that ends in a blank");
+               "Accept input that looks like a mistake, such as binary data or a key that ends in a space");
 }
 
 Result<TextFile> open_text(const TextOptions& options) {
@@ -20,7 +20,7 @@ Result<TextFile> open_text(const TextOptions& options) {
       {.path = options.path,
        .encoding = options.encoding,
        .takes_bytes = options.is_exact,
-       .way_out = "name its --encoding, such as windows-1252, or say --exact to take the bytes as they are"});
+       .way_out = "specify its --encoding, such as windows-1252, or use --exact to keep the bytes unchanged"});
 }
 
 }  // namespace rift::cli

@@ -23,7 +23,7 @@ class WaitLine {
 // Returns the result of `ask`. If that takes long, the line says that `whom` has not answered yet.
 template <class Ask>
 auto wait_for(Format format, const std::string& whom, const Ask& ask) {
-  const WaitLine line(format, "still waiting for an answer from " + whom);
+  const WaitLine line(format, "still waiting for a response from " + whom);
   return ask();
 }
 

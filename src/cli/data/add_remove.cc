@@ -38,7 +38,7 @@ void add_set_commands(CLI::App& app, Context& context) {
                    .example = "rift add --ks carts cart:7 milk tea"});
   add_set_command(app, context, Verb::remove,
                   {.name = "remove",
-                   .description = "Remove elements from a set; an add that the owners have not seen yet stays",
+                   .description = "Remove elements from a set; a concurrent add wins",
                    .example = "rift remove --ks carts cart:7 tea"});
 }
 

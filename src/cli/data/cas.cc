@@ -19,7 +19,7 @@ Result<Condition> condition_of(const CasOptions& options) {
   const bool by_value = options.expect_option->count() > 0;
   const bool by_version = options.version_option->count() > 0;
   if (static_cast<int>(by_value) + static_cast<int>(by_version) + static_cast<int>(options.absent) != 1) {
-    return rift::fail(Code::invalid, "cas needs exactly one of --expect V, --if-version N, --absent");
+    return rift::fail(Code::invalid, "cas needs exactly one of --expect VALUE, --if-version N or --absent");
   }
   Condition condition{.kind = Condition::Kind::absent, .version = options.if_version, .value = Bytes(options.expected)};
   if (by_value) condition.kind = Condition::Kind::value;
@@ -42,10 +42,10 @@ void add_cas(CLI::App& app, Context& context) {
                          .example = "rift cas --ks bank acct:1 90 --expect 100"};
   CLI::App& command = add_key_command(app, help, *options);
   command.add_option("value", options->value, "Value")->required();
-  options->expect_option = command.add_option("--expect", options->expected, "Write if the value is this one");
+  options->expect_option = command.add_option("--expect", options->expected, "Write only if the key has this value");
   options->version_option =
-      add_number(command, "--if-version", options->if_version, "Write if the modify revision is this one");
-  command.add_flag("--absent", options->absent, "Write if there is no value");
+      add_number(command, "--if-version", options->if_version, "Write only if the key has this modify revision");
+  command.add_flag("--absent", options->absent, "Write only if the key does not exist");
   add_ttl_option(command, *options);
   add_target(command, options->target);
   add_format(command, context);

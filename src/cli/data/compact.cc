@@ -30,12 +30,12 @@ Exit compact(const Context& context, const CompactOptions& options) {
 void add_compact(CLI::App& app, Context& context) {
   const auto options = std::make_shared<CompactOptions>();
   const CommandHelp help{.name = "compact",
-                         .description = "Forget the history up to a revision; values stay (cp keyspaces)",
+                         .description = "Discard the change history up to a revision (cp keyspaces)",
                          .example = "rift compact --ks bank --revision 1000"};
   CLI::App& command = add_data_command(app, help, *options);
-  add_number(command, "--revision", options->revision, "The last one to forget")->required();
+  add_number(command, "--revision", options->revision, "Last revision to discard; current values are kept")->required();
   add_number(command, "--partition", options->partition,
-             "Its id, where the keyspace has several (rift keyspace ls -o json)");
+             "Partition id, required if the keyspace has several (see rift keyspace ls -o json)");
   add_target(command, options->target);
   add_format(command, context);
   command.callback([&context, options] { context.exit = compact(context, *options); });

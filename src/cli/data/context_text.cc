@@ -19,7 +19,7 @@ std::string context_text(ByteView context) {
 Result<Bytes> parse_context(std::string_view text) {
   if (text.empty() || text.size() % 2 != 0 || text.find_first_not_of(digits) != std::string_view::npos)
     return fail(Code::invalid,
-                "this is no context: pass on all of the word that `rift get` shows as the key's context");
+                "invalid --context: pass the complete context string that `rift get` printed for the key");
   std::string bytes;
   for (std::size_t i = 0; i < text.size(); i += 2)
     bytes += static_cast<char>(digits.find(text[i]) * digits.size() + digits.find(text[i + 1]));

@@ -14,7 +14,8 @@ CLI::App& add_data_command(CLI::App& app, const CommandHelp& help, DataOptions& 
 }
 
 CLI::Option* add_level_option(CLI::App& command, std::string& level) {
-  return command.add_option("-c,--level", level, "one, majority or all (default: the keyspace's)");
+  return command.add_option("-c,--level", level,
+                            "Consistency level: one, majority (or quorum) or all (default: the keyspace's)");
 }
 
 Exit refuse_arguments(const Context& context, const Error& error) {

@@ -9,27 +9,32 @@
 namespace rift::cli {
 namespace {
 
+std::string no_quorum_hint(const Target& target) {
+  std::string hint = target.via.empty() ? "" : "without --via   |   ";
+  if (target.is_local())
+    hint += fmt::format("rift net {}{}   |   ", target.via.empty() ? "show" : "heal", target.cluster.flag());
+  return hint + "rift status" + target.flag();
+}
+
 // Our own advice, for a reply without a hint from the node.
 std::string default_hint(const Target& asked, const QualifiedKey& key, const Answer& reply) {
   const std::string target = asked.flag();
-  const std::string cluster = asked.cluster.flag();
   if (reply.outcome == Outcome::unknown)
-    return fmt::format("rift get --ks {}{}{} {}   (it may or may not be there)", shell_word(key.keyspace), target,
-                       key.key.starts_with('-') ? " --" : "", shell_word(key.key));
+    return fmt::format("rift get --ks {}{}{} {}   (the request may or may not have been applied)",
+                       shell_word(key.keyspace), target, key.key.starts_with('-') ? " --" : "", shell_word(key.key));
   switch (reply.code) {
     case Code::no_leader:
     case Code::not_leader:
     case Code::level_unreachable:
-      return fmt::format("{}{}   |   rift status{}",
-                         asked.via.empty() ? "rift net show" : "without --via   |   rift net heal", cluster, target);
+      return no_quorum_hint(asked);
     case Code::unknown_keyspace:
-      if (key.keyspace.empty()) return "--ks NAME: is a variable not set?";
+      if (key.keyspace.empty()) return "--ks NAME   (the keyspace name is empty: is a variable not set?)";
       return fmt::format("rift keyspace ls{0}   |   rift keyspace create {1} --mode cp{0}", target,
                          shell_word(key.keyspace));
     case Code::unreachable:
       return try_cluster(asked);
     case Code::timeout:
-      return "--deadline 30s   (a large value takes long on a slow line)";
+      return "--deadline 30s   (large values need more time on a slow connection)";
     case Code::ok:
     case Code::invalid:
     case Code::too_large:
@@ -87,13 +92,16 @@ void add_fitting_verb(const Target& target, const Client& client, const caller::
 std::string try_cluster(const Target& target) {
   // A local cluster has no TLS, so starting one would not help.
   if (const char* tls = std::getenv("RIFT_TLS"); tls != nullptr && *tls != '\0')
-    return "check the endpoints, and that RIFT_TLS names a folder with the ca.crt of this cluster";
+    return "check the endpoints, and that RIFT_TLS is the directory with this cluster's ca.crt";
+  if (!target.is_local())
+    return "check the endpoints, and that the nodes are running; if the cluster uses TLS, set RIFT_TLS to the "
+           "directory with its ca.crt";
   return fmt::format("rift cluster up{0}   |   rift cluster status{0}   |   --endpoints host:port",
                      target.cluster.flag());
 }
 
 std::string with_remedy(const Target& target, const std::string& hint) {
-  if (target.via.empty() || !target.endpoints.empty()) return hint;
+  if (target.via.empty() || !target.is_local()) return hint;
   const std::string remedy = restart_command_for(target.cluster, target.via);
   if (remedy.empty() || hint.empty()) return remedy + hint;
   return remedy + "   |   " + hint;
@@ -102,8 +110,8 @@ std::string with_remedy(const Target& target, const std::string& hint) {
 Exit show_connect_error(const Context& context, const Target& target, const Error& error) {
   if (error.code == Code::denied)
     return show_error(context.format, error,
-                      "set RIFT_TOKEN to a valid token, or RIFT_TOKEN_FILE to its file; an administrator makes one "
-                      "with `rift auth add NAME`");
+                      "set RIFT_TOKEN to a valid token, or RIFT_TOKEN_FILE to a file that contains one; an "
+                      "administrator creates tokens with `rift auth add NAME`");
   const Exit exit = show_error(context.format, error, with_remedy(target, try_cluster(target)));
   return error.code == Code::invalid ? Exit::usage : exit;
 }

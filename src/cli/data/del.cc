@@ -20,12 +20,12 @@ struct DelOptions : KeyOptions {
 Result<void> check_extent(const DelOptions& options) {
   const bool is_range = options.is_prefix || options.range_option->count() > 0;
   if (options.key_option->count() > 0 && options.is_all && !is_range)
-    return rift::fail(
-        Code::invalid,
-        "--all beside a key needs --prefix or --range; alone it means every key. Separate --endpoints with commas");
+    return rift::fail(Code::invalid,
+                      "--all with a key needs --prefix or --range; without a key it deletes every key. Separate "
+                      "--endpoints with commas");
   // The key may have ended up in the list of --endpoints, which takes every word that follows.
   if (options.key_option->count() == 0 && options.is_all && is_range)
-    return rift::fail(Code::invalid, "--prefix and --range need a key, if only an empty one ('')");
+    return rift::fail(Code::invalid, "--prefix and --range need a key; use '' to start at the first key");
   return {};
 }
 
@@ -45,7 +45,7 @@ Extent extent_of(const DelOptions& options) {
   const bool is_open = options.key.empty() || (has_end && options.range_end.empty());
   if (!extent.is_range || options.is_all || !is_open) return extent;
   extent.surprise = "every key of " + shell_word(options.keyspace);
-  if (!options.key.empty()) extent.surprise += " from " + shell_word(options.key) + " on";
+  if (!options.key.empty()) extent.surprise += " from " + shell_word(options.key) + " onward";
   if (!extent.end.empty()) extent.surprise += " before " + shell_word(extent.end);
   return extent;
 }
@@ -59,14 +59,15 @@ std::string scan_of_the_rest(const DelOptions& options) {
     bounds = (has_dash ? " -- " : " ") + shell_word(options.key);
     if (!options.range_end.empty()) bounds += " " + shell_word(options.range_end);
   }
-  return fmt::format("rift scan --ks {}{} --keys-only{}   (some of the keys may still be there)",
+  return fmt::format("rift scan --ks {}{} --keys-only{}   (some keys may not have been deleted)",
                      shell_word(options.keyspace), options.target.flag(), bounds);
 }
 
 // For a script, which cannot be asked before: reports afterwards what an empty bound has deleted.
 void tell_surprise(const Extent& extent, const Answer& reply) {
   if (extent.surprise.empty() || !reply.is_done() || !reply.results) return;
-  tell("an empty bound meant {}: {} deleted; say --all where that is meant\n", extent.surprise, reply.results->deleted);
+  tell("an empty prefix or range bound selected {}: {} deleted; use --all to confirm that this is intended\n",
+       extent.surprise, reply.results->deleted);
 }
 
 Answer delete_range(Client& client, const DelOptions& options, const Extent& extent, Level level) {
@@ -82,9 +83,9 @@ Exit run_del(const Context& context, const DelOptions& options) {
   const Extent extent = extent_of(options);
   if (!operation || !extent.is_range) return run_key_call(context, options, {.operation = operation});
   if (!extent.surprise.empty() && can_ask(context.format) &&
-      !is_confirmed("an empty bound means " + extent.surprise + ": delete them?")) {
-    return show_error(context.format, {Code::invalid, "nothing was deleted: nobody said yes"},
-                      "the same with --all, where " + extent.surprise + " is meant");
+      !is_confirmed("an empty prefix or range bound selects " + extent.surprise + ": delete them?")) {
+    return show_error(context.format, {Code::invalid, "nothing was deleted: the deletion was not confirmed"},
+                      "the same command with --all to delete " + extent.surprise + " without a prompt");
   }
   const auto send = [&](Client& client) { return delete_range(client, options, extent, operation->level); };
   const auto show = [&](const Show& how, const Answer& reply) {
@@ -95,20 +96,24 @@ Exit run_del(const Context& context, const DelOptions& options) {
 }
 
 void add_delete_options(CLI::App& command, DelOptions& options) {
-  CLI::Option* prefix = command.add_flag("--prefix", options.is_prefix, "Every key that begins with this one (cp)");
-  options.range_option =
-      command.add_option("--range", options.range_end, "Every key from this one up to here, exclusive (cp)")
-          ->excludes(prefix);
+  CLI::Option* prefix =
+      command.add_flag("--prefix", options.is_prefix, "Delete all keys that have KEY as their prefix (cp keyspaces)");
+  options.range_option = command
+                             .add_option("--range", options.range_end,
+                                         "Delete all keys from KEY up to, but not including, this key (cp keyspaces)")
+                             ->excludes(prefix);
   // Only --all makes the key optional. Otherwise the list of --endpoints could take the key as
   // well.
   const auto take_all = [&options] {
     options.is_all = true;
     options.key_option->required(false);
   };
-  CLI::Option* all = command
-                         .add_flag_callback("--all", take_all,
-                                            "Every key (cp); beside an empty KEY or --range: it is meant, do not ask")
-                         ->trigger_on_parse();
+  CLI::Option* all =
+      command
+          .add_flag_callback(
+              "--all", take_all,
+              "Delete all keys (cp keyspaces). With an empty KEY or --range, skip the confirmation prompt")
+          ->trigger_on_parse();
   for (CLI::Option* of_one_key :
        {add_seen_option(command, options), add_context_option(command, options, "all siblings")})
     of_one_key->excludes(prefix)->excludes(options.range_option)->excludes(all);
@@ -119,7 +124,7 @@ void add_delete_options(CLI::App& command, DelOptions& options) {
 void add_del(CLI::App& app, Context& context) {
   const auto options = std::make_shared<DelOptions>();
   const CommandHelp help{.name = "del",
-                         .description = "Delete a key",
+                         .description = "Delete a key or a range of keys",
                          .example = "rift del --ks bank acct:1   |   rift del --ks bank acct: --prefix"};
   CLI::App& command = add_key_command(app, help, *options);
   options->key_option = command.get_option("key");

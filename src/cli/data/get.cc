@@ -17,7 +17,7 @@ struct GetOptions : KeyOptions {
 
 Result<caller::Operation> get_operation(const GetOptions& options, Format format) {
   if (options.value_file == "-" && format == Format::json)
-    return rift::fail(Code::invalid, "-o json and --value-file - both want standard output");
+    return rift::fail(Code::invalid, "cannot combine -o json with --value-file -: both write to standard output");
   caller::Operation operation = TRY(key_operation(options, Verb::get));
   operation.deadline = deadline_for(options.target, limits::value_bytes_max);
   operation.mints_token = true;  // the answer shows the token
@@ -30,7 +30,7 @@ void insist_on_one_value(Answer& reply) {
   const Collection& found = *reply.collection;
   reply.why = fmt::format("the key holds {}, not one value",
                           client::is_set(found) ? "a set" : fmt::format("{} siblings", found.values.size()));
-  reply.hint = "-o json without --value-file: it has the exact bytes of each";
+  reply.hint = "-o json without --value-file, which prints every value";
   reply.code = Code::unsupported;
   reply.outcome = Outcome::not_done;
 }
@@ -68,16 +68,16 @@ Exit run_get(const Context& context, const GetOptions& options) {
 
 void add_get(CLI::App& app, Context& context) {
   const auto options = std::make_shared<GetOptions>();
-  const CommandHelp help{
-      .name = "get",
-      .description = "Read a key",
-      .example =
-          "rift get --ks bank acct:1   |   rift get --ks bank photo -o raw > photo.jpg\n"
-          "Each element of a set and each sibling gets a line. Exit 2: there are several siblings (not with -o json)."};
+  const CommandHelp help{.name = "get",
+                         .description = "Read a key",
+                         .example =
+                             "rift get --ks bank acct:1   |   rift get --ks bank photo -o raw > photo.jpg\n"
+                             "Set elements and siblings (concurrent values) are printed one per line.\n"
+                             "Exits with 2 if the key has several siblings, except with -o json."};
   CLI::App& command = add_key_command(app, help, *options);
   refuse_empty(command.add_option(
                    "--value-file", options->value_file,
-                   "Write the value into this file, byte for byte; - is standard output. Exit 2: there is no such key"),
+                   "Write the exact value to this file; - is standard output. Exits with 2 if the key does not exist"),
                "no file");
   add_seen_option(command, *options);
   add_target(command, options->target);

@@ -32,11 +32,12 @@ Result<caller::Operation> increment_of(const IncrOptions& options) {
 }
 
 void explain_request_id(Answer& answer) {
-  if (answer.outcome == Outcome::unknown) answer.hint = "the same command again within two minutes: it counts once";
+  if (answer.outcome == Outcome::unknown)
+    answer.hint = "the same command again within two minutes: the increment is applied only once";
   // A cp keyspace repeats the first answer, whichever write had that id.
   if (answer.is_done() && answer.value.empty())
     static_cast<Response&>(answer) =
-        refuse({}, Code::invalid, "this request id was used for another write", "a new id");
+        refuse({}, Code::invalid, "this request id was used for another write", "a new --request-id");
 }
 
 Exit incr(const Context& context, const IncrOptions& options) {
@@ -63,17 +64,19 @@ void add_incr(CLI::App& app, Context& context) {
   const auto options = std::make_shared<IncrOptions>();
   const CommandHelp help{
       .name = "incr",
-      .description = "Add to a number and print it (cp keyspaces, and ap with --merge counter)",
+      .description = "Increment a number (cp keyspaces, or ap with --merge counter)",
       .example = "rift incr --ks bank stock --by=-3   |   rift incr --ks likes post:7 --request-id ann-7"};
   CLI::App& command = add_data_command(app, help, *options);
-  command.add_option("key", options->keys, "Key; an absent one counts as 0")->required()->expected(1);
-  add_number(command, "--by", options->delta, "How much");
-  command.add_option("--ttl", options->ttl, "Delete it after so long: 10s, 5m (cp)");
-  refuse_empty(command.add_option("--request-id", options->request_id,
-                                  "Any name. With the same id and key it counts once, for two minutes at least"),
-               "that it counts each time");
-  refuse_empty(command.add_option("--seen", options->seen, "The token of an earlier answer about the key (ap)"),
-               "no earlier answer");
+  command.add_option("key", options->keys, "Key; a missing key starts at 0")->required()->expected(1);
+  add_number(command, "--by", options->delta, "Amount to add; may be negative");
+  command.add_option("--ttl", options->ttl, "Expire the key after this time: 10s, 5m (cp keyspaces)");
+  refuse_empty(command.add_option(
+                   "--request-id", options->request_id,
+                   "Idempotency key: retries with the same id and key are applied only once, for at least two minutes"),
+               "that every call increments");
+  refuse_empty(
+      command.add_option("--seen", options->seen, "Read token from an earlier response for this key (ap keyspaces)"),
+      "no read token");
   add_level_option(command, options->level);
   add_target(command, options->target);
   add_format(command, context);

@@ -23,21 +23,22 @@ CLI::App& add_key_command(CLI::App& app, const CommandHelp& help, KeyOptions& op
 
 void add_ttl_option(CLI::App& command, KeyOptions& options) {
   command.add_option("--ttl", options.ttl,
-                     "It is absent after so long, never earlier: 10s, 5m. On ap keyspaces by the clocks of the nodes, "
-                     "which may be half a second apart");
+                     "Expire the key after this time, never earlier: 10s, 5m. In ap keyspaces, expiry uses the node "
+                     "clocks, which may differ by 0.5 s");
 }
 
 CLI::Option* add_seen_option(CLI::App& command, KeyOptions& options) {
   CLI::Option* seen = command.add_option("--seen", options.seen,
-                                         "The token of an earlier answer about the key (ap): a read answers "
-                                         "nothing older, a write stands above it");
-  refuse_empty(seen, "no earlier answer");
+                                         "Read token from an earlier response for this key (ap keyspaces). A read "
+                                         "returns that version or a newer one; a write is ordered after it");
+  refuse_empty(seen, "no read token");
   return seen;
 }
 
 CLI::Option* add_context_option(CLI::App& command, KeyOptions& options, const std::string& otherwise) {
   CLI::Option* context = command.add_option(
-      "--context", options.context, "As `rift get` has shown it: remove the siblings of that read, and no others");
+      "--context", options.context,
+      "Causal context printed by `rift get`: overwrite only the siblings (concurrent values) that it returned");
   refuse_empty(context, otherwise);
   return context;
 }
@@ -74,7 +75,8 @@ Exit run_key_call(const Context& context, const KeyOptions& options, const KeyCa
   const Show show{.format = context.format,
                   .verb = options.command,
                   .took = std::chrono::steady_clock::now() - start,
-                  .with_token = !options.seen.empty()};
+                  .with_token = !options.seen.empty(),
+                  .with_hlc = options.target.explains};
   return call.show ? call.show(show, reply) : show_response(show, options.key, reply);
 }
 

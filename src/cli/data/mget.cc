@@ -30,7 +30,7 @@ Exit mget(const Context& context, const MgetOptions& options) {
 void add_mget(CLI::App& app, Context& context) {
   const auto options = std::make_shared<MgetOptions>();
   const CommandHelp help{
-      .name = "mget", .description = "Read several keys at once", .example = "rift mget --ks bank acct:1 acct:2"};
+      .name = "mget", .description = "Read several keys", .example = "rift mget --ks bank acct:1 acct:2"};
   CLI::App& command = add_data_command(app, help, *options);
   command.add_option("keys", options->keys, "Keys")->required();
   add_level_option(command, options->level);

@@ -39,7 +39,7 @@ void add_put(CLI::App& app, Context& context) {
           ->excludes(options->value_option),
       "no file");
   add_ttl_option(command, *options);
-  add_context_option(command, *options, "one more sibling");
+  add_context_option(command, *options, "that the value is added as a sibling");
   add_seen_option(command, *options);
   add_target(command, options->target);
   add_format(command, context);

@@ -70,7 +70,7 @@ Exit show_by_hash(const Context& context, const ScanOptions& options, Client& cl
     is_next = true;
   } while (exit == Exit::done && left > 0 && !scan.is_over());
   if (exit == Exit::done && !scan.is_over())
-    tell("more keys follow: --cursor {}; --limit 0 gives all\n", scan.cursor());
+    tell("more keys follow: continue with --cursor {} or use --limit 0 to list all\n", scan.cursor());
   return exit;
 }
 
@@ -95,7 +95,7 @@ Exit show_by_key(const Context& context, const ScanOptions& options, Client& cli
     is_next = true;
   } while (exit == Exit::done && left > 0 && !scan.is_over());
   if (exit == Exit::done && !next.empty())
-    tell("more keys follow, from {} on; --limit 0 gives all\n", shell_word(next));
+    tell("more keys follow, starting at {}; use --limit 0 to list all\n", shell_word(next));
   return exit;
 }
 
@@ -119,17 +119,20 @@ Exit scan(const Context& context, const ScanOptions& options) {
 void add_scan(CLI::App& app, Context& context) {
   const auto options = std::make_shared<ScanOptions>();
   const CommandHelp help{.name = "scan",
-                         .description = "List keys: of a cp keyspace in their order, of an ap keyspace by hash",
+                         .description = "List keys and values (cp: in key order; ap: in hash order)",
                          .example = "rift scan --ks bank --prefix acct:   |   rift scan --ks bank acct:1 acct:5"};
   CLI::App& command = add_data_command(app, help, *options);
-  CLI::Option* first = command.add_option("first", options->first, "From this key on");
-  CLI::Option* end = command.add_option("end", options->end, "Up to this key, exclusive");
-  command.add_option("--prefix", options->prefix, "Keys that begin with this")->excludes(first)->excludes(end);
-  command.add_option("--cursor", options->cursor, "ap: go on where an earlier scan has ended");
-  add_number(command, "--limit", options->limit, "At most so many keys; 0: all");
-  command.add_flag("--keys-only", options->keys_only, "Without the values");
+  CLI::Option* first = command.add_option("first", options->first, "First key of the range");
+  CLI::Option* end = command.add_option("end", options->end, "End of the range (exclusive)");
+  command.add_option("--prefix", options->prefix, "List only keys with this prefix")->excludes(first)->excludes(end);
+  command.add_option("--cursor", options->cursor,
+                     "Continue from the cursor that an earlier scan printed (ap keyspaces)");
+  add_number(command, "--limit", options->limit, "Maximum number of keys; 0 means no limit");
+  command.add_flag("--keys-only", options->keys_only, "Print keys without their values");
   add_level_option(command, options->level)
-      ->description("one, majority or all (default: the keyspace's; ap: one, nothing else)");
+      ->description(
+          "Consistency level: one, majority (or quorum) or all (default: the keyspace's). Scans of ap keyspaces "
+          "support only one");
   add_target(command, options->target);
   add_format(command, context);
   command.callback([&context, options] { context.exit = scan(context, *options); });

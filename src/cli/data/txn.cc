@@ -28,7 +28,7 @@ Result<std::vector<Statement>> statements_of(const TxnOptions& options) {
   std::vector<Statement> statements;
   for (const std::string& line : options.lines) statements.push_back({.text = line});
   if (!statements.empty() && !options.file.path.empty())
-    return rift::fail(Code::invalid, "statements and --file say two transactions; leave one out");
+    return rift::fail(Code::invalid, "pass the statements either as arguments or with --file, not both");
   if (!statements.empty()) return statements;
   TextOptions source = options.file;
   if (source.path.empty()) source.path = "-";
@@ -87,19 +87,18 @@ Exit txn(const Context& context, const TxnOptions& options) {
 
 void add_txn(CLI::App& app, Context& context) {
   auto options = std::make_shared<TxnOptions>();
-  CLI::App* command =
-      app.add_subcommand("txn", "Compare, then or else, as one; the keys of one partition (cp keyspaces)");
+  CLI::App* command = app.add_subcommand("txn", "Run an atomic if/then/else within one partition (cp keyspaces)");
   command->footer(
-      "Statements, one in a word of the command line or one a line of a file or of standard input:\n"
-      "  if KEY = VALUE | exists | absent | version N | created N        all must hold; none: always\n"
-      "  then put KEY VALUE [ttl 10s] | del KEY | get KEY | incr KEY N   what is done if they do\n"
-      "  else ...                                                        and if not\n"
-      "A word with blanks stands in double quotes; inside, \\\" is a quote and \\\\ a backslash.\n"
-      "A {tag} in the keys keeps them in one partition: {bob}:cash and {bob}:bank.\n"
+      "Pass one statement per argument, or one per line in a file or on standard input:\n"
+      "  if KEY = VALUE | exists | absent | version N | created N        conditions (optional)\n"
+      "  then put KEY VALUE [ttl 10s] | del KEY | get KEY | incr KEY N   runs if all conditions are true\n"
+      "  else ...                                                        runs otherwise\n"
+      "Put double quotes around a key or value with spaces; inside them, \\\" is a quote and \\\\ a backslash.\n"
+      "Keys with the same {tag} are in the same partition: {bob}:cash and {bob}:bank.\n"
       "Example:  rift txn --ks bank 'if {bob}:cash = 10' 'then put {bob}:cash 0' 'then incr {bob}:bank 10'");
   command->add_option("--ks", options->keyspace, "Keyspace")->required();
   command->add_option("statements", options->lines, "Statements (default: from standard input)");
-  add_text_options(*command, options->file, "Read them from this file; - is standard input");
+  add_text_options(*command, options->file, "Read the statements from this file; - is standard input");
   add_level_option(*command, options->level);
   add_target(*command, options->target);
   add_format(*command, context);

@@ -55,12 +55,12 @@ Result<Integer> number_of(const Statement& statement, const std::string& word) {
   Integer number = 0;
   const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
   if (error == std::errc() && end == word.data() + word.size()) return number;
-  return unclear(statement, "'" + word + "' is no number");
+  return unclear(statement, "'" + word + "' is not a valid integer");
 }
 
 Result<Compare> compare_of(const Statement& statement, const Words& words) {
   Compare compare;
-  if (words.size() < 3) return unclear(statement, "say what the key must be");
+  if (words.size() < 3) return unclear(statement, "expected a key and a condition");
   compare.key = Bytes(words[1]);
   Condition& condition = compare.condition;
   const std::string& kind = words[2];
@@ -75,14 +75,14 @@ Result<Compare> compare_of(const Statement& statement, const Words& words) {
     condition.kind = kind == "version" ? Condition::Kind::version : Condition::Kind::created;
     condition.version = TRY(number_of<std::uint64_t>(statement, words[3]));
   } else {
-    return unclear(statement, "the conditions are = VALUE, exists, absent, version N, created N");
+    return unclear(statement, "the condition must be = VALUE, exists, absent, version N or created N");
   }
   return compare;
 }
 
 Result<Step> step_of(const Statement& statement, const Words& words) {
   Step step;
-  if (words.size() < 3) return unclear(statement, "say what to do, and with which key");
+  if (words.size() < 3) return unclear(statement, "expected an operation and a key");
   const std::string& verb = words[1];
   step.key = Bytes(words[2]);
   std::size_t used = 3;
@@ -97,7 +97,7 @@ Result<Step> step_of(const Statement& statement, const Words& words) {
     step.verb = Verb::increment;
     step.delta = TRY(number_of<std::int64_t>(statement, words[used++]));
   } else {
-    return unclear(statement, "the steps are put KEY VALUE, del KEY, get KEY and incr KEY DELTA");
+    return unclear(statement, "the operation must be put KEY VALUE, del KEY, get KEY or incr KEY DELTA");
   }
   const bool may_expire = step.verb == Verb::put || step.verb == Verb::increment;
   if (may_expire && words.size() == used + 2 && words[used] == "ttl") {
@@ -106,7 +106,7 @@ Result<Step> step_of(const Statement& statement, const Words& words) {
     step.ttl = *ttl;
     used += 2;
   }
-  if (used != words.size()) return unclear(statement, "'" + words[used] + "' is one word too many");
+  if (used != words.size()) return unclear(statement, "'" + words[used] + "' is an unexpected argument");
   return step;
 }
 
@@ -126,10 +126,10 @@ Result<TxnRequest> parse_txn(const std::vector<Statement>& statements) {
     } else if (words.front() == "else") {
       request.else_steps.push_back(TRY(step_of(statement, words)));
     } else {
-      return unclear(statement, "a line begins with if, then or else");
+      return unclear(statement, "a statement must begin with if, then or else");
     }
   }
-  if (is_empty) return rift::fail(Code::invalid, "there is no statement; see rift txn --help");
+  if (is_empty) return rift::fail(Code::invalid, "the transaction has no statements; see rift txn --help");
   return request;
 }
 

@@ -46,7 +46,8 @@ Result<std::pair<PartitionId, Revision>> parse_position(const std::string& text)
     const auto [end, bad] = std::from_chars(colon + 1, last, revision);
     if (bad == std::errc() && end == last) return std::pair(PartitionId(partition), Revision(revision));
   }
-  return rift::fail(Code::invalid, "'" + text + "' is no position; say PARTITION:REVISION, as 17:42");
+  return rift::fail(Code::invalid,
+                    "'" + text + "' is not a valid --resume position; use PARTITION:REVISION, such as 17:42");
 }
 
 Result<caller::WatchRange> request_of(const WatchOptions& options) {
@@ -54,7 +55,7 @@ Result<caller::WatchRange> request_of(const WatchOptions& options) {
   const bool has_end = options.end_option->count() > 0;
   request.single_key = options.key_option->count() > 0 && !has_end && !options.is_prefix;
   if (request.single_key && options.key.empty())
-    return rift::fail(Code::invalid, "no key is empty: is a variable not set? Leave the key out to watch all");
+    return rift::fail(Code::invalid, "the key is empty: is a variable not set? Omit the key to watch all keys");
   if (options.is_prefix) request.end = Bytes(end_of_prefix(options.key));
   if (has_end) request.end = Bytes(options.end);
   for (const std::string& text : options.resume) request.resume.insert(TRY(parse_position(text)));
@@ -72,11 +73,11 @@ std::vector<PartitionId> partitions_of(const topology::Catalog& map, const calle
 }
 
 void show_resume(const WatchPrinter::Resume& resume) {
-  if (!resume.flags.empty()) tell("go on after it with{}\n", resume.flags);
+  if (!resume.flags.empty()) tell("to continue, use{}\n", resume.flags);
   for (const PartitionId partition : resume.unknown) {
-    tell("partition {} has not answered yet: {}\n", partition.value(),
-         resume.flags.empty() ? "what happens there until you go on is not shown"
-                              : "whoever goes on is shown all that has ever happened there");
+    tell("partition {} has not responded yet: {}\n", partition.value(),
+         resume.flags.empty() ? "changes made there before the next watch starts will be missed"
+                              : "the resumed watch will replay that partition's entire history");
   }
 }
 
@@ -127,7 +128,7 @@ Exit watch(const Context& context, const WatchOptions& options) {
       if (skips_report || std::chrono::steady_clock::now() < report_at) continue;
       skips_report = true;
       for (const PartitionId partition : printer.unheard(partitions_of(*(*client)->catalog(), *request)))
-        tell("partition {} has not answered yet: rift status{}\n", partition.value(), options.target.flag());
+        tell("partition {} has not responded yet; see rift status{}\n", partition.value(), options.target.flag());
     }
   }
   // The handle is destroyed, so `printer` no longer changes.
@@ -140,8 +141,8 @@ Exit watch(const Context& context, const WatchOptions& options) {
   }
   const std::string hint =
       ended->code == Code::compacted && ended->results
-          ? fmt::format("rift scan --ks {}{}, then go on with{}", shell_word(options.keyspace), options.target.flag(),
-                        printer.resume(partitions_of(*(*client)->catalog(), *request)).flags)
+          ? fmt::format("rift scan --ks {}{}, then continue the watch with{}", shell_word(options.keyspace),
+                        options.target.flag(), printer.resume(partitions_of(*(*client)->catalog(), *request)).flags)
           : ended->hint;
   return show_error(context.format, Error{ended->code, ended->why}, hint);
 }
@@ -150,20 +151,23 @@ Exit watch(const Context& context, const WatchOptions& options) {
 
 void add_watch(CLI::App& app, Context& context) {
   auto options = std::make_shared<WatchOptions>();
-  CLI::App* command = app.add_subcommand("watch", "Follow changes until Ctrl-C, without gap or repeat (cp keyspaces)");
+  CLI::App* command = app.add_subcommand("watch", "Stream changes, without gaps or duplicates (cp keyspaces)");
   command->footer(
-      "One line for each change: revision, kind, key, value. It goes on over failing nodes and connections.\n"
+      "Prints one line per change until Ctrl-C: revision, kind, key, value.\n"
+      "The watch resumes automatically if a node or connection fails.\n"
       "Example:  rift watch --ks bank acct: --prefix   |   rift watch --ks bank --from 1 -o json");
   command->add_option("--ks", options->keyspace, "Keyspace")->required();
-  options->key_option = command->add_option("key", options->key, "This key (default: all)");
-  CLI::Option* prefix = command->add_flag("--prefix", options->is_prefix, "Every key that begins with it");
+  options->key_option = command->add_option("key", options->key, "Key to watch (default: all keys)");
+  CLI::Option* prefix =
+      command->add_flag("--prefix", options->is_prefix, "Watch all keys that have KEY as their prefix");
   options->end_option =
-      command->add_option("--range", options->end, "Every key from it up to here, exclusive")->excludes(prefix);
+      command->add_option("--range", options->end, "Watch all keys from KEY up to, but not including, this key")
+          ->excludes(prefix);
   add_number(*command, "--from", options->from,
-             "From this revision on (default: from now; beside --resume: from 1, in partitions not named)");
+             "Start at this revision (default: now; with --resume, unlisted partitions start at revision 1)");
   command->add_option("--resume", options->resume,
-                      "After this PARTITION:REVISION, as printed when a watch ends; one the keyspace lacks is refused");
-  add_number(*command, "--count", options->count, "End after so many changes");
+                      "Resume after this PARTITION:REVISION, which an earlier watch of the keyspace printed on exit");
+  add_number(*command, "--count", options->count, "Exit after this many changes");
   add_target(*command, options->target);
   add_format(*command, context);
   command->callback([&context, options] { context.exit = watch(context, *options); });

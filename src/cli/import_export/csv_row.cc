@@ -24,11 +24,12 @@ Result<void> CsvRow::add(char symbol) {
     if (at_ == At::behind_quote) cell += symbol;  // "" inside quotes means one quote
     at_ = At::quoted;
   } else if (at_ == At::behind_quote) {
-    return rift::fail(Code::invalid, "something stands behind a closing quote; a quote inside of quotes is \"\"");
+    return rift::fail(Code::invalid,
+                      "unexpected text after a closing quote; write a quote inside a quoted cell as \"\"");
   } else if (symbol == '"' && cell.find_first_not_of(" \t") == std::string::npos) {
-    return rift::fail(Code::invalid, "a blank stands before an opening quote; take it away");
+    return rift::fail(Code::invalid, "unexpected whitespace before an opening quote; remove it");
   } else if (symbol == '\r') {
-    return rift::fail(Code::invalid, "a CR stands outside of quotes; end each line in the same way");
+    return rift::fail(Code::invalid, "unexpected carriage return (CR) outside quotes; use consistent line endings");
   } else {
     cell += symbol;
     at_ = At::plain;

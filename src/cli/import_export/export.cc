@@ -64,7 +64,8 @@ class Exporter {
     made.is_csv_ = options.format == "csv" || (options.format.empty() && ascii_lower(options.path).ends_with(".csv"));
     for (const char* ending : {".tsv", ".tab", ".xls", ".xlsx", ".ods"}) {
       if (options.format.empty() && ascii_lower(options.path).ends_with(ending))
-        return rift::fail(Code::invalid, fmt::format("an export is no {} file; name it .csv or .jsonl", ending));
+        return rift::fail(Code::invalid,
+                          fmt::format("cannot export to a {} file; use a name that ends in .csv or .jsonl", ending));
     }
     if (options.path != "-") made.file_.emplace(TRY(DurableFile::create(options.path, Readers::writer)));
     if (options.has_mark) made.buffer_ = "\xEF\xBB\xBF";
@@ -97,7 +98,7 @@ class Exporter {
     for (const ByteView cell : {key.view(), value.view()}) {
       if (!is_utf8(cell) || cell.find('\0') != cell.npos)
         return rift::fail(Code::invalid,
-                          fmt::format("the key '{}' or its value is no text, which CSV cannot hold; say --format jsonl",
+                          fmt::format("the key '{}' or its value is binary, which CSV cannot hold; use --format jsonl",
                                       chaos::report::printable(key, 64)));
       if (may_be_formula(cell)) ++formulas_;
     }
@@ -135,7 +136,7 @@ Result<std::uint64_t> export_keyspace(Client& client, const ExportOptions& optio
     for (const NodeId node : live.unread()) unread.insert(node);
   }
   if (!unread.empty())
-    tell("{} could not be read; writes at level ONE that no other owner has are missing\n",
+    tell("{} could not be read; the export lacks any writes at consistency level ONE that reached no other replica\n",
          names_of({unread.begin(), unread.end()}));
   TRY(exporter.finish());
   return exporter.keys();
@@ -157,15 +158,16 @@ Exit run_export(const Context& context, const ExportOptions& options) {
 
 void add_export(CLI::App& app, Context& context) {
   const auto options = std::make_shared<ExportOptions>();
-  CLI::App* verb = app.add_subcommand("export", "Write all keys of a keyspace as JSON Lines or CSV");
+  CLI::App* verb = app.add_subcommand("export", "Export a keyspace as JSON Lines or CSV");
   verb->footer("Example:  rift export --ks bank --file bank.csv");
   verb->add_option("--ks", options->keyspace, "Keyspace")->required();
   add_target(*verb, options->target);
-  refuse_empty(verb->add_option("--file", options->path, "Where to write; - is stdout")->capture_default_str(),
+  refuse_empty(verb->add_option("--file", options->path, "Output file; - is standard output")->capture_default_str(),
                "stdout");
-  verb->add_option("--format", options->format, "jsonl or csv (default: csv if the file's name says so)")
+  verb->add_option("--format", options->format,
+                   "File format (default: csv if the file name ends in .csv, otherwise jsonl)")
       ->check(CLI::IsMember({"jsonl", "csv"}));
-  verb->add_flag("--bom", options->has_mark, "Begin with a byte order mark, by which Excel knows UTF-8");
+  verb->add_flag("--bom", options->has_mark, "Write a byte order mark, so that Excel recognizes UTF-8");
   verb->callback([&context, options] { context.exit = run_export(context, *options); });
 }
 

@@ -33,11 +33,11 @@ struct MputOptions {
 Result<Pair> pair_of(const std::string& text, bool is_exact) {
   const auto equals = text.find('=');
   if (equals == std::string::npos || equals == 0)
-    return rift::fail(Code::invalid, "'" + text.substr(0, 64) + "' is no pair; say KEY=VALUE");
+    return rift::fail(Code::invalid, "'" + text.substr(0, 64) + "' is not a KEY=VALUE pair");
   if (!is_exact && has_blank_end(std::string_view(text).substr(0, equals)))
-    return rift::fail(
-        Code::invalid,
-        fmt::format("the key '{}' begins or ends with a blank; say --exact if that is meant", text.substr(0, equals)));
+    return rift::fail(Code::invalid,
+                      fmt::format("the key '{}' begins or ends with whitespace; use --exact if that is intended",
+                                  text.substr(0, equals)));
   return Pair{.key = text.substr(0, equals), .value = text.substr(equals + 1), .ttl = {}};
 }
 
@@ -54,7 +54,7 @@ class PairSource {
     TRY(source.for_each([&](const Pair&) { ++source.size_; }));
     if (source.size_ > 0 || options.is_import) return source;
     const std::string advice =
-        source.file_ ? options.file.path + " holds no pair" : "name KEY=VALUE pairs, or --file PATH";
+        source.file_ ? options.file.path + " contains no key-value pairs" : "pass KEY=VALUE pairs, or --file PATH";
     return rift::fail(Code::invalid, "nothing to put: " + advice);
   }
 
@@ -120,9 +120,9 @@ Exit put_all(const Context& context, const MputOptions& options, PairSource& sou
                                 .lines = source.file() ? source.file()->lines() : 0,
                                 .summary = source.file() ? source.file()->summary() : ""});
   if (merge == topology::Merge::counter && (exit != Exit::done || !read))
-    tell("Do not repeat the whole import: it would add the rows that are done a second time.\n");
+    tell("Do not repeat the whole import: the rows that succeeded would be added to the counters twice.\n");
   if (read) return exit;
-  tell("the file was changed meanwhile, the rest of it is not put: {}\n", read.error().detail);
+  tell("the file changed while it was being read, so the remaining rows were not written: {}\n", read.error().detail);
   return exit == Exit::done ? Exit::not_done : exit;
 }
 
@@ -144,30 +144,35 @@ void add_loading_options(CLI::App& command, Context& context, const std::shared_
   command.add_option("--ks", options->keyspace, "Keyspace")->required();
   add_target(command, options->target);
   add_format(command, context);
-  add_text_options(command, options->file, "Pairs, one in each line; - is stdin");
+  add_text_options(command, options->file, "Input file with one key and value per line; - is standard input");
   command
       .add_option("--format", options->file_format,
-                  "Of the file: pairs (KEY=VALUE), csv, tsv or jsonl (default: by its name)")
+                  "File format: pairs (KEY=VALUE), csv, tsv or jsonl (default: detect from the file name)")
       ->check(CLI::IsMember({"pairs", "csv", "tsv", "jsonl"}))
       ->needs("--file");
   PairLayout& layout = options->layout;
-  CLI::Option* header = command
-                            .add_flag_callback(
-                                "--header", [&layout] { layout.has_header = true; }, "The first row names the columns")
-                            ->needs("--file");
+  CLI::Option* header =
+      command
+          .add_flag_callback(
+              "--header", [&layout] { layout.has_header = true; }, "Treat the first row as column names")
+          ->needs("--file");
   command
       .add_flag_callback(
-          "--no-header", [&layout] { layout.has_header = false; }, "The first row is a pair")
+          "--no-header", [&layout] { layout.has_header = false; }, "Treat the first row as data")
       ->needs("--file")
       ->excludes(header);
+  refuse_empty(command
+                   .add_option("--key", layout.key,
+                               "Column or JSON field that holds the keys: a name, or a column number starting at 1")
+                   ->needs("--file"),
+               "the column named 'key'");
   refuse_empty(
-      command.add_option("--key", layout.key, "The column or JSON field of the keys: a name, or a number from 1")
-          ->needs("--file"),
-      "the column key");
-  refuse_empty(command.add_option("--value", layout.value, "The column or JSON field of the values")->needs("--file"),
-               "the column value");
-  command.add_option("--ttl", options->ttl, "Delete them after so long: 10s, 5m");
-  command.add_option("-c,--level", options->level, "one, majority, all, or any (ap) (default: the keyspace's)");
+      command.add_option("--value", layout.value, "Column or JSON field that holds the values")->needs("--file"),
+      "the column named 'value'");
+  command.add_option("--ttl", options->ttl, "Expire the keys after this time: 10s, 5m");
+  command.add_option(
+      "-c,--level", options->level,
+      "Consistency level: one, majority (or quorum), all or, in ap keyspaces, any (default: the keyspace's)");
   command.callback([&context, options] { context.exit = mput(context, *options); });
 }
 
@@ -175,14 +180,14 @@ void add_loading_options(CLI::App& command, Context& context, const std::shared_
 
 void add_mput(CLI::App& app, Context& context) {
   const auto put = std::make_shared<MputOptions>();
-  CLI::App* command = app.add_subcommand("mput", "Put many keys, each by itself: some may be done and others not");
+  CLI::App* command = app.add_subcommand("mput", "Write several keys; not atomic, so some writes may fail");
   command->footer("Example:  rift mput --ks carts a=1 b=2   |   rift mput --ks carts --file stock.csv");
   add_loading_options(*command, context, put);
   command->add_option("pairs", put->pairs, "KEY=VALUE");
 
   const auto imported = std::make_shared<MputOptions>();
   imported->is_import = true;
-  command = app.add_subcommand("import", "Write the rows of a CSV or JSON Lines file; in sets and counters, add them");
+  command = app.add_subcommand("import", "Import a CSV or JSON Lines file; adds to existing sets and counters");
   command->footer("Example:  rift import --ks bank --file bank.csv");
   add_loading_options(*command, context, imported);
   command->get_option("--file")->required();

@@ -14,7 +14,7 @@ namespace rift::cli {
 namespace {
 
 constexpr std::size_t ignored_max = 20;  // number of field names that are reported
-constexpr const char* json_lines_advice = "JSON Lines has one object in each line: {\"key\":\"a\",\"value\":\"1\"}";
+constexpr const char* json_lines_advice = "JSON Lines has one object per line: {\"key\":\"a\",\"value\":\"1\"}";
 
 constexpr int nesting_max = 512;
 
@@ -43,13 +43,13 @@ Result<std::vector<std::string_view>> split_members(std::string_view line) {
 Result<nlohmann::json> object_of(const std::string& line) {
   if (trimmed(line).starts_with('['))
     return rift::fail(Code::invalid,
-                      fmt::format("this is a JSON array, which `jq -c '.[]'` converts; {}", json_lines_advice));
+                      fmt::format("the input is a JSON array; convert it with `jq -c '.[]'`. {}", json_lines_advice));
   try {
     nlohmann::json object = nlohmann::json::parse(line);
     if (object.is_object()) return object;
     return rift::fail(Code::invalid, json_lines_advice);
   } catch (const nlohmann::json::out_of_range&) {
-    return rift::fail(Code::invalid, "a number in this object is too large; put it in quotes, as it is to be stored");
+    return rift::fail(Code::invalid, "a number in this object is too large; put it in quotes to store it as a string");
   } catch (const nlohmann::json::parse_error& error) {
     // Drop the prefix, as in "[json.exception.parse_error.101] parse error at line 1, ...".
     const std::string_view what = error.what();
@@ -62,7 +62,7 @@ Result<std::string> text_of(const std::string& name, const nlohmann::json& field
   if (field.is_string()) return field.get<std::string>();
   if (field.is_number_integer() || (is_value && !field.is_null())) return std::string(source);
   return rift::fail(Code::invalid,
-                    fmt::format("'{}' is {}; put it in quotes, as it is to be stored", name, source.substr(0, 64)));
+                    fmt::format("'{}' is {}; put it in quotes to store it as a string", name, source.substr(0, 64)));
 }
 
 Result<std::string> bytes_of(const std::string& name, std::string text) {
@@ -75,7 +75,7 @@ Result<std::string> bytes_of(const std::string& name, std::string text) {
   for (const char letter : text) {
     const std::size_t value = letters.find(letter);
     if (value == std::string_view::npos || !is_whole)
-      return rift::fail(Code::invalid, fmt::format("'{}' is no base64", name));
+      return rift::fail(Code::invalid, fmt::format("'{}' is not valid base64", name));
     bits = bits << 6U | static_cast<std::uint32_t>(value);
     count += 6;
     if (count < 8) continue;
@@ -105,14 +105,17 @@ Result<Pair> pair_of_json(const std::string& line, std::set<std::string>& ignore
     if (field == object.end()) return rift::fail(Code::invalid, json_lines_advice);  // after a NUL
     const std::string& name = field.key();
     if (!names.insert(name).second)
-      return rift::fail(Code::invalid, fmt::format("'{}' stands in this object twice", name));
+      return rift::fail(Code::invalid, fmt::format("'{}' appears twice in this object", name));
     const std::string role = role_of_field(name, layout);
     if (role == "ttl" && field->is_null()) continue;
     if (!role.empty()) {
       std::string text = TRY(text_of(name, *field, parts[i + 1], role == "value"));
       if (name == role + "_base64") text = TRY(bytes_of(name, text));
       if (!texts.emplace(role, std::move(text)).second)
-        return rift::fail(Code::invalid, fmt::format("'{}' says again what stands beside it", name));
+        return rift::fail(
+            Code::invalid,
+            fmt::format("'{}' conflicts with another field; use either the plain or the _base64 field, not both",
+                        name));
     } else if (ignored.size() < ignored_max) {
       ignored.insert(name);
     }
@@ -121,8 +124,9 @@ Result<Pair> pair_of_json(const std::string& line, std::set<std::string>& ignore
     if (texts.contains(role)) continue;
     if (!asked->empty())
       return rift::fail(Code::invalid, fmt::format("this object has no field '{}' at its top level", *asked));
-    return rift::fail(Code::invalid, fmt::format("key or value is missing; {}. --key and --value name other fields",
-                                                 json_lines_advice));
+    return rift::fail(
+        Code::invalid,
+        fmt::format("key or value is missing; {}. Use --key and --value to select other fields", json_lines_advice));
   }
   Pair pair{.key = std::move(texts["key"]), .value = std::move(texts["value"]), .ttl = {}};
   if (!texts.contains("ttl")) return pair;

@@ -44,11 +44,13 @@ Result<void> check_for_import(const Pair& pair, topology::Merge merge) {
   const std::size_t value_max = merges ? limits::merged_bytes_max : limits::value_bytes_max;
   if (pair.key.size() > limits::key_bytes_max || pair.value.size() > value_max)
     return rift::fail(Code::too_large,
-                      fmt::format("a key has at most {} bytes, and a value {}", limits::key_bytes_max, value_max));
+                      fmt::format("the row is too large: the limit is {} bytes for a key and {} for a value",
+                                  limits::key_bytes_max, value_max));
   if (merges && pair.ttl)
-    return rift::fail(Code::invalid, "siblings, sets and counters have no time to live; delete the ttl");
+    return rift::fail(Code::invalid,
+                      "keyspaces of siblings, sets or counters do not support a TTL; remove the ttl from this row");
   if (merge != topology::Merge::counter || increment_in(pair.value)) return {};
-  return rift::fail(Code::invalid, fmt::format("a counter needs a whole number in plain digits, such as 1500, not '{}'",
+  return rift::fail(Code::invalid, fmt::format("a counter needs an integer in plain digits, such as 1500, not '{}'",
                                                chaos::report::printable(pair.value, 64)));
 }
 

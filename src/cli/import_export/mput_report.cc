@@ -18,8 +18,12 @@ void MputReport::add(const std::string& key, const Answer& answer) {
   if (format_ == Format::json) add_json(key, answer);
   ++(answer.outcome == Outcome::done ? done_ : answer.outcome == Outcome::unknown ? unknown_ : not_done_);
   if (answer.receipt.reached == Level::any) ++on_fallback_;
-  if (format_ == Format::text && !answer.is_done() && not_done_ + unknown_ <= shown_max)
+  if (format_ != Format::text || answer.is_done()) return;
+  if (answer.code == Code::unknown_keyspace && answer.outcome == Outcome::not_done) {
+    if (!std::exchange(is_keyspace_reported_, true)) show_error(format_, {answer.code, answer.why}, answer.hint);
+  } else if (++key_errors_ <= shown_max) {
     tell("{:<9} {}   {}\n", to_string(answer.outcome), shell_word(key), answer.why);
+  }
 }
 
 void MputReport::add_json(const std::string& key, const Answer& answer) {
@@ -46,12 +50,12 @@ Exit MputReport::end(const RunInfo& run) const {
 }
 
 void MputReport::show_text(const RunInfo& run) const {
-  const std::uint64_t failed = not_done_ + unknown_;
-  if (failed > shown_max) tell("and {} more\n", failed - shown_max);
+  if (key_errors_ > shown_max) tell("and {} more\n", key_errors_ - shown_max);
   write_out("{} done   {} not done   {} unknown   of {}   {:.1f} s\n", done_, not_done_, unknown_, keys(), run.seconds);
   if (!run.summary.empty()) write_out("{}\n", run.summary);
-  if (on_fallback_ > 0) write_out("{} of them are on no owner yet, but kept for one: rift hints\n", on_fallback_);
-  if (unknown_ > 0) write_out("unknown ones may or may not be there: read them before you put them again\n");
+  if (on_fallback_ > 0) write_out("writes stored only as hints so far: {}; see rift hints\n", on_fallback_);
+  if (unknown_ > 0)
+    write_out("writes with an unknown outcome may or may not have been applied: read those keys before you retry\n");
 }
 
 }  // namespace rift::cli

@@ -12,7 +12,8 @@ class MputReport {
  public:
   explicit MputReport(Format format) : format_(format) {}
 
-  // Counts the answer. In text format, prints the first failed keys at once.
+  // Counts the answer. In text format, prints the first failed keys at once, and an unknown
+  // keyspace only once.
   void add(const std::string& key, const Answer& answer);
   std::uint64_t keys() const { return done_ + not_done_ + unknown_; }
 
@@ -34,7 +35,9 @@ class MputReport {
   std::uint64_t not_done_ = 0;
   std::uint64_t unknown_ = 0;
   std::uint64_t on_fallback_ = 0;  // done, but stored only by a fallback replica so far
-  std::string json_;               // one object per key: grows with the file
+  std::uint64_t key_errors_ = 0;   // failed for another reason than an unknown keyspace
+  bool is_keyspace_reported_ = false;
+  std::string json_;  // one object per key: grows with the file
 };
 
 }  // namespace rift::cli

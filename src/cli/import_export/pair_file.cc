@@ -50,8 +50,8 @@ Result<Form> guess_form(TextFile& text) {
   const bool is_pair =
       equals != std::string::npos && equals < separator && !line.starts_with("sep=") && line.find_first_of("\"{[") != 0;
   if (is_pair && separator != std::string::npos)
-    return text.refuse(
-        fmt::format("this may be KEY=VALUE or {}; say --format pairs or --format {}", name_of(named), name_of(named)));
+    return text.refuse(fmt::format("the file format may be KEY=VALUE or {}; use --format pairs or --format {}",
+                                   name_of(named), name_of(named)));
   TRY(text.rewind());
   return is_pair ? Form::pairs : named;
 }
@@ -108,16 +108,15 @@ std::vector<std::string> PairFile::doubts(bool is_likely) const {
   };
   if (!table_.has_header() && !layout_.has_header) {
     add(edges_.header(),
-        "looks like a header or a title. Use --header for a header (--key and --value choose the columns), and delete "
-        "a title. "
-        "--no-header stores the row",
-        "is stored as a pair; --header would skip it, and --no-header turns off this warning");
+        "looks like a header or a title. Use --header if it is a header (--key and --value choose the columns), delete "
+        "it if it is a title, or use --no-header to store it",
+        "is stored as data; --header would skip it, and --no-header turns off this warning");
   } else if (auto second = edges_.header(); layout_.has_header == true && second && second->is_likely) {
     second->is_likely = false;
-    add(second, "", "may be the header below a title, and is stored as a pair");
+    add(second, "", "may be the header below a title, but is stored as data");
   }
   add(edges_.total(), "is the total of the other rows; delete it, or use --exact to store it",
-      "may be a total, and is stored as a pair");
+      "may be a total, but is stored as data");
   return found;
 }
 
@@ -134,8 +133,8 @@ Result<std::optional<Pair>> PairFile::next_line() {
     if (!is_exact_) TRY(refuse_cr(text_, text));
     const std::size_t equals = text.find('=');
     if (equals == std::string::npos)
-      return text_.refuse(
-          fmt::format("'{}' is no pair; say KEY=VALUE, or --format csv, tsv or jsonl", text.substr(0, 64)));
+      return text_.refuse(fmt::format("'{}' is not a KEY=VALUE pair; for other formats, use --format csv, tsv or jsonl",
+                                      text.substr(0, 64)));
     return std::optional(Pair{.key = text.substr(0, equals), .value = text.substr(equals + 1), .ttl = {}});
   }
   return std::optional<Pair>();
@@ -155,13 +154,14 @@ Result<std::optional<Pair>> PairFile::next_object() {
 Result<void> PairFile::check(const Pair& pair) {
   if (pair.key.empty()) return text_.refuse("the key is empty");
   if (pair.key.size() + pair.value.size() > pair_bytes_max)
-    return text_.refuse("the pair is too long", Code::too_large);
+    return text_.refuse("the key and value are too long", Code::too_large);
   if (form_ == Form::jsonl || is_exact_) return {};
   if (pair.key.starts_with('#'))
-    return text_.refuse("a line that begins with # is no comment here; take it away, or say --exact if it is a key");
+    return text_.refuse(
+        "the line begins with #, but comments are not supported; remove it, or use --exact if # is part of the key");
   if (has_blank_end(pair.key))
     return text_.refuse(
-        fmt::format("the key '{}' begins or ends with a blank; say --exact if that is meant", pair.key));
+        fmt::format("the key '{}' begins or ends with whitespace; use --exact if that is intended", pair.key));
   if (has_blank_end(pair.value) && blank_values_++ == 0) first_blank_value_ = text_.lines();
   return {};
 }
@@ -177,11 +177,13 @@ std::string PairFile::summary() const {
 std::vector<std::string> PairFile::remarks() const {
   std::vector<std::string> result = doubts(/*is_likely=*/false);
   if (blank_values_ > 0) {
-    result.push_back(fmt::format("{}:{}: a value begins or ends with a blank and is stored so; there are {} of them",
-                                 text_.name(), first_blank_value_, blank_values_));
+    result.push_back(
+        fmt::format("{}:{}: a value begins or ends with whitespace and is stored unchanged ({} in this file)",
+                    text_.name(), first_blank_value_, blank_values_));
   }
   for (const auto* names : {&table_.ignored_columns(), &ignored_fields_}) {
-    if (!names->empty()) result.push_back(fmt::format("{}: not read: {}", text_.name(), fmt::join(*names, ", ")));
+    if (!names->empty())
+      result.push_back(fmt::format("{}: ignored columns or fields: {}", text_.name(), fmt::join(*names, ", ")));
   }
   return result;
 }

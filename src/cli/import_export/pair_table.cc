@@ -39,8 +39,8 @@ Result<std::size_t> find_column(const Cells& names, const std::string& flag, con
   if (found != names.end()) return static_cast<std::size_t>(found - names.begin());
   const std::size_t number = asked.empty() ? usual : column_number(asked);
   if (number >= 1 && number <= names.size()) return number - 1;
-  return rift::fail(Code::invalid, fmt::format("this row has no column '{}'; use --{} with a name in it, or with a "
-                                               "number up to {}. If the row is a title, delete it",
+  return rift::fail(Code::invalid, fmt::format("this row has no column '{}'; set --{} to a column name or to a number "
+                                               "up to {}. If the row is a title, delete it",
                                                name, flag, names.size()));
 }
 
@@ -71,8 +71,8 @@ Result<TextFile::Line> with_first_cell(TextFile& file, TextFile::Line line) {
 Result<void> refuse_cr(const TextFile& file, std::string_view line) {
   if (line.find('\r') == std::string_view::npos) return {};
   return file.refuse(
-      "a CR stands in this line, but not at the end of every line; end all in the same way, or say --exact if it "
-      "belongs to the value");
+      "this line contains a stray carriage return (CR); use consistent line endings, or --exact if it is part of the "
+      "value");
 }
 
 bool PairTable::has_ttl() const { return std::ranges::count(columns_, Column::ttl) > 0; }
@@ -84,7 +84,8 @@ Result<std::optional<Pair>> PairTable::next(TextFile& file) {
       first_row_ = *cells;
       if (has_header_) continue;
     } else if (!options_.is_exact && (is_header(*cells) || (has_header_ && *cells == first_row_))) {
-      return file.refuse("a header stands below other rows; take them or it away, or say --exact if it is a pair");
+      return file.refuse(
+          "a header appears after other rows; remove it or the rows above it, or use --exact if it is data");
     }
     return std::optional(TRY(pair_of(file, std::move(*cells))));
   }
@@ -121,7 +122,7 @@ Result<bool> PairTable::choose_separator(const TextFile& file, const std::string
   };
   const auto right = found.size() < 2 ? found.begin() : std::find_if(found.begin(), found.end(), makes_a_header);
   if (right == found.end() && !found.empty())
-    return file.refuse("this row can be parted in two ways; write the line sep=, or sep=; above it");
+    return file.refuse("the column separator is ambiguous; add the line sep=, or sep=; at the top of the file");
   separator_ = found.empty() ? ',' : *right;
   return false;
 }
@@ -149,7 +150,7 @@ Result<Cells> PairTable::split(const TextFile& file, std::string_view line) cons
     is_last = end == std::string_view::npos;
     cells.emplace_back(line.substr(0, end));
     if (cells.back().starts_with('"') && !options_.is_exact)
-      return file.refuse("a cell begins with a quote; --format csv takes quotes off, --exact keeps them");
+      return file.refuse("a cell begins with a quote; use --format csv to strip quotes, or --exact to keep them");
     if (!is_last) line.remove_prefix(end + 1);
   }
   return cells;
@@ -161,7 +162,8 @@ Result<void> PairTable::choose_columns(const TextFile& file, const Cells& first)
   has_header_ = layout.has_header.value_or(is_header(first) || is_name(layout.key) || is_name(layout.value));
   if (!has_header_ && !layout.has_header && !options_.is_exact && (has_name(first, "key") || has_name(first, "value")))
     return file.refuse(
-        "a header names two columns, key and value; use --header, --key and --value, or --no-header if this is a pair");
+        "the header must have both a 'key' and a 'value' column; use --header with --key and --value, or --no-header "
+        "if this row is data");
   if (!has_header_ && layout.key.empty() && layout.value.empty()) {
     columns_ = {Column::key, Column::value};
     return {};
@@ -178,7 +180,7 @@ Result<void> PairTable::choose_columns(const TextFile& file, const Cells& first)
   if (!key) return file.refuse(key.error().detail);
   const auto value = find_column(names, "value", layout.value, usual[*key + 1 == usual[1] ? 0 : 1]);
   if (!value) return file.refuse(value.error().detail);
-  if (*key == *value) return file.refuse("key and value are the same column; name both, with --key and --value");
+  if (*key == *value) return file.refuse("key and value are the same column; specify both --key and --value");
   if (std::ranges::count(names, "ttl") > 1) return file.refuse("two columns are called ttl");
   for (std::size_t i = 0; i < names.size(); ++i) {
     const Column other = names[i] == "ttl" ? Column::ttl
@@ -215,7 +217,7 @@ Result<Pair> PairTable::pair_of(const TextFile& file, Cells cells) const {
   }
   if (!has_value)
     return file.refuse(
-        "the row has no value; delete it if it is a title or a note. KEY=VALUE lines are --format pairs");
+        "the row has no value; delete it if it is a title or a note. For KEY=VALUE lines, use --format pairs");
   return pair;
 }
 

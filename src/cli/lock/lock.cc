@@ -73,7 +73,7 @@ class WaitNote {
   void print_if_due() {
     if (is_printed_ || std::chrono::steady_clock::now() < due_ || !shows_progress(format_)) return;
     is_printed_ = true;
-    say(stderr, fmt::format("waiting for {}, which another one holds\n", key_));
+    say(stderr, fmt::format("waiting for {}, which is locked by another holder\n", key_));
   }
 
  private:
@@ -109,7 +109,8 @@ Exit watch_over(Job& job, const HeldLock& lock, Duration notice) {
 Exit run_under(const Context& context, const LockFlags& options, const HeldLock& lock, const Shim& shim,
                Duration notice) {
   if (!shim.start_forwarding(3 * notice)) {
-    if (!shim.is_gone()) tell("rift lock: it was stopped when its turn came, and its command did not run\n");
+    if (!shim.is_gone())
+      tell("rift lock: this process was suspended when it acquired the lock, so the command did not run\n");
     return Exit::not_done;
   }
   if (lock.is_lost()) return Exit::not_done;
@@ -127,7 +128,7 @@ Exit take_and_run(const Context& context, const LockFlags& options, const LockTi
   std::promise<void> job_ended;
   const auto on_lost = [ended = job_ended.get_future().share()](const Response& response) {
     ::kill(::getpid(), SIGCHLD);  // wakes watch_over() first, because tell() may block
-    tell("rift lock: the lock is lost, and its command is ended: {}: {}\n", to_string(response.code), response.why);
+    tell("rift lock: the lock is lost; terminating the command: {}: {}\n", to_string(response.code), response.why);
     ended.wait();  // the lock is released only after the job has ended
   };
   const Duration notice = times.lease / 3;
@@ -176,7 +177,7 @@ Exit take_for_lease(const Context& context, const LockFlags& options, const Lock
   if (answer.is_done()) answer.value = Bytes(options.holder);
   const Exit exit = show(context, "lock", options, answer, start);
   if (answer.is_done() && context.format == Format::text) {
-    write_out("  holder  {}\n  fence   {}\n  free    rift unlock --ks {} {} --holder {}{}\n", options.holder,
+    write_out("  holder  {}\n  fence   {}\n  release rift unlock --ks {} {} --holder {}{}\n", options.holder,
               answer.version.create_revision.value(), shell_word(options.keyspace), shell_word(options.key),
               shell_word(options.holder), options.target.flag());
   }
@@ -206,29 +207,31 @@ Exit unlock(const Context& context, const LockFlags& options) {
 
 void add_lock(CLI::App& app, Context& context) {
   auto options = std::make_shared<LockFlags>();
-  CLI::App* take = app.add_subcommand("lock", "Take a lock, or run a command while it is held (cp keyspaces)");
+  CLI::App* take = app.add_subcommand("lock", "Acquire a lock, or run a command under it (cp keyspaces)");
   take->footer(
-      "With a command the lock is held until the command and all that it started have ended. Signals go to all of it, "
-      "the exit code is the command's, RIFT_FENCE is the fence. A daemon (setsid) is left alone.\n"
-      "Without one it stands for the lease: once more with the same --holder keeps it, rift unlock lets it go.\n"
+      "With a command, the lock is held until the command and its child processes exit (except daemons: setsid).\n"
+      "Signals are forwarded to them. RIFT_FENCE holds the fencing token. The exit code is the command's.\n"
+      "Without a command, the lock is held until its lease expires.\n"
+      "To renew it, run rift lock again with the same --holder. To release it, run rift unlock.\n"
       "Example:  rift lock --ks bank jobs/nightly --wait 30s -- ./nightly.sh");
   take->add_option("--ks", options->keyspace, "Keyspace")->required();
-  take->add_option("key", options->key, "The lock's name")->required();
+  take->add_option("key", options->key, "Name of the lock")->required();
   take->add_option("command", options->command, "Command to run, after --");
   take->add_option("--holder", options->holder,
-                   "Who holds it; two of one name hold it together (default: a name of its own)");
-  take->add_option("--lease", options->lease, "How long it stands without us")->capture_default_str();
-  take->add_option("--wait", options->wait, "How long to wait for another holder")->capture_default_str();
+                   "Name of the lock holder; clients with the same name share the lock (default: a unique name)");
+  take->add_option("--lease", options->lease, "Time after which the lock expires unless it is renewed")
+      ->capture_default_str();
+  take->add_option("--wait", options->wait, "How long to wait if the lock is already held")->capture_default_str();
   add_target(*take, options->target);
   add_format(*take, context);
   take->callback([&context, options] { context.exit = lock(context, *options); });
 
   auto freed = std::make_shared<LockFlags>();
-  CLI::App* free = app.add_subcommand("unlock", "Let a lock go (cp keyspaces)");
+  CLI::App* free = app.add_subcommand("unlock", "Release a lock (cp keyspaces)");
   free->footer("Example:  rift unlock --ks bank jobs/nightly --holder me");
   free->add_option("--ks", freed->keyspace, "Keyspace")->required();
-  free->add_option("key", freed->key, "The lock's name")->required();
-  free->add_option("--holder", freed->holder, "Who holds it")->required();
+  free->add_option("key", freed->key, "Name of the lock")->required();
+  free->add_option("--holder", freed->holder, "Name of the lock holder, as printed by rift lock")->required();
   add_target(*free, freed->target);
   add_format(*free, context);
   free->callback([&context, freed] { context.exit = unlock(context, *freed); });

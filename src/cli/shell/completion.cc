@@ -7,6 +7,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "cli/common/command_names.h"
 #include "cli/common/target.h"
 #include "client/admin.h"
 
@@ -23,11 +24,6 @@ struct Typed {
   std::map<std::string, std::string> values{};  // by option
 };
 
-const CLI::App* verb_called(const CLI::App& app, const std::string& name) {
-  const auto found = app.get_subcommands([&](const CLI::App* verb) { return verb->get_name() == name; });
-  return found.empty() ? nullptr : found.front();
-}
-
 Typed read_typed(const CLI::App& app, std::span<const std::string> words) {
   Typed typed{.verb = &app};
   for (const std::string& word : words) {
@@ -36,7 +32,7 @@ Typed read_typed(const CLI::App& app, std::span<const std::string> words) {
     } else if (word.starts_with('-')) {
       const CLI::Option* option = typed.verb->get_option_no_throw(word);
       if (option != nullptr && option->get_items_expected_max() > 0) typed.awaited = option;
-    } else if (const CLI::App* below = verb_called(*typed.verb, word)) {
+    } else if (const CLI::App* below = find_command(*typed.verb, word)) {
       typed.verb = below;
     } else {
       ++typed.positionals;
@@ -112,13 +108,29 @@ std::vector<std::string> candidates(const Typed& typed, const std::string& begun
   return found;
 }
 
+// The other names of these candidates.
+std::vector<std::string> aliases_among(const std::vector<std::string>& names, const Typed& typed) {
+  std::vector<std::string> aliases;
+  for (const std::string& name : names) {
+    const CLI::App* verb = typed.awaited == nullptr ? find_command(*typed.verb, name) : nullptr;
+    if (verb != nullptr && !alias_of(*verb).empty()) aliases.push_back(alias_of(*verb));
+    if (typed.awaited != nullptr && name == "majority") aliases.emplace_back("quorum");
+  }
+  return aliases;
+}
+
 }  // namespace
 
 std::vector<std::string> completions(const CLI::App& app, const std::vector<std::string>& words) {
   if (words.empty()) return {};
-  std::vector<std::string> found = candidates(read_typed(app, std::span(words).first(words.size() - 1)), words.back());
-  std::erase_if(found, [&](const std::string& word) { return !word.starts_with(words.back()); });
-  return found;
+  const Typed typed = read_typed(app, std::span(words).first(words.size() - 1));
+  std::vector<std::string> found = candidates(typed, words.back());
+  std::vector<std::string> aliases = aliases_among(found, typed);
+  const auto differs = [&](const std::string& word) { return !word.starts_with(words.back()); };
+  std::erase_if(found, differs);
+  std::erase_if(aliases, differs);
+  // An alias beside its real name would make "memb" ambiguous.
+  return found.empty() ? aliases : found;
 }
 
 int print_completions(const CLI::App& app, const std::vector<std::string>& words) {

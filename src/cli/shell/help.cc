@@ -3,10 +3,31 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
+#include "cli/common/command_names.h"
+
 namespace rift::cli {
 namespace {
 
 constexpr std::size_t name_columns = 30;
+
+struct HelpGroup {
+  const char* title;
+  std::vector<std::string> commands;
+};
+
+// `rift --help` lists the commands in this order. A test fails if one is missing.
+std::vector<HelpGroup> help_groups() {
+  return {{.title = "Try it", .commands = {"demo", "lab", "cluster", "shell", "manual", "completion", "version"}},
+          {.title = "Data",
+           .commands = {"keyspace", "get", "put", "del", "scan", "mget", "mput", "cas", "incr", "txn", "add", "remove",
+                        "watch", "lock", "unlock", "compact", "import", "export"}},
+          {.title = "Run a cluster",
+           .commands = {"init", "invite", "join", "serve", "config", "members", "certs", "auth", "backup"}},
+          {.title = "Diagnose",
+           .commands = {"status", "doctor", "top", "why-leader", "inspect", "hints", "converge", "conflicts",
+                        "tombstones", "advise"}},
+          {.title = "Break and check", .commands = {"net", "chaos", "check", "sim", "bench"}}};
+}
 
 // Indents every line but the first.
 std::string indent_rest(const std::string& text, std::size_t columns) {
@@ -54,16 +75,33 @@ std::string help_section(const char* title, const std::string& rows) {
   return rows.empty() ? "" : fmt::format("\n{}:\n{}", title, rows);
 }
 
+std::string command_row(const CLI::App& verb) {
+  const std::string alias = alias_of(verb);
+  return help_row(verb.get_name() + (alias.empty() ? "" : " (or " + alias + ")"), verb.get_description());
+}
+
+// The titles are indented, so that scripts still find all commands in the section "Subcommands".
+std::string command_rows(const CLI::App& app) {
+  std::string rows;
+  if (app.get_parent() != nullptr) {
+    for (const CLI::App* verb : shown_verbs(app)) rows += command_row(*verb);
+    return rows;
+  }
+  for (const HelpGroup& group : help_groups()) {
+    rows += fmt::format("\n {}:\n", group.title);
+    for (const std::string& name : group.commands) rows += command_row(*app.get_subcommand(name));
+  }
+  return rows;
+}
+
 std::string help_page(const CLI::App& app, const std::string& command, bool with_all_verbs) {
   std::string positionals;
   std::string options;
   for (const CLI::Option* option : shown_options(app))
     (option->get_positional() ? positionals : options) += help_row(option_label(*option), option->get_description());
-  std::string verbs;
-  for (const CLI::App* verb : shown_verbs(app)) verbs += help_row(verb->get_name(), verb->get_description());
   std::string page = app.get_description() + "\n" + usage_line(app, command) +
                      help_section("Positionals", positionals) + help_section("Options", options) +
-                     help_section("Subcommands", verbs);
+                     help_section("Subcommands", command_rows(app));
   if (!app.get_footer().empty()) page += "\n" + app.get_footer() + "\n";
   if (!with_all_verbs) return page;
   for (const CLI::App* verb : shown_verbs(app))

@@ -39,13 +39,18 @@ std::string manual_of(const CLI::App& verb, const std::string& command) {
     page += ".TP\n.B\n" + roff(option->get_name(true, true)) + roff(option->get_description() + preset);
   }
   if (!verb.get_footer().empty()) page += ".PP\n.nf\n" + roff(verb.get_footer()) + ".fi\n";
-  return verb.get_parent() == nullptr ? page + ".SH VERBS\n" : page;
+  return verb.get_parent() == nullptr ? page + ".SH COMMANDS\n" : page;
 }
 
 std::string manual(const CLI::App& app) {
   std::string page = ".TH RIFT 1 \"\" \"RiftKV " RIFT_VERSION
-                     "\"\n.SH NAME\nrift \\- a replicated key\\-value store whose network you can cut\n"
-                     ".SH SYNOPSIS\n.B rift\n.I verb\n.RI [ options ]\n";
+                     "\"\n"
+                     ".SH NAME\n"
+                     "rift \\- a replicated key\\-value store with built\\-in fault injection\n"
+                     ".SH SYNOPSIS\n"
+                     ".B rift\n"
+                     ".I command\n"
+                     ".RI [ options ]\n";
   walk(app, "rift", [&page](const CLI::App& verb, const std::string& command) { page += manual_of(verb, command); });
   return page;
 }
@@ -53,11 +58,11 @@ std::string manual(const CLI::App& app) {
 }  // namespace
 
 void add_manual(CLI::App& app) {
-  app.add_subcommand("manual", "Print the help of all verbs as a man page")
+  app.add_subcommand("manual", "Print the help of all commands as a man page")
       ->footer("Example:  rift manual | man -l -")
       ->callback([&app] { write_out("{}", manual(app)); });
   const auto shell = std::make_shared<std::string>("bash");
-  app.add_subcommand("completion", "Print the script that lets a shell complete verbs, options, keyspaces and nodes")
+  app.add_subcommand("completion", "Print a completion script for bash, zsh or fish")
       ->footer("Example:  source <(rift completion bash)")
       ->callback([shell] { write_out("{}", completion_script(*shell)); })
       ->add_option("shell", *shell, "bash, zsh or fish")

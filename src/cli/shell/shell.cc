@@ -17,6 +17,7 @@
 #include <CLI/CLI.hpp>
 
 #include "base/text_file.h"
+#include "base/utf8.h"
 #include "cli/commands.h"
 #include "cli/import_export/csv_row.h"
 #include "cli/shell/completion.h"
@@ -37,6 +38,7 @@ std::optional<std::vector<std::string>> shell_words(const std::string& line) {
   if (tok_str(tokenizer.get(), line.c_str(), &count, &words) != 0) return std::nullopt;
   std::vector<std::string> split(words, words + count);
   if (!split.empty() && split.front() == "rift") split.erase(split.begin());
+  if (!split.empty()) split.front() = ascii_lower(split.front());  // USE and EXIT, as in cqlsh
   return split;
 }
 
@@ -107,7 +109,9 @@ class Prompt {
     using_history();
     stifle_history(history_lines_max);
     if (!history_path_.empty()) read_history(history_path_.c_str());
-    tell("Type verbs without `rift`. `use KEYSPACE` saves --ks, `help` lists the verbs, and Ctrl-D ends.\n");
+    tell(
+        "Type commands without `rift`. `use KEYSPACE` sets the default keyspace, `help` lists the commands, and Ctrl-D "
+        "exits.\n");
   }
 
   Result<std::optional<std::string>> next() {
@@ -133,9 +137,6 @@ class Prompt {
 int run_line(std::vector<std::string> words) {
   if (words.front() == "use" && words.size() == 2)
     return ::setenv("RIFT_KEYSPACE", words.back().c_str(), /*overwrite=*/1);
-  if (words.front() != "help") return run_words(std::move(words));
-  words.erase(words.begin());
-  words.emplace_back("--help");
   return run_words(std::move(words));
 }
 
@@ -164,8 +165,10 @@ Exit run_shell(const CLI::App& app) {
 }  // namespace
 
 void add_shell(CLI::App& app, Context& context) {
-  app.add_subcommand("shell", "Type verbs at a prompt, with history and completion")
-      ->footer("It talks to RIFT_ENDPOINTS, else to the local cluster.\nExample:  rift shell")
+  app.add_subcommand("shell", "Start an interactive shell with history and completion")
+      ->footer(
+          "The shell connects to RIFT_ENDPOINTS if that is set, otherwise to the local cluster.\n"
+          "Example:  rift shell")
       ->callback([&app, &context] { context.exit = run_shell(app); });
 }
 

@@ -21,16 +21,17 @@ TEST(Dash, OfWhatMayBeAnOptionIsRefusedWithTheWayOut) {
   for (const char* word : {"-k", "-n5", "--lvel", "--lvel=all", "-level=all", "-cold", "-olive"}) {
     const Ran refused = without_cluster({"put", "--ks", "bank", "host", word});
     EXPECT_EQ(refused.exit, 1) << word;
-    EXPECT_NE(refused.err.find("behind -- a key or value may begin with a dash"), std::string::npos) << refused.err;
+    EXPECT_NE(refused.err.find("put -- before a key or value that begins with a dash"), std::string::npos)
+        << refused.err;
     EXPECT_FALSE(has_control_bytes(refused.err)) << refused.err;
     EXPECT_EQ(without_cluster({"put", "--ks", "bank", "--", "host", word}).exit, 5) << word;
     EXPECT_EQ(without_cluster({"put", "--ks", "bank", "host", "--", word}).exit, 5) << word;
   }
-  EXPECT_NE(without_cluster({"put", "--ks", "bank", "a", "-b", "-http=1"}).err.find("not expected: '-b'"),
+  EXPECT_NE(without_cluster({"put", "--ks", "bank", "a", "-b", "-http=1"}).err.find("unexpected argument: '-b'"),
             std::string::npos);
   EXPECT_EQ(without_cluster({"del", "--ks", "bank", "acct:", "-prefix"}).exit, 1);
   for (const char* verb : {"put", "get", "del", "cas", "scan", "mget", "incr", "watch", "mput"})
-    EXPECT_NE(run_rift({verb, "--help"}).out.find("\nBehind -- "), std::string::npos) << verb;
+    EXPECT_NE(run_rift({verb, "--help"}).out.find("\nPut -- before "), std::string::npos) << verb;
 }
 
 TEST(Dash, LeavesOptionsWithTheirValuesAlone) {

@@ -66,7 +66,7 @@ TEST(Scan, SaysWhereToGoOnWhenTheNextPageCannotBeRead) {
   const Ran text = run_rift(words);
   EXPECT_EQ(text.exit, 0) << text.err;
   EXPECT_EQ(text.out, "a\tv\nb\tv\n");
-  EXPECT_NE(text.err.find("more keys follow, from c on"), std::string::npos) << text.err;
+  EXPECT_NE(text.err.find("more keys follow, starting at c;"), std::string::npos) << text.err;
   std::vector<std::string> as_json = words;
   as_json.insert(as_json.end(), {"-o", "json"});
   const Ran json = run_rift(as_json);
@@ -90,7 +90,7 @@ TEST(Scan, GoesOnFromACursorInAnApKeyspaceThatTheFirstNodeDoesNotKnow) {
   }
   const Ran ran = run_rift({"scan", "--ks", "late", "--limit", "2", "--endpoints", cluster.address(1)});
   EXPECT_EQ(ran.out, "z\tv\nb\tv\n") << ran.err;
-  EXPECT_NE(ran.err.find("more keys follow: --cursor "), std::string::npos) << ran.err;
+  EXPECT_NE(ran.err.find("more keys follow: continue with --cursor "), std::string::npos) << ran.err;
 }
 
 TEST(Delete, OfARangeThatMayHaveEndedHalfWayAdvisesToScanTheRange) {
@@ -124,7 +124,8 @@ TEST(Txn, WhoseOutcomeIsUnknownAdvisesToReadAKeyThatItWrites) {
       [](const Request& request) { return refuse(request.id, Code::dedup_expired, "too late"); });
   const Ran ran = run_rift({"txn", "--ks", "bank", "then get a", "then put b 1", "--endpoints", cluster.address()});
   EXPECT_EQ(ran.exit, 3) << ran.err;
-  EXPECT_NE(ran.err.find(cluster.address() + " b   (it may or may not be there)"), std::string::npos) << ran.err;
+  EXPECT_NE(ran.err.find(cluster.address() + " b   (the request may or may not have been applied)"), std::string::npos)
+      << ran.err;
 }
 
 TEST(Ttl, OfNothingWouldMeanForEverAndIsRefused) {
@@ -135,7 +136,7 @@ TEST(Ttl, OfNothingWouldMeanForEverAndIsRefused) {
       words.insert(words.end(), {"--ks", "bank", "--ttl", ttl});
       const Ran ran = without_cluster(words);
       EXPECT_EQ(ran.exit, 1) << verb.front();
-      EXPECT_NE(ran.err.find("without it the key stays"), std::string::npos) << ran.err;
+      EXPECT_NE(ran.err.find("omit --ttl for a key that never expires"), std::string::npos) << ran.err;
     }
   }
   // A lease of 0 would mean the default lease, and an empty wait no wait at all.
@@ -150,7 +151,7 @@ TEST(Deadline, OfNothingIsAUsageErrorOfDataAndLocks) {
     words.insert(words.end(), {"--ks", "bank", "--deadline", "0s"});
     const Ran ran = run_rift(words);
     EXPECT_EQ(ran.exit, 1) << verb.front();
-    EXPECT_NE(ran.err.find("--deadline must be longer than nothing"), std::string::npos) << ran.err;
+    EXPECT_NE(ran.err.find("--deadline must be greater than zero"), std::string::npos) << ran.err;
   }
 }
 

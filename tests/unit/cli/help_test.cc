@@ -1,7 +1,9 @@
 // What the program prints about itself.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <map>
+#include <sstream>
 
 #include "tests/unit/cli/run_rift.h"
 
@@ -75,6 +77,30 @@ TEST(Version, IsAFlagAsWell) {
   EXPECT_EQ(run_rift({"--version", "-o", "json"}).out, run_rift({"version", "-o", "json"}).out);
   EXPECT_EQ(run_rift({"--version"}).exit, 0);
   EXPECT_EQ(run_rift({"--version"}).out.substr(0, 5), "rift ");
+}
+
+// Completion gets the commands from the parser, and the help gets them from its own table.
+TEST(Help, ListsEveryCommandOnceInFiveGroups) {
+  std::istringstream completed(run_rift({"__complete", ""}).out);
+  std::vector<std::string> commands;
+  for (std::string name; completed >> name;) commands.push_back(name);
+  std::istringstream help(run_rift({"--help"}).out);
+  std::vector<std::string> titles;
+  std::vector<std::string> listed;
+  for (std::string line; std::getline(help, line);) {
+    const std::size_t indent = line.find_first_not_of(' ');
+    if (indent == 1) titles.push_back(line.substr(1));
+    if (indent == 2 && !titles.empty()) listed.push_back(line.substr(2, line.find(' ', 2) - 2));
+  }
+  EXPECT_THAT(titles, testing::ElementsAre("Try it:", "Data:", "Run a cluster:", "Diagnose:", "Break and check:"));
+  EXPECT_THAT(listed, testing::UnorderedElementsAreArray(commands)) << "see src/cli/shell/help.cc";
+}
+
+TEST(Help, IsACommandAsWell) {
+  EXPECT_EQ(run_rift({"help"}).out, run_rift({"--help"}).out);
+  EXPECT_EQ(run_rift({"help", "member", "ls"}).out, run_rift({"members", "list", "--help"}).out);
+  EXPECT_EQ(run_rift({"help", "del", "--ks", "bank", "--dir", "/nonexistent", "--", "k"}).out,
+            run_rift({"del", "--help"}).out);
 }
 
 }  // namespace

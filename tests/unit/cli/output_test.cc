@@ -102,8 +102,9 @@ TEST(Receipt, JsonFitsItsSchemaAndLeavesNothingOut) {
 TEST(Receipt, TextSaysWhatTheAnswerIsWorth) {
   const Printed write = printed(Format::text, "put", told_in_full());
   for (const char* part :
-       {"hlc 77", "token 4d-1-2-3", "hints kept for n4, n5", "a newer version had already won (hlc 99, written by n3)"})
+       {"read token 4d-1-2-3", "hints stored for n4, n5", "superseded by a newer version (written by n3)"})
     EXPECT_NE(write.out.find(part), std::string::npos) << part << " in " << write.out;
+  EXPECT_EQ(write.out.find("hlc"), std::string::npos) << write.out;
   Response read = told_in_full();
   read.found = true;
   read.value = "tea";
@@ -139,14 +140,14 @@ Response read_at_one() {
 TEST(ReadOfOneCopy, SaysThatItMayBeStaleAndSinceWhen) {
   using namespace std::chrono_literals;
   Response read = read_at_one();
-  const std::string start = "may be stale: n3 answered from its own copy, ";
+  const std::string start = "may be stale: n3 read only its local replica, ";
   const auto said = [&](std::string_view verb = "get") { return printed(Format::text, verb, read); };
   EXPECT_EQ(said().out, "old\n");
-  EXPECT_EQ(said().err, start + "and nothing proves how old that is; -c majority asks more of them\n");
+  EXPECT_EQ(said().err, start + "whose lag is unknown; use -c majority for a quorum read\n");
   read.receipt.map_age = 12s;
-  EXPECT_EQ(said().err.find(start + "and has had no majority in reach for 12 s"), 0U) << said().err;
+  EXPECT_EQ(said().err.find(start + "and has not reached a quorum for 12 s"), 0U) << said().err;
   read.receipt.map_age = Duration::max();
-  EXPECT_EQ(said().err.find(start + "and has had no majority in reach since it started"), 0U) << said().err;
+  EXPECT_EQ(said().err.find(start + "and has not reached a quorum since it started"), 0U) << said().err;
   read.receipt.staleness_bound = 3400ms;
   EXPECT_EQ(said().err.find(start + "which is at most 3.4 s behind"), 0U) << said().err;
   read.receipt.read_path = ReadPath::read_index;
@@ -181,7 +182,7 @@ TEST(Cas, ThatFailsShowsTheBeginningOfALongValue) {
   value += std::string(1'000'000, 'b');
   failed.value = Bytes(value);
   const std::string text = printed(Format::text, "cas", failed).err;
-  EXPECT_NE(text.find("  seen  " + std::string(199, 'a') + "...   (1000201 bytes; rift get shows them all)\n"),
+  EXPECT_NE(text.find("  seen  " + std::string(199, 'a') + "...   (1000201 bytes; rift get shows the full value)\n"),
             std::string::npos)
       << text.substr(0, 400);
   EXPECT_LT(text.size(), 500U);
@@ -205,6 +206,7 @@ TEST(Receipt, AnAgeThatIsNotKnownIsNoNumber) {
 
 TEST(Hint, SaysTryOnceAndNamesLevelsAsTheOptionWantsThem) {
   EXPECT_NE(shown(Format::text, "try MAJORITY").find("  try   --level majority\n"), std::string::npos);
+  EXPECT_NE(shown(Format::text, "use consistency level ONE").find("  try   use --level one\n"), std::string::npos);
   EXPECT_NE(shown(Format::text, "try again later").find("  try   again later\n"), std::string::npos);
   EXPECT_NE(
       shown(Format::text, "ONE reads this, ALL does not").find("  try   --level one reads this, --level all does"),

@@ -60,17 +60,17 @@ TEST_F(PairFileTest, LinesWithALikelyMistakeAreRefusedUnlessTheyAreMeant) {
   };
   for (const Case& mistake : std::vector<Case>{
            {"a=1\nx = 1\n",
-            "pairs:2: the key 'x ' begins or ends with a blank; say --exact",
+            "pairs:2: the key 'x ' begins or ends with whitespace; use --exact",
             {{"a", "1"}, {"x ", " 1"}}},
-           {"\n# note = x\n", "pairs:2: a line that begins with # is no comment here", {{"# note ", " x"}}},
+           {"\n# note = x\n", "pairs:2: the line begins with #, but comments are not supported", {{"# note ", " x"}}},
            {"a=1\r\nb=2\n",
-            "pairs:1: a CR stands in this line, but not at the end of every line",
+            "pairs:1: this line contains a stray carriage return (CR); use consistent line endings",
             {{"a", "1\r"}, {"b", "2"}}},
            {"a=Zo\xEB\n", "pairs:1: byte 5 of the line is 0xEB", {{"a", "Zo\xEB"}}}}) {
     EXPECT_THAT(refusal("pairs", mistake.text), HasSubstr(mistake.why));
     EXPECT_EQ(pairs("pairs", mistake.text, /*is_exact=*/true), mistake.exact);
   }
-  EXPECT_THAT(refusal("pairs", "a=1\nb\n"), HasSubstr("pairs:2: 'b' is no pair; say KEY=VALUE"));
+  EXPECT_THAT(refusal("pairs", "a=1\nb\n"), HasSubstr("pairs:2: 'b' is not a KEY=VALUE pair"));
   EXPECT_THAT(refusal("pairs", "=1\n"), HasSubstr("pairs:1: the key is empty"));
 }
 
@@ -84,7 +84,8 @@ TEST_F(PairFileTest, TellsOfBlanksThatItStores) {
   PairFile file = MUST(open("pairs", "a=1\nb=2 \nc= 3\n"));
   while (MUST(file.next())) continue;
   EXPECT_THAT(file.remarks(),
-              ElementsAre(HasSubstr("pairs:2: a value begins or ends with a blank and is stored so; there are 2")));
+              ElementsAre(HasSubstr(
+                  "pairs:2: a value begins or ends with whitespace and is stored unchanged (2 in this file)")));
   ASSERT_TRUE(file.rewind().has_value());
   EXPECT_THAT(file.remarks(), IsEmpty());
   EXPECT_EQ(MUST(file.next())->key, "a");
@@ -108,11 +109,10 @@ TEST_F(PairFileTest, CsvIsReadAsSpreadsheetsWriteIt) {
 }
 
 TEST_F(PairFileTest, CsvThatCanBeMeantInTwoWaysIsRefused) {
-  EXPECT_THAT(refusal("t.csv", "a;1,5\n"),
-              HasSubstr("t.csv:1: this row can be parted in two ways; write the line sep="));
+  EXPECT_THAT(refusal("t.csv", "a;1,5\n"), HasSubstr("t.csv:1: the column separator is ambiguous; add the line sep="));
   EXPECT_EQ(pairs("t.csv", "key;value\na;1,5\n"), (Pairs{{"a", "1,5"}}));
   EXPECT_EQ(pairs("t.csv", "sep=;\na;1,5\n"), (Pairs{{"a", "1,5"}}));
-  EXPECT_THAT(refusal("t.csv", "a=1,b\n"), HasSubstr("say --format pairs or --format csv"));
+  EXPECT_THAT(refusal("t.csv", "a=1,b\n"), HasSubstr("use --format pairs or --format csv"));
   EXPECT_EQ(pairs("t.csv", "a=1\nb=x, y\n"), two) << "as every file was read before there was CSV";
 }
 
@@ -120,16 +120,16 @@ TEST_F(PairFileTest, CsvNamesTheLineAndTheCause) {
   const auto expect = [&](const std::string& text, const std::string& why) {
     EXPECT_THAT(refusal("t.csv", text), HasSubstr(why)) << text;
   };
-  expect("Stock of May,\n\nkey,value\na,1\n", "t.csv:3: a header stands below other rows");
-  expect("key,amount\na,1\n", "t.csv:1: a header names two columns, key and value");
+  expect("Stock of May,\n\nkey,value\na,1\n", "t.csv:3: a header appears after other rows");
+  expect("key,amount\na,1\n", "t.csv:1: the header must have both a 'key' and a 'value' column");
   expect("key,value,Value\n", "t.csv:1: two columns are called value");
   expect("a,1,x\n", "t.csv:1: column 3 is neither key nor value; begin the file with a header");
   expect("a,1\nb\n", "t.csv:2: the row has no value");
   expect("a,1\n\"b,2\nc,3\n", "the quote that opens in line 2 is not closed");
   expect("\"a\nb;2\n", "the quote that opens in line 1 is not closed");
-  expect("\"a\"b,1\n", "t.csv:1: something stands behind a closing quote");
-  expect("a, \"x\"\n", "t.csv:1: a blank stands before an opening quote");
-  expect("a ,1\n", "t.csv:1: the key 'a ' begins or ends with a blank");
+  expect("\"a\"b,1\n", "t.csv:1: unexpected text after a closing quote");
+  expect("a, \"x\"\n", "t.csv:1: unexpected whitespace before an opening quote");
+  expect("a ,1\n", "t.csv:1: the key 'a ' begins or ends with whitespace");
   expect("key,value,ttl\na,1,10\n", "t.csv:2: '10' is no duration");
   expect("key,value,ttl\na,1,10s\nb,1,0s\n", "t.csv:3: 0s would be over at once");
 }
@@ -139,7 +139,7 @@ TEST_F(PairFileTest, AHeaderMayNameATimeToLiveAndColumnsThatAreNotRead) {
   EXPECT_EQ(MUST(file.next())->ttl, std::chrono::seconds(10));
   EXPECT_EQ(MUST(file.next())->ttl, std::nullopt);
   EXPECT_FALSE(MUST(file.next()));
-  EXPECT_THAT(file.remarks(), ElementsAre(HasSubstr("not read: note")));
+  EXPECT_THAT(file.remarks(), ElementsAre(HasSubstr("ignored columns or fields: note")));
   EXPECT_THAT(file.summary(), HasSubstr("3 lines of"));
   EXPECT_THAT(file.summary(), HasSubstr("read as csv with a header"));
 }
@@ -147,9 +147,10 @@ TEST_F(PairFileTest, AHeaderMayNameATimeToLiveAndColumnsThatAreNotRead) {
 TEST_F(PairFileTest, TsvHasNoQuotes) {
   EXPECT_EQ(pairs("t.TSV", "a\t1\nb\tx, y\n"), two);
   EXPECT_EQ(pairs("t.tsv", "key\tvalue\r\na\t1\r\nb\tx, y\r\n"), two);
-  EXPECT_THAT(refusal("t.tsv", "a\t\"1\"\n"), HasSubstr("t.tsv:1: a cell begins with a quote; --format csv takes"));
+  EXPECT_THAT(refusal("t.tsv", "a\t\"1\"\n"),
+              HasSubstr("t.tsv:1: a cell begins with a quote; use --format csv to strip"));
   EXPECT_EQ(pairs("t.tsv", "a\t\"1\"\n", /*is_exact=*/true), (Pairs{{"a", "\"1\""}}));
-  EXPECT_THAT(refusal("t.tsv", "a\t1\r\nb\t2\n"), HasSubstr("t.tsv:1: a CR stands in this line"));
+  EXPECT_THAT(refusal("t.tsv", "a\t1\r\nb\t2\n"), HasSubstr("t.tsv:1: this line contains a stray carriage return"));
 }
 
 TEST_F(PairFileTest, JsonLinesHoldAnyValue) {
@@ -171,12 +172,12 @@ TEST_F(PairFileTest, JsonLinesNameTheLineAndTheCause) {
   expect("{\"key\":\"a\",\"value\":\"1\",\"ttl\":\"0s\"}", "t.jsonl:1: 0s would be over at once");
   expect("{\"key\":\"a\",\"value\":null}", "t.jsonl:1: 'value' is null; put it in quotes");
   expect("{\"key\":\"a\",\"value\":\"1\"},", "t.jsonl:1: syntax error");
-  expect("\n{\"key\":\"a\",\"key\":\"b\",\"value\":\"1\"}", "t.jsonl:2: 'key' stands in this object twice");
-  expect("{\"key\":\"a\",\"key_base64\":\"YQ==\",\"value\":\"1\"}", "says again");
-  expect("{\"key\":\"a\",\"value_base64\":\"YQ\"}", "'value_base64' is no base64");
-  expect("{\"key\":\"a\"}", "key or value is missing; JSON Lines has one object in each line");
-  expect("[{\"key\":\"a\",\"value\":\"1\"}]", "JSON Lines has one object in each line");
-  expect("{\n", "JSON Lines has one object in each line");
+  expect("\n{\"key\":\"a\",\"key\":\"b\",\"value\":\"1\"}", "t.jsonl:2: 'key' appears twice in this object");
+  expect("{\"key\":\"a\",\"key_base64\":\"YQ==\",\"value\":\"1\"}", "conflicts with another field");
+  expect("{\"key\":\"a\",\"value_base64\":\"YQ\"}", "'value_base64' is not valid base64");
+  expect("{\"key\":\"a\"}", "key or value is missing; JSON Lines has one object per line");
+  expect("[{\"key\":\"a\",\"value\":\"1\"}]", "JSON Lines has one object per line");
+  expect("{\n", "JSON Lines has one object per line");
 }
 
 TEST_F(PairFileTest, AJsonValueIsStoredAsItIsWritten) {
@@ -201,7 +202,7 @@ TEST_F(PairFileTest, FlagsChooseTheColumns) {
   EXPECT_FALSE(with("t.csv", "a,b\ntea,5\na,b\n", {.has_header = true}));
   EXPECT_EQ(MUST(with("t.csv", "host,db\nport,1\ntimeout,2\n", {.only_warns = true})).size(), 3U);
   for (const std::string text : {"a,b,c\n1,2,3\n", "Stock of May,\nName,Code\ntea,5\n"})
-    EXPECT_THAT(with("t.csv", text, {.has_header = true}).error().detail, HasSubstr("use --key"));
+    EXPECT_THAT(with("t.csv", text, {.has_header = true}).error().detail, HasSubstr("set --key"));
 }
 
 TEST_F(PairFileTest, NoHeaderTitleOrTotalIsStoredInSilence) {
