@@ -2,6 +2,7 @@
 if(NOT RIFT_SANITIZE)
   rift_pytest(operate.closed "test_closed.py;test_monitoring.py" SECONDS 90)
   rift_pytest(operate.setup test_setup.py SECONDS 40)
+  rift_pytest(operate.new_disk test_new_disk.py SECONDS 30)
   rift_pytest(operate.limits "test_limits.py;test_addresses.py" SECONDS 60)
   rift_pytest(operate.data "test_backup.py;test_export.py;test_comfort.py;test_examples.py" SECONDS 90)
   rift_pytest(operate.manual test_manual.py LONG)

@@ -12,9 +12,11 @@ import time
 from pathlib import Path
 from typing import Any, Iterator
 
+import grpc
 import pytest
 from conftest import PATIENCE, RIFT, Cluster, Shell, eventually, running
 from riftkv import aio
+from riftkv.v1 import admin_pb2
 
 
 def content(rift: Shell, keyspace: str) -> list[tuple[str, str]]:
@@ -297,3 +299,13 @@ def test_the_old_owner_of_a_moving_partition_is_not_enough(local: Shell) -> None
     eventually(lambda: "old" in local.attempt(f"export --ks one --via n{owner}").stdout, "two of the next owners answer")
     local(f"cluster kill {others[1]}")
     assert "to which it is moving" in local.refused(f"export --ks one --via n{owner}")
+
+
+def test_a_restore_cannot_drop_a_keyspace_that_was_opened_meanwhile(tmp_path: Path) -> None:
+    with running(tmp_path, count=1) as cluster, grpc.insecure_channel(cluster.endpoints) as channel:
+        cluster.rift("keyspace create bank --mode cp")
+        cluster.rift("put --ks bank k v")
+        request = admin_pb2.DropKeyspaceRequest(name="bank", only_if_restoring=True)
+        with pytest.raises(grpc.RpcError, match="already_exists"):
+            channel.unary_unary("/riftkv.v1.AdminService/DropKeyspace")(request.SerializeToString())
+        assert cluster.rift("get --ks bank k") == "v\n"

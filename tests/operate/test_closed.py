@@ -390,3 +390,14 @@ def test_a_forwarded_watch_tells_nothing_after_its_token_is_replaced(closed: Clu
         finally:
             watch.kill()
     closed.rift("keyspace drop far --yes")
+
+
+def test_unread_watch_calls_of_a_stranger_leave_room_for_users(closed: Cluster) -> None:
+    """A receive window of one byte keeps each refusal unsent, and so its call open."""
+    request = kv_pb2.ExecuteRequest(operation=kv_pb2.Operation(keyspace="bank", watch={})).SerializeToString()
+    options = [("grpc.http2.lookahead_bytes", 1), ("grpc.http2.bdp_probe", 0)]
+    credentials = grpc.ssl_channel_credentials((closed.folder / "authority/ca.crt").read_bytes())
+    with grpc.secure_channel(closed.nodes[0].address, credentials, options) as channel:
+        calls = [channel.unary_stream("/riftkv.v1.KvService/Watch")(request) for _ in range(2200)]
+        eventually(lambda: sum(call.done() for call in calls) >= 2200 - 2048, "the calls above half of the limit end")
+        assert {call.code() for call in calls if call.done()} == {grpc.StatusCode.PERMISSION_DENIED}
