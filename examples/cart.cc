@@ -1,6 +1,6 @@
-// A shopping cart (ap). A customer must always be able to add something, so both sides of a split
-// take writes. Of two writes to one key, only the later survives. So each item gets a key of its
-// own, and the cart is a scan. A cart in one value, shown beside it, loses an item.
+// A shopping cart (ap). A customer must always be able to add something, so both sides of a network
+// partition accept writes. Of two writes to one key, only the later survives. So each item gets a
+// key of its own, and the cart is a scan. A cart in one value, shown beside it, loses an item.
 #include <set>
 
 #include "lab.h"
@@ -31,7 +31,7 @@ int main() {
   lab::split();
   add(phone, "milk");
   add(laptop, "tea");
-  std::cout << "small side:" << items(phone) << "\nlarge side:" << items(laptop) << '\n';
+  std::cout << "minority side:" << items(phone) << "\nmajority side:" << items(laptop) << '\n';
 
   lab::heal();
   carts.converge();

@@ -1,8 +1,8 @@
 """A shopping cart (ap).
 
-A customer must always be able to add something, so both sides of a split take writes. Of two writes
-to one key, only the later survives. So each item gets a key of its own, and the cart is a scan. A
-cart in one value, shown beside it, loses an item.
+A customer must always be able to add something, so both sides of a network partition accept writes.
+Of two writes to one key, only the later survives. So each item gets a key of its own, and the cart
+is a scan. A cart in one value, shown beside it, loses an item.
 """
 import lab
 import riftkv
@@ -27,8 +27,8 @@ carts.converge()
 lab.split()
 add(phone, "milk")
 add(laptop, "tea")
-print("small side:", *items(phone))
-print("large side:", *items(laptop))
+print("minority side:", *items(phone))
+print("majority side:", *items(laptop))
 
 lab.heal()
 carts.converge()

@@ -1,6 +1,6 @@
 // What the examples share: they run against a local cluster of five nodes (`rift cluster up`), and
-// split it into a small side, n1 and n2, and a large one. They call the program `rift` for that.
-// A program of your own needs none of this, only riftkv::Client::connect().
+// split it into a minority side, n1 and n2, and a majority side. They call the program `rift` for
+// that. A program of your own needs none of this, only riftkv::Client::connect().
 #pragma once
 
 #include <cstdio>
@@ -12,33 +12,34 @@
 
 namespace lab {
 
-// Runs a verb of `rift` and returns its output. Ends the example if it fails.
+// Runs a `rift` command and returns its output. Ends the example if it fails.
 inline std::string rift(const std::string& words) {
   std::FILE* pipe = ::popen(("rift " + words).c_str(), "r");
   std::string output;
   for (int c = 0; pipe != nullptr && (c = std::fgetc(pipe)) != EOF;) output += static_cast<char>(c);
   if (pipe != nullptr && ::pclose(pipe) == 0) return output;
-  std::cerr << "`rift " << words << "` has failed. Is rift in PATH, and has `rift cluster up` been run?\n";
+  std::cerr << "`rift " << words << "` failed. Is rift in PATH, and has `rift cluster up` been run?\n";
   std::exit(1);
 }
 
-// A fresh keyspace with a copy on every node. It is dropped when the example ends.
+// A fresh keyspace with a replica on every node. It is dropped when the example ends.
 class Keyspace {
  public:
   Keyspace(const std::string& name, const std::string& mode) : name_("example_" + name) {
     rift("keyspace create " + name_ + " --copies 5 --partitions 1 --mode " + mode);
     if (mode == "ap") return;
     large_side().get("-").or_throw();           // waits for the first leader
-    rift("members transfer " + name_ + " n5");  // puts it on the large side
+    rift("members transfer " + name_ + " n5");  // puts it on the majority side
   }
   ~Keyspace() { (void)!std::system(("{ rift net heal && rift keyspace drop " + name_ + "; } >/dev/null").c_str()); }
   Keyspace(const Keyspace&) = delete;
   Keyspace& operator=(const Keyspace&) = delete;
 
-  // Clients that reach only n1, and only n5. The first does not wait long for what cannot come.
+  // Clients that reach only n1, and only n5. The first has a short deadline, because n1 will lose
+  // its quorum.
   riftkv::Keyspace small_side() const { return at(0, std::chrono::seconds(3)); }
   riftkv::Keyspace large_side() const { return at(4, std::chrono::seconds(20)); }
-  // Waits until all copies agree.
+  // Waits until all replicas agree.
   void converge() const { rift("converge " + name_); }
 
  private:
@@ -56,12 +57,12 @@ class Keyspace {
 
 inline void split() {
   rift("net cut n1,n2 / n3,n4,n5");
-  std::cout << "-- the network is split: n1, n2 | n3, n4, n5\n";
+  std::cout << "-- the network is partitioned: n1, n2 | n3, n4, n5\n";
 }
 
 inline void heal() {
   rift("net heal");
-  std::cout << "-- the network is whole again\n";
+  std::cout << "-- the network is healed\n";
 }
 
 }  // namespace lab

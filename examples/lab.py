@@ -1,8 +1,8 @@
 """What the examples share.
 
-They run against a local cluster of five nodes (`rift cluster up`), and split it into a small side, n1
-and n2, and a large one. They call the program `rift` for that. A program of your own needs none of
-this, only riftkv.connect().
+They run against a local cluster of five nodes (`rift cluster up`), and split it into a minority
+side, n1 and n2, and a majority side. They call the program `rift` for that. A program of your own
+needs none of this, only riftkv.connect().
 """
 import atexit
 import json
@@ -13,15 +13,15 @@ import riftkv
 
 
 def rift(words: str) -> str:
-    """Runs a verb of `rift` and returns its output. Ends the example if it fails."""
+    """Runs a `rift` command and returns its output. Ends the example if it fails."""
     try:
         return subprocess.check_output(["rift", *words.split()], text=True)
     except (OSError, subprocess.CalledProcessError):
-        sys.exit(f"`rift {words}` has failed. Is rift in PATH, and has `rift cluster up` been run?")
+        sys.exit(f"`rift {words}` failed. Is rift in PATH, and has `rift cluster up` been run?")
 
 
 class Keyspace:
-    """A fresh keyspace with a copy on every node. It is dropped when the example ends."""
+    """A fresh keyspace with a replica on every node. It is dropped when the example ends."""
 
     def __init__(self, name: str, mode: str) -> None:
         self._name = f"example_{name}"
@@ -30,10 +30,10 @@ class Keyspace:
         atexit.register(rift, "net heal")
         if mode == "cp":
             self.large_side().get("-")  # waits for the first leader
-            rift(f"members transfer {self._name} n5")  # puts it on the large side
+            rift(f"members transfer {self._name} n5")  # puts it on the majority side
 
     def small_side(self) -> riftkv.Keyspace:
-        """A client that reaches only n1. It does not wait long for what cannot come."""
+        """A client that reaches only n1. It has a short deadline, because n1 will lose its quorum."""
         return self._at(0, deadline=3)
 
     def large_side(self) -> riftkv.Keyspace:
@@ -41,7 +41,7 @@ class Keyspace:
         return self._at(4, deadline=20)
 
     def converge(self) -> None:
-        """Waits until all copies agree."""
+        """Waits until all replicas agree."""
         rift(f"converge {self._name}")
 
     def _at(self, index: int, deadline: float) -> riftkv.Keyspace:
@@ -51,9 +51,9 @@ class Keyspace:
 
 def split() -> None:
     rift("net cut n1,n2 / n3,n4,n5")
-    print("-- the network is split: n1, n2 | n3, n4, n5")
+    print("-- the network is partitioned: n1, n2 | n3, n4, n5")
 
 
 def heal() -> None:
     rift("net heal")
-    print("-- the network is whole again")
+    print("-- the network is healed")

@@ -1,5 +1,5 @@
-// The last item in stock (cp). Two customers want it, one on each side of a split. The small side
-// could read its own stale copy and sell the item again, so it does not sell at all.
+// The last item in stock (cp). Two customers want it, one on each side of a network partition. The
+// minority side could read its stale replica and sell the item again, so it does not sell at all.
 #include "lab.h"
 
 std::string buy(const riftkv::Keyspace& shop, const std::string& item) {
@@ -22,10 +22,10 @@ int main() {
   shop.converge();
 
   lab::split();
-  std::cout << "large side: " << buy(large, "tea") << '\n';
-  std::cout << "small side: its own copy still says " << small.get("tea", {.level = riftkv::Level::one})->number()
+  std::cout << "majority side: " << buy(large, "tea") << '\n';
+  std::cout << "minority side: its replica still says " << small.get("tea", {.level = riftkv::Level::one})->number()
             << '\n';
-  std::cout << "small side: " << buy(small, "tea") << '\n';
+  std::cout << "minority side: " << buy(small, "tea") << '\n';
 
   lab::heal();
   shop.converge();

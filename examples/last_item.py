@@ -1,7 +1,7 @@
 """The last item in stock (cp).
 
-Two customers want it, one on each side of a split. The small side could read its own stale copy and
-sell the item again, so it does not sell at all.
+Two customers want it, one on each side of a network partition. The minority side could read its
+stale replica and sell the item again, so it does not sell at all.
 """
 import lab
 import riftkv
@@ -29,9 +29,9 @@ large.put("tea", "1")
 shop.converge()
 
 lab.split()
-print("large side:", buy(large, "tea"))
-print("small side: its own copy still says", small.get("tea", level=riftkv.Level.ONE).number)
-print("small side:", buy(small, "tea"))
+print("majority side:", buy(large, "tea"))
+print("minority side: its replica still says", small.get("tea", level=riftkv.Level.ONE).number)
+print("minority side:", buy(small, "tea"))
 
 lab.heal()
 shop.converge()

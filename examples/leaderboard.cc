@@ -1,6 +1,6 @@
-// A leaderboard (cp). Only a cp keyspace scans in order, so a key that begins with the missing
-// points puts the best first. A transaction moves a player, so nobody is listed twice. During a
-// split, the small side can still show its last board, at level one.
+// A leaderboard (cp). Only a cp keyspace scans in order, so a key that begins with the inverted
+// score puts the best first. A transaction moves a player, so nobody is listed twice. During a
+// network partition, the minority side can still show its last board, at consistency level ONE.
 #include "lab.h"
 
 std::string rank_key(std::int64_t score, const std::string& player) {
@@ -43,10 +43,10 @@ int main() {
 
   lab::split();
   score(large, "dee", 200);
-  std::cout << "large side:" << top(large) << '\n';
-  std::cout << "small side, stale:" << top(small, riftkv::Level::one) << '\n';
+  std::cout << "majority side:" << top(large) << '\n';
+  std::cout << "minority side, stale:" << top(small, riftkv::Level::one) << '\n';
 
   lab::heal();
   board.converge();
-  std::cout << "small side:" << top(small, riftkv::Level::one) << '\n';
+  std::cout << "minority side:" << top(small, riftkv::Level::one) << '\n';
 }

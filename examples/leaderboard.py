@@ -1,8 +1,8 @@
 """A leaderboard (cp).
 
-Only a cp keyspace scans in order, so a key that begins with the missing points puts the best first.
-A transaction moves a player, so nobody is listed twice. During a split, the small side can still show
-its last board, at level one.
+Only a cp keyspace scans in order, so a key that begins with the inverted score puts the best first.
+A transaction moves a player, so nobody is listed twice. During a network partition, the minority
+side can still show its last board, at consistency level ONE.
 """
 import itertools
 
@@ -40,9 +40,9 @@ board.converge()
 
 lab.split()
 score(large, "dee", 200)
-print("large side:", *top(large))
-print("small side, stale:", *top(small, Level.ONE))
+print("majority side:", *top(large))
+print("minority side, stale:", *top(small, Level.ONE))
 
 lab.heal()
 board.converge()
-print("small side:", *top(small, Level.ONE))
+print("minority side:", *top(small, Level.ONE))

@@ -1,11 +1,11 @@
 // A rate limiter (ap). Each gateway counts in a key that only it writes, and adds all counts up.
-// During a split, each side allows the whole limit. That is better than a cp keyspace, whose small
-// side would turn everybody away. After the split, the sum is right again.
+// During a network partition, each side allows the whole limit. That is better than a cp keyspace,
+// whose minority side would turn everybody away. After the network heals, the sum is right again.
 #include "lab.h"
 
 constexpr std::int64_t limit = 5;
 
-// `window` names the user and the minute. Its keys go away by themselves.
+// `window` names the user and the minute. Its keys expire automatically.
 bool allow(const riftkv::Keyspace& counts, const std::string& window, std::size_t gateway) {
   const std::vector<riftkv::Item> both =
       *counts.multi_get({window + ":0", window + ":1"}, {.level = riftkv::Level::one});
@@ -30,8 +30,8 @@ int main() {
   counts.converge();
 
   lab::split();
-  std::cout << "small side, allowed of 10: " << allowed(small, 0, 10) << '\n';
-  std::cout << "large side, allowed of 10: " << allowed(large, 1, 10) << '\n';
+  std::cout << "minority side, allowed of 10: " << allowed(small, 0, 10) << '\n';
+  std::cout << "majority side, allowed of 10: " << allowed(large, 1, 10) << '\n';
 
   lab::heal();
   counts.converge();

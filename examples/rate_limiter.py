@@ -1,8 +1,8 @@
 """A rate limiter (ap).
 
-Each gateway counts in a key that only it writes, and adds all counts up. During a split, each side
-allows the whole limit. That is better than a cp keyspace, whose small side would turn everybody away.
-After the split, the sum is right again.
+Each gateway counts in a key that only it writes, and adds all counts up. During a network
+partition, each side allows the whole limit. That is better than a cp keyspace, whose minority side
+would turn everybody away. After the network heals, the sum is right again.
 """
 import lab
 import riftkv
@@ -12,7 +12,7 @@ LIMIT = 5
 
 
 def allow(counts: riftkv.Keyspace, window: str, gateway: int) -> bool:
-    """`window` names the user and the minute. Its keys go away by themselves."""
+    """`window` names the user and the minute. Its keys expire automatically."""
     both = counts.multi_get([f"{window}:0", f"{window}:1"], level=Level.ONE)
     if sum(count.number for count in both) >= LIMIT:
         return False
@@ -31,8 +31,8 @@ print(f"the limit is {LIMIT}; allowed of 2:", allowed(large, 1, 2))
 counts.converge()
 
 lab.split()
-print("small side, allowed of 10:", allowed(small, 0, 10))
-print("large side, allowed of 10:", allowed(large, 1, 10))
+print("minority side, allowed of 10:", allowed(small, 0, 10))
+print("majority side, allowed of 10:", allowed(large, 1, 10))
 
 lab.heal()
 counts.converge()

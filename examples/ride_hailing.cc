@@ -1,6 +1,6 @@
-// Ride hailing, with both modes. Positions are ap: an old one is better than none, and the next
-// report replaces it. Assignments are cp: a car must never get two riders. During a split, cars on
-// both sides report, and only the large side hands out rides.
+// Ride hailing, with both modes. Positions are ap: a stale one is better than none, and the next
+// report replaces it. Assignments are cp: a car must never get two riders. During a network
+// partition, cars on both sides report, and only the majority side hands out rides.
 #include "lab.h"
 
 constexpr riftkv::Level one = riftkv::Level::one;
@@ -34,9 +34,9 @@ int main() {
   lab::split();
   small.put("car 1", "12", {.level = one}).or_throw();
   large.put("car 2", "48", {.level = one}).or_throw();
-  std::cout << "both sides have taken a position\n";
-  std::cout << "large side, Ann: " << assign(rides.large_side(), nearest(large, 11), "Ann") << '\n';
-  std::cout << "small side, Bob: " << assign(rides.small_side(), nearest(small, 13), "Bob") << '\n';
+  std::cout << "both sides accepted a position update\n";
+  std::cout << "majority side, Ann: " << assign(rides.large_side(), nearest(large, 11), "Ann") << '\n';
+  std::cout << "minority side, Bob: " << assign(rides.small_side(), nearest(small, 13), "Bob") << '\n';
 
   lab::heal();
   positions.converge();

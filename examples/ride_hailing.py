@@ -1,8 +1,8 @@
 """Ride hailing, with both modes.
 
-Positions are ap: an old one is better than none, and the next report replaces it. Assignments are cp:
-a car must never get two riders. During a split, cars on both sides report, and only the large side
-hands out rides.
+Positions are ap: a stale one is better than none, and the next report replaces it. Assignments are
+cp: a car must never get two riders. During a network partition, cars on both sides report, and only
+the majority side hands out rides.
 """
 import lab
 import riftkv
@@ -35,9 +35,9 @@ positions.converge()
 lab.split()
 small.put("car 1", "12", level=Level.ONE)
 large.put("car 2", "48", level=Level.ONE)
-print("both sides have taken a position")
-print("large side, Ann:", assign(rides.large_side(), nearest(large, 11), "Ann"))
-print("small side, Bob:", assign(rides.small_side(), nearest(small, 13), "Bob"))
+print("both sides accepted a position update")
+print("majority side, Ann:", assign(rides.large_side(), nearest(large, 11), "Ann"))
+print("minority side, Bob:", assign(rides.small_side(), nearest(small, 13), "Bob"))
 
 lab.heal()
 positions.converge()

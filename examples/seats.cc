@@ -1,12 +1,12 @@
-// Seat booking (cp). A party gets all its seats or none, and no seat is sold twice. During a split,
-// the small side cannot book: it cannot know what the other side has sold.
+// Seat booking (cp). A party gets all its seats or none, and no seat is sold twice. During a
+// network partition, the minority side cannot book: it cannot know what the other side has sold.
 #include "lab.h"
 
 riftkv::Answer<riftkv::Committed> book(const riftkv::Keyspace& hall, const std::string& party,
                                        const std::vector<std::string>& seats) {
   riftkv::Txn txn = hall.txn();
   for (const std::string& seat : seats) txn.if_absent(seat).put(seat, party);
-  // The id makes a second click on the button harmless: it gets the answer of the first.
+  // The id makes a second click on the button harmless: it gets the first response.
   return txn.commit({.request_id = "order of " + party});
 }
 
@@ -24,9 +24,9 @@ int main() {
   const auto large = hall.large_side();
 
   lab::split();
-  tell("large side, the Reds", book(large, "Reds", {"A1", "A2"}));
-  tell("large side, the Reds click again", book(large, "Reds", {"A1", "A2"}));
-  tell("small side, the Blues", book(small, "Blues", {"A2", "A3"}));
+  tell("majority side, the Reds", book(large, "Reds", {"A1", "A2"}));
+  tell("majority side, the Reds click again", book(large, "Reds", {"A1", "A2"}));
+  tell("minority side, the Blues", book(small, "Blues", {"A2", "A3"}));
 
   lab::heal();
   hall.converge();

@@ -1,7 +1,7 @@
 """Seat booking (cp).
 
-A party gets all its seats or none, and no seat is sold twice. During a split, the small side cannot
-book: it cannot know what the other side has sold.
+A party gets all its seats or none, and no seat is sold twice. During a network partition, the
+minority side cannot book: it cannot know what the other side has sold.
 """
 import lab
 import riftkv
@@ -12,7 +12,7 @@ def book(hall: riftkv.Keyspace, party: str, seats: list[str]) -> str:
     for seat in seats:
         txn.if_absent(seat).put(seat, party)
     try:
-        # The id makes a second click on the button harmless: it gets the answer of the first.
+        # The id makes a second click on the button harmless: it gets the first response.
         txn.commit(request_id=f"order of {party}")
         return "booked"
     except riftkv.ConditionFailed as failed:
@@ -25,9 +25,9 @@ hall = lab.Keyspace("hall", "cp")
 small, large = hall.small_side(), hall.large_side()
 
 lab.split()
-print("large side, the Reds:", book(large, "Reds", ["A1", "A2"]))
-print("large side, the Reds click again:", book(large, "Reds", ["A1", "A2"]))
-print("small side, the Blues:", book(small, "Blues", ["A2", "A3"]))
+print("majority side, the Reds:", book(large, "Reds", ["A1", "A2"]))
+print("majority side, the Reds click again:", book(large, "Reds", ["A1", "A2"]))
+print("minority side, the Blues:", book(small, "Blues", ["A2", "A3"]))
 
 lab.heal()
 hall.converge()

@@ -1,6 +1,6 @@
-// Login sessions with a time to live (ap). A split must not lock people out, so both sides go on.
-// The price: a logout on one side reaches the other only after the split. The time to live bounds
-// how long a session can be wrong, because every node ends it by itself.
+// Login sessions with a TTL (ap). A network partition must not lock people out, so both sides stay
+// available. The price: a logout on one side reaches the other only after the network heals. The
+// TTL bounds how long a session can be wrong, because every node expires it independently.
 #include <thread>
 
 #include "lab.h"
@@ -24,13 +24,13 @@ int main() {
 
   lab::split();
   log_in(small, "bob", 30min);
-  std::cout << "small side, Bob logs in: " << state(small, "bob") << '\n';
+  std::cout << "minority side, Bob logs in: " << state(small, "bob") << '\n';
   large.del("ann", {.level = riftkv::Level::one}).or_throw();
-  std::cout << "large side, Ann logs out: " << state(large, "ann") << '\n';
-  std::cout << "small side, Ann is still " << state(small, "ann") << '\n';
+  std::cout << "majority side, Ann logs out: " << state(large, "ann") << '\n';
+  std::cout << "minority side, Ann is still " << state(small, "ann") << '\n';
   log_in(small, "guest", 1s);
   while (state(small, "guest") == "signed in") std::this_thread::sleep_for(100ms);
-  std::cout << "small side, a session of one second has ended by itself\n";
+  std::cout << "minority side, a session of one second has expired\n";
 
   lab::heal();
   sessions.converge();

@@ -1,8 +1,8 @@
-"""Login sessions with a time to live (ap).
+"""Login sessions with a TTL (ap).
 
-A split must not lock people out, so both sides go on. The price: a logout on one side reaches the
-other only after the split. The time to live bounds how long a session can be wrong, because every
-node ends it by itself.
+A network partition must not lock people out, so both sides stay available. The price: a logout on
+one side reaches the other only after the network heals. The TTL bounds how long a session can be
+wrong, because every node expires it independently.
 """
 import time
 
@@ -26,14 +26,14 @@ sessions.converge()
 
 lab.split()
 log_in(small, "bob", 1800)
-print("small side, Bob logs in:", state(small, "bob"))
+print("minority side, Bob logs in:", state(small, "bob"))
 large.delete("ann", level=Level.ONE)
-print("large side, Ann logs out:", state(large, "ann"))
-print("small side, Ann is still", state(small, "ann"))
+print("majority side, Ann logs out:", state(large, "ann"))
+print("minority side, Ann is still", state(small, "ann"))
 log_in(small, "guest", 1)
 while state(small, "guest") == "signed in":
     time.sleep(0.1)
-print("small side, a session of one second has ended by itself")
+print("minority side, a session of one second has expired")
 
 lab.heal()
 sessions.converge()

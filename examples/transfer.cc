@@ -1,5 +1,6 @@
-// A money transfer (cp). Ann has 100 and spends 80 on both sides of a split. An ap keyspace would
-// allow both. A cp keyspace serves only the side with a majority, so she cannot overdraw.
+// A money transfer (cp). Ann has 100 and spends 80 on both sides of a network partition. An ap
+// keyspace would allow both. A cp keyspace serves only the side with a majority, so she cannot
+// overdraw.
 #include "lab.h"
 
 std::string transfer(const riftkv::Keyspace& bank, const std::string& from, const std::string& to, int amount) {
@@ -7,10 +8,10 @@ std::string transfer(const riftkv::Keyspace& bank, const std::string& from, cons
     const auto payer = bank.get(from);
     if (!payer.is_done()) return "try again later";
     if (payer->number() < amount) return "not enough money";
-    // `sure` asks the cluster what has become of a commit whose answer was lost.
+    // `sure` asks the cluster for the outcome of a commit whose response was lost.
     const auto moved = bank.txn().if_unchanged(*payer).add(from, -amount).add(to, amount).commit({.sure = true});
     if (moved.is_done()) return "paid";
-    if (moved.is_unknown()) return "unknown: look at the accounts before you repeat it";
+    if (moved.is_unknown()) return "unknown: look at the accounts before you retry";
     if (moved.code() != riftkv::Code::condition_failed) return "try again later";
     // Somebody else has changed the payer's account since the read. Begin again.
   }
@@ -23,8 +24,8 @@ int main() {
   large.put("ann", "100").or_throw();
 
   lab::split();
-  std::cout << "large side, 80 to the baker: " << transfer(large, "ann", "baker", 80) << '\n';
-  std::cout << "small side, 80 to the tailor: " << transfer(small, "ann", "tailor", 80) << '\n';
+  std::cout << "majority side, 80 to the baker: " << transfer(large, "ann", "baker", 80) << '\n';
+  std::cout << "minority side, 80 to the tailor: " << transfer(small, "ann", "tailor", 80) << '\n';
 
   lab::heal();
   accounts.converge();

@@ -1,7 +1,7 @@
 """A money transfer (cp).
 
-Ann has 100 and spends 80 on both sides of a split. An ap keyspace would allow both. A cp keyspace
-serves only the side with a majority, so she cannot overdraw.
+Ann has 100 and spends 80 on both sides of a network partition. An ap keyspace would allow both. A
+cp keyspace serves only the side with a majority, so she cannot overdraw.
 """
 import lab
 import riftkv
@@ -13,7 +13,7 @@ def transfer(bank: riftkv.Keyspace, source: str, target: str, amount: int) -> st
             payer = bank.get(source)
             if payer.number < amount:
                 return "not enough money"
-            # `sure` asks the cluster what has become of a commit whose answer was lost.
+            # `sure` asks the cluster for the outcome of a commit whose response was lost.
             bank.txn().if_unchanged(payer).add(source, -amount).add(target, amount).commit(sure=True)
             return "paid"
         except riftkv.ConditionFailed:
@@ -21,7 +21,7 @@ def transfer(bank: riftkv.Keyspace, source: str, target: str, amount: int) -> st
         except riftkv.NotDone:
             return "try again later"
         except riftkv.Unknown:
-            return "unknown: look at the accounts before you repeat it"
+            return "unknown: look at the accounts before you retry"
 
 
 accounts = lab.Keyspace("bank", "cp")
@@ -29,8 +29,8 @@ small, large = accounts.small_side(), accounts.large_side()
 large.put("ann", "100")
 
 lab.split()
-print("large side, 80 to the baker:", transfer(large, "ann", "baker", 80))
-print("small side, 80 to the tailor:", transfer(small, "ann", "tailor", 80))
+print("majority side, 80 to the baker:", transfer(large, "ann", "baker", 80))
+print("minority side, 80 to the tailor:", transfer(small, "ann", "tailor", 80))
 
 lab.heal()
 accounts.converge()
