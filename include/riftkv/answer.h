@@ -1,5 +1,5 @@
-// Answer<T> is how a call has ended. Call<T> is a call that has not begun: the program chooses how
-// to get its answer.
+// Answer<T> is the result of a call. Call<T> is a call that has not started: the program chooses
+// how to get its answer.
 #pragma once
 
 #include <functional>
@@ -23,7 +23,7 @@ class [[nodiscard]] Answer {
   bool is_done() const { return value_.has_value(); }
   bool is_unknown() const { return outcome() == Outcome::unknown; }
   Code code() const { return error_.code; }
-  const Error& error() const { return error_; }  // of an answer that is done: done, ok
+  const Error& error() const { return error_; }  // if done, its code is ok
   const Receipt& receipt() const { return receipt_; }
 
   // The result. These throw Failure unless the answer is done. Loop over `*call()`, which is a
@@ -37,10 +37,10 @@ class [[nodiscard]] Answer {
   T* operator->() { return &or_throw(); }
   const T* operator->() const { return &or_throw(); }
 
-  // Asks the cluster what has become of a single write to a cp keyspace whose outcome is unknown,
-  // and returns its answer. After `not_done`, no late copy can take effect. Any other answer is
-  // returned as it is, at once. It may stay unknown for good (docs/guides/clients.md), so do not
-  // ask in an endless loop. A deadline of 0 is that of the client. An add() to an ap counter that
+  // Asks the cluster for the result of a single cp write whose outcome is unknown. After
+  // `not_done`, no delayed attempt can take effect. Any other answer is returned unchanged,
+  // immediately. The outcome may stay unknown permanently (docs/guides/clients.md), so do not ask
+  // in an endless loop. A deadline of 0 means the client's default. An add() to an ap counter that
   // has a request id is sent again.
   Answer resolve(Duration deadline = {}) const { return async_resolve(deadline).wait(); }
   Call<T> async_resolve(Duration deadline = {}) const {
@@ -85,7 +85,7 @@ class [[nodiscard]] Call {
     return answer;
   }
   // Calls `done` once, on a thread of the client. It must not block or throw. If the last object of
-  // the client goes away first, the call ends as not done or unknown.
+  // the client is destroyed first, the call ends as not done or unknown.
   void then(Callback done) && {
     std::exchange(start_, {})(done ? std::move(done) : [](const Answer<T>&) {});
   }
@@ -95,7 +95,7 @@ class [[nodiscard]] Call {
     std::move(*this).then([promise](Answer<T> ended) { promise->set_value(std::move(ended)); });
     return answer;
   }
-  // Takes any completion token of Asio, such as asio::use_awaitable. Include <riftkv/asio.h>.
+  // Accepts any Asio completion token, such as asio::use_awaitable. Include <riftkv/asio.h>.
   template <class Token>
   auto with(Token&& token) &&;
 

@@ -17,7 +17,7 @@
 namespace riftkv {
 
 // Cheap to copy, and any number of threads may share one. The connections close when the last
-// client, keyspace, scan, watch or lock goes away. That may happen in a callback too.
+// client, keyspace, scan, watch or lock is destroyed. That may happen in a callback too.
 class Client {
  public:
   // Finds the cluster as `rift` does: RIFT_ENDPOINTS, or else the local cluster that
@@ -32,9 +32,9 @@ class Client {
   static Call<Client> async_connect(const ClientOptions& options);
   static Call<Client> async_connect(std::string_view endpoints);
 
-  // Asks no node. If there is no such keyspace, its calls end with unknown_keyspace.
+  // Sends no request. If there is no such keyspace, its calls end with unknown_keyspace.
   Keyspace keyspace(std::string name) const { return {core_, std::move(name)}; }
-  // Counts the copies that were sent in addition to the first one of each request.
+  // The total number of retries that this client has sent.
   std::uint64_t resends() const;
 
  private:

@@ -1,5 +1,5 @@
 // A keyspace of a cluster, and the calls on its keys. Keys and values are any bytes: keys have at
-// most 4 KiB, values 1 MiB. Every call has an async_ twin, which returns a Call and does not block.
+// most 4 KiB, values 1 MiB. Every call has an async_ form, which returns a Call and does not block.
 #pragma once
 
 #include <cstddef>
@@ -22,7 +22,7 @@ namespace riftkv {
 
 class Deleted {
  public:
-  // cp: whether the key had a value. An ap keyspace cannot tell: there this throws Failure.
+  // cp: whether the key had a value. Throws Failure in an ap keyspace.
   bool existed() const;
 
  private:
@@ -32,7 +32,7 @@ class Deleted {
 
 using Pairs = std::vector<std::pair<std::string, std::string>>;
 using Elements = std::vector<std::string>;
-// Gets the number of pairs that have an answer, on the client's thread.
+// Gets the number of completed pairs, on the client's thread.
 using Progress = std::function<void(std::size_t ended)>;
 
 // Cheap to copy, and any number of threads may share one. It keeps its client alive.
@@ -42,29 +42,28 @@ class Keyspace {
 
   // A read of an absent key is done too: its item is not found().
   Answer<Item> get(std::string_view key, const ReadOptions& options = {}) const;
-  // One item for each key, in their order. cp: the keys of a partition are read at one moment.
+  // One item for each key, in their order. cp: the keys of a partition are read atomically.
   Answer<std::vector<Item>> multi_get(std::vector<std::string> keys, const ReadOptions& options = {}) const;
   Scan scan(std::string_view prefix, const ScanOptions& options = {}) const;
   Scan scan(const Range& range, const ScanOptions& options = {}) const;
 
   Answer<Version> put(std::string_view key, std::string_view value, const WriteOptions& options = {}) const;
   Answer<Deleted> del(std::string_view key, const WriteOptions& options = {}) const;
-  // Puts each pair by itself, in no order and with the deadline for each. Returns their number. It
-  // is done if all are, and not done if none was; Error::unwritten lists the others.
+  // Writes the pairs independently, in any order, each with its own deadline. Returns their number.
+  // It is done if all are, and not done if none was; Error::unwritten lists the others.
   Answer<std::size_t> put_all(Pairs pairs, const WriteOptions& options = {}, Progress progress = {}) const;
 
   // cp, and ap counters: adds to a decimal number, and returns the sum. An absent key counts as 0.
-  // The sum of an ap counter lacks the increments that the answering node has yet to hear of.
+  // The sum of an ap counter includes only the increments that the coordinator has received.
   Answer<std::int64_t> add(std::string_view key, std::int64_t amount, const WriteOptions& options = {}) const;
 
   // ap keyspaces with siblings, where put() adds one more. These two remove the siblings that the
-  // read of `seen` has found. Others stay.
+  // context `seen` covers, and keep concurrent ones.
   Answer<Version> replace(std::string_view key, const Context& seen, std::string_view value,
                           const WriteOptions& options = {}) const;
   Answer<Version> discard(std::string_view key, const Context& seen, const WriteOptions& options = {}) const;
 
-  // ap keyspaces of sets; at most 1,024 elements in a call. An add wins over a remove that had not
-  // seen it.
+  // ap keyspaces of sets; at most 1,024 elements in a call. An add wins over a concurrent remove.
   Answer<Version> add_elements(std::string_view key, const Elements& elements, const WriteOptions& options = {}) const;
   Answer<Version> remove_elements(std::string_view key, const Elements& elements,
                                   const WriteOptions& options = {}) const;
@@ -78,7 +77,7 @@ class Keyspace {
   // Returns how many keys were deleted. It is not atomic: if it ends halfway, its outcome is
   // unknown, and it can be repeated. Only Range::all() deletes everything, not an empty prefix.
   Answer<std::uint64_t> del_range(const Range& range, const WriteOptions& options = {}) const;
-  // When this is done, the watch has begun: it tells every later change.
+  // When this is done, the watch has started and reports every later change.
   Answer<Watch> watch(const Range& range, const WatchOptions& options = {}) const;
   // If another holder has it: not done, condition_failed, and Error::current names the holder.
   Answer<Lock> lock(std::string_view key, const LockOptions& options = {}) const;

@@ -1,4 +1,4 @@
-// The options of a client and of its calls. Write only those that you mean: {.ttl = 10s}.
+// The options of a client and of its calls. Set only those that you need: {.ttl = 10s}.
 #pragma once
 
 #include <array>
@@ -14,8 +14,8 @@
 
 namespace riftkv {
 
-// A short text that needs no memory of its own. The options of calls hold nothing else, because
-// GCC 12 corrupts a std::string in options that are written inside a co_await expression.
+// A short string stored inline. Call options use it because GCC 12 corrupts a std::string in
+// options that are written inside a co_await expression.
 template <std::size_t bytes_max>
 class Text {
  public:
@@ -30,11 +30,10 @@ class Text {
   std::size_t size_ = 0;
 };
 
-// How a call is sent again after a refusal or silence. Whatever this says, a write takes effect at
-// most once.
+// The retry policy for refusals and timeouts. With any policy, a write takes effect at most once.
 struct Retry {
   std::uint32_t attempts_max = 0;  // the first one included; 0: until the deadline
-  // The wait before the second attempt. It doubles up to the maximum, and is shortened at random.
+  // The wait before the second attempt. It doubles up to the maximum, with jitter.
   // A new leader or cluster map ends it.
   Duration back_off_min = std::chrono::milliseconds(10);
   Duration back_off_max = std::chrono::seconds(1);
@@ -44,22 +43,24 @@ struct ClientOptions {
   // Any nodes, as "host:port"; the client discovers the others. If empty: RIFT_ENDPOINTS, or else
   // the local cluster.
   std::vector<std::string> endpoints{};
-  // Talk to the only endpoint, whichever node leads or owns a key. For experiments with a split.
+  // Talk only to the single given endpoint. For network partition experiments.
   bool pinned = false;
-  Duration deadline = std::chrono::seconds(5);  // of connecting, and of calls that set none
+  Duration deadline = std::chrono::seconds(5);  // for connecting, and the default for calls
   Retry retry{};
   // A read returns nothing older than what this client has read or written, whichever node answers.
-  // In ap that holds for get() of the 4,096 keys used last, and may end with token_not_met.
+  // In ap that holds for get() of the 4,096 most recently used keys, and may end with
+  // token_not_met.
   bool read_own = false;
-  // ap: the client picks one node, and asks it for every key that it owns. That saves most of the
-  // nodes' work. If false, all such clients ask the same owner of a key while that one answers.
+  // ap: the client uses one node as coordinator for every key that this node replicates. That saves
+  // most of the nodes' work. If false, all such clients ask the same replica of a key while it is
+  // reachable.
   bool prefers_one_node = true;
-  // For a closed cluster. If empty, they come from RIFT_TLS, and RIFT_TOKEN or RIFT_TOKEN_FILE.
-  std::string tls{};  // a folder with ca.crt; with tls.crt and tls.key, no token is needed
+  // For a secured cluster. If empty, they come from RIFT_TLS, and RIFT_TOKEN or RIFT_TOKEN_FILE.
+  std::string tls{};  // a directory with ca.crt; with tls.crt and tls.key, no token is needed
   std::string token{};
 };
 
-// Here and below, a deadline of 0 is that of the client. A request gets a minute at most.
+// Here and below, a deadline of 0 means the client's default. A request gets a minute at most.
 struct ReadOptions {
   Level level = Level::unspecified;
   Duration deadline{};
@@ -72,10 +73,10 @@ struct WriteOptions {
   std::optional<Retry> retry{};
   Duration ttl{};  // put, cas, add: the key is deleted after this time; 0: never
   // cp: if the outcome is unknown after the client's deadline, or after half of this call's, ask
-  // the cluster for it until the call's deadline. That is a minute unless it is set.
+  // the cluster for it until the call's deadline. That defaults to a minute.
   bool sure = false;
   // cp: writes with the same id and key take effect once, even from another process, and all get
-  // the answer of the first. An id is remembered for an hour, and for two minutes at least.
+  // the first response. An id is remembered for an hour (under load, at least two minutes).
   // ap counters: add() with the same id and key counts once within two minutes.
   Text<256> request_id{};
 };
@@ -85,21 +86,21 @@ struct ScanOptions {
   Duration deadline{};  // for each page
   std::optional<Retry> retry{};
   bool keys_only = false;
-  std::uint32_t page_keys = 0;  // 0: 1,000, which is the most
+  std::uint32_t page_keys = 0;  // 0: the maximum, 1,000
 };
 
 struct WatchOptions {
-  Text<2048> position{};  // go on from here, as an earlier watch has told it; empty: from now
-  Duration deadline{};    // for the beginning
+  Text<2048> position{};  // resume from the position of an earlier watch; empty: from now
+  Duration deadline{};    // for starting the watch
 };
 
 struct LockOptions {
-  Text<256> holder{};  // unique among all that take the lock; empty: a random name
+  Text<256> holder{};  // unique among the lock's clients; empty: a random name
   Duration lease = std::chrono::seconds(10);
-  Duration wait{};  // for another holder to let go; 0: try once
+  Duration wait{};  // for another holder to release it; 0: try once
 };
 
-// Keys in the order of their bytes.
+// A range of keys, in byte order.
 class Range {
  public:
   static Range all();

@@ -1,5 +1,5 @@
 // A scan reads a range page by page, over all partitions. cp: in the order of the keys.
-// ap: in the order of their hashes. The pages together are no snapshot.
+// ap: in the order of their hashes. The pages do not form a snapshot.
 #pragma once
 
 #include <cstddef>
@@ -23,7 +23,8 @@ class [[nodiscard]] Scan {
   Answer<std::vector<Item>> next_page() const { return async_next_page().wait(); }
   Call<std::vector<Item>> async_next_page() const;
 
-  // For a loop over the items. If a page is not done, the loop throws Failure: it never just ends.
+  // For a loop over the items. If a page is not done, the loop throws Failure instead of ending
+  // early.
   class Iterator;
   Iterator begin() const;
   std::default_sentinel_t end() const { return {}; }

@@ -18,13 +18,13 @@ struct Held;
 
 struct Released {};
 
-// A lock that this program has taken. A thread renews its lease until it is released or lost, or
-// until the last copy of this object goes away. A paused program may have lost it without knowing:
-// write what it guards with Txn::if_held().
+// A lock that this program has acquired. A thread renews its lease until it is released or lost, or
+// until the last copy of this object is destroyed. A paused program may have lost it without
+// knowing: guard writes with Txn::if_held().
 class Lock {
  public:
-  std::uint64_t fence() const;  // grows from holder to holder
-  bool is_lost() const;         // true as soon as it is not certain to be held
+  std::uint64_t fence() const;  // the fencing token; increases with each new holder
+  bool is_lost() const;         // true as soon as it may no longer be held
   Answer<Released> release() const { return async_release().wait(); }
   Call<Released> async_release() const;
 
@@ -36,8 +36,9 @@ class Lock {
 
 class Committed {
  public:
-  // The key of a step as that step has left it; they count from 0, without the conditions. Throws
-  // Failure if there is no such step, or if a repeated answer was too large to keep what was read.
+  // The item after a step. Steps are numbered from 0, and conditions do not count. Throws Failure
+  // if there is no such step, or if the commit was retried and its results were too large to be
+  // kept.
   const Item& step(std::size_t index) const;
 
  private:
@@ -45,7 +46,7 @@ class Committed {
   std::vector<Item> steps_;
 };
 
-// If all conditions hold, all steps run as one change. If not, nothing happens, and the answer is
+// If all conditions hold, all steps run atomically. If not, nothing happens, and the answer is
 // that of a failed cas(): not done, condition_failed. All keys must belong to one partition; keys
 // with the same {tag} do. At most 128 conditions and steps.
 class [[nodiscard]] Txn {

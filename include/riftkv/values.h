@@ -24,19 +24,19 @@ using Duration = std::chrono::nanoseconds;
 enum class Outcome : std::uint8_t {
   done,      // it took effect
   not_done,  // it had no effect, and never will
-  unknown,   // it may have taken effect, now or later. Only a write ends so
+  unknown,   // it may have taken effect, now or later. Writes only
 };
 
-// How many copies must confirm a read or write.
+// The consistency level: how many replicas must acknowledge a read or write.
 enum class Level : std::uint8_t {
-  unspecified,  // as the keyspace says
+  unspecified,  // the keyspace's default
   one,
   majority,
   all,
-  any,  // writes in ap keyspaces: one durable copy, even on a node that does not own the key
+  any,  // ap writes: one durable write is enough, even on a fallback replica
 };
 
-// Why a call was not done, or is unknown. docs/reference/README.md explains each.
+// Why a call was not done, or is unknown. docs/reference/errors.md explains each.
 enum class Code : std::uint8_t {
   ok = 0,
   invalid = 1,
@@ -74,10 +74,10 @@ std::string_view to_string(Outcome outcome);
 std::string_view to_string(Level level);
 std::string_view to_string(Code code);
 
-// Names the write that a value comes from. Pass it on as it is.
+// Identifies the write that produced a value. Treat it as opaque.
 class Version {
  public:
-  // cp: grows with every change of the key. For people; conditions take the whole version.
+  // cp: grows with every change of the key. For display; conditions take the whole version.
   std::uint64_t revision() const { return parts_[0]; }
   friend bool operator==(const Version&, const Version&) = default;
 
@@ -86,8 +86,8 @@ class Version {
   std::array<std::uint64_t, 5> parts_{};
 };
 
-// Names the siblings that a read of one key has found. Its bytes may be stored, or given to another
-// process.
+// The causal context: identifies the siblings returned by one read. Its bytes may be stored, or
+// given to another process.
 class Context {
  public:
   Context() = default;
@@ -99,7 +99,7 @@ class Context {
   std::string bytes_;
 };
 
-// A key as a read has found it.
+// The result of reading a key.
 class Item {
  public:
   const std::string& key() const { return key_; }
@@ -109,7 +109,8 @@ class Item {
   const std::string& value() const;
   // Returns `absent` if the key was absent.
   std::string value_or(std::string_view absent) const;
-  // The value as add() reads it: a decimal number, and 0 if absent. Throws Failure if it is none.
+  // The value as add() reads it: a decimal number, and 0 if absent. Throws Failure for other
+  // values.
   std::int64_t number() const;
   const Version& version() const { return version_; }
   // The siblings, the oldest first, or the elements of a set, sorted. Any other key has one value,
@@ -128,19 +129,19 @@ class Item {
   Context context_;
 };
 
-// The evidence for an answer. Nodes are named by their numbers: 3 is n3, and 0 is none.
+// How a request was served. Nodes are given by number: 3 is n3, and 0 is none.
 struct Receipt {
   Level asked = Level::unspecified;
   Level reached = Level::unspecified;
   std::vector<std::uint32_t> acknowledged_by{};
   std::uint32_t served_by = 0;
   std::uint32_t leader = 0;
-  std::optional<Duration> staleness_bound{};  // of a read, where it is proved
-  std::uint32_t hints_left = 0;               // ap: owners that have yet to get the write
+  std::optional<Duration> staleness_bound{};  // of a read, if a bound is known
+  std::uint32_t hints_left = 0;               // ap: replicas with a pending hint
   bool superseded = false;                    // ap: a newer write had won already
-  bool duplicate = false;                     // an earlier copy of the write had taken effect
-  bool degraded = false;                      // less stands behind it than was asked for
-  std::uint32_t attempts = 0;                 // copies that the client has sent
+  bool duplicate = false;                     // an earlier attempt had taken effect
+  bool degraded = false;                      // served below the requested level
+  std::uint32_t attempts = 0;                 // including the first one
 };
 
 struct Error {
@@ -155,13 +156,13 @@ struct Error {
     Outcome outcome = Outcome::not_done;
     Code code = Code::invalid;
   };
-  std::vector<Pair> unwritten{};  // put_all: the pairs that are not known to be written, in order
+  std::vector<Pair> unwritten{};  // put_all: the pairs that were not acknowledged, in order
 
-  // One line for people: "not_done (no_leader): why; hint".
+  // One human-readable line: "not_done (no_leader): why; hint".
   std::string message() const;
 };
 
-// Thrown when a program asks an answer or an item for what it does not have. The calls themselves
+// Thrown when a program accesses a missing result or value. The calls themselves
 // throw nothing, so a program that looks at is_done() and found() first never sees it.
 class Failure : public std::runtime_error {
  public:

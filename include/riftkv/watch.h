@@ -1,5 +1,5 @@
-// A watch tells the changes of a range of a cp keyspace, without a gap or a repetition, whichever
-// nodes fail. The changes of one key are in order; those of different partitions have none.
+// A watch reports the changes of a range of a cp keyspace, without gaps or duplicates, even if
+// nodes fail. The changes of one key are in order; different partitions are unordered.
 #pragma once
 
 #include <cstdint>
@@ -26,23 +26,23 @@ std::string_view to_string(Change::Kind kind);
 
 struct Changes {
   std::vector<Change> events{};
-  // Where the watch stands after these events. Keep it together with what the program has made of
-  // them, and pass it as WatchOptions::position after a restart.
+  // The position after these events. Store it with their effects, and pass it as
+  // WatchOptions::position after a restart.
   std::string position{};
 
   auto begin() const { return events.begin(); }
   auto end() const { return events.end(); }
 };
 
-// Ends when its last copy goes away. One call of next() at a time.
+// Ends when its last copy is destroyed. One call of next() at a time.
 class Watch {
  public:
-  // Returns what has changed, as soon as there is something. If nothing changes within `wait`, the
+  // Returns the next changes as soon as there are any. If nothing changes within `wait`, the
   // answer is done, without events. If it is not done, the watch is over: `compacted` means that
   // the history is gone, so read the state again and watch from now.
   Answer<Changes> next(Duration wait = Duration::max()) const { return async_next(wait).wait(); }
   Call<Changes> async_next(Duration wait = Duration::max()) const;
-  // That of the last answer of next(), or of the beginning.
+  // The position after the last next(), or the starting position.
   std::string position() const;
 
  private:

@@ -201,9 +201,10 @@ void Caller::expire(Open& open, Time now) {
   }
   const bool sent = open.sent > 0;
   // refuse() takes the outcome from the code: unknown for a timeout, not done for not_ready.
-  Response response = refuse(open.id, sent ? Code::timeout : Code::not_ready,
-                             sent ? fmt::format("no answer{} in time ({} sent)", awaited(open), open.sent)
-                                  : "the operation was never sent: no map yet, or too many before it");
+  Response response =
+      refuse(open.id, sent ? Code::timeout : Code::not_ready,
+             sent ? fmt::format("no response{} in time (attempts: {})", awaited(open), open.sent)
+                  : "the request was never sent: the client has no cluster map yet, or too many requests are queued");
   if (open.refusal) response.why += "; last refusal: " + open.refusal->why;
   finish(open, std::move(response), now);
 }
@@ -252,7 +253,7 @@ void Caller::finish(Open& open, Response response, Time now) {
 // nothing happened.
 void Caller::make_unknown(const Open& open, Response& response) {
   if (response.outcome == Outcome::not_done) {
-    response.why = fmt::format("an earlier copy may have been carried out; the last was refused: {}: {}",
+    response.why = fmt::format("an earlier attempt may have taken effect; the last one was refused: {}: {}",
                                to_string(response.code), response.why);
     response.code = open.unknown_code;
   }
@@ -277,7 +278,7 @@ Response Caller::last_refusal(const Open& open) const {
   const bool is_cluster_there = !options_.pinned && map_.heard_at() > open.begun;
   if (open.refusal->code != Code::unreachable || !is_cluster_there) return *open.refusal;
   return refuse(open.id, open.mode == Mode::cp ? Code::no_leader : Code::level_unreachable,
-                "none of the nodes that hold the key can be reached: " + open.refusal->why);
+                "no replica of the key is reachable: " + open.refusal->why);
 }
 
 void Caller::leave_session(Open& open, Outcome outcome) {

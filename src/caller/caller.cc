@@ -102,7 +102,8 @@ void Caller::submit(RequestId id, Operation operation, Time now) {
     completions_.push_back(
         {.id = id, .response = refuse_unasked(id, verb, code, std::move(why)), .op = {}, .attempts = 0});
   };
-  if (operation.verb == Verb::watch) return refuse_now(Code::unsupported, "a watch is no operation: it never ends");
+  if (operation.verb == Verb::watch)
+    return refuse_now(Code::unsupported, "a watch cannot be sent as a single request; use watch()");
   const Duration allowed = operation.deadline > Duration::zero() ? operation.deadline : options_.deadline;
   const std::string request_id = std::move(operation.request_id);
   Open open;
@@ -120,7 +121,7 @@ void Caller::submit(RequestId id, Operation operation, Time now) {
     request.partition = partition_of(request.op->client, sessions_);
   open.bytes = footprint(request);
   if (operations_.size() >= options_.open_max || open_bytes_ + open.bytes > options_.open_bytes_max) {
-    return refuse_now(Code::overloaded, "too much is open in this client");
+    return refuse_now(Code::overloaded, "this client has too many requests or bytes in flight");
   }
   if (const auto valid = validate(request); !valid) return refuse_now(valid.error().code, valid.error().detail);
 
@@ -159,7 +160,7 @@ void Caller::leave_cluster(Time now) {
   queues_.clear();  // no queued operation may start
   while (!operations_.empty()) {
     Open& open = operations_.begin()->second;
-    finish(open, refuse(open.id, Code::not_ready, "the cluster is gone, and another one is at its addresses"), now);
+    finish(open, refuse(open.id, Code::not_ready, "the client's endpoints now belong to a different cluster"), now);
   }
   sends_.clear();
   sessions_.clear();
@@ -221,15 +222,16 @@ void Caller::assign_partition(Open& open, const topology::Keyspace& keyspace, Ti
   if (placed == nullptr && open.request.partition != PartitionId()) {
     return finish(open,
                   refuse(open.id, Code::unknown_keyspace,
-                         fmt::format("{} has no partition {}: it was dropped and created again since that was its own",
+                         fmt::format("{} has no partition {}: the keyspace was dropped and created again",
                                      keyspace.name, open.request.partition.value()),
-                         "begin anew"),
+                         "restart the operation"),
                   now);
   }
   if (placed == nullptr) {
     return finish(open,
                   refuse(open.id, Code::invalid,
-                         fmt::format("name one of the {} partitions of {}", keyspace.partitions.size(), keyspace.name)),
+                         fmt::format("the request must specify one of the {} partitions of {}",
+                                     keyspace.partitions.size(), keyspace.name)),
                   now);
   }
   if (keyspace.mode == Mode::ap && keyspace.merge != topology::Merge::counter && has_request_id(open.request))
@@ -237,10 +239,10 @@ void Caller::assign_partition(Open& open, const topology::Keyspace& keyspace, Ti
   if (keyspace.mode == Mode::ap && open.sure_until != Time()) {
     return finish(open,
                   refuse(open.id, Code::unsupported,
-                         keyspace.name + " is an ap keyspace: no node can tell that a write will never take effect",
+                         keyspace.name + " is an ap keyspace, which cannot resolve the unknown outcome of a write",
                          keyspace.merge == topology::Merge::counter
-                             ? "give the increment a request id and repeat it until it is done, or use a cp keyspace"
-                             : "repeat a write whose outcome is unknown, or use a cp keyspace"),
+                             ? "give the increment a request id and retry until it is done, or use a cp keyspace"
+                             : "retry the write if its outcome is unknown, or use a cp keyspace"),
                   now);
   }
   const PartitionId partition = placed->id;
@@ -327,8 +329,9 @@ void Caller::restart(Open& open, Time now) {
     return dispatch(open, now);
   }
   if (open.attempts.empty()) {
-    Response response = refuse(open.id, Code::dedup_expired,
-                               "this client's window has expired, and a copy may have been executed before");
+    Response response =
+        refuse(open.id, Code::dedup_expired,
+               "this client's deduplication window has expired, and an earlier attempt may have taken effect");
     response.outcome = Outcome::unknown;
     return finish(open, std::move(response), now);
   }

@@ -47,18 +47,19 @@ Result<Scan::Position> Scan::parse_cursor(const std::string& text, const topolog
     if (error == std::errc() && stopped == end && key) {
       if (std::any_of(keyspace.partitions.begin(), keyspace.partitions.end(), is_meant))
         return Position{.partition = PartitionId(partition), .key = Bytes(*key)};
-      return fail(Code::invalid, fmt::format("the cursor is of another life of {}: it was dropped and created again, "
-                                             "begin anew",
-                                             keyspace.name));
+      return fail(Code::invalid,
+                  fmt::format("the cursor is no longer valid because keyspace {} was dropped and created again; "
+                              "restart the scan",
+                              keyspace.name));
     }
   }
-  return fail(Code::invalid, "this is no cursor of a scan; pass on what the page before has given");
+  return fail(Code::invalid, "invalid scan cursor; pass the cursor returned with the previous page");
 }
 
 Result<Scan> Scan::create(ScanRange range, const topology::Keyspace& keyspace) {
   if (range.cursor.empty()) return Scan(std::move(range), keyspace);
   if (keyspace.mode == Mode::cp)
-    return fail(Code::invalid, keyspace.name + " is a cp keyspace: its scan goes on from a key");
+    return fail(Code::invalid, keyspace.name + " is a cp keyspace: continue the scan from a key, not from a cursor");
   Position from = TRY(parse_cursor(range.cursor, keyspace));
   return Scan(std::move(range), keyspace, std::move(from));
 }

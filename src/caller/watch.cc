@@ -69,12 +69,11 @@ Response refuse_stranger(PartitionId stranger, const topology::Keyspace& keyspac
   std::string known;
   for (const topology::Partition& partition : keyspace.partitions)
     known += fmt::format("{}{}", known.empty() ? "" : ", ", partition.id.value());
-  return refuse(
-      {}, Code::invalid,
-      fmt::format("the position names partition {}, and {} has {}: it is of another keyspace, or this one was "
-                  "dropped and created again since",
-                  stranger.value(), keyspace.name, known),
-      "read the state anew, then watch from there");
+  return refuse({}, Code::invalid,
+                fmt::format("the watch position refers to partition {}, but {} has only partition(s) {}: the position "
+                            "is from another keyspace, or this one was dropped and created again",
+                            stranger.value(), keyspace.name, known),
+                "read the current state, then start a new watch");
 }
 
 }  // namespace
@@ -102,8 +101,8 @@ void Watch::observe(const std::shared_ptr<const topology::Catalog>& catalog, Tim
                     Time fetch_begun) {
   if (ended_ || catalog == nullptr) return;
   if (catalog_ && catalog_->cluster != catalog->cluster) {
-    return end(refuse({}, Code::unknown_keyspace, "the cluster is gone, and another one is at its addresses",
-                      "read the state anew, then watch from there"));
+    return end(refuse({}, Code::unknown_keyspace, "the client's endpoints now belong to a different cluster",
+                      "read the current state, then start a new watch"));
   }
   const bool is_older = catalog_ && catalog->epoch < catalog_->epoch;
   if (!is_older) catalog_ = catalog;
@@ -124,7 +123,7 @@ void Watch::observe(const std::shared_ptr<const topology::Catalog>& catalog, Tim
   for (const auto& [partition, stream] : streams_) {
     if (!has(*found, partition)) {
       return end(refuse({}, Code::unknown_keyspace, "the keyspace was dropped and created again",
-                        "read the state anew, then watch from there"));
+                        "read the current state, then start a new watch"));
     }
   }
   for (const topology::Partition& partition : found->partitions) {

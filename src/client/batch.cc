@@ -25,8 +25,10 @@ Answer& worst_of(std::vector<Answer>& answers) {
 
 // A token is a log index of one partition; another partition might never reach it.
 Response refuse_token(std::size_t partitions) {
-  return refuse({}, Code::invalid, fmt::format("a token is of one partition, and this reads {}", partitions),
-                "with ClientOptions::read_own the client keeps a token for each partition by itself");
+  return refuse(
+      {}, Code::invalid,
+      fmt::format("a session token is valid for one partition, but this request reads {} partitions", partitions),
+      "set ClientOptions::read_own, which keeps a token for each partition");
 }
 
 // For each partition, the positions of its keys in the request.
@@ -122,7 +124,7 @@ struct RangeDelete : std::enable_shared_from_this<RangeDelete> {
     // Keys were already deleted, so "not done" would be wrong. So would the code of a refusal: it
     // promises that nothing happened.
     if (!answer.is_done() && deleted > 0) {
-      answer.why = fmt::format("not all of the range: {}: {}", to_string(answer.code), answer.why);
+      answer.why = fmt::format("the range may be partly deleted: {}: {}", to_string(answer.code), answer.why);
       if (took_no_effect(answer.code)) answer.code = Code::timeout;
       answer.outcome = Outcome::unknown;
     }

@@ -62,7 +62,7 @@ Result<std::string> token_of_environment() {
   TRY(check_readable(path, "RIFT_TOKEN_FILE"));
   std::string text(4 * token_bytes_max, '\0');
   std::ifstream(path).read(text.data(), std::ssize(text));
-  if (only_token(text).empty()) return fail(Code::invalid, path + " (RIFT_TOKEN_FILE) holds no token");
+  if (only_token(text).empty()) return fail(Code::invalid, path + " (RIFT_TOKEN_FILE) contains no token");
   return text;
 }
 
@@ -76,13 +76,13 @@ Result<Dialer> Dialer::create(Credentials credentials) {
   }
   dialer.token_ = only_token(credentials.token);
   if (dialer.token_.size() > token_bytes_max)
-    return fail(Code::invalid, "this is too long for a token; `rift auth add` prints one");
+    return fail(Code::invalid, "the access token is too long; use the token printed by `rift auth add`");
   const TlsFolder folder{credentials.tls};
   if (!folder.is_set()) return dialer;
-  TRY(check_readable(folder.authority(), "the authority in the TLS folder"));
+  TRY(check_readable(folder.authority(), "the CA certificate in the TLS directory"));
   if (::access(folder.certificate().c_str(), F_OK) == 0) {
-    TRY(check_readable(folder.certificate(), "the certificate in the TLS folder"));
-    TRY(check_readable(folder.key(), "the key of the certificate"));
+    TRY(check_readable(folder.certificate(), "the certificate in the TLS directory"));
+    TRY(check_readable(folder.key(), "the certificate's private key"));
   }
   if (rpc::has_expired(folder.authority()))
     return fail(Code::invalid, "the CA certificate " + folder.authority() + " has expired");

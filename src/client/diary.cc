@@ -222,7 +222,7 @@ void Diary::write(const std::string& lines) {
   if (has_failed_) return;
   has_failed_ = ::write(fd_, lines.data(), lines.size()) != static_cast<ssize_t>(lines.size());
   if (has_failed_)
-    std::fprintf(stderr, "rift: RIFT_HISTORY ends here, it cannot be written: %s\n", std::strerror(errno));
+    std::fprintf(stderr, "rift: cannot write to RIFT_HISTORY, so recording has stopped: %s\n", std::strerror(errno));
 }
 
 }  // namespace rift::client

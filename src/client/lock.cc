@@ -134,7 +134,7 @@ class HeldLock::Impl {
         return lose(answer.is_done() ? not_renewed() : std::move(answer));
       }
     }
-    static Response not_renewed() { return refuse({}, Code::timeout, "it could not be kept alive in time"); }
+    static Response not_renewed() { return refuse({}, Code::timeout, "the lock's lease could not be renewed in time"); }
     // Sleeps for a third of the lease, or half of the rest if that is less. Returns true when the
     // lock was released.
     bool sleep_unless_released() {
@@ -219,7 +219,8 @@ HeldLock::Taken HeldLock::take(Client& client, std::string keyspace, std::string
       if (answer.op) (void)client.resolve(keyspace, key, *answer.op);
       const Answer freed = client.execute(operation_of(Verb::unlock, keyspace, key, options));
       if (is_late) {
-        static_cast<Response&>(answer) = refuse({}, Code::timeout, "the answer came when the lease had run out");
+        static_cast<Response&>(answer) =
+            refuse({}, Code::timeout, "the lock's lease expired before the response arrived");
         answer.outcome = freed.is_done() || freed.code == Code::condition_failed ? Outcome::not_done : Outcome::unknown;
       }
     }
@@ -243,7 +244,7 @@ Answer HeldLock::release() {
   auto answer = impl_->release();
   if (answer) return std::move(*answer);
   Answer lost;
-  static_cast<Response&>(lost) = refuse({}, Code::condition_failed, "the lock was not held any more");
+  static_cast<Response&>(lost) = refuse({}, Code::condition_failed, "the lock was no longer held");
   return lost;
 }
 

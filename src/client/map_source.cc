@@ -23,7 +23,7 @@ MapSource::Question MapSource::next(const topology::Catalog* own) {
 }
 
 Result<topology::Catalog> MapSource::check(Result<topology::Catalog> map, const topology::Catalog* own, Time now) {
-  if (map && map->members.empty()) map = fail(Code::not_ready, "the cluster is not founded yet");
+  if (map && map->members.empty()) map = fail(Code::not_ready, "the cluster is not bootstrapped yet");
   map = reject_other_cluster(std::move(map), own, now);
   if (map) {
     deadline_ = deadline_min;
@@ -46,7 +46,7 @@ Result<topology::Catalog> MapSource::reject_other_cluster(Result<topology::Catal
   // Do not count a timeout before the longest deadline was tried: the node may be far away.
   if (map || map.error().code != Code::timeout || deadline_ == deadline_max) home_.miss(asked_, now);
   if (!map || home_.is_gone(addresses(own), now)) return map;
-  return fail(Code::not_ready, "a node of another cluster answers at this address");
+  return fail(Code::not_ready, "the node at this address belongs to another cluster");
 }
 
 std::vector<std::string> MapSource::addresses(const topology::Catalog* own) const {

@@ -39,7 +39,7 @@ class Waiter {
 };
 
 Response no_address(const caller::Send& one) {
-  return refuse(one.request.id, Code::unreachable, "the map has no address for " + to_string(one.node));
+  return refuse(one.request.id, Code::unreachable, "the cluster map has no address for " + to_string(one.node));
 }
 
 }  // namespace
@@ -168,8 +168,9 @@ Answer Runner::wait(const std::function<void(Client::Callback)>& start) {
 }
 
 Response Runner::refuse_to_wait() {
-  return refuse({}, Code::invalid, "in_callback: a callback must not wait for its own client, whose thread it runs on",
-                "start the call with a callback of its own, or make it on another thread");
+  return refuse({}, Code::invalid,
+                "in_callback: a callback cannot make a blocking call, because it runs on the client's thread",
+                "make the call asynchronously, or from another thread");
 }
 
 Response Runner::closing() { return refuse({}, Code::not_ready, "the client is closing"); }

@@ -79,8 +79,8 @@ void Stream::expire(Time now) {
   std::vector<Response> expired;
   for (const Waiting& waiting : waiting_) {
     if (!is_over(waiting)) continue;
-    expired.push_back(
-        refusal(waiting.send.request.id, Code::unreachable, "not sent in time: no connection, or too much in flight"));
+    expired.push_back(refusal(waiting.send.request.id, Code::unreachable,
+                              "request not sent in time: no connection, or too many requests in flight"));
   }
   if (expired.empty()) return;
   std::erase_if(waiting_, is_over);
@@ -90,7 +90,7 @@ void Stream::expire(Time now) {
 void Stream::renew(std::shared_ptr<grpc::Channel> channel) {
   channel_ = std::move(channel);
   if (call_ != nullptr) break_off();
-  refuse_waiting("the connection was given up; not sent");
+  refuse_waiting("the client closed the connection; the request was not sent");
 }
 
 void Stream::close() {
@@ -247,15 +247,15 @@ void Stream::break_off() {
   for (const auto& [id, sent] : sent_) {
     const bool was_taken = !call_->taken || sent.batch <= *call_->taken;
     answers.push_back(
-        was_taken ? refusal(RequestId(id), Code::disconnected, "the connection broke before the answer came")
-                  : refusal(RequestId(id), Code::not_ready, "the node is stopping, and has not taken this request"));
+        was_taken ? refusal(RequestId(id), Code::disconnected, "the connection broke before the response arrived")
+                  : refusal(RequestId(id), Code::not_ready, "the node is stopping and did not accept this request"));
   }
   sent_.clear();
   sent_bytes_ = 0;
   line_ = {};
   cancels_.clear();
   if (!answers.empty()) listener_.deliver(std::move(answers));
-  refuse_waiting(was_open ? "the connection broke; not sent" : "no connection");
+  refuse_waiting(was_open ? "the connection broke; the request was not sent" : "no connection");
 }
 
 void Stream::refuse_waiting(const std::string& why) {

@@ -25,7 +25,7 @@ void Waits::cut_short(RequestId id, Time now) {
 
 void Waits::asking(const std::string& address) {
   asked_ = address;
-  errors_.try_emplace(address, Error{Code::unreachable, "no answer"});
+  errors_.try_emplace(address, Error{Code::unreachable, "no response"});
 }
 
 // A node's answer says more than its later silence.
@@ -79,7 +79,7 @@ Response Waits::no_map() const {
     if (!is_silence(error.code)) code = error.code;
     why += (why.empty() ? "" : "; ") + address + ": " + error.detail;
   }
-  Response response = refuse({}, code, why.empty() ? "no node was asked in time" : why);
+  Response response = refuse({}, code, why.empty() ? "the deadline passed before any node was contacted" : why);
   response.outcome = Outcome::not_done;
   return response;
 }

@@ -27,9 +27,8 @@ void Doubt::ask(rift::client::Runner& runner, Duration deadline, rift::Client::C
   };
   const Duration left = ask_until - rift::steady_now();
   if (left <= Duration::zero()) {
-    return runner.answer(
-        rift::refuse({}, rift::Code::dedup_expired, "the write is too old to be sent again without a risk"),
-        keep_unknown);
+    return runner.answer(rift::refuse({}, rift::Code::dedup_expired, "the write is too old to retry safely"),
+                         keep_unknown);
   }
   rift::caller::Operation operation = question;
   operation.deadline = std::min(deadline > Duration::zero() ? deadline : runner.deadline(), left);

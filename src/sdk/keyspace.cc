@@ -81,8 +81,8 @@ struct Loading {
     const auto refused = std::count_if(unwritten.begin(), unwritten.end(),
                                        [](const Error::Pair& pair) { return pair.outcome == Outcome::not_done; });
     error.outcome = static_cast<std::size_t>(refused) == pairs.size() ? Outcome::not_done : Outcome::unknown;
-    error.why = fmt::format("{} of {} pairs are not known to be written; the first: {}", unwritten.size(), pairs.size(),
-                            error.why);
+    error.why =
+        fmt::format("{} of {} pairs were not acknowledged; first error: {}", unwritten.size(), pairs.size(), error.why);
     return Access::failed<std::size_t>(std::move(error));
   }
 };
@@ -156,8 +156,8 @@ Call<Version> Keyspace::async_replace(std::string_view key, const Context& seen,
 Call<Version> Keyspace::async_discard(std::string_view key, const Context& seen, const WriteOptions& options) const {
   // Without a context, the delete would remove values that the program has never read.
   if (seen.bytes().empty()) {
-    return Access::refused<Version>(core_, {.why = "the context is empty: its read has found no siblings",
-                                            .hint = "del() removes whatever the key holds"});
+    return Access::refused<Version>(core_, {.why = "the causal context is empty, because the read found no siblings",
+                                            .hint = "use del() to delete all values of the key"});
   }
   const Operation del = on_key(write_of(*core_, name_, options), Verb::del, key);
   return write_call<Version>(core_, with_context(del, seen), version_in);
@@ -192,11 +192,12 @@ Call<std::uint64_t> Keyspace::async_del_range(const Range& range, const WriteOpt
   const Access::Keys keys = Access::keys(range);
   if (keys.is_all_by_mistake)
     return Access::refused<Count>(
-        core_, {.why = "an empty prefix would delete every key", .hint = "say Range::all() if that is meant"});
+        core_, {.why = "an empty prefix would delete every key", .hint = "use Range::all() to delete all keys"});
   if (options.sure || !options.request_id.view().empty()) {
-    return Access::refused<Count>(core_, {.code = Code::unsupported,
-                                          .why = "del_range is many writes: it cannot be sure, or have a request id",
-                                          .hint = "repeat it until it is done"});
+    return Access::refused<Count>(core_,
+                                  {.code = Code::unsupported,
+                                   .why = "del_range is not atomic, so it supports neither `sure` nor a request id",
+                                   .hint = "retry the call until it is done"});
   }
   return Access::call<Count>(
       core_, [&runner = core_->runner(), pattern = write_of(*core_, name_, options), keys](Call<Count>::Callback done) {

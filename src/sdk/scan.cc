@@ -49,7 +49,7 @@ bool Scan::is_over() const { return state_->is_over; }
 Call<Page> Scan::async_next_page() const {
   return Access::call<Page>(core_, [core = core_, state = state_](Call<Page>::Callback done) {
     if (state->is_reading.exchange(true))
-      return Access::refused<Page>(core, {.why = "a page of this scan is being read already"}).then(std::move(done));
+      return Access::refused<Page>(core, {.why = "a page of this scan is already being read"}).then(std::move(done));
     const rift::client::Batch batch(core->runner(), state->pattern);
     const auto take = [state, done = std::move(done)](const rift::Answer& from) { done(state->take(from)); };
     if (state->scan) return rift::client::next_page(batch, *state->scan, take);

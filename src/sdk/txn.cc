@@ -114,7 +114,7 @@ Txn& Txn::if_exists(std::string_view key) {
 Txn& Txn::if_held(const Lock& lock) {
   const detail::Held& held = Access::held(lock);
   if (held.keyspace != draft_->keyspace)
-    draft_->mistake = Error{.why = "the lock is of another keyspace: " + held.keyspace};
+    draft_->mistake = Error{.why = "the lock belongs to another keyspace: " + held.keyspace};
   draft_->compare(held.key, {.kind = Kind::created, .version = lock.fence(), .value = {}});
   return *this;
 }
@@ -142,8 +142,8 @@ Call<Committed> Txn::async_commit(const WriteOptions& options) const {
   const Draft& built = *draft_;
   if (built.mistake) return Access::refused<Committed>(built.core, *built.mistake);
   if (options.ttl != Duration::zero())
-    return Access::refused<Committed>(
-        built.core, {.why = "a transaction has no time to live", .hint = "give it to its put() or add()"});
+    return Access::refused<Committed>(built.core, {.why = "commit() does not accept a TTL",
+                                                   .hint = "set the TTL on the transaction's put() or add()"});
   rift::Request request;
   request.verb = Verb::txn;
   request.key = rift::first_key(built.operands);
@@ -162,7 +162,7 @@ Call<Committed> Txn::async_commit(const WriteOptions& options) const {
 // Locks have a thread each for their lease, and wait on threads of their own too.
 Call<Lock> Keyspace::async_lock(std::string_view key, const LockOptions& options) const {
   if (options.holder.is_too_long())
-    return Access::refused<Lock>(core_, {.code = Code::too_large, .why = "the name of the holder is too long"});
+    return Access::refused<Lock>(core_, {.code = Code::too_large, .why = "the lock holder's name is too long"});
   rift::LockOptions wanted{.holder = std::string(options.holder.view()), .lease = options.lease, .wait = options.wait};
   if (wanted.holder.empty()) {
     std::random_device random;

@@ -42,12 +42,12 @@ std::string Error::message() const {
 }
 
 const std::string& Item::value() const {
-  if (!found_) raise_no_value(fmt::format("the key '{}' is absent", key_), "ask found() first, or use value_or()");
+  if (!found_) raise_no_value(fmt::format("the key '{}' is absent", key_), "check found() first, or use value_or()");
   if (!values_.empty()) {
     const std::string what = context_.bytes().empty() ? "a set" : fmt::format("{} siblings", values_.size());
     raise_no_value(fmt::format("the key '{}' holds {}, not one value", key_, what), "use values()");
   }
-  if (!value_) raise_no_value(fmt::format("the value of '{}' was not read", key_), "get the key");
+  if (!value_) raise_no_value(fmt::format("the value of '{}' was not read", key_), "read it with get()");
   return *value_;
 }
 
@@ -64,19 +64,21 @@ std::int64_t Item::number() const {
   std::int64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error != std::errc() || end != text.data() + text.size())
-    raise_no_value(fmt::format("the key '{}' holds no decimal number of 64 bits", key_), "use value()");
+    raise_no_value(fmt::format("the key '{}' does not hold a 64-bit decimal integer", key_), "use value()");
   return number;
 }
 
 bool Deleted::existed() const {
-  if (!existed_) raise_no_value("an ap keyspace does not tell whether a deleted key had a value", "get it before");
+  if (!existed_) raise_no_value("an ap keyspace does not report whether a deleted key existed", "read the key first");
   return *existed_;
 }
 
 const Item& Committed::step(std::size_t index) const {
-  if (steps_.empty()) raise_no_value("the transaction is done, but its answer has no steps", "get the keys");
+  if (steps_.empty())
+    raise_no_value("the transaction committed, but the response has no step results", "read the keys with get()");
   if (index >= steps_.size())
-    raise_no_value(fmt::format("no step {} in {} steps", index, steps_.size()), "they count from 0");
+    raise_no_value(fmt::format("step {} is out of range: the transaction has {} steps", index, steps_.size()),
+                   "steps are numbered from 0");
   return steps_[index];
 }
 
@@ -98,7 +100,7 @@ void raise(Error error) { throw Failure(std::move(error)); }
 std::optional<Error> refusal_to_wait(const Core* core) {
   if (core == nullptr || !core->runner().is_in_callback()) return std::nullopt;
   return Error{.code = Code::in_callback,
-               .why = "a callback must not wait for its own client, whose thread it runs on",
+               .why = "a callback cannot make a blocking call, because it runs on the client's thread",
                .hint = "use the async_ form of the call, or make it on another thread"};
 }
 

@@ -34,7 +34,8 @@ class Feed : public std::enable_shared_from_this<Feed> {
     has_begun_ = !range_.resume.empty();
     open();
     wait(has_begun_ ? rift::Time() : until, [self = shared_from_this(), done = std::move(done)] {
-      if (!self->has_begun_) self->end({.code = Code::timeout, .why = "not every partition has answered in time"});
+      if (!self->has_begun_)
+        self->end({.code = Code::timeout, .why = "the watch did not start: some partitions did not respond in time"});
       if (self->error_) return done(Access::failed<Changes>(*self->error_));
       done(Access::done(Changes()));
     });
@@ -42,7 +43,8 @@ class Feed : public std::enable_shared_from_this<Feed> {
   }
 
   void next(rift::Time until, Call<Changes>::Callback done) {
-    if (sleeper_) return done(Access::failed<Changes>({.why = "another call of next() waits for this watch"}));
+    if (sleeper_)
+      return done(Access::failed<Changes>({.why = "another call of next() is already waiting on this watch"}));
     const bool has_news = !waiting_.empty() || error_;
     wait(has_news ? rift::Time() : until, [self = shared_from_this(), done = std::move(done)] { done(self->take()); });
   }

@@ -15,6 +15,7 @@ import pytest
 
 # The tests start programs while clients are open: see "fork" in docs/guides/clients.md.
 os.environ.setdefault("GRPC_ENABLE_FORK_SUPPORT", "0")
+os.environ.pop("RIFT_ENDPOINTS", None)  # the programs of the guide must find the cluster of the test
 
 TOP = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("RIFT_BUILD", TOP / "build/release"))

@@ -30,7 +30,7 @@ def test_the_programs_of_the_guide_run(prefix: Path, fresh: Cluster, tmp_path: P
         folders = f"{folder}:{os.environ.get('PKG_CONFIG_PATH', '')}"
         flags = run("pkg-config", "--cflags", "--libs", "riftkv", env={**os.environ, "PKG_CONFIG_PATH": folders})
         run("g++", "-std=c++20", "hello.cc", *flags.split(), "-o", "hello", cwd=tmp_path)
-    assert run(tmp_path / "hello", fresh.addresses[0]) == GUIDE_PRINTS[program]
+    assert run(tmp_path / "hello", env=fresh.environment) == GUIDE_PRINTS[program]
 
 
 def test_all_packages_have_one_version_and_accept_programs_for_0_1(prefix: Path, tmp_path: Path) -> None:

@@ -55,7 +55,7 @@ def changed(watch: riftkv.Watch, count: int) -> list[bytes]:
 
 
 def test_the_programs_of_the_guide_run(cluster: Cluster) -> None:
-    assert [run(sys.executable, "-c", guide("python", i), cluster.addresses[0]) for i in range(2)] == GUIDE_PRINTS
+    assert [run(sys.executable, "-c", guide("python", i), env=cluster.environment) for i in range(2)] == GUIDE_PRINTS
 
 
 def test_what_a_result_does_not_have_cannot_be_read(client: riftkv.Client) -> None:
@@ -95,7 +95,7 @@ def test_misuse_is_refused_by_name(client: riftkv.Client) -> None:
 
 
 def test_errors_name_the_endpoint() -> None:
-    with pytest.raises(NotDone, match="'127.0.0.1' is no address.*host:port"):
+    with pytest.raises(NotDone, match="'127.0.0.1' is not a valid node address.*host:port"):
         riftkv.connect("127.0.0.1", deadline=3600)
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))

@@ -1,6 +1,6 @@
 """The client of RiftKV. docs/guides/clients.md is its guide; riftkv.aio has the same for asyncio.
 
-    with riftkv.connect("127.0.0.1:7001") as client:
+    with riftkv.connect() as client:
         bank = client.keyspace("bank")
         bank.put("acct:1", "100")
 

@@ -54,7 +54,7 @@ class _Loop:
         # Check before locking: the lock may be held by a thread that only the parent has.
         if os.getpid() != self._process:
             work.close()
-            raise NotDone("invalid", "this client belongs to the process before the fork", "connect again")
+            raise NotDone("invalid", "a client cannot be used after fork()", "connect again in the child process")
         with self._lock:
             if refusal := self._refusal():
                 work.close()
@@ -78,7 +78,7 @@ class _Loop:
         if self._is_closed:
             return closing()
         if threading.current_thread() is self._thread:
-            return NotDone("in_callback", "a callback must not wait for its own client, whose thread it runs on")
+            return NotDone("in_callback", "a callback cannot make a blocking call, because it runs on the client's thread")
         return None
 
     def post(self, work: Callable[[], object]) -> None:
@@ -132,7 +132,7 @@ connect.__doc__ = aio.connect.__doc__
 
 
 class Client:
-    """close() ends its connections. So does the end of its last keyspace, watch or lock."""
+    """A thread-safe client. It disconnects on close(), or when it is garbage-collected."""
 
     def __init__(self, loop: _Loop, client: aio.Client) -> None:
         self._loop = loop
@@ -142,16 +142,16 @@ class Client:
         setattr(self._close, "atexit", False)
 
     def keyspace(self, name: str) -> Keyspace:
-        """Asks no node. If there is no such keyspace, its calls raise NotDone."""
+        """Sends no request. If there is no such keyspace, its calls raise NotDone."""
         return Keyspace(self, self._aio.keyspace(name))
 
     @property
     def resends(self) -> int:
-        """Counts the copies that were sent in addition to the first one of each request."""
+        """The total number of retries that this client has sent."""
         return self._aio.resends
 
     def close(self) -> None:
-        """Open calls end as not done or unknown."""
+        """Calls in flight end as not done or unknown."""
         self._close()
 
     def __enter__(self) -> Client:
@@ -162,7 +162,7 @@ class Client:
 
 
 class Keyspace:
-    """Keys have at most 4 KiB, values 1 MiB. help(riftkv.aio) explains the options of the calls."""
+    """Keys are limited to 4 KiB, values to 1 MiB. help(riftkv.aio) explains the options of the calls."""
 
     def __init__(self, client: Client, keyspace: aio.Keyspace) -> None:
         self._client = client
@@ -233,7 +233,7 @@ class Watch:
         self._client = client
         self._aio = watch
         self._close = weakref.finalize(self, client._loop.post, watch.close)
-        #: That of the last Changes, or of the beginning.
+        #: The position after the last next(), or the starting position.
         self.position = watch.position
 
     @_documented_as(aio.Watch.next)
@@ -264,14 +264,14 @@ class Lock:
         self._aio = lock
         self.keyspace = lock.keyspace
         self.key = lock.key
-        #: Grows from holder to holder.
+        #: The fencing token. It increases with each new holder.
         self.fence = lock.fence
 
     release = _blocking(aio.Lock.release)
 
     @property
     def is_lost(self) -> bool:
-        """True as soon as the lock is not certain to be held."""
+        """True as soon as the lock may no longer be held."""
         return self._aio.is_lost
 
     def __enter__(self) -> Lock:

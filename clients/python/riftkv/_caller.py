@@ -108,7 +108,7 @@ class _Attempts:
             while self._open:
                 if (last := await self._take(None, None)) is not None:
                     return last
-            return self._verdict(refusal("not_ready", "the deadline had passed before anything was sent"))
+            return self._verdict(refusal("not_ready", "the deadline passed before the request was sent"))
         finally:
             back_off.leave(self)
             for task in self._open:
@@ -184,7 +184,7 @@ class _Attempts:
             return reply
         if self._doubt is None and not self._open:
             return self._refusal or otherwise
-        reply = self._doubt or refusal("timeout", "a copy is unanswered", kv.OUTCOME_UNKNOWN)
+        reply = self._doubt or refusal("timeout", "an earlier attempt got no response", kv.OUTCOME_UNKNOWN)
         if self._refusal:
             reply.why += f"; last refusal: {self._refusal.code}: {self._refusal.why}"
         return reply
@@ -215,16 +215,16 @@ class Caller:
         if self.nodes.is_closed:
             raise closing()
         if operation.ByteSize() > MESSAGE_BYTES_MAX // 2:
-            raise NotDone("too_large", f"the request has {operation.ByteSize()} bytes", "a value has at most 1 MiB")
+            raise NotDone("too_large", f"the request is {operation.ByteSize()} bytes long", "values are limited to 1 MiB")
         begun, born = time.monotonic(), boot_time()
         end = self.until(BUDGET_MAX if sure and deadline is None else deadline)
         until = min(self.until(None), (begun + end) / 2) if sure else end
         keyspace = await self.nodes.keyspace(operation.keyspace, until)
         if sure and keyspace.mode != admin.MODE_CP:
-            advice = ("give the increment a request id and repeat it until it is done"
-                      if keyspace.merge == admin.MERGE_COUNTER else "repeat a write whose outcome is unknown")
-            raise NotDone("unsupported", f"{keyspace.name} is an ap keyspace: no node can tell that a write will never "
-                          "take effect", advice + ", or use a cp keyspace")
+            advice = ("give the increment a request id and retry until it is done"
+                      if keyspace.merge == admin.MERGE_COUNTER else "retry the write if its outcome is unknown")
+            raise NotDone("unsupported", f"{keyspace.name} is an ap keyspace, which cannot resolve the unknown "
+                          "outcome of a write", advice + ", or use a cp keyspace")
         has_id = keyspace.mode == admin.MODE_CP and operation.WhichOneof("verb") not in READS
         lane = self._take_lane(operation) if has_id and not operation.request_id else None
         if self._read_own:
@@ -271,7 +271,7 @@ class Caller:
         if write.request_id:
             # Only another copy of the write can tell.
             left = born + BUDGET_MAX - boot_time()
-            reply = refusal("dedup_expired", "the write is too old to be sent again without a risk")
+            reply = refusal("dedup_expired", "the write is too old to retry safely")
             if left > 0:
                 reply = await _Attempts(self, keyspace, write, Retry(), True).run(min(until, time.monotonic() + left))
         else:
@@ -281,7 +281,7 @@ class Caller:
             # The partition has not heard of this lane, and refuses the write from now on.
             # It cannot have forgotten the lane so soon.
             if reply.code == "dedup_expired" and boot_time() - born < REMEMBERED_FOR:
-                reply = refusal("refused", "this operation never happened, and a late copy of it will be refused")
+                reply = refusal("refused", "the write was not applied, and will be rejected if it arrives later")
         if not _is_conclusive(reply):
             reply.outcome = kv.OUTCOME_UNKNOWN
         return reply

@@ -1,4 +1,4 @@
-"""What a client shows to a closed cluster: TLS, and a token or a certificate."""
+"""What a client shows to a secured cluster: TLS, and a token or a certificate."""
 from __future__ import annotations
 
 import binascii

@@ -7,7 +7,7 @@ from riftkv._values import Item
 
 
 class Failure(Exception):
-    """A call was not done, or is unknown. docs/reference/README.md explains each code."""
+    """A call was not done, or is unknown. docs/reference/errors.md explains each code."""
 
     outcome: str
 
@@ -16,7 +16,7 @@ class Failure(Exception):
         self.code = code
         self.why = why
         self.hint = hint
-        #: put_all: by their index, the pairs that are not known to be written.
+        #: put_all: by their index, the pairs that were not acknowledged.
         self.unwritten: dict[int, Failure] = {}
 
     def __str__(self) -> str:
@@ -39,7 +39,7 @@ class ConditionFailed(NotDone):
 
 
 class Unknown(Failure):
-    """The write may take effect, or may have. For some writes, Keyspace.resolve() can tell."""
+    """The write may take effect, or may have. For some writes, Keyspace.resolve() finds out."""
 
     outcome = "unknown"
     _resolve: Callable[[float | None], Awaitable[Any]] | None = None

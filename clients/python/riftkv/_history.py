@@ -165,7 +165,7 @@ class _File:
                     raise OSError("the disk is full")
             except OSError as error:
                 self._fd = None
-                print(f"riftkv: RIFT_HISTORY ends here, it cannot be written: {error}", file=sys.stderr)
+                print(f"riftkv: cannot write to RIFT_HISTORY, so recording has stopped: {error}", file=sys.stderr)
 
 
 @functools.lru_cache(maxsize=None)

@@ -59,6 +59,6 @@ async def load(pairs: list[tuple[bytes, bytes]], put: Callable[[bytes, bytes], A
         return len(pairs)
     first = unwritten[min(unwritten)]
     kind = NotDone if sum(isinstance(one, NotDone) for one in unwritten.values()) == len(pairs) else Unknown
-    whole = kind(first.code, f"{len(unwritten)} of {len(pairs)} pairs are not known to be written; the first: {first.why}")
+    whole = kind(first.code, f"{len(unwritten)} of {len(pairs)} pairs were not acknowledged; first error: {first.why}")
     whole.unwritten = dict(sorted(unwritten.items()))
     raise whole

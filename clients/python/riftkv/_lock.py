@@ -16,9 +16,9 @@ RETRY_INTERVAL = 0.1  # the holder may be another process, so nothing reports it
 
 
 class Lock:
-    """A lock that this program has taken. A task renews its lease until it is released or lost.
+    """A lock that this program has acquired. A task renews its lease until it is released or lost.
 
-    A paused program may have lost it without knowing: write what it guards with Txn.if_held().
+    A paused program may have lost it without knowing: guard writes with Txn.if_held().
     """
 
     def __init__(self, caller: Caller, keyspace: str, key: bytes, holder: str | None, lease: float) -> None:
@@ -29,7 +29,7 @@ class Lock:
         self._renewing: asyncio.Task[None] | None = None
         self.keyspace = keyspace
         self.key = key
-        #: Grows from holder to holder.
+        #: The fencing token. It increases with each new holder.
         self.fence = 0
 
     async def _take(self, wait: float) -> None:
@@ -70,14 +70,14 @@ class Lock:
 
     @property
     def is_lost(self) -> bool:
-        """True as soon as the lock is not certain to be held."""
+        """True as soon as the lock may no longer be held."""
         return boot_time() >= self._held_until
 
     async def release(self) -> None:
-        """Raises ConditionFailed if the lock was not held any more."""
+        """Raises ConditionFailed if the lock was no longer held."""
         self._held_until = 0.0
         if self._renewing is None:  # by now, another lock may have the same holder
-            raise ConditionFailed("condition_failed", "the lock was released before")
+            raise ConditionFailed("condition_failed", "the lock was already released")
         self._renewing.cancel()
         self._renewing = None
         unlock = kv.UnlockOperation(holder=self._holder)

@@ -43,8 +43,8 @@ ADDRESS = re.compile(r"(\[[0-9A-Fa-f:.]+(%\w+)?\]|[^\s:/\[\]]+):(?P<port>[0-9]{1
 def check_endpoint(text: str) -> None:
     match = ADDRESS.fullmatch(text)
     if not match or int(match["port"] or 0) > 65535:
-        raise NotDone("invalid", f"'{text}' is no address of a node",
-                      "write host:port, such as 127.0.0.1:7001 or [::1]:7001")
+        raise NotDone("invalid", f"'{text}' is not a valid node address",
+                      "use host:port, such as 127.0.0.1:7001 or [::1]:7001")
 
 
 def refusal(code: str, why: str, outcome: kv.Outcome = kv.OUTCOME_NOT_DONE) -> kv.Reply:
@@ -66,9 +66,9 @@ def reply_of(address: str, error: Any) -> kv.Reply:
     if status == grpc.StatusCode.PERMISSION_DENIED:
         return refusal("denied", f"{address}: {details.removeprefix('denied: ')}")
     if status == grpc.StatusCode.UNIMPLEMENTED:
-        return refusal("not_ready", f"{address}: this is not the port for clients of a node")
+        return refusal("not_ready", f"{address}: this is not a node's client port")
     if status == grpc.StatusCode.DEADLINE_EXCEEDED:
-        return refusal("timeout", f"{address}: no answer in time", kv.OUTCOME_UNKNOWN)
+        return refusal("timeout", f"{address}: no response in time", kv.OUTCOME_UNKNOWN)
     return refusal("disconnected", f"{address}: {details}", kv.OUTCOME_UNKNOWN)
 
 
@@ -184,7 +184,7 @@ class Nodes:
             for keyspace in self.map.keyspaces:
                 if keyspace.name == name:
                     return keyspace
-        raise NotDone("unknown_keyspace", f"there is no keyspace '{name}'", "`rift keyspace ls` shows them")
+        raise NotDone("unknown_keyspace", f"there is no keyspace '{name}'", "list keyspaces with `rift keyspace ls`")
 
     async def fetch_map(self, until: float) -> None:
         errors: dict[str, kv.Reply] = {}
@@ -212,7 +212,7 @@ class Nodes:
                     errors[address] = reply
             address = self.after(address)
         has_answered = any(reply.code == "not_ready" or ": not_ready: " in reply.why for reply in errors.values())
-        why = "; ".join(reply.why for reply in errors.values()) or "no node was asked in time"
+        why = "; ".join(reply.why for reply in errors.values()) or "the deadline passed before any node was contacted"
         raise NotDone("not_ready" if has_answered else "unreachable", why)
 
     def _take_map(self, fetched: admin.Catalog) -> None:
@@ -228,9 +228,9 @@ class Nodes:
 
     def _why_not(self, fetched: admin.Catalog) -> str:
         if not fetched.members:
-            return "the cluster is not founded yet"
+            return "the cluster is not bootstrapped yet"
         is_other = self.map.members and fetched.cluster != self.map.cluster
-        return "a node of another cluster answers at this address" if is_other else ""
+        return "the node at this address belongs to another cluster" if is_other else ""
 
     async def send(self, address: str, operation: kv.Operation, timeout: float) -> kv.Reply:
         """One copy of a request. An error of gRPC is returned as a reply too."""

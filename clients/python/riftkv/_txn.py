@@ -29,12 +29,12 @@ class Fence(Protocol):
 
 def unchanged(seen: Item) -> kv.Condition:
     if not isinstance(seen, Item):
-        raise TypeError(f"pass the Item that a read has returned, not a {type(seen).__name__}")
+        raise TypeError(f"pass an Item returned by a read, not a {type(seen).__name__}")
     return kv.Condition(version=seen.version.revision) if seen.found else kv.Condition(absent=kv.Absent())
 
 
 class Builder:
-    """If all conditions hold, all steps run as one change. If not, commit() raises ConditionFailed.
+    """If all conditions hold, all steps run atomically. If not, commit() raises ConditionFailed.
 
     All keys must belong to one partition; keys with the same {tag} do. At most 128 conditions and steps.
     """
@@ -72,7 +72,7 @@ class Builder:
 
     def if_held(self: Self, lock: Fence) -> Self:
         if lock.keyspace != self._keyspace:
-            raise NotDone("invalid", f"the lock is of another keyspace: {lock.keyspace}")
+            raise NotDone("invalid", f"the lock belongs to another keyspace: {lock.keyspace}")
         return self._compare(lock.key, kv.Condition(created=lock.fence))
 
     def get(self: Self, key: Data) -> Self:

@@ -22,7 +22,7 @@ def to_bytes(data: Data) -> bytes:
         return data.encode()
     if isinstance(data, (bytes, bytearray, memoryview)):
         return bytes(data)
-    raise TypeError(f"keys and values are str or bytes, not {type(data).__name__}")
+    raise TypeError(f"keys and values must be str or bytes, not {type(data).__name__}")
 
 
 def to_ms(ttl: float | None) -> int:
@@ -30,32 +30,32 @@ def to_ms(ttl: float | None) -> int:
     if ttl is None:
         return 0
     if not 0 < ttl < math.inf:
-        raise ValueError(f"a time to live is a number of seconds above 0, or None, not {ttl}")
+        raise ValueError(f"a TTL must be a positive number of seconds, or None, not {ttl}")
     return min(math.ceil(ttl * 1000), 2**63)
 
 
 class Level(enum.IntEnum):
-    """How many copies must confirm a read or write."""
+    """The consistency level: how many replicas must acknowledge a read or write."""
 
-    UNSPECIFIED = 0  # as the keyspace says
+    UNSPECIFIED = 0  # the keyspace's default
     ONE = 1
     MAJORITY = 2
     ALL = 3
-    ANY = 4  # writes in ap keyspaces: one durable copy, even on a node that does not own the key
+    ANY = 4  # ap writes: one durable write is enough, even on a fallback replica
 
 
 @dataclass(frozen=True)
 class Retry:
-    """How a call is sent again. Whatever this says, a write takes effect at most once."""
+    """The retry policy. With any policy, a write takes effect at most once."""
 
     attempts_max: int = 0  # the first one included; 0: until the deadline
-    back_off_min: float = 0.01  # doubles up to the maximum, and is shortened at random
+    back_off_min: float = 0.01  # doubles up to the maximum, with jitter
     back_off_max: float = 1.0
 
 
 @dataclass(frozen=True)
 class Version:
-    """Names the write that a value comes from. Pass it on as it is."""
+    """Identifies the write that produced a value. Treat it as opaque."""
 
     revision: int = 0  # cp: grows with every change of the key
     _stamp: tuple[int, ...] = field(default=(), repr=False)  # ap
@@ -68,18 +68,18 @@ class Version:
 
 @dataclass(frozen=True)
 class Receipt:
-    """The evidence for an answer. Nodes are named by their numbers: 3 is n3, and 0 is none."""
+    """How a request was served. Nodes are given by number: 3 is n3, and 0 is none."""
 
     asked: Level
     reached: Level
     acknowledged_by: tuple[int, ...]
     served_by: int
     leader: int
-    staleness_bound: float | None  # of a read, where it is proved
-    hints_left: int  # ap: owners that have yet to get the write
+    staleness_bound: float | None  # of a read, if a bound is known
+    hints_left: int  # ap: replicas with a pending hint
     superseded: bool  # ap: a newer write had won already
-    duplicate: bool  # an earlier copy of the write had taken effect
-    degraded: bool  # less stands behind it than was asked for
+    duplicate: bool  # an earlier attempt had taken effect
+    degraded: bool  # served below the requested level
 
     @staticmethod
     def _of(message: kv.Receipt) -> Receipt:
@@ -91,14 +91,14 @@ class Receipt:
 
 @dataclass(frozen=True)
 class Item:
-    """A key as a read has found it. It is true if the key was found."""
+    """The result of reading a key. It is true if the key was found."""
 
     key: bytes
     found: bool
     _value: bytes | None
     version: Version
     receipt: Receipt = field(repr=False, compare=False)
-    #: Names the siblings that were found, for put() and delete(). Empty in other keyspaces.
+    #: The causal context of the siblings, for put() and delete(). Empty in other keyspaces.
     context: bytes = field(default=b"", repr=False)
     _values: tuple[bytes, ...] = ()  # instead of _value: a set, or several siblings
 
@@ -116,12 +116,12 @@ class Item:
     def value(self) -> bytes:
         """Raises NoValue if the key was absent, if only keys were read, or if it holds a set or several siblings."""
         if not self.found:
-            raise NoValue(f"the key {self.key!r} is absent; ask `found` first, or use value_or()")
+            raise NoValue(f"the key {self.key!r} is absent; check `found` first, or use value_or()")
         if self._values:
             what = f"{len(self._values)} siblings" if self.context else "a set"
             raise NoValue(f"the key {self.key!r} holds {what}, not one value; use `values`")
         if self._value is None:
-            raise NoValue(f"the value of {self.key!r} was not read; get the key")
+            raise NoValue(f"the value of {self.key!r} was not read; read it with get()")
         return self._value
 
     @property
@@ -144,7 +144,7 @@ class Item:
         """The value as add() reads it: a decimal number, and 0 if the key is absent."""
         digits = self.value_or(b"0")
         if not re.fullmatch(rb"-?[0-9]+", digits):
-            raise NoValue(f"the key {self.key!r} holds no decimal number; use `value`")
+            raise NoValue(f"the key {self.key!r} does not hold a decimal integer; use `value`")
         return int(digits)
 
 
@@ -161,9 +161,9 @@ class Deleted:
 
     @property
     def existed(self) -> bool:
-        """cp: whether the key had a value. ap cannot tell, and raises NoValue."""
+        """cp: whether the key had a value. Raises NoValue in an ap keyspace."""
         if self._existed is None:
-            raise NoValue("an ap keyspace does not tell whether a deleted key had a value; get it before")
+            raise NoValue("an ap keyspace does not report whether a deleted key existed; read the key first")
         return self._existed
 
 
@@ -173,9 +173,9 @@ class Committed:
     receipt: Receipt
 
     def step(self, index: int) -> Item:
-        """The key of a step as that step has left it; they count from 0, without the conditions."""
+        """The item after a step. Steps are numbered from 0, and conditions do not count."""
         if not self._steps:
-            raise NoValue("the transaction is done, but its answer has no steps; get the keys")
+            raise NoValue("the transaction committed, but the response has no step results; read the keys with get()")
         return self._steps[index]
 
 
@@ -195,7 +195,7 @@ class Changes:
 
 @dataclass(frozen=True)
 class Range:
-    """Keys in the order of their bytes. Make one with the functions below."""
+    """A range of keys, in byte order. Make one with the functions below."""
 
     _first: bytes
     _end: bytes  # empty: the end of the keyspace

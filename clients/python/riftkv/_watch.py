@@ -32,9 +32,9 @@ def _changes(reply: kv.Reply) -> list[Change]:
 
 
 class Watch:
-    """The changes of a range, without a gap or a repetition, whichever nodes fail.
+    """The changes of a range, without gaps or duplicates, even if nodes fail.
 
-    The changes of one key are in order; those of different partitions have none. A loop over the watch
+    The changes of one key are in order; different partitions are unordered. A loop over the watch
     gives Changes. One call of next() at a time.
     """
 
@@ -46,22 +46,22 @@ class Watch:
         self._stream: Stream | None = None
         self._reading: asyncio.Task[kv.Reply] | None = None  # outlives a next() whose wait has ended
         self._failures = 0  # in a row
-        self._last_failure = "no answer"
+        self._last_failure = "no response"
         self._ended: NotDone | None = None
-        #: That of the last Changes, or of the beginning.
+        #: The position after the last next(), or the starting position.
         self.position = position
 
     async def _begin(self, until: float) -> None:
         try:
             while not self.position:
                 if await self._reply(until) is None:
-                    raise NotDone("timeout", f"the watch has not begun in time: {self._last_failure}")
+                    raise NotDone("timeout", f"the watch did not start in time: {self._last_failure}")
         except BaseException:
             self.close()
             raise
 
     async def next(self, wait: float = math.inf) -> Changes:
-        """Returns what has changed, as soon as there is something; without events after `wait`.
+        """Returns the next changes as soon as there are any; without events after `wait`.
 
         NotDone ends the watch. `compacted` means that the history is gone: read the state again, and
         watch from now.
@@ -89,7 +89,7 @@ class Watch:
         if not reading.done():
             return None
         if self._reading is not reading:
-            raise NotDone("invalid", "another call of next() waits for this watch")
+            raise NotDone("invalid", "another call of next() is already waiting on this watch")
         self._reading = None
         reply = reading.result()
         if reply.outcome != kv.OUTCOME_DONE:
@@ -108,9 +108,9 @@ class Watch:
                 patience = (SILENCE_MAX if self.position else GREETING_PATIENCE) * (1 + min(rounds, 3))
                 reply = await asyncio.wait_for(self._stream.next(), patience)
             except asyncio.TimeoutError:
-                reply = refusal("timeout", f"{self._address}: no answer in time")
+                reply = refusal("timeout", f"{self._address}: no response in time")
             if reply.outcome == kv.OUTCOME_DONE and not reply.results.next_key:
-                return refusal("unsupported", f"{self._address}: this node is too old to tell the position of a watch")
+                return refusal("unsupported", f"{self._address}: the node's version is too old to report watch positions")
             if reply.outcome == kv.OUTCOME_DONE or reply.code in FINAL:
                 self._failures = 0
                 return reply

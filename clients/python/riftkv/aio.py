@@ -1,17 +1,17 @@
 """The client for asyncio. A client belongs to the event loop that has connected it.
 
-    async with await riftkv.aio.connect("127.0.0.1:7001") as client:
+    async with await riftkv.aio.connect() as client:
         await client.keyspace("bank").put("acct:1", "100")
 
 The options of the calls:
-    level       how many copies must confirm it
-    deadline    in seconds, a minute at most; None: that of the client
-    retry       None: that of the client
-    ttl         the key is deleted after so many seconds
+    level       the consistency level
+    deadline    in seconds, a minute at most; None: the client's default
+    retry       None: the client's default
+    ttl         the key expires after this many seconds
     sure        cp: if the outcome is unknown after the client's deadline, or after half of this call's,
-                ask the cluster for it until the call's deadline. That is a minute unless it is set
+                ask the cluster for it until the call's deadline. That defaults to a minute
     request_id  cp: writes with the same id and key take effect once, even from another process, and all
-                get the answer of the first. An id is remembered for an hour, and two minutes at least.
+                get the first response. An id is remembered for an hour (under load, at least two minutes).
                 ap counters: add() with the same id and key counts once within two minutes
     context     ap with siblings: Item.context of a read. The write removes the siblings that this read has
                 found, and no others
@@ -46,14 +46,14 @@ PAGE_KEYS_MAX = 1000
 async def connect(endpoints: str | Sequence[str] | None = None, *, pinned: bool = False, deadline: float = 5.0,
                   retry: Retry = Retry(), read_own: bool = False, tls: str | os.PathLike[str] | None = None,
                   token: str | None = None) -> Client:
-    """Returns when a node has answered. Else NotDone says what was wrong with each endpoint.
+    """Returns when a node has responded. Otherwise NotDone says why each endpoint failed.
 
     endpoints  any nodes as "host:port", as a list or comma-separated; the client discovers the others.
                Default: RIFT_ENDPOINTS, or else the local cluster (`rift cluster up`, RIFT_CLUSTER)
-    pinned     talk to the only endpoint, whichever node leads or owns a key; for experiments with a split
-    deadline   of connecting, and of calls that set none
-    read_own   get() returns nothing older than this client has seen of the key, for the 4,096 used last
-    tls        for a closed cluster: a folder with ca.crt, and perhaps tls.crt and tls.key; default: RIFT_TLS
+    pinned     talk only to the single given endpoint; for network partition experiments
+    deadline   for connecting, and the default for calls
+    read_own   get() returns nothing older than this client has seen of the key, for the last 4,096 keys
+    tls        for a secured cluster: a directory with ca.crt, optionally tls.crt and tls.key; default: RIFT_TLS
     token      from `rift auth add`; default: RIFT_TOKEN, or the content of RIFT_TOKEN_FILE
     """
     is_local = endpoints is None and not os.environ.get("RIFT_ENDPOINTS")
@@ -63,7 +63,7 @@ async def connect(endpoints: str | Sequence[str] | None = None, *, pinned: bool 
     for address in addresses:
         check_endpoint(address)
     if not addresses or (pinned and len(addresses) > 1):
-        raise NotDone("invalid", "a pinned client has exactly one endpoint" if addresses else "no endpoint to connect to")
+        raise NotDone("invalid", "a pinned client needs exactly one endpoint" if addresses else "no endpoint to connect to")
     nodes = Nodes(addresses, pinned, Credentials(tls, token, is_local))
     try:
         await nodes.fetch_map(time.monotonic() + deadline)
@@ -78,16 +78,16 @@ class Client:
         self._caller = caller
 
     def keyspace(self, name: str) -> Keyspace:
-        """Asks no node. If there is no such keyspace, its calls raise NotDone."""
+        """Sends no request. If there is no such keyspace, its calls raise NotDone."""
         return Keyspace(self._caller, name)
 
     @property
     def resends(self) -> int:
-        """Counts the copies that were sent in addition to the first one of each request."""
+        """The total number of retries that this client has sent."""
         return self._caller.resends
 
     def close(self) -> None:
-        """Open calls end as not done or unknown."""
+        """Calls in flight end as not done or unknown."""
         self._caller.nodes.close()
 
     async def __aenter__(self) -> Client:
@@ -130,7 +130,7 @@ def pairs_of(pairs: Mapping[Any, Any] | Iterable[tuple[Data, Data]]) -> list[tup
 
 
 class Keyspace:
-    """Keys have at most 4 KiB, values 1 MiB. Both are bytes, or text that is stored as UTF-8."""
+    """Keys are limited to 4 KiB, values to 1 MiB. Both are bytes, or text that is stored as UTF-8."""
 
     def __init__(self, caller: Caller, name: str) -> None:
         self._caller = caller
@@ -138,7 +138,7 @@ class Keyspace:
 
     def _operation(self, key: Data, level: Level, request_id: str = "", **verb: Any) -> kv.Operation:
         if not isinstance(level, Level):
-            raise TypeError(f"a level is one of riftkv.Level, such as Level.MAJORITY, not {level!r}")
+            raise TypeError(f"level must be a riftkv.Level, such as Level.MAJORITY, not {level!r}")
         return kv.Operation(keyspace=self.name, key=to_bytes(key), level="LEVEL_" + level.name, request_id=request_id, **verb)
 
     async def get(self, key: Data, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
@@ -152,7 +152,7 @@ class Keyspace:
                         retry: Retry | None = None) -> list[Item]:
         """One item for each key, in their order; 1,024 keys and 1 MiB at most.
 
-        cp: the keys of a partition are read at one moment.
+        cp: the keys of a partition are read atomically.
         """
         if isinstance(keys, (str, bytes)):
             raise TypeError("pass a list of keys")
@@ -184,7 +184,7 @@ class Keyspace:
                    page_keys: int = PAGE_KEYS_MAX) -> AsyncIterator[Item]:
         """The keys of a range or with a prefix. cp: in key order. ap: in hash order.
 
-        The deadline is for each page. The pages together are no snapshot.
+        The deadline is for each page. The pages do not form a snapshot.
         """
         async for page in self.scan_pages(keys, level=level, deadline=deadline, retry=retry, keys_only=keys_only,
                                           page_keys=page_keys):
@@ -202,10 +202,10 @@ class Keyspace:
     async def delete(self, key: Data, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
                      retry: Retry | None = None, sure: bool = False, request_id: str = "",
                      context: bytes | None = None) -> Deleted:
-        """Deletes a key, or only the siblings of `context`. That is done for an absent key too."""
+        """Deletes a key, or only the siblings of `context`. An absent key is not an error."""
         if context == b"":  # the node would remove values that the program has never read
-            raise NotDone("invalid", "the context is empty: its read has found no siblings",
-                          "delete() without a context removes whatever the key holds")
+            raise NotDone("invalid", "the causal context is empty, because the read found no siblings",
+                          "omit the context to delete all values of the key")
         operation = self._operation(key, level, request_id, delete=kv.DeleteOperation(), context=context)
         make = _if_done(operation.key, lambda reply, receipt: Deleted(reply.found if reply.receipt.index else None, receipt))
         return await self._caller.call(operation, make, deadline, retry, sure)
@@ -216,7 +216,7 @@ class Keyspace:
         """Puts the pairs in any order, each with its own deadline. Returns their number.
 
         Raises NotDone if none was written, and Unknown if some may be; `unwritten` lists the others.
-        `progress` gets the number of pairs that have an answer. Without it, a terminal shows that number.
+        `progress` gets the number of completed pairs. Without it, a terminal shows that number.
         """
         listed = pairs_of(pairs)
         await self._caller.nodes.keyspace(self.name, self._caller.until(deadline))
@@ -244,7 +244,7 @@ class Keyspace:
                   request_id: str = "") -> int:
         """cp, and ap counters: adds to a decimal number, and returns the sum. An absent key counts as 0.
 
-        The sum of an ap counter lacks the increments that the answering node has yet to hear of.
+        The sum of an ap counter includes only the increments that the coordinator has received.
         """
         operation = self._operation(key, level, request_id, increment=kv.IncrementOperation(delta=amount, ttl_ms=to_ms(ttl)))
         return await self._caller.call(operation, _if_done(operation.key, _sum), deadline, retry, sure)
@@ -257,7 +257,7 @@ class Keyspace:
 
     async def remove_elements(self, key: Data, elements: Iterable[Data], *, level: Level = Level.UNSPECIFIED,
                               deadline: float | None = None, retry: Retry | None = None) -> Written:
-        """ap sets: removes up to 1,024 elements. An add that the owners have not seen yet stays."""
+        """ap sets: removes up to 1,024 elements. A concurrent add wins."""
         operation = self._operation(key, level, remove=kv.RemoveOperation(elements=_elements_of(elements)))
         return await self._caller.call(operation, _if_done(operation.key, _written), deadline, retry)
 
@@ -275,7 +275,7 @@ class Keyspace:
         if not isinstance(keys, Range):
             raise TypeError("pass a Range, such as Range.prefix('cart:')")
         if keys == Range.prefix(""):
-            raise NotDone("invalid", "an empty prefix would delete every key", "say Range.all() if that is meant")
+            raise NotDone("invalid", "an empty prefix would delete every key", "use Range.all() to delete all keys")
         end = time.monotonic() + (self._caller.deadline if deadline is None else deadline)
         deleted = 0
         try:
@@ -292,13 +292,13 @@ class Keyspace:
         except Failure as failure:
             if isinstance(failure, NotDone) and not deleted:
                 raise
-            raise Unknown("timeout", f"not all of the range: {failure.code}: {failure.why}", "repeat it") from None
+            raise Unknown("timeout", f"the range may be partly deleted: {failure.code}: {failure.why}", "retry") from None
         return deleted
 
     async def watch(self, keys: Data | Range, *, position: str = "", deadline: float | None = None) -> Watch:
         """cp: watches a range or a prefix, from now or from an earlier position.
 
-        When this returns, the watch has begun: it tells every later change.
+        When this returns, the watch has started and reports every later change.
         """
         until = self._caller.until(deadline)
         await self._caller.nodes.keyspace(self.name, until)
@@ -307,18 +307,18 @@ class Keyspace:
         return watch
 
     async def lock(self, key: Data, *, holder: str | None = None, lease: float = 10.0, wait: float = 0.0) -> Lock:
-        """cp: takes a lock. If it is still held after `wait`, ConditionFailed names the holder.
+        """cp: acquires a lock. If it is still held after `wait`, ConditionFailed names the holder.
 
-        `holder` must be unique among all that take the lock; by default it is a random name.
+        `holder` must be unique among the lock's clients; by default it is a random name.
         """
         lock = Lock(self._caller, self.name, to_bytes(key), holder, lease)
         await lock._take(wait)
         return lock
 
     async def resolve(self, unknown: Unknown, *, deadline: float | None = None) -> Any:
-        """cp: asks what has become of a write. Returns or raises what the write would have.
+        """cp: asks for the outcome of an unknown write. Returns or raises what the write would have.
 
-        After NotDone, no late copy can take effect. It raises Unknown again while no leader answers.
+        After NotDone, no delayed attempt can take effect. It raises Unknown again while no leader answers.
         An add() to an ap counter that has a request id is sent again.
         """
         if unknown._resolve is None:

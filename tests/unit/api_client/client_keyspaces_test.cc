@@ -127,7 +127,7 @@ TEST(Client, ARangeThatIsDeletedInPartEndsWithoutTheCodeOfARefusal) {
   const Answer part = client->del_range("bank", "a", "");
   EXPECT_EQ(part.outcome, Outcome::unknown);
   EXPECT_EQ(outcome_of(part.code), Outcome::unknown) << to_string(part.code);
-  EXPECT_EQ(part.why, "not all of the range: unsupported: not here");
+  EXPECT_EQ(part.why, "the range may be partly deleted: unsupported: not here");
   EXPECT_EQ(part.results->deleted, 3U);
   const Answer nothing = client->del_range("bank", "d", "");
   EXPECT_EQ(nothing.outcome, Outcome::not_done);
@@ -146,7 +146,7 @@ TEST(Client, ATokenIsRefusedWhereSeveralPartitionsAreRead) {
                                client->multi_get("wide", {"a", "b", "c", "d", "e", "f"}, {.token = 7})}) {
     EXPECT_EQ(answer.code, Code::invalid);
     EXPECT_EQ(answer.outcome, Outcome::not_done);
-    EXPECT_NE(answer.why.find("a token is of one partition"), std::string::npos) << answer.why;
+    EXPECT_NE(answer.why.find("token is valid for one partition"), std::string::npos) << answer.why;
     EXPECT_NE(answer.hint.find("read_own"), std::string::npos) << answer.hint;
   }
   EXPECT_TRUE(cluster.front().seen().empty());

@@ -32,7 +32,7 @@ TEST(Waits, NameEveryAddressAndPreferAnAnswerToSilence) {
   const auto ended = waits.expire(start + seconds(5));
   ASSERT_EQ(ended.size(), 1U);
   EXPECT_EQ(ended[0].code, Code::not_ready);
-  EXPECT_EQ(ended[0].why, "a:1: not founded; b:1: no answer");
+  EXPECT_EQ(ended[0].why, "a:1: not founded; b:1: no response");
 }
 
 TEST(Waits, ReportSilenceAsNotDone) {

@@ -127,9 +127,9 @@ TEST(CallerScan, T24ACursorOfAnotherLifeOrNoneIsRefused) {
   for (const std::string& hostile : std::vector<std::string>{
            "x", "1", "1.", "1..", "2." + first + ".6b", "1." + first + ".6", "1." + first + ".6g", "1.-1.6b",
            "1.99999999999.6b", "1." + first + "." + std::string(2 * limits::key_bytes_max + 2, 'a')})
-    EXPECT_EQ(told(hostile).rfind("invalid: this is no cursor", 0), 0U) << hostile.substr(0, 40) << told(hostile);
+    EXPECT_EQ(told(hostile).rfind("invalid: invalid scan cursor", 0), 0U) << hostile.substr(0, 40) << told(hostile);
   EXPECT_EQ(told("1.9999.6b"),
-            "invalid: the cursor is of another life of wide: it was dropped and created again, begin anew");
+            "invalid: the cursor is of another life of wide: it was dropped and created again, restart the operation");
   const auto of_cp =
       Scan::create({.keyspace = "wide", .cursor = "1." + first + ".6b"}, *four_partitions().find("wide"));
   ASSERT_FALSE(of_cp);
@@ -171,7 +171,7 @@ TEST(Caller, APartitionOfADroppedKeyspaceIsNotAskedForAgainByNumber) {
   EXPECT_EQ(known.code, Code::unknown_keyspace);
   EXPECT_EQ(known.outcome, Outcome::not_done);
   EXPECT_NE(known.why.find("dropped and created again"), std::string::npos) << known.why;
-  EXPECT_EQ(known.hint, "begin anew");
+  EXPECT_EQ(known.hint, "restart the operation");
   // The caller has the old map, and a node refuses the request.
   World late({}, false);
   late.caller.observe(std::make_shared<const topology::Catalog>(before), late.now);
@@ -180,7 +180,7 @@ TEST(Caller, APartitionOfADroppedKeyspaceIsNotAskedForAgainByNumber) {
   EXPECT_TRUE(late.caller.take_map_request());
   late.caller.observe(map, late.now);
   late.wait();
-  EXPECT_EQ(late.ended().response.hint, "begin anew");
+  EXPECT_EQ(late.ended().response.hint, "restart the operation");
 }
 
 TEST(Caller, ReadsSeeWhatItHasWrittenAndReadBefore) {

@@ -242,10 +242,10 @@ TEST(CallerWatch, APositionOfAnotherKeyspaceIsRefusedByNameAfterALookAtTheNewest
   ASSERT_TRUE(watch.ended().has_value());
   EXPECT_EQ(watch.ended()->code, Code::invalid);
   const std::string& why = watch.ended()->why;
-  EXPECT_NE(why.find("names partition 99"), std::string::npos) << why;
+  EXPECT_NE(why.find("refers to partition 99"), std::string::npos) << why;
   const std::string both = std::to_string(parts[0].id.value()) + ", " + std::to_string(parts[1].id.value());
-  EXPECT_NE(why.find("wide has " + both), std::string::npos) << why;
-  EXPECT_NE(watch.ended()->hint.find("read the state anew"), std::string::npos);
+  EXPECT_NE(why.find("wide has only partition(s) " + both), std::string::npos) << why;
+  EXPECT_NE(watch.ended()->hint.find("read the current state"), std::string::npos);
   EXPECT_TRUE(watch.take_sends().empty());
 }
 
