@@ -86,15 +86,16 @@ void time_reads(Client& client, const std::vector<Read>& reads) {
 }
 
 std::string survival(std::ptrdiff_t margin) {
-  if (margin <= 0) return "stops with the next failure";
-  return margin == 1 ? "survives 1 failure" : fmt::format("survives {} failures", margin);
+  if (margin <= 0) return "tolerates no failures";
+  return margin == 1 ? "tolerates 1 failure" : fmt::format("tolerates {} failures", margin);
 }
 
-// Returns "MAJORITY takes 0.4 ms, is never stale and survives 1 failure".
+// Returns "MAJORITY takes 0.4 ms, is never stale and tolerates 1 failure".
 std::string clause(std::string_view name, const Probe& probe, const std::string& staleness, std::ptrdiff_t margin) {
-  if (!probe.median()) return fmt::format("{} fails now", name);
-  const std::string risk =
-      probe.refused > 0 ? fmt::format("fails now for {} of {} keys", probe.refused, probe.keys) : survival(margin);
+  if (!probe.median()) return fmt::format("{} currently fails", name);
+  const std::string risk = probe.refused > 0
+                               ? fmt::format("currently fails for {} of {} keys", probe.refused, probe.keys)
+                               : survival(margin);
   return fmt::format("{} takes {}{}{} and {}", name, short_time(*probe.median()), staleness.empty() ? "" : ", ",
                      staleness, risk);
 }
@@ -110,7 +111,7 @@ std::string sampled_staleness(const Advice& advice) {
   const auto [least, most] = staleness.staler_than(advice.within);
   const std::string count = least == most ? std::to_string(most) : fmt::format("{} to {}", least, most);
   std::vector<std::string> notes;
-  if (staleness.sampled < samples_min) notes.emplace_back("too few to tell");
+  if (staleness.sampled < samples_min) notes.emplace_back("too few samples");
   if (!unchecked.empty()) notes.push_back(unchecked);
   return fmt::format("was more than {} stale in {} of {} sampled reads{}", short_time(advice.within), count,
                      staleness.sampled, notes.empty() ? "" : fmt::format(" ({})", fmt::join(notes, ", ")));
@@ -118,15 +119,15 @@ std::string sampled_staleness(const Advice& advice) {
 
 std::string proved_staleness(const Advice& advice) {
   const auto proved = std::ranges::count_if(advice.one.stale_bounds, [&](Duration it) { return it <= advice.within; });
-  return fmt::format("was proved at most {} stale in {} of {} reads", short_time(advice.within), proved,
+  return fmt::format("was provably at most {} stale in {} of {} reads", short_time(advice.within), proved,
                      advice.one.latencies.size());
 }
 
 std::string majority_staleness(const topology::Keyspace& keyspace) {
   if (keyspace.mode == Mode::cp || keyspace.atomic) return "is never stale";
-  if (keyspace.sloppy) return "may miss any write during a cut (the keyspace is sloppy)";
+  if (keyspace.sloppy) return "may miss any write during a network partition (sloppy quorum)";
   if (keyspace.write == Level::one) return "may miss writes at ONE (the keyspace's default)";
-  return "sees every write done at MAJORITY";
+  return "sees every write acknowledged at MAJORITY";
 }
 
 std::string clause_of_one(const Advice& advice) {
@@ -166,7 +167,7 @@ std::string sentence_of(const Advice& advice) {
   const bool is_linearizable = keyspace.mode == Mode::cp || keyspace.atomic;
   const std::string all_staleness = is_linearizable   ? "is no fresher"
                                     : keyspace.sloppy ? ""
-                                                      : "sees writes done at ONE too";
+                                                      : "sees writes acknowledged at ONE too";
   return fmt::format("A read of {} at {}; {}; {}.", keyspace.name, clause_of_one(advice),
                      clause("MAJORITY", advice.majority, majority_staleness(keyspace), advice.margins.majority),
                      clause("ALL", advice.all, all_staleness, advice.margins.all));

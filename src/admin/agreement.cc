@@ -38,7 +38,8 @@ Result<std::map<PartitionId, CopyDigest>> digests_of(const topology::Member& mem
   do {
     InspectPage page = TRY(admin.inspect(keyspace.name, cursor, limits::scan_page_keys_max));
     for (const InspectedKey& key : page.keys) add(key, keyspace.mode, digests[key.partition]);
-    if (!page.next.empty() && page.next <= cursor) return rift::fail(Code::corruption, "its pages do not go forward");
+    if (!page.next.empty() && page.next <= cursor)
+      return rift::fail(Code::corruption, "the node returned a page cursor that does not advance");
     cursor = std::move(page.next);
   } while (!cursor.empty());
   return digests;
@@ -81,7 +82,7 @@ Copies read_copies(const topology::Catalog& catalog, const topology::Keyspace& k
   for (const NodeId node : asked) {
     const topology::Member* member = catalog.member(node);
     if (member == nullptr) {
-      copies.silent[node] = "the map does not say where it is";
+      copies.silent[node] = "the node has no address in the cluster map";
       continue;
     }
     const auto digests = digests_of(*member, catalog.cluster, keyspace);

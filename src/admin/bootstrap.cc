@@ -29,7 +29,7 @@ Result<ClusterId> common_cluster(const std::vector<IdentityReply>& nodes) {
   ClusterId known;
   for (const IdentityReply& node : nodes) {
     if (!ids.insert(node.identity.node).second) {
-      return rift::fail(Code::invalid, fmt::format("two nodes call themselves {}", to_string(node.identity.node)));
+      return rift::fail(Code::invalid, fmt::format("two nodes have the ID {}", to_string(node.identity.node)));
     }
     if (node.identity.cluster.is_zero()) continue;
     if (!known.is_zero() && known != node.identity.cluster) {
@@ -54,13 +54,13 @@ std::optional<std::string> why_stranger(const IdentityReply& node, const topolog
   const std::string name = to_string(node.identity.node);
   const topology::Member* known = map.member(node.identity.node);
   if (known == nullptr) {
-    return fmt::format("{} is no member of cluster {}, which was founded without it; `rift members add {}` takes it in",
-                       name, to_string(map.cluster), node.client_address);
+    return fmt::format("{} is not a member of the existing cluster {}; add it with `rift members add {}`", name,
+                       to_string(map.cluster), node.client_address);
   }
   if (known->disk != node.identity.disk) {
     return fmt::format(
-        "{0} is empty, and cluster {1} knows it with another disk: what it voted for and acknowledged "
-        "is gone; `rift members replace {0}` lets it come back with the new one",
+        "{0} is a member of cluster {1}, but its data directory is empty; if its old data is lost, readmit it with "
+        "`rift members replace {0}`",
         name, to_string(map.cluster));
   }
   return std::nullopt;
@@ -73,11 +73,13 @@ std::optional<std::string> why_removed(const IdentityReply& node, const std::opt
   if (member != nullptr && member->state == topology::MemberState::active) return std::nullopt;
   if (member != nullptr && member->state == topology::MemberState::leaving)
     return fmt::format(
-        "{0} is still leaving, and may hold the only copy of some data: keep its folder, and finish with `rift members "
-        "remove {0}`",
+        "{0} is still leaving, and may hold the only copy of some data: keep its data directory, and finish with `rift "
+        "members remove {0}`",
         to_string(node.identity.node));
-  return fmt::format("{0} was removed from the cluster; with an empty data folder `rift members add {1}` takes it in",
-                     to_string(node.identity.node), node.client_address);
+  return fmt::format(
+      "{0} was removed from the cluster; to add it again, start it with an empty data directory and run `rift members "
+      "add {1}`",
+      to_string(node.identity.node), node.client_address);
 }
 
 template <class T>
@@ -130,7 +132,7 @@ struct Asked {
 };
 
 Result<Asked> ask(const std::vector<std::string>& endpoints, const FoundOptions& options) {
-  if (endpoints.empty()) return rift::fail(Code::invalid, "no founding node was named");
+  if (endpoints.empty()) return rift::fail(Code::invalid, "no initial members were specified");
   for (const std::string& endpoint : endpoints) TRY(check_endpoint(endpoint));
   Asked asked;
   for (const std::string& endpoint : endpoints) {
@@ -143,9 +145,9 @@ Result<Asked> ask(const std::vector<std::string>& endpoints, const FoundOptions&
   const bool is_part_founded = founded > 0 && static_cast<std::size_t>(founded) < endpoints.size();
   if (founded > 0) asked.map = TRY(newest_map(endpoints, asked.clients, asked.nodes, options.limit));
   if (options.allow_teaching && asked.map && !asked.map->allow_teaching) {
-    return rift::fail(Code::invalid,
-                      "the cluster was founded without teaching variants, so that nobody who keeps data "
-                      "in it loses some by them; found another one");
+    return rift::fail(
+        Code::invalid,
+        "the cluster was bootstrapped without --allow-teaching, which cannot be enabled later; create a new cluster");
   }
   asked.plan = TRY(plan_founding(asked.nodes, is_part_founded ? asked.map : std::nullopt, random_uuid()));
   if (asked.map && !is_part_founded) asked.moved = with_reported_addresses(*asked.map, asked.nodes);

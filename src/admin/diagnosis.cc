@@ -47,66 +47,68 @@ void examine_ports(Examination it) {
     if (!reply) {
       it.report(
           Severity::problem,
-          fmt::format("{} does not answer at {}: {}", to_string(node), member.client_address, reply.error().detail),
-          "start it, or open that port; if its disk is gone, see docs/guides/operate.md");
+          fmt::format("{} is unreachable at {}: {}", to_string(node), member.client_address, reply.error().detail),
+          "start the node, or open that port; if its data is lost, see docs/guides/operate.md");
       continue;
     }
     if (!reply->status.ready)
       it.report(Severity::problem, fmt::format("{} is not ready: {}", to_string(node), reply->status.not_ready_because),
-                "read its log");
+                "check the node's log");
     std::vector<NodeId> cut_off;
     for (const auto& [other, answer] : it.survey.nodes) {
       if (answer && other != node && std::ranges::count(answer->status.reachable, node) == 0) cut_off.push_back(other);
     }
     if (!cut_off.empty())
       it.report(Severity::problem,
-                fmt::format("{} runs, but is out of reach for {}", to_string(node), names_of(cut_off)),
-                fmt::format("let the nodes reach each other; it listens at {}", member.peer_address));
+                fmt::format("{} is running, but is unreachable from {}", to_string(node), names_of(cut_off)),
+                fmt::format("check the network and firewall for its peer address {}", member.peer_address));
   }
-  it.otherwise(fmt::format("all {} nodes answer, and reach each other", it.nodes.size()));
+  it.otherwise(fmt::format("all {} nodes respond and can reach each other", it.nodes.size()));
 }
 
 void examine_clocks(Examination it) {
   for (const auto& [name, status] : it.nodes) {
     if (status->clock_skew)
-      it.report(Severity::problem,
-                fmt::format("the clock of {} is {}, so it takes no ap writes", name,
-                            topology::to_string(*status->clock_skew)),
-                "run chrony or systemd-timesyncd there");
+      it.report(
+          Severity::problem,
+          fmt::format("the clock of {} is {}, so it refuses ap writes", name, topology::to_string(*status->clock_skew)),
+          "run chrony or systemd-timesyncd on that machine");
   }
-  it.otherwise("no node finds its clock off");
+  it.otherwise("no node reports clock skew");
 }
 
 void examine_disks(Examination it) {
   for (const auto& [name, status] : it.nodes) {
     if (!status->disk || *status->disk == env::Space{}) continue;
-    const std::string room = fmt::format("{} has {} MB free, and keeps {} MB for its own work", name,
+    const std::string room = fmt::format("{} has {} MB free, and reserves {} MB for internal use", name,
                                          status->disk->free_bytes / 1'000'000, status->disk->reserve_bytes / 1'000'000);
     if (status->disk->is_full()) {
-      it.report(Severity::problem, room + ": it refuses puts", "delete keys, or give the disk more room");
+      it.report(Severity::problem, room + ": it refuses puts", "delete keys, or add disk space");
     } else if (status->disk->free_bytes < status->disk->reserve_bytes + free_bytes_advised) {
-      it.report(Severity::warning, room, "give the disk more room before it refuses puts");
+      it.report(Severity::warning, room, "add disk space before the node refuses puts");
     }
   }
-  it.otherwise("every disk has room");
+  it.otherwise("every disk has enough free space");
 }
 
 void examine_limits(Examination it) {
   for (const auto& [name, status] : it.nodes) {
     const std::uint64_t files = status->process.open_files_max;
     if (files != 0 && files < open_files_advised)
-      it.report(Severity::warning, fmt::format("{} may open only {} files, which limits its clients", name, files),
+      it.report(Severity::warning,
+                fmt::format("{} may open only {} files, which limits client connections", name, files),
                 "raise LimitNOFILE= or ulimit -n to 16384");
     for (const auto& [counter_name, what, remedy] :
-         {std::tuple{"connections_refused", "connections for lack of files",
+         {std::tuple{"connections_refused", "connections for lack of file descriptors",
                      "raise LimitNOFILE=, or share clients between threads"},
-          {"refused_client_connections", "connections from a crowded address",
+          {"refused_client_connections", "connections over the per-address limit",
            "find that client, or raise node.client_connections"},
-          {"refused_client_rate", "requests above a client's rate", "slow that client down, or raise node.client_rate"},
-          {"refused_overloaded", "requests as overloaded", "slow the clients down, or add nodes"}}) {
+          {"refused_client_rate", "requests over the per-client rate limit",
+           "slow that client down, or raise node.client_rate"},
+          {"refused_overloaded", "requests due to overload", "slow the clients down, or add nodes"}}) {
       const auto found = status->counters.find(counter_name);
       if (found != status->counters.end() && found->second > 0)
-        it.report(Severity::warning, fmt::format("{} has refused {} {} since its start", name, found->second, what),
+        it.report(Severity::warning, fmt::format("{} has refused {} {} since startup", name, found->second, what),
                   remedy);
     }
   }
@@ -122,8 +124,7 @@ void examine_versions(Examination it) {
     each.push_back(fmt::format("{} runs {}", name, release));
   }
   if (releases.size() > 1)
-    it.report(Severity::warning, fmt::format("{}", fmt::join(each, ", ")),
-              "finish the upgrade, one node after the other");
+    it.report(Severity::warning, fmt::format("{}", fmt::join(each, ", ")), "finish the upgrade, one node at a time");
   it.otherwise(fmt::format("all nodes run {}", fmt::join(releases, "")));
 }
 
@@ -133,20 +134,21 @@ void examine_certificates(Examination it) {
     const ProcessStatus& process = status->process;
     is_closed = is_closed || process.exposure == Exposure::closed;
     if (process.exposure == Exposure::insecure)
-      it.report(Severity::warning, name + " is INSECURE: everybody who reaches it can read and delete everything",
+      it.report(Severity::warning, name + " is INSECURE: anyone who can connect to it can read and delete all data",
                 "set node.tls; see docs/reference/security.md");
     // One failure may have met a renewal that was half done.
     if (const auto failed = status->counters.find("certificate_failures");
         failed != status->counters.end() && failed->second > 1)
-      it.report(Severity::problem,
-                fmt::format("the files in node.tls of {} are not in order: it could not start again", name),
-                fmt::format("its log names the cause (server.certificate); rift certs node {} makes new ones", name));
+      it.report(
+          Severity::problem,
+          fmt::format("the files in node.tls of {} are invalid: the node would fail to restart", name),
+          fmt::format("look for server.certificate in its log, or issue new files with rift certs node {}", name));
     if (const std::string warning = access::expiry_warning(process.certificate_end, process.now); !warning.empty())
       it.report(process.certificate_end <= process.now ? Severity::problem : Severity::warning,
                 fmt::format("the {}certificate of {} {}", process.ca_expires_first ? "CA " : "", name, warning),
                 process.ca_expires_first
                     ? access::change_authority_hint
-                    : fmt::format("rift certs node {}, and copy the files into its node.tls", name));
+                    : fmt::format("rift certs node {}, and copy the files into its node.tls directory", name));
   }
   it.otherwise(is_closed ? fmt::format("all are valid for more than {} days", access::expiry_notice.count())
                          : "none are needed: the nodes listen on loopback only");
@@ -164,7 +166,8 @@ void find_lagging_nodes(Examination& it) {
     }
   }
   for (const NodeId node : lagging)
-    it.report(Severity::warning, to_string(node) + " is catching up", "stop no other node until it has finished");
+    it.report(Severity::warning, to_string(node) + " is catching up",
+              "wait until it has caught up before you stop another node");
 }
 
 void examine_data(Examination it) {
@@ -175,10 +178,11 @@ void examine_data(Examination it) {
   }
   for (const auto& [name, keyspace] : it.survey.catalog.keyspaces) {
     if (keyspace.is_restoring)
-      it.report(Severity::warning, name + " is closed, because its restore has not ended",
+      it.report(Severity::warning, name + " is unavailable because its restore has not finished",
                 "wait for `rift backup restore`, or run it again");
     if (keyspace.copies == 1 && it.survey.catalog.members.size() >= 3 && !name.starts_with('_'))
-      it.report(Severity::warning, name + " has only one copy", fmt::format("rift keyspace alter {} --copies 3", name));
+      it.report(Severity::warning, name + " has only one replica",
+                fmt::format("rift keyspace alter {} --replication-factor 3", name));
   }
   it.otherwise("every cp partition has a leader");
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "admin/members.h"
 #include "base/node_list.h"
@@ -71,11 +72,11 @@ class GroupReports {
     }
     return result;
   }
-  // " (n2, n4 do not answer)"
+  // " (n2, n4 are unreachable)"
   std::string aside() const {
     const Nodes nodes = silent();
     if (nodes.empty()) return {};
-    return fmt::format(" ({} {} not answer)", names_of(nodes), nodes.size() == 1 ? "does" : "do");
+    return fmt::format(" ({} {} unreachable)", names_of(nodes), nodes.size() == 1 ? "is" : "are");
   }
   std::size_t count_lost(const Nodes& nodes) const {
     return static_cast<std::size_t>(std::count_if(nodes.begin(), nodes.end(), [&](NodeId n) { return is_lost(n); }));
@@ -105,12 +106,10 @@ class GroupReports {
   Result<void> check_everybody_heard() const {
     const Nodes nodes = silent();
     if (nodes.empty()) return {};
-    return rift::fail(
-        Code::invalid,
-        fmt::format("{}: {} neither {} nor {} named lost and may hold more than those who answer: start {}, or name {}",
-                    group_.name, names_of(nodes), nodes.size() == 1 ? "answers" : "answer",
-                    nodes.size() == 1 ? "is" : "are", nodes.size() == 1 ? "it" : "them",
-                    nodes.size() == 1 ? "it" : "them"));
+    return rift::fail(Code::invalid, fmt::format("{0}: {1} {2} unreachable and may have newer data than the other "
+                                                 "survivors; start {3}, or add {3} to --lost",
+                                                 group_.name, names_of(nodes), nodes.size() == 1 ? "is" : "are",
+                                                 nodes.size() == 1 ? "it" : "them"));
   }
 
  private:
@@ -147,15 +146,16 @@ Survivor best_of(const Group& group, const topology::Partition& partition, const
 void note_fallback_writes(const Survey& survey, const Group& group, LossPlan& plan) {
   const auto keyspace = survey.catalog.keyspaces.find(group.keyspace);
   if (keyspace == survey.catalog.keyspaces.end() || keyspace->second.atomic) return;
-  std::string line =
-      fmt::format("{}: where no owner is lost, writes at level any or one that only {} kept for the owners are",
-                  group.keyspace, names_of(plan.loss.lost));
+  std::string line = fmt::format(
+      "{}: in partitions that keep all their replicas, writes at ANY or ONE are lost if only fallback replicas on {} "
+      "had them",
+      group.keyspace, names_of(plan.loss.lost));
   if (std::find(plan.consequences.begin(), plan.consequences.end(), line) == plan.consequences.end())
     plan.consequences.push_back(std::move(line));
 }
 
 std::string restore_advice(const Group& group) {
-  return fmt::format("`rift keyspace rebalance {}` restores its copies", group.keyspace);
+  return fmt::format("`rift keyspace rebalance {}` restores the replication factor", group.keyspace);
 }
 
 void plan_ap(const Survey& survey, const Group& group, LossPlan& plan) {
@@ -165,25 +165,27 @@ void plan_ap(const Survey& survey, const Group& group, LossPlan& plan) {
   const std::size_t lost = reports.count_lost(group.owners);
   if (lost == group.owners.size() && !next.empty()) {
     plan.consequences.push_back(fmt::format(
-        "{}: all owners are lost while it was moving; it goes on with what {} had fetched, and the rest is lost",
+        "{}: all replicas were lost during a move; recovery keeps the data already copied to {}, and the rest is lost",
         group.name, names_of(next)));
     return;
   }
   if (lost_next > 0) {
-    plan.consequences.push_back(next.empty() ? group.name + ": its move ends, because all next owners are lost"
-                                             : fmt::format("{}: its move begins again, to {} alone; {}", group.name,
-                                                           names_of(next), restore_advice(group)));
+    plan.consequences.push_back(
+        next.empty()
+            ? group.name + ": the move is aborted, because all its target nodes are lost"
+            : fmt::format("{}: the move restarts, to {} only; {}", group.name, names_of(next), restore_advice(group)));
   }
   if (lost == 0) return note_fallback_writes(survey, group, plan);
   const std::size_t left = reports.count_owners_heard();
   if (left == 0 && reports.silent().empty()) {
     plan.consequences.push_back(
-        fmt::format("{}: nobody is left who holds it: its data is gone; drop its keyspace", group.name));
+        fmt::format("{}: no replica is left, so the data is lost; drop the keyspace", group.name));
     return;
   }
   plan.consequences.push_back(
-      fmt::format("{}: {} of {} owners are left{}, and levels count those; what only {} held is lost{}", group.name,
-                  left, group.owners.size(), reports.aside(), names_of(plan.loss.lost),
+      fmt::format("{}: {} of {} replicas are left{}, and quorums will count only the survivors; writes stored only on "
+                  "{} are lost{}",
+                  group.name, left, group.owners.size(), reports.aside(), names_of(plan.loss.lost),
                   next.empty() ? "; " + restore_advice(group) : ""));
 }
 
@@ -191,8 +193,8 @@ std::string what_is_left(const Group& group, const GroupReports& reports, const 
   const std::size_t heard = reports.count_voters_heard(voters);
   const std::string left =
       fmt::format("{}: {} of {} voters are left{}", group.name, heard, voters.size(), reports.aside());
-  if (heard >= voters.size() / 2 + 1) return left + ", which decide: nothing is lost";
-  return left + ", too few to decide: it waits for the others, and nothing is given up";
+  if (heard >= voters.size() / 2 + 1) return left + ", which is a quorum: nothing is lost";
+  return left + ", too few for a quorum: the Raft group waits for the other voters, and no data is discarded";
 }
 
 // The other nodes delete their replicas of the old group when the new leader speaks to them, and
@@ -204,9 +206,15 @@ std::string backup_advice(const Group& group, NodeId survivor, const GroupReport
   }
   if (holders.empty()) return {};
   const bool is_one = holders.size() == 1;
-  return fmt::format("; {} {} before {} the new one: back up {} first", names_of(holders),
-                     is_one ? "deletes its copy" : "delete their copies", is_one ? "it has" : "they have",
+  return fmt::format("; {} {} before {} the recovered data: back up {} first", names_of(holders),
+                     is_one ? "deletes its replica" : "delete their replicas", is_one ? "it has" : "they have",
                      is_one ? "its data directory" : "their data directories");
+}
+
+// Empty if the keyspace has several partitions, so that they can share one line.
+std::string log_end(const Survey& survey, const Group& group, const Survivor& survivor) {
+  if (std::ranges::count(survey.groups, group.keyspace, &Group::keyspace) > 1) return {};
+  return fmt::format(", whose log ends at entry {}", survivor.replica->last.value());
 }
 
 Result<void> plan_cp(const Survey& survey, const Group& group, LossPlan& plan) {
@@ -215,28 +223,29 @@ Result<void> plan_cp(const Survey& survey, const Group& group, LossPlan& plan) {
   const Survivor best = best_of(group, partition, reports);
   if (best.replica == nullptr || !holds(group.owners, best.node)) reports.expect_all_members();
   if (best.replica == nullptr) {
-    plan.consequences.push_back(fmt::format(
-        "{}: nobody who answers holds it{}; unless one comes back its data is gone, and its keyspace can be dropped",
-        group.name, reports.aside()));
+    plan.consequences.push_back(
+        fmt::format("{}: no reachable node has a replica{}; unless a replica returns, the data is lost and you can "
+                    "drop the keyspace",
+                    group.name, reports.aside()));
     return {};
   }
   // An earlier recovery has started the new group, but this map does not say so yet.
   if (counter(*best.replica, "refounded") > partition.refounded) {
     TRY(reports.check_everybody_heard());
     plan.loss.survivors[group.partition] = best.node;
-    plan.consequences.push_back(fmt::format("{}: {} goes on from what it holds already; the map is to follow{}",
-                                            group.name, to_string(best.node),
-                                            backup_advice(group, best.node, reports)));
+    plan.consequences.push_back(fmt::format(
+        "{}: an earlier recovery already restarted the Raft group from {}; the cluster map will be updated{}",
+        group.name, to_string(best.node), backup_advice(group, best.node, reports)));
     return {};
   }
   if (awaits_successor(*best.replica, partition)) {
     TRY(reports.check_everybody_heard());
     plan.loss.survivors[group.partition] = best.node;
-    plan.consequences.push_back(fmt::format(
-        "{}: it was founded again from {}, and nobody who answers has heard of that; it goes on from what {} kept of "
-        "the group before, whose log ends at entry {}; what was written since is lost{}",
-        group.name, to_string(partition.survivor), to_string(best.node), best.replica->last.value(),
-        backup_advice(group, best.node, reports)));
+    plan.consequences.push_back(
+        fmt::format("{}: no reachable node has data from the earlier recovery on {}; recovery uses the older replica "
+                    "on {}{}; later writes are lost{}",
+                    group.name, to_string(partition.survivor), to_string(best.node), log_end(survey, group, best),
+                    backup_advice(group, best.node, reports)));
     return {};
   }
   const Nodes& voters = best.replica->voters;
@@ -248,7 +257,7 @@ Result<void> plan_cp(const Survey& survey, const Group& group, LossPlan& plan) {
   // While the voters change, it is not certain which ones decide. A leader soon ends the change.
   // Without a leader, the majority counts as lost.
   if (!best.replica->settled && group.leader != NodeId())
-    return rift::fail(Code::not_ready, group.name + " is changing its members; look again in a moment");
+    return rift::fail(Code::not_ready, group.name + " has a membership change in progress; try again in a moment");
   if (gone == 0 || (best.replica->settled && voters.size() - gone >= voters.size() / 2 + 1)) {
     if (!has_owner) plan.without_owner.insert(group.keyspace);
     plan.consequences.push_back(what_is_left(group, reports, voters));
@@ -257,11 +266,42 @@ Result<void> plan_cp(const Survey& survey, const Group& group, LossPlan& plan) {
   TRY(reports.check_everybody_heard());
   plan.loss.survivors[group.partition] = best.node;
   plan.consequences.push_back(fmt::format(
-      "{}: {} of {} voters are left; it goes on from {}, whose log ends at entry {}; what only {} held after that is "
-      "lost{}",
-      group.name, reports.count_voters_heard(voters), voters.size(), to_string(best.node), best.replica->last.value(),
+      "{}: {} of {} voters are left; recovery uses the replica on {}{}; later writes stored only on {} are lost{}",
+      group.name, reports.count_voters_heard(voters), voters.size(), to_string(best.node), log_end(survey, group, best),
       names_of(plan.loss.lost), backup_advice(group, best.node, reports)));
   return {};
+}
+
+// Joins lines that differ only in the partition: "carts/0: X" and "carts/2: X" become
+// "carts (partitions 0, 2): X".
+std::vector<std::string> join_partitions(const Survey& survey, const std::vector<std::string>& lines) {
+  struct Shared {
+    std::size_t position = 0;  // in `joined`
+    std::vector<std::string> numbers{};
+  };
+  std::map<std::pair<std::string, std::string>, Shared> by_outcome;
+  std::vector<std::string> joined;
+  for (const std::string& line : lines) {
+    const auto group = std::ranges::find(survey.groups, line.substr(0, line.find(':')), &Group::name);
+    if (group == survey.groups.end()) {
+      joined.push_back(line);
+      continue;
+    }
+    const std::string outcome = line.substr(group->name.size());
+    Shared& shared =
+        by_outcome.try_emplace({group->keyspace, outcome}, Shared{.position = joined.size()}).first->second;
+    shared.numbers.push_back(group->name.substr(group->name.find('/') + 1));
+    if (shared.numbers.size() == 1) {
+      joined.push_back(line);
+    } else if (std::ssize(shared.numbers) == std::ranges::count(survey.groups, group->keyspace, &Group::keyspace)) {
+      joined[shared.position] =
+          fmt::format("{} (all {} partitions){}", group->keyspace, shared.numbers.size(), outcome);
+    } else {
+      joined[shared.position] =
+          fmt::format("{} (partitions {}){}", group->keyspace, fmt::join(shared.numbers, ", "), outcome);
+    }
+  }
+  return joined;
 }
 
 void note_members_that_stay(const Survey& survey, LossPlan& plan) {
@@ -269,10 +309,9 @@ void note_members_that_stay(const Survey& survey, LossPlan& plan) {
     const bool is_survivor = std::any_of(plan.loss.survivors.begin(), plan.loss.survivors.end(),
                                          [survivor = node](const auto& it) { return it.second == survivor; });
     if (!is_survivor || member.state != topology::MemberState::leaving) continue;
-    plan.consequences.push_back(
-        fmt::format("{0} was leaving, and stays a member, because its data is needed: repeat `rift members remove {0}` "
-                    "afterwards",
-                    to_string(node)));
+    plan.consequences.push_back(fmt::format(
+        "{0} was leaving, but stays a member because its data is needed: repeat `rift members remove {0}` afterwards",
+        to_string(node)));
   }
 }
 
@@ -285,8 +324,10 @@ Result<LossPlan> plan_loss(const Survey& survey, const Nodes& lost) {
     if (reply == survey.nodes.end())
       return rift::fail(Code::invalid, to_string(node) + " is not a member of this cluster");
     if (reply->second)
-      return rift::fail(Code::invalid,
-                        to_string(node) + " answers: it is not lost; stop it for good first, or remove it");
+      return rift::fail(
+          Code::invalid,
+          to_string(node) +
+              " is still running, so it is not lost; stop it permanently first, or use `rift members remove`");
     TRY(check_not_overloaded(survey, node));
   }
   for (const Group& group : survey.groups) {
@@ -296,6 +337,7 @@ Result<LossPlan> plan_loss(const Survey& survey, const Nodes& lost) {
       TRY(plan_cp(survey, group, plan));
     }
   }
+  plan.consequences = join_partitions(survey, plan.consequences);
   note_members_that_stay(survey, plan);
   return plan;
 }
@@ -303,7 +345,7 @@ Result<LossPlan> plan_loss(const Survey& survey, const Nodes& lost) {
 // If `_system` has lost its majority, only its survivor can accept the loss; otherwise any node.
 Result<topology::Catalog> Members::accept(const LossPlan& plan) const {
   const auto survivor = plan.loss.survivors.find(topology::system_partition);
-  Result<topology::Catalog> last = rift::fail(Code::unreachable, "no endpoint was named");
+  Result<topology::Catalog> last = rift::fail(Code::unreachable, "no endpoint was specified");
   if (survivor == plan.loss.survivors.end()) {
     for (const std::string& endpoint : endpoints_) {
       last = AdminClient(endpoint, recovery_limit).recover(plan.loss);
@@ -313,7 +355,7 @@ Result<topology::Catalog> Members::accept(const LossPlan& plan) const {
   }
   const topology::Catalog map = TRY(catalog());
   const topology::Member* member = map.member(survivor->second);
-  if (member == nullptr) return rift::fail(Code::invalid, to_string(survivor->second) + " is not a member any more");
+  if (member == nullptr) return rift::fail(Code::invalid, to_string(survivor->second) + " is no longer a member");
   return AdminClient(member->client_address, recovery_limit).recover(plan.loss);
 }
 
@@ -327,8 +369,9 @@ Result<topology::Catalog> Members::recover(const LossPlan& plan, const Tell& tel
     if (placed) {
       map = std::move(placed);
     } else {
-      tell(fmt::format("{0} needs new owners: {1}; `rift keyspace alter {0} --copies {2}` names them", name,
-                       placed.error().detail, keyspace->copies));
+      tell(fmt::format(
+          "{0} needs new replicas: {1}; assign them with `rift keyspace alter {0} --replication-factor {2}`", name,
+          placed.error().detail, keyspace->copies));
     }
   }
   std::string last;
@@ -340,7 +383,7 @@ Result<topology::Catalog> Members::recover(const LossPlan& plan, const Tell& tel
     if (forgotten) {
       map = forgotten;
     } else {
-      tell(fmt::format("{} stays in the map as lost: {}", to_string(node), forgotten.error().detail));
+      tell(fmt::format("{} stays in the cluster map, marked as lost: {}", to_string(node), forgotten.error().detail));
     }
   }
   return map;

@@ -65,7 +65,7 @@ bool is_forgotten(const Result<topology::Catalog>& map, NodeId node) { return ma
 
 template <class Ask>
 Result<topology::Catalog> ask_any(const std::vector<std::string>& endpoints, Ask ask) {
-  Result<topology::Catalog> last = rift::fail(Code::unreachable, "no endpoint was named");
+  Result<topology::Catalog> last = rift::fail(Code::unreachable, "no endpoint was specified");
   for (const std::string& endpoint : endpoints) {
     last = ask(endpoint);
     if (last || !is_worth_another_node(last.error().code)) return last;
@@ -93,16 +93,16 @@ Result<void> check_identity(const NodeIdentity& identity, const topology::Member
   if (identity.node == member.node && !is_other_cluster) return {};
   return rift::fail(
       Code::unreachable,
-      fmt::format("{0} is not at {1} any more: {2}{3} answers there; `rift members add ADDRESS` tells the "
-                  "cluster where {0} is",
-                  to_string(member.node), member.client_address, to_string(identity.node),
-                  is_other_cluster ? " of another cluster" : ""));
+      fmt::format(
+          "{0} is no longer at {1}: {2}{3} responds there; update the address of {0} with `rift members add ADDRESS`",
+          to_string(member.node), member.client_address, to_string(identity.node),
+          is_other_cluster ? " of another cluster" : ""));
 }
 
 Result<void> check_not_overloaded(const Survey& survey, NodeId node) {
   const auto reply = survey.nodes.find(node);
   if (reply == survey.nodes.end() || reply->second || reply->second.error().code != Code::overloaded) return {};
-  return rift::fail(Code::overloaded, to_string(node) + " runs, but is too busy to give its status; ask again");
+  return rift::fail(Code::overloaded, to_string(node) + " is running, but is too busy to report its status; try again");
 }
 
 Members::Members(std::vector<std::string> endpoints, Duration limit)
@@ -175,7 +175,7 @@ Result<IdentityReply> Members::identity_of(const std::string& address) const {
   TRY(check_endpoint(address));
   AdminClient admin(address, call_limit);
   if (const auto reached = admin.wait_until_reachable(status_limit); !reached)
-    return rift::fail(Code::unreachable, "no node answers at " + address);
+    return rift::fail(Code::unreachable, "no node responds at " + address);
   return admin.identity();
 }
 
@@ -188,11 +188,11 @@ Result<topology::Catalog> Members::admit(const MemberChange& request, const std:
   if (!changed) return changed;
   const topology::Member* member = changed->member(request.member.node);
   if (member == nullptr || member->disk != request.member.disk)
-    return rift::fail(Code::timeout, "another change of the members came in between; look at `rift members list`");
+    return rift::fail(Code::timeout, "a concurrent membership change interfered; check `rift members list`");
   AdminClient newcomer(address, call_limit);
   if (const auto joined = newcomer.join(*changed); !joined)
-    return half_done(fmt::format("the map names {} now", to_string(member->node)), joined.error(),
-                     "it has not been told so; repeat the command");
+    return half_done(fmt::format("{} was added to the cluster map", to_string(member->node)), joined.error(),
+                     "repeat the command to send the cluster map to the node");
   await_contact(*changed, member->node);
   return changed;
 }
@@ -205,8 +205,8 @@ Result<topology::Catalog> Members::add(const std::string& address) const {
   if (known != nullptr && known->disk != newcomer.identity.disk) {
     const auto other = AdminClient(known->client_address).identity();
     if (other && other->identity.disk == known->disk)
-      return rift::fail(Code::invalid, fmt::format("{} already runs at {}. Stop the node at {}, move its settings and "
-                                                   "data away, and set it up with another number",
+      return rift::fail(Code::invalid, fmt::format("{} already runs at {}. The node at {} needs another ID: once it is "
+                                                   "stopped, move its configuration and data away and set it up again",
                                                    to_string(known->node), known->client_address, address));
   }
   if (!newcomer.identity.cluster.is_zero() && newcomer.identity.cluster != cluster)
@@ -230,7 +230,8 @@ Result<topology::Catalog> Members::replace(NodeId node, std::string address, OnL
   if (newcomer.identity.node != node)
     return rift::fail(Code::invalid, fmt::format("the node at {} is {}", address, to_string(newcomer.identity.node)));
   if (newcomer.identity.disk == known->disk && !newcomer.identity.cluster.is_zero())
-    return rift::fail(Code::already_exists, to_string(node) + " runs on the disk that the cluster knows");
+    return rift::fail(Code::already_exists,
+                      to_string(node) + " still has its registered data directory, so there is nothing to replace");
   if (!newcomer.identity.cluster.is_zero() && newcomer.identity.cluster != map.cluster)
     return rift::fail(Code::invalid, fmt::format("the node at {} belongs to another cluster", address));
   const topology::Member renewed{.node = node,
@@ -247,7 +248,7 @@ Result<topology::Catalog> Members::replace(NodeId node, std::string address, OnL
       const auto old = seen.nodes.find(node);
       if (old != seen.nodes.end() && old->second && old->second->status.identity.disk == known->disk)
         return rift::fail(Code::invalid, to_string(node) +
-                                             " still runs on its old disk: stop it for good first, or "
+                                             " still runs with its old data directory: stop it permanently first, or "
                                              "repeat the command with --accept-loss");
       // Owners may be about to hear of the newest map.
       const auto deadline = std::chrono::steady_clock::now() + status_limit;
@@ -267,7 +268,7 @@ Result<topology::Catalog> Members::remove(NodeId node, const Tell& tell, const T
   if (!changed) {
     auto map = changed.error().code == Code::invalid ? catalog() : changed;
     if (!is_forgotten(map, node)) return changed;
-    tell(to_string(node) + " is no member");
+    tell(to_string(node) + " is not a member");
     return map;
   }
   return forget_when_free(
@@ -283,7 +284,8 @@ Result<void> Members::wait_until_free(NodeId node, const topology::Catalog& chan
     const auto seen = survey_since(changed);
     if (seen) {
       if (topology::is_active(seen->catalog, node))
-        return rift::fail(Code::timeout, to_string(node) + " stays a member: its moves were aborted meanwhile");
+        return rift::fail(Code::timeout,
+                          to_string(node) + " stays a member: its moves were aborted by another command");
       last = departure_of(*seen, node);
       if (last->groups.empty()) return {};
       patience.observe(*seen, last->groups, steady_now());
@@ -291,8 +293,8 @@ Result<void> Members::wait_until_free(NodeId node, const topology::Catalog& chan
     }
     if (patience.is_over(steady_now())) {
       if (last) return rift::fail(Code::timeout, last->why_stuck);
-      return half_done(fmt::format("the map says that {} is to go", to_string(node)), seen.error(),
-                       fmt::format("`rift members remove {}` goes on", to_string(node)));
+      return half_done(fmt::format("{} is marked for removal", to_string(node)), seen.error(),
+                       fmt::format("to continue, run `rift members remove {}`", to_string(node)));
     }
     pause_between_surveys(began);
   }
@@ -313,8 +315,9 @@ Result<topology::Catalog> Members::await_moves(const topology::Catalog& changed,
       show(describe(moves));
     }
     if (patience.is_over(steady_now())) {
-      if (!seen) return half_done("the map names the new owners", seen.error(), "the nodes go on by themselves");
-      return rift::fail(Code::timeout, fmt::format("no progress for {:g} s: {}; the nodes go on by themselves",
+      if (!seen)
+        return half_done("the new replicas are assigned", seen.error(), "the moves continue in the background");
+      return rift::fail(Code::timeout, fmt::format("no progress for {:g} s: {}; the moves continue in the background",
                                                    to_seconds(limit_), describe(moves)));
     }
     pause_between_surveys(began);
@@ -333,7 +336,7 @@ Result<topology::Catalog> Members::forget_when_free(NodeId node, const topology:
   auto forgotten = rest.change({.kind = MemberChange::Kind::forget, .member = {}, .node = node, .instead_of = {}});
   if (forgotten) return forgotten;
   if (auto map = rest.catalog(); is_forgotten(map, node)) return map;
-  return half_done(fmt::format("{} takes part in nothing any more", to_string(node)), forgotten.error(),
+  return half_done(fmt::format("{} no longer has any replicas", to_string(node)), forgotten.error(),
                    "repeat the command");
 }
 
@@ -440,7 +443,22 @@ Health health_of(const Survey& survey, const Group& group) {
 }
 
 std::string failures(std::ptrdiff_t count) {
-  return count == 1 ? "one more failure" : fmt::format("{} more failures", count);
+  if (count == 0) return "no more failures";
+  return count == 1 ? "1 more failure" : fmt::format("{} more failures", count);
+}
+
+std::string tolerance_of(const topology::Keyspace& keyspace, const Health& health) {
+  const bool serves_one = keyspace.mode == Mode::ap && !keyspace.atomic;
+  if (health.spare() >= 0) {
+    if (!health.is_led) return "a leader election is in progress";
+    return "tolerates " + failures(health.spare()) +
+           (serves_one ? fmt::format(" at MAJORITY, {} at ONE", health.up - 1) : "");
+  }
+  if (serves_one)
+    return health.up == 0 ? "QUORUM LOST: requests fail at MAJORITY and at ONE"
+                          : "QUORUM LOST: requests fail at MAJORITY, but succeed at ONE";
+  return fmt::format("QUORUM LOST: writes and {}reads fail until {} more {}", keyspace.atomic ? "" : "linearizable ",
+                     -health.spare(), health.spare() == -1 ? "replica returns" : "replicas return");
 }
 
 }  // namespace
@@ -471,23 +489,8 @@ std::string what_can_fail(const Survey& survey, const topology::Keyspace& keyspa
   const auto alike = std::count_if(all.begin(), all.end(), [&](const Health& s) { return rank(s) == rank(*worst); });
   const bool is_part = static_cast<std::size_t>(alike) < all.size();
   const std::string where = is_part ? fmt::format(" {} of {} partitions have", alike, all.size()) : "";
-  const std::string up = fmt::format("{}:{} {} of {} copies up", keyspace.name, where, worst->up, worst->copies);
-  if (keyspace.atomic) {  // reads need a majority, as writes do, and there is no leader
-    if (worst->spare() < 0)
-      return fmt::format("{}; no writes and no reads until {} more come back", up, -worst->spare());
-    return fmt::format("{}; {} stop{} reads and writes", up, failures(worst->spare() + 1),
-                       worst->spare() == 0 ? "s" : "");
-  }
-  if (keyspace.mode == Mode::ap) {
-    if (worst->up == 0) return up + (is_part ? "; of these nothing is served" : "; nothing is served");
-    if (worst->spare() < 0) return fmt::format("{}; level one is served, majority is not", up);
-    return fmt::format("{}; {} end{} level majority, level one needs one copy", up, failures(worst->spare() + 1),
-                       worst->spare() == 0 ? "s" : "");
-  }
-  if (worst->spare() < 0)
-    return fmt::format("{}; no writes and no current reads until {} more come back", up, -worst->spare());
-  if (!worst->is_led) return up + "; an election is under way";
-  return fmt::format("{}; {} stop{} writes", up, failures(worst->spare() + 1), worst->spare() == 0 ? "s" : "");
+  return fmt::format("{}:{} {} of {} replicas available; {}", keyspace.name, where, worst->up, worst->copies,
+                     tolerance_of(keyspace, *worst));
 }
 
 }  // namespace rift::admin

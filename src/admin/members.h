@@ -60,7 +60,7 @@ bool has_lost_vote(const Survey& survey, const Group& group, NodeId node);
 // lost.
 struct LossPlan {
   topology::AcceptedLoss loss;
-  std::vector<std::string> consequences;  // one line each
+  std::vector<std::string> consequences;  // one line for each keyspace and outcome
   // Keyspaces with a partition whose owners are all lost, while the group goes on with other nodes.
   // They need new owners.
   std::set<std::string> without_owner{};
@@ -94,7 +94,8 @@ class Members {
   // the address in the cluster map. Unless the loss is accepted, check_replacement() comes first.
   Result<topology::Catalog> replace(NodeId node, std::string address, OnLoss on_loss = OnLoss::refuse) const;
   // Moves the node's partitions to other nodes. Forgets the node once no group names it and it has
-  // handed over its writes. `show` receives the progress several times a second.
+  // handed over its writes. `show` receives the progress several times a second. `tell` is called
+  // only if the node is not a member.
   Result<topology::Catalog> remove(NodeId node, const Tell& tell, const Tell& show = {}) const;
   // Waits until the partitions of these keyspaces have the owners that `changed` gives them. `show`
   // receives the progress. Errors: timeout, also if the moves were aborted or replaced.
@@ -160,10 +161,10 @@ struct Margins {
 };
 Margins margins_of(const Survey& survey, const topology::Keyspace& keyspace);
 
-// Returns text such as "bank: 2 of 3 copies up; one more failure stops writes". It describes the
-// partitions with the fewest spare copies, and tells how many these are. If the network is divided,
-// the leader's side counts, or else the side with the most copies. A partition that is moving
-// needs each level on its owners and on its next owners, so the weaker of the two counts.
+// Returns text such as "bank: 3 of 3 replicas available; tolerates 1 more failure". It describes
+// the partitions with the fewest spare copies, and tells how many these are. If the network is
+// divided, the leader's side counts, or else the side with the most copies. A partition that is
+// moving needs each level on its owners and on its next owners, so the weaker of the two counts.
 std::string what_can_fail(const Survey& survey, const topology::Keyspace& keyspace);
 
 }  // namespace rift::admin

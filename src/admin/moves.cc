@@ -72,7 +72,7 @@ bool has_same_destinations(const topology::Keyspace& planned, const topology::Ke
 std::string route_of(const Move& move) {
   const Nodes leaving = without(move.from, move.to);
   const Nodes entering = without(move.to, move.from);
-  if (leaving.empty() && entering.empty()) return "to the order " + names_of(move.to);
+  if (leaving.empty() && entering.empty()) return "to the replica order " + names_of(move.to);
   if (leaving.empty()) return fmt::format("to {} too", names_of(entering));
   if (entering.empty()) return "away from " + names_of(leaving);
   return fmt::format("from {} to {}", names_of(leaving), names_of(entering));
@@ -97,8 +97,8 @@ std::string describe(const std::vector<Move>& moves) {
                                        : fmt::format("{} partitions are moving", moves.size());
   if (measured > 0) text += fmt::format(", {} % copied", percent_sum / measured);
   if (silent.empty()) return text;
-  return fmt::format("{}; {} {} not answer", text, names_of({silent.begin(), silent.end()}),
-                     silent.size() == 1 ? "does" : "do");
+  return fmt::format("{}; {} {} unreachable", text, names_of({silent.begin(), silent.end()}),
+                     silent.size() == 1 ? "is" : "are");
 }
 
 std::vector<Move> moves_in(const Survey& survey, const std::string& keyspace) {
@@ -151,15 +151,16 @@ Departure departure_of(const Survey& survey, NodeId node) {
   if (!moves.empty()) {
     departure.progress = describe(moves);
   } else if (!cp_groups.empty()) {
-    departure.progress = "waits for " + some_of(cp_groups);
+    departure.progress = "waiting for " + some_of(cp_groups);
   } else {
-    departure.progress = is_up ? name + " hands over its writes of " + some_of(departure.groups)
-                               : name + " does not answer, and may keep writes that no other node has";
+    departure.progress = is_up ? name + " is handing off its writes for " + some_of(departure.groups)
+                               : name + " is unreachable, and may hold writes that no other node has";
   }
-  departure.why_stuck = fmt::format("{0} still takes part in {1} ({2}); `rift members remove {0}` goes on", name,
-                                    some_of(departure.groups), departure.progress);
+  departure.why_stuck = fmt::format("{0} is still needed by {1} ({2}); to continue, run `rift members remove {0}`",
+                                    name, some_of(departure.groups), departure.progress);
   if (!is_up)
-    departure.why_stuck += fmt::format(", or `rift members recover --lost {}` gives up what it alone keeps", name);
+    departure.why_stuck +=
+        fmt::format(", or give up the writes that only this node has with `rift members recover --lost {}`", name);
   return departure;
 }
 

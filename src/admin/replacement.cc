@@ -69,9 +69,9 @@ Result<void> check_replacement(const Survey& survey, NodeId node) {
   if (endangered.empty()) return {};
   return rift::fail(
       Code::invalid,
-      fmt::format("{0}: too few other owners answer and have all their data{2}, so the old disk of {1} may hold the "
-                  "only copy of acknowledged writes. Start {1} on that disk again, or wait until the other owners "
-                  "answer and have caught up, or repeat the command with --accept-loss",
+      fmt::format("{0}: too few other replicas are reachable and up to date{2}, so the old data directory of {1} may "
+                  "hold the only copy of acknowledged writes. Restart {1} with that directory, wait until the other "
+                  "replicas have caught up, or repeat the command with --accept-loss",
                   fmt::join(endangered, ", "), to_string(node),
                   missing.empty() ? "" : fmt::format(" (missing: {})", names_of({missing.begin(), missing.end()}))));
 }

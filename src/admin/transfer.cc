@@ -72,8 +72,9 @@ Result<topology::Catalog> Members::transfer(const std::string& which, NodeId to)
       continue;
     }
     if (begun.empty()) return tl::unexpected<Error>(led.error());
-    return rift::fail(Code::timeout, fmt::format("the transfer has begun, but {}; `rift why-leader {}` says who leads",
-                                                 led.error().detail, which));
+    return rift::fail(Code::timeout,
+                      fmt::format("the transfer has started, but {}; `rift why-leader {}` shows the current leader",
+                                  led.error().detail, which));
   }
 }
 
@@ -87,12 +88,12 @@ Result<std::vector<Group>> groups_to_transfer(const Survey& survey, const std::s
     if (!holds(group.owners, to) || !holds(group.voters, to)) without_vote.push_back(group.name);
     named.push_back(group);
   }
-  if (named.empty()) return rift::fail(Code::unknown_keyspace, "no keyspace is called " + which + ", and no partition");
+  if (named.empty()) return rift::fail(Code::unknown_keyspace, "unknown keyspace or partition: " + which);
   if (!without_vote.empty()) {
-    return rift::fail(
-        Code::invalid,
-        fmt::format("{} has no vote in {}, so nobody was told; name a partition where it has one, as {}/0",
-                    to_string(to), fmt::join(without_vote, ", "), which.substr(0, which.find('/'))));
+    return rift::fail(Code::invalid,
+                      fmt::format("{} is not a voter in {}, so no transfer was started; specify a partition where it "
+                                  "is a voter, in the form {}/0",
+                                  to_string(to), fmt::join(without_vote, ", "), which.substr(0, which.find('/'))));
   }
   return named;
 }

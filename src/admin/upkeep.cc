@@ -124,21 +124,22 @@ std::string time_ago(WallTime at, WallTime now) {
 }
 
 std::string describe_comparisons(const Upkeep& upkeep, WallTime now) {
-  if (upkeep.pairings.empty()) return "no copies to compare";
+  if (upkeep.pairings.empty()) return "anti-entropy: no replicas to compare";
   const auto at = [](const Pairing& pairing) { return pairing.last ? pairing.last->at : WallTime(); };
   const Pairing& oldest = *std::ranges::min_element(upkeep.pairings, {}, at);
   std::uint64_t differed = 0;
   for (const Pairing& pairing : upkeep.pairings) differed += pairing.last ? pairing.last->keys_differed : 0;
   const std::string where =
       fmt::format("{}, {} with {}", oldest.partition, to_string(oldest.node), to_string(oldest.peer));
-  const std::string when = oldest.last ? "oldest comparison " + time_ago(oldest.last->at, now) : "not all compared yet";
+  const std::string when = oldest.last ? "anti-entropy: least recent run " + time_ago(oldest.last->at, now)
+                                       : "anti-entropy: first run pending";
   return fmt::format("{} ({}), {} {} differed", when, where, differed, differed == 1 ? "key" : "keys");
 }
 
 std::string describe(const Staleness& staleness) {
   std::string text = fmt::format("{} of {} sampled reads at ONE were stale", staleness.stale, staleness.sampled);
   if (staleness.stale > 0) text += fmt::format(", by {} and {}", worst_age(staleness), worst_versions(staleness));
-  if (staleness.unchecked > 0) text += fmt::format("; {} more are unchecked", staleness.unchecked);
+  if (staleness.unchecked > 0) text += fmt::format("; {} more could not be checked", staleness.unchecked);
   return text;
 }
 
@@ -148,27 +149,26 @@ std::string explain_holdup(const topology::Catalog& catalog, NodeId node, Holdup
     case Holdup::Why::silent:
       if (catalog.member(node) != nullptr && !topology::is_active(catalog, node)) {
         return fmt::format(
-            "It is leaving, and out of reach. Start it, or give up what it alone keeps: `rift members recover --lost "
-            "{}`",
+            "The node is leaving and unreachable. Start it, or give up the writes that only it has: `rift members "
+            "recover --lost {}`",
             name);
       }
       return fmt::format(
-          "It is out of reach, or runs an earlier release. Start or upgrade it. If its disk is gone: `rift members "
-          "replace {0}`. If it will never come back: `rift members recover --lost {0}`",
+          "The node is unreachable, or runs an earlier release. Start or upgrade it. If its data is lost: `rift "
+          "members replace {0}`. If it will never come back: `rift members recover --lost {0}`",
           name);
     case Holdup::Why::other_map:
-      return "It goes by another cluster map. That passes once it reaches the other nodes; `rift status` shows whom it "
-             "reaches";
+      return "The node has a different cluster map version until it reconnects; `rift status` shows which nodes it can "
+             "reach";
     case Holdup::Why::keeps_writes:
-      return "It keeps writes for the owners, and hands them over once it reaches them all; `rift hints` shows what is "
-             "left";
+      return "The node has pending hints, which it delivers once all replicas are reachable; see `rift hints`";
     case Holdup::Why::clock:
-      return "Its clock is behind, so it could still stamp an older write. Set its clock right";
+      return "The node's clock is behind, so a new write could get an older timestamp. Correct its clock";
     case Holdup::Why::comparing:
-      return "It has yet to fetch what the other owners hold. That passes with its next comparisons; a higher "
-             "node.repair_rate speeds them up";
+      return "The node is still fetching data from the other replicas; a higher node.repair_rate speeds up "
+             "anti-entropy";
   }
-  return "A later release gives a reason that this program does not know";
+  return "The reason is unknown to this version of rift; upgrade it";
 }
 
 }  // namespace rift::admin

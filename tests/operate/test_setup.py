@@ -64,12 +64,28 @@ def test_a_repeated_join_uses_corrected_flags_until_it_is_a_member(first: Shell)
         assert f"port {taken + 100} is in use" in first.refused(f"join token {flags(2, taken)}")
     (first.folder / "d9").mkdir()
     (first.folder / "d9/format").write_text("99")
-    assert "does not start" in first.refused(f"join token {flags(2).replace('d2', 'd9')}")
+    assert "failed to start" in first.refused(f"join token {flags(2).replace('d2', 'd9')}")
     assert f"n2 serves at 127.0.0.1:{free}" in first(f"join token {flags(2, free)}")
     assert f":{free}" in first("join token --etc e2")
     assert "e2/node.toml" in first.refused(f"join token {flags(2)}")
     twice = first.refused(f"join token {flags(3)}")
     assert "n2 already runs" in twice and "replace" not in twice
+
+
+def test_a_refused_join_stops_its_node_and_advises_to_replace(first: Shell) -> None:
+    first(f"join token {flags(2)}")
+    first(f"join - {flags(3)}", input=first("invite n3 --etc e1"))
+    healthy = "_system: 3 of 3 replicas available"
+    eventually(lambda: healthy in first("status"), "all three vote")
+    os.kill(int((first.folder / "d2/serve.pid").read_text()), signal.SIGKILL)
+    port = free_port()
+    refused = first.refused(f"join token {flags(4, port)}")
+    assert "rift join --replace" in refused and "was stopped" in refused
+    assert "members replace" not in refused and "runs as process" not in refused
+    with pytest.raises(ConnectionRefusedError):
+        socket.create_connection(("127.0.0.1", port))
+    first.refused("join token --etc e4 --accept-loss", 1)
+    assert f"n2 serves at 127.0.0.1:{port}" in first("join token --etc e4 --replace --accept-loss")
 
 
 def test_the_key_of_a_node_counts_only_while_it_is_a_member(first: Shell) -> None:
@@ -82,7 +98,7 @@ def test_the_key_of_a_node_counts_only_while_it_is_a_member(first: Shell) -> Non
     assert sorted(path.name for path in (first.folder / "e2").iterdir()) == ["env", "node.toml", "tls"]
     second("members remove n2")
     assert "not a member" in second.refused("keyspace create late --mode cp")
-    assert "does not answer" not in first.call("sh", "-c", ". e2/env; rift doctor 2>&1").stdout
+    assert "is unreachable at" not in first.call("sh", "-c", ". e2/env; rift doctor 2>&1").stdout
 
 
 def test_a_token_expires_within_a_day(first: Shell) -> None:

@@ -68,9 +68,9 @@ void show_change(const Context& context, const topology::Catalog& catalog, const
   if (user == catalog.users.end()) return;
   for (const topology::Grant& grant : user->second.grants) {
     if (grant.keyspace != "*" && catalog.find(grant.keyspace) == nullptr)
-      tell("There is no keyspace {} yet.\n", grant.keyspace);
+      tell("Keyspace {} does not exist yet.\n", grant.keyspace);
   }
-  if (!token.empty()) tell("The token is shown only now. Programs take it from RIFT_TOKEN or RIFT_TOKEN_FILE.\n");
+  if (!token.empty()) tell("The token is shown only once. Clients read it from RIFT_TOKEN or RIFT_TOKEN_FILE.\n");
 }
 
 Exit change_user(const Context& context, const AuthOptions& options, topology::UserChange::Kind kind) {
@@ -82,7 +82,7 @@ Exit change_user(const Context& context, const AuthOptions& options, topology::U
       for (const std::string& keyspace : keyspaces) change.user.grants.push_back({.keyspace = keyspace, .role = role});
     }
     if (kind == Kind::grant && change.user.grants.empty())
-      return rift::fail(Code::invalid, "name a role: --read, --write or --admin KEYSPACE");
+      return rift::fail(Code::invalid, "specify a role: --read, --write or --admin KEYSPACE");
     if ((kind == Kind::add || kind == Kind::rotate) && !options.has_no_token) token = TRY(access::make_token());
     if (!token.empty()) change.user.token_hash = access::hash_token(token);
     return TRY(admin_for(options.target)).change_users(change);
@@ -95,16 +95,16 @@ Exit change_user(const Context& context, const AuthOptions& options, topology::U
       !token.empty() && (!took_no_effect(catalog.error().code) || catalog.error().code == Code::already_exists);
   return show_error(context.format, catalog.error(),
                     may_lack_token ? "rift auth rotate " + shell_word(options.user) + options.target.flag() +
-                                         "   (gives it a new token)"
+                                         "   (issues a new token)"
                                    : "");
 }
 
 void add_role_options(CLI::App& verb, AuthOptions& options) {
   using topology::Role;
   for (const auto& [role, help] :
-       {std::pair{Role::read, "Keyspaces that it may read; '*' is all of them"},
-        {Role::write, "Keyspaces that it may read and write"},
-        {Role::admin, "Keyspaces that it may also create, alter and drop; with '*', it administers the cluster"}}) {
+       {std::pair{Role::read, "Keyspaces that the user may read; '*' means all"},
+        {Role::write, "Keyspaces that the user may read and write"},
+        {Role::admin, "Keyspaces that the user may also create, alter and drop; '*' makes a cluster administrator"}}) {
     verb.add_option(fmt::format("--{}", to_string(role)), options.keyspaces[role], help)
         ->delimiter(',')
         ->allow_extra_args(false);
@@ -115,19 +115,20 @@ void add_role_options(CLI::App& verb, AuthOptions& options) {
 
 void add_auth(CLI::App& app, Context& context) {
   using Kind = topology::UserChange::Kind;
-  CLI::App* group = app.add_subcommand("auth", "Users, their roles in keyspaces, and their tokens");
+  CLI::App* group = app.add_subcommand("auth", "Manage users, roles and tokens");
   group->require_subcommand(1);
   group->footer("Example:  rift auth add shop --write carts --read bank > shop.token");
   const auto add_verb = [&](const std::string& name, const char* example, const char* help, std::optional<Kind> kind) {
     auto options = std::make_shared<AuthOptions>();
     CLI::App* verb = group->add_subcommand(name, help);
     verb->footer(fmt::format("Example:  rift auth {}{}", name, example));
-    if (kind) verb->add_option("user", options->user, "Small letters, digits, '-' and '_'")->required();
+    if (kind) verb->add_option("user", options->user, "User name: lowercase letters, digits, '-' and '_'")->required();
     if (kind == Kind::add || kind == Kind::grant) add_role_options(*verb, *options);
     if (kind == Kind::add)
-      verb->add_flag("--no-token", options->has_no_token, "It uses only a certificate of `rift certs client`");
+      verb->add_flag("--no-token", options->has_no_token,
+                     "Issue no token; the user authenticates with a certificate from `rift certs client`");
     if (kind == Kind::revoke)
-      verb->add_option("keyspaces", options->keyspaces[topology::Role::read], "As `rift auth ls` shows them")
+      verb->add_option("keyspaces", options->keyspaces[topology::Role::read], "Keyspaces, as listed by `rift auth ls`")
           ->required()
           ->delimiter(',');
     add_target(*verb, options->target);
@@ -137,10 +138,10 @@ void add_auth(CLI::App& app, Context& context) {
     });
   };
   add_verb("add", " shop --write carts --read bank > shop.token", "Add a user, and print its token", Kind::add);
-  add_verb("ls", "", "List the users; one that is no administrator sees only itself", std::nullopt);
+  add_verb("ls", "", "List users; non-administrators see only themselves", std::nullopt);
   add_verb("grant", " shop --write bank", "Set the roles of a user in the named keyspaces", Kind::grant);
-  add_verb("revoke", " shop bank", "Take away the roles of a user in the named keyspaces", Kind::revoke);
-  add_verb("rotate", " shop > shop.token", "Print a new token; the old one stops working at once", Kind::rotate);
+  add_verb("revoke", " shop bank", "Revoke the roles of a user in the named keyspaces", Kind::revoke);
+  add_verb("rotate", " shop > shop.token", "Issue a new token; the old one stops working immediately", Kind::rotate);
   add_verb("rm", " shop", "Remove a user; its token and its certificates stop working", Kind::remove);
 }
 

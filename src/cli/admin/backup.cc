@@ -82,7 +82,8 @@ void print_backup(const backup::Manifest& manifest, std::string_view state) {
               to_string(keyspace.spec.mode), keyspace.digest().keys, new_bytes(manifest, keyspace),
               keyspace.digest().hash, at);
     if (!keyspace.unread.empty())
-      write_out("    without {}: writes at level ONE that no other owner had are missing\n", names_of(keyspace.unread));
+      write_out("    could not read {}: writes at ONE that reached no other replica are missing\n",
+                names_of(keyspace.unread));
   }
   if (!manifest.users.empty()) write_out("  {} user{}\n", manifest.users.size(), manifest.users.size() == 1 ? "" : "s");
 }
@@ -98,7 +99,7 @@ Exit show_backups(const Context& context, std::string_view state, const std::vec
   if (!manifests.empty() && !manifests.front().skipped.empty()) answer["skipped"] = manifests.front().skipped;
   for (const auto& [number, why] : damaged) {
     answer["damaged"].push_back({{"number", number}, {"why", why}});
-    if (context.format == Format::text) write_out("backup {} is DAMAGED: {}\n", number, why);
+    if (context.format == Format::text) write_out("backup {} is CORRUPT: {}\n", number, why);
   }
   if (context.format == Format::json) write_json(answer);
   return damaged.empty() ? Exit::done : Exit::not_done;
@@ -169,7 +170,7 @@ Exit verify_backup(const Context& context, const BackupOptions& options) {
                                  : "");
   if (options.asked.number == 0 && backup::numbers_in(options.asked.folder).size() > 1)
     tell("Only the newest backup was checked; --number chooses another.\n");
-  return show_backups(context, " is whole", {*verified});
+  return show_backups(context, " is intact", {*verified});
 }
 
 Exit restore_backup(const Context& context, const BackupOptions& options) {
@@ -185,24 +186,24 @@ Exit restore_backup(const Context& context, const BackupOptions& options) {
         context,
         fmt::format(": {} restored, {} skipped and not compared", restored->keyspaces.size(), restored->skipped.size()),
         {*restored});
-  if (restored) return show_backups(context, " is restored, and equal by hash", {*restored});
+  if (restored) return show_backups(context, " is restored, and the hashes match", {*restored});
   const Error& error = restored.error();
   const std::string folder = shell_word(options.asked.folder);
   if (error.code == Code::corruption)
     return show_backup_error(
         context, error,
-        fmt::format("rift backup verify {} --number N   (then restore a sound one, with --number)", folder));
+        fmt::format("rift backup verify {} --number N   (then restore an intact backup with --number)", folder));
   if (error.code == Code::unknown_keyspace) return show_error(context.format, error, "rift backup ls " + folder);
-  return show_error(
-      context.format, error,
-      "rift keyspace ls" + options.target.flag() +
-          "   (then restore what is missing or closed, with --skip-existing; on fewer nodes, with --copies)");
+  return show_error(context.format, error,
+                    "rift keyspace ls" + options.target.flag() +
+                        "   (--skip-existing restores only missing or incomplete keyspaces; on fewer nodes, set "
+                        "--replication-factor)");
 }
 
 }  // namespace
 
 void add_backup(CLI::App& app, Context& context) {
-  CLI::App* group = app.add_subcommand("backup", "Back up a running cluster, check backups, and restore them");
+  CLI::App* group = app.add_subcommand("backup", "Create, list, verify and restore backups");
   group->require_subcommand(1);
   group->footer("Example:  rift backup create backups");
   const auto add_verb = [&](const std::string& name, const char* example, const char* help,
@@ -210,13 +211,13 @@ void add_backup(CLI::App& app, Context& context) {
     auto options = std::make_shared<BackupOptions>();
     CLI::App* verb = group->add_subcommand(name, help);
     verb->footer(fmt::format("Example:  rift backup {} backups{}", name, example));
-    refuse_empty(verb->add_option("folder", options->asked.folder, "The folder of all backups")->required(),
-                 "no folder");
+    refuse_empty(verb->add_option("folder", options->asked.folder, "Backup directory")->required(), "no directory");
     add_format(*verb, context);
     if (name == "verify" || name == "restore")
-      add_number(*verb, "--number", options->asked.number, "Of the backup; 0 is the newest");
+      add_number(*verb, "--number", options->asked.number, "Backup number; 0 means the newest");
     if (name == "create" || name == "restore") {
-      refuse_empty(verb->add_option("--ks", options->asked.keyspaces, "Only these keyspaces, and no users: bank,carts")
+      refuse_empty(verb->add_option("--ks", options->asked.keyspaces,
+                                    "Include only these keyspaces (such as bank,carts), and no users")
                        ->delimiter(',')
                        ->allow_extra_args(false),
                    "all keyspaces");
@@ -226,18 +227,19 @@ void add_backup(CLI::App& app, Context& context) {
     return std::pair(verb, options);
   };
   const auto [create_it, created] = add_verb(
-      "create", "", "Add a backup to the folder; it stores only what has changed since the last one", create_backup);
+      "create", "", "Back up a running cluster; incremental if the directory has an earlier backup", create_backup);
   create_it->add_flag("--full", created->is_full, "Store everything, so that this backup needs no earlier one");
-  add_verb("ls", "", "List the backups in the folder", list_backups);
-  add_verb("verify", "", "Read a backup whole, and check its checksums and hashes", verify_backup);
+  add_verb("ls", "", "List the backups in a directory", list_backups);
+  add_verb("verify", "", "Read an entire backup and verify its checksums and hashes", verify_backup);
   const auto [restore_it, restored] =
       add_verb("restore", " --ks bank --as bank-yesterday",
-               "Create the keyspaces of a backup anew; it never changes one that exists", restore_backup);
-  refuse_empty(restore_it->add_option("--as", restored->asked.new_name, "Another name for the keyspace"),
-               "its own name");
+               "Restore the keyspaces of a backup; existing keyspaces are never overwritten", restore_backup);
+  refuse_empty(restore_it->add_option("--as", restored->asked.new_name, "Restore the keyspace under this name"),
+               "the original name");
   restore_it->add_flag("--skip-existing", restored->asked.skips_existing,
                        "Restore only the keyspaces and users that the cluster lacks");
-  add_number(*restore_it, "--copies", restored->asked.copies, "For a cluster of another size; 0 is as before");
+  add_number(*restore_it, "--copies,--replication-factor", restored->asked.copies,
+             "Replication factor of the restored keyspaces; 0 keeps the original");
 }
 
 }  // namespace rift::cli

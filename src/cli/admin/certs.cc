@@ -31,18 +31,18 @@ struct MadeCertificate {
 
 Result<MadeCertificate> make_certificate(const std::string& kind, const CertsOptions& options) {
   if (options.days == 0 || options.days > certificate_days_max)
-    return rift::fail(Code::invalid, fmt::format("--days is from 1 to {}", certificate_days_max));
+    return rift::fail(Code::invalid, fmt::format("--days must be from 1 to {}", certificate_days_max));
   const std::chrono::days life(options.days);
   if (kind == "init") {
     const access::KeyPair authority = TRY(access::make_authority(life));
     TRY(access::write_authority(options.authority, authority));
     return MadeCertificate{options.authority, authority.certificate,
-                           "Keep ca.key secret: whoever has it can do everything. Next: rift certs node n1"};
+                           "Keep ca.key secret: it gives full access to the cluster. Next: rift certs node n1"};
   }
   const auto authority = access::read_authority(options.authority);
   if (!authority)
-    return rift::fail(Code::invalid,
-                      authority.error().detail + "; name the authority with --ca, or make one with `rift certs init`");
+    return rift::fail(Code::invalid, authority.error().detail +
+                                         "; specify the CA directory with --ca, or create one with `rift certs init`");
   access::Subject subject{.hosts = options.hosts, .life = life};
   if (kind == "node") subject.node = TRY(chaos::live::parse_node(options.name));
   if (kind == "client") subject.user = options.name;
@@ -56,8 +56,9 @@ Result<MadeCertificate> make_certificate(const std::string& kind, const CertsOpt
   const bool outlasts_authority = TRY(access::end_of(identity.authority)) < own_end;
   if (outlasts_authority) tell("The CA certificate expires first, and this one is valid only until then.\n");
   return MadeCertificate{folder, outlasts_authority ? identity.authority : identity.own.certificate,
-                         kind == "node" ? "Name this folder in node.tls. A running node takes renewed files by itself."
-                                        : "Name this folder in RIFT_TLS."};
+                         kind == "node"
+                             ? "Set node.tls to this directory. A running node reloads renewed files automatically."
+                             : "Set RIFT_TLS to this directory."};
 }
 
 Exit run_certs(const Context& context, const std::string& kind, const CertsOptions& options) {
@@ -78,7 +79,7 @@ Exit run_certs(const Context& context, const std::string& kind, const CertsOptio
 }  // namespace
 
 void add_certs(CLI::App& app, Context& context) {
-  CLI::App* group = app.add_subcommand("certs", "Make an authority, and certificates for nodes and users");
+  CLI::App* group = app.add_subcommand("certs", "Create a CA, and TLS certificates for nodes and users");
   group->require_subcommand(1);
   group->footer("Example:  rift certs init && rift certs node n1 && rift certs client root");
   const auto add_verb = [&](const std::string& kind, const char* example, const char* help) {
@@ -86,29 +87,29 @@ void add_certs(CLI::App& app, Context& context) {
     options->days = kind == "init" ? 3650 : 365;
     CLI::App* verb = group->add_subcommand(kind, help);
     verb->footer(fmt::format("Example:  rift certs {}{}", kind, example));
-    refuse_empty(verb->add_option("--ca", options->authority, "The folder of the authority")
-                     ->envname("RIFT_CA")
-                     ->capture_default_str(),
-                 "no folder");
-    add_number(*verb, "--days", options->days, "How long it is valid");
+    refuse_empty(
+        verb->add_option("--ca", options->authority, "CA directory")->envname("RIFT_CA")->capture_default_str(),
+        "no directory");
+    add_number(*verb, "--days", options->days, "Validity period in days");
     add_format(*verb, context);
     verb->callback([&context, options, kind] { context.exit = run_certs(context, kind, *options); });
     if (kind == "init") return;
     verb->add_option("name", options->name,
-                     kind == "node" ? "n1" : "A user of `rift auth`, or root, who may do everything")
+                     kind == "node" ? "Node, such as n1" : "A user from `rift auth ls`, or root for full access")
         ->required();
     refuse_empty(
-        verb->add_option("--out", options->out, "The folder for ca.crt, tls.crt and tls.key (default: NAME-tls)"),
+        verb->add_option("--out", options->out, "Output directory for ca.crt, tls.crt and tls.key (default: NAME-tls)"),
         "NAME-tls");
     if (kind == "node")
       verb->add_option("--host", options->hosts,
-                       "Names and IP addresses by which Redis clients and Prometheus dial it (default: those in --out)")
+                       "Host names and IP addresses that Redis clients and Prometheus connect to (default: those of "
+                       "the existing certificate)")
           ->delimiter(',')
           ->allow_extra_args(false);
   };
-  add_verb("init", "", "Make an authority: ca.crt and ca.key");
-  add_verb("node", " n1 --host 10.0.0.1", "Make or renew the certificate by which a node proves which node it is");
-  add_verb("client", " root", "Make or renew a certificate that identifies a user, in place of a token");
+  add_verb("init", "", "Create a CA: ca.crt and ca.key");
+  add_verb("node", " n1 --host 10.0.0.1", "Issue or renew a node certificate");
+  add_verb("client", " root", "Issue or renew a client certificate, which authenticates a user without a token");
 }
 
 }  // namespace rift::cli

@@ -26,10 +26,10 @@ Exit check_config(const Context& context, const std::string& path) {
                 {"closed", exposure == Exposure::closed},
                 {"insecure", exposure == Exposure::insecure}});
   } else {
-    write_out("{} is in order: {} is {}\n", path, to_string(config->node),
-              exposure == Exposure::closed     ? "closed to strangers"
-              : exposure == Exposure::insecure ? "INSECURE, open to everybody who reaches it"
-                                               : "open to the programs of this machine");
+    write_out("{} is valid: {} is {}\n", path, to_string(config->node),
+              exposure == Exposure::closed     ? "secured by TLS and authentication"
+              : exposure == Exposure::insecure ? "INSECURE: it accepts remote connections without TLS or authentication"
+                                               : "reachable from this machine only, without authentication");
   }
   return Exit::done;
 }
@@ -45,35 +45,35 @@ Exit explain_key(const std::string& asked) {
   const auto key = std::ranges::find(keys, name, &server::ConfigKey::name);
   if (key == keys.end())
     return show_error(Format::text,
-                      {Code::invalid, fmt::format("there is no key '{}'; did you mean '{}'?", asked,
+                      {Code::invalid, fmt::format("unknown configuration key '{}'; did you mean '{}'?", asked,
                                                   nearest(name, server::config_keys()))},
                       "rift config default");
-  write_out("{}# Also: --set {}=VALUE, or the variable {}\n", server::key_text(*key), name, server::variable_of(name));
+  write_out("{}# Also: --set {}=VALUE, or the environment variable {}\n", server::key_text(*key), name,
+            server::variable_of(name));
   return Exit::done;
 }
 
 }  // namespace
 
 void add_config(CLI::App& app, Context& context) {
-  CLI::App* group = app.add_subcommand("config", "Check and explain the settings of a node");
+  CLI::App* group = app.add_subcommand("config", "Check and explain a node's configuration");
   group->require_subcommand(1);
   group->footer("Example:  rift config explain listen");
-  group->add_subcommand("default", "Print a file of settings, with every key explained")
+  group->add_subcommand("default", "Print a default configuration file, with every key explained")
       ->footer("Example:  rift config default > node.toml")
       ->callback([] { write_out("{}", server::config_text(loopback_settings(Machine()))); });
 
   const auto path = std::make_shared<std::string>(Machine().config_path());
-  CLI::App* check_it =
-      group->add_subcommand("check", "Make the checks with which a node starts: keys, addresses, certificate");
+  CLI::App* check_it = group->add_subcommand("check", "Validate a configuration file: keys, addresses and certificate");
   check_it->footer("Example:  rift config check node.toml");
-  check_it->add_option("file", *path, "The settings")->capture_default_str();
+  check_it->add_option("file", *path, "Configuration file")->capture_default_str();
   add_format(*check_it, context);
   check_it->callback([&context, path] { context.exit = check_config(context, *path); });
 
   const auto key = std::make_shared<std::string>();
-  CLI::App* explain_it = group->add_subcommand("explain", "Say what one key means");
+  CLI::App* explain_it = group->add_subcommand("explain", "Explain a configuration key");
   explain_it->footer("Example:  rift config explain node.tls");
-  explain_it->add_option("key", *key, "node.listen, or listen")->required();
+  explain_it->add_option("key", *key, "Key, such as node.listen or listen")->required();
   explain_it->callback([&context, key] { context.exit = explain_key(*key); });
 }
 

@@ -18,22 +18,24 @@ Result<void> init_machine(const SetupOptions& options) {
   std::filesystem::create_directories(machine.folder, ignored);
   if (!std::filesystem::exists(machine.authority_folder() + "/ca.crt", ignored)) {
     if (std::filesystem::exists(machine.tls().certificate(), ignored))
-      return rift::fail(Code::already_exists, "this machine is set up already, by an authority that is kept elsewhere");
+      return rift::fail(Code::already_exists, "this machine is already set up, with a CA that is stored elsewhere");
     const access::KeyPair made = TRY(access::make_authority(authority_life));
     TRY(access::write_authority(machine.authority_folder(), made));
   }
   const access::KeyPair authority = TRY(access::read_authority(machine.authority_folder()));
   const access::Identity identity =
       TRY(access::issue(authority, {.node = first_node, .hosts = own_hosts(machine), .life = node_certificate_life}));
-  const std::string address = TRY(set_up_node(machine, first_node, identity));
+  const RunningNode node = TRY(set_up_node(machine, first_node, identity));
+  report_process(machine, node);
+  const std::string& address = node.address;
   if (TRY(AdminClient(address).identity()).identity.cluster.is_zero()) TRY(admin::found_cluster({address}));
   TRY(admin::wait_until_ready({address}));
   const std::string etc = machine.folder == Machine::usual_folder ? "" : " --etc " + shell_word(machine.folder);
   write_out(
-      "n1 serves at {}, closed to strangers.\n"
+      "n1 serves at {}, with TLS and authentication.\n"
       "To administer it from this shell:   . {}\n"
-      "For each further machine:           rift invite n2{} > n2.token\n"
-      "and there:                          rift join n2.token\n",
+      "To add another machine:             rift invite n2{} > n2.token\n"
+      "Then, on that machine:              rift join n2.token\n",
       address, shell_word(machine.folder + "/env"), etc);
   return {};
 }
@@ -41,12 +43,11 @@ Result<void> init_machine(const SetupOptions& options) {
 }  // namespace
 
 void add_init(CLI::App& app, Context& context) {
-  add_setup_command(
-      app, context,
-      {.name = "init",
-       .example = "",
-       .help = "Make this machine the first node of a closed cluster: authority, certificate, settings, service",
-       .run = init_machine});
+  add_setup_command(app, context,
+                    {.name = "init",
+                     .example = "",
+                     .help = "Set up this machine as the first node of a secured cluster",
+                     .run = init_machine});
 }
 
 }  // namespace rift::cli

@@ -24,7 +24,7 @@ std::string invitation_text(const Invitation& invitation) {
 }
 
 Result<Invitation> parse_invitation(const std::string& text) {
-  const auto none = rift::fail(Code::invalid, "this is no token of `rift invite`, or only a part of one");
+  const auto none = rift::fail(Code::invalid, "the join token is invalid or incomplete; create one with `rift invite`");
   try {
     const auto given = nlohmann::ordered_json::parse(text);
     if (given.at("schema").get<std::string>() != invitation_schema) return none;

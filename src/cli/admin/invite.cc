@@ -20,7 +20,8 @@ Result<void> invite_machine(const SetupOptions& options) {
   const Machine& machine = options.machine;
   const auto authority = access::read_authority(machine.authority_folder());
   if (!authority)
-    return rift::fail(Code::invalid, authority.error().detail + "; run this as root on the machine of `rift init`");
+    return rift::fail(Code::invalid,
+                      authority.error().detail + "; run this as root on the machine where you ran `rift init`");
   const server::Config config =
       TRY(server::load_config({.path = machine.config_path(), .overrides = {}, .environment = {}}));
   if (TRY(access::read_identity(config.tls)).authority.find(authority->certificate) == std::string::npos)
@@ -35,7 +36,7 @@ Result<void> invite_machine(const SetupOptions& options) {
     if (node != invitation.node) invitation.endpoints.push_back(member.client_address);
   }
   if (invitation.node == config.node)
-    return rift::fail(Code::invalid, fmt::format("{} is this machine; invite another number", to_string(config.node)));
+    return rift::fail(Code::invalid, fmt::format("{} is this machine; invite another node ID", to_string(config.node)));
   invitation.identity =
       TRY(access::issue(*authority, {.node = invitation.node, .hosts = options.hosts, .life = node_certificate_life}));
   invitation.root =
@@ -44,8 +45,10 @@ Result<void> invite_machine(const SetupOptions& options) {
   write_out("{}", invitation_text(invitation));
   tell("This token gives full access to the cluster for {} hours, and after that while {} is a member.\n",
        invitation_life.count(), to_string(invitation.node));
-  tell("Copy this token to the new machine over a safe line, run `rift join{} FILE` there, and delete both copies.\n",
-       catalog.member(invitation.node) != nullptr ? " --replace" : "");
+  tell(
+      "Copy this token to the new machine over a secure channel, run `rift join{} FILE` there, and delete both "
+      "copies.\n",
+      catalog.member(invitation.node) != nullptr ? " --replace" : "");
   return {};
 }
 
@@ -55,12 +58,12 @@ void add_invite(CLI::App& app, Context& context) {
   const auto [invite_it, invited] = add_setup_command(app, context,
                                                       {.name = "invite",
                                                        .example = " n2 > n2.token",
-                                                       .help = "Print the token with which another machine joins",
+                                                       .help = "Print a join token for another machine",
                                                        .run = invite_machine});
-  invite_it->add_option("node", invited->word, "The number that it is to have: n2")->required();
+  invite_it->add_option("node", invited->word, "ID of the new node, such as n2")->required();
   invite_it
       ->add_option("--host", invited->hosts,
-                   "Names and IP addresses by which Redis clients and Prometheus will dial it")
+                   "Host names and IP addresses of the new node that Redis clients and Prometheus will connect to")
       ->delimiter(',')
       ->allow_extra_args(false);
 }

@@ -13,42 +13,76 @@
 #include "cli/admin/invitation.h"
 #include "cli/admin/invite.h"
 #include "cli/admin/setup_command.h"
+#include "topology/owners.h"
 
 namespace rift::cli {
 namespace {
 
 constexpr std::size_t invitation_bytes_max = 64 * limits::kibi;
 
+// True if `node` is a member whose data directory is in use neither at its own address nor at
+// `address`.
+bool needs_replacement(const admin::Members& members, NodeId node, const std::string& address) {
+  const auto map = members.catalog();
+  if (!map || !topology::is_active(*map, node)) return false;
+  const topology::Member& member = *map->member(node);
+  const auto runs_at = [&](const std::string& at) {
+    const auto reply = AdminClient(at).identity();
+    return reply && reply->identity.disk == member.disk;
+  };
+  return !runs_at(member.client_address) && !runs_at(address);
+}
+
+Result<topology::Catalog> add_or_replace(const Invitation& invitation, const std::string& address,
+                                         const SetupOptions& options) {
+  const admin::Members members(invitation.endpoints);
+  if (options.replaces)
+    return members.replace(invitation.node, address,
+                           options.accepts_loss ? admin::OnLoss::accept : admin::OnLoss::refuse);
+  auto added = members.add(address);
+  if (added || added.error().code != Code::invalid || !needs_replacement(members, invitation.node, address))
+    return added;
+  return rift::fail(Code::invalid, to_string(invitation.node) +
+                                       " is already a member; if its data is lost, use `rift join --replace`");
+}
+
 // Clients read certificates from files. So the token's key of root lies in a folder meanwhile.
 Result<void> become_member(const Machine& machine, const Invitation& invitation, const std::string& address,
-                           bool replaces) {
+                           const SetupOptions& options) {
   const TlsFolder root{machine.folder + "/.rift-join"};
   TRY(access::write_identity(root, {.authority = invitation.identity.authority, .own = invitation.root}));
   ::setenv("RIFT_TLS", root.path.c_str(), /*overwrite=*/1);
-  const admin::Members members(invitation.endpoints);
-  const auto joined = replaces ? members.replace(invitation.node, address) : members.add(address);
+  const auto joined = add_or_replace(invitation, address, options);
   ::setenv("RIFT_TLS", machine.tls().path.c_str(), /*overwrite=*/1);
   std::error_code ignored;
   std::filesystem::remove_all(root.path, ignored);
   if (joined || joined.error().code == Code::already_exists) return {};
   if (joined.error().code == Code::denied)
-    return rift::fail(Code::denied, "the cluster does not accept this token; make a new one with `rift invite`");
+    return rift::fail(Code::denied, "the cluster does not accept this token; create a new one with `rift invite`");
   return tl::unexpected(joined.error());
 }
 
 Result<void> join_machine(const SetupOptions& options) {
   if (options.word.starts_with('{'))
-    return rift::fail(Code::invalid,
-                      "every user of this machine can see a command line: save the token in a file and name that, or "
-                      "say - and paste it");
+    return rift::fail(
+        Code::invalid,
+        "a token on the command line is visible to other users; pass a file name, or - to read the token from stdin");
   const std::string text = TRY(read_text(options.word, invitation_bytes_max));
   const Invitation invitation = TRY(parse_invitation(text));
   if (TRY(access::end_of(invitation.root.certificate)) <= wall_now())
-    return rift::fail(Code::invalid, fmt::format("this token has expired; make a new one: rift invite {}",
+    return rift::fail(Code::invalid, fmt::format("this token has expired; create a new one: rift invite {}",
                                                  to_string(invitation.node)));
   const Machine machine = TRY(prepare_machine(options.machine, invitation.node));
-  const std::string address = TRY(set_up_node(machine, invitation.node, invitation.identity));
-  TRY(become_member(machine, invitation, address, options.replaces));
+  const RunningNode node = TRY(set_up_node(machine, invitation.node, invitation.identity));
+  const std::string& address = node.address;
+  const auto joined = become_member(machine, invitation, address, options);
+  // After an unknown outcome, the cluster may already count on this node.
+  if (!joined && took_no_effect(joined.error().code) && stop_unused_node(machine, node)) {
+    tell("The node on this machine was stopped, because it could not join.\n");
+  } else {
+    report_process(machine, node);
+  }
+  if (!joined) return joined;
   TRY(admin::wait_until_ready({address}));
   const topology::Catalog catalog = TRY(AdminClient(address).catalog());
   write_out("{} serves at {}; the cluster has {} nodes.\nTo administer it from this shell:   . {}\n",
@@ -67,10 +101,15 @@ void add_machine_setup(CLI::App& app, Context& context) {
       add_setup_command(app, context,
                         {.name = "join",
                          .example = " n2.token",
-                         .help = "Make this machine a node of the cluster that has invited it",
+                         .help = "Add this machine to a cluster, using a token from `rift invite`",
                          .run = join_machine});
-  join_it->add_option("token", joined->word, "The file from `rift invite`; - is stdin")->required();
-  join_it->add_flag("--replace", joined->replaces, "A member with this number has died, and its disk is gone for good");
+  join_it->add_option("token", joined->word, "Token file from `rift invite`; - reads stdin")->required();
+  join_it->add_flag("--replace", joined->replaces,
+                    "Replace the dead member with this ID, whose data is permanently lost");
+  join_it
+      ->add_flag("--accept-loss", joined->accepts_loss,
+                 "Proceed even if writes that only the dead member had may be lost")
+      ->needs("--replace");
 }
 
 }  // namespace rift::cli

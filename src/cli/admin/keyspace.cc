@@ -81,7 +81,8 @@ json to_json(const topology::Keyspace& keyspace) {
 }
 
 void print_under_way(const topology::Keyspace& keyspace) {
-  if (keyspace.is_restoring) write_out("{:<16} is being restored, and closed until then\n", keyspace.name);
+  if (keyspace.is_restoring)
+    write_out("{:<16} is being restored, and is unavailable until the restore finishes\n", keyspace.name);
   for (const topology::Partition& partition : keyspace.partitions) {
     if (partition.next_owners.empty()) continue;
     write_out("{:<16} is moving from {} to {}\n", topology::partition_name(keyspace, partition),
@@ -104,21 +105,14 @@ Exit show(const Context& context, std::string_view schema, const topology::Catal
     const bool is_short = keyspace.mode == Mode::ap && kept < keyspace.copies;
     return is_short ? fmt::format("{} of {}", kept, keyspace.copies) : std::to_string(keyspace.copies);
   };
-  write_out("{:<16} {:<5} {:>6} {:>10}  {:<9} {:<9} {}\n", "keyspace", "mode", "copies", "partitions", "read", "write",
-            "durability");
+  write_out("{:<16} {:<5} {:>8} {:>10}  {:<9} {:<9} {}\n", "keyspace", "mode", "replicas", "partitions", "read",
+            "write", "durability");
   for (const auto& [name, keyspace] : catalog.keyspaces) {
-    write_out("{:<16} {:<5} {:>6} {:>10}  {:<9} {:<9} {}\n", name, to_string(keyspace.mode), copies_of(keyspace),
+    write_out("{:<16} {:<5} {:>8} {:>10}  {:<9} {:<9} {}\n", name, to_string(keyspace.mode), copies_of(keyspace),
               keyspace.partitions.size(), to_string(keyspace.read), to_string(keyspace.write), guarantees_of(keyspace));
   }
   for (const auto& [name, keyspace] : catalog.keyspaces) print_under_way(keyspace);
   return Exit::done;
-}
-
-Result<Level> level_named(const std::string& text) {
-  if (text.empty()) return Level::unspecified;
-  const auto level = parse_level(text);
-  if (level) return *level;
-  return rift::fail(Code::invalid, "unknown level '" + text + "'; levels are one, majority and all");
 }
 
 Result<std::optional<std::uint32_t>> redis_db_named(const std::string& text) {
@@ -128,7 +122,7 @@ Result<std::optional<std::uint32_t>> redis_db_named(const std::string& text) {
   if (error == std::errc() && end == text.data() + text.size() && number <= topology::redis_db_max)
     return std::optional(number);
   return rift::fail(Code::invalid,
-                    fmt::format("--redis-db takes a number from 0 to {}, or none", topology::redis_db_max));
+                    fmt::format("--redis-db must be a number from 0 to {}, or none", topology::redis_db_max));
 }
 
 Result<topology::KeyspaceSpec> spec_of(const KeyspaceOptions& options) {
@@ -138,8 +132,8 @@ Result<topology::KeyspaceSpec> spec_of(const KeyspaceOptions& options) {
                                 .mode = *mode,
                                 .copies = options.copies,
                                 .partitions = options.partitions,
-                                .read = TRY(level_named(options.read)),
-                                .write = TRY(level_named(options.write)),
+                                .read = TRY(level_of(options.read)),
+                                .write = TRY(level_of(options.write)),
                                 .durability = TRY(topology::parse_durability(options.durability)),
                                 .atomic = options.atomic,
                                 .sloppy = options.sloppy,
@@ -172,17 +166,17 @@ Exit create(const Context& context, const KeyspaceOptions& options) {
 Result<topology::KeyspaceAlteration> alteration_of(const KeyspaceOptions& options) {
   if (!options.fixed.empty())
     return rift::fail(Code::invalid,
-                      "the mode, the merge policy and the partitions of a keyspace cannot change; create another, and "
-                      "move the keys with `rift export` and `rift import`");
+                      "the mode, merge policy and partition count of a keyspace cannot change; create a new keyspace, "
+                      "and move the keys with `rift export` and `rift import`");
   topology::KeyspaceAlteration alteration{.name = options.name, .read = {}, .write = {}, .copies = options.copies};
-  const Level read = TRY(level_named(options.read));
-  const Level write = TRY(level_named(options.write));
+  const Level read = TRY(level_of(options.read));
+  const Level write = TRY(level_of(options.write));
   if (read != Level::unspecified) alteration.read = read;
   if (write != Level::unspecified) alteration.write = write;
   alteration.redis_db = TRY(redis_db_named(options.redis_db));
   alteration.drops_redis_db = options.redis_db == "none";
   if (!alteration.read && !alteration.write && alteration.copies == 0 && options.redis_db.empty())
-    return rift::fail(Code::invalid, "nothing to alter: name --read, --write, --copies or --redis-db");
+    return rift::fail(Code::invalid, "nothing to alter: specify --read, --write, --replication-factor or --redis-db");
   TRY(parse_duration(options.limit));
   return alteration;
 }
@@ -211,13 +205,15 @@ Exit alter(const Context& context, const KeyspaceOptions& options) {
 
 Exit drop(const Context& context, const KeyspaceOptions& options) {
   if (!options.yes && can_ask(context.format) && !is_confirmed("drop " + options.name + " and all its data?"))
-    return show_error(context.format, {Code::invalid, "nothing was dropped: nobody said yes"},
+    return show_error(context.format, {Code::invalid, "nothing was dropped: not confirmed"},
                       "rift keyspace drop --yes " + shell_word(options.name) + options.target.flag());
   auto admin = wait_for(context.format, "any node", [&] { return admin_of(options.target); });
   if (!admin) return show_error(context.format, admin.error(), unreachable_hint(options.target, admin.error()));
   const auto catalog = wait_for(context.format, "the cluster", [&] { return admin->drop_keyspace(options.name); });
   if (!catalog) return show_error(context.format, catalog.error(), "rift keyspace ls" + options.target.flag());
-  return show(context, "rift.keyspace_drop/1", *catalog);
+  if (context.format == Format::json) return show(context, "rift.keyspace_drop/1", *catalog);
+  write_out("dropped keyspace {}\n", options.name);
+  return Exit::done;
 }
 
 Exit ls(const Context& context, const KeyspaceOptions& options) {
@@ -241,7 +237,7 @@ CLI::Validator at_least_one(const std::string& range) {
 void add_keyspace(CLI::App& app, Context& context) {
   CLI::App* keyspace = app.add_subcommand("keyspace", "Create, alter, rebalance, list and drop keyspaces");
   keyspace->require_subcommand(1);
-  keyspace->footer("Example:  rift keyspace create carts --mode ap --copies 5");
+  keyspace->footer("Example:  rift keyspace create carts --mode ap --replication-factor 5");
   const auto add = [&](const std::string& name, const char* example, const char* help,
                        Exit (*run_verb)(const Context&, const KeyspaceOptions&)) {
     auto options = std::make_shared<KeyspaceOptions>();
@@ -253,59 +249,71 @@ void add_keyspace(CLI::App& app, Context& context) {
     return std::pair(verb, options);
   };
   const auto [create_verb, created] = add("create", " carts --mode ap --merge set", "Create a keyspace", create);
-  create_verb->add_option("keyspace", created->name, "Its name")->required();
-  create_verb->add_option("--mode", created->mode, "cp: linearizable. ap: always answering")->required();
-  create_verb->add_option("--copies", created->copies, "Copies of each partition (default: 3)")
-      ->check(at_least_one(fmt::format("there are 1 to {} copies, and no more than nodes", limits::members_max)));
-  create_verb->add_option("--partitions", created->partitions, "Partitions (default: 1 for cp, 16 for ap)")
-      ->check(at_least_one("there is at least 1 partition"));
-  create_verb->add_option("--read", created->read, "Level of reads that name none: one, majority or all");
-  create_verb->add_option("--write", created->write, "Level of writes that name none");
+  create_verb->add_option("keyspace", created->name, "Keyspace name")->required();
+  create_verb
+      ->add_option(
+          "--mode", created->mode,
+          "cp: linearizable, needs a quorum; ap: eventually consistent, can stay available in a network partition")
+      ->required();
+  create_verb->add_option("--copies,--replication-factor", created->copies, "Replication factor (default: 3)")
+      ->check(at_least_one(fmt::format("the replication factor must be from 1 to {}, and at most the number of nodes",
+                                       limits::members_max)));
+  create_verb->add_option("--partitions", created->partitions, "Number of partitions (default: 1 for cp, 16 for ap)")
+      ->check(at_least_one("a keyspace needs at least 1 partition"));
+  create_verb->add_option("--read", created->read, "Default consistency level for reads: one, majority or all");
+  create_verb->add_option("--write", created->write, "Default consistency level for writes");
   create_verb
       ->add_option("--durability", created->durability,
-                   "fsync; wal: acknowledged once the operating system has it; none (teaching): before that")
+                   "When a write is acknowledged. fsync: once it is on disk; wal: once the operating system has it; "
+                   "none (teaching only): while it is still in memory")
       ->check(CLI::IsMember({"fsync", "wal", "none"}))
       ->capture_default_str();
   create_verb->add_flag("--atomic", created->atomic,
-                        "ap: linearizable reads and writes of single keys, by majority and with fsync");
-  create_verb->add_flag("--sloppy", created->sloppy,
-                        "ap, teaching: levels count nodes that stand in for owners out of reach");
-  create_verb->add_option("--clock", created->clock, "ap: hlc; wall (teaching): versions go by the bare wall clock")
+                        "ap: make single-key reads and writes linearizable, using MAJORITY and fsync");
+  create_verb->add_flag(
+      "--sloppy", created->sloppy,
+      "ap, teaching only: sloppy quorum, in which fallback replicas count towards the consistency level");
+  create_verb
+      ->add_option("--clock", created->clock,
+                   "ap: source of write timestamps. hlc: hybrid logical clock; wall (teaching only): wall clock")
       ->check(CLI::IsMember({"hlc", "wall"}))
       ->capture_default_str();
   create_verb
       ->add_option("--merge", created->merge,
-                   "ap, for writes that have not seen each other. lww: the newest wins; siblings: all stay; set: an "
-                   "add wins over a remove; counter: all increments count")
+                   "ap: how to merge concurrent writes. lww: last write wins; siblings: keep all values; set: an add "
+                   "wins over a remove; counter: all increments count")
       ->check(CLI::IsMember({"lww", "siblings", "set", "counter"}))
       ->capture_default_str();
   create_verb
       ->add_option("--purge", created->purge,
-                   "ap: horizon: a tombstone goes when no node can bring an older value; grace (teaching): after a "
-                   "fixed time, so deleted values can come back")
+                   "ap: when to purge a tombstone. horizon: once no node can deliver an older write; grace (teaching "
+                   "only): after a fixed time, so deleted values can reappear")
       ->check(CLI::IsMember({"horizon", "grace"}))
       ->capture_default_str();
   create_verb->add_option("--redis-db", created->redis_db,
-                          "The number by which Redis clients select it; they begin with 0");
+                          "Redis database number for SELECT; clients start in database 0");
   const auto [alter_verb, altered] =
-      add("alter", " bank --copies 5", "Change a keyspace's levels or its number of copies", alter);
-  alter_verb->add_option("keyspace", altered->name, "Its name")->required();
-  alter_verb->add_option("--read", altered->read, "Level of reads that name none: one, majority or all");
-  alter_verb->add_option("--write", altered->write, "Level of writes that name none");
+      add("alter", " bank --replication-factor 5",
+          "Change a keyspace's consistency levels, replication factor or Redis database number", alter);
+  alter_verb->add_option("keyspace", altered->name, "Keyspace name")->required();
+  alter_verb->add_option("--read", altered->read, "Default consistency level for reads: one, majority or all");
+  alter_verb->add_option("--write", altered->write, "Default consistency level for writes");
   alter_verb
-      ->add_option("--copies", altered->copies, "Copies of each partition; the nodes make or drop them under load")
-      ->check(at_least_one(fmt::format("there are 1 to {} copies, and no more than nodes", limits::members_max)));
-  alter_verb->add_option("--redis-db", altered->redis_db, "The number by which Redis clients select it, or none");
+      ->add_option("--copies,--replication-factor", altered->copies,
+                   "New replication factor; replicas are added or removed online")
+      ->check(at_least_one(fmt::format("the replication factor must be from 1 to {}, and at most the number of nodes",
+                                       limits::members_max)));
+  alter_verb->add_option("--redis-db", altered->redis_db, "Redis database number for SELECT, or none");
   // Not in the help: they only lead to a better message than "not expected".
   for (const char* fixed : {"--mode", "--merge", "--partitions"})
     alter_verb->add_option(fixed, altered->fixed)->group("");
-  alter_verb->add_flag("--wait", altered->wait, "Wait until every partition has its copies");
+  alter_verb->add_flag("--wait", altered->wait, "Wait until every partition has the new number of replicas");
   alter_verb->add_option("--limit", altered->limit, limit_without_progress)->capture_default_str();
   add_rebalance(*keyspace, context);
   add("ls", "", "List keyspaces", ls);
   const auto [drop_verb, dropped] = add("drop", " carts", "Drop a keyspace and its data", drop);
-  drop_verb->add_option("keyspace", dropped->name, "Its name")->required();
-  drop_verb->add_flag("--yes", dropped->yes, "Do not ask. Without a terminal nobody is asked");
+  drop_verb->add_option("keyspace", dropped->name, "Keyspace name")->required();
+  drop_verb->add_flag("--yes", dropped->yes, "Skip the confirmation prompt, which appears only on a terminal");
 }
 
 }  // namespace rift::cli

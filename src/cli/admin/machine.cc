@@ -61,13 +61,13 @@ Result<void> make_tls_folder(const Machine& machine) {
   std::error_code error;
   std::filesystem::create_directories(machine.folder, error);
   if (error)
-    return rift::fail(Code::invalid, fmt::format("cannot create {}: {}; run this as root, or name another --etc",
+    return rift::fail(Code::invalid, fmt::format("cannot create {}: {}; run this as root, or choose another --etc",
                                                  machine.folder, error.message()));
   TRY(make_private_folder(machine.tls().path));
   const passwd* user = ::geteuid() == 0 && machine.folder == Machine::usual_folder ? ::getpwnam("riftkv") : nullptr;
   if (user == nullptr || ::chown(machine.tls().path.c_str(), user->pw_uid, user->pw_gid) == 0) return {};
-  return rift::fail(Code::invalid,
-                    fmt::format("cannot give {} to the user riftkv: {}", machine.tls().path, std::strerror(errno)));
+  return rift::fail(Code::invalid, fmt::format("cannot change the owner of {} to riftkv: {}", machine.tls().path,
+                                               std::strerror(errno)));
 }
 
 std::string dialled(const Address& listen) {
@@ -89,7 +89,7 @@ Result<void> check_ports_are_free(const Machine& machine) {
     if (is_taken)
       return rift::fail(
           Code::invalid,
-          fmt::format("port {} is in use; name another --port. A node also takes the ports 100 and 1000 above it",
+          fmt::format("port {} is in use; choose another --port. A node also uses --port + 100 and --port + 1000",
                       port));
   }
   return {};
@@ -115,12 +115,13 @@ Result<Machine> apply_new_flags(Machine machine, const server::Config& present) 
   const bool is_edited =
       read_text(machine.config_path(), limits::mebi) != server::config_text(closed_settings(earlier, present.node));
   if (may_hold_data || is_edited)
-    return rift::fail(Code::already_exists, fmt::format("{} sets this node up with other values than these flags. "
-                                                        "Leave the flags out, or edit that file and restart the node",
-                                                        machine.config_path()));
+    return rift::fail(
+        Code::already_exists,
+        fmt::format("{} conflicts with these flags. Omit the flags, or edit that file and restart the node",
+                    machine.config_path()));
   if (is_running && !uses_systemd(machine))
     return rift::fail(Code::already_exists,
-                      fmt::format("the node runs with the earlier flags; stop it first: kill $(cat {})",
+                      fmt::format("the node is still running with the previous flags; stop it first: kill $(cat {})",
                                   shell_word(earlier.data + "/serve.pid")));
   return machine;
 }
@@ -140,7 +141,7 @@ std::map<std::string, std::string> loopback_settings(const Machine& machine) {
 
 Result<Machine> prepare_machine(Machine machine, NodeId node) {
   if (machine.port == 0 || machine.port + http_port_offset > UINT16_MAX || machine.port > UINT16_MAX)
-    return rift::fail(Code::invalid, fmt::format("--port is from 1 to {}", UINT16_MAX - http_port_offset));
+    return rift::fail(Code::invalid, fmt::format("--port must be from 1 to {}", UINT16_MAX - http_port_offset));
   machine.folder = std::filesystem::absolute(machine.folder);
   machine.data = std::filesystem::absolute(machine.data);
   const auto present = config_of(machine);
@@ -149,20 +150,19 @@ Result<Machine> prepare_machine(Machine machine, NodeId node) {
       !is_there(machine.config_path()) ||
       read_text(machine.config_path(), limits::mebi) == server::config_text(loopback_settings(Machine()));
   if (!is_as_installed)
-    return rift::fail(
-        Code::already_exists,
-        fmt::format(
-            "{} holds other settings; if this machine is to be a new {}, stop its node, and move its data and {} away",
-            machine.config_path(), to_string(node), machine.folder));
+    return rift::fail(Code::already_exists, fmt::format("{} contains a different configuration; to set up this machine "
+                                                        "as a new {}, stop its node, and move its data and {} away",
+                                                        machine.config_path(), to_string(node), machine.folder));
   if (is_there(machine.data + "/store"))
     return rift::fail(
         Code::already_exists,
-        fmt::format("{} holds the data of a node; stop that node and move its data away, or name another --data",
-                    machine.data));
+        fmt::format(
+            "{} already contains a node's data; stop that node and move its data away, or choose another --data",
+            machine.data));
   return machine;
 }
 
-Result<std::string> set_up_node(const Machine& machine, NodeId node, const access::Identity& identity) {
+Result<RunningNode> set_up_node(const Machine& machine, NodeId node, const access::Identity& identity) {
   TRY(access::check_node_identity(identity, node));
   // The service may hold the ports itself, until it is restarted.
   if (!machine.keeps_settings && !uses_systemd(machine)) TRY(check_ports_are_free(machine));
@@ -175,18 +175,38 @@ Result<std::string> set_up_node(const Machine& machine, NodeId node, const acces
   ::setenv("RIFT_TLS", config.tls.path.c_str(), /*overwrite=*/1);
   AdminClient admin(dialled(TRY(parse_address(config.listen))));
   const bool must_restart = !machine.keeps_settings && uses_systemd(machine);
-  if (must_restart || !admin.identity()) TRY(start_service(machine, admin));
+  std::optional<pid_t> started;
+  if (must_restart || !admin.identity()) started = TRY(start_service(machine, admin));
   const IdentityReply running = TRY(admin.identity());
   if (running.identity.node != node)
-    return rift::fail(Code::invalid,
-                      fmt::format("{} has this port already; name another --port", to_string(running.identity.node)));
+    return rift::fail(Code::invalid, fmt::format("{} already uses this port; choose another --port",
+                                                 to_string(running.identity.node)));
   const bool has_authority = is_there(machine.authority_folder());
   TRY(write_durably(machine.folder + "/env",
                     fmt::format("export RIFT_ENDPOINTS={} RIFT_TLS={}{}\n", shell_word(running.client_address),
                                 shell_word(config.tls.path),
                                 has_authority ? " RIFT_CA=" + shell_word(machine.authority_folder()) : ""),
                     Readers::everybody));
-  return running.client_address;
+  return RunningNode{
+      .address = running.client_address, .started = started, .is_in_cluster = !running.identity.cluster.is_zero()};
+}
+
+void report_process(const Machine& machine, const RunningNode& node) {
+  if (node.started.value_or(0) == 0) return;
+  tell("The node runs as process {}, without systemd. After a reboot, start it with: rift serve --config {}\n",
+       *node.started, shell_word(machine.config_path()));
+}
+
+bool stop_unused_node(const Machine& machine, const RunningNode& node) {
+  if (!node.started || node.is_in_cluster) return false;
+  if (const auto stopped = stop_service(machine, *node.started); !stopped) {
+    tell("The node could not be stopped: {}\n", stopped.error().detail);
+    return false;
+  }
+  // apply_new_flags() takes this file as a sign that the node may hold data.
+  std::error_code ignored;
+  std::filesystem::remove(machine.folder + "/env", ignored);
+  return true;
 }
 
 std::vector<std::string> own_hosts(const Machine& machine) {

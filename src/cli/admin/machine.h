@@ -2,7 +2,10 @@
 // its service. Main thread only; blocks.
 #pragma once
 
+#include <sys/types.h>
+
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -24,16 +27,26 @@ struct Machine {
   TlsFolder tls() const { return {folder + "/tls"}; }
 };
 
+struct RunningNode {
+  std::string address;           // that it advertises
+  std::optional<pid_t> started;  // from start_service(); nothing if the node was running before
+  bool is_in_cluster = false;
+};
+
 // What the package installs: one node that only this machine can reach.
 std::map<std::string, std::string> loopback_settings(const Machine& machine);
 
 // Checks that set_up_node() would overwrite nothing that somebody has set up, and makes the paths
 // absolute. If an earlier run has written the settings, it keeps those that no flag changes.
 Result<Machine> prepare_machine(Machine machine, NodeId node);
-// Writes the node's files, starts it unless it runs, and waits until it answers. Returns the
-// address that it advertises. From then on, this process uses the node's certificate. May be
-// repeated.
-Result<std::string> set_up_node(const Machine& machine, NodeId node, const access::Identity& identity);
+// Writes the node's files, starts it unless it runs, and waits until it answers. From then on,
+// this process uses the node's certificate. May be repeated.
+Result<RunningNode> set_up_node(const Machine& machine, NodeId node, const access::Identity& identity);
+// Says how to restart the node, if set_up_node() has started it without systemd.
+void report_process(const Machine& machine, const RunningNode& node);
+// Stops the node if set_up_node() has started it and it belongs to no cluster. Returns whether it
+// did.
+bool stop_unused_node(const Machine& machine, const RunningNode& node);
 
 // The addresses of this machine, for its certificate.
 std::vector<std::string> own_hosts(const Machine& machine);

@@ -79,9 +79,10 @@ Exit show_members(const Context& context, std::string_view verb, const topology:
     write_json(value);
     return Exit::done;
   }
-  write_out("{:<6} {:<8} {:<22} {:<22} {:>6}  {}\n", "node", "map", "clients", "peers", "copies", "disk");
+  write_out("{:<6} {:<8} {:<22} {:<22} {:>8}  {}\n", "node", "role", "client address", "peer address", "replicas",
+            "disk ID");
   for (const auto& [node, member] : catalog.members) {
-    write_out("{:<6} {:<8} {:<22} {:<22} {:>6}  {}\n", to_string(node), role_of(catalog, member), member.client_address,
+    write_out("{:<6} {:<8} {:<22} {:<22} {:>8}  {}\n", to_string(node), role_of(catalog, member), member.client_address,
               member.peer_address, copies_of(catalog, node), to_string(member.disk));
   }
   return Exit::done;
@@ -109,20 +110,24 @@ Exit add(const Context& context, const MembersOptions& options) {
     if (!options.rebalance) return added;
     auto moved = rebalance_all(members, added);
     if (moved) return moved;
-    return rift::fail(Code::timeout,
-                      "the node is a member, but " + moved.error().detail + "; `rift keyspace rebalance` goes on");
+    return rift::fail(Code::timeout, "the node was added, but " + moved.error().detail +
+                                         "; to continue, run `rift keyspace rebalance`");
   });
 }
 
 Exit remove(const Context& context, const MembersOptions& options) {
   return run_members(context, options, "remove", [&](const Members& members) -> Result<topology::Catalog> {
     const NodeId node = TRY(chaos::live::parse_node(options.node));
-    Ticker ticker;
-    const auto note = [](const std::string& what) {
-      if (is_terminal(2)) say(stderr, what + "\n");
+    bool was_member = true;
+    const auto note = [&](const std::string& line) {
+      was_member = false;
+      tell("{}\n", line);
     };
-    auto map = TRY(members.remove(node, note, [&](const std::string& line) { ticker.show(line); }));
-    note(to_string(node) + " is no member any more: stop its process");
+    auto map = [&] {
+      Ticker ticker;
+      return members.remove(node, note, [&](const std::string& line) { ticker.show(line); });
+    }();
+    if (map && was_member) tell("{} was removed from the cluster, and can now be stopped\n", to_string(node));
     return map;
   });
 }
@@ -165,11 +170,14 @@ Exit recover(const Context& context, const MembersOptions& options) {
   if (!plan) return show_error(context.format, plan.error(), hint_of(options));
   std::string text;
   for (const std::string& line : plan->consequences) text += line + "\n";
-  say(stderr,
-      text + "Who is called lost must never run again on the disk it had: it would serve those who reach only it.\n");
+  say(stderr, text + "Never restart a lost node from its old data directory: that would cause a split brain.\n");
+  if (!options.accept_loss && context.format == Format::text) {
+    tell("Dry run: nothing was changed. To recover, repeat the command with --accept-loss.\n");
+    return Exit::not_done;
+  }
   if (!options.accept_loss) {
-    return show_error(context.format, {Code::invalid, "nothing was changed: the loss was not accepted"},
-                      "the same with --accept-loss");
+    return show_error(context.format, {Code::invalid, "nothing was changed: this was a dry run"},
+                      "the same command with --accept-loss");
   }
   const auto catalog = members->recover(*plan, [](const std::string& what) { say(stderr, what + "\n"); });
   if (!catalog) return show_error(context.format, catalog.error(), hint_of(options));
@@ -179,7 +187,7 @@ Exit recover(const Context& context, const MembersOptions& options) {
 }  // namespace
 
 void add_members(CLI::App& app, Context& context) {
-  CLI::App* members = app.add_subcommand("members", "Add, remove and replace nodes, and move leaders");
+  CLI::App* members = app.add_subcommand("members", "List, add, remove and replace nodes, and transfer leadership");
   members->require_subcommand(1);
   members->footer("Example:  rift members add 127.0.0.1:7006");
   const auto add_verb = [&](const std::string& name, const char* example, const char* help,
@@ -192,41 +200,45 @@ void add_members(CLI::App& app, Context& context) {
     verb->callback([&context, options, run_verb] { context.exit = run_verb(context, *options); });
     return std::pair(verb, options);
   };
-  add_verb("list", "", "Every member: its part in _system, addresses, copies, disk", list_members);
+  add_verb("list", "", "List members with their role in the _system Raft group, addresses, replica count and disk ID",
+           list_members);
   const auto [add_it, added] = add_verb("add", " 127.0.0.1:7006 --rebalance",
-                                        "A node that runs becomes a member, or a member is reached there now", add);
-  add_it->add_option("address", added->address, "Where it serves clients, host:port")->required();
-  add_it->add_flag("--rebalance", added->rebalance, "Then move its share of all keyspaces to it, and wait for that");
+                                        "Add a running node to the cluster, or update a member's address", add);
+  add_it->add_option("address", added->address, "Client address of the node, host:port")->required();
+  add_it->add_flag("--rebalance", added->rebalance, "Also rebalance all keyspaces, and wait until the moves finish");
   add_it->add_option("--limit", added->limit, limit_without_progress)->capture_default_str();
-  const auto [remove_it, removed] = add_verb("remove", " n3", "Its copies go to others, then it is forgotten", remove);
-  remove_it->add_option("node", removed->node, "n3")->required();
+  const auto [remove_it, removed] =
+      add_verb("remove", " n3", "Move a node's replicas to other nodes, then remove it from the cluster", remove);
+  remove_it->add_option("node", removed->node, "Node, such as n3")->required();
   remove_it->add_option("--limit", removed->limit, limit_without_progress)->capture_default_str();
   const auto [promote_it, promoted] =
-      add_verb("promote", " n6 --instead-of n2", "A learner of _system becomes a voter of it", promote);
-  promote_it->add_option("node", promoted->node, "n6")->required();
+      add_verb("promote", " n6 --instead-of n2",
+               "Promote a learner to voter in the _system Raft group, which stores the cluster map", promote);
+  promote_it->add_option("node", promoted->node, "Node, such as n6")->required();
   refuse_empty(promote_it->add_option("--instead-of", promoted->instead_of,
-                                      "The voter that becomes a learner: there are five at most"),
-               "nobody");
+                                      "Voter to demote in exchange; _system has at most five voters"),
+               "no voter");
   const auto [transfer_it, transferred] =
-      add_verb("transfer", " bank n2", "Another node leads the keyspace's partitions, or one of them", transfer);
-  transfer_it->add_option("keyspace", transferred->keyspace, "Its name, or a partition: bank/0")->required();
-  transfer_it->add_option("to", transferred->to, "n2")->required();
-  const auto [replace_it, replaced] = add_verb(
-      "replace", " n3", "A member came back with an empty or another disk; the old one is gone for good", replace);
-  replace_it->add_option("node", replaced->node, "n3")->required();
-  refuse_empty(
-      replace_it->add_option("--at", replaced->address, "Where it serves clients now (default: where it did before)"),
-      "where it did before");
+      add_verb("transfer", " bank n2", "Transfer leadership of a cp keyspace or partition to another node", transfer);
+  transfer_it->add_option("keyspace", transferred->keyspace, "Keyspace or partition, such as bank or bank/0")
+      ->required();
+  transfer_it->add_option("to", transferred->to, "New leader, such as n2")->required();
+  const auto [replace_it, replaced] =
+      add_verb("replace", " n3", "Readmit a member that lost its data and now runs with a new data directory", replace);
+  replace_it->add_option("node", replaced->node, "Node, such as n3")->required();
+  refuse_empty(replace_it->add_option("--at", replaced->address,
+                                      "New client address of the node (default: its previous address)"),
+               "the previous address");
   replace_it->add_flag("--accept-loss", replaced->accept_loss,
-                       "Even if too few other nodes have all the data: what only the old disk held is gone");
+                       "Proceed even if writes that exist only in the old data directory may be lost");
   const auto [recover_it, recovered] =
       add_verb("recover", " --lost n3,n4",
-               "After a majority is gone for good: go on from the survivors, with what they hold", recover);
-  recover_it->add_option("--lost", recovered->lost, "The members that will never come back: n3,n4")
+               "Recover from permanent loss of quorum, using the data on the surviving nodes", recover);
+  recover_it->add_option("--lost", recovered->lost, "Permanently lost members, such as n3,n4")
       ->delimiter(',')
       ->required();
   recover_it->add_flag("--accept-loss", recovered->accept_loss,
-                       "Do it: what only the lost held is gone (without this it is only explained)");
+                       "Run the recovery, losing any writes that only the lost nodes had (default: dry run)");
   recover_it->add_option("--limit", recovered->limit, limit_without_progress)->capture_default_str();
 }
 

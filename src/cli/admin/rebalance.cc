@@ -37,18 +37,20 @@ std::string lines_of(const Rebalancing& rebalancing, const RebalanceOptions& opt
                       : fmt::format("{} {}", options.dry_run ? "would move" : "moves", route_of(move));
     text += fmt::format("{:<16} {}\n", move.partition, what);
   }
-  for (const auto& [name, why] : rebalancing.skipped) text += fmt::format("{:<16} is left as it is: {}\n", name, why);
+  for (const auto& [name, why] : rebalancing.skipped) text += fmt::format("{:<16} is skipped: {}\n", name, why);
   return text;
 }
 
 std::string summary_of(const Rebalancing& rebalancing, const RebalanceOptions& options) {
   const std::size_t count = rebalancing.moves.size();
   if (count == 0 && !rebalancing.skipped.empty()) return "nothing moves";
-  if (count == 0) return options.abort ? "no ap partition is moving" : "nothing to move: the copies are spread evenly";
+  if (count == 0)
+    return options.abort ? "no ap partition is moving" : "nothing to move: the replicas are spread evenly";
   const std::string moves = count == 1 ? "1 move" : fmt::format("{} moves", count);
   if (options.dry_run) return moves + "; nothing was changed: this was a dry run";
   if (options.abort) return moves + " aborted";
-  if (options.no_wait) return fmt::format("{} begun; the progress: rift status{}", moves, options.target.flag());
+  if (options.no_wait)
+    return fmt::format("{} started; to see the progress, run rift status{}", moves, options.target.flag());
   return moves + " finished";
 }
 
@@ -132,18 +134,17 @@ Result<topology::Catalog> rebalance_all(const admin::Members& members, const top
 
 void add_rebalance(CLI::App& keyspace, Context& context) {
   auto options = std::make_shared<RebalanceOptions>();
-  CLI::App* verb = keyspace.add_subcommand("rebalance", "Spread the copies evenly over the members, under load");
+  CLI::App* verb = keyspace.add_subcommand("rebalance", "Spread the replicas evenly across the members, online");
   verb->footer(
-      "Use it after a node has joined, or to restore ap copies after a loss. The nodes finish the moves by "
-      "themselves,\n"
-      "also if this command is interrupted. node.repair_rate limits how fast they copy ap data.\n"
+      "Run this after a node joins, or to restore ap replicas after losing a node. The moves continue\n"
+      "even if this command is interrupted. node.repair_rate limits how fast they copy ap data.\n"
       "Example:  rift keyspace rebalance carts --dry-run");
-  refuse_empty(verb->add_option("keyspace", options->name, "The keyspace (default: all)"), "all keyspaces");
-  verb->add_flag("--dry-run", options->dry_run, "Only say which copies would go where");
+  refuse_empty(verb->add_option("keyspace", options->name, "Keyspace (default: all)"), "all keyspaces");
+  verb->add_flag("--dry-run", options->dry_run, "Show the planned moves without starting them");
   verb->add_flag("--abort", options->abort,
-                 "Stop all moves of ap partitions, also those of `alter --copies` and `members remove`. Partitions "
-                 "that have moved stay where they are");
-  verb->add_flag("--no-wait", options->no_wait, "Return once the moves have begun");
+                 "Abort all moves of ap partitions, including those of `keyspace alter` and `members remove`. "
+                 "Partitions that have moved stay where they are");
+  verb->add_flag("--no-wait", options->no_wait, "Return once the moves have started");
   verb->add_option("--limit", options->limit, limit_without_progress)->capture_default_str();
   add_survey_target(*verb, options->target);
   add_format(*verb, context);

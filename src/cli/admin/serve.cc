@@ -10,13 +10,12 @@ void add_serve(CLI::App& app, Context& context) {
   auto options = std::make_shared<server::ServeOptions>();
   CLI::App* verb = app.add_subcommand("serve", "Run one node");
   verb->add_option("--config", options->config_path, "Configuration file (TOML)")->check(CLI::ExistingFile);
-  verb->add_option("--set", options->overrides,
-                   "Override one key of the configuration:  --set node.listen=127.0.0.1:7001")
+  verb->add_option("--set", options->overrides, "Override a configuration key:  --set node.listen=127.0.0.1:7001")
       ->type_name("KEY=VALUE")
       ->allow_extra_args(false);
   verb->add_flag_callback(
       "--insecure", [options] { options->overrides.emplace_back("node.insecure=true"); },
-      "Listen beyond loopback without TLS: everybody who reaches the node can read and delete everything");
+      "Accept remote connections without TLS: anyone who can connect can read and delete all data");
   verb->footer("Example:  rift serve --set node.id=1 --set node.data=n1 --set node.listen=127.0.0.1:7001");
   verb->callback([&context, options] { context.exit = server::serve(*options) == 0 ? Exit::done : Exit::usage; });
 }

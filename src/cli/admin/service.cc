@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <pwd.h>
+#include <signal.h>
 #include <spawn.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -17,6 +18,7 @@
 #include "base/steady.h"
 #include "cli/commands.h"
 #include "cli/common/wait_line.h"
+#include "cli/local/supervise.h"
 
 namespace rift::cli {
 namespace {
@@ -55,8 +57,7 @@ Result<void> systemctl(std::vector<std::string> words) {
   int status = 0;
   ::waitpid(TRY(spawn_apart(words, "")), &status, 0);
   if (status == 0) return {};
-  return rift::fail(Code::not_ready,
-                    fmt::format("`systemctl {}` has failed; is the package riftkv installed?", words[1]));
+  return rift::fail(Code::not_ready, fmt::format("`systemctl {}` failed; is the package riftkv installed?", words[1]));
 }
 
 // Gives up early if `child` ends. With 0, there is none.
@@ -65,7 +66,7 @@ Result<void> await_service(AdminClient& admin, pid_t child, const std::string& l
   const Time end = steady_now() + service_start_limit;
   while (!admin.wait_until_reachable(service_poll_period)) {
     if (steady_now() > end || (child != 0 && ::waitpid(child, nullptr, WNOHANG) == child))
-      return rift::fail(Code::not_ready, "the node does not start; the reason is in " + log);
+      return rift::fail(Code::not_ready, "the node failed to start; see " + log);
   }
   return {};
 }
@@ -73,11 +74,12 @@ Result<void> await_service(AdminClient& admin, pid_t child, const std::string& l
 Result<void> check_service_can_use(const std::string& folder) {
   for (const std::string_view hidden : {"/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/"}) {
     if ((folder + "/").starts_with(hidden))
-      return rift::fail(Code::invalid,
-                        fmt::format("the service cannot see {}; name another --data, such as /srv/riftkv", hidden));
+      return rift::fail(
+          Code::invalid,
+          fmt::format("the systemd service cannot access {}; choose another --data, such as /srv/riftkv", hidden));
   }
   if (folder.find_first_of("\"'\\%\n\r") != folder.npos)
-    return rift::fail(Code::invalid, "name a --data without quotes, backslashes, percent signs or line ends");
+    return rift::fail(Code::invalid, "--data must not contain quotes, backslashes, percent signs or line breaks");
   return {};
 }
 
@@ -96,7 +98,8 @@ Result<void> give_data_folder_to_service(const std::string& data) {
   const std::string folder = std::filesystem::weakly_canonical(data, error);
   TRY(check_service_can_use(folder));
   const passwd* user = ::getpwnam("riftkv");
-  if (user == nullptr) return rift::fail(Code::not_ready, "there is no user riftkv; is the package riftkv installed?");
+  if (user == nullptr)
+    return rift::fail(Code::not_ready, "the user riftkv does not exist; is the package riftkv installed?");
   std::filesystem::create_directories(folder, error);
   struct stat present {};
   if (error || ::stat(folder.c_str(), &present) != 0)
@@ -104,22 +107,23 @@ Result<void> give_data_folder_to_service(const std::string& data) {
   for (const auto& entry : std::filesystem::directory_iterator(folder, error)) {
     if (present.st_uid != user->pw_uid && entry.path().filename() != "lost+found")
       return rift::fail(Code::invalid,
-                        fmt::format("{0} holds other files; name a new folder: --data {0}/riftkv", folder));
+                        fmt::format("{0} is not empty; choose a new directory: --data {0}/riftkv", folder));
   }
   if (::chown(folder.c_str(), user->pw_uid, user->pw_gid) != 0 || ::chmod(folder.c_str(), 0700) != 0)
     return rift::fail(Code::invalid,
-                      fmt::format("cannot give {} to the user riftkv: {}", folder, std::strerror(errno)));
+                      fmt::format("cannot change the owner of {} to riftkv: {}", folder, std::strerror(errno)));
   std::filesystem::create_directories(std::filesystem::path(drop_in_path).parent_path(), error);
   return write_durably(drop_in_path,
                        fmt::format("[Unit]\nRequiresMountsFor=\"{0}\"\n[Service]\nReadWritePaths=\"{0}\"\n", folder),
                        Readers::everybody);
 }
 
-Result<void> start_service(const Machine& machine, AdminClient& admin) {
+Result<pid_t> start_service(const Machine& machine, AdminClient& admin) {
   if (uses_systemd(machine)) {
     TRY(systemctl({"enable", "riftkv"}));  // also reloads the unit
     TRY(systemctl({"restart", "riftkv"}));
-    return await_service(admin, 0, "journalctl -u riftkv");
+    TRY(await_service(admin, 0, "journalctl -u riftkv"));
+    return 0;
   }
   TRY(make_outer_folder(machine.data));
   const std::string log = machine.data + "/serve.log";
@@ -127,8 +131,17 @@ Result<void> start_service(const Machine& machine, AdminClient& admin) {
       spawn_apart({std::filesystem::read_symlink("/proc/self/exe"), "serve", "--config", machine.config_path()}, log));
   TRY(write_durably(machine.data + "/serve.pid", fmt::format("{}\n", pid), Readers::everybody));
   TRY(await_service(admin, pid, log));
-  tell("The node runs as process {}, without systemd. After a reboot, start it with: rift serve --config {}\n", pid,
-       shell_word(machine.config_path()));
+  return pid;
+}
+
+Result<void> stop_service(const Machine& machine, pid_t pid) {
+  if (pid == 0) return systemctl({"disable", "--now", "riftkv"});
+  ::kill(pid, SIGTERM);
+  wait_for_exit(pid, service_start_limit);
+  if (::waitpid(pid, nullptr, WNOHANG) == 0)
+    return rift::fail(Code::timeout, fmt::format("process {} did not exit after SIGTERM", pid));
+  std::error_code ignored;
+  std::filesystem::remove(machine.data + "/serve.pid", ignored);
   return {};
 }
 

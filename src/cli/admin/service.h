@@ -10,7 +10,10 @@ namespace rift::cli {
 bool uses_systemd(const Machine& machine);
 // Creates the folder for the user riftkv, and makes it writable in the unit's sandbox.
 Result<void> give_data_folder_to_service(const std::string& data);
-// Returns when `admin` reaches the node. An error says where its log is.
-Result<void> start_service(const Machine& machine, AdminClient& admin);
+// Returns when `admin` reaches the node: its process id, or 0 under systemd. An error says where
+// its log is.
+Result<pid_t> start_service(const Machine& machine, AdminClient& admin);
+// Undoes the start_service() that has returned `pid`, and waits until the node has exited.
+Result<void> stop_service(const Machine& machine, pid_t pid);
 
 }  // namespace rift::cli

@@ -13,24 +13,22 @@ std::pair<CLI::App*, std::shared_ptr<SetupOptions>> add_setup_command(CLI::App& 
   Machine& machine = options->machine;
   CLI::App* verb = app.add_subcommand(command.name, command.help);
   verb->footer(fmt::format("Example:  rift {}{}", command.name, command.example));
-  refuse_empty(
-      verb->add_option("--etc", machine.folder, "The folder of the settings and certificates")->capture_default_str(),
-      "no folder");
+  refuse_empty(verb->add_option("--etc", machine.folder, "Directory for the configuration and certificates")
+                   ->capture_default_str(),
+               "no directory");
   if (command.name != "invite") {
-    refuse_empty(verb->add_option("--data", machine.data, "The folder of the data")->capture_default_str(),
-                 "no folder");
+    refuse_empty(verb->add_option("--data", machine.data, "Data directory")->capture_default_str(), "no directory");
     verb->add_option("--host", machine.host,
-                     "The name or IP address by which others reach this machine (default: that of its default route)");
-    add_number(*verb, "--port", machine.port,
-               "For clients. Other nodes use the port 100 above, and metrics the one 1000 above");
+                     "Host name or IP address to advertise (default: this machine's address on its default route)");
+    add_number(*verb, "--port", machine.port, "Client port; peers use this port + 100, and metrics this port + 1000");
   }
   verb->callback([&context, options, run_verb = command.run, verb] {
     for (const CLI::Option* option : verb->parse_order()) options->machine.given.insert(option->get_name());
     const auto done = run_verb(*options);
     if (!done)
-      context.exit = show_error(
-          Format::text, done.error(),
-          took_no_effect(done.error().code) ? "" : "the same command again: it goes on where it has stopped");
+      context.exit =
+          show_error(Format::text, done.error(),
+                     took_no_effect(done.error().code) ? "" : "the same command again: it resumes where it stopped");
   });
   return std::pair(verb, options);
 }

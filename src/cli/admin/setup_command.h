@@ -19,6 +19,7 @@ struct SetupOptions {
   std::string word;  // the node to invite, or the file of the token
   std::vector<std::string> hosts;
   bool replaces = false;
+  bool accepts_loss = false;
 };
 
 struct SetupCommand {

@@ -68,13 +68,15 @@ Exit advise(const Context& context, const UpkeepOptions& options) {
 
 void add_advise(CLI::App& app, Context& context) {
   auto options = std::make_shared<UpkeepOptions>();
-  CLI::App* verb = app.add_subcommand("advise", "What reads at ONE, MAJORITY and ALL cost and risk today");
+  CLI::App* verb =
+      app.add_subcommand("advise", "Compare read latency, staleness and fault tolerance at ONE, MAJORITY and ALL");
   verb->footer(
-      "Times reads from this machine, and writes nothing. The staleness of an ap keyspace comes from the reads at ONE\n"
-      "that its owners have sampled since they started. It describes the past: during a cut there is no bound.\n"
+      "Measures reads from this machine, and writes nothing. For an ap keyspace, staleness is based on the reads at "
+      "ONE\n"
+      "that the replicas have sampled since startup. During a network partition, staleness is unbounded.\n"
       "Example:  rift advise carts --within 100ms");
-  verb->add_option("keyspace", options->keyspace, "The keyspace")->required();
-  verb->add_option("--within", options->within, "How stale a read may be")->capture_default_str();
+  verb->add_option("keyspace", options->keyspace, "Keyspace")->required();
+  verb->add_option("--within", options->within, "Acceptable staleness of a read")->capture_default_str();
   add_survey_target(*verb, options->target);
   verb->get_option("--via")->description("Send the reads to this node only: n3 or host:port");
   add_format(*verb, context);

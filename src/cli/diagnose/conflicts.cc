@@ -18,6 +18,7 @@
 #include "cli/data/data_hints.h"
 #include "cli/diagnose/inspect.h"
 #include "cli/diagnose/report_parts.h"
+#include "cli/diagnose/upkeep_parts.h"
 #include "client/admin.h"
 
 namespace rift::cli {
@@ -31,11 +32,11 @@ std::string shown(const KeptVersion& kept, const KeptVersion& other) {
   const std::string_view value = kept.value.view();
   const bool is_long = std::max(value.size(), other.value.size()) > shown_bytes_max;
   const std::string what =
-      kept.deleted ? "a delete"
+      kept.deleted ? "tombstone"
       : kept.omitted
-          ? "(too large to be kept)"
+          ? "(value too large for the log)"
           : quoted_start(is_long ? from_difference(value, other.value.view()) : std::string(value), value.size());
-  return fmt::format("{}   written {} through {}", what, moment_text(written_at(kept.version)),
+  return fmt::format("{}   written {} via {}", what, moment_text(written_at(kept.version)),
                      to_string(kept.version.dot_node));
 }
 
@@ -81,7 +82,8 @@ Result<void> read_ledger(
       reported.seen_by.push_back(member.node);
     }
     if (page.next.empty()) return {};
-    if (page.next <= cursor) return rift::fail(Code::corruption, "its pages do not go forward");
+    if (page.next <= cursor)
+      return rift::fail(Code::corruption, "the node returned a page cursor that does not advance");
     cursor = std::move(page.next);
   }
   return {};
@@ -92,10 +94,10 @@ Result<Losses> gather(const ConflictsOptions& options) {
   const auto catalog = TRY(admin::Members(endpoints).catalog());
   const topology::Keyspace* named = options.keyspace.empty() ? nullptr : catalog.find(options.keyspace);
   if (!options.keyspace.empty() && named == nullptr)
-    return rift::fail(Code::unknown_keyspace, "no keyspace is called '" + options.keyspace + "'");
+    return rift::fail(Code::unknown_keyspace, "unknown keyspace '" + options.keyspace + "'");
   if (named != nullptr && named->mode == Mode::cp)
     return rift::fail(Code::invalid,
-                      "'" + named->name + "' is a cp keyspace: its writes have one order, none is thrown away");
+                      "'" + named->name + "' is a cp keyspace: its writes are linearizable, so it has no conflicts");
   Losses losses;
   std::map<std::tuple<PartitionId, std::string, std::uint64_t, std::uint64_t>, ReportedLoss> all;
   for (const auto& [name, keyspace] : catalog.keyspaces) {
@@ -117,18 +119,16 @@ void print(const Losses& losses) {
     write_out("{}  {}\n", keyspace, quoted_start(loss.key));
     write_out("  lost   {}\n", shown(loss.loser, loss.winner));
     write_out("  kept   {}\n", shown(loss.winner, loss.loser));
-    write_out("  met    {} on {}\n", moment_text(loss.seen_at), names_of(seen_by));
+    write_out("  found  {} on {}\n", moment_text(loss.seen_at), names_of(seen_by));
   }
   if (losses.reported.empty()) {
-    write_out("no ledger that could be read tells of a loss in the last 24 hours\n");
+    write_out("no lost writes in the last 24 hours{}\n", losses.silent.empty() ? "" : " on the reachable nodes");
   } else {
-    write_out(
-        "{} acknowledged writes lost to a write whose writer had not seen them; write the lost value again where it "
-        "matters\n",
-        losses.reported.size());
+    write_out("{} lost to concurrent writes; to restore a lost value, write it again\n",
+              counted(losses.reported.size(), "acknowledged write"));
   }
   for (const auto& [node, why] : losses.silent)
-    write_out("{} does not answer: what only its ledger tells is missing here ({})\n", to_string(node), why);
+    write_out("{} is unreachable, so its lost-write log is not included ({})\n", to_string(node), why);
 }
 
 json to_json(const KeptVersion& kept) {
@@ -169,14 +169,15 @@ Exit conflicts(const Context& context, const ConflictsOptions& options) {
 
 void add_conflicts(CLI::App& app, Context& context) {
   auto options = std::make_shared<ConflictsOptions>();
-  CLI::App* verb = app.add_subcommand("conflicts", "Acknowledged writes that lost to one that had not seen them");
+  CLI::App* verb =
+      app.add_subcommand("conflicts", "List acknowledged writes that were overwritten by concurrent writes");
   verb->footer(
-      "In an ap keyspace two sides of a cut accept writes of one key; afterwards the later one stays. What was thrown "
-      "away\n"
-      "so is kept for a day, both versions whole, and told here. Exit 2: a node did not answer.\n"
-      "Examples:  rift conflicts\n           rift conflicts --ks carts cart:7 -o json");
-  verb->add_option("key", options->key, "Of this key alone");
-  verb->add_option("--ks", options->keyspace, "Of this keyspace alone");
+      "When clients write the same ap key concurrently, such as during a network partition, the last write wins.\n"
+      "Each node keeps both versions in its lost-write log for a day. Exits with 2 if a node is unreachable.\n"
+      "Examples:  rift conflicts\n"
+      "           rift conflicts --ks carts cart:7 -o json");
+  verb->add_option("key", options->key, "Show only this key");
+  verb->add_option("--ks", options->keyspace, "Show only this keyspace");
   add_survey_target(*verb, options->target);
   add_format(*verb, context);
   verb->callback([&context, options] { context.exit = conflicts(context, *options); });

@@ -35,15 +35,14 @@ struct Compared {
 };
 
 std::string progress_of(const Compared& compared) {
-  return fmt::format("{} of {} partitions differ, {} owners do not answer", compared.copies.differing().size(),
+  return fmt::format("{} of {} partitions differ, {} nodes are unreachable", compared.copies.differing().size(),
                      compared.keyspace.partitions.size(), compared.copies.silent.size());
 }
 
 Result<Compared> compare(const ConvergeOptions& options, const std::vector<std::string>& endpoints) {
   const auto catalog = TRY(admin::Members(endpoints).catalog());
   const topology::Keyspace* keyspace = catalog.find(options.keyspace);
-  if (keyspace == nullptr)
-    return rift::fail(Code::unknown_keyspace, "no keyspace is called '" + options.keyspace + "'");
+  if (keyspace == nullptr) return rift::fail(Code::unknown_keyspace, "unknown keyspace '" + options.keyspace + "'");
   return Compared{.keyspace = *keyspace, .copies = admin::read_copies(catalog, *keyspace)};
 }
 
@@ -72,16 +71,16 @@ void print(const Compared& compared) {
     }
     write_out("{:<16} differs:", name_of(compared.keyspace, partition));
     for (const auto& [hash, state] : states) write_out("  {} keys on {}", state.first, state.second);
-    write_out("{}\n", is_moving(compared.keyspace, partition) ? "  (it is moving)" : "");
+    write_out("{}\n", is_moving(compared.keyspace, partition) ? "  (moving)" : "");
   }
   for (const auto& [node, why] : copies.silent)
-    write_out("{} does not answer: what it holds is unknown ({})\n", to_string(node), why);
+    write_out("{} is unreachable, so its data was not compared ({})\n", to_string(node), why);
   if (copies.agree()) {
-    write_out("all copies of {} agree: {} keys, deleted ones included, after {:.1f} s\n", compared.keyspace.name,
+    write_out("all replicas of {} agree: {} keys, tombstones included, after {:.1f} s\n", compared.keyspace.name,
               copies.keys(), to_seconds(compared.took));
   } else {
-    write_out("the copies of {} did not come to agree in {:.0f} s; what is owed: rift hints\n", compared.keyspace.name,
-              to_seconds(compared.took));
+    write_out("the replicas of {} did not converge within {:.0f} s; to see pending hints, run rift hints\n",
+              compared.keyspace.name, to_seconds(compared.took));
   }
 }
 
@@ -124,12 +123,12 @@ Exit converge(const Context& context, const ConvergeOptions& options) {
 
 void add_converge(CLI::App& app, Context& context) {
   auto options = std::make_shared<ConvergeOptions>();
-  CLI::App* verb = app.add_subcommand("converge", "Wait until all copies of a keyspace agree");
+  CLI::App* verb = app.add_subcommand("converge", "Wait until all replicas of a keyspace agree");
   verb->footer(
-      "Reads every copy whole and compares; under a load copies differ by what is under way.\n"
-      "In an ap keyspace a delete agrees with an absent key, and the next owners of a move count too.\n"
-      "Example:  rift converge carts --within 30s   (exit 2: they differ)");
-  verb->add_option("keyspace", options->keyspace, "The keyspace")->required();
+      "Reads and compares all data on every replica. Writes in flight show up as differences.\n"
+      "In an ap keyspace, a tombstone equals a missing key, and joining replicas are compared too.\n"
+      "Example:  rift converge carts --within 30s   (exits with 2 on timeout)");
+  verb->add_option("keyspace", options->keyspace, "Keyspace")->required();
   verb->add_option("--within", options->within, "How long to wait")->capture_default_str();
   add_survey_target(*verb, options->target);
   add_format(*verb, context);

@@ -44,8 +44,8 @@ Exit examine_cluster(const Context& context, const Target& target) {
 void add_doctor(CLI::App& app, Context& context) {
   const auto target = std::make_shared<Target>();
   CLI::App* verb =
-      app.add_subcommand("doctor", "Check ports, clocks, disks, limits, versions and certificates, and say what to do");
-  verb->footer("Example:  rift doctor   (exit 2: there is a problem)");
+      app.add_subcommand("doctor", "Check ports, clocks, disks, limits, versions and certificates, and suggest fixes");
+  verb->footer("Example:  rift doctor   (exits with 2 if it finds a problem)");
   add_survey_target(*verb, *target);
   add_format(*verb, context);
   verb->callback([&context, target] { context.exit = examine_cluster(context, *target); });

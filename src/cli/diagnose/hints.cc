@@ -86,10 +86,9 @@ Result<HintReport> look(const HintsOptions& options, const std::vector<std::stri
   const auto survey = TRY(admin::Members(endpoints).survey());
   const topology::Keyspace* named = options.keyspace.empty() ? nullptr : survey.catalog.find(options.keyspace);
   if (!options.keyspace.empty() && named == nullptr)
-    return rift::fail(Code::unknown_keyspace, "no keyspace is called '" + options.keyspace + "'");
+    return rift::fail(Code::unknown_keyspace, "unknown keyspace '" + options.keyspace + "'");
   if (named != nullptr && named->mode == Mode::cp)
-    return rift::fail(Code::invalid,
-                      "'" + named->name + "' is a cp keyspace: its leaders bring logs, there are no hints");
+    return rift::fail(Code::invalid, "'" + named->name + "' is a cp keyspace: only ap keyspaces use hinted handoff");
   HintReport report;
   for (const admin::Group& group : survey.groups) {
     if (!is_asked_for(options, group)) continue;
@@ -118,26 +117,28 @@ void print(const HintReport& report) {
     const PendingHints& pending = entry.pending;
     std::string what;
     if (pending.keys > 0) {
-      what = fmt::format("{} keys, oldest {} ago, {} of hints", pending.keys, age_of(pending.oldest),
+      what = fmt::format("{}, oldest {} ago, {}", counted(pending.keys, "key"), age_of(pending.oldest),
                          size_of(pending.bytes));
     }
     if (pending.dirty_since != WallTime()) {
       // One millisecond stands for "since the beginning": zero means that there is no bulk hint.
       const bool is_all = pending.dirty_since <= WallTime() + WallTime::duration(1);
       what += what.empty() ? "" : "; and ";
-      what += is_all ? "everything that it holds" : "everything written in the last " + age_of(pending.dirty_since);
+      what += is_all ? "all its data" : "all writes of the last " + age_of(pending.dirty_since);
     }
-    write_out("{:<16} {} owes {}   {}\n", entry.keyspace, to_string(entry.from), to_string(pending.target), what);
+    write_out("{:<16} {} has pending hints for {}: {}\n", entry.keyspace, to_string(entry.from),
+              to_string(pending.target), what);
   }
   for (const auto& [where, partitions] : report.handing_over) {
-    write_out("{:<16} {} hands over what it keeps of {}\n", where.first, to_string(where.second),
+    write_out("{:<16} {} is handing off its data for {}\n", where.first, to_string(where.second),
               counted(partitions, "partition"));
   }
-  if (report.entries.empty()) write_out("no owner that answers owes another one anything\n");
-  if (report.moving > 0) write_out("{} moving; how far: rift status\n", counted(report.moving, "partition"));
-  if (report.under_way > 0) write_out("{} requests are under way\n", report.under_way);
+  if (report.entries.empty()) write_out("no pending hints{}\n", report.silent.empty() ? "" : " on the reachable nodes");
+  if (report.moving > 0)
+    write_out("{} moving; to see the progress, run rift status\n", counted(report.moving, "partition"));
+  if (report.under_way > 0) write_out("{} requests are in flight\n", report.under_way);
   for (const auto& [node, why] : report.silent)
-    write_out("{:<16} {} does not answer: what it owes is unknown ({})\n", "", to_string(node), why);
+    write_out("{:<16} {} is unreachable, so its pending hints are unknown ({})\n", "", to_string(node), why);
 }
 
 void print_json(const HintReport& report) {
@@ -162,14 +163,14 @@ void print_json(const HintReport& report) {
 
 std::string hints_summary(const HintReport& report) {
   if (report.moving > 0) return counted(report.moving, "partition") + " moving";
-  if (!report.handing_over.empty()) return "former owners hand over what they keep";
+  if (!report.handing_over.empty()) return "former replicas are handing off their data";
   std::uint64_t keys = 0;
   std::size_t marks = 0;
   for (const HintsBetween& entry : report.entries) {
     keys += entry.pending.keys;
     marks += entry.pending.dirty_since != WallTime() ? 1U : 0U;
   }
-  return fmt::format("{} keys and {} stretches wait, {} requests under way, {} owners silent", keys, marks,
+  return fmt::format("{} key hints and {} bulk hints pending, {} requests in flight, {} nodes unreachable", keys, marks,
                      report.under_way, report.silent.size());
 }
 
@@ -192,14 +193,15 @@ Exit hints(const Context& context, const HintsOptions& options) {
 
 void add_hints(CLI::App& app, Context& context) {
   auto options = std::make_shared<HintsOptions>();
-  CLI::App* verb = app.add_subcommand("hints", "What the owners of ap keyspaces have yet to bring each other");
+  CLI::App* verb = app.add_subcommand("hints", "Show the pending hints of ap keyspaces (hinted handoff)");
   verb->footer(
-      "A write that an owner could not be given is owed to it: a hint for the key, or, past a bound, everything since "
-      "a\n"
-      "time. Both are brought as soon as it can be reached.\n"
-      "Examples:  rift hints\n           rift hints --ks carts --await 30s   (exit 2: something is still owed)");
-  verb->add_option("--ks", options->keyspace, "Of this keyspace alone");
-  verb->add_option("--await", options->await, "Wait so long until nothing is owed or moving, and every owner answers");
+      "When a replica misses a write, another node stores a hint and delivers it once the replica is reachable.\n"
+      "If there are too many hints, one bulk hint covers all writes since a point in time.\n"
+      "Examples:  rift hints\n"
+      "           rift hints --ks carts --await 30s   (exits with 2 on timeout)");
+  verb->add_option("--ks", options->keyspace, "Show only this keyspace");
+  verb->add_option("--await", options->await,
+                   "Wait up to this long until no hints or moves are pending and all replicas are reachable");
   add_survey_target(*verb, options->target);
   add_format(*verb, context);
   verb->callback([&context, options] { context.exit = hints(context, *options); });

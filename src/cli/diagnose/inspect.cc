@@ -45,10 +45,9 @@ Result<KeyCopies> gather_copies(const InspectOptions& options) {
   const auto endpoints = TRY(endpoints_of(options.target));
   const auto catalog = TRY(admin::Members(endpoints).catalog());
   const topology::Keyspace* keyspace = catalog.find(options.keyspace);
-  if (keyspace == nullptr)
-    return rift::fail(Code::unknown_keyspace, "no keyspace is called '" + options.keyspace + "'");
+  if (keyspace == nullptr) return rift::fail(Code::unknown_keyspace, "unknown keyspace '" + options.keyspace + "'");
   if (options.key.empty() || options.key.size() > limits::key_bytes_max)
-    return rift::fail(Code::invalid, "a key has 1 to 4096 bytes");
+    return rift::fail(Code::invalid, "a key must have 1 to 4096 bytes");
   const topology::Partition& partition = topology::place(*keyspace, options.key);
   KeyCopies copies{.keyspace = keyspace->name,
                    .mode = keyspace->mode,
@@ -60,7 +59,7 @@ Result<KeyCopies> gather_copies(const InspectOptions& options) {
   for (const NodeId owner : partition.owners) {
     const topology::Member* member = catalog.member(owner);
     auto view = member == nullptr
-                    ? Result<KeyView>(rift::fail(Code::unreachable, "the map does not say where it is"))
+                    ? Result<KeyView>(rift::fail(Code::unreachable, "the node has no address in the cluster map"))
                     : AdminClient(member->client_address, inspect_node_limit).inspect_key(keyspace->name, options.key);
     if (view) {
       copies.views.emplace(owner, std::move(*view));
@@ -96,30 +95,36 @@ const KeyView* newest_of(const KeyCopies& copies) {
 }
 
 std::string state_of(Mode mode, const KeyView& view) {
-  if (!view.found) return "nothing";
+  if (!view.found) return "not found";
   const std::string what =
-      view.deleted ? "a delete" : fmt::format("{} bytes, hash {:016x}", view.value_bytes, view.value_hash);
+      view.deleted ? "tombstone" : fmt::format("{} bytes, hash {:016x}", view.value_bytes, view.value_hash);
   if (mode == Mode::cp) return fmt::format("revision {}: {}", view.version.modify_revision.value(), what);
-  return fmt::format("{} through {} (sequence {}): {}", moment_text(written_at(view.version)),
+  return fmt::format("{} via {} (sequence {}): {}", moment_text(written_at(view.version)),
                      to_string(view.version.dot_node), view.version.dot_sequence, what);
 }
 
 std::string details_of(Mode mode, const KeyView& view) {
   std::string text;
-  if (mode == Mode::cp) text += fmt::format("   applied to index {}", view.applied.value());
+  if (mode == Mode::cp) text += fmt::format("   applied index {}", view.applied.value());
   if (view.expiry != WallTime()) text += fmt::format("   expires {}", moment_text(view.expiry));
-  if (!view.hinted.empty()) text += fmt::format("   keeps a hint for {}", names_of(view.hinted));
+  if (!view.hinted.empty()) text += fmt::format("   pending hint for {}", names_of(view.hinted));
   // The owners with a bulk hint that covers this version.
-  if (!view.dirty.empty()) text += fmt::format("   owes everything since before it to {}", names_of(view.dirty));
-  if (view.pending > 0) text += fmt::format("   {} requests under way in the partition", view.pending);
+  if (!view.dirty.empty()) text += fmt::format("   pending bulk hint for {}", names_of(view.dirty));
+  if (view.pending > 0) text += fmt::format("   {} requests in flight in the partition", view.pending);
   return text;
+}
+
+// A value that is not merged has one part. Nodes of earlier releases do not report it.
+void print_value(const KeyView& view) {
+  if (view.deleted || view.parts.empty()) return;
+  write_out("         value {}\n", quoted_start(view.parts.front().value, view.value_bytes));
 }
 
 void print_parts(topology::Merge merge, const std::vector<KeyView::Part>& parts) {
   const std::size_t hidden = parts.size() - std::min(parts.size(), shown_parts_max);
-  if (hidden > 0) write_out("         {} older parts: -o json has them\n", hidden);
+  if (hidden > 0) write_out("         {} older writes omitted; see -o json\n", hidden);
   for (const KeyView::Part& part : std::span(parts).subspan(hidden)) {
-    write_out("         {} through {}: {}\n", moment_text(written_at({.hlc = part.hlc})), to_string(part.node),
+    write_out("         {} via {}: {}\n", moment_text(written_at({.hlc = part.hlc})), to_string(part.node),
               merge == topology::Merge::counter ? fmt::format("{:+}", part.delta) : json_text(part.value));
   }
 }
@@ -138,28 +143,30 @@ void print(const InspectOptions& options, const KeyCopies& copies) {
     holders += is_newest && is_owner ? 1U : 0U;
     owners += is_owner ? 1U : 0U;
     const std::string mark = newest == nullptr || is_newest ? " " : "!";
-    write_out("{} {:<4} {:<12} {}{}\n", mark, to_string(node), view.role.empty() ? "no replica" : view.role,
-              state_of(copies.mode, view), details_of(copies.mode, view));
-    if (above != nullptr && !view.parts.empty() && view.parts == above->parts) {
-      write_out("         the same parts\n");
+    write_out("{} {:<4} {:<12} {}{}\n", mark, to_string(node), role_text(view.role), state_of(copies.mode, view),
+              details_of(copies.mode, view));
+    if (!merges) {
+      print_value(view);
+    } else if (above != nullptr && !view.parts.empty() && view.parts == above->parts) {
+      write_out("         same writes as above\n");
     } else {
       print_parts(copies.merge, view.parts);
     }
     above = &view;
   }
-  for (const auto& [node, why] : copies.silent) write_out("? {:<4} does not answer ({})\n", to_string(node), why);
+  for (const auto& [node, why] : copies.silent) write_out("? {:<4} is unreachable ({})\n", to_string(node), why);
   for (const auto& [node, why] : copies.silent_others)
-    write_out("? {:<4} does not answer, and may keep a copy for the owners ({})\n", to_string(node), why);
+    write_out("? {:<4} is unreachable, and may hold the key as a fallback replica ({})\n", to_string(node), why);
   if (newest == nullptr) {
-    write_out("no owner that answers holds it\n");
+    write_out("no reachable replica has this key\n");
   } else if (merges) {
-    write_out("{} of {} owners hold the same state{}\n", holders, owners,
-              holders < owners ? "; what the others hold will be merged with it" : "");
+    write_out("{} of {} replicas hold the same state{}\n", holders, owners,
+              holders < owners ? "; the other states will be merged with it" : "");
   } else if (copies.silent.empty()) {
-    write_out("{} of {} owners hold the newest version\n", holders, owners);
+    write_out("{} of {} replicas hold the newest version\n", holders, owners);
   } else {
-    write_out("{} of {} owners hold the newest version that was found; an owner that is silent may hold a newer one\n",
-              holders, owners);
+    write_out("{} of {} replicas hold the newest version found; an unreachable replica may hold a newer one\n", holders,
+              owners);
   }
 }
 
@@ -228,12 +235,12 @@ Exit inspect(const Context& context, const InspectOptions& options) {
 
 void add_inspect(CLI::App& app, Context& context) {
   auto options = std::make_shared<InspectOptions>();
-  CLI::App* verb = app.add_subcommand("inspect", "One key as each of its owners holds it");
+  CLI::App* verb = app.add_subcommand("inspect", "Show the value and version of a key on each replica");
   verb->footer(
-      "Asks every owner for its own copy: the version, who is owed it, what is under way. `!`: older than the newest.\n"
-      "Siblings, sets and counters are shown with the writes that they consist of. There `!` means another state.\n"
+      "Shows each replica's local version and pending hints, without repairing anything. `!` marks a stale replica.\n"
+      "For siblings, sets and counters, it lists the individual writes, and `!` marks a replica whose state differs.\n"
       "Example:  rift inspect --ks carts cart:7");
-  verb->add_option("key", options->key, "The key")->required();
+  verb->add_option("key", options->key, "Key")->required();
   verb->add_option("--ks", options->keyspace, "Keyspace")->required();
   add_survey_target(*verb, options->target);
   add_format(*verb, context);

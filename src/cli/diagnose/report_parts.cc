@@ -15,6 +15,12 @@ std::string moment_text(WallTime at) {
   return fmt::format("{:%F %T}.{:03}Z", fmt::gmtime(static_cast<std::time_t>(ms / 1000)), ms % 1000);
 }
 
+std::string role_text(const std::string& role) {
+  if (role.empty()) return "no replica";
+  if (role == stand_in_role) return "fallback";
+  return role == "owner" ? "replica" : role;
+}
+
 // The lower 16 bits of an hlc are a counter (causal/version.h).
 WallTime written_at(const Version& version) { return WallTime(std::chrono::milliseconds(version.hlc >> 16U)); }
 

@@ -18,6 +18,7 @@
 #include "cli/diagnose/report_parts.h"
 #include "cli/diagnose/upkeep_parts.h"
 #include "cli/diagnose/why_leader.h"
+#include "cli/local/supervise.h"
 #include "client/admin.h"
 #include "kv/full_disk.h"
 #include "kv/map_age.h"
@@ -119,18 +120,39 @@ std::string node_names(const std::vector<NodeId>& nodes) {
   return text;
 }
 
-void print_node(const std::string& endpoint, const Result<StatusReply>& reply) {
+struct NodeRow {
+  std::string name;  // "?" if unknown
+  std::string endpoint;
+  Result<StatusReply> reply;
+};
+
+// Appends the members that no endpoint has led to, and names the endpoints that did not respond.
+void add_other_members(const admin::Survey& survey, std::vector<NodeRow>& rows) {
+  for (const auto& [node, member] : survey.catalog.members) {
+    const NodeRow row{.name = to_string(node), .endpoint = member.client_address, .reply = survey.nodes.at(node)};
+    const auto listed = std::ranges::find_if(
+        rows, [&](const NodeRow& it) { return it.reply ? it.name == row.name : it.endpoint == row.endpoint; });
+    if (listed == rows.end()) {
+      rows.push_back(row);
+    } else {
+      listed->name = row.name;
+    }
+  }
+}
+
+void print_node(const NodeRow& row) {
+  const auto& [name, endpoint, reply] = row;
   if (!reply) {
-    write_out("{:<4} {:<18} {}   {}\n", "?", endpoint, reply.error().code == Code::denied ? "DENIED" : "UNREACHABLE",
+    write_out("{:<4} {:<18} {}   {}\n", name, endpoint, reply.error().code == Code::denied ? "DENIED" : "UNREACHABLE",
               reply.error().detail);
     return;
   }
   const NodeStatus& status = reply->status;
-  write_out("{:<4} {:<18} {:<10} map {}   reaches {}\n", to_string(status.identity.node), endpoint,
+  write_out("{:<4} {:<18} {:<10} cluster map version {}   reaches {}\n", name, endpoint,
             status.ready ? "ready" : "NOT READY", status.epoch.value(), node_names(status.reachable));
   if (!status.ready) write_out("     why   {}\n", status.not_ready_because);
   if (status.process.exposure == Exposure::insecure)
-    write_out("     INSECURE: everybody who reaches this node can read and delete everything\n");
+    write_out("     INSECURE: anyone who can connect to this node can read and delete all data\n");
   if (const std::string warning = access::expiry_warning(status.process.certificate_end, status.process.now);
       !warning.empty())
     write_out("     tls   the {}certificate {}: {}\n", status.process.ca_expires_first ? "CA " : "", warning,
@@ -140,16 +162,16 @@ void print_node(const std::string& endpoint, const Result<StatusReply>& reply) {
     write_out("     map   {}: keyspaces and members may have changed since\n", describe_map_age(*status.map_age));
   }
   if (status.clock_skew) {
-    write_out("     clock {}: no writes of ap keyspaces here until it is set right\n",
+    write_out("     clock {}: this node refuses ap writes until its clock is corrected\n",
               topology::to_string(*status.clock_skew));
   }
   if (status.disk && status.disk->is_full()) {
-    write_out("     disk  {}; no puts here: {}\n", describe_full_disk(status.identity.node, *status.disk),
+    write_out("     disk  {}; this node refuses puts: {}\n", describe_full_disk(status.identity.node, *status.disk),
               full_disk_hint);
   }
 }
 
-// "leader*", "voter", "learner" or "stand-in"; for several partitions "3 copies, 1*, 2 stand-ins".
+// A role such as "leader"; for several partitions "3 partitions, leads 1, 2 as fallback".
 // Empty if the node holds nothing of the keyspace.
 std::string cell_of(const admin::Survey& survey, const std::string& keyspace, NodeId node) {
   std::size_t copies = 0;
@@ -162,15 +184,14 @@ std::string cell_of(const admin::Survey& survey, const std::string& keyspace, No
     if (group.keyspace != keyspace || replica == group.replicas.end()) continue;
     ++(replica->second.role == stand_in_role ? stands_in : replica->second.role == joining_role ? joining : copies);
     led += group.leader == node ? 1U : 0U;
-    role = replica->second.role == "follower" ? "voter" : replica->second.role;
-    if (group.leader == node) role = "leader*";
+    role = role_text(replica->second.role);
+    if (group.leader == node) role = "leader";
   }
   if (copies + stands_in + joining < 2) return role;
-  std::string text = copies == 0 ? "" : fmt::format("{} {}", copies, copies == 1 ? "copy" : "copies");
-  if (led > 0) text += fmt::format(", {}*", led);
+  std::string text = copies == 0 ? "" : counted(copies, "partition");
+  if (led > 0) text += fmt::format(", leads {}", led);
   if (joining > 0) text += fmt::format("{}{} joining", text.empty() ? "" : ", ", joining);
-  if (stands_in > 0)
-    text += fmt::format("{}{} stand-in{}", text.empty() ? "" : ", ", stands_in, stands_in == 1 ? "" : "s");
+  if (stands_in > 0) text += fmt::format("{}{} as fallback", text.empty() ? "" : ", ", stands_in);
   return text;
 }
 
@@ -184,12 +205,12 @@ void print_upkeep(const admin::Survey& survey, const std::string& keyspace) {
   const admin::Upkeep upkeep = admin::upkeep_of(survey, keyspace);
   const std::string tombstones = upkeep.tombstones == 0 ? "" : "; " + counted(upkeep.tombstones, "tombstone");
   write_out("  {}{}{}\n", describe_comparisons(upkeep, wall_now()), tombstones,
-            upkeep.holdups.empty() ? "" : ", held up: rift tombstones");
+            upkeep.holdups.empty() ? "" : ", purge blocked: see rift tombstones");
   if (const auto moves = admin::moves_in(survey, keyspace); !moves.empty()) write_out("  {}\n", describe(moves));
   if (upkeep.staleness.sampled + upkeep.staleness.unchecked > 0) write_out("  {}\n", describe(upkeep.staleness));
   if (upkeep.damaged_records > 0)
-    write_out("  {} found, to be mended from other copies: check the disks\n",
-              counted(upkeep.damaged_records, "damaged record"));
+    write_out("  {} found, which anti-entropy repairs from other replicas; check the disks\n",
+              counted(upkeep.damaged_records, "corrupt record"));
 }
 
 void print_partitions(const admin::Survey& survey, const std::string& keyspace) {
@@ -197,9 +218,9 @@ void print_partitions(const admin::Survey& survey, const std::string& keyspace) 
     const std::string last = pairing.last
                                  ? fmt::format("{}, {} differed", admin::time_ago(pairing.last->at, wall_now()),
                                                counted(pairing.last->keys_differed, "key"))
-                                 : "not since its start";
-    write_out("{:<16} {} compared with {} {}\n", pairing.partition, to_string(pairing.node), to_string(pairing.peer),
-              last);
+                                 : "none since the node started";
+    write_out("{:<16} last anti-entropy of {} with {}: {}\n", pairing.partition, to_string(pairing.node),
+              to_string(pairing.peer), last);
   }
   for (const admin::Move& move : admin::moves_in(survey, keyspace))
     write_out("{:<16} is moving {}, {} % copied\n", move.partition, route_of(move), move.filled_percent.value_or(0));
@@ -217,7 +238,7 @@ void print_table(const admin::Survey& survey) {
   for (const auto& [node, member] : survey.catalog.members) {
     write_out("\n{:<6}", to_string(node));
     if (!answers(survey, node)) {
-      write_out(" does not answer");
+      write_out(" unreachable");
       continue;
     }
     for (const auto& [name, width] : widths) write_out(" {:<{}}", cell_of(survey, name, node), width);
@@ -269,27 +290,28 @@ struct StatusOptions {
 Exit status(const Context& context, const StatusOptions& options) {
   const Target& target = options.target;
   const auto endpoints = endpoints_of(target);
-  if (!endpoints) return show_error(context.format, endpoints.error(), "rift cluster up" + target.cluster.flag());
+  if (!endpoints) return show_error(context.format, endpoints.error(), unreachable_hint(target, endpoints.error()));
   // The same endpoints, newest cluster map first: Members takes the map of the first that answers.
   const auto fresh_endpoints = await_fresh_view(*endpoints);
   std::size_t reached = 0;
   bool is_denied = false;
-  json nodes = json::array();
+  std::vector<NodeRow> rows;
   for (const std::string& endpoint : *endpoints) {
     const auto reply = AdminClient(endpoint, node_limit).status();
     reached += reply ? 1U : 0U;
     is_denied = is_denied || (!reply && reply.error().code == Code::denied);
-    if (context.format == Format::json) {
-      nodes.push_back(to_json(endpoint, reply));
-    } else {
-      print_node(endpoint, reply);
-    }
+    rows.push_back(
+        {.name = reply ? to_string(reply->status.identity.node) : "?", .endpoint = endpoint, .reply = reply});
   }
   // The state of the whole cluster, as all its members report it. With --via, the user asked only
   // for what one node reports.
   const auto survey = target.via.empty() && reached > 0 ? admin::Members(fresh_endpoints).survey()
                                                         : Result<admin::Survey>(rift::fail(Code::not_ready, ""));
+  if (survey) add_other_members(*survey, rows);
+  if (context.format == Format::text) std::ranges::for_each(rows, print_node);
   if (context.format == Format::json) {
+    json nodes = json::array();
+    for (const NodeRow& row : rows) nodes.push_back(to_json(row.endpoint, row.reply));
     const json value = {
         {"schema", "rift.status/1"}, {"nodes", nodes}, {"keyspaces", survey ? to_json(*survey) : json::array()}};
     write_json(value);
@@ -307,10 +329,10 @@ Exit status(const Context& context, const StatusOptions& options) {
 
 void add_status(CLI::App& app, Context& context) {
   auto options = std::make_shared<StatusOptions>();
-  CLI::App* verb = app.add_subcommand("status", "Who holds and leads what, and what can still fail");
+  CLI::App* verb = app.add_subcommand("status", "Show nodes, replicas, leaders and fault tolerance");
   verb->footer("Example:  rift status -o json");
   verb->add_flag("--partitions", options->partitions,
-                 "Also list the last comparisons and the move of each ap partition");
+                 "Also list the last anti-entropy runs and any move in progress for each ap partition");
   add_target(*verb, options->target);
   options->target.deadline_option->description(deadline_without_effect);
   add_format(*verb, context);

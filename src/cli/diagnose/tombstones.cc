@@ -28,17 +28,20 @@ void print_tombstones(const admin::Survey& survey, const topology::Keyspace& key
   write_out("{}: {}\n", keyspace.name,
             upkeep.tombstones == 0 ? "no tombstones" : counted(upkeep.tombstones, "tombstone") + "; " + purged);
   for (const auto& [holder, partitions] : upkeep.holdups) {
-    write_out("  {} holds up {} of {}. {}.\n", to_string(holder.first), partitions.size(),
+    write_out("  {} blocks the purge in {} of {}. {}.\n", to_string(holder.first), partitions.size(),
               counted(keyspace.partitions.size(), "partition"),
               admin::explain_holdup(survey.catalog, holder.first, holder.second));
   }
   if (upkeep.tombstones > 0 && keyspace.grace) {
-    write_out("  They go after node.purge_after, whoever has missed them (teaching): deleted values can come back.\n");
+    write_out(
+        "  Tombstones are purged after node.purge_after even if a replica missed them (--purge grace), so deleted "
+        "values can reappear.\n");
   } else if (upkeep.tombstones > 0 && upkeep.holdups.empty()) {
-    write_out("  No member holds them up. They go after node.purge_after, once the owners have compared.\n");
+    write_out(
+        "  No member blocks the purge. Tombstones are purged after node.purge_after, once anti-entropy has run.\n");
   }
   for (const NodeId node : upkeep.silent)
-    write_out("  {} does not answer, so its own tombstones are not counted.\n", to_string(node));
+    write_out("  {} is unreachable, so its tombstones are not counted.\n", to_string(node));
 }
 
 json tombstones_json(const admin::Survey& survey, const topology::Keyspace& keyspace) {
@@ -70,7 +73,8 @@ Exit tombstones(const Context& context, const UpkeepOptions& options) {
   if (keyspaces.empty() && !options.keyspace.empty()) {
     return show_upkeep_error(
         context, options,
-        {Code::invalid, "'" + options.keyspace + "' is a cp keyspace: its tombstones go with its history"});
+        {Code::invalid,
+         "'" + options.keyspace + "' is a cp keyspace: its tombstones are purged when its history is compacted"});
   }
   if (context.format == Format::json) {
     json value = {{"schema", "rift.tombstones/1"}, {"keyspaces", json::array()}};
@@ -89,12 +93,12 @@ Exit tombstones(const Context& context, const UpkeepOptions& options) {
 void add_upkeep(CLI::App& app, Context& context) {
   auto options = std::make_shared<UpkeepOptions>();
   CLI::App* verb =
-      app.add_subcommand("tombstones", "The deletes that ap keyspaces still keep, and who holds up their purge");
+      app.add_subcommand("tombstones", "Show the tombstones of ap keyspaces, and any nodes that block their purge");
   verb->footer(
-      "A delete leaves a tombstone, so that no older value can come back. The tombstone goes when every member has\n"
-      "promised to bring nothing older. So one member that is out of reach keeps them all.\n"
+      "A delete leaves a tombstone, so that no older value can reappear. It is purged once every member\n"
+      "guarantees that it will deliver no older write, so one unreachable member blocks the purge.\n"
       "Example:  rift tombstones --ks carts");
-  refuse_empty(verb->add_option("--ks", options->keyspace, "Of this keyspace alone"), "all keyspaces");
+  refuse_empty(verb->add_option("--ks", options->keyspace, "Show only this keyspace"), "all keyspaces");
   add_survey_target(*verb, options->target);
   add_format(*verb, context);
   verb->callback([&context, options] { context.exit = tombstones(context, *options); });

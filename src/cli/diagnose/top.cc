@@ -123,11 +123,12 @@ Exit run_top(const Context& context, const TopOptions& options) {
 
 void add_top(CLI::App& app, Context& context) {
   const auto options = std::make_shared<TopOptions>();
-  CLI::App* verb = app.add_subcommand("top", "Watch the requests, latencies and queues of all nodes; Ctrl-C ends it");
+  CLI::App* verb = app.add_subcommand("top", "Show live request rates, latencies and queues of all nodes");
   verb->footer("Example:  rift top");
   add_survey_target(*verb, options->target);
   add_format(*verb, context);
-  add_number(*verb, "--frames", options->frames, "End after so many seconds; 0: never on a terminal, else after one");
+  add_number(*verb, "--frames", options->frames,
+             "Exit after this many one-second updates; 0 means until Ctrl-C on a terminal, and one update otherwise");
   verb->callback([&context, options] { context.exit = run_top(context, *options); });
 }
 

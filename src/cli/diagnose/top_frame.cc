@@ -95,7 +95,7 @@ TopFrame frame_between(const Statuses& before, const Statuses& after, Duration t
 
 std::vector<std::string> frame_lines(const TopFrame& frame, std::size_t rows) {
   const std::string rate_head = fmt::format("{:>6} {:>6} {:>8} {:>8}", "req/s", "fail/s", "p50 ms", "p99 ms");
-  std::vector lines = {fmt::format("{:<4} {:<9} {} {:>5} {:>5} {:>5} {:>6} {:>6}", "node", "state", rate_head, "open",
+  std::vector lines = {fmt::format("{:<4} {:<9} {} {:>5} {:>5} {:>5} {:>6} {:>6}", "node", "state", rate_head, "queue",
                                    "leads", "hints", "memory", "free")};
   const auto number = [](std::uint64_t value) { return compact_number(static_cast<double>(value)); };
   for (const TopFrame::Node& node : frame.nodes) {
@@ -105,9 +105,9 @@ std::vector<std::string> frame_lines(const TopFrame& frame, std::size_t rows) {
         fmt::format(" {} {:>5} {:>5} {:>5} {:>5}B {:>5}B", rate_cells(node.requests), number(node.pending),
                     number(node.leads), number(node.hints), number(node.resident_bytes), number(node.free_bytes));
   }
-  lines.insert(lines.end(),
-               {"", frame.kinds.empty() ? "no requests"
-                                        : fmt::format("{:<10} {:<4} {:<9} {}", "verb", "mode", "level", rate_head)});
+  lines.insert(lines.end(), {"", frame.kinds.empty()
+                                     ? "no requests"
+                                     : fmt::format("{:<10} {:<4} {:<9} {}", "operation", "mode", "level", rate_head)});
   double busiest = 0;
   for (const auto& [kind, rate] : frame.kinds) {
     busiest = std::max(busiest, rate.per_second);

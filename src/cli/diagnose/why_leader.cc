@@ -11,6 +11,7 @@
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
 #include "cli/diagnose/report_parts.h"
+#include "cli/local/supervise.h"
 
 namespace rift::cli {
 namespace {
@@ -62,7 +63,7 @@ json why_json(const admin::Group& group) {
 Exit why_leader(const Context& context, const WhyOptions& options) {
   const auto endpoints = endpoints_of(options.target);
   if (!endpoints)
-    return show_error(context.format, endpoints.error(), "rift cluster up" + options.target.cluster.flag());
+    return show_error(context.format, endpoints.error(), unreachable_hint(options.target, endpoints.error()));
   const auto survey = admin::Members(await_fresh_view(*endpoints)).survey();
   if (!survey) return show_error(context.format, survey.error(), "rift status" + options.target.flag());
   json groups = json::array();
@@ -78,7 +79,7 @@ Exit why_leader(const Context& context, const WhyOptions& options) {
     }
   }
   if (!found)
-    return show_error(context.format, {Code::unknown_keyspace, "no keyspace or partition is called " + options.group},
+    return show_error(context.format, {Code::unknown_keyspace, "unknown keyspace or partition: " + options.group},
                       "rift keyspace ls" + options.target.flag());
   if (context.format == Format::json) {
     const json value = {{"schema", "rift.why_leader/1"}, {"groups", groups}};
@@ -91,9 +92,9 @@ Exit why_leader(const Context& context, const WhyOptions& options) {
 
 void add_why_leader(CLI::App& app, Context& context) {
   auto options = std::make_shared<WhyOptions>();
-  CLI::App* verb = app.add_subcommand("why-leader", "The last elections of a group, as each node remembers them");
+  CLI::App* verb = app.add_subcommand("why-leader", "Show the recent leader elections of a cp keyspace or partition");
   verb->footer("Example:  rift why-leader bank");
-  verb->add_option("group", options->group, "A keyspace, or one partition of it: bank, bank/0")->required();
+  verb->add_option("group", options->group, "Keyspace or partition, such as bank or bank/0")->required();
   add_survey_target(*verb, options->target);
   add_format(*verb, context);
   verb->callback([&context, options] { context.exit = why_leader(context, *options); });

@@ -80,7 +80,7 @@ void print_ready(const Context& context, const ClusterChoice& cluster, const jso
               node.at("listen").get<std::string>(), node.at("http").get<std::string>(), node.value("redis", "-"),
               node.at("pid").get<int>());
   }
-  for (const json& why : value.value("left_out", json::array())) write_out("  left out: {}\n", why.get<std::string>());
+  for (const json& why : value.value("left_out", json::array())) write_out("  excluded: {}\n", why.get<std::string>());
   for (const json& port : value.value("moved_ports", json::array())) write_out("  {}\n", port.get<std::string>());
   const std::string others = flags_of_other_clusters(value.at("dir").get<std::string>());
   if (!others.empty()) write_out("also up  {}\n", others);
@@ -125,8 +125,9 @@ Exit run_foreground(const Context& context, const ClusterOptions& options) {
     founded = TRY(admin::found_or_resume(listen_addresses(plan), {.allow_teaching = options.allow_teaching}));
     TRY(admin::wait_until_ready(founded.endpoints));
     for (const NodeId node : admin::wait_until_connected(founded.endpoints)) {
-      founded.left_out.push_back(fmt::format(
-          "{0} runs, but the other nodes do not reach it: their logs, {1}/n*/log, say why", to_string(node), plan.dir));
+      founded.left_out.push_back(
+          fmt::format("{0} is running, but the other nodes cannot reach it; see their logs in {1}/n*/log",
+                      to_string(node), plan.dir));
     }
     starting.reset();
     return {};
@@ -198,8 +199,8 @@ Exit down(const Context& context, const ClusterOptions& options) {
   if (context.format == Format::json) {
     write_out("{{\"schema\":\"rift.cluster_down/1\",\"dir\":{}}}\n", json_text(dir));
   } else {
-    write_out("stopped; its data stays in {}\n", dir);
-    tell("rift cluster rm{} deletes it\n", options.cluster.flag());
+    write_out("cluster stopped; its data remains in {}\n", dir);
+    tell("to delete the data, run rift cluster rm{}\n", options.cluster.flag());
   }
   return Exit::done;
 }
@@ -253,7 +254,7 @@ Exit init(const Context& context, const ClusterOptions& options) {
   if (context.format == Format::json) {
     write_out("{{\"schema\":\"rift.cluster_init/1\",\"cluster\":\"{}\"}}\n", to_string(*id));
   } else {
-    write_out("cluster {} founded on {} nodes\n", to_string(*id), options.endpoints.size());
+    write_out("cluster {} bootstrapped on {} nodes\n", to_string(*id), options.endpoints.size());
   }
   return Exit::done;
 }
@@ -263,7 +264,7 @@ bool takes_node(std::string_view verb) { return verb != "up" && verb != "down" &
 }  // namespace
 
 void add_cluster(CLI::App& app, Context& context) {
-  CLI::App* cluster = app.add_subcommand("cluster", "Local clusters: nodes as child processes behind link proxies");
+  CLI::App* cluster = app.add_subcommand("cluster", "Run a local test cluster on this machine");
   cluster->require_subcommand(1);
   const auto add = [&](const char* name, const char* help,
                        std::function<Exit(const Context&, const ClusterOptions&)> run_verb) {
@@ -283,32 +284,31 @@ void add_cluster(CLI::App& app, Context& context) {
     return added;
   };
   const auto [up_verb, up_options] =
-      add_local("up", "Start a cluster in the background, and found it if it is new", up);
-  up_verb->add_option("--nodes", up_options->nodes, "Nodes of a new cluster")
+      add_local("up", "Start a local cluster in the background, and bootstrap it if it is new", up);
+  up_verb->add_option("--nodes", up_options->nodes, "Number of nodes in a new cluster")
       ->check(CLI::Range(1, 64))
       ->capture_default_str();
   const auto add_teaching = [](CLI::App& verb, ClusterOptions& of) {
-    verb.add_flag(
-        "--allow-teaching", of.allow_teaching,
-        "Of a new cluster: its ap keyspaces may be teaching variants, which lose acknowledged writes on purpose");
+    verb.add_flag("--allow-teaching", of.allow_teaching,
+                  "New cluster only: allow the keyspace options for teaching, which can lose acknowledged writes");
   };
   add_teaching(*up_verb, *up_options);
   up_verb->add_flag("--new-ports", up_options->new_ports,
-                    "Where another program has taken the port at which a node served clients, serve them at another");
+                    "Choose a new client port for any node whose previous port is in use");
   up_verb->add_flag("--faults", up_options->has_faults,
-                    "Let `rift cluster clock`, `disk` and `power-loss` disturb the nodes");
-  up_verb->add_flag("--lab", up_options->has_lab, "Then open the lab on it, until ctrl-c; includes --faults");
-  up_verb->add_flag("--foreground", up_options->foreground, "Stay in the foreground; ctrl-c stops it");
+                    "Enable fault injection with `rift cluster clock`, `disk` and `power-loss`");
+  up_verb->add_flag("--lab", up_options->has_lab,
+                    "Also serve the lab web page for this cluster until Ctrl-C; implies --faults");
+  up_verb->add_flag("--foreground", up_options->foreground, "Stay in the foreground; Ctrl-C stops the cluster");
   up_verb->add_option("--log-level", up_options->log_level, "debug, info, warn or error")->capture_default_str();
-  add_local("down", "Stop a cluster; its data stays", down);
-  add_local("status", "Show its processes and cuts", show_processes);
+  add_local("down", "Stop a local cluster and keep its data", down);
+  add_local("status", "Show the processes and network partitions of a local cluster", show_processes);
   add_cluster_folders(*cluster, context);
 
-  const std::pair<const char*, const char*> actions[] = {
-      {"kill", "Kill a node's process (SIGKILL)"},
-      {"pause", "Stop its process from running (SIGSTOP)"},
-      {"resume", "Let it run again (SIGCONT)"},
-      {"restart", "Stop it if it runs, and start it from its own disk"}};
+  const std::pair<const char*, const char*> actions[] = {{"kill", "Kill a node's process (SIGKILL)"},
+                                                         {"pause", "Pause a node's process (SIGSTOP)"},
+                                                         {"resume", "Resume a paused node (SIGCONT)"},
+                                                         {"restart", "Start or restart a node with its existing data"}};
   for (const auto& [name, help] : actions) {
     const auto [verb, options] = add_local(
         name, help,
@@ -317,10 +317,10 @@ void add_cluster(CLI::App& app, Context& context) {
   }
   add_cluster_faults(*cluster, context);
   const auto [init_verb, init_options] =
-      add("init", "Found a cluster on nodes that `rift serve` runs; repeating it changes nothing", init);
+      add("init", "Bootstrap a cluster from nodes started with `rift serve`; safe to repeat", init);
   init_verb->footer("Example:  rift cluster init 127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003");
   add_teaching(*init_verb, *init_options);
-  init_verb->add_option("endpoints", init_options->endpoints, "Client address of every founding node")
+  init_verb->add_option("endpoints", init_options->endpoints, "Client addresses of all initial members")
       ->required()
       ->delimiter(',');
 }

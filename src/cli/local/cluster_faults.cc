@@ -43,7 +43,7 @@ Exit set_clock(const Context& context, const FaultOptions& options) {
   if (!by) return refuse(context, by.error(), "rift cluster clock n3 +60s");
   const double ms = is_back ? -to_milliseconds(*by) : to_milliseconds(*by);
   return strike(context, options, {.verb = "clock", .numbers = {{"ms", ms}}},
-                fmt::format("its wall clock is {:+g} s off", ms / 1000));
+                fmt::format("wall clock offset set to {:+g} s", ms / 1000));
 }
 
 Exit disturb_disk(const Context& context, const FaultOptions& options) {
@@ -57,7 +57,7 @@ Exit disturb_disk(const Context& context, const FaultOptions& options) {
 
 Exit lose_power(const Context& context, const FaultOptions& options) {
   return strike(context, options, {.verb = "power_loss"},
-                "lost its power and all that was not synced; start it with: rift cluster restart " + options.node +
+                "lost power, and all unsynced data; start it with: rift cluster restart " + options.node +
                     options.cluster.flag());
 }
 
@@ -75,15 +75,15 @@ void add_cluster_faults(CLI::App& cluster, Context& context) {
     verb->callback([&context, options, run_verb] { context.exit = run_verb(context, *options); });
     return std::pair(verb, options);
   };
-  const auto [clock, clock_options] = add("clock", "Set the wall clock of a node wrong", "n3 +60s", set_clock);
-  clock->add_option("by", clock_options->by, "How far: +60s or -5s; 0s sets it right")->required();
-  const auto [disk, disk_options] = add("disk", "Disturb the disk of a node", "n3 full", disturb_disk);
-  disk->add_option("trouble", disk_options->trouble, "full, slow or failing-sync; none ends it")
+  const auto [clock, clock_options] = add("clock", "Skew a node's wall clock", "n3 +60s", set_clock);
+  clock->add_option("by", clock_options->by, "Offset, such as +60s or -5s; 0s removes the skew")->required();
+  const auto [disk, disk_options] = add("disk", "Inject a disk fault into a node", "n3 full", disturb_disk);
+  disk->add_option("trouble", disk_options->trouble, "full, slow or failing-sync; none clears the fault")
       ->required()
       ->transform(CLI::CheckedTransformer(std::map<std::string, std::string>{
           {"full", "full"}, {"slow", "slow"}, {"failing-sync", "failing sync"}, {"none", "none"}}));
-  disk->add_option("--by", disk_options->delay, "slow: how long every sync takes")->capture_default_str();
-  add("power-loss", "End a node as a power loss does: what it had not synced is gone", "n3", lose_power);
+  disk->add_option("--by", disk_options->delay, "Delay of each sync on a slow disk")->capture_default_str();
+  add("power-loss", "Simulate a power loss: kill a node and discard its unsynced data", "n3", lose_power);
 }
 
 }  // namespace rift::cli

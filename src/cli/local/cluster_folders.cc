@@ -41,10 +41,10 @@ Exit list_clusters(const Context& context) {
   }
   for (const auto& it : clusters) {
     const std::string nodes =
-        it.nodes == 0 ? "damaged" : fmt::format("{:>2} {}", it.nodes, it.nodes == 1 ? "node" : "nodes");
+        it.nodes == 0 ? "corrupt" : fmt::format("{:>2} {}", it.nodes, it.nodes == 1 ? "node" : "nodes");
     write_out("{:<5} {:<9} {:<20} {}\n", it.is_up ? "up" : "down", nodes, flag_of(it), it.name.empty() ? "" : it.dir);
   }
-  if (clusters.empty()) tell("none; `rift cluster up` makes one\n");
+  if (clusters.empty()) tell("no local clusters; `rift cluster up` creates one\n");
   return Exit::done;
 }
 
@@ -56,9 +56,10 @@ std::optional<std::pair<Error, std::string>> why_kept(const Context& context, co
   if (!plan) {
     std::error_code error;
     const bool is_damaged = std::filesystem::exists(dir + "/cluster.json", error);
-    return std::pair(plan.error(),
-                     is_damaged ? "rm -r " + shell_word(dir) + ": which files are a cluster's is not known any more"
-                                : "rift cluster ls");
+    return std::pair(plan.error(), is_damaged ? "rm -r " + shell_word(dir) +
+                                                    "   (check the contents first: cluster.json is unreadable, so rift "
+                                                    "cannot identify the cluster's files)"
+                                              : "rift cluster ls");
   }
   if (cluster::FolderLock::is_held(dir))
     return std::pair(Error{Code::already_exists, "the cluster in " + dir + " is up"}, "rift cluster down" + flag);
@@ -69,7 +70,7 @@ std::optional<std::pair<Error, std::string>> why_kept(const Context& context, co
                      "rift cluster rm --yes --name " + options.cluster.name);
   if (can_ask(context.format) && is_confirmed("delete the cluster in " + dir + " and all its data?"))
     return std::nullopt;
-  return std::pair(Error{Code::invalid, "nothing was deleted: nobody said yes"},
+  return std::pair(Error{Code::invalid, "nothing was deleted: not confirmed"},
                    "rift cluster rm --yes" + (flag.empty() ? " --name " + options.cluster.name : flag));
 }
 
@@ -87,7 +88,8 @@ Exit rm(const Context& context, const RmOptions& options) {
     return Exit::done;
   }
   write_out("deleted the cluster in {}\n", dir);
-  for (const std::string& folder : *left) write_out("{} stays: it holds what no cluster has made\n", folder);
+  for (const std::string& folder : *left)
+    write_out("{} was kept: it contains files that do not belong to the cluster\n", folder);
   return Exit::done;
 }
 
@@ -104,16 +106,17 @@ std::string flags_of_other_clusters(const std::string& dir) {
 }
 
 void add_cluster_folders(CLI::App& cluster, Context& context) {
-  CLI::App* ls_verb = cluster.add_subcommand("ls", "List all clusters; those made with --dir only while they run");
+  CLI::App* ls_verb =
+      cluster.add_subcommand("ls", "List local clusters; those created with --dir appear only while running");
   ls_verb->footer("Example:  rift cluster ls");
   add_format(*ls_verb, context);
   ls_verb->callback([&context] { context.exit = list_clusters(context); });
 
   auto options = std::make_shared<RmOptions>();
-  CLI::App* rm_verb = cluster.add_subcommand("rm", "Delete a cluster that is down, with its data");
+  CLI::App* rm_verb = cluster.add_subcommand("rm", "Delete a stopped local cluster and its data");
   rm_verb->footer("Example:  rift cluster rm --name class --yes");
   add_cluster_choice(*rm_verb, options->cluster);
-  rm_verb->add_flag("--yes", options->yes, "Do not ask: for scripts");
+  rm_verb->add_flag("--yes", options->yes, "Skip the confirmation prompt; requires --name or --dir");
   add_format(*rm_verb, context);
   options->verb = rm_verb;
   rm_verb->callback([&context, options] { context.exit = rm(context, *options); });

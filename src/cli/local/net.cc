@@ -80,24 +80,26 @@ std::uint64_t proof_of(const json& cut) {
 Exit heal(const Context& context, const NetOptions& options) {
   const bool is_empty_name = options.cut_option->count() > 0 && options.cut.empty();
   const bool asks_first = is_empty_name && can_ask(context.format);
-  if (asks_first && !is_confirmed("an empty name means every cut: heal them?")) {
-    return show_error(context.format, {Code::invalid, "nothing was healed: nobody said yes"},
-                      "rift net heal" + options.cluster.flag() + ", where every cut is meant");
+  if (asks_first && !is_confirmed("an empty name means every cut: heal them all?")) {
+    return show_error(context.format, {Code::invalid, "nothing was healed: not confirmed"},
+                      "rift net heal" + options.cluster.flag() + "   (heals every cut)");
   }
   const auto answer = ask_supervisor(options.cluster.folder(), {.verb = "heal", .fields = {{"cut", options.cut}}});
   if (!answer) return failed(context, options, answer.error());
   const json value = json::parse(*answer);
   if (is_empty_name && !asks_first) {
-    tell("an empty name meant every cut: {} healed; leave it out where that is meant\n", value.at("healed").size());
+    tell("an empty name meant every cut: {} healed; omit the name to heal all cuts without this warning\n",
+         value.at("healed").size());
   }
   if (context.format == Format::json) {
     print_answer("rift.net_heal/1", value);
     return Exit::done;
   }
-  if (value.at("healed").empty()) write_out("nothing was cut\n");
+  if (value.at("healed").empty()) write_out("no links are cut\n");
   for (const json& cut_value : value.at("healed")) {
-    write_out("{} healed   {}   every link held at least {} bytes or connections\n",
-              cut_value.at("cut").get<std::string>(), cut_value.at("groups").get<std::string>(), proof_of(cut_value));
+    write_out(
+        "{} healed   {}   {}\n", cut_value.at("cut").get<std::string>(), cut_value.at("groups").get<std::string>(),
+        proof_of(cut_value) > 0 ? "traffic was blocked on every cut link" : "some cut links had no traffic to block");
   }
   return Exit::done;
 }
@@ -105,7 +107,7 @@ Exit heal(const Context& context, const NetOptions& options) {
 // Converts "n1>n3" into the fields of a request.
 Result<Fields> ends_of(const std::string& link) {
   const auto arrow = link.find('>');
-  if (arrow == std::string::npos) return fail(Code::invalid, "a link is written n1>n3");
+  if (arrow == std::string::npos) return fail(Code::invalid, "a link must have the form 'n1>n3'");
   return Fields{{"from", link.substr(0, arrow)}, {"to", link.substr(arrow + 1)}};
 }
 
@@ -130,8 +132,8 @@ Exit delay(const Context& context, const NetOptions& options) {
   if (context.format == Format::json) {
     print_answer("rift.net_delay/1", {{"link", options.link}, {"delay_ms", ms}, {"jitter_ms", jitter_ms}});
   } else {
-    write_out("{}   {:.1f} ms added to what travels this way{}\n", options.link, ms,
-              jitter_ms == 0 ? "" : fmt::format(", give or take {:.1f} ms", jitter_ms));
+    write_out("{}   {:.1f} ms of delay added in this direction{}\n", options.link, ms,
+              jitter_ms == 0 ? "" : fmt::format(", with {:.1f} ms of jitter", jitter_ms));
   }
   return Exit::done;
 }
@@ -143,7 +145,7 @@ Result<double> parse_share(const std::string& text) {
   const std::string unit(end, text.data() + text.size());
   const double share = unit == "%" ? number / 100 : number;
   if (error != std::errc() || (!unit.empty() && unit != "%") || !(share >= 0 && share <= 1))
-    return fail(Code::invalid, fmt::format("'{}' is no share like 5%", text));
+    return fail(Code::invalid, fmt::format("'{}' is not a valid loss rate; use 0% to 100%", text));
   return share;
 }
 
@@ -159,7 +161,7 @@ Exit lose(const Context& context, const NetOptions& options) {
   if (context.format == Format::json) {
     print_answer("rift.net_loss/1", {{"link", options.link}, {"loss", *share}});
   } else {
-    write_out("{}   {:g} % of the packets are lost, and sent again by TCP\n", options.link, *share * 100);
+    write_out("{}   {:g} % packet loss; TCP retransmits lost packets\n", options.link, *share * 100);
   }
   return Exit::done;
 }
@@ -193,7 +195,7 @@ Exit limit(const Context& context, const NetOptions& options) {
   } else if (mbit == 0) {
     write_out("{}   no limit\n", options.link);
   } else {
-    write_out("{}   at most {:g} Mbit/s travel this way\n", options.link, mbit);
+    write_out("{}   limited to {:g} Mbit/s in this direction\n", options.link, mbit);
   }
   return Exit::done;
 }
@@ -210,13 +212,13 @@ Exit show(const Context& context, const NetOptions& options) {
     write_out("{}   {}{}\n", cut_value.at("cut").get<std::string>(), cut_value.at("groups").get<std::string>(),
               cut_value.at("one_way").get<bool>() ? "   one way" : "");
   }
-  write_out("{:<8} {:<5} {:>9} {:>6} {:>7} {:>11} {:>14} {:>12} {:>7} {:>7}\n", "link", "", "delay ms", "loss %",
-            "Mbit/s", "connections", "bytes passed", "bytes held", "held", "reset");
+  write_out("{:<8} {:<5} {:>9} {:>6} {:>7} {:>11} {:>14} {:>12} {:>10} {:>7}\n", "link", "", "delay ms", "loss %",
+            "Mbit/s", "connections", "bytes passed", "bytes held", "conns held", "reset");
   for (const json& link : value.at("links")) {
     const auto text = [&link](const char* field) { return link.at(field).get<std::string>(); };
     const double mbit = link.value("limit_mbit", 0.0);
     const double loss = link.value("loss", 0.0);
-    write_out("{:<8} {:<5} {:>9.1f} {:>6} {:>7} {:>11} {:>14} {:>12} {:>7} {:>7}\n", text("from") + ">" + text("to"),
+    write_out("{:<8} {:<5} {:>9.1f} {:>6} {:>7} {:>11} {:>14} {:>12} {:>10} {:>7}\n", text("from") + ">" + text("to"),
               link.at("cut").get<bool>() ? "CUT" : "", link.at("delay_ms").get<double>(),
               loss == 0 ? "" : fmt::format("{:g}", loss * 100), mbit == 0 ? "" : fmt::format("{:g}", mbit),
               text("connections"), text("bytes"), text("bytes_held"), text("connections_held"),
@@ -244,33 +246,42 @@ void add_net(CLI::App& app, Context& context) {
     return std::pair(verb, options);
   };
   const auto [cut_verb, cut_options] =
-      add("cut", " n1,n2 / n3,n4,n5", "Cut the links between groups of nodes:  rift net cut n1,n2 / n3,n4,n5", cut);
+      add("cut", " n1,n2 / n3,n4,n5", "Create a network partition by cutting the links between groups of nodes", cut);
   cut_verb
-      ->add_option("groups", cut_options->words, "Groups of nodes with / between them; c stands for the pinned clients")
+      ->add_option("groups", cut_options->words,
+                   "Groups of nodes separated by /; c means clients that connect through a node's client proxy")
       ->required();
-  cut_verb->add_flag("--one-way", cut_options->one_way, "Only what the first group sends is stopped");
+  cut_verb->add_flag("--one-way", cut_options->one_way, "Block only the traffic that the first group sends");
   const auto [heal_verb, heal_options] =
-      add("heal", " cut-1", "End a cut, or all cuts; a delay ends with: rift net delay LINK 0ms", heal);
+      add("heal", " cut-1", "Heal one cut or all cuts; to remove a delay, run rift net delay LINK 0ms", heal);
   heal_options->cut_option =
-      heal_verb->add_option("cut", heal_options->cut, "Its name, as printed by cut (default: all)");
-  const auto [delay_verb, delay_options] =
-      add("delay", " 'n1>n3' 50ms", "Delay what travels from one node to another:  rift net delay 'n1>n3' 50ms", delay);
-  delay_verb->add_option("link", delay_options->link, "FROM>TO; c stands for the pinned clients")->required();
-  delay_verb->add_option("delay", delay_options->delay, "How long; 0s takes it away")->required();
-  delay_verb->add_option("--jitter", delay_options->jitter, "The most by which it is longer or shorter, at random");
+      heal_verb->add_option("cut", heal_options->cut, "Name printed by `rift net cut` (default: all)");
+  const auto [delay_verb, delay_options] = add("delay", " 'n1>n3' 50ms", "Add latency from one node to another", delay);
+  delay_verb
+      ->add_option("link", delay_options->link, "FROM>TO; c means clients that connect through a node's client proxy")
+      ->required();
+  delay_verb->add_option("delay", delay_options->delay, "Delay, such as 50ms; 0s removes it")->required();
+  delay_verb->add_option("--jitter", delay_options->jitter, "Maximum random variation of the delay");
   const auto [loss_verb, loss_options] =
-      add("loss", " 'n1>n3' 5%", "Lose packets from one node to another:  rift net loss 'n1>n3' 5%", lose);
-  loss_verb->add_option("link", loss_options->link, "FROM>TO; c stands for the pinned clients")->required();
-  loss_verb->add_option("share", loss_options->loss, "How many; 0 takes it away")->required();
+      add("loss", " 'n1>n3' 5%", "Simulate packet loss from one node to another", lose);
+  loss_verb
+      ->add_option("link", loss_options->link, "FROM>TO; c means clients that connect through a node's client proxy")
+      ->required();
+  loss_verb->add_option("share", loss_options->loss, "Loss rate, such as 5%; 0 removes it")->required();
   const auto [reset_verb, reset_options] =
-      add("reset", " 'n1>n3'", "Reset the connections from one node to another:  rift net reset 'n1>n3'", reset);
-  reset_verb->add_option("link", reset_options->link, "FROM>TO; c stands for the pinned clients")->required();
+      add("reset", " 'n1>n3'", "Reset the connections from one node to another", reset);
+  reset_verb
+      ->add_option("link", reset_options->link, "FROM>TO; c means clients that connect through a node's client proxy")
+      ->required();
   const auto [limit_verb, limit_options] =
-      add("limit", " 'n1>n3' 2mbit", "Limit how much travels from one node to another:  rift net limit 'n1>n3' 2mbit",
-          limit);
-  limit_verb->add_option("link", limit_options->link, "FROM>TO; c stands for the pinned clients")->required();
-  limit_verb->add_option("limit", limit_options->limit, "Per second, in mbit or kbit; 0 takes it away")->required();
-  add("show", "", "Show every link, its state and what it held", show);
+      add("limit", " 'n1>n3' 2mbit", "Limit the bandwidth from one node to another", limit);
+  limit_verb
+      ->add_option("link", limit_options->link, "FROM>TO; c means clients that connect through a node's client proxy")
+      ->required();
+  limit_verb
+      ->add_option("limit", limit_options->limit, "Bandwidth per second, such as 2mbit or 500kbit; 0 removes the limit")
+      ->required();
+  add("show", "", "Show the state and traffic counters of every link", show);
 }
 
 }  // namespace rift::cli

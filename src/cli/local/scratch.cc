@@ -13,7 +13,7 @@ Result<Scratch> Scratch::make(const std::string& name) {
   const bool fits = wanted != nullptr && *wanted == '/' && std::string_view(wanted).size() <= parent_bytes_max;
   const std::filesystem::path parent = fits ? wanted : "/tmp";
   std::string path = parent / ("rift-" + name + "-XXXXXX");
-  if (::mkdtemp(path.data()) == nullptr) return rift::fail(Code::io, "cannot make a folder in " + parent.string());
+  if (::mkdtemp(path.data()) == nullptr) return rift::fail(Code::io, "cannot create a directory in " + parent.string());
   return Scratch(path);
 }
 

@@ -59,13 +59,13 @@ Result<std::string> first_line(int fd, Duration limit) {
     const auto left =
         std::chrono::duration_cast<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     pollfd entry{.fd = fd, .events = POLLIN, .revents = 0};
-    if (left.count() <= 0) return rift::fail(Code::timeout, "it gave no sign of life in time");
+    if (left.count() <= 0) return rift::fail(Code::timeout, "timed out waiting for the cluster supervisor to start");
     const int ready = ::poll(&entry, 1, static_cast<int>(left.count()) + 1);
     if (ready < 0 && errno != EINTR) return rift::fail(Code::io, std::strerror(errno));
     if (ready <= 0) continue;
     char bytes[4096];
     const ssize_t n = ::read(fd, bytes, sizeof bytes);
-    if (n <= 0) return rift::fail(Code::io, "it ended at once");
+    if (n <= 0) return rift::fail(Code::io, "the cluster supervisor exited during startup");
     text.append(bytes, static_cast<std::size_t>(n));
   }
   return text.substr(0, text.find('\n'));
@@ -89,7 +89,7 @@ Result<std::string> ask_supervisor(const std::string& dir, const SupervisorReque
   const std::string answer = TRY(cluster::control_call(
       cluster::control_path(dir), fields.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace), answer_limit));
   const nlohmann::json value = nlohmann::json::parse(answer, nullptr, false);
-  if (!value.is_object()) return rift::fail(Code::corruption, "the supervisor's answer is no JSON object");
+  if (!value.is_object()) return rift::fail(Code::corruption, "the supervisor's response is not a JSON object");
   if (value.value("ok", false)) return answer;
   return rift::fail(code_named(value.value("code", "")), value.value("why", ""));
 }
@@ -112,15 +112,15 @@ std::string unreachable_hint(const ClusterChoice& cluster, const Error& error) {
   if (error.code != Code::unreachable || cluster::why_foreign(dir)) return {};
   if (!cluster::FolderLock::is_held(dir)) {
     const std::string others = flags_of_other_clusters(dir);
-    return "rift cluster up" + cluster.flag() + (others.empty() ? "" : "   |   one that is up: " + others);
+    return "rift cluster up" + cluster.flag() + (others.empty() ? "" : "   |   or use a running cluster: " + others);
   }
   const bool has_listener = cluster::has_listener(cluster::control_path(dir)).value_or(false);
   return has_listener ? "rift cluster status" + cluster.flag()
-                      : "the same in a moment: the cluster is starting, or ending";
+                      : "again in a moment: the cluster is starting or stopping";
 }
 
 std::string unreachable_hint(const Target& target, const Error& error) {
-  return target.endpoints.empty() ? unreachable_hint(target.cluster, error) : std::string();
+  return target.is_local() ? unreachable_hint(target.cluster, error) : std::string();
 }
 
 void StopSignal::block() {

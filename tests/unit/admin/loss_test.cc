@@ -19,7 +19,7 @@ TEST(PlanLoss, SaysWhatWouldBeLostAndGoesOnFromTheLogThatWouldBeElected) {
   const auto fine = plan_loss(cluster.survey, {n3});
   ASSERT_TRUE(fine.has_value());
   EXPECT_TRUE(fine->loss.survivors.empty());
-  EXPECT_THAT(fine->consequences, ElementsAre(HasSubstr("2 of 3 voters are left, which decide")));
+  EXPECT_THAT(fine->consequences, ElementsAre(HasSubstr("2 of 3 voters are left, which is a quorum")));
 
   cluster.survey.nodes.at(n1) = rift::fail(Code::unreachable, "gone");
   cluster.survey.groups.front().replicas.erase(n1);
@@ -28,10 +28,8 @@ TEST(PlanLoss, SaysWhatWouldBeLostAndGoesOnFromTheLogThatWouldBeElected) {
   EXPECT_EQ(plan->loss.epoch, MapEpoch(9));
   EXPECT_EQ(plan->loss.lost, (std::vector<NodeId>{n1, n3}));
   EXPECT_EQ(plan->loss.survivors, (std::map<PartitionId, NodeId>{{bank, n2}}));
-  EXPECT_THAT(
-      plan->consequences,
-      ElementsAre("bank/0: 1 of 3 voters are left; it goes on from n2, whose log ends at entry 80; what only n1, "
-                  "n3 held after that is lost"));
+  EXPECT_THAT(plan->consequences, ElementsAre("bank/0: 1 of 3 voters are left; recovery uses the replica on n2, whose "
+                                              "log ends at entry 80; later writes stored only on n1, n3 are lost"));
 }
 
 TEST(PlanLoss, TakesNoOverloadedNodeForLost) {
@@ -41,7 +39,7 @@ TEST(PlanLoss, TakesNoOverloadedNodeForLost) {
   const auto plan = plan_loss(cluster.survey, {n2, n3});
   ASSERT_FALSE(plan.has_value());
   EXPECT_EQ(plan.error().code, Code::overloaded);
-  EXPECT_THAT(plan.error().detail, HasSubstr("n3 runs"));
+  EXPECT_THAT(plan.error().detail, HasSubstr("n3 is running"));
 }
 
 // The node with the shorter log deletes its copy before it has that of the survivor.
@@ -50,11 +48,14 @@ TEST(PlanLoss, AdvisesToBackUpTheOtherCopies) {
   cluster.holds({.node = 1, .last_term = 3, .last = 90});
   cluster.holds({.node = 2, .last_term = 3, .last = 80});
   const auto advice = [&] { return plan_loss(cluster.survey, {n4, n5, NodeId(6)})->consequences; };
-  EXPECT_THAT(advice(), ElementsAre(EndsWith("; n2 deletes its copy before it has the new one: back up its data "
-                                             "directory first")));
+  EXPECT_THAT(advice(),
+              ElementsAre(EndsWith(
+                  "; n2 deletes its replica before it has the recovered data: back up its data directory first")));
   cluster.holds({.node = 3, .last_term = 3, .last = 80});
-  EXPECT_THAT(advice(), ElementsAre(EndsWith("; n2, n3 delete their copies before they have the new one: back up "
-                                             "their data directories first")));
+  EXPECT_THAT(
+      advice(),
+      ElementsAre(EndsWith(
+          "; n2, n3 delete their replicas before they have the recovered data: back up their data directories first")));
 }
 
 TEST(PlanLoss, PrefersLaterTermsThenLongerLogsAndSoundStates) {
@@ -88,7 +89,7 @@ TEST(PlanLoss, WaitsForAGroupThatIsLedAndChanges) {
 
 TEST(PlanLoss, RefusesToGiveUpWhoAnswersOrIsAStranger) {
   Cluster cluster({n1, n2});
-  EXPECT_THAT(plan_loss(cluster.survey, {n2}).error().detail, HasSubstr("n2 answers"));
+  EXPECT_THAT(plan_loss(cluster.survey, {n2}).error().detail, HasSubstr("n2 is still running"));
   EXPECT_THAT(plan_loss(cluster.survey, {NodeId(7)}).error().detail, HasSubstr("not a member"));
 }
 
@@ -100,7 +101,7 @@ TEST(PlanLoss, RefusesWhileSomebodyNeitherAnswersNorIsNamed) {
   const auto silent = plan_loss(cluster.survey, {n1, n2, n3});
   ASSERT_FALSE(silent.has_value());
   EXPECT_EQ(silent.error().code, Code::invalid);
-  EXPECT_THAT(silent.error().detail, HasSubstr("bank/0: n4 neither answers nor is named lost"));
+  EXPECT_THAT(silent.error().detail, HasSubstr("bank/0: n4 is unreachable and may have newer data"));
   const auto named = plan_loss(cluster.survey, {n1, n2, n3, n4});
   ASSERT_TRUE(named.has_value()) << named.error().detail;
   EXPECT_EQ(named->loss.survivors, (std::map<PartitionId, NodeId>{{bank, n5}}));
@@ -113,7 +114,8 @@ TEST(PlanLoss, RefusesWhileSomebodyNeitherAnswersNorIsNamed) {
   const auto answered = plan_loss(cluster.survey, {n1, n2, n3});
   ASSERT_TRUE(answered.has_value()) << answered.error().detail;
   EXPECT_EQ(answered->loss.survivors, (std::map<PartitionId, NodeId>{{bank, n4}}));
-  EXPECT_THAT(answered->consequences, ElementsAre(HasSubstr("2 of 5 voters are left; it goes on from n4")));
+  EXPECT_THAT(answered->consequences,
+              ElementsAre(HasSubstr("2 of 5 voters are left; recovery uses the replica on n4")));
 }
 
 TEST(PlanLoss, RefusesForWhoVotesAndOwnsNothingAnyMore) {
@@ -121,7 +123,8 @@ TEST(PlanLoss, RefusesForWhoVotesAndOwnsNothingAnyMore) {
   cluster.holds({.node = 1, .last_term = 3, .last = 90});
   cluster.survey.groups.front().owners = {n1, n2, n3, n4};
   cluster.partition().owners = {n1, n2, n3, n4};
-  EXPECT_THAT(plan_loss(cluster.survey, {n2, n3, n4}).error().detail, HasSubstr("n5 neither answers"));
+  EXPECT_THAT(plan_loss(cluster.survey, {n2, n3, n4}).error().detail,
+              HasSubstr("n5 is unreachable and may have newer data"));
   cluster.survey.catalog.members.erase(n5);
   cluster.survey.nodes.erase(n5);
   EXPECT_TRUE(plan_loss(cluster.survey, {n2, n3, n4}).has_value()) << "refused everywhere, whatever it holds";
@@ -130,22 +133,22 @@ TEST(PlanLoss, RefusesForWhoVotesAndOwnsNothingAnyMore) {
 TEST(PlanLoss, RefusesForAnInterruptedRecoveryToo) {
   Cluster cluster({n1});
   cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = "leader", .refounded = 1});
-  EXPECT_THAT(plan_loss(cluster.survey, {n3}).error().detail, HasSubstr("n2 neither answers"));
+  EXPECT_THAT(plan_loss(cluster.survey, {n3}).error().detail, HasSubstr("n2 is unreachable and may have newer data"));
 }
 
 TEST(PlanLoss, CountsOnlyWhoAnswered) {
   Cluster cluster({n1, n2, n4}, {n1, n2, n3, n4, n5});
   for (const std::uint32_t node : {1U, 2U, 4U}) cluster.holds({.node = node, .last_term = 3, .last = 90});
   EXPECT_THAT(plan_loss(cluster.survey, {n3})->consequences,
-              ElementsAre("bank/0: 3 of 5 voters are left (n5 does not answer), which decide: nothing is lost"));
+              ElementsAre("bank/0: 3 of 5 voters are left (n5 is unreachable), which is a quorum: nothing is lost"));
   cluster.holds({.node = 4, .last_term = 3, .last = 90, .role = "stopped"});
   const auto waits = plan_loss(cluster.survey, {n3});
   ASSERT_TRUE(waits.has_value());
   EXPECT_TRUE(waits->loss.survivors.empty()) << "four of five are not lost";
-  EXPECT_THAT(waits->consequences, ElementsAre(HasSubstr("2 of 5 voters are left (n5 does not answer), too few")));
+  EXPECT_THAT(waits->consequences, ElementsAre(HasSubstr("2 of 5 voters are left (n5 is unreachable), too few")));
   cluster.survey.groups.front().mode = Mode::ap;
   EXPECT_THAT(plan_loss(cluster.survey, {n3})->consequences,
-              ElementsAre(HasSubstr("3 of 5 owners are left (n5 does not answer), and levels")));
+              ElementsAre(HasSubstr("3 of 5 replicas are left (n5 is unreachable), and quorums")));
 }
 
 // A recovery changes the group first and the cluster map later. A group that has recovered must not
@@ -191,9 +194,10 @@ TEST(PlanLoss, GoesOnFromAVoterThatTheMapHasReplaced) {
     const auto plan = plan_loss(cluster.survey, {n2, n3});
     ASSERT_TRUE(plan.has_value()) << plan.error().detail;
     EXPECT_EQ(plan->loss.survivors, (std::map<PartitionId, NodeId>{{bank, n1}}));
-    EXPECT_THAT(plan->consequences,
-                ElementsAre(HasSubstr("1 of 3 voters are left; it goes on from n1, whose log ends at entry 90"),
-                            HasSubstr("n1 was leaving, and stays a member")));
+    EXPECT_THAT(
+        plan->consequences,
+        ElementsAre(HasSubstr("1 of 3 voters are left; recovery uses the replica on n1, whose log ends at entry 90"),
+                    HasSubstr("n1 was leaving, but stays a member")));
   }
   cluster.holds({.node = 4, .last_term = 3, .last = 90});
   EXPECT_EQ(plan_loss(cluster.survey, {n2, n3})->loss.survivors, (std::map<PartitionId, NodeId>{{bank, n4}}))
@@ -207,7 +211,8 @@ TEST(PlanLoss, HearsEveryMemberBeforeItGoesOnFromANodeThatOwnsNothing) {
   cluster.voters = {n1, n2, n3};
   cluster.own({n2, n3, n4});
   cluster.holds({.node = 1, .last_term = 3, .last = 90});
-  EXPECT_THAT(plan_loss(cluster.survey, {n2, n3, n4}).error().detail, HasSubstr("n5 neither answers"));
+  EXPECT_THAT(plan_loss(cluster.survey, {n2, n3, n4}).error().detail,
+              HasSubstr("n5 is unreachable and may have newer data"));
   const auto plan = plan_loss(cluster.survey, {n2, n3, n4, n5});
   ASSERT_TRUE(plan.has_value()) << plan.error().detail;
   EXPECT_EQ(plan->loss.survivors, (std::map<PartitionId, NodeId>{{bank, n1}}));
@@ -222,8 +227,8 @@ TEST(PlanLoss, GoesOnFromAnOutdatedCopyIfTheOtherVotersHaveNone) {
   EXPECT_TRUE(plan().loss.survivors.empty()) << "n2 has an older map, and may have a copy yet";
   cluster.follows_the_map(n2);
   EXPECT_EQ(plan().loss.survivors, (std::map<PartitionId, NodeId>{{bank, n3}}));
-  EXPECT_THAT(plan().consequences, ElementsAre("bank/0: 1 of 3 voters are left; it goes on from n3, whose log ends at "
-                                               "entry 90; what only n1 held after that is lost"));
+  EXPECT_THAT(plan().consequences, ElementsAre("bank/0: 1 of 3 voters are left; recovery uses the replica on n3, whose "
+                                               "log ends at entry 90; later writes stored only on n1 are lost"));
   cluster.voters = {};
   cluster.holds({.node = 2, .role = "learner"});
   EXPECT_EQ(plan().loss.survivors, (std::map<PartitionId, NodeId>{{bank, n3}})) << "n2 has begun anew, with nothing";
@@ -240,7 +245,7 @@ TEST(PlanLoss, HearsEveryMemberBeforeItGoesOnFromAnOutdatedCopy) {
   cluster.follows_the_map(n2);
   const auto refused = plan_loss(cluster.survey, {n3, n4});
   ASSERT_FALSE(refused.has_value());
-  EXPECT_THAT(refused.error().detail, HasSubstr("n5 neither answers"));
+  EXPECT_THAT(refused.error().detail, HasSubstr("n5 is unreachable and may have newer data"));
 }
 
 // The map wanted the data on n1, n2 and n3, but two of them were down, so the group stayed with n4
@@ -255,7 +260,7 @@ TEST(PlanLoss, GivesNewOwnersToAGroupThatGoesOnWithoutThose) {
     ASSERT_TRUE(plan.has_value()) << plan.error().detail;
     EXPECT_TRUE(plan->loss.survivors.empty());
     EXPECT_THAT(plan->without_owner, ElementsAre("bank"));
-    EXPECT_THAT(plan->consequences, ElementsAre(HasSubstr("voters are left, which decide: nothing is lost")));
+    EXPECT_THAT(plan->consequences, ElementsAre(HasSubstr("voters are left, which is a quorum: nothing is lost")));
   }
   cluster.own({n1, n2, n4});
   EXPECT_TRUE(plan_loss(cluster.survey, {n1, n2, n3})->without_owner.empty());
@@ -275,7 +280,8 @@ TEST(PlanLoss, KeepsAGroupWithAMajorityWhoseReplicaHasLostWrites) {
     const auto plan = plan_loss(cluster.survey, {n5});
     ASSERT_TRUE(plan.has_value()) << plan.error().detail;
     EXPECT_TRUE(plan->loss.survivors.empty());
-    EXPECT_THAT(plan->consequences, ElementsAre(HasSubstr("4 of 5 voters are left, which decide: nothing is lost")));
+    EXPECT_THAT(plan->consequences,
+                ElementsAre(HasSubstr("4 of 5 voters are left, which is a quorum: nothing is lost")));
   }
 }
 
@@ -323,13 +329,25 @@ TEST(PlanLoss, PrefersTheGroupThatRunsToOneThatWasRecoveredAsOften) {
   EXPECT_TRUE(plan->loss.survivors.empty());
 }
 
+TEST(PlanLoss, JoinsThePartitionsThatHaveTheSameOutcome) {
+  Cluster cluster({n1});
+  std::vector<Group>& groups = cluster.survey.groups;
+  groups.front().mode = Mode::ap;
+  for (const char* name : {"bank/1", "bank/2"}) groups.emplace_back(groups.front()).name = name;
+  const auto lines = [&] { return plan_loss(cluster.survey, {n2, n3})->consequences; };
+  EXPECT_THAT(lines(), ElementsAre(HasSubstr("bank (all 3 partitions): 1 of 3 replicas are left")));
+  groups[1].owners = {n2, n3};
+  EXPECT_THAT(lines(),
+              ElementsAre(HasSubstr("bank (partitions 0, 2): 1 of 3"), HasSubstr("bank/1: no replica is left")));
+}
+
 TEST(PlanLoss, SaysWhatBecomesOfAnApPartition) {
   Cluster cluster({n1});
   cluster.survey.groups.front().mode = Mode::ap;
-  EXPECT_THAT(plan_loss(cluster.survey, {n2, n3})->consequences, ElementsAre(HasSubstr("1 of 3 owners are left")));
+  EXPECT_THAT(plan_loss(cluster.survey, {n2, n3})->consequences, ElementsAre(HasSubstr("1 of 3 replicas are left")));
   cluster.survey.groups.front().owners = {n2, n3};
-  EXPECT_THAT(plan_loss(cluster.survey, {n2})->consequences, ElementsAre(HasSubstr("0 of 2 owners are left (n3 does")));
-  EXPECT_THAT(plan_loss(cluster.survey, {n2, n3})->consequences, ElementsAre(HasSubstr("nobody is left")));
+  EXPECT_THAT(plan_loss(cluster.survey, {n2})->consequences, ElementsAre(HasSubstr("0 of 2 replicas are left (n3 is")));
+  EXPECT_THAT(plan_loss(cluster.survey, {n2, n3})->consequences, ElementsAre(HasSubstr("no replica is left")));
 }
 
 }  // namespace

@@ -43,38 +43,44 @@ std::string told(Mode mode, const std::vector<std::string>& roles, bool atomic =
 }
 
 TEST(WhatCanFail, CountsWhoTakesPart) {
-  EXPECT_EQ(told(Mode::cp, {"leader", "follower", "follower"}), "bank: 3 of 3 copies up; 2 more failures stop writes");
-  EXPECT_EQ(told(Mode::cp, {"leader", "follower", ""}), "bank: 2 of 3 copies up; one more failure stops writes");
+  EXPECT_EQ(told(Mode::cp, {"leader", "follower", "follower"}),
+            "bank: 3 of 3 replicas available; tolerates 1 more failure");
+  EXPECT_EQ(told(Mode::cp, {"leader", "follower", ""}), "bank: 2 of 3 replicas available; tolerates no more failures");
   EXPECT_EQ(told(Mode::cp, {"pre_candidate", "candidate", "follower"}),
-            "bank: 3 of 3 copies up; an election is under way");
-  EXPECT_EQ(told(Mode::cp, {"", "", "follower"}),
-            "bank: 1 of 3 copies up; no writes and no current reads until 1 more come back");
+            "bank: 3 of 3 replicas available; a leader election is in progress");
+  EXPECT_EQ(
+      told(Mode::cp, {"", "", "follower"}),
+      "bank: 1 of 3 replicas available; QUORUM LOST: writes and linearizable reads fail until 1 more replica returns");
 }
 
 // These replicas report their status, but answer nothing else.
 TEST(WhatCanFail, CountsNoReplicaThatIsSilent) {
   for (const std::string silent : {"stopped", "repair", "quarantined"}) {
-    EXPECT_EQ(told(Mode::cp, {"leader", "follower", silent}), "bank: 2 of 3 copies up; one more failure stops writes")
+    EXPECT_EQ(told(Mode::cp, {"leader", "follower", silent}),
+              "bank: 2 of 3 replicas available; tolerates no more failures")
         << silent;
   }
 }
 
 TEST(WhatCanFail, OfAnApKeyspaceGoesByLevels) {
   EXPECT_EQ(told(Mode::ap, {"owner", "owner", "owner"}),
-            "bank: 3 of 3 copies up; 2 more failures end level majority, level one needs one copy");
-  EXPECT_EQ(told(Mode::ap, {"owner", "stopped", ""}), "bank: 1 of 3 copies up; level one is served, majority is not");
+            "bank: 3 of 3 replicas available; tolerates 1 more failure at MAJORITY, 2 at ONE");
+  EXPECT_EQ(told(Mode::ap, {"owner", "stopped", ""}),
+            "bank: 1 of 3 replicas available; QUORUM LOST: requests fail at MAJORITY, but succeed at ONE");
   EXPECT_EQ(told(Mode::ap, {"owner", "owner", "catching up"}), told(Mode::ap, {"owner", "owner", ""}))
       << "it counts in no majority";
-  EXPECT_EQ(told(Mode::ap, {"stopped", "", ""}), "bank: 0 of 3 copies up; nothing is served");
+  EXPECT_EQ(told(Mode::ap, {"stopped", "", ""}),
+            "bank: 0 of 3 replicas available; QUORUM LOST: requests fail at MAJORITY and at ONE");
 }
 
 TEST(WhatCanFail, CountsNoCopyBeyondACut) {
   EXPECT_EQ(told(Mode::cp, {"leader", "follower", "pre_candidate"}, false, NodeId(3)),
-            "bank: 2 of 3 copies up; one more failure stops writes");
-  EXPECT_EQ(told(Mode::cp, {"leader", "follower", "follower"}, false, NodeId(1)),
-            "bank: 1 of 3 copies up; no writes and no current reads until 1 more come back");
+            "bank: 2 of 3 replicas available; tolerates no more failures");
+  EXPECT_EQ(
+      told(Mode::cp, {"leader", "follower", "follower"}, false, NodeId(1)),
+      "bank: 1 of 3 replicas available; QUORUM LOST: writes and linearizable reads fail until 1 more replica returns");
   EXPECT_EQ(told(Mode::ap, {"owner", "owner", "owner"}, false, NodeId(1)),
-            "bank: 2 of 3 copies up; one more failure ends level majority, level one needs one copy");
+            "bank: 2 of 3 replicas available; tolerates no more failures at MAJORITY, 1 at ONE");
 }
 
 TEST(WhatCanFail, SaysHowManyPartitionsStandWorst) {
@@ -92,15 +98,16 @@ TEST(WhatCanFail, SaysHowManyPartitionsStandWorst) {
   topology::Keyspace keyspace;
   keyspace.name = "trio";
   keyspace.mode = Mode::ap;
-  EXPECT_EQ(what_can_fail(survey, keyspace),
-            "trio: 1 of 3 partitions have 0 of 1 copies up; of these nothing is served");
+  EXPECT_EQ(
+      what_can_fail(survey, keyspace),
+      "trio: 1 of 3 partitions have 0 of 1 replicas available; QUORUM LOST: requests fail at MAJORITY and at ONE");
 }
 
 TEST(WhatCanFail, OfAnAtomicKeyspaceAMajorityDoesEverything) {
   EXPECT_EQ(told(Mode::ap, {"owner", "owner", "owner"}, true),
-            "bank: 3 of 3 copies up; 2 more failures stop reads and writes");
+            "bank: 3 of 3 replicas available; tolerates 1 more failure");
   EXPECT_EQ(told(Mode::ap, {"owner", "catching up", ""}, true),
-            "bank: 1 of 3 copies up; no writes and no reads until 1 more come back");
+            "bank: 1 of 3 replicas available; QUORUM LOST: writes and reads fail until 1 more replica returns");
 }
 
 // Two partitions of three copies each, on five nodes: n1 to n3 and n3 to n5.
@@ -177,17 +184,17 @@ TEST(GroupsWith, AMemberThatKeepsWritesForOwnersIsStillNeeded) {
 
 TEST(Transfer, TellsNobodyWhereTheTargetHasNoVoteInOneOfThem) {
   EXPECT_EQ(handed_over(spread(), "bank", NodeId(2)),
-            "invalid: n2 has no vote in bank/1, so nobody was told; name a partition where it has one, as bank/0");
+            "invalid: n2 is not a voter in bank/1, so no transfer was started; specify a partition where it is a "
+            "voter, in the form bank/0");
   EXPECT_EQ(handed_over(spread(), "bank/0", NodeId(2)), "bank/0 ");
   EXPECT_EQ(handed_over(spread(), "bank", NodeId(3)), "bank/0 bank/1 ") << "it leads one, and is asked to stay";
   Survey learning = spread();
   learning.groups[0].voters = {NodeId(1), NodeId(3)};
-  EXPECT_EQ(handed_over(learning, "bank/0", NodeId(2)).substr(0, 26), "invalid: n2 has no vote in");
+  EXPECT_EQ(handed_over(learning, "bank/0", NodeId(2)).substr(0, 29), "invalid: n2 is not a voter in");
 }
 
 TEST(Transfer, IsRefusedWhereNothingCanBeLed) {
-  EXPECT_EQ(handed_over(spread(), "bank/7", NodeId(3)),
-            "unknown_keyspace: no keyspace is called bank/7, and no partition");
+  EXPECT_EQ(handed_over(spread(), "bank/7", NodeId(3)), "unknown_keyspace: unknown keyspace or partition: bank/7");
   Survey survey = spread();
   survey.groups[1].leader = NodeId();
   EXPECT_EQ(handed_over(survey, "bank", NodeId(3)), "no_leader: bank/1 has no leader at the moment");

@@ -41,7 +41,7 @@ TEST(Moves, SayHowFarTheyAreAndWhoIsSilent) {
   const auto moves = moves_in(cluster.survey, "bank");
   ASSERT_EQ(moves.size(), 1U);
   EXPECT_EQ(route_of(moves.front()), "from n3 to n4");
-  EXPECT_EQ(describe(moves), "bank/0 is moving, 40 % copied; n3 does not answer");
+  EXPECT_EQ(describe(moves), "bank/0 is moving, 40 % copied; n3 is unreachable");
   cluster.finish();
   EXPECT_THAT(moves_in(cluster.survey, "bank"), IsEmpty());
 }
@@ -60,7 +60,8 @@ TEST(WhatCanFail, CountsTheNextOwnersToo) {
   Moving whole;
   EXPECT_EQ(margins_of(whole.survey, whole.keyspace()).majority, 1);
   Moving cluster({n1, n2, n3});
-  EXPECT_THAT(what_can_fail(cluster.survey, cluster.keyspace()), HasSubstr("2 of 3 copies up; one more failure ends"));
+  EXPECT_THAT(what_can_fail(cluster.survey, cluster.keyspace()),
+              HasSubstr("2 of 3 replicas available; tolerates no more failures at MAJORITY, 1 at ONE"));
   EXPECT_EQ(margins_of(cluster.survey, cluster.keyspace()).all, -1);
 }
 
@@ -69,7 +70,7 @@ TEST(Departure, WaitsForTheMoveAndThenForTheHandOver) {
   EXPECT_EQ(departure_of(cluster.survey, n3).progress, "bank/0 is moving, 0 % copied");
   cluster.finish();
   cluster.replica(n3).role = stand_in_role;
-  EXPECT_EQ(departure_of(cluster.survey, n3).progress, "n3 hands over its writes of bank/0");
+  EXPECT_EQ(departure_of(cluster.survey, n3).progress, "n3 is handing off its writes for bank/0");
   cluster.survey.groups.front().replicas.erase(n3);
   EXPECT_THAT(departure_of(cluster.survey, n3).groups, IsEmpty());
 }
@@ -78,7 +79,7 @@ TEST(Departure, OfADeadOwnerNeedsTheWordOfTheOperator) {
   Moving cluster({n1, n2, n4});
   cluster.finish();
   EXPECT_THAT(departure_of(cluster.survey, n3).why_stuck,
-              AllOf(HasSubstr("may keep writes that no other node has"), HasSubstr("recover --lost n3")));
+              AllOf(HasSubstr("may hold writes that no other node has"), HasSubstr("recover --lost n3")));
 }
 
 TEST(Patience, LastsWhileThereIsProgress) {
@@ -120,9 +121,10 @@ TEST(CheckReplacement, CountsNoNextOwnerAsACopy) {
 
 TEST(PlanLoss, SaysWhatBecomesOfAMove) {
   EXPECT_THAT(plan_loss(Moving({n1, n2, n3}).survey, {n4})->consequences,
-              ElementsAre(HasSubstr("its move begins again, to n1, n2 alone"), HasSubstr("where no owner is lost")));
+              ElementsAre(HasSubstr("the move restarts, to n1, n2 only"),
+                          HasSubstr("in partitions that keep all their replicas")));
   EXPECT_THAT(plan_loss(Moving({n4}).survey, {n1, n2, n3})->consequences,
-              ElementsAre(HasSubstr("it goes on with what n4 had fetched, and the rest is lost")));
+              ElementsAre(HasSubstr("recovery keeps the data already copied to n4, and the rest is lost")));
   Moving calm({n1, n2, n4});
   calm.partition().next_owners.clear();
   EXPECT_THAT(plan_loss(calm.survey, {n3})->consequences, ElementsAre(HasSubstr("`rift keyspace rebalance bank`")));

@@ -80,7 +80,7 @@ TEST(CheckReplacement, CountsAVoterThatTheMapDoesNotName) {
 TEST(CheckReplacement, NamesNoNodeThatDoesNotOwnThePartition) {
   Cluster cluster({n1, n2, n3, n4}, {n1, n2, n3, n4, n5});
   cluster.own({n3});
-  EXPECT_THAT(why_not_replaced(cluster, n3), AllOf(HasSubstr("bank/0: too few other owners"), Not(HasSubstr("n5"))));
+  EXPECT_THAT(why_not_replaced(cluster, n3), AllOf(HasSubstr("bank/0: too few other replicas"), Not(HasSubstr("n5"))));
 }
 
 // `bank` is an ap keyspace, and n3 has come back with an empty disk.
@@ -95,7 +95,7 @@ struct EmptyDisk : Cluster {
     const auto refused = check_replacement(survey, n3);
     ASSERT_FALSE(refused.has_value());
     EXPECT_EQ(refused.error().code, Code::invalid);
-    EXPECT_THAT(refused.error().detail, HasSubstr("bank/0: too few other owners answer and have all their data"));
+    EXPECT_THAT(refused.error().detail, HasSubstr("bank/0: too few other replicas are reachable and up to date"));
     EXPECT_THAT(refused.error().detail, HasSubstr("--accept-loss"));
     EXPECT_THAT(refused.error().detail, HasSubstr(reason));
   }

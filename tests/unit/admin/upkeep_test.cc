@@ -52,10 +52,10 @@ TEST(Upkeep, NamesTheOldestComparison) {
                                      {.peer = n3, .at = WallTime(70s)}};
   cluster.replica(n2).comparisons = {{.peer = n1, .at = WallTime(98s), .keys_differed = 1}};
   EXPECT_EQ(describe_comparisons(cluster.upkeep(), WallTime(100s)),
-            "not all compared yet (bank/0, n2 with n3), 3 keys differed");
+            "anti-entropy: first run pending (bank/0, n2 with n3), 3 keys differed");
   cluster.replica(n2).comparisons.push_back({.peer = n3, .at = WallTime(80s)});
   EXPECT_EQ(describe_comparisons(cluster.upkeep(), WallTime(100s)),
-            "oldest comparison 30 s ago (bank/0, n1 with n3), 3 keys differed");
+            "anti-entropy: least recent run 30 s ago (bank/0, n1 with n3), 3 keys differed");
 }
 
 Staleness some_stale() {
@@ -88,9 +88,9 @@ Advice healthy(Mode mode) {
 
 TEST(Advice, IsOneSentence) {
   EXPECT_EQ(sentence_of(healthy(Mode::ap)),
-            "A read of carts at ONE takes 0.2 ms, was more than 100 ms stale in 3 of 1000 sampled reads and survives 2 "
-            "failures; MAJORITY takes 1.5 ms, sees every write done at MAJORITY and survives 1 failure; ALL takes 40 "
-            "ms, sees writes done at ONE too and stops with the next failure.");
+            "A read of carts at ONE takes 0.2 ms, was more than 100 ms stale in 3 of 1000 sampled reads and tolerates "
+            "2 failures; MAJORITY takes 1.5 ms, sees every write acknowledged at MAJORITY and tolerates 1 failure; ALL "
+            "takes 40 ms, sees writes acknowledged at ONE too and tolerates no failures.");
 }
 
 TEST(Advice, AdmitsWhatTheSamplesCannotTell) {
@@ -99,7 +99,7 @@ TEST(Advice, AdmitsWhatTheSamplesCannotTell) {
   EXPECT_THAT(sentence_of(advice), HasSubstr("in 3 to 7 of 1000 sampled reads"));
   advice.staleness = {.sampled = 12, .unchecked = 5};
   EXPECT_THAT(sentence_of(advice),
-              HasSubstr("in 0 of 12 sampled reads (too few to tell, 5 more could not be checked)"));
+              HasSubstr("in 0 of 12 sampled reads (too few samples, 5 more could not be checked)"));
   advice.staleness = {};
   EXPECT_THAT(sentence_of(advice), HasSubstr("may be stale without bound (no reads were sampled yet)"));
 }
@@ -109,15 +109,14 @@ TEST(Advice, NamesLevelsThatFailOrDoNotMeet) {
   advice.keyspace.write = Level::one;
   advice.majority.refused = 8;
   advice.all = {.keys = 64, .refused = 64};
-  EXPECT_THAT(sentence_of(advice),
-              testing::EndsWith("may miss writes at ONE (the keyspace's default) and fails now for "
-                                "8 of 64 keys; ALL fails now."));
+  EXPECT_THAT(sentence_of(advice), testing::EndsWith("may miss writes at ONE (the keyspace's default) and currently "
+                                                     "fails for 8 of 64 keys; ALL currently fails."));
 }
 
 TEST(Advice, FitsCpAndAtomicKeyspaces) {
   Advice cp = healthy(Mode::cp);
   cp.one.stale_bounds = {20ms, 150ms};
-  EXPECT_THAT(sentence_of(cp), HasSubstr("was proved at most 100 ms stale in 1 of 3 reads"));
+  EXPECT_THAT(sentence_of(cp), HasSubstr("was provably at most 100 ms stale in 1 of 3 reads"));
   Advice atomic = healthy(Mode::ap);
   atomic.keyspace.atomic = true;
   EXPECT_THAT(sentence_of(atomic), HasSubstr("ONE is raised to MAJORITY; MAJORITY takes 1.5 ms, is never stale"));

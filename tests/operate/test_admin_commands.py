@@ -1,0 +1,68 @@
+"""What the commands for administration and diagnosis tell an operator."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pytest
+from conftest import Cluster, eventually, running
+
+
+def test_replication_factor_is_an_alias_of_copies(closed: Cluster, tmp_path: Path) -> None:
+    rift = closed.rift
+    assert re.search(r"alias +cp +1 ", rift("keyspace create alias --mode cp --replication-factor 1"))
+    assert re.search(r"alias +cp +3 ", rift("keyspace alter alias --replication-factor 3 --wait"))
+    rift(f"backup create {tmp_path} --ks alias")
+    rift(f"backup restore {tmp_path} --ks alias --as restored --replication-factor 2")
+    assert re.search(r"restored +cp +2 ", rift("keyspace ls"))
+    for name in ("alias", "restored"):
+        assert rift(f"keyspace drop {name}") == f"dropped keyspace {name}\n"
+
+
+@pytest.mark.parametrize("keyspace", ["bank", "carts"])
+def test_inspect_shows_the_value_escaped_and_shortened(closed: Cluster, keyspace: str) -> None:
+    key = f"--ks {keyspace} inspected"
+    for value, shown in (("a\n\x1b", r'"a\n\u001b"'), ("x" * 500, f'"{"x" * 60}"... (500 bytes)')):
+        closed.rift(f"put {key} '{value}'")
+        eventually(lambda: closed.rift(f"inspect {key}").count(f"value {shown}\n") == 3, "each replica shows it")
+    closed.rift(f"del {key}")
+    eventually(lambda: "value" not in closed.rift(f"inspect {key}"), "a tombstone has no value")
+
+
+def test_status_lists_every_member_once(closed: Cluster) -> None:
+    for endpoints in (closed.nodes[0].address, closed.endpoints):
+        rift = closed.rift.setting(RIFT_ENDPOINTS=endpoints)
+        assert re.findall(r"^n\d +(\S+) +ready", rift("status"), re.M) == closed.endpoints.split(",")
+        assert [node["node"] for node in rift.json("status")["nodes"]] == [1, 2, 3]
+    assert [node["node"] for node in closed.rift.json("status --via n2")["nodes"]] == [2]
+
+
+def test_a_lost_quorum_is_reported_and_its_recovery_explained(tmp_path: Path) -> None:
+    with running(tmp_path) as cluster:
+        rift = cluster.rift.setting(RIFT_ENDPOINTS=cluster.nodes[0].address)
+        rift("keyspace create bank --mode cp --partitions 2")
+        rift("keyspace create carts --mode ap")
+        rift("put --ks carts k v -c all")
+        cluster.await_health()
+        for node in cluster.nodes[1:]:
+            node.stop(kill=True)
+        status = rift("status")
+        assert re.findall(r"^(\S+) .* UNREACHABLE", status, re.M) == ["n2", "n3"]
+        assert "bank: 1 of 3 replicas available; QUORUM LOST" in status
+        plan = rift.refused("members recover --lost n2,n3").splitlines()
+        assert [line.partition(":")[0] for line in plan[1:-2]] == ["bank (all 2 partitions)", "carts (all 16 partitions)"]
+        assert "split brain" in plan[-2] and plan[-1].startswith("Dry run")
+
+
+def test_a_removed_node_can_be_stopped(tmp_path: Path) -> None:
+    with running(tmp_path, 2) as cluster:
+        assert "n2 was removed from the cluster, and can now be stopped" in cluster.rift.attempt("members remove n2").stderr
+        assert cluster.rift.attempt("members remove n9").stderr == "n9 is not a member\n"
+
+
+def test_a_real_cluster_gets_no_advice_for_a_local_one(tmp_path: Path) -> None:
+    with running(tmp_path, 1) as cluster:
+        cluster.nodes[0].stop()
+        for command in ("status --via n1", "why-leader bank --via n1", "conflicts", "tombstones", "members list"):
+            assert not re.search("rift (cluster|net)", cluster.rift.refused(command, 5)), command
