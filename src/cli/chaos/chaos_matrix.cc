@@ -10,7 +10,6 @@
 #include <fmt/core.h>
 
 #include "base/nearest.h"
-#include "base/utf8.h"
 #include "chaos/experiment/built_in.h"
 #include "chaos/report/matrix_page.h"
 #include "cli/chaos/chaos_run.h"
@@ -29,22 +28,6 @@ using chaos::report::MatrixLine;
 // Whether a setting shows its price depends on chance. So these rows get more than one seed.
 constexpr std::uint64_t seeds_to_show = 3;
 
-// Rows of the matrix that need a feature that RiftKV lacks.
-struct Absent {
-  std::string_view row;
-  std::string_view title;
-  std::string_view why;
-};
-constexpr Absent absent[] = {
-    {"A3", "Siblings: readers get both versions of a key", "an ap keyspace keeps one version, the last write"},
-    {"A4", "Sets and counters that merge by themselves", "an ap keyspace merges no values"}};
-
-bool is_wanted(const std::vector<std::string>& wanted, std::string_view row) {
-  return wanted.empty() || std::any_of(wanted.begin(), wanted.end(), [&](const std::string& name) {
-           return ascii_lower(name) == ascii_lower(std::string(row));
-         });
-}
-
 // T1 has two keyspaces, so it is no row of `rift sim --rows`.
 bool is_in_matrix(std::string_view name) { return chaos::experiment::is_row(name) || name == "T1"; }
 
@@ -59,9 +42,7 @@ Result<std::vector<const BuiltIn*>> find_rows(const std::vector<std::string>& wa
   for (const std::string& name : wanted) {
     auto found = chaos::experiment::find_built_ins(name);
     std::erase_if(found, [](const BuiltIn* one) { return !is_in_matrix(one->name); });
-    const bool is_absent = std::any_of(std::begin(absent), std::end(absent),
-                                       [&](const Absent& row) { return is_wanted({name}, row.row); });
-    if (found.empty() && !is_absent)
+    if (found.empty())
       return rift::fail(Code::invalid,
                         fmt::format("there is no row '{}'; did you mean '{}'?", name, nearest(name, names)));
     for (const BuiltIn* one : found) {
@@ -105,15 +86,6 @@ class MatrixRun {
       TRY(run(*rows[i], stop));
       TRY(write());  // after every row, so that an interrupted run leaves what it has
     }
-    for (const Absent& row : absent) {
-      if (is_wanted(options_.rows, row.row))
-        add({.row = std::string(row.row),
-             .title = std::string(row.title),
-             .mode = Mode::ap,
-             .verdict = Verdict::skipped,
-             .reasons = {std::string(row.why)}});
-    }
-    TRY(write());
     if (context_.format == Format::json) write_out("{}", chaos::report::matrix_json(matrix_));
     if (context_.format == Format::text) write_out("\npage     {}/index.html\n", options_.out);
     std::vector<Verdict> verdicts;
@@ -187,7 +159,7 @@ class MatrixRun {
     std::ofstream values(options_.out + "/matrix.json", std::ios::trunc);
     page << chaos::report::matrix_html(matrix_);
     values << chaos::report::matrix_json(matrix_);
-    if (!page.flush() || !values.flush()) return rift::fail(Code::io, "cannot write into " + options_.out);
+    if (!page.flush() || !values.flush()) return rift::fail(Code::io, "cannot write to " + options_.out);
     return {};
   }
 
@@ -204,7 +176,7 @@ Exit run_matrix(const Context& context, const MatrixOptions& options) {
   const auto exit = MatrixRun(context, options).run(stop);
   if (exit) return *exit;
   if (stop.number() == 0) return show_error(context.format, exit.error(), "rift chaos list"), Exit::usage;
-  say(stderr, "stopped: the rows so far are in " + options.out + "\n");
+  say(stderr, "interrupted; the finished rows are in " + options.out + "\n");
   StopSignal::die_of(stop.number());
 }
 
