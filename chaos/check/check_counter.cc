@@ -42,11 +42,11 @@ class CounterCheck {
     if (!answers_.empty()) number_ = answers_.front().number;
     for (const Operation* op : object_.operations) {
       if (op->kind != Kind::increment || op->outcome == Outcome::not_done) continue;
-      if (op->amount < 0) return inconclusive("additions of negative numbers have no order");
+      if (op->amount < 0) return inconclusive("the checker cannot order negative increments");
       if (op->outcome == Outcome::unknown) {
         if (op->amount > 0) unknown_.push_back(op);
       } else if (!op->has_seen) {
-        return inconclusive("an answer does not tell what the counter became");
+        return inconclusive("the response to an increment does not include the counter's new value");
       } else if (!take(*op, op->seen, op->amount)) {
         return true;
       }
@@ -58,7 +58,8 @@ class CounterCheck {
   bool take(const Operation& op, const Value& shown, std::int64_t amount) {
     const auto number = number_in(shown);
     if (number) answers_.push_back({.number = *number, .amount = amount, .op = &op});
-    if (!number) violation({&op}, fmt::format("{} showed \"{}\", which is no number", describe(op), shown->view()));
+    if (!number)
+      violation({&op}, fmt::format("{} returned \"{}\", which is not a number", describe(op), shown->view()));
     return number.has_value();
   }
 
@@ -87,9 +88,9 @@ class CounterCheck {
     const std::int64_t step = rest == 0 ? 0 : unknown_.front()->amount;
     if (std::any_of(unknown_.begin(), unknown_.end(), [&](const Operation* op) { return op->amount != step; }) &&
         rest > 0)
-      return inconclusive("additions of different numbers have unknown outcomes");
+      return inconclusive("increments of different amounts have unknown outcomes");
     if (rest == 0 || gap % step != 0 || gap / step > rest)
-      return violation({answer.op}, fmt::format("{} shows {}, which is more than other answers explain",
+      return violation({answer.op}, fmt::format("{} returned {}, which is more than the recorded increments explain",
                                                 describe(*answer.op), answer.number));
     for (; gap > 0; gap -= step) placed_.push_back({.place = ++place_, .op = unknown_[used_++]});
     return false;
@@ -97,11 +98,11 @@ class CounterCheck {
 
   bool counted_twice(const Answer* last, const Answer& answer) {
     if (last == nullptr)
-      return violation({answer.op},
-                       fmt::format("{} shows {}, which is less than there was", describe(*answer.op), answer.number));
+      return violation({answer.op}, fmt::format("{} returned {}, which is less than an earlier value of the counter",
+                                                describe(*answer.op), answer.number));
     return violation({last->op, answer.op},
-                     fmt::format("{} made it {}, and {} made it {}: one of them missed the other", describe(*last->op),
-                                 last->number, describe(*answer.op), answer.number));
+                     fmt::format("{} left the counter at {} and {} at {}, so one of them missed the other",
+                                 describe(*last->op), last->number, describe(*answer.op), answer.number));
   }
 
   bool check_time() {
@@ -110,8 +111,9 @@ class CounterCheck {
     const Operation &first = *found->first.op, &second = *found->second.op;
     return violation({&second, &first},
                      first.outcome == Outcome::unknown
-                         ? fmt::format("{} counted an addition that had not begun", describe(second))
-                         : fmt::format("{} counted less than {} before it", describe(first), describe(second)));
+                         ? fmt::format("{} includes an increment that had not started yet", describe(second))
+                         : fmt::format("{} returned a lower count than an earlier operation, {}", describe(first),
+                                       describe(second)));
   }
 
   bool violation(const std::vector<const Operation*>& ops, std::string reason) {

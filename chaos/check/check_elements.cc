@@ -46,7 +46,7 @@ class ElementsCheck {
       if (op->kind != Kind::add && op->kind != Kind::append) continue;
       const bool is_element = op->value && !op->value->empty() &&
                               op->value->view().find_first_of(element_separators) == std::string_view::npos;
-      if (!is_element) return inconclusive(fmt::format("{} names no single element", describe(*op)));
+      if (!is_element) return inconclusive(fmt::format("{} does not specify exactly one element", describe(*op)));
       if (!add(*op->value, *op)) return inconclusive(fmt::format("\"{}\" was appended twice", op->value->view()));
     }
     for (const Operation* read : object_.reads)
@@ -80,7 +80,7 @@ class ElementsCheck {
         if (at == elements_.end()) return from_nowhere(*read.op, text);
         Element& element = at->second;
         if (std::exchange(element.read, number_) == number_)
-          return violation({read.op}, fmt::format("{} has \"{}\" twice", describe(*read.op), text));
+          return violation({read.op}, fmt::format("{} returned \"{}\" twice", describe(*read.op), text));
         if (element.place == last_place) {
           if (is_list_ || !is_longer) ++place_;
           element.place = place_;
@@ -115,32 +115,35 @@ class ElementsCheck {
     const Operation &first = *found.first.op, &second = *found.second.op;
     const bool is_read = first.kind == Kind::read;
     if (second.kind == Kind::read)
-      return violation(
-          {&second, &first},
-          is_read ? fmt::format("{} held less than {} before it", describe(first), describe(second))
-                  : fmt::format("{} has the element of {}, which had not begun", describe(second), describe(first)));
+      return violation({&second, &first},
+                       is_read ? fmt::format("{} returned fewer elements than an earlier operation, {}",
+                                             describe(first), describe(second))
+                               : fmt::format("{} returned the element from {}, which had not started yet",
+                                             describe(second), describe(first)));
     if (is_read)
       return violation({&second, &first},
-                       fmt::format("{} was confirmed, and {} does not have it", describe(second), describe(first)));
+                       fmt::format("{} was acknowledged, but {} did not return it", describe(second), describe(first)));
     // Both were added. The first read behind them tells their order.
     const auto read = std::find_if(placed_.begin(), placed_.end(), [&](const Placed& one) {
       return one.op->kind == Kind::read && one.place > found.first.place;
     });
     return violation({&second, &first, read->op},
-                     fmt::format("{} had been confirmed when {} began, but {} shows the other order", describe(second),
-                                 describe(first), describe(*read->op)));
+                     fmt::format("{} had been confirmed when {} began, but {} shows the opposite order",
+                                 describe(second), describe(first), describe(*read->op)));
   }
 
   bool from_nowhere(const Operation& read, std::string_view text) {
     for (const Operation* op : object_.operations) {
       if ((op->kind == Kind::add || op->kind == Kind::append) && *op->value == text)
-        return violation({op, &read}, fmt::format("{} has \"{}\", which had been refused", describe(read), text));
+        return violation({op, &read}, fmt::format("{} returned \"{}\", although the write of that element was refused",
+                                                  describe(read), text));
     }
-    return violation({&read}, fmt::format("{} has \"{}\", which nobody added", describe(read), text));
+    return violation({&read}, fmt::format("{} returned \"{}\", which no client added", describe(read), text));
   }
 
   bool no_order(const Read& a, const Read& b) {
-    return violation({a.op, b.op}, fmt::format("{} and {} fit no single order", describe(*a.op), describe(*b.op)));
+    return violation({a.op, b.op}, fmt::format("{} and {} returned results that no order of the writes explains",
+                                               describe(*a.op), describe(*b.op)));
   }
 
   bool violation(const std::vector<const Operation*>& ops, std::string reason) {

@@ -77,21 +77,23 @@ KeyFinding check_expiry(const ObjectKey& object) {
       const Time begun = written.at(read.invoke - Duration(1));
       if (begun <= explained.at(read.complete)) continue;
       const Operation* write = find_write(object, read, begun);
-      return violated(object.key,
-                      fmt::format("{} did not find {} before its time was over", describe(read), describe(*write)),
-                      {write, &read});
+      return violated(
+          object.key,
+          fmt::format("{} did not find {}, although its TTL had not expired", describe(read), describe(*write)),
+          {write, &read});
     }
     const Match shown = states.shown(i);
     if (shown == Match{.id = Match::nowhere})
       return violated(object.key,
-                      fmt::format("{} found \"{}\", which nobody had written", describe(read), read.value->view()),
+                      fmt::format("{} found \"{}\", which no client had written", describe(read), read.value->view()),
                       {&read});
     if (!shown.is_state() || !shown.is_sure()) continue;
     const Operation& write = *states.creator(shown.id);
     const bool is_late = write.ttl != Duration::zero() && write.outcome == Outcome::done &&
                          read.invoke > write.complete + write.ttl + late_max + object.standstill;
     if (is_late)
-      return violated(object.key, fmt::format("{} found {} long after its time", describe(read), describe(write)),
+      return violated(object.key,
+                      fmt::format("{} found {} long after its TTL had expired", describe(read), describe(write)),
                       {&write, &read});
   }
   return check_values(object);

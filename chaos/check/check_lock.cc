@@ -93,12 +93,12 @@ KeyFinding check_lock(const ObjectKey& object) {
         holder_of(lock) != holder_of(*previous))
       return violated(
           object.key,
-          fmt::format("{} and {} got the same fence, {}", describe(*previous), describe(lock), lock.revision),
+          fmt::format("{} and {} got the same fencing token, {}", describe(*previous), describe(lock), lock.revision),
           {previous, &lock});
     const Holding& other = before.of_others(lock);
     if (other.lock != nullptr && lock.complete < other.until)
       return violated(object.key,
-                      fmt::format("two held it at once: {}, and {} before the first had let it go",
+                      fmt::format("two clients held the lock concurrently: {} had not been released when {} succeeded",
                                   describe(*other.lock), describe(lock)),
                       {other.lock, &lock});
     before.add(one);

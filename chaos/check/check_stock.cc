@@ -17,7 +17,7 @@ KeyFinding check_stock(const ObjectKey& object) {
   if (sold.size() > 1 && is_only_sold) {
     return violated(
         object.key,
-        fmt::format("the last one was sold {} times: {} and {}", sold.size(), describe(*sold[0]), describe(*sold[1])),
+        fmt::format("the last item was sold {} times: {} and {}", sold.size(), describe(*sold[0]), describe(*sold[1])),
         {sold[0], sold[1]});
   }
   std::vector<const Operation*> operations(object.operations.begin(), object.operations.end());

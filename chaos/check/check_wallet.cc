@@ -31,12 +31,12 @@ KeyFinding check_wallet(const ObjectKey& object) {
   for (const Operation* read : object.reads) {
     if (!read->value) continue;
     const auto sum = sum_of(*read->value);
-    if (!sum) return violated(object.key, describe(*read) + " shows no balances", {read});
+    if (!sum) return violated(object.key, describe(*read) + " returned no balances", {read});
     if (!total) total = sum, first = read;
     if (sum != total)
       return violated(object.key,
-                      fmt::format("{} shows {} in all accounts, and there are {}: money was {}", describe(*read), *sum,
-                                  *total, *sum > *total ? "created" : "lost"),
+                      fmt::format("{} returned a total balance of {} instead of {}: money was {}", describe(*read),
+                                  *sum, *total, *sum > *total ? "created" : "lost"),
                       {first, read});
   }
   return {};

@@ -56,7 +56,7 @@ void CostWatch::judge_register(const Operation& read, std::vector<std::string>& 
   const Operation& write = newest->second.op;
   if (write.complete >= read.invoke) return;
   ++counts_.stale;
-  told.push_back(fmt::format("{} read an old {}: {} had changed it {:.1f} s before", to_string(read.node),
+  told.push_back(fmt::format("{} served a stale read of {}: {} had changed it {:.1f} s earlier", to_string(read.node),
                              read.key.view(), to_string(write.node), to_seconds(read.invoke - write.complete)));
 }
 
@@ -68,7 +68,7 @@ void CostWatch::judge_cart(const std::vector<Operation>& added, std::vector<std:
   for (const Operation& op : added) {
     if (&op == &winner || has_element(*winner.expected, *op.value)) continue;
     ++counts_.lost;
-    told.push_back(fmt::format("{} lost {} from {}, confirmed by {} at {:.1f} s", op.keyspace.view(),
+    told.push_back(fmt::format("{} lost {} from {}, acknowledged by {} at {:.1f} s", op.keyspace.view(),
                                item_name(*op.value), op.key.view(), to_string(op.node), seconds_at(op.complete)));
   }
 }

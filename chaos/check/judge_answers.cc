@@ -31,23 +31,25 @@ void judge_counters(Judgement& judgement, const Miscounts& counters, const Evide
     if (facts.may_have_forgotten || may_have_died_with_disk(op, evidence, facts))
       excused += static_cast<std::uint64_t>(std::max<std::int64_t>(op.amount, 0));
   }
-  judgement.fail_if(counters.lost > excused, "the counters lack {} acknowledged additions", counters.lost);
-  judgement.fail_if(counters.surplus > 0, "the counters hold {} more than was added", counters.surplus);
+  judgement.fail_if(counters.lost > excused, "the counters are missing {} acknowledged increments", counters.lost);
+  judgement.fail_if(counters.surplus > 0, "the counters exceed the sum of all increments by {}", counters.surplus);
 }
 
 void judge_ap_answers(Judgement& judgement, const Row& run, const Demands& demands) {
   const SessionReport& sessions = run.sessions;
-  judgement.need(demands.sessions == Violation::ignored || sessions.judged > 0, "no session could be judged");
+  judgement.need(demands.sessions == Violation::ignored || sessions.judged > 0,
+                 "the history has no reads on which session guarantees could be checked");
   judgement.violation(demands.sessions, sessions.broken(),
-                      fmt::format("answers older than what their client had written ({}) or read ({})",
-                                  sessions.unread_writes, sessions.reads_back));
+                      fmt::format("violations of read-your-writes ({}) or monotonic reads ({})", sessions.unread_writes,
+                                  sessions.reads_back));
   judgement.violation(demands.sequential_lost, run.sequentially_lost.lost.size(),
-                      "acknowledged writes lost to writes that had ended before");
+                      "acknowledged writes overwritten by an earlier write");
   if (!demands.converged_within) return;
   const Convergence& convergence = run.measured.convergence;
-  judgement.need(convergence.samples > 0 && convergence.keys > 0, "no samples of the replicas after the heal");
+  judgement.need(convergence.samples > 0 && convergence.keys > 0,
+                 "convergence time is unknown: no keys were sampled after the heal");
   if (convergence.keys > 0)
-    judgement.within(demands.converged_within, convergence.took, "the replicas agreed after the heal");
+    judgement.within(demands.converged_within, convergence.took, "time for the replicas to converge after the heal");
 }
 
 }  // namespace
@@ -64,36 +66,35 @@ void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidenc
   const std::vector<ObjectFinding>& objects = measured.objects.findings;
   const auto broken = static_cast<std::uint64_t>(std::count_if(
       objects.begin(), objects.end(), [](const ObjectFinding& f) { return f.finding.answer == Linearizable::no; }));
-  judgement.violation(demands.objects, broken,
-                      broken == 0
-                          ? std::string("broken objects")
-                          : fmt::format("broken objects, such as the {} {} ({})", to_string(objects.front().model),
-                                        objects.front().finding.key, objects.front().finding.reason));
+  judgement.violation(
+      demands.objects, broken,
+      broken == 0 ? std::string("non-linearizable objects")
+                  : fmt::format("non-linearizable objects, such as the {} {} ({})", to_string(objects.front().model),
+                                objects.front().finding.key, objects.front().finding.reason));
   judgement.need(broken == objects.size() || demands.objects == Violation::ignored,
-                 "{} objects could not be judged: {}", objects.size() - broken,
+                 "{} objects could not be checked: {}", objects.size() - broken,
                  objects.empty() ? "" : objects.back().finding.reason);
   judgement.violation(demands.elements_lost, measured.elements.lost.size(), "acknowledged elements lost");
-  judgement.violation(demands.additions_lost, measured.counters.lost, "acknowledged additions lost");
-  judgement.violation(demands.zombies, measured.zombies.lost.size(), "deleted keys that came back");
+  judgement.violation(demands.additions_lost, measured.counters.lost, "acknowledged increments lost");
+  judgement.violation(demands.zombies, measured.zombies.lost.size(), "deleted keys that reappeared");
   if (!evidence.merge.empty()) judge_counters(judgement, measured.counters, evidence, facts, demands);
   judgement.violation(demands.stale, measured.staleness.stale, "stale reads");
   if (demands.stale_age_min) {
     judgement.add(Verdict::not_shown, measured.staleness.worst < *demands.stale_age_min,
-                  "the worst stale read was {} old, {} was to be shown", show(measured.staleness.worst),
-                  show(demands.stale_age_min));
+                  "the worst read was stale by {}, but the experiment expects at least {}",
+                  show(measured.staleness.worst), show(demands.stale_age_min));
   }
   judgement.violation(demands.lost, measured.lost.lost.size(), "acknowledged writes lost");
-  judgement.fail_if(!measured.staleness.phantoms.empty(), "{} reads returned a value that no write can have produced",
+  judgement.fail_if(!measured.staleness.phantoms.empty(), "{} reads returned a value that matches no write",
                     measured.staleness.phantoms.size());
-  judgement.fail_if(!measured.foreign.empty(), "{} values found at the end cannot have been written",
-                    measured.foreign.size());
+  judgement.fail_if(!measured.foreign.empty(), "{} values in the final state match no write", measured.foreign.size());
   const std::size_t gone = demands.lost == Violation::forbidden
                                ? measured.vanished.lost.size()
                                : count_broken_promises(measured.vanished, evidence, facts);
-  judgement.fail_if(gone > 0, "{} acknowledged writes are gone, and nothing newer has taken their place", gone);
+  judgement.fail_if(gone > 0, "{} acknowledged writes are missing, although no newer write replaced them", gone);
   if (evidence.mode == Mode::cp && demands.raft_assumptions_hold) {
     const std::string first = run.reads_back.empty() ? "" : fmt::format(" (operation {})", run.reads_back.front());
-    judgement.violation(demands.sessions, run.reads_back.size(), "the reads of one client went back" + first);
+    judgement.violation(demands.sessions, run.reads_back.size(), "violations of monotonic reads" + first);
   }
   // Copies that had too little time to agree are no wrong answer.
   judgement.too_little_if(demands.raft_assumptions_hold && measured.has_digests && !measured.digests_equal,

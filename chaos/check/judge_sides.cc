@@ -12,14 +12,14 @@ void judge_service(Judgement& judgement, Service demanded, const SideAvailabilit
     case Service::any:
       return;
     case Service::high:
-      judgement.need(seen.all.attempts > 0, "no {} were due outside the grace", who);
+      judgement.need(seen.all.attempts > 0, "no {} were scheduled after the grace period", who);
       judgement.too_little_if(seen.all.attempts > 0 && seen.all.ratio() < demands.availability_min,
-                              "{}: {} of {} answered, {:.0f} % is demanded", who, seen.all.available, seen.all.attempts,
-                              demands.availability_min * 100);
+                              "{}: {} of {} served, expected at least {:.0f} %", who, seen.all.available,
+                              seen.all.attempts, demands.availability_min * 100);
       return;
     case Service::none:
       // What began in the first moments after the cut does not count (last_words).
-      judgement.fail_if(seen.late_done > 0, "{}: {} answered although they began after the cut, none is allowed", who,
+      judgement.fail_if(seen.late_done > 0, "{}: {} served although they began after the cut, expected none", who,
                         seen.late_done);
       return;
   }
@@ -56,7 +56,7 @@ void judge_unowned_keys(Judgement& judgement, Row& run, const Evidence& evidence
       evidence.operations, evidence.keyspace, side, evidence.timeline,
       {.counts = [&](const Operation& op) { return !has_owner_on(op, side, evidence.timeline, facts); }});
   judge_service(judgement, Service::none, seen, demands,
-                fmt::format("operations on keys without an owner on the {} side", to_string(side)));
+                fmt::format("operations on keys without a replica on the {} side", to_string(side)));
   const Measured& m = run.measured;
   const double all = static_cast<double>((side == Side::majority ? m.majority : m.minority).all.attempts);
   if (all > 0) run.homes = std::min(run.homes, 1 - static_cast<double>(seen.all.attempts) / all);
@@ -69,13 +69,14 @@ void judge_side(Judgement& judgement, Row& run, const Evidence& evidence, Side s
   // The minority is empty if nothing divides the nodes, the majority if no side has one.
   if ((side == Side::majority ? timeline.majority : timeline.minority).empty()) {
     judgement.need(demanded.reads != Service::none && demanded.writes != Service::none,
-                   "there was no {} side that could be refused", to_string(side));
+                   "the experiment expects refusals on the {} side, but the faults created no such side",
+                   to_string(side));
     return;
   }
   const SideAvailability& measured = side == Side::majority ? run.measured.majority : run.measured.minority;
   const std::uint64_t attempts = measured.outcomes.total();
-  judgement.need(attempts >= demands.attempts_per_side_min, "only {} attempts on the {} side, {} are needed", attempts,
-                 to_string(side), demands.attempts_per_side_min);
+  judgement.need(attempts >= demands.attempts_per_side_min, "only {} attempts on the {} side; the check needs {}",
+                 attempts, to_string(side), demands.attempts_per_side_min);
   for (const bool writes : {false, true}) {
     const Service service = writes ? demanded.writes : demanded.reads;
     const auto is_judged = [&](const Operation& op) {

@@ -12,15 +12,15 @@ void Judgement::within(const std::optional<Duration>& limit, const std::optional
                        std::string_view what) {
   if (!limit || (took && *took <= *limit)) return;
   const bool is_by_stall = took && *took - stall_ <= *limit;
-  need(!is_by_stall, "{}: {}, {} is allowed, but this program itself stood still for {}", what, show(took), show(limit),
-       show(stall_));
-  too_little_if(!is_by_stall, "{}: {}, {} is allowed", what, show(took), show(limit));
+  need(!is_by_stall, "{}: {} (limit: {}), but the experiment runner itself stalled for {}", what, show(took),
+       show(limit), show(stall_));
+  too_little_if(!is_by_stall, "{}: {} (limit: {})", what, show(took), show(limit));
 }
 
 void Judgement::violation(Violation rule, std::uint64_t seen, std::string_view what) {
   fail_if(rule == Violation::forbidden && seen > 0, "{}: {}", what, seen);
-  add(Verdict::not_shown, rule == Violation::must_show && seen == 0,
-      "{}: not seen, and the experiment is there to show it", what);
+  add(Verdict::not_shown, rule == Violation::must_show && seen == 0, "{}: expected by the experiment, but not observed",
+      what);
 }
 
 void Judgement::conclude(Row& run, Verdict without_findings) const {
@@ -31,7 +31,7 @@ void Judgement::conclude(Row& run, Verdict without_findings) const {
   for (const auto& [verdict, text] : notes_) run.reasons.push_back(text);
   if (missed_ > 0 && !excuse_.empty()) run.reasons.push_back(excuse_);
   if (missed_ > 0 && excuse_.empty() && missed_ == count(Verdict::fail))
-    run.reasons.emplace_back("no answer was wrong, only too few or too late");
+    run.reasons.emplace_back("only availability or timing expectations failed; consistency expectations held");
 }
 
 std::size_t Judgement::count(Verdict wanted) const {

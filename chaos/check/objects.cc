@@ -53,7 +53,7 @@ bool find_opening(Model model, ObjectKey& object) {
 KeyFinding written_whole() {
   KeyFinding finding;
   finding.answer = Linearizable::inconclusive;
-  finding.reason = "its value was also written as a whole, or has a time to live";
+  finding.reason = "the key was also overwritten by a plain write, or has a TTL";
   return finding;
 }
 
@@ -78,7 +78,7 @@ Time end_of_lease(const Operation& op) {
 }
 
 std::string describe(const Operation& op) {
-  if (op.index == final_read_index) return "the look at the end";
+  if (op.index == final_read_index) return "the final read";
   const std::string_view value = op.kind == Kind::read || !op.value ? std::string_view() : op.value->view();
   return fmt::format("{}'s {}{}{} ({:.3f} s)", to_string(op.node), to_string(op.kind), value.empty() ? "" : " of ",
                      value, to_seconds((op.kind == Kind::read ? op.invoke : op.complete).time_since_epoch()));

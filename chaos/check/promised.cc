@@ -54,7 +54,7 @@ void judge_without_weak_reads(Judgement& judgement, const Evidence& evidence, co
   if (findings.empty()) return;
   const KeyFinding& worst = *std::min_element(findings.begin(), findings.end(), comes_first);
   const bool is_broken = worst.answer == Linearizable::no;
-  judgement.fail_if(is_broken, "not linearizable even without the reads at level one ({})", worst.reason);
+  judgement.fail_if(is_broken, "not linearizable even without the reads at ONE ({})", worst.reason);
   judgement.need(is_broken, "linearizability could not be decided ({})", worst.reason);
 }
 

@@ -12,50 +12,55 @@ constexpr std::size_t rules_told_max = 10;
 void judge_adequacy(Judgement& judgement, const Evidence& evidence, const RowFacts& facts, const Demands& demands,
                     const Measured& measured) {
   for (const LinkProof& link : evidence.links) {
-    judgement.need(link.proof() > 0, "nothing shows that the cut from {} to {} did bite", to_string(link.from),
-                   to_string(link.to));
+    judgement.need(link.proof() > 0, "the cut from {} to {} blocked no traffic, so it may have had no effect",
+                   to_string(link.from), to_string(link.to));
   }
   for (const FaultProof& proof : facts.proofs)
-    judgement.need(proof.count > 0, "nothing shows that it came to pass: {}", proof.what);
+    judgement.need(proof.count > 0, "a fault had no measurable effect ({}: 0)", proof.what);
   const bool has_sides = !evidence.timeline.majority.empty() && !evidence.timeline.minority.empty();
   judgement.need(!has_sides || measured.contended_keys >= demands.contended_keys_min,
-                 "only {} keys were contended across the sides, {} are needed", measured.contended_keys,
+                 "only {} keys were contended across the sides; the check needs {}", measured.contended_keys,
                  demands.contended_keys_min);
-  judgement.need(evidence.final_state && measured.has_digests, "what the replicas hold at the end is not known");
-  judgement.need(evidence.mode == Mode::cp || evidence.ledger, "not all ledgers could be read at the end");
+  judgement.need(evidence.final_state && measured.has_digests, "the final state of the replicas could not be read");
+  judgement.need(evidence.mode == Mode::cp || evidence.ledger, "some lost-write logs could not be read at the end");
   judgement.add(Verdict::error, !evidence.trouble.empty(), "{}", evidence.trouble);
 }
 
 void judge_times(Judgement& judgement, const Row& run, const RowFacts& facts, const Demands& demands) {
-  judgement.within(demands.first_success_within, run.measured.majority.first_success, "first operation after the cut");
-  judgement.within(demands.majority_gap_max, run.measured.majority.longest_gap, "longest gap on the majority side");
-  judgement.within(demands.gap_max, run.gap, "longest gap");
-  judgement.within(demands.step_down_within, facts.stepped_down_after, "the cut-off leader stepped down");
-  judgement.within(demands.caught_up_within, facts.caught_up_after, "all replicas had caught up after the heal");
-  judgement.within(demands.config_equal_within, facts.config_equal_after, "all replicas named the same voters");
-  judgement.need(!demands.p99_factor_max || run.p99_factor, "nothing was asked before the fault or during it");
+  judgement.within(demands.first_success_within, run.measured.majority.first_success,
+                   "time to the first success after the cut");
+  judgement.within(demands.majority_gap_max, run.measured.majority.longest_gap, "longest outage on the majority side");
+  judgement.within(demands.gap_max, run.gap, "longest outage");
+  judgement.within(demands.step_down_within, facts.stepped_down_after, "time for the cut-off leader to step down");
+  judgement.within(demands.caught_up_within, facts.caught_up_after, "time for all replicas to catch up after the heal");
+  judgement.within(demands.config_equal_within, facts.config_equal_after,
+                   "time for all replicas to agree on the voters");
+  judgement.need(!demands.p99_factor_max || run.p99_factor,
+                 "cannot compare latencies: no requests were sent either before or during the fault");
   judgement.too_little_if(demands.p99_factor_max && run.p99_factor && *run.p99_factor > *demands.p99_factor_max,
-                          "99 of 100 attempts took up to {:.1f} times as long as before, {:.1f} times is allowed",
-                          run.p99_factor.value_or(0), demands.p99_factor_max.value_or(0));
-  judgement.need(!demands.refused_within || run.slowest_refusal, "nothing was there to be refused");
+                          "p99 latency grew by a factor of {:.1f} (limit: {:.1f})", run.p99_factor.value_or(0),
+                          demands.p99_factor_max.value_or(0));
+  judgement.need(!demands.refused_within || run.slowest_refusal,
+                 "cannot check 'refused_within': no request had to be refused");
   if (run.slowest_refusal) judgement.within(demands.refused_within, run.slowest_refusal, "slowest refusal");
   judgement.fail_if(demands.write_p50_min && run.write_p50 && *run.write_p50 < *demands.write_p50_min,
-                    "half of the writes took less than {}, faster than the network can be",
-                    show(demands.write_p50_min));
-  judgement.need(!demands.write_p50_min || run.write_p50, "no write during the fault");
+                    "the median write latency was below the expected minimum of {}", show(demands.write_p50_min));
+  judgement.need(!demands.write_p50_min || run.write_p50,
+                 "cannot check write latency: no write succeeded during the fault");
   judgement.too_little_if(demands.terms_grow_max && facts.terms_grown > *demands.terms_grow_max,
-                          "the term grew by {}, {} is allowed", facts.terms_grown, demands.terms_grow_max.value_or(0));
+                          "the Raft term grew by {} (limit: {})", facts.terms_grown,
+                          demands.terms_grow_max.value_or(0));
   judgement.too_little_if(demands.same_leader && facts.leader_changed, "the leader changed");
 }
 
 void judge_healed(Judgement& judgement, const SideAvailability& healed, const Demands& demands) {
   if (healed.all.attempts > 0)
-    judgement.within(demands.answered_within, healed.first_success, "first operation after the heal");
+    judgement.within(demands.answered_within, healed.first_success, "time to the first success after the heal");
   judgement.need(healed.all.attempts > 0 || demands.healed == Service::any, "no attempts after the heal");
   judgement.too_little_if(
       demands.healed == Service::high && healed.all.attempts > 0 && healed.all.ratio() < demands.availability_min,
-      "after the heal {} of {} were answered, {:.0f} % is demanded", healed.all.available, healed.all.attempts,
-      demands.availability_min * 100);
+      "after the heal, {} of {} requests were served, expected at least {:.0f} %", healed.all.available,
+      healed.all.attempts, demands.availability_min * 100);
 }
 
 // The violations come first.
@@ -80,21 +85,21 @@ void choose_witness(Row& row) {
     row.witness_reason = std::move(reason);
   };
   if (!m.staleness.phantoms.empty()) {
-    show({m.staleness.phantoms.front()}, "this read returned a value that no write can have produced");
+    show({m.staleness.phantoms.front()}, "this read returned a value that matches no write");
   } else if (!m.foreign.empty() && m.foreign.front().refused) {
-    show({*m.foreign.front().refused}, "this write was reported as not done, and its value is there at the end");
+    show({*m.foreign.front().refused}, "this write was reported as not done, but its value is in the final state");
   } else if (!m.vanished.lost.empty()) {
-    show(m.vanished.lost, "these writes were acknowledged and are gone, and nothing newer is there");
+    show(m.vanished.lost, "these acknowledged writes are missing, although no newer write replaced them");
   } else if (!m.zombies.lost.empty()) {
-    show(m.zombies.lost, "these deletes were acknowledged, and their keys are back");
+    show(m.zombies.lost, "these deletes were acknowledged, but their keys reappeared");
   } else if (m.linearizability.answer == Linearizable::no) {
     show(m.linearizability.findings.front().witness, m.linearizability.findings.front().reason);
   } else if (has_broken_object(m)) {
     show(m.objects.findings.front().finding.witness, m.objects.findings.front().finding.reason);
   } else if (!m.lost.lost.empty()) {
-    show(m.lost.lost, "these writes were acknowledged and are gone");
+    show(m.lost.lost, "these acknowledged writes were lost");
   } else if (row.mode == Mode::cp && !m.minority.late_done_witness.empty()) {
-    show(m.minority.late_done_witness, "the minority side answered these operations while it was cut off");
+    show(m.minority.late_done_witness, "the minority side served these operations while it was cut off");
   }
   if (row.witness.size() > 6) row.witness.resize(6);
 }

@@ -53,7 +53,7 @@ std::string seconds_text(std::int64_t nanoseconds) {
 }
 
 std::string who(const Operation& op) {
-  return op.index == final_read_index ? "the look at the end"
+  return op.index == final_read_index ? "the final read"
                                       : fmt::format("{}'s {}", to_string(op.node), to_string(op.kind));
 }
 
@@ -95,7 +95,7 @@ class KeyCheck {
       const Zone& zone = zones_[id];
       if (zone.source == no_state) continue;
       if (zone.source == Match::nowhere) {
-        return violation({zone.creator}, "{} at {} replaced a value that nobody had written", who(*zone.creator),
+        return violation({zone.creator}, "{} at {} replaced a value that no client had written", who(*zone.creator),
                          seconds_text(start_of(*zone.creator)));
       }
       Zone& source = zones_[zone.source];
@@ -122,7 +122,7 @@ class KeyCheck {
                          seconds_text(start_of(*zone.creator)));
       }
       if (is_conditional(op) && op.seen == op.expected) {
-        return violation({zone.creator, &op}, "{} at {} failed although it saw the very value it expected", who(op),
+        return violation({zone.creator, &op}, "{} at {} failed although it saw the expected value", who(op),
                          seconds_text(start_of(op)));
       }
       zone.add(op);
@@ -137,7 +137,7 @@ class KeyCheck {
       return violation({op, &reader}, "{} at {} saw the value of {}, which had been reported as not done", who(reader),
                        seconds_text(start_of(reader)), who(*op));
     }
-    return violation({&reader}, "{} at {} returned a value that nobody had written", who(reader),
+    return violation({&reader}, "{} at {} returned a value that no client had written", who(reader),
                      seconds_text(start_of(reader)));
   }
 
@@ -169,7 +169,7 @@ class KeyCheck {
       if (is_live_[id] && !reached[id]) members.push_back(zones_[id].creator);
     }
     return violation(members,
-                     "compare-and-set operations replaced one another's values in a circle, so none can be the first");
+                     "compare-and-set operations replaced one another's values in a cycle, so none can be the first");
   }
 
   bool find_clash() {
@@ -216,11 +216,12 @@ class KeyCheck {
     const std::string proof =
         older == nullptr
             ? std::string("nothing had been written before")
-            : fmt::format("{} had confirmed the older one at {}, before {} of the newer one began at {}", who(*older),
-                          seconds_text(end_of(*older)), who(young_late), seconds_text(start_of(young_late)));
+            : fmt::format("{} had established the older value at {}, before {} of the newer value began at {}",
+                          who(*older), seconds_text(end_of(*older)), who(young_late),
+                          seconds_text(start_of(young_late)));
     return violation(
         {&late, &confirmed, older, &young_late, zones_[old.starts_last].creator, zones_[young.ends_first].creator},
-        "{} at {} {} {}, although {} had confirmed {} at {}; {}", who(late), seconds_text(start_of(late)), verb(late),
+        "{} at {} {} {}, although {} had established {} at {}; {}", who(late), seconds_text(start_of(late)), verb(late),
         show(old.starts_last), who(confirmed), show(young.ends_first), seconds_text(end_of(confirmed)), proof);
   }
 
@@ -230,14 +231,14 @@ class KeyCheck {
     const Operation& late = *zones_[earlier].starts_last;
     const Operation* confirmed = zones_[later].ends_first;
     return violation({&late, confirmed, zones_[earlier].creator, zones_[later].creator},
-                     "{} at {} {} {}, although {} had already confirmed {}, which replaced it, at {}", who(late),
+                     "{} at {} {} {}, although {} had already established {}, which replaced it, at {}", who(late),
                      seconds_text(start_of(late)), verb(late), show(earlier), who(*confirmed), show(later),
                      seconds_text(end_of(*confirmed)));
   }
 
   std::string show(StateId id) const {
     const Operation* creator = zones_[id].creator;
-    if (creator == nullptr) return "the initial absence";
+    if (creator == nullptr) return "the initial state (no value)";
     return creator->kind == Kind::erase ? std::string("a delete") : fmt::format("\"{}\"", creator->value->view());
   }
 
@@ -268,7 +269,9 @@ KeyFinding check_key(std::span<const Operation* const> operations) {
   finding = KeyCheck(operations, states, States::Guess::ignored).run();
   if (finding.answer == Linearizable::no) return finding;
   finding.answer = Linearizable::inconclusive;
-  finding.reason = "some answers fit several writes of the same value, and no choice was found that explains them all";
+  finding.reason =
+      "some responses match several writes of the same value, and the checker found no assignment that explains them "
+      "all";
   return finding;
 }
 

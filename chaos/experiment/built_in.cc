@@ -37,12 +37,11 @@ Result<Experiment> find_experiment(const std::string& name) {
   std::vector<std::string> names;
   for (const BuiltIn& one : built_ins()) names.push_back(one.name);
   if (found.empty())
-    return rift::fail(Code::invalid, fmt::format("'{}' is no file and no experiment that comes with rift; did you mean "
-                                                 "'{}'?",
+    return rift::fail(Code::invalid, fmt::format("'{}' is neither a file nor a built-in experiment; did you mean '{}'?",
                                                  name, nearest(name, names)));
   std::string forms;
   for (const BuiltIn* one : found) forms += (forms.empty() ? "" : ", ") + one->name;
-  return rift::fail(Code::invalid, fmt::format("{} has several forms: {}", name, forms));
+  return rift::fail(Code::invalid, fmt::format("{} has several variants: {}", name, forms));
 }
 
 }  // namespace rift::chaos::experiment

@@ -152,7 +152,7 @@ class ValueReader {
   // Adds the keys that could not be read to to_read_.
   Result<void> read_once(const std::vector<std::string>& keys) {
     const std::vector<NodeId> nodes = stage_.running();
-    if (nodes.empty()) return rift::fail(Code::unreachable, "no node runs at the end");
+    if (nodes.empty()) return rift::fail(Code::unreachable, "no node is running at the end of the experiment");
     for (std::size_t next = 0; next < keys.size() || open_ > 0;) {
       while (next < keys.size() && open_ < reads_open_max) ask(nodes[next % nodes.size()], keys[next]), ++next;
       stage_.run_until(stage_.now() + std::chrono::milliseconds(2));
@@ -227,7 +227,7 @@ EndState read_end_state(Stage& stage, const std::string& keyspace, const history
     if (model != check::Model::expiring) lasting.emplace(key);
   }
   const Time deadline = stage.now() + limit;
-  Result<Copies> copies = rift::fail(Code::not_ready, "nobody was asked");
+  Result<Copies> copies = rift::fail(Code::not_ready, "no node was queried");
   while (true) {
     const auto map = stage.keyspace(keyspace);
     end.owners = map ? most_owners(*map) : 0;

@@ -30,7 +30,7 @@ std::string tell(const fault::Selector& selector) {
     case fault::Role::follower:
       return "a follower" + of;
     case fault::Role::owner:
-      return fmt::format("an owner of {} in {}", selector.key, selector.keyspace);
+      return fmt::format("a replica of {} in {}", selector.key, selector.keyspace);
     case fault::Role::any:
       return "a random node";
     case fault::Role::cut_off:
@@ -57,13 +57,7 @@ std::string tell(const std::vector<fault::Selector>& group) {
   return text;
 }
 
-// "what the leader sends", "what n1 and n2 send"
-std::string tell_sent(const std::vector<fault::Selector>& group) {
-  const fault::Role role = group.front().role;
-  const bool is_one =
-      group.size() == 1 && role != fault::Role::rest && role != fault::Role::all && role != fault::Role::clients;
-  return fmt::format("what {} {}", tell(group), is_one ? "sends" : "send");
-}
+std::string tell_sent(const std::vector<fault::Selector>& group) { return "traffic from " + tell(group); }
 
 std::string tell_cut(const fault::Where& where) {
   const fault::Role shape = where.groups[0][0].role;
@@ -88,8 +82,8 @@ std::string tell_action(const Step& step) {
     case Action::cut:
       return tell_cut(step.where);
     case Action::delay:
-      return fmt::format("{}: {} longer{}", tell_links(step.where), in_seconds(step.by),
-                         step.jitter == Duration() ? "" : ", give or take " + in_seconds(step.jitter));
+      return fmt::format("{}: delayed by {}{}", tell_links(step.where), in_seconds(step.by),
+                         step.jitter == Duration() ? "" : ", jitter " + in_seconds(step.jitter));
     case Action::loss:
       return fmt::format("{}: {:g} % of the packets are lost", tell_links(step.where), step.share * 100);
     case Action::limit:
@@ -103,15 +97,15 @@ std::string tell_action(const Step& step) {
     case Action::kill:
       return who + ": killed (SIGKILL)";
     case Action::power_loss:
-      return who + ": power loss, what was not synced is gone";
+      return who + ": power loss (unsynced data is lost)";
     case Action::pause:
-      return who + ": the process stands still (SIGSTOP)";
+      return who + ": paused (SIGSTOP)";
     case Action::restart:
       return who + ": stopped cleanly and started again";
     case Action::clock:
       return fmt::format("{}: the wall clock jumps by {:+g} s", who, to_seconds(step.by));
     case Action::disk:
-      return fmt::format("{}: the disk has the trouble '{}'", who, fault::to_string(step.trouble));
+      return fmt::format("{}: disk fault '{}'", who, fault::to_string(step.trouble));
     case Action::members:
       return step.move == fault::MemberMove::add
                  ? "a new node joins the cluster"
@@ -150,7 +144,7 @@ std::string axis(const Experiment& experiment) {
 // The partitions matter where not every node has a copy.
 std::string tell(const topology::KeyspaceSpec& spec, std::uint32_t nodes) {
   return fmt::format(
-      "{} ({}, {} cop{}{}{}{}{}{}{})", spec.name, to_string(spec.mode), spec.copies, spec.copies == 1 ? "y" : "ies",
+      "{} ({}, {} replica{}{}{}{}{}{}{})", spec.name, to_string(spec.mode), spec.copies, spec.copies == 1 ? "" : "s",
       spec.copies == nodes   ? ""
       : spec.partitions == 1 ? " of one partition"
                              : fmt::format(" of {} partitions", spec.partitions),
@@ -166,9 +160,9 @@ std::string tell(const LoadPlan& load, const Experiment& experiment) {
     return fmt::format(
         "one program for each node: {}{}", load.command,
         load.has_workload ? fmt::format("; in the simulator instead: {}", summary_of(load.workload)) : "");
-  std::string span = load.at > Duration::zero() ? fmt::format(", from {:g} s on", to_seconds(load.at)) : "";
+  std::string span = load.at > Duration::zero() ? fmt::format(", starting at {:g} s", to_seconds(load.at)) : "";
   if (load.lasts) span += fmt::format(", for {:g} s", to_seconds(*load.lasts));
-  return fmt::format("{}: {}, in {}; {} on each node{}, {:g} operations a second each{}", to_string(load.workload),
+  return fmt::format("{}: {}, in {}; {} on each node{}, {:g} operations per second each{}", to_string(load.workload),
                      summary_of(load.workload), where, load.clients,
                      load.roaming == 0 ? "" : fmt::format(" and {} that go to any node", load.roaming), load.rate,
                      span);
@@ -203,15 +197,14 @@ std::string explain(const Experiment& experiment) {
   std::string keyspaces;
   for (const auto& spec : experiment.keyspaces) {
     keyspaces += keyspaces.empty() ? "" : ", ";
-    keyspaces += spec.name == experiment.real_redis
-                     ? spec.name + " (a real Redis with a failover, one server beside each node)"
-                     : tell(spec, experiment.nodes);
+    keyspaces += spec.name == experiment.real_redis ? spec.name + " (a real Redis with failover, one server per node)"
+                                                    : tell(spec, experiment.nodes);
   }
   text += labelled(
       "cluster    ",
       fmt::format("{} nodes{}; {}", experiment.nodes,
                   experiment.spares == 0 ? "" : fmt::format(" and {} without clients", experiment.spares), keyspaces));
-  if (experiment.protocol == Protocol::redis) text += labelled("protocol   ", "all clients speak Redis");
+  if (experiment.protocol == Protocol::redis) text += labelled("protocol   ", "all clients use the Redis protocol");
   for (const LoadPlan& load : experiment.loads) text += labelled("clients    ", tell(load, experiment));
   text += '\n';
   Duration last = -Duration(1);
@@ -225,7 +218,7 @@ std::string explain(const Experiment& experiment) {
     text += labelled(fmt::format("{:>8}   ", at), tell(step, experiment));
     last = step.at;
   }
-  if (experiment.steps.empty()) text += "           nothing happens to the cluster\n";
+  if (experiment.steps.empty()) text += "           no faults\n";
   text += '\n';
   for (std::size_t i = 0; i < std::min<std::size_t>(experiment.steps.size(), 12); ++i)
     text += fmt::format("  {} {}\n", bar(experiment.steps[i], experiment), to_string(experiment.steps[i].action));

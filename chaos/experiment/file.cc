@@ -60,8 +60,8 @@ Result<void> read_keyspace(Table& table, std::uint32_t nodes, Experiment& experi
   TRY(table.text("mode", mode));
   if (ascii_lower(mode) == "redis") {
     if (experiment.protocol != Protocol::redis)
-      return table.wrong("a real Redis needs Redis clients: write protocol = \"redis\" at the top of the file");
-    if (!experiment.real_redis.empty()) return table.wrong("an experiment has one real Redis at most");
+      return table.wrong("mode = \"redis\" requires Redis clients; set protocol = \"redis\" at the top of the file");
+    if (!experiment.real_redis.empty()) return table.wrong("only one keyspace can have mode = \"redis\"");
     add_real_redis(spec.name, experiment);
     return {};
   }
@@ -81,9 +81,10 @@ Result<void> read_keyspace(Table& table, std::uint32_t nodes, Experiment& experi
   TRY(table.word("merge", spec.merge, topology::parse_merge, {"lww", "siblings", "set", "counter"}));
   TRY(table.word("purge", spec.grace, parse_purge, {"grace"}));
   if (experiment.protocol == Protocol::redis && spec.merge == topology::Merge::siblings)
-    return table.wrong("Redis has no reply for siblings: write merge = \"set\", or leave 'protocol' out");
+    return table.wrong("the Redis protocol cannot return siblings; set merge = \"set\" or remove 'protocol'");
   if (experiment.protocol == Protocol::redis && spec.name == "default")
-    return table.wrong("the user name chooses the keyspace, and Redis keeps 'default' for itself: take another name");
+    return table.wrong(
+        "Redis clients select the keyspace by user name, and Redis reserves 'default'; rename the keyspace");
   if (const auto created = try_to_create(spec, nodes); !created) return table.wrong(created.error().detail);
   experiment.keyspaces.push_back(std::move(spec));
   return {};
@@ -97,20 +98,23 @@ std::uint32_t keys_of(load::Workload workload) {
 // Says why the keyspace cannot run the workload, and the way out.
 std::string misfit(load::Workload workload, const topology::KeyspaceSpec& spec) {
   const auto fitting = load::workload_of(spec.merge);
-  if (!fitting) return fmt::format("an ap keyspace refuses compare-and-set, which '{}' needs", to_string(workload));
+  if (!fitting)
+    return fmt::format("the workload '{}' needs compare-and-set, which ap keyspaces do not support",
+                       to_string(workload));
   return fmt::format(
-      "'{}' does not fit {}, which has merge = \"{}\": give it a load with workload = \"{}\", or leave 'merge' out",
+      "the workload '{}' cannot run on {}, which has merge = \"{}\"; use workload = \"{}\" or remove 'merge'",
       to_string(workload), spec.name, to_string(spec.merge), to_string(*fitting));
 }
 
 // Says what the load needs that Redis clients lack, and the way out; empty if there is nothing.
 std::string why_not_by_redis(const LoadPlan& plan) {
   if (!plan.command.empty())
-    return "a command gets the gRPC address of its node: name a workload instead, or leave 'protocol' out";
-  if (plan.shape.level == Level::any) return "the Redis port has no level any: take one, or leave 'protocol' out";
+    return "a 'command' load connects over gRPC, not the Redis protocol; use a workload or remove 'protocol'";
+  if (plan.shape.level == Level::any)
+    return "the Redis port does not support consistency level ANY; use \"one\" or remove 'protocol'";
   if (plan.workload != load::Workload::wallet && plan.workload != load::Workload::deletion) return {};
   return fmt::format(
-      "'{}' needs the versions of keys, and the Redis port tells none: take another workload, or leave 'protocol' out",
+      "'{}' needs key versions, which the Redis port does not return; use another workload or remove 'protocol'",
       to_string(plan.workload));
 }
 
@@ -137,14 +141,14 @@ Result<void> read_load(Table& table, Experiment& experiment) {
                                                             : misfit(plan.workload, experiment.keyspaces.front()));
   TRY(table.number("clients", plan.clients, 0, 100));
   TRY(table.number("roaming", plan.roaming, 0, 1000));
-  if (plan.clients + plan.roaming == 0) return table.wrong("a load needs clients");
+  if (plan.clients + plan.roaming == 0) return table.wrong("a load needs clients; set 'clients' or 'roaming' above 0");
   TRY(table.number("rate", plan.rate, 0.1, 10000));
   load::Clients& shape = plan.shape;
   shape.keys = keys_of(plan.workload);
   shape.cas_share = plan.workload == load::Workload::cas ? 0.5 : 0;
   TRY(table.word("level", shape.level, parse_level, level_names));
   TRY(table.word("read_level", shape.read_level, parse_level, level_names));
-  if (shape.read_level == Level::any) return table.wrong("only writes can have the level any");
+  if (shape.read_level == Level::any) return table.wrong("consistency level ANY is valid only for writes");
   if (shape.level == Level::any && shape.read_level == Level::unspecified) shape.read_level = Level::one;
   TRY(table.number("keys", shape.keys, 1, 1'000'000));
   TRY(table.number("writes", shape.write_share, 0, 1));
@@ -152,12 +156,12 @@ Result<void> read_load(Table& table, Experiment& experiment) {
   TRY(table.number("new_keys", shape.new_key_share, 0, 1));
   TRY(table.duration("new_key_every", shape.new_key_period));
   TRY(table.duration("timeout", shape.timeout));
-  if (shape.timeout <= Duration::zero()) return table.wrong("a timeout of 0 is over at once");
+  if (shape.timeout <= Duration::zero()) return table.wrong("'timeout' must be greater than 0");
   TRY(table.duration("at", plan.at));
   TRY(table.duration("for", plan.lasts));
-  if (plan.lasts == Duration::zero()) return table.wrong("this load would last no time: raise 'for'");
+  if (plan.lasts == Duration::zero()) return table.wrong("the duration of a load ('for') must be greater than 0");
   if (!plan.command.empty() && (plan.at > Duration::zero() || plan.lasts))
-    return table.wrong("a command runs all the time: 'at' and 'for' are for workloads");
+    return table.wrong("'at' and 'for' apply only to workloads; a 'command' runs for the whole experiment");
   if (const std::string why = why_not_by_redis(plan); experiment.protocol == Protocol::redis && !why.empty())
     return table.wrong(why);
   experiment.loads.push_back(std::move(plan));
@@ -176,7 +180,7 @@ Result<void> read_lesson(Table& table, Lesson& lesson) {
     return std::holds_alternative<std::string>(it.value) && !std::get<std::string>(it.value).empty();
   };
   if (list == nullptr || list->size() < 2 || !std::ranges::all_of(*list, is_text))
-    return table.wrong(*choices, "write two or more: choices = [\"yes\", \"no\"]");
+    return table.wrong(*choices, "'choices' must list at least two strings, such as [\"yes\", \"no\"]");
   std::size_t matched = 0;  // the longest choice counts: "no" also begins "nobody"
   for (const Node& one : *list) {
     const std::string& choice = lesson.choices.emplace_back(std::get<std::string>(one.value));
@@ -185,7 +189,7 @@ Result<void> read_lesson(Table& table, Lesson& lesson) {
     lesson.right = lesson.choices.size() - 1;
   }
   if (matched == 0)
-    return table.wrong(*table.find("answer"), "the answer must begin with the right one of the choices");
+    return table.wrong(*table.find("answer"), "'answer' must begin with the text of the correct choice");
   return {};
 }
 
@@ -193,11 +197,12 @@ Result<void> read_lesson(Table& table, Lesson& lesson) {
 Result<void> check_redis_demands(Table& table, bool is_real_redis) {
   if (const Node* node = table.find("broken_sessions"))
     return table.wrong(
-        *node, "sessions are judged by versions, and the Redis port tells none: leave this key or 'protocol' out");
+        *node,
+        "'broken_sessions' needs key versions, which the Redis port does not return; remove this key or 'protocol'");
   for (const char* key : {"step_down_within", "caught_up_within", "voters_equal_within", "same_leader", "new_terms",
                           "raft", "owned_keys_only"}) {
     if (const Node* node = table.find(key); node != nullptr && is_real_redis)
-      return table.wrong(*node, fmt::format("'{}' means nothing for a real Redis", key));
+      return table.wrong(*node, fmt::format("'{}' does not apply to a real Redis", key));
   }
   return {};
 }
@@ -206,12 +211,12 @@ Result<void> read_expectations(Table& table, Experiment& experiment) {
   experiment.demands = default_demands(experiment.keyspaces);
   const Node* node = table.find("expect");
   if (node == nullptr) return {};
-  if (!node->is_table()) return table.wrong(*node, "write [expect.KEYSPACE]");
+  if (!node->is_table()) return table.wrong(*node, "'expect' must contain one table per keyspace: [expect.KEYSPACE]");
   Table expect(*node, table.file());
   for (const auto& spec : experiment.keyspaces) {
     const Node* of_one = expect.find(spec.name);
     if (of_one == nullptr) continue;
-    if (!of_one->is_table()) return table.wrong(*of_one, "write [expect." + spec.name + "]");
+    if (!of_one->is_table()) return table.wrong(*of_one, "expectations must be in a table: [expect." + spec.name + "]");
     Table demands(*of_one, table.file());
     if (experiment.protocol == Protocol::redis) TRY(check_redis_demands(demands, spec.name == experiment.real_redis));
     TRY(read_demands(demands, spec.mode, experiment.demands[spec.name]));
@@ -279,24 +284,24 @@ std::uint32_t joining_nodes(Table& table) {
 // What must hold between the steps, the loads and the length.
 Result<void> check_whole(Table& table, const Experiment& experiment) {
   if (!experiment.steps.empty() && experiment.fault_ends() + std::chrono::seconds(1) > experiment.length)
-    return table.wrong("the run must go on for at least 1s after the last fault: raise 'length'");
+    return table.wrong("the run must continue for at least 1s after the last fault: raise 'length'");
   for (const Step& step : experiment.steps) {
     if (!experiment.real_redis.empty() && !is_on_links(step.action) && step.action != Action::heal)
       return table.wrong(
-          fmt::format("a real Redis meets only faults of the network, so the step {} would spare it: leave the step "
-                      "out, or list the keyspaces, none with mode = \"redis\"",
+          fmt::format("a real Redis supports only network faults, so the step {} would not affect it; remove the step, "
+                      "or list the keyspaces without one of mode = \"redis\"",
                       step.text));
     const bool is_instant = step.action == Action::heal || step.action == Action::reset;
     if (is_instant || experiment.end_of(step) > step.at) continue;
-    return table.wrong(fmt::format("the step {} would last no time: say how long, as in: for = \"3s\"", step.text));
+    return table.wrong(fmt::format("the step {} has no duration; add one, such as for = \"3s\"", step.text));
   }
   if (std::ranges::any_of(experiment.loads, [&](const LoadPlan& load) { return load.at >= experiment.length; }))
     return table.wrong("a load begins after the end of the run: lower its 'at', or raise 'length'");
   if (experiment.operations() <= operations_max) return {};
-  return table.wrong(fmt::format(
-      "the loads make {:.0f} million operations, and a run can judge {:.0f} million: lower 'rate', 'clients' or "
-      "'length'",
-      experiment.operations() / 1e6, operations_max / 1e6));
+  return table.wrong(
+      fmt::format("the loads generate {:.0f} million operations, but a run can check at most {:.0f} million: lower "
+                  "'rate', 'clients' or 'length'",
+                  experiment.operations() / 1e6, operations_max / 1e6));
 }
 
 Result<void> read_all(Table& table, Experiment& experiment) {
@@ -309,8 +314,7 @@ Result<void> read_all(Table& table, Experiment& experiment) {
   TRY(table.flag("tokens", experiment.tokens));
   TRY(table.word("protocol", experiment.protocol, parse_protocol, {"grpc", "redis"}));
   if (experiment.protocol == Protocol::redis && (experiment.retries || experiment.tokens))
-    return table.wrong(
-        "'retries' and 'tokens' are features of the SDK, which Redis clients lack: leave them or 'protocol' out");
+    return table.wrong("'retries' and 'tokens' are SDK features that Redis clients lack; remove them or 'protocol'");
   TRY(for_each_table(table, "keyspace",
                      [&](Table& part) { return read_keyspace(part, experiment.nodes, experiment); }));
   add_defaults(experiment);
@@ -321,7 +325,8 @@ Result<void> read_all(Table& table, Experiment& experiment) {
   TRY(for_each_table(table, "step", [&](Table& part) { return read_step(part, all_nodes, experiment); }));
   if (experiment.steps.size() > steps_max) return table.wrong("there are more than 1000 steps");
   if (experiment.founders() + experiment.joining() > nodes_max)
-    return table.wrong(fmt::format("with those that join there are more than {} nodes", nodes_max));
+    return table.wrong(
+        fmt::format("the experiment has more than {} nodes, including those that join later", nodes_max));
   std::stable_sort(experiment.steps.begin(), experiment.steps.end(),
                    [](const Step& a, const Step& b) { return a.at < b.at; });
   // A fault without an end lasts for 10 s.
@@ -332,7 +337,7 @@ Result<void> read_all(Table& table, Experiment& experiment) {
   experiment.length = last + experiment.calm;
   TRY(table.duration("length", experiment.length));
   if (experiment.length < length_min || experiment.length > length_max)
-    return table.wrong("an experiment takes from 1s to 24h");
+    return table.wrong("the length of an experiment must be between 1s and 24h");
   TRY(check_whole(table, experiment));
   return read_expectations(table, experiment);
 }

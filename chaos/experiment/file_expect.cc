@@ -43,7 +43,7 @@ Result<void> check_mode(Table& table, Mode mode) {
   const std::vector<std::string> of_ap = {"lost_in_sequence", "agreed_within", "zombies"};
   for (const std::string& key : mode == Mode::cp ? of_ap : of_cp) {
     if (const Node* node = table.find(key))
-      return table.wrong(*node, fmt::format("'{}' means nothing for a keyspace of mode {}", key, to_string(mode)));
+      return table.wrong(*node, fmt::format("'{}' does not apply to a keyspace of mode {}", key, to_string(mode)));
   }
   return {};
 }

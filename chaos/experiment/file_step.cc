@@ -52,7 +52,7 @@ Result<void> check_detail_keys(Table& table, Action action) {
   for (const Detail& detail : details) {
     const Node* node = table.find(detail.key);
     if (node == nullptr || std::find(detail.of.begin(), detail.of.end(), action) != detail.of.end()) continue;
-    return table.wrong(*node, fmt::format("'{}' means nothing for '{}'", detail.key, to_string(action)));
+    return table.wrong(*node, fmt::format("'{}' does not apply to '{}'", detail.key, to_string(action)));
   }
   return {};
 }
@@ -79,13 +79,16 @@ Result<void> read_details(Table& table, Step& step) {
 }
 
 std::string_view missing_detail(const Step& step) {
-  if (step.action == Action::delay && step.by <= Duration::zero()) return "a delay needs: by = \"50ms\"";
-  if (step.action == Action::limit && step.bytes_per_second == 0) return "a limit needs: to = \"2mbit\"";
-  if (step.action == Action::loss && step.share == 0) return "a loss needs: share = 0.1";
+  if (step.action == Action::delay && step.by <= Duration::zero())
+    return "a delay step needs a duration, such as by = \"50ms\"";
+  if (step.action == Action::limit && step.bytes_per_second == 0)
+    return "a limit step needs a bandwidth, such as to = \"2mbit\"";
+  if (step.action == Action::loss && step.share == 0) return "a loss step needs a loss rate, such as share = 0.1";
   if (step.action == Action::garble && step.share == 0 && step.reorder == 0)
-    return "a garble needs: share = 0.05, or reorder = 0.05";
-  if (step.action == Action::clock && step.by == Duration::zero()) return "a clock needs: by = \"+60s\"";
-  if (step.action == Action::disk && step.by < Duration::zero()) return "a disk cannot be faster than it is";
+    return "a garble step needs a rate, such as share = 0.05 (duplicates) or reorder = 0.05";
+  if (step.action == Action::clock && step.by == Duration::zero())
+    return "a clock step needs an offset, such as by = \"+60s\"";
+  if (step.action == Action::disk && step.by < Duration::zero()) return "'by' must not be negative in a disk step";
   return {};
 }
 
@@ -116,8 +119,9 @@ Result<std::string> read_members(Table& table, const std::string& text, Step& st
   const std::vector<std::string> known = {"add", "remove", "replace"};
   const auto found = std::find(known.begin(), known.end(), word);
   if (found == known.end())
-    return table.wrong(*table.find("members"),
-                       fmt::format("write: members = \"add\", \"remove n2\" or \"replace n2\", not '{}'", text));
+    return table.wrong(
+        *table.find("members"),
+        fmt::format("'members' must have the form \"add\", \"remove n2\" or \"replace n2\", not '{}'", text));
   step.move = static_cast<fault::MemberMove>(found - known.begin());
   if (step.move == fault::MemberMove::add) return std::string("any");  // the node is new
   return word.size() == text.size() ? std::string("follower") : text.substr(word.size() + 1);
@@ -128,19 +132,21 @@ std::string why_not_there(const Step& step, std::uint32_t nodes, const Experimen
   const auto& groups = step.where.groups;
   if (step.action == Action::heal || step.action == Action::garble) {
     const bool is_all = groups.size() == 1 && groups[0].size() == 1 && groups[0][0].role == Role::all;
-    return is_all ? "" : fmt::format("write: {} = \"all\"", to_string(step.action));
+    return is_all
+               ? ""
+               : fmt::format("this step applies only to the whole cluster; use {} = \"all\"", to_string(step.action));
   }
   const bool is_one_node = groups.size() == 1 && groups[0].size() == 1 && groups[0][0].role != Role::minority &&
                            groups[0][0].role != Role::majority && groups[0][0].role != Role::rest &&
                            groups[0][0].role != Role::all;
-  if (step.action == Action::members && !is_one_node) return "a step changes one member: write a step for each";
+  if (step.action == Action::members && !is_one_node)
+    return "a step can change only one member; use one step per member";
   const bool has_shape = groups.size() == 1 && groups[0].size() == 1 &&
                          (groups[0][0].role == Role::each || groups[0][0].role == Role::ring);
   if (step.action == Action::cut && groups.size() == 1 && !has_shape)
     return "a cut needs two groups, as in: leader / rest";
   if (!is_on_links(step.action) && groups.size() > 1)
-    return fmt::format("'{}' strikes nodes, not the links between them: separate them by commas",
-                       to_string(step.action));
+    return fmt::format("'{}' applies to nodes, not links; separate the nodes with commas", to_string(step.action));
   std::vector<std::string> cp_names;
   for (const auto& spec : experiment.keyspaces) {
     if (spec.mode == Mode::cp && spec.name != experiment.real_redis) cp_names.push_back(spec.name);
@@ -148,17 +154,19 @@ std::string why_not_there(const Step& step, std::uint32_t nodes, const Experimen
   for (const auto& group : groups) {
     for (const fault::Selector& selector : group) {
       const bool is_shape = selector.role == Role::each || selector.role == Role::ring;
-      if (is_shape && !(step.action == Action::cut && has_shape)) return "'each' and 'ring' stand alone, in a cut";
+      if (is_shape && !(step.action == Action::cut && has_shape))
+        return "'each' and 'ring' are valid only as the entire value of 'cut'";
       if (selector.role == Role::clients && !is_on_links(step.action))
-        return "'c' stands for clients, which are no nodes";
+        return "'c' (the clients) is valid only in network faults";
       if (selector.role == Role::node && selector.node.value() > nodes)
         return fmt::format("there is no {}: the cluster has n1 to n{}", to_string(selector.node), nodes);
       if (!selector.keyspace.empty() && selector.keyspace == experiment.real_redis)
-        return "the primary of a real Redis starts beside 'leader', or beside n1 without a cp keyspace: name that";
+        return "roles cannot refer to a real Redis; its primary starts on the node 'leader' (n1 if there is no cp "
+               "keyspace), so name that node";
       if (selector.role == Role::owner && experiment.find(selector.keyspace) == nullptr)
         return fmt::format("there is no keyspace '{}'", selector.keyspace);
       if (selector.role != Role::leader && selector.role != Role::follower) continue;
-      if (cp_names.empty()) return "only a cp keyspace has a leader and followers; 'any' is a random node";
+      if (cp_names.empty()) return "only a cp keyspace has a leader and followers; use 'any' for a random node";
       const bool is_known =
           selector.keyspace.empty() || std::find(cp_names.begin(), cp_names.end(), selector.keyspace) != cp_names.end();
       if (!is_known)
@@ -172,12 +180,13 @@ std::string why_not_there(const Step& step, std::uint32_t nodes, const Experimen
 Result<void> read_repeat(Table& table, std::uint32_t& times, Duration& every) {
   const Node* node = table.find("repeat");
   if (node == nullptr) return {};
-  if (!node->is_table()) return table.wrong(*node, "write: repeat = {times = 10, every = \"12s\"}");
+  if (!node->is_table())
+    return table.wrong(*node, "'repeat' must be a table, such as repeat = {times = 10, every = \"12s\"}");
   Table repeat(*node, table.file());
   TRY(repeat.number("times", times, 1, steps_max));
   TRY(repeat.duration("every", every));
   TRY(repeat.end());
-  if (every <= Duration::zero()) return repeat.wrong("a repeat needs: every = \"12s\"");
+  if (every <= Duration::zero()) return repeat.wrong("'repeat' needs an interval, such as every = \"12s\"");
   return {};
 }
 
@@ -185,7 +194,7 @@ Result<void> read_repeat(Table& table, std::uint32_t& times, Duration& every) {
 
 Result<void> read_step(Table& table, std::uint32_t nodes, Experiment& experiment) {
   Step step;
-  if (!table.has("at")) return table.wrong("a step needs: at = \"5s\"");
+  if (!table.has("at")) return table.wrong("a step needs a start time, such as at = \"5s\"");
   TRY(table.duration("at", step.at));
   TRY(table.duration("for", step.lasts));
   Target target = TRY(read_action(table, step));

@@ -151,7 +151,7 @@ class Runner {
       if (options_.interact) options_.interact(controls());
       // Counts from the last operation, not from the plan: this process may have stood still.
       if (!is_due_later() && now() > last_attempt + timeout_ + answers_limit)
-        return rift::fail(Code::timeout, fmt::format("{} operations never got an answer", open_count()));
+        return rift::fail(Code::timeout, fmt::format("{} operations never got a response", open_count()));
       const Time wake = next_wake();
       stage_.run_until(wake);
       longest_stall_ = std::max(longest_stall_, now() - wake);
@@ -228,8 +228,10 @@ class Runner {
       for (const history::Operation& op : one.history.operations) {
         if (experiment_.find(op.keyspace.str()) != nullptr) continue;
         if (op.keyspace.empty())
-          return "a program's lines name no keyspace: add \"ks\" to them, or `keyspace` to its load";
-        return fmt::format("a program has used the keyspace '{}', which this experiment lacks", op.keyspace.view());
+          return "the program's history does not name a keyspace; add \"ks\" to each line, or set `keyspace` in its "
+                 "[[load]]";
+        return fmt::format("a program used the keyspace '{}', which this experiment does not define",
+                           op.keyspace.view());
       }
     }
     return {};
@@ -255,14 +257,16 @@ class Runner {
   // A program that stood still, or that left late, says nothing about the cluster.
   std::string excuse() {
     if (longest_stall_ > stall_min)
-      return fmt::format("this program stood still for {:.1f} s: what is missing cannot be held against the cluster",
-                         to_seconds(longest_stall_));
+      return fmt::format(
+          "the experiment runner stalled for {:.1f} s, so missing responses may not be the cluster's fault",
+          to_seconds(longest_stall_));
     const auto& operations = recorder_.history().operations;
     const auto late = static_cast<double>(std::count_if(
         operations.begin(), operations.end(), [](const auto& op) { return op.invoke - op.scheduled > late_min; }));
     const double share = operations.empty() ? 0 : late / static_cast<double>(operations.size());
     if (share > late_share_max)
-      return fmt::format("{:.0f} % of the operations left more than 0.1 s late: this machine was busy", share * 100);
+      return fmt::format("{:.0f} % of the operations were sent more than 0.1 s late: this machine was busy",
+                         share * 100);
     return stage_.excuse();
   }
 

@@ -69,7 +69,7 @@ class Stage {
   virtual std::vector<check::VersionSample> samples(const std::string& keyspace) = 0;
 
   // After set_up(): why Experiment::real_redis does not run; empty if it does.
-  virtual std::string why_no_redis() const { return "this stage runs no Redis"; }
+  virtual std::string why_no_redis() const { return "a real Redis is available only with --on processes"; }
   virtual Result<RedisState> redis_state() { return rift::fail(Code::unsupported, why_no_redis()); }
 
   // Violated rules of the protocol that clients cannot see.

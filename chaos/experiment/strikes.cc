@@ -150,7 +150,7 @@ Result<std::string> Strikes::strike_now(Step step) {
   if (struck_.size() == before) {
     // A person presses the key again. A step that strikes later by itself would be a surprise.
     std::erase_if(events_, [number](const Event& event) { return event.step == number; });
-    return rift::fail(Code::no_leader, "nobody leads at the moment");
+    return rift::fail(Code::no_leader, "there is currently no leader");
   }
   if (!struck_.back().skipped.empty()) return rift::fail(Code::unsupported, struck_.back().skipped);
   return struck_.back().text;
@@ -163,9 +163,9 @@ std::string Strikes::heal_now() {
     const std::size_t struck = active_.begin()->second.begin()->second.struck;
     std::erase_if(events_, [number](const Event& event) { return event.step == number; });
     end(number);
-    text += (text.empty() ? "ended: " : ", ") + struck_[struck].text;
+    text += (text.empty() ? "healed: " : ", ") + struck_[struck].text;
   }
-  return text.empty() ? "nothing was wrong" : text;
+  return text.empty() ? "no fault was active" : text;
 }
 
 std::optional<Time> Strikes::began() const {

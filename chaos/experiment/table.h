@@ -76,8 +76,8 @@ class Table {
     if (node == nullptr) return {};
     const auto value = parse(ascii_lower(text_of));
     if (!value)
-      return wrong(
-          *node, fmt::format("'{}' is no {}; did you mean '{}'?", text_of, key, nearest(ascii_lower(text_of), known)));
+      return wrong(*node, fmt::format("'{}' is not a valid value for '{}'; did you mean '{}'?", text_of, key,
+                                      nearest(ascii_lower(text_of), known)));
     out = *value;
     return {};
   }
@@ -99,7 +99,8 @@ template <class Read>
 Result<void> for_each_table(Table& table, const std::string& key, Read read) {
   const Node* node = table.find(key);
   if (node == nullptr) return {};
-  if (!node->is_list_of_tables()) return table.wrong(*node, "write [[" + key + "]] above each, in two brackets");
+  if (!node->is_list_of_tables())
+    return table.wrong(*node, "each entry needs the header [[" + key + "]], in double brackets");
   for (const Node& one : std::get<Node::List>(node->value)) {
     Table part(one, table.file());
     TRY(read(part));

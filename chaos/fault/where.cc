@@ -50,8 +50,12 @@ std::optional<NodeId> parse_node(std::string_view text) {
   return NodeId(number);
 }
 
+std::string no_leader_text(const Selector& selector) {
+  return "there is currently no leader" + (selector.keyspace.empty() ? "" : " of " + selector.keyspace);
+}
+
 Result<Selector> parse_selector(std::string_view text) {
-  if (text.empty()) return fail(Code::invalid, "a group is empty");
+  if (text.empty()) return fail(Code::invalid, "a group of nodes is empty");
   Selector selector;
   if (const auto node = parse_node(text)) {
     selector.role = Role::node;
@@ -70,18 +74,18 @@ Result<Selector> parse_selector(std::string_view text) {
   selector.role = word->role;
   const bool takes_keyspace = word->role == Role::leader || word->role == Role::follower || word->role == Role::owner;
   if (open == std::string_view::npos) {
-    if (word->role == Role::owner) return fail(Code::invalid, "write owner(KEYSPACE,KEY)");
+    if (word->role == Role::owner) return fail(Code::invalid, "expected the form owner(KEYSPACE,KEY)");
     return selector;
   }
-  if (!takes_keyspace) return fail(Code::invalid, fmt::format("'{}' takes nothing in ()", name));
-  if (!text.ends_with(')')) return fail(Code::invalid, fmt::format("the ')' of '{}' is missing", text));
+  if (!takes_keyspace) return fail(Code::invalid, fmt::format("'{}' does not accept arguments", name));
+  if (!text.ends_with(')')) return fail(Code::invalid, fmt::format("missing ')' in '{}'", text));
   const std::string_view inside = text.substr(open + 1, text.size() - open - 2);
   const auto comma = inside.find(',');
   selector.keyspace = trim(inside.substr(0, comma));
   if (comma != std::string_view::npos) selector.key = trim(inside.substr(comma + 1));
   if ((word->role == Role::owner) == selector.key.empty())
-    return fail(Code::invalid,
-                word->role == Role::owner ? "write owner(KEYSPACE,KEY)" : fmt::format("write {}(KEYSPACE)", name));
+    return fail(Code::invalid, word->role == Role::owner ? "expected the form owner(KEYSPACE,KEY)"
+                                                         : fmt::format("expected the form {}(KEYSPACE)", name));
   return selector;
 }
 
@@ -102,7 +106,7 @@ class Resolver {
       }
     }
     for (Nodes& group : resolved) {
-      if (group.empty()) return fail(Code::invalid, "nobody is left for a group");
+      if (group.empty()) return fail(Code::invalid, "a group is empty because no unassigned node matches it");
       std::sort(group.begin(), group.end());
     }
     return resolved;
@@ -123,7 +127,7 @@ class Resolver {
         return {};
       case Role::leader: {
         const auto leader = facts_.leader(selector.keyspace);
-        if (!leader) return fail(Code::not_ready, "nobody leads " + selector.keyspace + " now");
+        if (!leader) return fail(Code::not_ready, no_leader_text(selector));
         return take(*leader, group);
       }
       case Role::follower:
@@ -134,7 +138,7 @@ class Resolver {
         for (const NodeId owner : facts_.owners(selector.keyspace, selector.key)) {
           if (is_free(owner)) return take(owner, group);
         }
-        return fail(Code::invalid, "no owner of " + selector.key + " is left");
+        return fail(Code::invalid, "no replica of " + selector.key + " is left to select");
       }
       case Role::minority:
         return draw((running() - 1) / 2, selector, group);
@@ -158,7 +162,7 @@ class Resolver {
 
   Result<void> take(NodeId node, Nodes& group) {
     if (std::erase(free_, node) == 0)
-      return fail(Code::invalid, to_string(node) + " is named twice, or is no running node");
+      return fail(Code::invalid, to_string(node) + " is named twice or is not a running node");
     group.push_back(node);
     return {};
   }
@@ -172,13 +176,13 @@ class Resolver {
       });
     if (selector.role == Role::follower) {
       const auto leader = facts_.leader(selector.keyspace);
-      if (!leader) return fail(Code::not_ready, "nobody leads " + selector.keyspace + " now");
+      if (!leader) return fail(Code::not_ready, no_leader_text(selector));
       const Nodes voters = facts_.voters ? facts_.voters(selector.keyspace) : facts_.nodes;
       std::erase_if(candidates, [&](NodeId node) {
         return node == *leader || std::find(voters.begin(), voters.end(), node) == voters.end();
       });
     }
-    if (candidates.size() < count) return fail(Code::invalid, "there are too few nodes");
+    if (candidates.size() < count) return fail(Code::invalid, "there are too few nodes for the roles in this step");
     for (; count > 0; --count) {
       const auto drawn = candidates.begin() + static_cast<std::ptrdiff_t>(rng_.below(candidates.size()));
       TRY(take(*drawn, group));
@@ -224,7 +228,8 @@ Result<Where> parse_where(std::string_view text) {
         return fail(Code::invalid, to_string(selector.node) + " is named twice");
     }
   }
-  if (where.is_one_way && where.groups.size() != 2) return fail(Code::invalid, "one way is written: n1 > n2");
+  if (where.is_one_way && where.groups.size() != 2)
+    return fail(Code::invalid, "a one-way fault needs exactly two groups, as in: n1 > n2");
   return where;
 }
 

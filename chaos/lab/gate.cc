@@ -37,12 +37,12 @@ std::optional<WebAnswer> pass_gate(const WebRequest& request, const std::string&
   const std::string name = host.substr(0, host.size() - (port.empty() ? 0 : port.size() + 1));
   const bool is_number = port.find_first_not_of("0123456789") == std::string::npos;
   if (!is_number || (name != "127.0.0.1" && name != "localhost" && name != "[::1]"))
-    return refuse("The lab answers only as 127.0.0.1 or localhost.");
+    return refuse("The lab accepts only requests addressed to 127.0.0.1 or localhost.");
   const std::string origin = ascii_lower(request.header("origin"));
   // A page on another port of this host is of the same site, and its GET has no Origin.
   const bool is_embedded = request.header("sec-fetch-site").ends_with("-site") && request.path != "/";
   if (is_embedded || (!origin.empty() && origin != "http://" + host))
-    return refuse("The lab takes no requests from other pages.");
+    return refuse("The lab does not accept cross-origin requests.");
 
   // Browsers share cookies between the ports of a host, so each lab needs a name of its own.
   const std::string cookie = fmt::format("rift_lab_{}={}", port, token);
@@ -50,10 +50,10 @@ std::optional<WebAnswer> pass_gate(const WebRequest& request, const std::string&
     return WebAnswer{.status = 303,
                      .headers = {{"Location", "/"}, {"Set-Cookie", cookie + "; Path=/; HttpOnly; SameSite=Lax"}}};
   if (!has_cookie(request.header("cookie"), cookie))
-    return refuse("Open the address that `rift lab` has printed, with its token.");
+    return refuse("Open the full URL that `rift lab` printed, including its token.");
   // A form of another page cannot send this type, even in a browser that sends no Origin.
   if (request.method == "POST" && !request.header("content-type").starts_with("application/json"))
-    return WebAnswer{.status = 415, .body = "A request is sent as application/json.\n"};
+    return WebAnswer{.status = 415, .body = "The Content-Type must be application/json.\n"};
   return std::nullopt;
 }
 

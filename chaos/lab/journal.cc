@@ -108,7 +108,7 @@ std::string Journal::text(const std::vector<topology::KeyspaceSpec>& keyspaces, 
     steps += fmt::format("\n[[step]]\nat = {}\nfor = {}\n{} = \"{}\"\n{}", seconds(step.begin - zero), seconds(lasts),
                          fault::name_of(fault), where_of(fault), details_of(fault));
   }
-  std::string text = fmt::format("title = \"Done by hand in the lab\"\nnodes = {}\nlength = {}\n", nodes_,
+  std::string text = fmt::format("title = \"Recorded in the lab\"\nnodes = {}\nlength = {}\n", nodes_,
                                  seconds(last + calm_after - zero));
   for (const topology::KeyspaceSpec& keyspace : keyspaces) text += keyspace_text(keyspace);
   return text + loads_text(keyspaces, zero, last + calm_after) + steps;

@@ -27,12 +27,12 @@ Version version_of(const Copy& copy) { return copy.view ? copy.view->version : V
 
 json to_json(const Copy& copy, const Copy& newest, const topology::Keyspace& keyspace) {
   json row = {
-      {"node", to_string(copy.node)}, {"holds", "does not answer"}, {"written", ""}, {"hints", ""}, {"wins", false}};
+      {"node", to_string(copy.node)}, {"holds", "does not respond"}, {"written", ""}, {"hints", ""}, {"wins", false}};
   if (!copy.view) return row;
   const KeyView& view = *copy.view;
   row["holds"] = !view.found || view.deleted ? "nothing"
                  : copy.value                ? *copy.value
-                                             : "a value that it does not serve now";
+                                             : "a value that it cannot serve at the moment";
   if (!view.found) return row;
   row["written"] = keyspace.mode == Mode::cp ? "revision " + std::to_string(view.version.modify_revision.value())
                                              : "through " + to_string(view.version.dot_node);
@@ -83,7 +83,7 @@ Result<std::string> Keys::copies(const std::string& keyspace, const std::string&
   const auto catalog = clients_.begin()->second->catalog();
   const topology::Keyspace* found = catalog->find(keyspace);
   if (found == nullptr) return fail(Code::unknown_keyspace, "there is no such keyspace");
-  if (key.empty()) return fail(Code::invalid, "name a key");
+  if (key.empty()) return fail(Code::invalid, "a key is required");
   const auto look_at = [&](NodeId node) {
     auto view = AdminClient(endpoints_.at(node), key_call_limit).inspect_key(keyspace, key);
     if (!view) return Copy{.node = node, .view = std::nullopt};

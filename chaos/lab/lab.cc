@@ -42,7 +42,7 @@ class Lab::Impl {
     const Remote remote(options_.dir, options_.flag);
     const Situation situation = TRY(remote.look());
     if (!situation.is_whole())
-      return fail(Code::not_ready, "the lab begins with a whole cluster, but " + in_words(situation));
+      return fail(Code::not_ready, "the lab needs a cluster without active faults, but " + in_words(situation));
     const cluster::Plan plan = TRY(cluster::read_plan(options_.dir));
     const auto endpoints = live::direct_endpoints(plan);
     Prepared prepared = TRY(prepare(endpoints, options_.file));
@@ -106,7 +106,7 @@ class Lab::Impl {
     auto result = task.get_future();
     mailbox.post(std::move(task));
     while (result.wait_for(scene_period) != std::future_status::ready) {
-      if (is_stopping_) return fail(Code::not_ready, "the lab ends");
+      if (is_stopping_) return fail(Code::not_ready, "the lab is shutting down");
     }
     return result.get();
   }
@@ -120,7 +120,8 @@ class Lab::Impl {
       for (Task& task : operator_mail_.take(scene_period)) task();
     }
     if (const auto cleaned = options_.is_guest ? operator_->clean_up(clock_.now()) : Commands(); !cleaned)
-      std::fputs(fmt::format("a fault of the lab may remain: {}\n", cleaned.error().detail).c_str(), stderr);
+      std::fputs(fmt::format("a fault injected by the lab may still be active: {}\n", cleaned.error().detail).c_str(),
+                 stderr);
     operator_.reset();
   }
 

@@ -18,12 +18,12 @@ Operator::Operator(Options options) : options_(std::move(options)), rerun_(optio
 
 void Operator::tick(Time now) {
   const auto seen = look(now);
-  if (!seen) desk_.error = "The cluster does not answer: " + seen.error().detail;
+  if (!seen) desk_.error = "The cluster does not respond: " + seen.error().detail;
   if (std::exchange(is_blind_, !seen) && seen) desk_.error.clear();
   desk_.rerun = rerun_.state(now);
   if (!play_) return;
   const auto played = go_on(*play_, now);
-  if (!played) desk_.error = "The experiment broke off: " + played.error().detail;
+  if (!played) desk_.error = "The experiment was aborted: " + played.error().detail;
   if (!played || desk_.played >= desk_.length) end_play(now);
 }
 
@@ -81,7 +81,8 @@ Result<Commands> Operator::strike(const experiment::Step& step, Time now) {
   for (const Trouble& trouble : desk_.situation.troubles) {
     if (std::ranges::count(before.troubles, trouble) == 0) own_troubles_.push_back(trouble.id);
   }
-  if (!struck && !commands.empty()) return fail(Code::disconnected, "only a part was done: " + struck.error().detail);
+  if (!struck && !commands.empty())
+    return fail(Code::disconnected, "the fault was only partly injected: " + struck.error().detail);
   TRY(struck);
   return commands;
 }
@@ -98,7 +99,7 @@ Result<Commands> Operator::heal(const std::vector<std::string>& troubles, Time n
     if (ended) std::ranges::copy(*ended, std::back_inserter(commands));
     if (!ended)
       failure = {ended.error().code,
-                 fmt::format("{}, and stays so: {}", in_words(trouble.fault), ended.error().detail)};
+                 fmt::format("cannot heal the fault ({}): {}", in_words(trouble.fault), ended.error().detail)};
   }
   TRY(look(now));
   if (failure) return tl::unexpected(*failure);
@@ -180,22 +181,23 @@ Result<Commands> Operator::run_again(Time now) { return rerun_.start(journal_tex
 std::string why_not_playable(const experiment::Experiment& experiment, std::size_t nodes,
                              const std::vector<topology::KeyspaceSpec>& keyspaces) {
   if (experiment.protocol == experiment::Protocol::redis)
-    return "the clients of the lab do not speak Redis; `rift chaos run` can play it";
+    return "the lab's clients do not support the Redis protocol; use `rift chaos run`";
   if (experiment.founders() != nodes)
-    return fmt::format("it needs {} nodes, and this cluster has {}", experiment.founders(), nodes);
+    return fmt::format("the experiment needs {} nodes, but this cluster has {}", experiment.founders(), nodes);
   for (const topology::KeyspaceSpec& wanted : experiment.keyspaces) {
     const auto found = std::ranges::find(keyspaces, wanted.name, &topology::KeyspaceSpec::name);
     const auto promises = [](const auto& it) {
       return std::tie(it.mode, it.copies, it.atomic, it.sloppy, it.wall_clock, it.merge, it.grace);
     };
     if (found == keyspaces.end() || promises(*found) != promises(wanted))
-      return fmt::format("it needs its own keyspace {}, which this cluster lacks or has with other settings",
-                         wanted.name);
+      return fmt::format(
+          "the experiment needs the keyspace {}, which is missing from this cluster or has different settings",
+          wanted.name);
   }
   for (const experiment::Step& step : experiment.steps) {
     if (step.action == Action::garble || step.action == Action::power_loss || step.action == Action::disk ||
         step.action == Action::members)
-      return fmt::format("the lab cannot play its step {}; `rift chaos run` can", step.text);
+      return fmt::format("the lab does not support the step {}; use `rift chaos run`", step.text);
   }
   return {};
 }

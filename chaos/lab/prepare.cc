@@ -49,7 +49,7 @@ Result<void> await_service(const std::string& endpoint, const std::vector<topolo
   const auto client = TRY(Client::connect({.endpoints = {endpoint}, .pin = endpoint, .deadline = patience}));
   for (const topology::KeyspaceSpec& keyspace : keyspaces) {
     const Answer answer = client->get(keyspace.name, "lab", {.level = Level::majority});
-    if (!answer.is_done()) return fail(Code::not_ready, keyspace.name + " does not answer: " + answer.why);
+    if (!answer.is_done()) return fail(Code::not_ready, keyspace.name + " does not respond: " + answer.why);
   }
   return {};
 }
@@ -74,10 +74,11 @@ Result<Prepared> prepare(const std::map<NodeId, std::string>& endpoints,
                          const std::optional<experiment::Experiment>& file) {
   const std::size_t nodes = endpoints.size();
   const auto twins = experiment::parse_experiment(fmt::format("nodes = {}", nodes), "the lab");
-  if (!twins) return fail(Code::invalid, fmt::format("the lab shows 9 nodes at most, and this cluster has {}", nodes));
+  if (!twins)
+    return fail(Code::invalid, fmt::format("the lab supports at most 9 nodes, but this cluster has {}", nodes));
   const auto misfit = [&](const std::vector<topology::KeyspaceSpec>& keyspaces) -> Result<void> {
     const std::string why = file ? why_not_playable(*file, nodes, keyspaces) : "";
-    return why.empty() ? Result<void>() : fail(Code::invalid, file->name + " does not fit: " + why);
+    return why.empty() ? Result<void>() : fail(Code::invalid, file->name + " cannot run in the lab: " + why);
   };
   const auto& wanted = (file ? *file : *twins).keyspaces;
   TRY(misfit(wanted));  // before anything is created

@@ -29,8 +29,8 @@ using Orders = std::vector<Order>;
 Result<json> ask(const std::string& dir, const json& request) {
   const json answer =
       json::parse(TRY(cluster::control_call(cluster::control_path(dir), request.dump(), call_limit)), nullptr, false);
-  if (!answer.is_object()) return fail(Code::corruption, "the supervisor's answer is no JSON object");
-  if (!answer.value("ok", false)) return fail(Code::invalid, answer.value("why", "the supervisor has refused"));
+  if (!answer.is_object()) return fail(Code::corruption, "the supervisor's response is not a JSON object");
+  if (!answer.value("ok", false)) return fail(Code::invalid, answer.value("why", "the supervisor refused the request"));
   return answer;
 }
 
@@ -190,13 +190,13 @@ Result<Situation> Remote::look() const {
     for (const json& link : network.at("links")) TRY(read_link(link, situation.troubles));
     return situation;
   } catch (const json::exception& error) {
-    return fail(Code::corruption, std::string("the supervisor's answer is not understood: ") + error.what());
+    return fail(Code::corruption, std::string("cannot parse the supervisor's response: ") + error.what());
   }
 }
 
 Result<Commands> Remote::begin(const fault::Fault& fault) const {
   const Orders orders = orders_for(fault);
-  if (orders.empty()) return fail(Code::unsupported, "the lab cannot do this: " + fault::describe(fault));
+  if (orders.empty()) return fail(Code::unsupported, "the lab does not support this fault: " + fault::describe(fault));
   return carry_out(orders, dir_, flag_);
 }
 

@@ -23,11 +23,11 @@ Rerun::~Rerun() {
 }
 
 Result<Commands> Rerun::save(const std::string& experiment) {
-  TRY(experiment::parse_experiment(experiment, "what was done"));  // it may be too long
+  TRY(experiment::parse_experiment(experiment, "the recorded experiment"));  // it may be too long
   std::error_code error;
   fs::create_directories(options_.out, error);
   if (error)
-    return fail(Code::io, fmt::format("cannot make {}: {}; choose another --out", options_.out, error.message()));
+    return fail(Code::io, fmt::format("cannot create {}: {}; choose another --out", options_.out, error.message()));
   if (experiment != saved_ || !fs::exists(options_.out + name_, error)) {
     int number = 0;
     do name_ = fmt::format("/by-hand-{}.toml", ++number);
@@ -40,7 +40,7 @@ Result<Commands> Rerun::save(const std::string& experiment) {
 }
 
 Result<Commands> Rerun::start(const std::string& experiment, Time now) {
-  if (state(now).is_running) return fail(Code::overloaded, "the last run has not ended yet");
+  if (state(now).is_running) return fail(Code::overloaded, "the previous run has not finished yet");
   const Duration length = TRY(experiment::parse_experiment(experiment, "by-hand")).length;
   Commands commands = TRY(save(experiment));
   std::error_code ignored;
@@ -61,7 +61,7 @@ Rerun::State Rerun::state(Time now) {
   std::error_code ignored;
   state_.has_report = fs::exists(report_path(options_), ignored);
   if (!state_.has_report)
-    state_.error = fmt::format("The run has no report ({}): see {}/run.log.", child_->exit_text(), options_.out);
+    state_.error = fmt::format("The run produced no report ({}): see {}/run.log.", child_->exit_text(), options_.out);
   return state_;
 }
 

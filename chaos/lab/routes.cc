@@ -53,7 +53,7 @@ Result<experiment::Step> step_of(const json& fields, std::size_t nodes) {
   const std::string action = fields.at("action");
   constexpr std::array known = {"cut", "delay", "kill", "pause", "restart", "clock"};
   if (std::ranges::count(known, action) == 0)
-    return fail(Code::invalid, fmt::format("an action is one of {}", fmt::join(known, ", ")));
+    return fail(Code::invalid, fmt::format("the action must be one of {}", fmt::join(known, ", ")));
   std::string file = fmt::format("nodes = {}\n[[step]]\nat = \"1s\"\n{} = {}\n", nodes, action,
                                  json(fields.at("where").get<std::string>()).dump());
   if (fields.contains("by")) file += "by = " + json(fields.at("by").get<std::string>()).dump();
@@ -65,14 +65,14 @@ Result<experiment::Step> step_of(const json& fields, std::size_t nodes) {
 Result<Level> level_named(const std::string& name) {
   const auto level = parse_level(name);
   if (!level || *level == Level::any || *level == Level::unspecified)
-    return fail(Code::invalid, "a level is one, majority or all");
+    return fail(Code::invalid, "the consistency level must be one, majority or all");
   return *level;
 }
 
 Result<Settings> changed(Settings settings, const json& fields) {
   settings.rate = fields.value("rate", settings.rate);
   if (fields.contains("rate") && settings.rate != 0 && !(settings.rate >= 1 && settings.rate <= rate_max))
-    return fail(Code::invalid, fmt::format("the rate is 0, or from 1 to {}", rate_max));
+    return fail(Code::invalid, fmt::format("the rate must be 0, or between 1 and {}", rate_max));
   if (!fields.contains("keyspace")) return settings;
   const auto levels = settings.levels.find(fields.at("keyspace"));
   if (levels == settings.levels.end()) return fail(Code::invalid, "the lab has no such keyspace");
@@ -111,10 +111,10 @@ Result<std::string> guarded(const std::function<Result<std::string>()>& call) {
 WebAnswer Routes::answer(const WebRequest& request) {
   if (request.method == "GET" || request.method == "HEAD") return get(request);
   if (request.method != "POST")
-    return {.status = 405, .body = "only GET, HEAD and POST\n", .headers = {{"Allow", "GET, HEAD, POST"}}};
+    return {.status = 405, .body = "only GET, HEAD and POST are allowed\n", .headers = {{"Allow", "GET, HEAD, POST"}}};
   const auto is_shallow = [](int depth, json::parse_event_t, const json&) { return depth <= json_depth_max; };
   const Body body{json::parse(request.body, is_shallow, false)};
-  if (!body.fields.is_object()) return {.status = 400, .body = "the body is no JSON object\n"};
+  if (!body.fields.is_object()) return {.status = 400, .body = "the body is not a JSON object\n"};
   // A refusal is an ordinary answer: the page shows it, and the browser logs no error.
   const auto done = guarded([&] { return post(request.path, body); });
   return {.type = "application/json", .body = done ? *done : body_of({{"failed", failure_of(done.error())}})};
@@ -146,7 +146,8 @@ WebAnswer Routes::get(const WebRequest& request) {
 WebAnswer Routes::stream(const WebRequest& request) {
   const bool is_one_too_many = ++streams_ > streams_max;
   const std::shared_ptr<void> place(nullptr, [this](void*) { --streams_; });
-  if (is_one_too_many) return {.status = 503, .body = fmt::format("at most {} pages can watch at once\n", streams_max)};
+  if (is_one_too_many)
+    return {.status = 503, .body = fmt::format("at most {} browser tabs can be connected to the lab\n", streams_max)};
   Feed::Cursor cursor;
   const std::string last = request.header("last-event-id");
   if (std::uint64_t id = 0; std::from_chars(last.data(), last.data() + last.size(), id).ec == std::errc())
@@ -167,7 +168,7 @@ Result<std::string> Routes::post(const std::string& path, const Body& body) {
     return options_.with_scene(
         [row, second, turn = body.fields.value("turn", std::size_t{0})](const Scene& scene) -> Result<std::string> {
           const Why* why = scene.lanes.example(row, second, turn);
-          if (why == nullptr) return fail(Code::invalid, "no request ended there");
+          if (why == nullptr) return fail(Code::invalid, "no request finished at the selected time");
           return to_json(*why);
         });
   }
@@ -202,16 +203,16 @@ Result<std::string> Routes::use_key(const Body& body) const {
   wish.level = TRY(level_named(body.text("level")));
   if (body.fields.contains("value")) wish.value = body.text("value");
   if (wish.value && wish.key.starts_with(options_.key_prefix))
-    return fail(
-        Code::invalid,
-        "this key belongs to the load, whose checker would take your value for a wrong answer: write another key");
+    return fail(Code::invalid,
+                "this key is used by the background load, and the checker would report your value as a violation; "
+                "write another key");
   const Answer answer = TRY(options_.keys.ask(wish));
   std::string told =
       fmt::format("{}: {}", answer.outcome == Outcome::unknown ? "Unknown" : "Not done", report::printable(answer.why));
   if (answer.is_done() && wish.value)
-    told = "Done: confirmed by " + report::listed(answer.receipt.acknowledged_by) + ".";
+    told = "Done: acknowledged by " + report::listed(answer.receipt.acknowledged_by) + ".";
   if (answer.is_done() && !wish.value)
-    told = fmt::format("{} answers: {}", to_string(wish.node),
+    told = fmt::format("{} returned: {}", to_string(wish.node),
                        answer.found ? quoted_values(answer) : "there is no such key.");
   const std::string command =
       fmt::format("rift {} --ks {} --via {} --level {}{} -- {}{}", wish.value ? "put" : "get",

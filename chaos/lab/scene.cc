@@ -27,22 +27,23 @@ fault::Nodes marked(const Scene& scene, const std::string& keyspace, Mark mark) 
 // "31 reads were old, 4 items are lost"; empty if there was no such cost.
 std::string costs_of(const Totals& totals) {
   std::vector<std::string> costs;
-  if (totals[Mark::stale] > 0) costs.push_back(counted(totals[Mark::stale], "read was old", "reads were old"));
+  if (totals[Mark::stale] > 0) costs.push_back(counted(totals[Mark::stale], "read was stale", "reads were stale"));
   if (totals[Mark::lost] > 0)
-    costs.push_back(counted(totals[Mark::lost], "confirmed item is lost", "confirmed items are lost"));
+    costs.push_back(counted(totals[Mark::lost], "acknowledged item is lost", "acknowledged items are lost"));
   return report::listed(costs);
 }
 
 // Who was answered, if no running node turned a client away.
 std::string everybody(const Totals& totals) {
-  const std::string who = totals[Mark::down] > 0 ? "everybody at running nodes" : "everybody";
+  const std::string who = totals[Mark::down] > 0 ? "all clients of running nodes" : "all clients";
   return totals[Mark::waited] > 0 ? fmt::format("{} ({} slowly)", who, report::grouped(totals[Mark::waited])) : who;
 }
 
 std::string service_now(const Scene& scene, const std::string& keyspace) {
   const Totals totals = scene.totals(keyspace);
   std::vector<std::string> failures;
-  for (const auto& [mark, verb] : {std::pair(Mark::refused, "refuses"), std::pair(Mark::unknown, "does not answer")}) {
+  for (const auto& [mark, verb] :
+       {std::pair(Mark::refused, "refuses"), std::pair(Mark::unknown, "does not respond to")}) {
     const fault::Nodes nodes = marked(scene, keyspace, mark);
     if (nodes.empty()) continue;
     const std::string whom =
@@ -51,7 +52,7 @@ std::string service_now(const Scene& scene, const std::string& keyspace) {
   }
   const std::string costs = costs_of(totals);
   if (failures.empty())
-    return keyspace + " answers " + everybody(totals) + (costs.empty() ? "" : ", but " + costs) + ".";
+    return keyspace + " serves " + everybody(totals) + (costs.empty() ? "" : ", but " + costs) + ".";
   return fmt::format("{} {}{}.", keyspace, report::listed(failures), costs.empty() ? "" : ", and " + costs);
 }
 
@@ -61,15 +62,15 @@ std::string service_since(const Scene& scene, const topology::KeyspaceSpec& spec
   std::vector<std::string> failures;
   if (totals[Mark::refused] > 0) failures.push_back("refused " + counted(totals[Mark::refused], "request", "requests"));
   if (totals[Mark::unknown] > 0)
-    failures.push_back(fmt::format("left {} without a clear answer", report::grouped(totals[Mark::unknown])));
+    failures.push_back(fmt::format("left {} with an unknown outcome", report::grouped(totals[Mark::unknown])));
   const std::string costs = costs_of(totals);
   const std::string service =
-      keyspace + " " + (failures.empty() ? "answered " + everybody(totals) : report::listed(failures));
+      keyspace + " " + (failures.empty() ? "served " + everybody(totals) : report::listed(failures));
   const bool has_merged_all = spec.merge != topology::Merge::lww && scene.are_losses_known && totals[Mark::lost] == 0;
   if (!costs.empty())
     return service + (failures.empty() ? ", but " : "; ") + costs + (has_merged_all ? "; it lost nothing." : ".");
   if (!scene.are_losses_known) return service + ".";
-  return service + (failures.empty() ? " and lost nothing." : ", but nothing was old or lost.");
+  return service + (failures.empty() ? " and lost nothing." : ", but had no stale reads or lost writes.");
 }
 
 }  // namespace
@@ -115,20 +116,21 @@ bool Scene::do_copies_agree() const {
 std::string state_in_words(const Scene& scene) {
   if (!scene.desk.situation.is_whole() || !scene.healed)
     return report::capitalized(in_words(scene.desk.situation)) + ".";
-  if (!scene.agreed_after) return "Healed. The copies are catching up.";
-  return fmt::format("All copies agreed {} after the heal.", report::in_seconds(*scene.agreed_after));
+  if (!scene.agreed_after) return "Healed. The replicas are catching up.";
+  return fmt::format("All replicas converged {} after the heal.", report::in_seconds(*scene.agreed_after));
 }
 
 std::string headline(const Scene& scene) {
   std::string text = state_in_words(scene);
   const bool is_over = scene.desk.situation.is_whole() && scene.healed;
-  if (!is_over && scene.desk.settings.rate <= 0) return text + " No client asks anything: raise the load.";
+  if (!is_over && scene.desk.settings.rate <= 0) return text + " The load is off; increase it to see requests.";
   for (const topology::KeyspaceSpec& keyspace : scene.keyspaces)
     text += " " + (is_over ? service_since(scene, keyspace) : service_now(scene, keyspace.name));
   const auto has_lost = [&](const auto& keyspace) { return scene.totals(keyspace.name)[Mark::lost] > 0; };
   if (scene.desk.situation.is_whole() && !is_over && std::ranges::any_of(scene.keyspaces, has_lost))
-    text += " Even without a fault, two clients can change one cart at once.";
-  return scene.has_dropped_carts ? text + " More may be lost: the fault lasted too long to follow every cart." : text;
+    text += " Even without a fault, two clients can change one cart concurrently.";
+  return scene.has_dropped_carts ? text + " More items may be lost: the fault lasted too long to track every cart."
+                                 : text;
 }
 
 }  // namespace rift::chaos::lab

@@ -43,7 +43,8 @@ std::string link_words(const fault::Fault& fault, const fault::Links& links) {
                                       group_words({links.front().from}), group_words({links.front().to}));
   if (const auto* delay = std::get_if<fault::Delay>(&fault))
     return fmt::format("messages {} take {} longer", way, report::in_seconds(delay->delay));
-  return fmt::format("the link {} {}", way, std::holds_alternative<fault::Loss>(fault) ? "loses packets" : "is narrow");
+  return fmt::format("the link {} {}", way,
+                     std::holds_alternative<fault::Loss>(fault) ? "loses packets" : "has limited bandwidth");
 }
 
 // Empty unless several links are slow.
@@ -68,7 +69,8 @@ std::string split_words(const Situation& situation) {
   for (const fault::Nodes& side : sides) {
     if (2 * side.size() > situation.nodes.size()) std::erase_if(apart, [&](NodeId node) { return holds(side, node); });
   }
-  if (apart == situation.nodes) return fmt::format("the network is in {} parts, and none has a majority", sides.size());
+  if (apart == situation.nodes)
+    return fmt::format("the network is split into {} parts, and none has a majority", sides.size());
   return fmt::format("{} {} cut off", listed(apart), apart.size() == 1 ? "is" : "are");
 }
 
@@ -144,7 +146,7 @@ std::string in_words(const fault::Fault& fault) {
     return fmt::format("the clock of {} is {} {}", nodes, report::in_seconds(std::chrono::abs(clock->by)),
                        clock->by.count() > 0 ? "ahead" : "behind");
   }
-  return nodes + (std::holds_alternative<fault::Pause>(fault) ? " is paused" : " is dead");
+  return nodes + (std::holds_alternative<fault::Pause>(fault) ? " is paused" : " is down");
 }
 
 std::string in_words(const Situation& situation) {
@@ -159,7 +161,7 @@ std::string in_words(const Situation& situation) {
     if (split.empty() || !std::holds_alternative<fault::Cut>(trouble.fault)) parts.push_back(in_words(trouble.fault));
   }
   if (parts.size() > named_troubles_max) {
-    parts[named_troubles_max - 1] = fmt::format("{} more things are wrong", parts.size() - named_troubles_max + 1);
+    parts[named_troubles_max - 1] = fmt::format("{} more faults are active", parts.size() - named_troubles_max + 1);
     parts.resize(named_troubles_max);
   }
   return fmt::format("{}", fmt::join(parts, ", "));

@@ -101,7 +101,7 @@ WebAnswer answer_to(const WebConnection& connection, WebRequest request, const W
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), length);
   if (end != text.data() + text.size()) return {.status = 400, .body = "the Content-Length is not a number\n"};
   if (error == std::errc::result_out_of_range || length > body_bytes_max)
-    return {.status = 413, .body = fmt::format("a body has at most {} bytes\n", body_bytes_max)};
+    return {.status = 413, .body = fmt::format("the body must not exceed {} bytes\n", body_bytes_max)};
   for (const Time deadline = steady_now() + step_time_max; request.body.size() < length;) {
     const std::string more = connection.read(deadline);
     if (more.empty()) return {.status = 408, .body = "the body did not arrive in time\n"};
@@ -136,8 +136,8 @@ void serve_connection(const WebConnection& connection, const Web::Options& optio
     received += more;
     end = received.find("\r\n\r\n");
     if (std::min(end, received.size()) > head_bytes_max)
-      return send_answer(connection,
-                         {.status = 431, .body = fmt::format("the headers have at most {} bytes\n", head_bytes_max)});
+      return send_answer(
+          connection, {.status = 431, .body = fmt::format("the headers must not exceed {} bytes\n", head_bytes_max)});
   }
   auto request = parse_head(std::string_view(received).substr(0, end + 2));
   if (!request) return send_answer(connection, {.status = 400, .body = "this is not an HTTP/1.1 request\n"});

@@ -38,21 +38,23 @@ std::string moral_of_failure(const Ended& ended, const Circumstances& around, bo
   const Mark mark = mark_of(ended, around.situation);
   const bool may_have_written = ended.op.outcome == Outcome::unknown && ended.op.kind != Kind::read;
   if (mark == Mark::down) {
-    return "This client asks only " + node + ", which was down. " +
-           (may_have_written ? "The write may still have happened." : "A real client would ask another node.");
+    return "This client connects only to " + node + ", which was down. " +
+           (may_have_written ? "The write may still have happened." : "A real client would fail over to another node.");
   }
   if (may_have_written)
-    return "The write may have happened, or may still happen. That is not a refusal: the client has to find out.";
-  if (mark == Mark::unknown) return "The client waited for a second, and gave up. Nothing was changed.";
+    return "The write may have taken effect, or may do so later. Unlike after a refusal, the client has to check.";
+  if (mark == Mark::unknown) return "The request timed out after one second. Nothing was changed.";
   if (ended.response.code == Code::clock_skewed)
-    return "The newest write wins here, so a node with a wrong clock would overrule the others. It refuses instead.";
+    return "The write with the latest timestamp wins, so a skewed clock would pick wrong winners. The node refuses "
+           "writes instead.";
   if (reaches_enough && around.mode == Mode::cp)
-    return "Enough copies are in reach, but all requests go through one leader, and " + node +
-           " had no quick way to one. Electing a new leader takes about a second.";
-  if (reaches_enough) return "Enough copies are in reach, but they did not answer in time.";
-  if (ended.request.level == Level::all) return "ALL needs every copy, so one missing node stops it on both sides.";
-  return "Had " + node +
-         " said yes, the other side could have said yes to something else. A refusal is the price of one truth.";
+    return "A quorum of replicas is reachable, but all requests go through the leader, and " + node +
+           " could not reach a leader in time. Electing a new leader takes about a second.";
+  if (reaches_enough) return "Enough replicas are reachable, but they did not respond in time.";
+  if (ended.request.level == Level::all)
+    return "ALL needs every replica, so one unreachable node blocks these requests on both sides.";
+  return "Without a quorum, " + node +
+         " could miss or contradict a write on the other side. It refuses the request to stay consistent.";
 }
 
 }  // namespace
@@ -80,8 +82,8 @@ Why explain(const Ended& ended, const Circumstances& around) {
           .key = op.key.str()};
   std::sort(why.owners.begin(), why.owners.end());
   if (is_served && why.answering.empty()) why.answering = {ended.response.receipt.served_by};
-  why.arithmetic = fmt::format("{} of {} copies {}. {} at {} needs {}.", why.answering.size(), around.owners.size(),
-                               is_served ? "answered" : "can be reached from " + to_string(op.node),
+  why.arithmetic = fmt::format("{} of {} replicas {}. {} at {} needs {}.", why.answering.size(), around.owners.size(),
+                               is_served ? "responded" : "can be reached from " + to_string(op.node),
                                is_write(ended.request.verb) ? "This write"
                                : op.kind == Kind::add       ? "Reading the cart first"
                                                             : "This read",
@@ -91,19 +93,21 @@ Why explain(const Ended& ended, const Circumstances& around) {
       ended.request.level == Level::majority) {
     why.owners.clear();
     why.moral =
-        "First the leader made sure that a majority of the copies still follows it. So no newer value can exist.";
+        "The leader first verified that a majority of the replicas still follows it, so no newer value can exist.";
   }
   if (mark == Mark::answered || mark == Mark::waited) {
-    why.sentence += fmt::format(", and was answered after {}.", report::in_seconds(op.complete - op.invoke));
+    why.sentence += fmt::format(", and got a response after {}.", report::in_seconds(op.complete - op.invoke));
     const bool has_missed_all = ended.request.level == Level::all && ended.response.receipt.reached != Level::all;
     if (ended.response.receipt.degraded || has_missed_all)
-      why.moral = "It took effect, but at a lower level than was asked. The answer says so.";
+      why.moral =
+          "The request took effect, but at a lower consistency level than requested. The response reports this.";
   } else if (mark == Mark::stale) {
-    why.sentence += fmt::format(", and got an old value: {} had confirmed a newer one {} before.",
+    why.sentence += fmt::format(", and got a stale value: {} had acknowledged a newer one {} earlier.",
                                 to_string(ended.missed->node), report::in_seconds(op.invoke - ended.missed->complete));
-    why.moral = "The copies that answered had not heard of that write. An old value is the price of always answering.";
+    why.moral =
+        "The replicas that responded had not received that write yet. Stale reads are the price of availability.";
   } else {
-    why.sentence += mark == Mark::refused ? ", and was refused." : ", and got no clear answer.";
+    why.sentence += mark == Mark::refused ? ", and was refused." : ", and the outcome is unknown.";
     why.moral = moral_of_failure(ended, around, why.answering.size() >= needed);
   }
   return why;
@@ -113,12 +117,12 @@ Why explain(const LostItem& lost) {
   const Operation& added = lost.added;
   if (lost.merges) {
     return {.sentence = added.kind == Kind::add
-                            ? fmt::format("{} confirmed {} in {}, and no copy has it.", to_string(added.node),
+                            ? fmt::format("{} acknowledged {} in {}, but no replica has it.", to_string(added.node),
                                           check::item_name(*added.value), added.key.view())
-                            : fmt::format("{} lacks one of its confirmed additions.", added.key.view()),
+                            : fmt::format("{} is missing an acknowledged increment.", added.key.view()),
             .moral =
-                "This keyspace merges writes, so no other write has replaced it. Only a node that loses what it "
-                "had confirmed explains this.",
+                "This keyspace merges writes, so no other write replaced this one. A node must have lost data that it "
+                "had acknowledged.",
             .keyspace = added.keyspace.str(),
             .key = added.key.str()};
   }
@@ -126,11 +130,11 @@ Why explain(const LostItem& lost) {
       lost.winner ? fmt::format("A client of {}, who had not seen it, added {} and wrote the whole cart back.",
                                 to_string(lost.winner->node), check::item_name(*lost.winner->value))
                   : "A client who had not seen it wrote the whole cart back.";
-  return {.sentence = fmt::format("{} confirmed {} in {}. {}", to_string(added.node), check::item_name(*added.value),
+  return {.sentence = fmt::format("{} acknowledged {} in {}. {}", to_string(added.node), check::item_name(*added.value),
                                   added.key.view(), winner),
           .moral =
-              "Both writes were confirmed, and only the later one stays. That is the price of writing without asking "
-              "the others first.",
+              "Both writes were acknowledged, but the last write wins. Lost updates are the price of writing without "
+              "coordination.",
           .keyspace = added.keyspace.str(),
           .key = added.key.str()};
 }

@@ -28,7 +28,8 @@ Result<tcp::endpoint> parse(const std::string& address) {
   unsigned long port = 0;
   if (colon != std::string::npos && !error) port = std::strtoul(address.c_str() + colon + 1, nullptr, 10);
   if (port == 0 || port > 65535)
-    return rift::fail(Code::invalid, fmt::format("'{}' is no address like 127.0.0.1:7101", address));
+    return rift::fail(Code::invalid,
+                      fmt::format("'{}' is not a valid address; expected a form such as 127.0.0.1:7101", address));
   return tcp::endpoint(host, static_cast<unsigned short>(port));
 }
 
@@ -80,7 +81,7 @@ class LinkNet::Impl {
   }
 
   Result<std::string> add(LinkId id, const tcp::endpoint& target) {
-    if (links_.contains(id)) return rift::fail(Code::already_exists, "link " + to_string(id) + " exists");
+    if (links_.contains(id)) return rift::fail(Code::already_exists, "link " + to_string(id) + " already exists");
     auto [link, address] = TRY(listen(id, target));
     links_.emplace(id, std::move(link));
     return address;

@@ -80,9 +80,9 @@ LiveStage::~LiveStage() {
 
 std::string LiveStage::why_not(const experiment::Step& step) const {
   if (step.action == experiment::Action::garble)
-    return "TCP hides packets that come twice or out of order: only the simulator can deliver such messages";
+    return "TCP hides duplicated and reordered packets, so this fault needs the simulator";
   if (step.action == experiment::Action::disk && step.trouble == fault::DiskTrouble::lazy_sync)
-    return "the disks of real nodes keep what a sync promises: only the simulator has lazy ones";
+    return "a disk that acknowledges a sync before the data is durable exists only in the simulator";
   return {};
 }
 
@@ -269,7 +269,9 @@ Result<void> LiveStage::strike(Begun& begun) {
           [&](const fault::Limit& f) {
             return shape(f.links, [&](LinkId link) { return network.limit(link, f.bytes_per_second); });
           },
-          [&](const fault::Garble&) -> Result<void> { return rift::fail(Code::unsupported, "TCP hides such packets"); },
+          [&](const fault::Garble&) -> Result<void> {
+            return rift::fail(Code::unsupported, "TCP hides duplicated and reordered packets");
+          },
           [&](const fault::Reset& f) -> Result<void> {
             for (const fault::Link& link : f.links) begun.done += TRY(network.reset(LinkId{link.from, link.to}));
             return {};
@@ -378,7 +380,7 @@ Result<void> LiveStage::change_members(const fault::ChangeMembers& change, const
       (void)nodes.kill(change.node);  // it may be dead already; if it still runs, the start fails
       std::error_code error;
       std::filesystem::remove_all(cluster::node_folder(cluster_->plan(), change.node) + "/data", error);
-      if (error) return rift::fail(Code::io, "cannot empty the disk: " + error.message());
+      if (error) return rift::fail(Code::io, "cannot empty the data directory: " + error.message());
       TRY(nodes.start(change.node));
       TRY(members.replace(change.node, endpoints_.at(change.node), admin::OnLoss::accept));
       return {};
@@ -397,7 +399,7 @@ Result<experiment::Effect> LiveStage::end(experiment::FaultId id) {
     effect.proofs.push_back({.what = what, .count = count});
   };
   const auto shaped = [&](const fault::Links& links, auto clear) -> Result<void> {
-    proven("messages that were late", slowed(links) - begun.before);
+    proven("delayed messages", slowed(links) - begun.before);
     for (const fault::Link& link : links) TRY(clear(LinkId{link.from, link.to}));
     return {};
   };
@@ -453,9 +455,9 @@ Result<experiment::Effect> LiveStage::end(experiment::FaultId id) {
           [&](const fault::Disk& f) -> Result<void> {
             for (const NodeId node : f.nodes) TRY(nodes.disturb_disk(node, {}));
             start_again(fault::stopped_by(f));
-            return proven("troubled disks", begun.done), Result<void>();
+            return proven("disk faults", begun.done), Result<void>();
           },
-          [&](const fault::ChangeMembers&) -> Result<void> { return finished("changes of members"), Result<void>(); }},
+          [&](const fault::ChangeMembers&) -> Result<void> { return finished("membership changes"), Result<void>(); }},
       begun.fault);
   if (!ended) return tl::unexpected(ended.error());
   TRY(renew_others());
@@ -524,8 +526,7 @@ Result<std::vector<ConcurrentLoss>> LiveStage::ledger_of(NodeId node, const std:
 std::string LiveStage::excuse() {
   const double share = cpu_wait_.worst_share();
   if (share <= waited_share_max) return {};
-  return fmt::format("a thread of the nodes waited for a free core {:.0f} % of the time: this machine was busy",
-                     share * 100);
+  return fmt::format("a node's thread waited for a free core {:.0f} % of the time: this machine was busy", share * 100);
 }
 
 Result<experiment::RedisState> LiveStage::redis_state() {

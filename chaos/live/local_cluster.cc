@@ -70,7 +70,7 @@ Result<std::unique_ptr<LocalCluster>> LocalCluster::up(LocalClusterOptions optio
       [cluster = result.get()](const std::string& line) { return cluster->handle(line); },
       result->lock_->is_shared() ? 0660 : 0600));
   result->supervisor_->guard_folder([dir = result->dir_, on_down = options.on_down](const std::string& why) {
-    std::fputs(fmt::format("{}: the cluster that ran in {} ends\n", why, dir).c_str(), stderr);
+    std::fputs(fmt::format("{}: stopping the cluster in {}\n", why, dir).c_str(), stderr);
     if (on_down) on_down();
   });
   return result;

@@ -119,8 +119,8 @@ Result<void> Network::check(NodeId node) const {
     return {};
   return rift::fail(
       Code::invalid,
-      fmt::format("{} has no links here that could be cut or slowed: it is no node of this cluster, or was "
-                  "added later; then pause its process instead: kill -STOP PID",
+      fmt::format("cannot cut or slow the links of {}: it is not a node of this cluster, or was added after the "
+                  "cluster started; to isolate an added node, pause its process with kill -STOP PID",
                   rift::to_string(node)));
 }
 
@@ -138,7 +138,7 @@ Result<void> Network::check(LinkId link) const {
 Result<void> Network::limit(LinkId link, std::uint64_t bytes_per_second) {
   TRY(check(link));
   if (bytes_per_second != 0 && bytes_per_second < rate_min) {
-    return rift::fail(Code::invalid, "a limit is at least 0.01 Mbit/s; 0 takes it away");
+    return rift::fail(Code::invalid, "the limit must be at least 0.01 Mbit/s, or 0 to remove it");
   }
   const Lock lock(mutex_);
   rates_[link] = bytes_per_second;
@@ -148,7 +148,7 @@ Result<void> Network::limit(LinkId link, std::uint64_t bytes_per_second) {
 Result<void> Network::delay(LinkId link, Duration delay, Duration jitter) {
   TRY(check(link));
   if (std::min(delay, jitter) < Duration::zero() || std::max(delay, jitter) > delay_max) {
-    return rift::fail(Code::invalid, "a delay lies between 0 and 60 s, and so does its jitter");
+    return rift::fail(Code::invalid, "delay and jitter must be between 0 and 60 s");
   }
   const Lock lock(mutex_);
   LinkQuality& quality = qualities_[link];
@@ -160,7 +160,8 @@ Result<void> Network::delay(LinkId link, Duration delay, Duration jitter) {
 Result<void> Network::lose(LinkId link, double share) {
   TRY(check(link));
   if (!(share >= 0 && share < 1)) {  // also refuses NaN
-    return rift::fail(Code::invalid, "the share of lost packets is at least 0 and below 1; to lose all, cut the link");
+    return rift::fail(Code::invalid,
+                      "the packet loss rate must be at least 0 and below 1; to drop all packets, cut the link");
   }
   const Lock lock(mutex_);
   qualities_[link].loss = share;
@@ -267,7 +268,7 @@ Result<NodeId> parse_node(const std::string& text) {
   std::uint32_t number = 0;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
   if (error != std::errc() || end != digits.data() + digits.size() || number == 0) {
-    return rift::fail(Code::invalid, fmt::format("'{}' is no node; nodes are called n1, n2, ...", text));
+    return rift::fail(Code::invalid, fmt::format("'{}' is not a node name; use n1, n2, ...", text));
   }
   return NodeId(number);
 }

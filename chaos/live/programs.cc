@@ -77,7 +77,7 @@ Result<void> Programs::start(const std::string& command, const std::map<NodeId, 
                              const std::string& keyspace) {
   std::error_code error;
   std::filesystem::create_directories(folder_, error);
-  if (error) return rift::fail(Code::io, fmt::format("cannot make {}: {}", folder_, error.message()));
+  if (error) return rift::fail(Code::io, fmt::format("cannot create {}: {}", folder_, error.message()));
   for (const auto& [node, endpoint] : endpoints) {
     std::string words = command;
     replace_all(words, "{endpoint}", endpoint);
@@ -141,7 +141,7 @@ Result<std::vector<history::History>> Programs::stop() {
   std::move(printed.begin(), printed.end(), std::back_inserter(histories));
   std::erase_if(histories, [](const history::History& history) { return history.operations.empty(); });
   if (histories.empty() && !running_.empty())
-    return rift::fail(Code::invalid, fmt::format("the programs recorded nothing; what they printed is in {}",
+    return rift::fail(Code::invalid, fmt::format("the programs recorded no operations; their output is in {}",
                                                  running_.front().path + ".out and .err"));
   running_.clear();
   return histories;

@@ -74,7 +74,7 @@ Result<void> RealRedis::launch(const Options& options) {
   std::error_code error;
   std::filesystem::create_directories(dir_, error);
   if (!error) std::filesystem::create_symlink(options.program, program, error);
-  if (error) return rift::fail(Code::io, fmt::format("cannot make {}: {}", program, error.message()));
+  if (error) return rift::fail(Code::io, fmt::format("cannot create {}: {}", program, error.message()));
   std::vector<unsigned> ports = cluster::free_ports(options.nodes.size());
   if (ports.size() < options.nodes.size()) return rift::fail(Code::io, "too few free ports on 127.0.0.1");
   for (const NodeId node : options.nodes) {
@@ -106,8 +106,8 @@ Result<void> RealRedis::await(NodeId node, const std::function<bool()>& is_ready
   const auto deadline = std::chrono::steady_clock::now() + start_limit;
   while (!is_ready()) {
     if (!servers_.at(node).process.is_running() || std::chrono::steady_clock::now() > deadline)
-      return rift::fail(Code::not_ready, fmt::format("the Redis server beside {0} did not start: see {1}/{0}.log",
-                                                     to_string(node), dir_));
+      return rift::fail(Code::not_ready,
+                        fmt::format("the Redis server for {0} did not start: see {1}/{0}.log", to_string(node), dir_));
     std::this_thread::sleep_for(look_again);
   }
   return {};

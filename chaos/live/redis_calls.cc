@@ -161,7 +161,7 @@ class Pool final : public RedisCalls {
     auto socket = sockets.begin();
     for (PooledConnection& one : connections_) {
       if ((socket++)->revents != 0) one.serve();
-      if (one.deadline() <= SteadyClock::now()) one.close(Code::timeout, "no reply in time");
+      if (one.deadline() <= SteadyClock::now()) one.close(Code::timeout, "timed out waiting for the Redis reply");
     }
   }
 

@@ -123,7 +123,7 @@ json do_delay(Network& network, const json& request) {
   if (!link) return failure(link.error());
   const auto delay = milliseconds_in(request, "ms", -1);
   const auto jitter = milliseconds_in(request, "jitter_ms", 0);
-  if (!delay || !jitter) return failure({Code::invalid, "a delay lies between 0 and 60 s"});
+  if (!delay || !jitter) return failure({Code::invalid, "the delay must be between 0 and 60 s"});
   return outcome(network.delay(*link, *delay, *jitter));
 }
 
@@ -144,7 +144,7 @@ json do_limit(Network& network, const json& request) {
   if (!link) return failure(link.error());
   const double mbit = request.value("mbit", -1.0);
   if (!(mbit >= 0 && mbit <= mbit_max)) {
-    return failure({Code::invalid, fmt::format("a limit lies between 0 and {:.0f} Mbit/s", mbit_max)});
+    return failure({Code::invalid, fmt::format("the limit must be between 0 and {:.0f} Mbit/s", mbit_max)});
   }
   // Rounds a tiny limit up to 1, because 0 means that there is no limit.
   const auto rate = static_cast<std::uint64_t>(mbit * bytes_per_mbit);
@@ -161,20 +161,20 @@ json do_show(const Network& network) {
 json do_clock(cluster::Supervisor& supervisor, NodeId node, const json& request) {
   const double milliseconds = request.value("ms", 0.0);
   if (!(std::abs(milliseconds) <= clock_offset_max_ms))
-    return failure({Code::invalid, "a clock can be wrong by a year at most"});
+    return failure({Code::invalid, "the clock offset must not exceed one year"});
   return outcome(supervisor.set_clock_offset(node, std::chrono::milliseconds(static_cast<std::int64_t>(milliseconds))));
 }
 
 json do_disk(cluster::Supervisor& supervisor, NodeId node, const json& request) {
   const std::string trouble = request.value("trouble", "");
   const auto delay = milliseconds_in(request, "ms", 500);
-  if (!delay) return failure({Code::invalid, "a sync takes 1000 s at most"});
+  if (!delay) return failure({Code::invalid, "the sync delay must be between 0 and 1000 s"});
   env::DiskFault fault;
   fault.is_full = trouble == "full";
   fault.do_syncs_fail = trouble == "failing sync";
   if (trouble == "slow") fault.sync_delay = *delay;
   if (!fault.is_full && !fault.do_syncs_fail && trouble != "slow" && trouble != "none")
-    return failure({Code::invalid, "the trouble of a disk is full, slow, failing sync, or none"});
+    return failure({Code::invalid, "'trouble' must be full, slow, failing sync or none"});
   return outcome(supervisor.disturb_disk(node, fault));
 }
 
@@ -198,7 +198,8 @@ json answer_for_node(const std::string& verb, const json& request, cluster::Supe
 
 Answered answer_request(const std::string& line, cluster::Supervisor& supervisor, Network& network) {
   const json request = json::parse(line, nullptr, false);
-  if (!request.is_object()) return {.line = line_of(failure({Code::invalid, "a request is one JSON object per line"}))};
+  if (!request.is_object())
+    return {.line = line_of(failure({Code::invalid, "each request must be one JSON object on one line"}))};
   try {
     const std::string verb = request.value("do", "");
     if (verb == "status") return {.line = line_of(status(supervisor, network))};

@@ -17,17 +17,18 @@ Result<void> LoadOptions::validate() const {
   if (nodes.empty()) return fail(Code::invalid, "a load needs nodes");
   if (keyspaces.empty()) return fail(Code::invalid, "a load needs keyspaces");
   if (clients_per_node > clients_max || roaming_clients > clients_max || clients_per_node + roaming_clients == 0)
-    return fail(Code::invalid, "a load has 1 to 1000 clients for each node");
+    return fail(Code::invalid, "a load must have 1 to 1000 clients per node");
   if (period <= Duration::zero() || length <= Duration::zero())
     return fail(Code::invalid, "period and length must be positive");
   for (const Clients& clients : keyspaces) {
     if (!can_run_on(workload, clients.mode, clients.merge))
       return fail(Code::invalid,
                   "the keyspace " + clients.keyspace + " cannot run " + std::string(to_string(workload)));
-    if (clients.keys == 0 || clients.keys > keys_max) return fail(Code::invalid, "keys lie between 1 and 1000000");
+    if (clients.keys == 0 || clients.keys > keys_max)
+      return fail(Code::invalid, "'keys' must be between 1 and 1000000");
     if (clients.timeout <= Duration::zero()) return fail(Code::invalid, "the timeout must be positive");
     if (!is_share(clients.write_share) || !is_share(clients.cas_share) || !is_share(clients.new_key_share))
-      return fail(Code::invalid, "a share lies between 0 and 1");
+      return fail(Code::invalid, "a share must be between 0 and 1");
     if (clients.new_key_period < Duration::zero()) return fail(Code::invalid, "new_key_period is negative");
   }
   return {};
@@ -92,7 +93,7 @@ void Load::start(Worker& worker, Time scheduled, Time now) {
   if (worker.open == open_max) {
     action->record.outcome = Outcome::not_done;
     action->record.code = Code::overloaded;
-    action->record.error = "too many operations of this client are open";
+    action->record.error = "this client has too many operations in flight";
     recorder_.end(ticket, action->record, now);
     return;
   }

@@ -17,15 +17,15 @@ struct Entry {
 };
 constexpr Entry entries[] = {
     {Workload::reg, "register", "clients read and write values"},
-    {Workload::cas, "cas", "clients replace a value only if it is the one they saw (cp)"},
+    {Workload::cas, "cas", "clients update values with compare-and-set (cp)"},
     {Workload::cart, "cart", "clients add items to carts"},
     {Workload::append, "append", "clients append to lists"},
-    {Workload::counter, "counter", "clients add one to a counter"},
+    {Workload::counter, "counter", "clients increment counters"},
     {Workload::stock, "stock", "clients buy the last item"},
     {Workload::wallet, "wallet", "clients transfer money between accounts"},
-    {Workload::lock, "lock", "clients take a lock, hold it for a moment and let it go"},
-    {Workload::session, "session", "clients write keys with a time to live and look for them"},
-    {Workload::deletion, "delete", "clients write keys, delete them and look whether they return"},
+    {Workload::lock, "lock", "clients acquire a lock, hold it briefly and release it"},
+    {Workload::session, "session", "clients write keys with a TTL and read them back"},
+    {Workload::deletion, "delete", "clients write keys, delete them and check whether they reappear"},
 };
 
 }  // namespace

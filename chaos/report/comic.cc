@@ -63,8 +63,8 @@ class Artist {
     } else {
       comic.title = {
           .place = printable(thing(one.read->key), 60),
-          .thing = "an old value",
-          .rest = fmt::format(" was read {} after a newer one had been confirmed", in_seconds(one.read->age))};
+          .thing = "a stale value",
+          .rest = fmt::format(" was read {} after a newer one had been acknowledged", in_seconds(one.read->age))};
       comic.panels = draw_read(*one.read);
     }
     std::stable_sort(comic.panels.begin(), comic.panels.end(),
@@ -78,13 +78,13 @@ class Artist {
     std::vector<Panel> panels{
         {.picture = Picture::write,
          .at = loss.by->ended,
-         .text = fmt::format("{} adds {} to {} and is told at {} that it is stored.", client_of(*loss.by), item, place,
+         .text = fmt::format("{} adds {} to {}. The write is acknowledged at {}.", client_of(*loss.by), item, place,
                              moment(loss.by->ended)),
          .node = loss.by->node,
          .label = '+' + item},
         {.picture = Picture::overwrite,
          .at = std::max(loss.over->ended, loss.by->ended),
-         .text = fmt::format("{} adds {} at {}. It had read {} without {}, and writes it back that way.",
+         .text = fmt::format("{} adds {} at {}. It had read {} without {}, so its write drops that item.",
                              client_of(*loss.over), name_in(loss.over->value, loss.over->kind),
                              moment(loss.over->ended), place, item),
          .node = loss.over->node,
@@ -104,7 +104,7 @@ class Artist {
           op->kind == check::Kind::read && op->outcome == Outcome::done && op->value && op->invoke > loss.over->ended;
       if (has_looked && op->key == loss.key && !check::has_element(*op->value, loss.value)) last = &*op;
     }
-    std::string text = fmt::format("At the end no copy of {} has {}.", place, item);
+    std::string text = fmt::format("At the end, no replica of {} contains {}.", place, item);
     if (last == nullptr) return text;
     std::vector<std::string> items;
     for (const std::string_view element : check::elements_of(*last->value))
@@ -114,7 +114,7 @@ class Artist {
       items.resize(items_told_max - 1);
       items.push_back(fmt::format("{} more", more));
     }
-    return text + fmt::format(" The last client to look found {}.", items.empty() ? "nothing" : listed(items));
+    return text + fmt::format(" The last read returned {}.", items.empty() ? "nothing" : listed(items));
   }
 
   std::vector<Panel> draw_register(const Loss& loss) const {
@@ -126,7 +126,7 @@ class Artist {
     std::vector<Panel> panels{
         {.picture = Picture::write,
          .at = loss.by->ended,
-         .text = fmt::format("{} writes {} to {} and is told at {} that it is stored.", client_of(*loss.by), value, key,
+         .text = fmt::format("{} writes {} to {}. The write is acknowledged at {}.", client_of(*loss.by), value, key,
                              moment(loss.by->ended)),
          .node = loss.by->node,
          .label = value},
@@ -139,11 +139,12 @@ class Artist {
          .label = winner,
          .gone = value}};
     add_fault(panels, loss.by->began, std::max(loss.over->ended, loss.by->ended));
-    panels.push_back({.picture = Picture::end,
-                      .at = Time::max(),
-                      .text = fmt::format("Only one can stay. The copies keep {}, and {} is gone.", winner, value),
-                      .label = winner,
-                      .gone = value});
+    panels.push_back(
+        {.picture = Picture::end,
+         .at = Time::max(),
+         .text = fmt::format("Only one write can win. The replicas keep {}, and {} is lost.", winner, value),
+         .label = winner,
+         .gone = value});
     return panels;
   }
 
@@ -153,7 +154,7 @@ class Artist {
     std::vector<Panel> panels{
         {.picture = Picture::write,
          .at = old.newer.ended,
-         .text = fmt::format("{} {} and is told at {} that it is stored.", client_of(old.newer),
+         .text = fmt::format("{} {}. The write is acknowledged at {}.", client_of(old.newer),
                              old.newer.is_absent ? "deletes " + key : fmt::format("writes {} to {}", value, key),
                              moment(old.newer.ended)),
          .node = old.newer.node,
@@ -161,7 +162,7 @@ class Artist {
         {.picture = Picture::read,
          .at = old.read.began,
          .text =
-             fmt::format("{} later, {} reads {} and finds {}.", in_seconds(old.age), client_of(old.read), key, found),
+             fmt::format("{} later, {} reads {} and gets {}.", in_seconds(old.age), client_of(old.read), key, found),
          .node = old.read.node,
          .label = found}};
     add_fault(panels, old.newer.began, old.read.ended);
@@ -180,7 +181,7 @@ class Artist {
     Panel panel{.picture = Picture::fault, .at = found->begin, .groups = groups_of(*found)};
     panel.text = fmt::format("At {}: {}.", moment(found->begin), tell(*found));
     if (is_cut(*found) && panel.groups.size() == 2 && !is_one_way(*found))
-      panel.text = fmt::format("From {} on, {} cannot reach {}.", moment(found->begin), listed(panel.groups[0]),
+      panel.text = fmt::format("Starting at {}, {} cannot reach {}.", moment(found->begin), listed(panel.groups[0]),
                                listed(panel.groups[1]));
     panels.push_back(std::move(panel));
   }

@@ -123,9 +123,9 @@ std::string client_of(const Deed& deed) { return to_string(deed.node) + "'s clie
 
 Headline headline(const Loss& loss) {
   Headline told{.place = printable(thing(loss.key), 60), .thing = name_of(loss), .rest = {}};
-  if (loss.by) told.rest += fmt::format(", confirmed to {} at {},", client_of(*loss.by), moment(loss.by->ended));
+  if (loss.by) told.rest += fmt::format(", acknowledged to {} at {},", client_of(*loss.by), moment(loss.by->ended));
   told.rest += " is missing";
-  if (loss.over) told.rest += fmt::format(": {} had not seen it", client_of(*loss.over));
+  if (loss.over) told.rest += fmt::format(": {} overwrote it without having seen it", client_of(*loss.over));
   return told;
 }
 

@@ -48,7 +48,7 @@ Words words_of(const fault::Cut& cut) {
   const auto words = [](std::string sentence) { return Words{std::move(sentence), "cut", "cuts"}; };
   const auto& groups = cut.groups;
   if (cut.is_one_way && groups.size() == 2)
-    return words(fmt::format("nothing that {} sent reached {}", people(groups[0]), people(groups[1])));
+    return words(fmt::format("messages from {} did not reach {}", people(groups[0]), people(groups[1])));
   for (std::size_t i = 0; i < groups.size() && groups.size() == 2; ++i) {
     if (groups[i] == fault::Nodes{NodeId()}) return words("the clients could not reach " + people(groups[1 - i]));
   }
@@ -56,27 +56,27 @@ Words words_of(const fault::Cut& cut) {
 }
 Words words_of(const fault::Delay& f) {
   const bool has_jitter = f.jitter != Duration::zero();
-  return {fmt::format("messages on {} were {:.0f} ms late{}", fault::describe(f.links), to_milliseconds(f.delay),
-                      has_jitter ? fmt::format(", give or take {:.0f}", to_milliseconds(f.jitter)) : ""),
-          "slow line", "slow lines"};
+  return {fmt::format("messages on {} were delayed by {:.0f} ms{}", fault::describe(f.links), to_milliseconds(f.delay),
+                      has_jitter ? fmt::format(" with {:.0f} ms of jitter", to_milliseconds(f.jitter)) : ""),
+          "slow link", "slow links"};
 }
 Words words_of(const fault::Loss& f) {
-  return {fmt::format("the network lost {:g} % of the packets of {}", f.share * 100, fault::describe(f.links)),
-          "lossy line", "lossy lines"};
+  return {fmt::format("the network dropped {:g} % of the packets on {}", f.share * 100, fault::describe(f.links)),
+          "lossy link", "lossy links"};
 }
 Words words_of(const fault::Limit& f) {
   const double kilobits = static_cast<double>(f.bytes_per_second) / 125;
-  return {fmt::format("{} carried at most {:g} kbit/s", fault::describe(f.links), kilobits), "narrow line",
-          "narrow lines"};
+  return {fmt::format("the bandwidth of {} was limited to {:g} kbit/s", fault::describe(f.links), kilobits),
+          "bandwidth limit", "bandwidth limits"};
 }
 Words words_of(const fault::Garble& f) {
   return {fmt::format("the network delivered {:g} % of the messages twice and {:g} % out of order", f.repeat * 100,
                       f.reorder * 100),
-          "spell of garbled messages", "spells of garbled messages"};
+          "period of duplicated or reordered messages", "periods of duplicated or reordered messages"};
 }
 Words words_of(const fault::Reset& f) {
-  return {fmt::format("the connections of {} were reset", fault::describe(f.links)), "reset of connections",
-          "resets of connections"};
+  return {fmt::format("the connections of {} were reset", fault::describe(f.links)), "connection reset",
+          "connection resets"};
 }
 Words words_of(const fault::Kill& f) {
   return {fmt::format("{} {} killed", people(f.nodes), was(f.nodes)), "kill", "kills"};
@@ -91,12 +91,12 @@ Words words_of(const fault::Restart& f) {
 Words words_of(const fault::StepClock& f) {
   return {fmt::format("the clock{} of {} {} {:g} s {}", f.nodes.size() > 1 ? "s" : "", people(f.nodes), was(f.nodes),
                       std::abs(to_seconds(f.by)), f.by.count() < 0 ? "behind" : "ahead"),
-          "wrong clock", "wrong clocks"};
+          "clock jump", "clock jumps"};
 }
 Words words_of(const fault::Disk& f) {
   const bool is_state = f.trouble == fault::DiskTrouble::full || f.trouble == fault::DiskTrouble::slow;
   return {fmt::format("the disk of {} {} {}", people(f.nodes), is_state ? "was" : "had a", to_string(f.trouble)),
-          "bad disk", "bad disks"};
+          "disk fault", "disk faults"};
 }
 Words words_of(const fault::ChangeMembers& f) {
   if (f.move == fault::MemberMove::add) return {"a new node joined the cluster", "new node", "new nodes"};
@@ -178,12 +178,12 @@ std::string proof_of(const Struck& struck) {
     std::uint64_t bytes = 0, proven = 0;
     for (const check::LinkProof& link : struck.effect.links)
       bytes += link.bytes_held, proven += link.proof() > 0 ? 1 : 0;
-    parts.push_back(fmt::format("{} of {} links held back traffic{}", proven, struck.effect.links.size(),
+    parts.push_back(fmt::format("{} of {} links blocked traffic{}", proven, struck.effect.links.size(),
                                 bytes == 0 ? "" : fmt::format(" ({} bytes)", grouped(bytes))));
   }
   for (const check::FaultProof& proof : struck.effect.proofs)
     parts.push_back(fmt::format("{}: {}", printable(proof.what), grouped(proof.count)));
-  return parts.empty() ? "nothing was counted" : listed(parts);
+  return parts.empty() ? "no effect was measured" : listed(parts);
 }
 
 std::string length_of(const Struck& struck, Time end_of_run) {

@@ -11,12 +11,12 @@ namespace rift::chaos::report {
 namespace {
 
 std::string_view motto(const check::Row& row) {
-  if (row.is_real_redis) return "the primary answers first, and copies later";
+  if (row.is_real_redis) return "one primary, asynchronous replication";
   switch (row.mode) {
     case Mode::cp:
-      return "rather no answer than a wrong one";
+      return "prefers consistency to availability";
     case Mode::ap:
-      return "always an answer, perhaps an old one";
+      return "prefers availability; reads may be stale";
   }
   return "";
 }
@@ -53,7 +53,7 @@ std::string links_html(const Story& story) {
   }
   if (all == 0) return "";
   return details_html("Cut links",
-                      table_html("Cut links", {"from", "cut at", "bytes held back", "connections held back"}, rows) +
+                      table_html("Cut links", {"from", "cut at", "bytes blocked", "connections blocked"}, rows) +
                           more_html(rows_max, all));
 }
 
@@ -66,19 +66,19 @@ std::string topology(const Story& story) {
   std::string keys;
   if (!timeline.majority.empty())
     keys += key(svg(12, 12, node_svg(6, 6, 5, check::Side::majority, "")),
-                fmt::format("{}, {}", story.was_split() ? "majority" : "not hit",
+                fmt::format("{}, {}", story.was_split() ? "majority" : "unaffected",
                             counted(timeline.majority.size(), "node", "nodes")));
   if (!timeline.minority.empty())
     keys += key(svg(12, 12, node_svg(6, 6, 5, check::Side::minority, "")),
-                fmt::format("{}, {}", story.was_split() ? "minority" : "hit by a fault",
+                fmt::format("{}, {}", story.was_split() ? "minority" : "affected by a fault",
                             counted(timeline.minority.size(), "node", "nodes")));
   const std::string links = links_html(story);
   if (!links.empty()) keys += key(svg(26, 8, "<line x1='0' y1='4' x2='26' y2='4' class='cut'/>"), "cut");
   if (!story.leaders.empty())
     keys += key(svg(16, 12, crown_svg(1, 11, 13, false, "")), "leader") +
             key(svg(16, 12, crown_svg(1, 11, 13, true, "")), "leader before the fault");
-  return "<section class='card'><h2>Who could talk to whom</h2>" + topology_svg(story) + "<p class='key'>" + keys +
-         "</p>" + links + "</section>";
+  return "<section class='card'><h2>Network topology</h2>" + topology_svg(story) + "<p class='key'>" + keys + "</p>" +
+         links + "</section>";
 }
 
 // The share of answers in a few equal spans of time.
@@ -102,24 +102,19 @@ std::string strips_table(const Story& story) {
       rows += row_html(cells);
     }
   }
-  return details_html("Values", table_html("Share of answered requests", heads, rows));
+  return details_html("Values", table_html("Share of requests served", heads, rows));
 }
 
 // The text "250 ms" repeats check::strip_step.
 std::string strips(const Story& story) {
-  return "<section class='card'><h2>Which requests were answered</h2><div class='wide strips' role='group' "
-         "tabindex='0' "
-         "aria-label='Answers over time'>" +
+  return "<section class='card'><h2>Availability by node</h2><div class='wide strips' role='group' tabindex='0' "
+         "aria-label='Requests served over time'>" +
          strips_svg(story) +
          "</div><p class='key'><span><svg width='14' height='11' aria-hidden='true'><rect width='14' height='11' "
-         "class='ok'/></svg>answered</span>"
-         "<span><svg width='14' height='11' aria-hidden='true'><rect width='14' height='11' class='no'/></svg>refused "
-         "or no "
-         "answer</span>"
-         "<span><svg width='14' height='11' aria-hidden='true'><rect width='14' height='11' "
-         "class='old'/></svg>answered with an "
-         "old value (stale read)</span>"
-         "<span>one bar: what clients asked of that node in 250 ms, or longer in a long run</span></p>" +
+         "class='ok'/></svg>served</span><span><svg width='14' height='11' aria-hidden='true'><rect width='14' "
+         "height='11' class='no'/></svg>refused or no response</span><span><svg width='14' height='11' "
+         "aria-hidden='true'><rect width='14' height='11' class='old'/></svg>stale read</span><span>one bar: the "
+         "requests to that node in 250 ms (a longer interval in long runs)</span></p>" +
          strips_table(story) + "</section>";
 }
 

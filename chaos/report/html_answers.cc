@@ -38,7 +38,7 @@ std::string promise_html(const Promise& promise) {
                                : promise.seen == Seen::broken ? (promise.is_made ? "bad" : "note")
                                                               : "warn";
   return fmt::format("<span class='{}'>{} {}</span> <small>{}{}{}</small>", css, sign, to_string(promise.seen),
-                     promise.is_made ? "promised" : "not promised", promise.why.empty() ? "" : "; ",
+                     promise.is_made ? "guaranteed" : "not guaranteed", promise.why.empty() ? "" : "; ",
                      escaped(promise.why));
 }
 
@@ -50,9 +50,7 @@ std::string proof_cell(const check::Row& row) {
         std::all_of(row.proofs.begin(), row.proofs.end(), [](const check::FaultProof& one) { return one.count > 0; });
     return row.proofs.empty() ? "no fault" : is_proven ? "yes" : "no";
   }
-  const auto proven =
-      std::count_if(row.links.begin(), row.links.end(), [](const check::LinkProof& link) { return link.proof() > 0; });
-  return fmt::format("{} of {} links <small>held traffic</small>", proven, row.links.size());
+  return blocking_links(row) + " links <small>blocked traffic</small>";
 }
 
 std::string stale_cell(const check::Measured& m) {
@@ -93,7 +91,7 @@ std::string objects_html(const Story& story) {
     content += fmt::format("<h3>{}</h3>", keyspace_html(row));
     for (const BrokenKind& kind : kinds) content += kind_html(kind);
   }
-  return content.empty() ? "" : section_html("What broke: carts, counters, locks and others", content);
+  return content.empty() ? "" : section_html("Anomalies in carts, counters, locks and other objects", content);
 }
 
 std::string promises_html(const Story& story) {
@@ -106,7 +104,7 @@ std::string promises_html(const Story& story) {
     for (const Promises& promises : story.promises) cells.push_back(promise_html(promises[i]));
     rows += row_html(cells);
   }
-  return section_html("What was promised, and what was seen",
+  return section_html("Guarantees and observed behaviour",
                       "<div class='promises'>" + table_html("Guarantees", heads, rows) + "</div>");
 }
 
@@ -117,18 +115,18 @@ std::string verdicts_html(const Story& story) {
   const Cells heads{"keyspace",
                     "verdict",
                     "linear-<br>izable",
-                    "majority<br>answered",
-                    "minority<br>answered",
+                    "majority<br>served",
+                    "minority<br>served",
                     "first success<br>after the fault",
                     "stale reads",
-                    "confirmed<br>writes lost",
-                    "copies equal<br>after the last fault",
-                    "proof of<br>the fault"};
+                    "acknowledged<br>writes lost",
+                    "replicas converged<br>after the last fault",
+                    "fault<br>took effect"};
   return section_html(
-      "Verdicts in figures",
+      "Verdicts and measurements",
       table_html("Verdicts", heads, rows) +
-          "<p class='more'>EXPECTED: the keyspace kept its promises, and what it does not promise was seen "
-          "to break. Answered: the share of requests while faults lasted, from 2.5 s after each change on.</p>");
+          "<p class='more'>EXPECTED: the keyspace kept its guarantees, and showed anomalies that its settings allow. "
+          "Served: the share of requests served during faults, excluding the first 2.5 s after each change.</p>");
 }
 
 }  // namespace rift::chaos::report

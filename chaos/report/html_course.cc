@@ -54,8 +54,7 @@ Curve curve_of(std::string name, const SidePace& side, Duration step, Measure me
 Chart latency_of(const Story& story, const std::string& keyspace, const Pace& pace, const SidePace& side) {
   return {.title = fmt::format("Latency of {}, {}", keyspace, side_name(story, side.side)),
           .unit = "ms",
-          .curves = {curve_of("half of the answers (p50)", side, pace.step,
-                              [](const PaceStep& s, double) { return s.p50; }),
+          .curves = {curve_of("median (p50)", side, pace.step, [](const PaceStep& s, double) { return s.p50; }),
                      curve_of("95 % (p95)", side, pace.step, [](const PaceStep& s, double) { return s.p95; }),
                      curve_of("99 % (p99)", side, pace.step, [](const PaceStep& s, double) { return s.p99; })},
           .step = pace.step,
@@ -63,7 +62,7 @@ Chart latency_of(const Story& story, const std::string& keyspace, const Pace& pa
 }
 
 Chart throughput_of(const Story& story, const std::string& keyspace, const Pace& pace) {
-  Chart chart{.title = "Throughput of " + keyspace, .unit = "answers a second", .step = pace.step};
+  Chart chart{.title = "Throughput of " + keyspace, .unit = "responses per second", .step = pace.step};
   for (const SidePace& side : pace.sides) {
     chart.curves.push_back(curve_of(
         side_name(story, side.side), side, pace.step,
@@ -82,7 +81,7 @@ std::string pace_html(const Story& story, std::size_t number) {
 }
 
 std::string staleness_html(const Story& story) {
-  Chart chart{.title = "Reads of old values", .unit = "reads a second"};
+  Chart chart{.title = "Stale reads", .unit = "reads per second"};
   for (std::size_t i = 0; i < story.paces.size() && chart.curves.size() < curves_max; ++i) {
     if (story.results.rows[i].measured.staleness.stale == 0) continue;
     Curve curve{.name = printable(story.strips[i].keyspace, 40), .values = {}};
@@ -102,9 +101,9 @@ std::string hints_html(const Story& story) {
       std::any_of(story.moments.begin(), story.moments.end(), [](const auto& one) { return one.hints > 0; });
   if (!has_any || story.paces.empty()) return "";
   Chart chart{
-      .title = "Writes that nodes have yet to be brought (hints)", .unit = "writes", .step = story.paces[0].step};
+      .title = "Pending hints (writes not yet delivered to a replica)", .unit = "writes", .step = story.paces[0].step};
   const Duration length = story.timeline.end - story.timeline.start;
-  Curve curve{.name = "hints, in all ap keyspaces", .values = {}};
+  Curve curve{.name = "pending hints of all ap keyspaces", .values = {}};
   curve.values.resize(static_cast<std::size_t>(length / chart.step) + 1);
   for (const experiment::Moment& one : story.moments) {
     const auto at = static_cast<std::size_t>(std::max(one.at - story.timeline.start, Duration()) / chart.step);
@@ -122,9 +121,9 @@ std::string agreement_html(const Story& story) {
     if (!m.has_digests) continue;
     text += fmt::format("<li>{}: {}</li>", escaped(row.keyspace, 64),
                         m.convergence.took
-                            ? "all copies were equal " + in_seconds(*m.convergence.took) + " after the last fault"
-                        : m.digests_equal ? std::string("all copies were equal at the end")
-                                          : std::string("the copies were not seen to agree"));
+                            ? "the replicas converged " + in_seconds(*m.convergence.took) + " after the last fault"
+                        : m.digests_equal ? std::string("the replicas had converged by the end")
+                                          : std::string("the replicas were not seen to converge"));
   }
   return text.empty() ? "" : "<ul>" + text + "</ul>";
 }
@@ -140,7 +139,7 @@ std::string leaders_html(const Story& story) {
   for (const check::Row& row : story.results.rows) {
     if (row.mode == Mode::cp && !row.is_real_redis)
       terms.push_back(
-          fmt::format("{} of {}", counted(row.terms_grown, "new term", "new terms"), escaped(row.keyspace, 64)));
+          fmt::format("{} in {}", counted(row.terms_grown, "new term", "new terms"), escaped(row.keyspace, 64)));
   }
   return fmt::format("<h3>Leaders</h3><p>{}.</p>",
                      terms.empty() ? "No cp keyspace" : listed(terms) + " since the first fault") +
@@ -155,7 +154,7 @@ std::string course_html(const Story& story) {
   const std::string costs = staleness_html(story) + hints_html(story);
   if (!costs.empty()) content += "<div class='charts'>" + costs + "</div>";
   if (content.empty()) return "";
-  return section_html("How fast, and how far apart", content + agreement_html(story) + leaders_html(story));
+  return section_html("Latency, throughput and convergence", content + agreement_html(story) + leaders_html(story));
 }
 
 }  // namespace rift::chaos::report

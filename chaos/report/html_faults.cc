@@ -19,13 +19,12 @@ std::string faults_html(const Story& story) {
     const experiment::Struck& one = story.struck[i];
     const std::string length = length_of(one, story.timeline.end);
     rows += has_struck(one) ? row_html({moment(one.begin), escaped(capitalized(tell(one))),
-                                        length.empty() ? "at once" : length, escaped(proof_of(one))})
+                                        length.empty() ? "instant" : length, escaped(proof_of(one))})
                             : row_html({moment(one.begin), fmt::format("<code>{}</code>", escaped(one.text)), "SKIPPED",
                                         escaped(one.skipped)});
   }
-  return section_html("The faults",
-                      table_html("Faults", {"at", "what", "how long", "proof that it had an effect"}, rows) +
-                          more_html(rows_max, story.struck.size()));
+  return section_html("Injected faults", table_html("Faults", {"at", "fault", "duration", "measured effect"}, rows) +
+                                             more_html(rows_max, story.struck.size()));
 }
 
 std::string source_html(const Story& story) {

@@ -11,7 +11,7 @@ namespace rift::chaos::report {
 namespace {
 
 constexpr std::size_t text_max = 60;  // bytes of a key or value in a table
-constexpr const char* nothing_missing = "Nothing that was confirmed is missing";
+constexpr const char* nothing_missing = "No acknowledged write was lost";
 
 std::string title_html(const Headline& title) {
   return fmt::format("{}: <em>{}</em>{}", escaped(title.place), escaped(title.thing), escaped(title.rest));
@@ -52,7 +52,7 @@ std::string elements_html(const Story& story) {
   if (rows.all == 0) return "";
   return details_html(
       fmt::format("All {}", counted(rows.all, "missing item", "missing items")),
-      table_html("Missing items", {"where", "keyspace", "item", "confirmed to", "written over by"}, rows.html) +
+      table_html("Missing items", {"where", "keyspace", "item", "acknowledged to", "overwritten by"}, rows.html) +
           more_html(rows.shown, rows.all));
 }
 
@@ -70,7 +70,8 @@ std::string registers_html(const Story& story) {
   if (rows.all == 0) return "";
   return details_html(
       fmt::format("All {}", counted(rows.all, "lost value", "lost values")),
-      table_html("Lost values", {"key", "keyspace", "lost", "confirmed to", "kept instead", "written by"}, rows.html) +
+      table_html("Lost values", {"key", "keyspace", "lost", "acknowledged to", "kept instead", "written by"},
+                 rows.html) +
           more_html(rows.shown, rows.all));
 }
 
@@ -87,9 +88,9 @@ std::string old_reads_html(const Story& story) {
   }
   if (rows.all == 0) return "";
   return details_html(
-      fmt::format("The worst of {}", counted(all, "read of an old value", "reads of old values")),
-      table_html("Reads of old values",
-                 {"key", "keyspace", "found", "read by", "newer value", "confirmed to", "out of date for"}, rows.html));
+      fmt::format("The worst of {}", counted(all, "stale read", "stale reads")),
+      table_html("Stale reads", {"key", "keyspace", "found", "read by", "newer value", "acknowledged to", "stale by"},
+                 rows.html));
 }
 
 // For a run in which no loss can be told as a comic.
@@ -100,16 +101,16 @@ std::string plain_headline(const Story& story) {
   for (const Costs& costs : story.costs) {
     if (costs.elements.empty()) continue;
     const Loss& first = costs.elements.front();
-    return fmt::format("{}: {} was confirmed, and is missing", escaped(thing(first.key), text_max),
+    return fmt::format("{}: {} was acknowledged, and is missing", escaped(thing(first.key), text_max),
                        escaped(name_of(first), text_max));
   }
-  if (!is_known) return "What was lost is not known";
+  if (!is_known) return "Lost writes could not be determined";
   const bool is_lost = std::any_of(rows.begin(), rows.end(), [](const check::Row& row) {
     return !row.measured.lost.lost.empty() || !row.measured.vanished.lost.empty() || row.measured.counters.lost > 0;
   });
   if (std::ranges::any_of(rows, [](const check::Row& row) { return !row.measured.zombies.lost.empty(); }))
-    return "Deleted keys came back";
-  return is_lost ? "Confirmed writes were lost" : nothing_missing;
+    return "Deleted keys reappeared";
+  return is_lost ? "Acknowledged writes were lost" : nothing_missing;
 }
 
 }  // namespace
@@ -125,8 +126,8 @@ std::string losses_html(const Story& story) {
   }
   content += elements_html(story) + registers_html(story) + old_reads_html(story);
   if (content.empty() && headline == nothing_missing)
-    content = "<p>Whatever a client was told is stored is there at the end, or a later write has replaced it.</p>";
-  return section_html("<small>What was lost</small> " + headline, content);
+    content = "<p>Every acknowledged write was either present at the end or replaced by a later write.</p>";
+  return section_html("<small>Data loss</small> " + headline, content);
 }
 
 }  // namespace rift::chaos::report

@@ -53,7 +53,7 @@ std::string proof_of(const std::vector<experiment::Struck>& struck) {
   }
   std::string text;
   if (connections > 0 || bytes > 0)
-    text = fmt::format("cut links held {} connections and {}", grouped(connections), size_text(bytes));
+    text = fmt::format("blocked {} connections and {}", grouped(connections), size_text(bytes));
   for (const auto& [what, count] : others)
     text += fmt::format("{}{}: {}", text.empty() ? "" : "; ", what, grouped(count));
   return text;
@@ -65,13 +65,13 @@ std::string cost_of(const check::Row& row) {
   const auto add = [&](std::uint64_t count, const char* what) {
     if (count > 0) parts.push_back(fmt::format("{} {}", grouped(count), what));
   };
-  if (m.majority.all.attempts > 0) parts.push_back(fmt::format("answered {}", percent(m.majority.all.ratio())));
-  if (m.minority.all.attempts > 0) parts.push_back(fmt::format("cut off {}", percent(m.minority.all.ratio())));
-  add(m.lost.lost.size(), "lost");
-  add(m.elements.lost.size(), "items lost");
-  add(m.staleness.stale, "stale");
-  add(m.objects.findings.size(), "objects broken");
-  add(row.sessions.broken(), "sessions went back");
+  if (m.majority.all.attempts > 0) parts.push_back(fmt::format("majority served {}", percent(m.majority.all.ratio())));
+  if (m.minority.all.attempts > 0) parts.push_back(fmt::format("minority served {}", percent(m.minority.all.ratio())));
+  add(m.lost.lost.size(), "lost writes");
+  add(m.elements.lost.size(), "lost items");
+  add(m.staleness.stale, "stale reads");
+  add(m.objects.findings.size(), "non-linearizable objects");
+  add(row.sessions.broken(), "session violations");
   std::string text;
   for (const std::string& part : parts) text += (text.empty() ? "" : ", ") + part;
   return text;
@@ -85,20 +85,20 @@ std::string matrix_html(const Matrix& matrix) {
   std::string lines;
   for (const MatrixLine& line : matrix.lines) lines += line_html(line);
   return fmt::format(
-      "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
-      "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">"
-      "<meta name=\"viewport\" content=\"width=device-width,initial-scale=1\"><title>RiftKV: the experiment "
-      "matrix</title>"
-      "<style>{}{}</style></head><body><main><h1>What each fault costs</h1>\n"
+      "<!doctype html>\n"
+      "<html lang=\"en\"><head><meta charset=\"utf-8\"><meta http-equiv=\"Content-Security-Policy\" "
+      "content=\"default-src 'none'; style-src 'unsafe-inline'\"><meta name=\"viewport\" "
+      "content=\"width=device-width,initial-scale=1\"><title>RiftKV: the experiment "
+      "matrix</title><style>{}{}</style></head><body><main><h1>Fault matrix results</h1>\n"
       "<p>{} {}: {}. Seed {}, {}.</p>\n"
-      "<div class=\"card wide\" tabindex=\"0\" role=\"region\" aria-label=\"All rows\"><table><thead><tr>"
-      "<th scope=\"col\">Row</th><th scope=\"col\">What happens</th><th scope=\"col\">Keyspace</th>"
-      "<th scope=\"col\">Verdict</th><th scope=\"col\">What clients saw</th>"
-      "<th scope=\"col\">Proof that the fault had an effect</th><th scope=\"col\">Time</th></tr></thead>\n"
+      "<div class=\"card wide\" tabindex=\"0\" role=\"region\" aria-label=\"All rows\"><table><thead><tr><th "
+      "scope=\"col\">Row</th><th scope=\"col\">Scenario</th><th scope=\"col\">Keyspace</th><th "
+      "scope=\"col\">Verdict</th><th scope=\"col\">Client impact</th><th scope=\"col\">Measured effect of the "
+      "fault</th><th scope=\"col\">Time</th></tr></thead>\n"
       "<tbody>{}</tbody></table></div>\n"
-      "<footer>Repeat it: <code>{}</code></footer></main></body></html>\n",
+      "<footer>To reproduce: <code>{}</code></footer></main></body></html>\n",
       html_style, matrix_style, matrix.lines.size(),
-      matrix.on == "sim" ? "lines, in the simulator" : "lines, on real processes", sums, matrix.seed,
+      matrix.on == "sim" ? "rows in the simulator" : "rows on real processes", sums, matrix.seed,
       escaped(matrix.machine), lines, escaped(matrix.command));
 }
 

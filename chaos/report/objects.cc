@@ -25,33 +25,34 @@ std::string tell(Model model, const Findings& findings) {
   };
   switch (model) {
     case Model::set:
-      return say("cart", "carts", "did not hold what clients had put in");
+      return say("cart", "carts", "did not match the items that clients had added");
     case Model::list:
-      return say("list", "lists", "did not hold what clients had appended");
+      return say("list", "lists", "did not match the elements that clients had appended");
     case Model::counter:
-      return say("counter", "counters", "counted wrong");
+      return say("counter", "counters", "returned wrong counts");
     case Model::stock:
-      return all_say(findings, "the last one was sold")
+      return all_say(findings, "the last item was sold")
                  ? say("item", "items", findings.size() == 1 ? "was sold more than once" : "were sold more than once")
-                 : say("item", "items", "had sales that cannot all be right");
+                 : say("item", "items", "had inconsistent sales");
     case Model::lock:
-      return all_say(findings, "two held it at once") ? say("lock", "locks", "had two holders at once")
-                                                      : say("lock", "locks", "did not keep the clients apart");
+      return all_say(findings, "two clients held the lock concurrently")
+                 ? say("lock", "locks", "had two concurrent holders")
+                 : say("lock", "locks", "violated mutual exclusion");
     case Model::wallet:
-      return say("wallet", "wallets", "lost money or gained some from nowhere");
+      return say("wallet", "wallets", "had a wrong total balance");
     case Model::expiring:
-      return say("key", "keys", "with a time to live vanished too early or stayed too long");
+      return say("key", "keys", "with a TTL expired too early or too late");
     case Model::reg:
     case Model::none:
       break;
   }
-  return say("key", "keys", "gave wrong answers");
+  return say("key", "keys", "returned inconsistent results");
 }
 
 // A keyspace that merges is judged by what it holds at the end. Earlier answers may lack writes.
 std::string tell_lagging(Model model, std::size_t keys) {
   return (model == Model::counter ? counted(keys, "counter", "counters") : counted(keys, "cart", "carts")) +
-         " gave incomplete answers meanwhile";
+         " returned stale results during the run";
 }
 
 }  // namespace

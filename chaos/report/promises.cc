@@ -32,15 +32,15 @@ Promise judge_order(const check::Measured& m) {
 }
 
 Promise judge_session(std::uint64_t broken, std::uint64_t judged) {
-  if (judged == 0) return {.seen = Seen::not_shown, .why = "no read could be judged"};
+  if (judged == 0) return {.seen = Seen::not_shown, .why = "no read could be checked"};
   return {.seen = broken == 0 ? Seen::held : Seen::broken,
           .why = broken == 0 ? counted(judged, "read", "reads")
                              : fmt::format("{} of {}", grouped(broken), counted(judged, "read", "reads"))};
 }
 
 Promise judge_agreement(const check::Measured& m) {
-  if (!m.has_digests) return {.seen = Seen::not_shown, .why = "not every copy could be read"};
-  if (!m.digests_equal) return {.seen = Seen::broken, .why = "the copies differ at the end"};
+  if (!m.has_digests) return {.seen = Seen::not_shown, .why = "not every replica could be read"};
+  if (!m.digests_equal) return {.seen = Seen::broken, .why = "the replicas differ at the end"};
   return {.seen = Seen::held,
           .why = m.convergence.took ? in_seconds(*m.convergence.took) + " after the last fault" : "at the end"};
 }
@@ -52,11 +52,11 @@ std::string_view name_of(Guarantee guarantee) {
     case Guarantee::linearizable:
       return "Linearizable";
     case Guarantee::no_reads_back:
-      return "Reads do not go back";
+      return "Monotonic reads";
     case Guarantee::own_writes:
       return "Read your writes";
     case Guarantee::eventual:
-      return "Eventually equal";
+      return "Eventual consistency";
   }
   return "";
 }
@@ -64,13 +64,13 @@ std::string_view name_of(Guarantee guarantee) {
 std::string_view meaning_of(Guarantee guarantee) {
   switch (guarantee) {
     case Guarantee::linearizable:
-      return "Every answer is right, as if there were one copy only.";
+      return "Operations behave as if they ran one at a time on a single replica, in real-time order.";
     case Guarantee::no_reads_back:
       return "A client never sees an older value than it has seen before.";
     case Guarantee::own_writes:
-      return "A client sees what it has written itself.";
+      return "A client always sees its own earlier writes.";
     case Guarantee::eventual:
-      return "When the faults are over, all copies become equal.";
+      return "All replicas converge after the faults end.";
   }
   return "";
 }
@@ -92,11 +92,11 @@ Promises judge_promises(const check::Row& row, const experiment::Experiment& exp
   const bool is_ordered = (row.mode == Mode::cp || (spec != nullptr && spec->atomic)) && row.must_be_linearizable;
 
   const Promise order = judge_order(row.measured);
-  Promise back{.why = "not judged"}, own = back;
+  Promise back{.why = "not checked"}, own = back;
   if (order.seen == Seen::held) {  // it includes both
-    back = own = {.seen = Seen::held, .why = "follows from the first"};
+    back = own = {.seen = Seen::held, .why = "implied by linearizability"};
   } else if (experiment.protocol == experiment::Protocol::redis) {
-    back.why = own.why = "not judged: Redis replies have no versions";
+    back.why = own.why = "not checked: Redis replies have no versions";
   } else if (row.mode == Mode::cp) {
     back = row.reads_back.empty() ? Promise{.seen = Seen::held} : Promise{.seen = Seen::broken, .why = "some reads"};
   } else {

@@ -27,9 +27,9 @@ std::string name_of(const Story& story, Side side) {
 
 std::string majority_of_cp(const Story& story, const check::SideAvailability& side) {
   const std::string name = name_of(story, Side::majority);
-  if (!side.first_success) return name + " served nothing";
-  if (*side.first_success < std::chrono::milliseconds(100)) return name + " went on answering";
-  return fmt::format("{} answered again after {}", name, in_seconds(*side.first_success));
+  if (!side.first_success) return name + " served no requests";
+  if (*side.first_success < std::chrono::milliseconds(100)) return name + " kept serving requests";
+  return fmt::format("{} resumed service after {}", name, in_seconds(*side.first_success));
 }
 
 std::string minority_of_cp(const Story& story, const check::SideAvailability& side) {
@@ -37,35 +37,33 @@ std::string minority_of_cp(const Story& story, const check::SideAvailability& si
   const check::OutcomeCounts& counts = side.outcomes;
   if (counts.total() == 0) return name + " got no requests";
   if (!story.was_split() && side.all.available > 0)
-    return fmt::format("{} answered {}", name, percent(side.all.ratio()));
+    return fmt::format("{} served {} of requests", name, percent(side.all.ratio()));
   if (story.was_split() && side.late_done > 0) {
-    return fmt::format("{} did {} of {} requests although it was cut off", name, grouped(side.late_done),
+    return fmt::format("{} served {} of {} requests although it was cut off", name, grouped(side.late_done),
                        grouped(counts.total()));
   }
   // A dead node refuses nothing: its clients find nobody.
   const auto is_death = [](const experiment::Struck& one) {
     return one.as<fault::Kill>() != nullptr || one.as<fault::PowerLoss>() != nullptr;
   };
-  if (std::any_of(story.struck.begin(), story.struck.end(), is_death)) return name + " served nothing";
+  if (std::any_of(story.struck.begin(), story.struck.end(), is_death)) return name + " served no requests";
   if (counts.not_done == counts.total())
     return fmt::format("{} refused all {} requests", name, grouped(counts.total()));
-  if (counts.not_done == 0)
-    return fmt::format("{} left all {} requests without an answer", name, grouped(counts.unknown));
-  return fmt::format("{} refused {} requests and left {} without an answer", name, grouped(counts.not_done),
+  if (counts.not_done == 0) return fmt::format("{} did not respond to {} requests", name, grouped(counts.unknown));
+  return fmt::format("{} refused {} requests and did not respond to {}", name, grouped(counts.not_done),
                      grouped(counts.unknown));
 }
 
 std::string sides_of_ap(const Story& story, const check::Measured& m) {
   // The grace period after the cut does not count (chaos/check/availability.h).
   if (m.majority.all.attempts == 0 || m.minority.all.attempts == 0)
-    return story.was_split() ? "the split was too short to count answers"
-                             : "the faults were too short to count answers";
+    return story.was_split() ? "the network partition was too short to measure availability"
+                             : "the faults were too short to measure availability";
   const double low = std::min(m.majority.all.ratio(), m.minority.all.ratio());
-  if (low >= 0.99) return (story.was_split() ? "both sides answered " : "all nodes answered ") + percent(low);
-  const auto share = [](const check::Tally& tally) {
-    return tally.available == 0 ? "nothing" : percent(tally.ratio());
-  };
-  return fmt::format("{} answered {}, {} {}", name_of(story, Side::majority), share(m.majority.all),
+  if (low >= 0.99)
+    return (story.was_split() ? "both sides served " : "all nodes served ") + percent(low) + " of requests";
+  const auto share = [](const check::Tally& tally) { return tally.available == 0 ? "0 %" : percent(tally.ratio()); };
+  return fmt::format("{} served {} of requests, {} {}", name_of(story, Side::majority), share(m.majority.all),
                      name_of(story, Side::minority), share(m.minority.all));
 }
 
@@ -77,44 +75,51 @@ std::string fates_of_all(const Pace& pace) {
     all.refused += side.during.refused;
     all.silent += side.during.silent;
   }
-  if (all.total() == 0) return "nothing was asked meanwhile";
-  if (all.answered == all.total()) return fmt::format("all {} requests were answered", grouped(all.total()));
+  if (all.total() == 0) return "no requests were sent in that time";
+  if (all.answered == all.total()) return fmt::format("all {} requests were served", grouped(all.total()));
   std::vector<std::string> rest;
   if (all.refused > 0) rest.push_back(grouped(all.refused) + (all.refused == 1 ? " was refused" : " were refused"));
-  if (all.silent > 0) rest.push_back(grouped(all.silent) + " got no answer");
-  return fmt::format("{} of {} requests were answered, {}", all.answered == 0 ? "none" : grouped(all.answered),
+  if (all.silent > 0) rest.push_back(grouped(all.silent) + " got no response");
+  return fmt::format("{} of {} requests were served, {}", all.answered == 0 ? "none" : grouped(all.answered),
                      grouped(all.total()), listed(rest));
 }
 
 std::string tell_stale(const check::StalenessReport& staleness) {
-  return fmt::format("{} returned an old value (worst: {} out of date)", counted(staleness.stale, "read", "reads"),
+  return fmt::format("{} stale (by up to {})", counted(staleness.stale, "read was", "reads were"),
                      in_seconds(staleness.worst));
+}
+
+// The total that the table shows, and how much of it went to registers.
+std::string tell_lost_writes(std::size_t total, std::size_t registers) {
+  const std::string text = counted(total, "acknowledged write was lost", "acknowledged writes were lost");
+  if (registers == 0 || registers == total) return text;
+  return fmt::format("{} ({} to plain values, {} to carts or other objects)", text, grouped(registers),
+                     grouped(total - registers));
 }
 
 // What clients had been told is stored, and is gone. Names one thing: people remember the milk, not
 // the number.
 std::vector<std::string> tell_lost(const check::Measured& m, const Costs* costs) {
   std::vector<std::string> parts;
+  const std::size_t registers = costs == nullptr ? 0 : costs->registers().size();
+  // `registers` also counts writes that vanished without an entry in a ledger.
+  const std::size_t writes = std::max(m.lost.lost.size(), registers);
+  if (writes > 0) parts.push_back(tell_lost_writes(writes, registers));
   if (const std::size_t count = m.elements.lost.size(); count > 0) {
     std::string example;
     if (costs != nullptr && !costs->elements.empty())
       example = fmt::format("{} {} from {}", count == 1 ? ":" : ", such as", name_of(costs->elements.front()),
                             printable(thing(costs->elements.front().key), 60));
-    parts.push_back(fmt::format("{} missing{}", counted(count, "confirmed item is", "confirmed items are"), example));
+    if (writes > registers && count > writes - registers) example += " (one lost write can hold several items)";
+    parts.push_back(
+        fmt::format("{} missing{}", counted(count, "acknowledged item is", "acknowledged items are"), example));
   }
   if (m.counters.lost > 0)
-    parts.push_back(counted(m.counters.lost, "confirmed addition is", "confirmed additions are") +
+    parts.push_back(counted(m.counters.lost, "acknowledged increment is", "acknowledged increments are") +
                     " missing from the counters");
   if (m.counters.surplus > 0)
-    parts.push_back(fmt::format("the counters hold {} more than was added", grouped(m.counters.surplus)));
-  const std::size_t values = costs == nullptr ? 0 : costs->registers().size();
-  // The table counts the writes of carts too.
-  const std::string kind = m.elements.lost.empty() ? "confirmed" : "other confirmed";
-  if (values > 0) parts.push_back(counted(values, kind + " write was lost", kind + " writes were lost"));
+    parts.push_back(fmt::format("the counters exceed the sum of all increments by {}", grouped(m.counters.surplus)));
   for (std::string& broken : tell_broken(m)) parts.push_back(std::move(broken));
-  // Items, counters and others are stored by writes too: those that were lost are told above.
-  if (parts.empty() && !m.lost.lost.empty())
-    parts.push_back(counted(m.lost.lost.size(), "confirmed write was lost", "confirmed writes were lost"));
   return parts;
 }
 
@@ -123,19 +128,19 @@ std::string wrong_answers(const check::Measured& m, const Costs* costs) {
   if (m.staleness.stale > 0) parts.push_back(tell_stale(m.staleness));
   for (std::string& lost : tell_lost(m, costs)) parts.push_back(std::move(lost));
   if (!m.foreign.empty())
-    parts.push_back(counted(m.foreign.size(), "value", "values") + " at the end came from nobody");
+    parts.push_back(counted(m.foreign.size(), "value", "values") + " in the final state matched no write");
   if (!m.staleness.phantoms.empty())
-    parts.push_back(counted(m.staleness.phantoms.size(), "read", "reads") + " returned what nobody wrote");
+    parts.push_back(counted(m.staleness.phantoms.size(), "read", "reads") + " returned a value that no client wrote");
   if (!parts.empty()) return fmt::format("{}", fmt::join(parts, "; "));
   switch (m.order()) {
     case check::Linearizable::yes:
-      return "no answer was wrong";
+      return "no response violated consistency";
     case check::Linearizable::no:
-      return "the answers fit no single order";
+      return "the history is not linearizable";
     case check::Linearizable::inconclusive:
       break;
   }
-  return "whether all answers were right could not be decided";
+  return "linearizability could not be decided";
 }
 
 std::string tell_cp(const Story& story, const check::Measured& m, const Costs* costs, const Pace* pace) {
@@ -149,27 +154,27 @@ std::string tell_cp(const Story& story, const check::Measured& m, const Costs* c
 }
 
 std::string tell_agreement(const Story& story, const check::Measured& m) {
-  if (!m.digests_equal) return "the copies were not seen to agree";
-  if (!m.convergence.took) return "all copies were equal at the end";
+  if (!m.digests_equal) return "the replicas were not seen to converge";
+  if (!m.convergence.took) return "the replicas had converged by the end";
   const std::string_view event = story.was_split() ? "the heal" : "the last fault";
   if (*m.convergence.took < std::chrono::milliseconds(50))
-    return fmt::format("all copies were equal right after {}", event);
-  return fmt::format("all copies were equal {} after {}", in_seconds(*m.convergence.took), event);
+    return fmt::format("the replicas converged immediately after {}", event);
+  return fmt::format("the replicas converged {} after {}", in_seconds(*m.convergence.took), event);
 }
 
 // What a keyspace that merges holds at the end. Empty if tell_lost() has something to say about it.
 std::string tell_kept(const check::Measured& m) {
-  if (!m.has_final_state || m.elements.judged + m.counters.judged == 0) return "what it kept could not be judged";
+  if (!m.has_final_state || m.elements.judged + m.counters.judged == 0) return "the final state could not be checked";
   if (!m.elements.lost.empty() || m.counters.lost + m.counters.surplus > 0) return {};
   if (m.counters.judged > 0)
-    return fmt::format("its counters are exact, with all {} confirmed additions", grouped(m.counters.judged));
-  return fmt::format("its {} kept all {} confirmed items", m.merge == "set" ? "sets" : m.merge,
+    return fmt::format("its counters are exact, with all {} acknowledged increments", grouped(m.counters.judged));
+  return fmt::format("its {} kept all {} acknowledged items", m.merge == "set" ? "sets" : m.merge,
                      grouped(m.elements.judged));
 }
 
 std::string tell_zombies(const check::LostReport& zombies) {
-  if (zombies.lost.empty()) return "no deleted key came back";
-  return fmt::format("{} of {} came back", grouped(zombies.lost.size()),
+  if (zombies.lost.empty()) return "no deleted key reappeared";
+  return fmt::format("{} of {} reappeared", grouped(zombies.lost.size()),
                      counted(zombies.judged, "deleted key", "deleted keys"));
 }
 
@@ -183,11 +188,11 @@ std::string tell_ap(const Story& story, const check::Measured& m, const Costs* c
   // Unless the keyspace merges, only reads of registers are judged as stale.
   if (m.staleness.stale > 0) parts.push_back(tell_stale(m.staleness));
   if (m.staleness.stale == 0 && m.staleness.reads > 0 && m.objects.findings.empty())
-    parts.emplace_back("no read returned an old value");
+    parts.emplace_back("no read was stale");
   std::vector<std::string> lost = tell_lost(m, costs);
   if (const std::string kept = m.merge.empty() ? "" : tell_kept(m); !kept.empty()) lost.push_back(kept);
   if (lost.empty() && m.zombies.lost.empty())
-    lost.emplace_back(m.has_ledger ? "no confirmed write was lost" : "whether confirmed writes were lost is not known");
+    lost.emplace_back(m.has_ledger ? "no acknowledged write was lost" : "lost writes could not be determined");
   if (m.zombies.judged > 0) lost.push_back(tell_zombies(m.zombies));
   parts.insert(parts.end(), lost.begin(), lost.end());
   parts.push_back(tell_agreement(story, m));
@@ -203,7 +208,7 @@ std::string tell_leader(const Story& story, const experiment::Struck& fault) {
   if (last == nullptr || !holds(fault.minority, last->node) || story.timeline.majority.empty()) return {};
   const std::size_t hit = fault.minority.size();
   if (!is_cut(fault) || is_one_way(fault)) return fmt::format("; {} was the CP leader", to_string(last->node));
-  return hit == 1 ? ", with the CP leader alone" : fmt::format(", the CP leader among the {}", hit);
+  return hit == 1 ? ", with the CP leader isolated" : fmt::format(", with the CP leader on the {}-node side", hit);
 }
 
 std::string tell_opening(const Story& story) {
@@ -213,10 +218,10 @@ std::string tell_opening(const Story& story) {
   }
   const std::size_t skipped = story.struck.size() - done.size();
   const std::string left_out =
-      skipped == 0 ? "" : fmt::format(" {} could not be done here.", counted(skipped, "step", "steps"));
-  if (done.empty() && story.has_steps && skipped == 0) return "The run broke off before the first fault.";
+      skipped == 0 ? "" : fmt::format(" The run skipped {}.", counted(skipped, "step", "steps"));
+  if (done.empty() && story.has_steps && skipped == 0) return "The run was aborted before the first fault.";
   if (done.empty())
-    return fmt::format("For {} nothing happened to the cluster.{}",
+    return fmt::format("The cluster ran for {} without faults.{}",
                        in_seconds(story.timeline.end - story.timeline.start), left_out);
   const std::string leader = done.size() == 1 ? tell_leader(story, *done.front()) : "";
   return fmt::format("{}{}.{}", capitalized(tell_all(story.struck, story.timeline.end)), leader, left_out);
@@ -233,7 +238,7 @@ Summary summarize(const Story& story) {
     const Pace* pace = i < story.paces.size() ? &story.paces[i] : nullptr;
     const bool is_unused = row.verdict == check::Verdict::skipped && !row.measured.has_digests;
     const auto tell = row.mode == Mode::cp ? tell_cp : tell_ap;
-    const char* unused = row.is_real_redis ? "it took no part." : "no client used it.";
+    const char* unused = row.is_real_redis ? "it did not run." : "no client used it.";
     summary.parts.push_back({fmt::format("{} ({})", mode_label(row), printable(row.keyspace, 64)), row.mode,
                              is_unused ? unused : tell(story, row.measured, costs, pace)});
   }

@@ -74,13 +74,11 @@ class Strips {
     y -= strip_gap;
     return fmt::format(
                "<svg viewBox='0 0 {} {:.0f}' role='img' aria-label='For each node and keyspace, the share of requests "
-               "that it answered over time, below the faults'>"
-               "<defs><pattern id='hatch' width='5' height='5' patternTransform='rotate(45)' "
-               "patternUnits='userSpaceOnUse'>"
-               "<rect width='5' height='5' class='no-back'/><rect width='2' height='5' class='no-line'/></pattern>"
-               "<pattern id='dots' width='4' height='4' patternUnits='userSpaceOnUse'><rect width='4' height='4' "
-               "class='old-back'/>"
-               "<circle cx='2' cy='2' r='.9' class='old-dot'/></pattern></defs>",
+               "that it served over time, below the faults'><defs><pattern id='hatch' width='5' height='5' "
+               "patternTransform='rotate(45)' patternUnits='userSpaceOnUse'><rect width='5' height='5' "
+               "class='no-back'/><rect width='2' height='5' class='no-line'/></pattern><pattern id='dots' width='4' "
+               "height='4' patternUnits='userSpaceOnUse'><rect width='4' height='4' class='old-back'/><circle cx='2' "
+               "cy='2' r='.9' class='old-dot'/></pattern></defs>",
                strips_width, y + axis_height) +
            bands(faults.height, y) + faults.svg + text_ + axis_.draw(y + 4, 14) + "</svg>";
   }
@@ -101,7 +99,7 @@ class Strips {
     if (!spans.empty())
       text +=
           fmt::format("<text x='{:.1f}' y='{:.1f}' class='head'>{}</text>", strips_left + plot_width + strips_right / 2,
-                      std::max(from, 10.0), story_.was_split() ? "while split" : "under faults");
+                      std::max(from, 10.0), story_.was_split() ? "while split" : "during faults");
     return text;
   }
 
@@ -174,7 +172,7 @@ class Strips {
       if (change.keyspace != strip.keyspace || change.node != node || x < free_from) continue;
       free_from = x + crown_width;
       text_ += crown_svg(x + 1, y + row_height - 3, crown_width, false,
-                         fmt::format("{} leads from {}", to_string(node), moment(change.at)));
+                         fmt::format("{} became leader at {}", to_string(node), moment(change.at)));
     }
   }
 

@@ -72,7 +72,7 @@ std::string crowns_svg(const Story& story, const std::vector<PlacedNode>& placed
   for (const PlacedNode& one : placed) {
     const bool is_past = one.node == before && during != NodeId() && during != before;
     if (one.node != before && one.node != during) continue;
-    out += crown_svg(one.x - 10, one.y - node_radius - 4, 20, is_past, is_past ? "led before the fault" : "leader");
+    out += crown_svg(one.x - 10, one.y - node_radius - 4, 20, is_past, is_past ? "leader before the fault" : "leader");
   }
   return out;
 }

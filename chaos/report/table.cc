@@ -74,10 +74,10 @@ class Table {
     line("linearizable", [](const check::Row& row) { return yes_no(row.measured.order()); });
     if (story_.has_sides()) sides();
     line("stale reads", [this](const check::Row& row) { return stale(row.measured, column_); });
-    line("confirmed writes lost", [](const check::Row& row) { return lost_count(row.measured, row.mode); });
-    line_if_any("confirmed items lost", [](const check::Measured& m) { return m.elements.lost.size(); });
-    line_if_any("confirmed additions lost", [](const check::Measured& m) { return m.counters.lost; });
-    line_if_any("deleted keys that came back", [](const check::Measured& m) { return m.zombies.lost.size(); });
+    line("acknowledged writes lost", [](const check::Row& row) { return lost_count(row.measured, row.mode); });
+    line_if_any("acknowledged items lost", [](const check::Measured& m) { return m.elements.lost.size(); });
+    line_if_any("acknowledged increments lost", [](const check::Measured& m) { return m.counters.lost; });
+    line_if_any("deleted keys that reappeared", [](const check::Measured& m) { return m.zombies.lost.size(); });
     end();
     return std::move(text_);
   }
@@ -105,9 +105,9 @@ class Table {
 
   void sides() {
     const std::string majority = side("other", story_.timeline.majority),
-                      minority = side("hit", story_.timeline.minority);
-    line("answered, " + majority, [](const check::Row& row) { return answered(row.measured.majority.all); });
-    line("answered, " + minority, [](const check::Row& row) { return answered(row.measured.minority.all); });
+                      minority = side("affected", story_.timeline.minority);
+    line("served, " + majority, [](const check::Row& row) { return answered(row.measured.majority.all); });
+    line("served, " + minority, [](const check::Row& row) { return answered(row.measured.minority.all); });
     line("done/not done/unknown, majority",
          [](const check::Row& row) { return counts(row.measured.majority.outcomes); });
     line("done/not done/unknown, minority",
@@ -123,9 +123,9 @@ class Table {
   void end() {
     const bool has_fault = std::any_of(story_.struck.begin(), story_.struck.end(), has_struck);
     if (has_fault)
-      line("copies equal after the last fault", [](const check::Row& row) { return agreement(row.measured); });
+      line("converged after the last fault", [](const check::Row& row) { return agreement(row.measured); });
     if (std::any_of(rows_.begin(), rows_.end(), [](const check::Row& row) { return !row.links.empty(); }))
-      line("held back by each cut, at least", [](const check::Row& row) { return grouped(row.measured.fault_proof); });
+      line("cut links that blocked traffic", blocking_links);
   }
 
   const Story& story_;

@@ -114,6 +114,11 @@ std::string lost_count(const check::Measured& measured, Mode mode) {
   return measured.knows_losses(mode) ? grouped(measured.lost.lost.size()) : "not known";
 }
 
+std::string blocking_links(const check::Row& row) {
+  const auto has_blocked = [](const check::LinkProof& link) { return link.proof() > 0; };
+  return fmt::format("{} of {}", std::ranges::count_if(row.links, has_blocked), row.links.size());
+}
+
 std::string_view mode_label(const check::Row& row) { return row.is_real_redis ? "Redis" : mode_label(row.mode); }
 
 std::string_view mode_label(Mode mode) {

@@ -26,6 +26,8 @@ std::string agreement(const check::Measured& measured);
 std::string yes_no(check::Linearizable answer);  // yes, no, undecided
 // How many acknowledged writes were lost, or "not known".
 std::string lost_count(const check::Measured& measured, Mode mode);
+// How many of the cut links blocked traffic: "11 of 12".
+std::string blocking_links(const check::Row& row);
 std::string_view mode_label(Mode mode);              // CP, AP
 std::string_view mode_label(const check::Row& row);  // CP, AP, Redis
 // What people call a key of chaos/load: "cart:7" is "cart 7".

@@ -34,18 +34,18 @@ test("a split by dragging, its reasons, its losses, and the same run again", asy
   assert.doesNotMatch(page.url(), /token/);
   await inspect(page, "calm-1366");
   await drawAround(page, ["n1", "n2"]);
-  await shows(page, "#headline", /^n1 and n2 are cut off\. bank refuses .* carts answers everybody/, 3000);
-  await shows(page, "#headline", /bank refuses the clients of n1 and n2 .* carts answers everybody.*, but \d+ reads were old/);
+  await shows(page, "#headline", /^n1 and n2 are cut off\. bank refuses .* carts serves all clients/, 3000);
+  await shows(page, "#headline", /bank refuses the clients of n1 and n2 .* carts serves all clients.*, but \d+ reads were stale/);
   assert.equal(await page.locator("#state").textContent(), "n1 and n2 are cut off.");
   assert.match(await commandsOf(page), /^rift net cut n1,n2 \/ n3,n4,n5 --dir /);
 
-  await shows(page, "#row-carts-n2", /old/);
+  await shows(page, "#row-carts-n2", /stale/);
   await page.locator("#row-carts-n2").click();
-  await shows(page, "#explanation", /asked n2 to read .* in carts, and got an old value: n[345] had confirmed.*1 of 5 copies answered/s);
+  await shows(page, "#explanation", /asked n2 to read .* in carts, and got a stale value: n[345] had acknowledged.*1 of 5 replicas responded/s);
   await shows(page, "#row-bank-n1", /\d{3} refused/);
   const strip = await page.locator(".lane svg").first().boundingBox();
   await page.locator(".lane svg").first().click({ position: { x: (strip?.width ?? 0) * 0.975, y: 8 } });
-  await shows(page, "#explanation", /asked n1 .* in bank, and was refused.*2 of 5 copies can be reached from n1.*needs 3/s);
+  await shows(page, "#explanation", /asked n1 .* in bank, and was refused.*2 of 5 replicas can be reached from n1.*needs 3/s);
 
   for (const [node, value] of [["n1", "<b>milk</b>"], ["n4", "tea"]]) {
     await page.locator("#key-node").selectOption(node);
@@ -53,7 +53,7 @@ test("a split by dragging, its reasons, its losses, and the same run again", asy
     await press(page, "Write");
     await shows(page, "#copy-rows tr", new RegExp(`^${node}“${value}”through ${node}`));
   }
-  await press(page, "Show the copies");
+  await press(page, "Show the replicas");
   await shows(page, "#copy-rows tr", /^n1“<b>milk<\/b>”through n1n3, n4, n5is replaced$/);
   await shows(page, "#copy-rows tr", /^n4“tea”.*wins$/);
   assert.match(shell(await commandsOf(page), lab.cwd), /done/i);
@@ -61,8 +61,8 @@ test("a split by dragging, its reasons, its losses, and the same run again", asy
   await inspect(page, "split-1366");
 
   await press(page, "Heal everything");
-  await shows(page, "#headline", /^All copies agreed .* bank refused .* nothing was old or lost\. carts answered everybody.*, but .* items are lost/);
-  await shows(page, "#lost tr", /^lab\/cart:\d+([a-z]+)n\d confirmed \1 in lab\/cart:\d+\. A client of n\d, who had not seen it/);
+  await shows(page, "#headline", /^All replicas converged .* bank refused .* had no stale reads or lost writes\. carts served all clients.*, but .* items are lost/);
+  await shows(page, "#lost tr", /^lab\/cart:\d+([a-z]+)n\d acknowledged \1 in lab\/cart:\d+\. A client of n\d, who had not seen it/);
   await shows(page, "#lamp", /none wrong/);
   await press(page, "Save as an experiment");
   await shows(page, "#rerun-state", /rift chaos run rift-lab\/by-hand-1.toml/);
@@ -76,10 +76,10 @@ test("a split by dragging, its reasons, its losses, and the same run again", asy
   await press(page, "Run it for a report");
   await page.locator("#report").waitFor({ timeout: 240_000 });
   const [report] = await Promise.all([page.waitForEvent("popup"), page.locator("#report").click()]);
-  await shows(report, "body", /Done by hand in the lab/);
+  await shows(report, "body", /Recorded in the lab/);
   assert.doesNotMatch(readFileSync(`${lab.cwd}/rift-lab/run/results.json`, "utf8"), /"(FAIL|ERROR)"/);
   await page.bringToFront();
-  await press(page, "Play it again here");
+  await press(page, "Replay it here");
   await shows(page, "#headline", /^n1 and n2 are cut off/);
   await close();
   await lab.stop();
@@ -97,13 +97,13 @@ test("every fault by keyboard alone, with the command that does the same", async
     }
   }
   await tabTo("#link-n1-n3");
-  for (const state of ["cut from n1", "cut", "whole"]) {
+  for (const state of ["cut from n1", "cut", "healthy"]) {
     await page.keyboard.press("Enter");
     await page.getByRole("button", { name: `Link between n1 and n3: ${state}`, exact: true }).waitFor();
   }
   await tabTo("#node-n4");
   await page.keyboard.press("Space");
-  for (const [id, words] of [["kill", "n4 is dead"], ["pause", "n4 is paused"], ["isolate", "n4 cannot reach n1"],
+  for (const [id, words] of [["kill", "n4 is down"], ["pause", "n4 is paused"], ["isolate", "n4 cannot reach n1"],
                              ["clock", "the clock of n4 is 60.0 s ahead"], ["delay", "messages between n2 and n4 take 0.2 s longer"]]) {
     await tabTo(`#${id}`);
     await page.keyboard.press("Enter");
@@ -118,11 +118,11 @@ test("every fault by keyboard alone, with the command that does the same", async
     await page.keyboard.press("Enter");
     await shows(page, "#troubles", /^$/);
   }
-  await shows(page, "#headline", /^All copies agreed/);
+  await shows(page, "#headline", /^All replicas converged/);
   await page.keyboard.press("k");
-  await shows(page, "#headline", /^n\d is dead/);
+  await shows(page, "#headline", /^n\d is down/);
   await page.keyboard.press("h");
-  await shows(page, "#headline", /^All copies agreed/);
+  await shows(page, "#headline", /^All replicas converged/);
 
   await tabTo("[aria-label='writes of carts']");
   await page.keyboard.press("End");
@@ -131,7 +131,7 @@ test("every fault by keyboard alone, with the command that does the same", async
   await page.keyboard.press("Enter");
   await shows(page, "#rate", /^200 /);
   await page.keyboard.press("s");
-  await shows(page, "#headline", /carts (refuses|does not answer) all clients/);
+  await shows(page, "#headline", /carts (refuses|does not respond to) all clients/);
   await shows(page, "#lamp", /none wrong/);
   await close();
 });
@@ -163,7 +163,7 @@ test("a cluster that the lab has joined keeps its keys, and gets its network bac
   await first.stop();
   const lab = await startLab(t, ["lab", "--dir", `${cwd}/c`]);
   const { page, close } = await openPage(t, lab.url);
-  await shows(page, "#lamp", /\d{3} answers of bank checked, none wrong/);
+  await shows(page, "#lamp", /\d{3} responses from bank checked, none wrong/);
   await press(page, "Split n1 off");
   await shows(page, "#headline", /^n1 is cut off/);
   shell(`rift net delay 'n2>n3' 5ms ${at}`, cwd);

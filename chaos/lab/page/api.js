@@ -17,7 +17,7 @@ export async function post(path, body = {}) {
     });
     return answer.ok ? await answer.json() : { failed: await answer.text() };
   } catch {
-    return { failed: "Unknown: the lab does not answer. Is `rift lab` still running?" };
+    return { failed: "Unknown: the lab does not respond. Is `rift lab` still running?" };
   }
 }
 
@@ -41,7 +41,7 @@ export function tell(text, commands = [], isRefusal = false) {
  * @param {object} body
  * @param {string} text stands above the commands
  */
-export async function act(path, body = {}, text = "The same in a shell:") {
+export async function act(path, body = {}, text = "Equivalent command:") {
   /** @type {Awaited<ReturnType<typeof post<{commands: string[]}>>>} */
   const answer = await post(path, body);
   if (answer.failed !== undefined) {

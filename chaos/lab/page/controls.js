@@ -13,17 +13,17 @@ let scene;
 /** @param {number | undefined} rate */
 async function setRate(rate) {
   if (rate === undefined) return;
-  if (await act("settings", { rate })) tell(`Each keyspace now gets ${grouped(rate)} operations a second.`);
+  if (await act("settings", { rate })) tell(`Each keyspace now gets ${grouped(rate)} operations per second.`);
 }
 
 function splitChosen() {
   const chosen = [...byId("group").querySelectorAll("input")].filter((box) => box.checked).map((box) => box.value);
   if (chosen.length > 0 && chosen.length < scene.nodes.length) splitOff(chosen);
-  else tell("Tick some of the nodes, but not all.", [], true);
+  else tell("Select some of the nodes, but not all.", [], true);
 }
 
 async function save() {
-  if (await act("save", {}, "Saved. This runs it again, and writes a report:"))
+  if (await act("save", {}, "Saved. This command reruns the experiment and writes a report:"))
     setText(byId("rerun-state"), `Saved: ${byId("commands").textContent}`);
 }
 
@@ -77,8 +77,8 @@ function makeTrouble({ id, words }) {
 function showRerun() {
   const { running, at, length, report, error } = scene.rerun;
   const progress = byId("rerun-progress");
-  if (running) setText(byId("rerun-state"), `A new cluster runs it. That takes a little over ${Math.ceil(length)} s.`);
-  else if (!progress.hidden) setText(byId("rerun-state"), error || "The run has ended.");
+  if (running) setText(byId("rerun-state"), `The experiment is running on a new cluster. It takes a little over ${Math.ceil(length)} s.`);
+  else if (!progress.hidden) setText(byId("rerun-state"), error || "The run has finished.");
   progress.hidden = !running;
   set(progress, { value: at, max: length || 1 });
   byId("report").hidden = !report;
@@ -90,7 +90,7 @@ export function showControls(next) {
   byId("split").classList.toggle("strong", scene.troubles.length === 0);
   byId("heal").classList.toggle("strong", scene.troubles.length > 0);
   fill(byId("troubles"), scene.troubles, () => scene.troubles.map(makeTrouble));
-  setText(byId("rate"), `${grouped(scene.rate)} operations a second in each keyspace`);
-  setText(byId("steps"), `Done so far: ${scene.steps} ${scene.steps === 1 ? "fault" : "faults"}`);
+  setText(byId("rate"), `${grouped(scene.rate)} operations per second in each keyspace`);
+  setText(byId("steps"), `Recorded so far: ${scene.steps} ${scene.steps === 1 ? "fault" : "faults"}`);
   showRerun();
 }

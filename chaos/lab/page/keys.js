@@ -21,7 +21,7 @@ async function ask(value) {
   const answer = await post("key", { ...place(), node: selectOf("key-node").value, level: selectOf("key-level").value, value });
   if (answer.failed !== undefined) return setText(byId("key-told"), answer.failed);
   setText(byId("key-told"), answer.told);
-  tell("The same in a shell:", answer.commands);
+  tell("Equivalent command:", answer.commands);
   await showCopies();
 }
 

@@ -13,19 +13,19 @@ const cellWidth = 10;
  * @type {{mark: Mark, hiddenBy: string, short: string, words: string, shape: string}[]}
  */
 const marks = [
-  { mark: "answered", hiddenBy: "rusdw", short: "", words: "answered", shape: "m1,1h8v18h-8z" },
-  { mark: "waited", hiddenBy: "rus", short: "slow", words: "answered slowly", shape: "m1,1h8l-8,18h8z" },
+  { mark: "answered", hiddenBy: "rusdw", short: "", words: "served", shape: "m1,1h8v18h-8z" },
+  { mark: "waited", hiddenBy: "rus", short: "slow", words: "served slowly", shape: "m1,1h8l-8,18h8z" },
   { mark: "down", hiddenBy: "rusw", short: "while down", words: "node is down", shape: "m4,8h2v4h-2z" },
   { mark: "refused", hiddenBy: "", short: "refused", words: "refused", shape: "m2,2h6v16h-6z" },
-  { mark: "unknown", hiddenBy: "r", short: "unclear", words: "no clear answer", shape: "m1,8h8v4h-8z" },
-  { mark: "stale", hiddenBy: "", short: "old", words: "answered with an old value", shape: "m1,11h8v8h-8z" },
-  { mark: "lost", hiddenBy: "", short: "lost", words: "confirmed, and lost later", shape: "m5,0l5,6l-5,6l-5,-6z" },
+  { mark: "unknown", hiddenBy: "r", short: "unknown", words: "outcome unknown", shape: "m1,8h8v4h-8z" },
+  { mark: "stale", hiddenBy: "", short: "stale", words: "stale (outdated) read", shape: "m1,11h8v8h-8z" },
+  { mark: "lost", hiddenBy: "", short: "lost", words: "acknowledged, then lost", shape: "m5,0l5,6l-5,6l-5,-6z" },
 ];
 /** @param {import("./types.js").Lane} lane */
 function promiseOf({ mode, merge, read, write }) {
-  if (mode === "cp") return read === "one" ? "CP, but reads at ONE may be old" : "CP: one truth, or no answer";
+  if (mode === "cp") return read === "one" ? "CP, but reads at ONE may be stale" : "CP: consistent, may refuse";
   const kind = merge === "lww" ? "AP" : `AP (merge: ${merge})`;
-  return read === "one" && write === "one" ? `${kind}: always an answer` : `${kind}, but these levels need other nodes`;
+  return read === "one" && write === "one" ? `${kind}: always available` : `${kind}, but these levels need other nodes`;
 }
 
 /** @type {(() => void)[]} */
@@ -75,9 +75,9 @@ function makeLevel(lane, verb) {
   const select = html("select", { "aria-label": `${verb}s of ${keyspace}` }, ...levelOptions());
   select.onchange = () => {
     const level = select.value;
-    const needs = { one: "one copy", majority: "more than half of the copies", all: "every copy" }[level];
+    const needs = { one: "one replica", majority: "more than half of the replicas", all: "every replica" }[level];
     const isTooWeak = scene.lanes[lane].mode === "cp" && verb === "write" && level === "one";
-    act("settings", { keyspace, [verb]: level }, isTooWeak ? `A write of ${keyspace} still needs a majority: CP has no weaker write.`
+    act("settings", { keyspace, [verb]: level }, isTooWeak ? `A write to ${keyspace} still needs a majority: CP has no weaker write.`
                                                            : `Each ${verb} of ${keyspace} now needs ${needs}, as in:`);
   };
   let known = "";
@@ -117,11 +117,11 @@ function showLamp() {
   const names = scene.lanes.filter((lane) => lane.mode === "cp").map((lane) => lane.keyspace).join(" and ");
   const lamp = byId("lamp");
   const hasOld = scene.lanes.some((lane) => lane.mode === "cp" && lane.totals.stale > 0);
-  const aside = hasOld ? " Its old values are from reads at ONE, for which it promises nothing." : "";
+  const aside = hasOld ? " The stale values come from reads at ONE, which allows them." : "";
   lamp.hidden = names === "";
   set(lamp, scene.wrong ? { class: "wrong", role: "alert" } : {});
-  setText(lamp, scene.wrong ? `✗ A CP answer was wrong. ${scene.wrong}`
-                            : `✓ ${grouped(scene.checked)} answers of ${names} checked, none wrong.${aside}`);
+  setText(lamp, scene.wrong ? `✗ A CP response violated consistency. ${scene.wrong}`
+                            : `✓ ${grouped(scene.checked)} responses from ${names} checked, none wrong.${aside}`);
 }
 
 /** @param {Scene} next */

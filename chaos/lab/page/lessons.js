@@ -17,7 +17,7 @@ async function begin(lesson, choice) {
   if (!(await act("play", { name: lesson.name }))) return;
   started = { lesson, choice, hasBegun: false };
   [...byId("choices").children].forEach((one, i) => set(one, { "aria-pressed": String(i === choice) }));
-  byId("outcome").replaceChildren(html("p", {}, "Watch the lanes."));
+  byId("outcome").replaceChildren(html("p", {}, "Watch the responses of each node."));
   byId("headline").scrollIntoView({ block: "nearest" });
 }
 

@@ -27,8 +27,8 @@ function listen() {
   events.addEventListener("scene", (event) => show(JSON.parse(event.data)));
   events.addEventListener("state", (event) => setText(byId("state"), event.data));
   events.onerror = () => setText(byId("error"), events.readyState === EventSource.CLOSED
-    ? "The lab has turned this page away. Close other pages of it, or open the address that `rift lab` has printed."
-    : "The lab does not answer, and this page shows the past. Is `rift lab` still running?");
+    ? "The lab refused the connection. Close other lab tabs, or open the URL that `rift lab` printed."
+    : "The lab does not respond, so this page is out of date. Is `rift lab` still running?");
   return events;
 }
 

@@ -9,7 +9,7 @@ import { between, centre, isInside, pathOf, placesOf } from "./geometry.js";
 const circle = "M-22,0a22,22 0 1,0 44,0a22,22 0 1,0 -44,0";
 const hexagon = "M27,0L13.5,23.4H-13.5L-27,0L-13.5,-23.4H13.5Z";
 const diamond = "M28,0L0,28L-28,0L0,-28Z";
-const roleWords = new Map([["pre_candidate", "wants to lead"], ["candidate", "wants to lead"], ["follower", "follows"]]);
+const roleWords = new Map([["pre_candidate", "candidate"], ["candidate", "candidate"], ["follower", "follower"]]);
 const dragLengthMin = 8;
 const lassoPointsMax = 2000;
 
@@ -79,7 +79,7 @@ function makeLink(a, b) {
     const [from, to] = [placeOf(a), placeOf(b)];
     const [forth, back] = [troublesOn(a, b, true).length > 0, troublesOn(b, a, true).length > 0];
     const isSlow = troublesOn(a, b, false).length + troublesOn(b, a, false).length > 0;
-    const state = forth && back ? "cut" : forth ? `cut from ${a}` : back ? `cut from ${b}` : isSlow ? "slow" : "whole";
+    const state = forth && back ? "cut" : forth ? `cut from ${a}` : back ? `cut from ${b}` : isSlow ? "slow" : "healthy";
     set(link, { class: `link ${forth || back ? "cut" : state}`, "aria-label": `Link between ${a} and ${b}: ${state}` });
     for (const line of lines) set(line, { x1: from.x, y1: from.y, x2: to.x, y2: to.y });
     // The arrow shows the way that is still open.
@@ -94,10 +94,10 @@ function makeLink(a, b) {
 /** @param {import("./types.js").Node} node */
 function notesOf(node) {
   const kinds = scene.troubles.filter((it) => it.nodes.includes(node.name)).map((it) => it.kind);
-  if (kinds.includes("kill")) return ["dead"];
+  if (kinds.includes("kill")) return ["down"];
   if (kinds.includes("pause")) return ["paused"];
   const role = node.role === "leader" ? `leads ${scene.lanes[0].keyspace}` : roleWords.get(node.role) ?? node.role;
-  const more = [kinds.includes("clock") ? "wrong clock" : "", node.hints > 0 ? `${node.hints} writes to pass on` : ""];
+  const more = [kinds.includes("clock") ? "clock skew" : "", node.hints > 0 ? `${node.hints} pending hints` : ""];
   return [role + (node.term > 0 ? `, term ${node.term}` : ""), more.filter(Boolean).join(", ")];
 }
 
@@ -111,7 +111,7 @@ function makeNode(index) {
   painters.push(() => {
     const node = scene.nodes[index];
     const words = notesOf(node);
-    const isStopped = words[0] === "dead" || words[0] === "paused";
+    const isStopped = words[0] === "down" || words[0] === "paused";
     const isApart = !scene.sides.some((side) => side.includes(name) && isMajority(side));
     const { x, y } = placeOf(name);
     set(place, { transform: `translate(${x} ${y})` });
@@ -125,7 +125,7 @@ function makeNode(index) {
   });
   pressable(group, () => {
     selectOf("node").value = selectOf("key-node").value = name;
-    tell(`${name} is chosen. “More to do” below kills, pauses or restarts it, and “One key” asks it.`);
+    tell(`${name} is selected. Kill, pause or restart it under “More controls”, or query it under “Read and write one key”.`);
     paint();
   });
   return place;

@@ -6,8 +6,8 @@ import { showKey } from "./keys.js";
 /** @typedef {import("./types.js").Why} Why */
 
 const introduction = [
-  html("p", {}, "When the network between its copies breaks, a store must choose: refuse some clients, " +
-                "or answer all of them and let the copies drift apart."),
+  html("p", {}, "When the network between its replicas fails, a store must choose: refuse some clients, " +
+                "or serve all of them and let the replicas diverge."),
   html("p", {}, "Clients read and write values, and add items to shopping carts. Split the cluster, wait ten seconds, " +
                 "and heal it. Or take a lesson under “Predict, then see”."),
 ];
@@ -34,8 +34,8 @@ async function explain(which) {
     html("p", {}, why.sentence),
     why.owners.length > 0 ? drawingOf(why) : "",
     html("p", {}, why.moral),
-    why.reason ? html("p", { class: "quiet" }, `In the store's words: ${why.reason}`) : "",
-    button(`Show the copies of ${why.key}`, () => showKey(why.keyspace, why.key)),
+    why.reason ? html("p", { class: "quiet" }, `Error message: ${why.reason}`) : "",
+    button(`Show the replicas of ${why.key}`, () => showKey(why.keyspace, why.key)),
   );
 }
 
@@ -71,7 +71,7 @@ export function showWhy(scene) {
   }
   const lost = scene.lanes.reduce((sum, lane) => sum + lane.totals.lost, 0);
   byId("losses").hidden = scene.lost.length === 0;
-  setText(byId("losses-title"), `Confirmed and lost: ${grouped(lost)}${lost > scene.lost.length ? `, the first ${scene.lost.length} here` : ""}`);
+  setText(byId("losses-title"), `Acknowledged but lost: ${grouped(lost)}${lost > scene.lost.length ? `, the first ${scene.lost.length} shown` : ""}`);
   const hasSeveral = scene.lanes.filter((lane) => lane.mode === "ap").length > 1;
   fill(byId("lost"), scene.lost, () => scene.lost.map(({ keyspace, key, item, what }) =>
     tableRow([hasSeveral ? `${key} in ${keyspace}` : key, item, what])));

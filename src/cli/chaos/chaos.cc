@@ -42,7 +42,7 @@ Exit list_experiments(const Context& context) {
     write_out("{}\n", json({{"schema", "rift.chaos_list/1"}, {"experiments", std::move(all)}}).dump());
   } else {
     write_out("\nrun      {}\n", as_typed("rift chaos run last-tea"));
-    write_out("your own {}\n", as_typed("rift chaos new mine.toml"));
+    write_out("create   {}\n", as_typed("rift chaos new mine.toml"));
   }
   return Exit::done;
 }
@@ -65,7 +65,7 @@ Exit make_new(const Context& context, const std::string& path, const std::string
   const auto found = experiment::find_experiment(from);
   if (!found) return refuse(context, found.error());
   if (::access(path.c_str(), F_OK) == 0) {
-    show_error(context.format, {Code::already_exists, path + " exists, and is left as it is"},
+    show_error(context.format, {Code::already_exists, path + " already exists and was not overwritten"},
                "rift chaos explain " + shell_word(path));
     return Exit::usage;
   }
@@ -80,9 +80,10 @@ Exit make_new(const Context& context, const std::string& path, const std::string
 
 void add_run(CLI::App& chaos, Context& context) {
   auto options = std::make_shared<ChaosRunOptions>();
-  CLI::App* verb = chaos.add_subcommand("run", "Run an experiment, judge it and write the report");
+  CLI::App* verb = chaos.add_subcommand("run", "Run an experiment, check its history and write a report");
   verb->add_option("experiment", options->experiment, "A file, or a name from `rift chaos list`")->required();
-  verb->add_option("--on", options->on, "processes: real nodes on this machine; sim: virtual time; both: compare them")
+  verb->add_option("--on", options->on,
+                   "processes: real nodes on this machine; sim: the simulator; both: compare the two")
       ->check(CLI::IsMember({"processes", "sim", "both"}))
       ->capture_default_str();
   add_number(*verb, "--seed", options->seed, "Seed of the load and of all random choices")->capture_default_str();
@@ -90,10 +91,10 @@ void add_run(CLI::App& chaos, Context& context) {
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
   CLI::Option* out = verb->add_option("--out", options->out,
-                                      "Folder for the report: report.html, results.json, junit.xml, history.jsonl")
+                                      "Directory for the report: report.html, results.json, junit.xml, history.jsonl")
                          ->capture_default_str();
   refuse_empty(out, options->out);
-  verb->add_flag("--keep", options->keep, "Keep the data of the nodes, for rift cluster up --dir");
+  verb->add_flag("--keep", options->keep, "Keep the nodes' data directories, for use with rift cluster up --dir");
   verb->footer(
       "Example:  rift chaos run last-tea --on sim   |   rift chaos run mine.toml --repeat 5\n"
       "In the simulator, the same file and seed give the same run.");
@@ -103,13 +104,14 @@ void add_run(CLI::App& chaos, Context& context) {
 
 void add_matrix(CLI::App& chaos, Context& context) {
   auto options = std::make_shared<MatrixOptions>();
-  CLI::App* verb = chaos.add_subcommand("matrix", "Run the rows of the experiment matrix: which fault costs what");
-  verb->add_option("--rows", options->rows, "Only these rows: C1,A2 or one form of a row: C5-halves")->delimiter(',');
+  CLI::App* verb = chaos.add_subcommand("matrix", "Run the matrix of built-in fault experiments");
+  verb->add_option("--rows", options->rows, "Run only these rows (C1,A2) or variants of a row (C5-halves)")
+      ->delimiter(',');
   verb->add_option("--on", options->on, "processes (all rows take about 40 minutes) or sim (minutes)")
       ->check(CLI::IsMember({"processes", "sim"}))
       ->capture_default_str();
   add_number(*verb, "--seed", options->seed, "Seed of every row")->capture_default_str();
-  CLI::Option* out = verb->add_option("--out", options->out, "Folder for index.html and the report of each row")
+  CLI::Option* out = verb->add_option("--out", options->out, "Directory for index.html and the report of each row")
                          ->capture_default_str();
   refuse_empty(out, options->out);
   verb->footer("Example:  rift chaos matrix --rows C1,A2 --out matrix");
@@ -130,28 +132,28 @@ void add_reader(CLI::App& chaos, Context& context, const char* name, const char*
 }  // namespace
 
 void add_chaos(CLI::App& app, Context& context) {
-  CLI::App* chaos = app.add_subcommand("chaos", "Your own experiment: a file says what breaks and what runs");
+  CLI::App* chaos = app.add_subcommand("chaos", "Run fault injection experiments, built in or from your own file");
   chaos->require_subcommand(1);
   chaos->footer(
       "Start with:  rift chaos new mine.toml && rift chaos explain mine.toml && rift chaos run mine.toml\n"
-      "All words of the file: docs/reference/experiments.md");
+      "File format: docs/reference/experiments.md");
   add_run(*chaos, context);
-  CLI::App* names = chaos->add_subcommand("list", "List the experiments that come with rift");
+  CLI::App* names = chaos->add_subcommand("list", "List the built-in experiments");
   names->footer("Example:  rift chaos list");
   add_format(*names, context);
   names->callback([&context] { context.exit = list_experiments(context); });
   add_reader(*chaos, context, "show", "Print the file of an experiment", show);
-  add_reader(*chaos, context, "explain", "Tell what an experiment will do, in words and a drawing", explain);
+  add_reader(*chaos, context, "explain", "Describe an experiment and draw its timeline, without running it", explain);
 
   auto path = std::make_shared<std::string>();
   auto from = std::make_shared<std::string>(start_of_a_file);
-  CLI::App* make = chaos->add_subcommand("new", "Write a file to start from, with the common words explained");
+  CLI::App* make = chaos->add_subcommand("new", "Create an experiment file from a commented template");
   make->add_option("file", *path, "The new file, such as mine.toml")->required();
   make->add_option("--from", *from, "Copy this experiment instead (rift chaos list)");
   make->footer("Example:  rift chaos new mine.toml");
   make->callback([&context, path, from] { context.exit = make_new(context, *path, *from); });
 
-  CLI::App* examine = chaos->add_subcommand("doctor", "Check which faults this machine can do, and why not");
+  CLI::App* examine = chaos->add_subcommand("doctor", "Check which faults can be injected on this machine");
   examine->footer("Example:  rift chaos doctor");
   add_format(*examine, context);
   examine->callback([&context] { context.exit = doctor(context); });

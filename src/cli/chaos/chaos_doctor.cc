@@ -37,11 +37,11 @@ chaos::experiment::Step of(DiskTrouble trouble) {
 }
 
 std::vector<Fault> all_faults() {
-  return {{"cut, also one way", of(Action::cut)},
+  return {{"cut (two-way or one-way)", of(Action::cut)},
           {"delay and jitter", of(Action::delay)},
-          {"loss of packets", of(Action::loss)},
+          {"packet loss", of(Action::loss)},
           {"rate limit", of(Action::limit)},
-          {"messages twice, out of order", of(Action::garble)},
+          {"duplicate or reorder messages", of(Action::garble)},
           {"reset connections", of(Action::reset)},
           {"kill", of(Action::kill)},
           {"power loss", of(Action::power_loss)},
@@ -74,14 +74,15 @@ std::vector<Need> needs() {
   struct statvfs disk {};
   const bool is_known = ::statvfs("/tmp", &disk) == 0;
   const double free = is_known ? static_cast<double>(disk.f_bavail) * static_cast<double>(disk.f_frsize) / 1e9 : 0;
-  return {{"processor", fmt::format("{:.0f} cores, {:.1f} busy", cores, load),
-           load < cores / 2
-               ? ""
-               : "other programs keep it busy: late answers then prove nothing, and verdicts are INCONCLUSIVE"},
-          {"open files", fmt::format("{} allowed", files.rlim_cur),
-           files.rlim_cur >= files_min ? "" : "nodes need more: ulimit -n 4096"},
-          {"folder /tmp", fmt::format("{:.0f} GB free", free),
-           free >= gigabytes_min && ::access("/tmp", W_OK) == 0 ? "" : "the nodes keep their data there: make room"}};
+  return {
+      {"processor", fmt::format("{:.0f} cores, {:.1f} busy", cores, load),
+       load < cores / 2 ? "" : "other programs are using the CPU, so slow responses may make verdicts INCONCLUSIVE"},
+      {"open files", fmt::format("{} allowed", files.rlim_cur),
+       files.rlim_cur >= files_min ? "" : "the nodes need a higher limit; run ulimit -n 4096"},
+      {"folder /tmp", fmt::format("{:.0f} GB free", free),
+       free >= gigabytes_min && ::access("/tmp", W_OK) == 0
+           ? ""
+           : "the nodes store their data in /tmp; free some space and make sure that it is writable"}};
 }
 
 }  // namespace

@@ -53,7 +53,7 @@ void compare(const Verdicts& verdicts, Format format) {
       if (distinct.size() < by_place.size()) line += ",";
     }
     const bool disagree = distinct.front() != distinct.back();
-    if (disagree) line += ". THEY DISAGREE: the reasons stand above";
+    if (disagree) line += ". THE VERDICTS DIFFER: see the reasons above";
     if (format == Format::text) write_out("{}\n", line);
     if (format != Format::text && disagree) tell("{}\n", line);
   }
@@ -99,7 +99,7 @@ Exit chaos_run(const Context& context, const ChaosRunOptions& options) {
   const auto exit = run_all(context, options, stop);
   if (exit) return *exit;
   if (stop.number() == 0) return show_error(context.format, exit.error()), Exit::usage;
-  say(stderr, "stopped: no verdict\n");
+  say(stderr, "interrupted; no verdict");
   StopSignal::die_of(stop.number());
 }
 

@@ -34,7 +34,7 @@ using json = nlohmann::ordered_json;
 
 constexpr std::size_t findings_shown = 10;
 constexpr std::string_view not_in_a_history =
-    "what the cluster holds now: a lost write shows only if a client reads its key later";
+    "the cluster's final state: a lost write is detected only if a client reads its key later";
 
 struct CheckOptions {
   std::vector<std::string> paths;
@@ -65,8 +65,8 @@ Result<void> check_is_one(const History& history, const History& first) {
         if (!known.empty() && fault.name != known)
           return rift::fail(Code::invalid,
                             what == "boot "
-                                ? "the machine was started again between these operations: judge each part alone"
-                                : "these operations are of two clusters: judge each part alone");
+                                ? "these histories were recorded before and after a reboot; check each one separately"
+                                : "these histories come from two clusters; check each one separately");
         known = fault.name;
       }
     }
@@ -161,13 +161,13 @@ std::vector<std::string> unchecked(const History& history, const std::vector<Jud
   for (const Operation& op : history.operations) {
     if (op.kind == history::Kind::other) ++others[op.value ? op.value->str() : "unnamed"];
   }
-  if (others.erase(history::deleted_range) > 0) list.emplace_back("whether the keys of deleted ranges stay away");
+  if (others.erase(history::deleted_range) > 0) list.emplace_back("whether keys in deleted ranges stay deleted");
   for (const auto& [name, count] : others)
-    list.push_back(fmt::format("{} operations of the kind '{}': no checker knows them", count, name));
+    list.push_back(fmt::format("{} operations of kind '{}', which no checker supports", count, name));
   for (const Judged& one : all) {
     if (const auto none = one.models.find(check::Model::none); none != one.models.end())
-      list.push_back(
-          fmt::format("{}: {} keys that fit no checker, such as sets and siblings", one.keyspace, none->second.keys));
+      list.push_back(fmt::format("{}: {} keys of types that no checker supports, such as sets and siblings",
+                                 one.keyspace, none->second.keys));
     if (one.staleness.unjudged > 0)
       list.push_back(fmt::format("{}: {} reads of an absent key that several deletes may explain", one.keyspace,
                                  one.staleness.unjudged));
@@ -182,9 +182,9 @@ std::string indexes(const std::vector<std::uint64_t>& witness) {
 }
 
 void print(const Judged& one) {
-  write_out("{} ({}): {}\n", one.keyspace.empty() ? "keyspace without a name" : one.keyspace,
-            one.mode == Mode::cp ? "must be linearizable; if it is ap: --mode ap"
-                                 : "ap: promises no single order; if it is atomic: --mode cp",
+  write_out("{} ({}): {}\n", one.keyspace.empty() ? "unnamed keyspace" : one.keyspace,
+            one.mode == Mode::cp ? "must be linearizable; for an ap keyspace, use --mode ap"
+                                 : "ap: need not be linearizable; for an atomic keyspace, use --mode cp",
             check::to_string(one.verdict()));
   for (const auto& [model, count] : one.models)
     write_out("  {:<10} {:>9} operations on {} keys\n", check::to_string(model), count.operations, count.keys);
@@ -192,7 +192,7 @@ void print(const Judged& one) {
     write_out("  {} stale reads; the worst was {:.3f} s behind\n", one.staleness.stale,
               to_seconds(one.staleness.worst));
   if (!one.staleness.phantoms.empty())
-    write_out("  {} reads returned a value that nobody had written: operation {}\n", one.staleness.phantoms.size(),
+    write_out("  {} reads returned a value that no client had written: operation {}\n", one.staleness.phantoms.size(),
               one.staleness.phantoms.front());
   for (std::size_t i = 0; i < std::min(one.findings.size(), findings_shown); ++i) {
     const auto& [model, finding] = one.findings[i];
@@ -253,7 +253,7 @@ Exit judge_all(const Context& context, const CheckOptions& options, History hist
   for (const Judged& one : all) verdicts.push_back(one.verdict());
   std::vector<std::string> left_out = unchecked(history, all);
   if (weak_reads > 0)
-    left_out.push_back(fmt::format("{} reads at level one, which may be stale; --mode cp judges them too", weak_reads));
+    left_out.push_back(fmt::format("{} reads at ONE, which may be stale; use --mode cp to check them too", weak_reads));
   if (context.format == Format::json) {
     json values = json::array();
     for (const Judged& one : all) values.push_back(json_of(one));
@@ -280,7 +280,8 @@ Exit run_check(const Context& context, const CheckOptions& options) {
   if (options.as.empty()) return judge_all(context, options, std::move(*history));
   const std::size_t written =
       history::write_porcupine(*history, [](std::string_view text) { put_out(std::string(text)); });
-  tell("{} of {} operations; the others had no effect or show nothing\n", written, history->operations.size());
+  tell("exported {} of {} operations; the others had no effect or returned no result\n", written,
+       history->operations.size());
   return Exit::done;
 }
 
@@ -288,18 +289,19 @@ Exit run_check(const Context& context, const CheckOptions& options) {
 
 void add_check(CLI::App& app, Context& context) {
   auto options = std::make_shared<CheckOptions>();
-  CLI::App* verb = app.add_subcommand("check", "Judge a history of any store's clients: is there one order behind it?");
-  verb->add_option("history", options->paths, "Files of JSON Lines, one for each program; - is standard input")
+  CLI::App* verb = app.add_subcommand("check", "Check a client history from any store for linearizability");
+  verb->add_option("history", options->paths, "JSON Lines files, one per client program; - reads standard input")
       ->required();
-  verb->add_option("--mode", options->mode, "cp: must be linearizable; ap: may be stale (default: by its versions)")
+  verb->add_option("--mode", options->mode,
+                   "cp: must be linearizable; ap: may be stale (default: inferred from the versions in the history)")
       ->check(CLI::IsMember({"cp", "ap"}));
-  verb->add_option("--as", options->as, "Print it for another checker instead: porcupine")
+  verb->add_option("--as", options->as, "Convert the history for another checker instead of checking it: porcupine")
       ->check(CLI::IsMember({"porcupine"}));
   verb->footer(
       "Example:  rift check rift-demo/history.jsonl\n"
-      "Programs with the SDK write a history if RIFT_HISTORY=FILE is set. Others print the same lines:\n"
+      "Programs that use an SDK write a history if RIFT_HISTORY=FILE is set. For other programs, see:\n"
       "docs/reference/history.md\n"
-      "Exit codes:  0 nothing is wrong, 2 undecided, 4 a violation");
+      "Exit codes:  0 no violation, 2 undecided, 4 violation found");
   add_format(*verb, context);
   verb->callback([&context, options] { context.exit = run_check(context, *options); });
 }

@@ -25,7 +25,7 @@ class ProgressLine {
   void show(const experiment::Progress& progress) {
     const double at = to_seconds(progress.at);
     const std::string line =
-        fmt::format("{:5.1f} s of {:.0f}  {:<30.30} {:>7} operations, {} open", at, to_seconds(progress.length),
+        fmt::format("{:5.1f} s of {:.0f}  {:<30.30} {:>7} operations, {} pending", at, to_seconds(progress.length),
                     progress.phase, progress.operations, progress.open);
     if (is_terminal_) {
       say(stderr, fmt::format("\r{:<78}", line));
@@ -72,7 +72,7 @@ void invite_redis_cli(std::uint32_t nodes, chaos::live::LiveStage::Options& opti
                          .redis_db = 1}};
   options.on_ready = [](const cluster::Plan& plan) {
     if (const auto address = parse_address(plan.nodes.front().redis))
-      tell("try it at n1: redis-cli -p {}   (cp; with -n 1: ap)\n", address->port);
+      tell("connect to n1 with: redis-cli -p {}   (cp keyspace; add -n 1 for ap)\n", address->port);
   };
 }
 
@@ -88,9 +88,9 @@ bool Stop::is_asked() {
 Result<ExperimentRan> run(const ExperimentRun& wanted, Stop& stop) {
   std::error_code error;
   std::filesystem::create_directories(wanted.out, error);
-  if (error) return rift::fail(Code::io, fmt::format("cannot make {}: {}", wanted.out, error.message()));
+  if (error) return rift::fail(Code::io, fmt::format("cannot create {}: {}", wanted.out, error.message()));
   std::ofstream history(wanted.out + "/history.jsonl", std::ios::trunc);
-  if (!history) return rift::fail(Code::io, "cannot write into " + wanted.out);
+  if (!history) return rift::fail(Code::io, "cannot write to " + wanted.out);
   ProgressLine progress;
   experiment::RunOptions options{
       .seed = wanted.seed, .is_stopped = [&stop] { return stop.is_asked(); }, .interact = wanted.interact};
@@ -126,7 +126,7 @@ Result<ExperimentRan> run(const ExperimentRun& wanted, Stop& stop) {
   chaos::experiment::Outcome outcome = TRY(std::move(finished));
   outcome.results.replay = wanted.replay;
   ExperimentRan ran{.story = chaos::report::make_story(wanted.experiment, outcome), .kept = std::move(kept)};
-  if (!history.flush()) return rift::fail(Code::io, "cannot write the history into " + wanted.out);
+  if (!history.flush()) return rift::fail(Code::io, "cannot write the history to " + wanted.out);
   TRY(write_report(wanted, ran.story));
   return ran;
 }
@@ -139,8 +139,8 @@ void print(const ExperimentRun& wanted, const ExperimentRan& ran) {
   write_out("report   {}/report.html\n", wanted.out);
   if (ran.kept.empty()) return;
   tell(
-      "the cluster's data and the nodes' logs stay in {0}\nnext     rift cluster up --dir {0} && rift conflicts --dir "
-      "{0}\n",
+      "the cluster's data and the nodes' logs are kept in {0}\n"
+      "next     rift cluster up --dir {0} && rift conflicts --dir {0}\n",
       shell_word(ran.kept));
 }
 

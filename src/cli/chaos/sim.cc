@@ -55,7 +55,7 @@ Result<Range> parse_range(const std::string& text) {
                         : number(view.substr(0, dots), range.first) && number(view.substr(dots + 2), range.last);
   if (good && range.first <= range.last && range.last - range.first < seeds_max && range.last <= seed_last_max)
     return range;
-  return rift::fail(Code::invalid, "'" + text + "' is no range of seeds; say 1..200 or 17");
+  return rift::fail(Code::invalid, "'" + text + "' is not a seed or a range of seeds; use a form such as 17 or 1..200");
 }
 
 chaos::sim::World::Narrator narrator() {
@@ -126,26 +126,26 @@ Exit sim(const Context& context, const SimOptions& options) {
 
 void add_sim(CLI::App& app, Context& context) {
   auto options = std::make_shared<SimOptions>();
-  CLI::App* verb = app.add_subcommand("sim", "Run whole clusters in virtual time under random faults, from seeds");
-  CLI::Option* seeds =
-      verb->add_option("--seeds", options->seeds, "One seed or a range: 1..200 (default 1..20; of a row 1..5)");
+  CLI::App* verb = app.add_subcommand("sim", "Run simulated clusters under random faults, reproducibly from seeds");
+  CLI::Option* seeds = verb->add_option("--seeds", options->seeds,
+                                        "One seed or a range such as 1..200 (default: 1..20, or 1..5 for matrix rows)");
   verb->add_option("--row", options->row,
-                   "One row of the experiment matrix instead of storms: C3, or one form of it: C5-halves");
+                   "Run one row of the experiment matrix (C3) or one variant (C5-halves) instead of random faults");
   verb->add_flag("--rows", options->rows, "Run all rows of the matrix, which takes minutes, and print a table");
-  verb->add_flag("--list", options->list, "List the rows of the matrix, and run nothing");
+  verb->add_flag("--list", options->list, "List the rows of the matrix without running them");
   verb->add_option("--storm", options->storm, "Virtual time under faults, per seed")->capture_default_str();
   std::set<std::string> extras;
   for (const auto& known : chaos::storm::extra_switches) extras.emplace(known.name);
-  verb->add_option("--with", options->extra, "What every storm has beyond its everyday faults (default: by the seed)")
+  verb->add_option("--with", options->extra,
+                   "Extra scenario to add to the usual random faults (default: chosen by the seed)")
       ->check(CLI::IsMember(extras));
-  verb->add_option("--jobs", options->jobs, "Seeds at the same time (default: one per core)")
+  verb->add_option("--jobs", options->jobs, "Number of seeds to run in parallel (default: one per core)")
       ->check(CLI::Range(std::size_t{1}, jobs_max));
   verb->add_flag("--twice", options->twice,
-                 "Run every seed twice and compare the traces (without: only the first seed)");
+                 "Run every seed twice and compare the traces (default: only the first seed)");
   verb->add_flag("--tell", options->tell,
-                 "Tell what happens in the first seed, in virtual time: faults, elections, members, snapshots");
-  verb->add_flag("--trace", options->trace,
-                 "Print the trace hash of the first seed, or of the row with it, and nothing else");
+                 "Print the events of the first seed: faults, elections, membership changes, snapshots");
+  verb->add_flag("--trace", options->trace, "Print only the trace hash of the first seed (also works with --row)");
   verb->footer(
       "Example:  rift sim --seeds 1..200   |   rift sim --seeds 17 --storm 20s   |   rift sim --list   |   rift sim "
       "--row "

@@ -119,7 +119,7 @@ class RowRunner {
     Run ran = summary(options_.run(*job.row, job.seed));
     if (options_.twice && options_.run(*job.row, job.seed).trace_hash != ran.trace_hash) {
       ran.verdict = Verdict::fail;
-      ran.reasons.emplace_back("a second run of the seed gave another trace");
+      ran.reasons.emplace_back("the run is not deterministic: the same seed produced a different trace");
     }
     return ran;
   }
@@ -127,7 +127,7 @@ class RowRunner {
   std::string progress_text() {
     const Lock lock(mutex_);
     const Job& last = todo_[next_ - std::min<std::size_t>(next_, 1)];
-    return fmt::format("{} of {} runs have ended; row {}, seed {}", finished_, todo_.size(), last.row->name, last.seed);
+    return fmt::format("{} of {} runs finished; row {}, seed {}", finished_, todo_.size(), last.row->name, last.seed);
   }
 
   std::optional<Job> take() {
@@ -146,15 +146,16 @@ class RowRunner {
 
 // Each column shows the worst value of all seeds.
 constexpr std::string_view rows_legend =
-    "maj %, min %  answered during the fault, by the side with the majority and by the other; late: by the latter, "
-    "begun long after the cut\n"
+    "maj %, min %  requests served during the fault by the majority side and by the minority side\n"
+    "late          requests that the minority served although they began well after the cut\n"
     "stale         reads of a value that had been overwritten before they began\n"
-    "lost          acknowledged writes that are gone, and no later write is why; seq: of those, to a write that had "
-    "ended before them\n"
-    "edits         additions to a set, read and written back, that another edit at the same time wrote over: that "
-    "takes no fault\n"
-    "sess          clients that went back behind what they had seen\n"
-    "gap s, terms, agree   longest time without an answer; elections; seconds from the heal until all copies agreed\n";
+    "lost          acknowledged writes that were lost\n"
+    "edits         items lost to a concurrent read-modify-write; this also happens without faults\n"
+    "seq           writes lost to a write that had finished before they began\n"
+    "sess          violations of read-your-writes or monotonic reads\n"
+    "gap s         longest time in which no request was served, in seconds\n"
+    "terms         new Raft terms\n"
+    "agree         seconds from the heal until the replicas converged\n";
 
 Verdict verdict_of(const std::vector<Run>& runs) {
   std::vector<Verdict> verdicts;

@@ -82,7 +82,8 @@ class Runner {
     json failure = {{"seed", std::to_string(result.seed)},
                     {"replay", replay_line(result.seed, options_)},
                     {"failures", result.failures}};
-    if (!repeats) failure["failures"].push_back("a second run of the seed gave another trace");
+    if (!repeats)
+      failure["failures"].push_back("the run is not deterministic: the same seed produced a different trace");
     if (!is_quiet_) {
       progress_.tell(fmt::format("seed {} failed: {}\n  replay   {}\n", result.seed,
                                  failure["failures"][0].get<std::string>(),
@@ -93,7 +94,7 @@ class Runner {
 
   std::string progress_text() {
     const Lock lock(mutex_);
-    return fmt::format("{} of {} seeds have ended, {} failed", tally_.passed + tally_.failed,
+    return fmt::format("{} of {} seeds finished, {} failed", tally_.passed + tally_.failed,
                        options_.last_seed - options_.first_seed + 1, tally_.failed);
   }
 
@@ -115,7 +116,7 @@ Result<std::string> trace_in_new_process(const SeedsOptions& options, Duration l
   // A process closes its output a moment before it can be waited for.
   const bool has_ended = child.wait(std::chrono::seconds(1));
   return rift::fail(Code::timeout,
-                    has_ended ? child.exit_text() : fmt::format("no answer in {:.0f} s", to_seconds(limit)));
+                    has_ended ? child.exit_text() : fmt::format("timed out after {:.0f} s", to_seconds(limit)));
 }
 
 json counts_json(const std::map<std::string, std::uint64_t>& counts) {
@@ -167,7 +168,7 @@ Exit sim_seeds(const Context& context, const SeedsOptions& options) {
   const auto trace = trace_in_new_process(options, new_process_limit + (std::chrono::steady_clock::now() - start));
   if (!trace) {
     tally.is_compared = false;
-    tell("the first seed gave no trace in a new process: {}\n", trace.error().detail);
+    tell("cannot rerun the first seed in a new process to compare the traces: {}\n", trace.error().detail);
   } else if (*trace != hash_text(tally.first_hash)) {
     tally.is_repeatable = false;
   }

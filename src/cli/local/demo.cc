@@ -61,13 +61,13 @@ std::string replay_line(const DemoOptions& options, std::uint64_t seed) {
 // Explains the percentages of the table. "2.5 s" is the default of
 // chaos::check::AvailabilityOptions::grace.
 constexpr std::string_view demo_legend =
-    "answered: of the requests sent to that side during the split, how many were\n"
-    "served before the heal. The first 2.5 s do not count, for a new leader is\n"
-    "elected then.\n";
+    "served: the share of requests sent to that side during the network partition\n"
+    "that were served before the heal. The first 2.5 s are excluded to allow for\n"
+    "a leader election.\n";
 
 Result<Exit> demo(const Context& context, const DemoOptions& options, Stop& stop) {
   if (!options.is_auto && !is_terminal(0))
-    return rift::fail(Code::invalid, "the interactive demo needs a terminal; without one: rift demo --auto");
+    return rift::fail(Code::invalid, "the interactive demo needs a terminal; use rift demo --auto instead");
   ExperimentRun wanted{.experiment = TRY(story_of(options)),
                        .seed = options.seed != 0 ? options.seed : std::random_device{}(),
                        .out = options.out,
@@ -91,7 +91,7 @@ Result<Exit> demo(const Context& context, const DemoOptions& options, Stop& stop
   const ExperimentRan ran = TRY(std::move(finished));
   if (context.format == Format::json) {
     write_out("{}", chaos::report::results_json(ran.story));
-    if (!ran.kept.empty()) tell("the cluster's data and the nodes' logs stay in {}\n", ran.kept);
+    if (!ran.kept.empty()) tell("the cluster's data and the nodes' logs are kept in {}\n", ran.kept);
   } else {
     write_out("\n");
     print(wanted, ran);
@@ -103,7 +103,7 @@ Result<Exit> demo(const Context& context, const DemoOptions& options, Stop& stop
 
 Exit run_demo(const Context& context, const DemoOptions& options) {
   if (options.story != "split-brain") {
-    show_error(context.format, {Code::invalid, "unknown story '" + options.story + "'; there is split-brain"},
+    show_error(context.format, {Code::invalid, "unknown story '" + options.story + "'; the only story is split-brain"},
                "rift chaos list   |   rift chaos run " + options.story);
     return Exit::usage;
   }
@@ -115,7 +115,7 @@ Exit run_demo(const Context& context, const DemoOptions& options) {
     show_error(context.format, exit.error());
     return Exit::usage;
   }
-  say(stderr, "stopped: no verdict\n");
+  say(stderr, "interrupted; no verdict");
   if (!options.is_auto) return Exit::done;  // a person has seen enough
   StopSignal::die_of(stop.number());
 }
@@ -125,21 +125,23 @@ Exit run_demo(const Context& context, const DemoOptions& options) {
 void add_demo(CLI::App& app, Context& context) {
   auto options = std::make_shared<DemoOptions>();
   options->out = "rift-demo";
-  CLI::App* verb = app.add_subcommand("demo", "Split a throw-away cluster and see what it costs");
+  CLI::App* verb = app.add_subcommand("demo", "Compare cp and ap during a network partition, on a temporary cluster");
   verb->footer(
       "Example:  rift demo --auto\n"
       "The same in a browser:  rift lab\nMore experiments, and your own:  rift chaos --help");
-  verb->add_option("--story", options->story, "The story to tell: split-brain")->capture_default_str();
-  verb->add_flag("--auto", options->is_auto, "Tell it without keys, judge it, write the report");
-  CLI::Option* out = verb->add_option("--out", options->out, "Folder for report.html, results.json and history.jsonl")
-                         ->capture_default_str();
+  verb->add_option("--story", options->story, "The scenario to run: split-brain")->capture_default_str();
+  verb->add_flag("--auto", options->is_auto, "Run without interaction, check the history and write a report");
+  CLI::Option* out =
+      verb->add_option("--out", options->out, "Directory for report.html, results.json and history.jsonl")
+          ->capture_default_str();
   refuse_empty(out, options->out);
-  verb->add_option("--seed", options->seed, "Seed of the load and of who goes with the leader (default: random)");
-  verb->add_option("--nodes", options->nodes, "Nodes")->check(CLI::Range(3, 9))->capture_default_str();
-  verb->add_option("--calm", options->calm, "Time before the split")->capture_default_str();
-  verb->add_option("--split", options->split, "Time of the split")->capture_default_str();
+  verb->add_option("--seed", options->seed,
+                   "Seed for the load and for choosing the nodes cut off with the leader (default: random)");
+  verb->add_option("--nodes", options->nodes, "Number of nodes")->check(CLI::Range(3, 9))->capture_default_str();
+  verb->add_option("--calm", options->calm, "Time before the network partition")->capture_default_str();
+  verb->add_option("--split", options->split, "Duration of the network partition")->capture_default_str();
   verb->add_option("--healed", options->healed, "Time after the heal")->capture_default_str();
-  verb->add_flag("--keep", options->keep, "Keep the cluster's folder");
+  verb->add_flag("--keep", options->keep, "Keep the cluster's data directory");
   add_format(*verb, context);
   verb->callback([&context, options] { context.exit = run_demo(context, *options); });
 }

@@ -37,7 +37,7 @@ Result<void> show(const Context& context, chaos::lab::LabOptions options, const 
               json_text(cluster.folder()));
   } else {
     write_out("{}\n", lab->url());
-    tell("Open this address in a browser. Ctrl-C ends the lab.\n");
+    tell("Open this address in a browser. Ctrl-C stops the lab.\n");
   }
   std::fflush(stdout);
   Stop stop;
@@ -88,26 +88,26 @@ Exit run_lab(const Context& context, const LabChoice& choice) {
 void add_lab(CLI::App& app, Context& context) {
   const auto choice = std::make_shared<LabChoice>();
   const auto cluster = std::make_shared<ClusterChoice>();
-  CLI::App* verb = app.add_subcommand("lab", "Cut the network with the mouse, in a browser, and watch what it costs");
-  verb->footer("It starts a throw-away cluster and prints one address.\nExample:  rift lab");
+  CLI::App* verb = app.add_subcommand("lab", "Inject faults from a browser and watch how cp and ap respond");
+  verb->footer("Starts a temporary cluster and prints the URL to open.\nExample:  rift lab");
   CLI::Option* file = verb->add_option("file", choice->file,
-                                       "An experiment: its nodes and keyspaces, and its steps as the first lesson");
+                                       "Experiment file that defines the nodes, the keyspaces and the first lesson");
   // RIFT_CLUSTER does not count: nobody should put load on a cluster without naming it.
-  CLI::Option* name = verb->add_option("--name", cluster->name, "Join the local cluster of this name instead");
-  CLI::Option* dir = verb->add_option("--dir", cluster->dir, "Join the local cluster in this folder instead");
-  verb->add_option("--nodes", choice->nodes, "Nodes of the throw-away cluster")
+  CLI::Option* name = verb->add_option("--name", cluster->name, "Use the running local cluster with this name");
+  CLI::Option* dir = verb->add_option("--dir", cluster->dir, "Use the running local cluster in this directory");
+  verb->add_option("--nodes", choice->nodes, "Number of nodes in the temporary cluster")
       ->check(CLI::Range(3, 9))
       ->capture_default_str()
       ->excludes(file, name, dir);
   verb->add_option("--port", choice->port, "Port of the page on 127.0.0.1 (default: a free one)");
   refuse_empty(
-      verb->add_option("--out", choice->out, "Folder for saved experiments and their report")->capture_default_str(),
+      verb->add_option("--out", choice->out, "Directory for saved experiments and their report")->capture_default_str(),
       choice->out);
   name->check([](const std::string& text) {
     const auto fits = cluster::check_name(text);
     return fits ? std::string() : fits.error().detail;
   });
-  refuse_empty(dir, "a throw-away cluster");
+  refuse_empty(dir, "a temporary cluster");
   add_format(*verb, context);
   verb->callback([&context, choice, cluster, name, dir] {
     if (name->count() + dir->count() > 0) choice->cluster = *cluster;

@@ -67,10 +67,11 @@ Play::Play(const chaos::experiment::Experiment& experiment)
     : experiment_(experiment), terminal_(std::make_unique<RawTerminal>()) {
   say(stdout,
       "[c]ut off the leader   [h]eal   [k]ill the leader\n"
-      "[p]ause a node         [q]uit, with the verdict\n"
-      "[l]ab: go on in a browser, with the mouse\n"
-      "Percent: of what clients asked of that node in the last\n"
-      "quarter second, how much was served. * leads bank.\n\n");
+      "[p]ause a node         [q]uit and show the verdict\n"
+      "[l]ab: continue in a browser\n"
+      "Percentages show the requests that each node served in\n"
+      "the last 250 ms. * marks the leader of bank.\n"
+      "\n");
 }
 Play::~Play() = default;
 
@@ -86,12 +87,12 @@ std::string Play::act(const Controls& controls, char key) {
   };
   if (key == 'c') return strike(step(Action::cut, experiment_.nodes > 3 ? "leader, any / rest" : "leader / rest"));
   if (key == 'h' || key == 'r') return controls.heal();
-  if (key == 'k') return strike(step(Action::kill, "leader")) + "; h starts it again";
+  if (key == 'k') return strike(step(Action::kill, "leader")) + "; press h to restart it";
   if (key == 'p') return strike(step(Action::pause, "any"));
   if (key == 'l') {
     wants_lab_ = true;
     StopSignal::request();
-    return "this cluster ends, and the lab starts a new one";
+    return "stopping this cluster; the lab starts a new one";
   }
   if (key != 'q') return note_;
   is_finishing_ = true;
@@ -137,7 +138,7 @@ void Play::draw(const chaos::experiment::Progress& progress) {
     lines.push_back(line);
   }
   lines.push_back(fmt::format("{:.0f} s  {}", to_seconds(progress.at), progress.phase));
-  lines.push_back(fmt::format("old values read: {}   items lost: {}", costs_.counts().stale, costs_.counts().lost));
+  lines.push_back(fmt::format("stale reads: {}   items lost: {}", costs_.counts().stale, costs_.counts().lost));
   for (std::size_t i = 0; i < costs_shown; ++i) lines.push_back(i < told_.size() ? "  " + told_[i] : "");
   lines.push_back(note_);
   std::string text = lines_ == 0 ? "" : fmt::format("\x1b[{}A", lines_);

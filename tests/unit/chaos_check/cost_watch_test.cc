@@ -18,7 +18,7 @@ TEST(CostWatch, TellsAnOldValueAsSoonAsItIsRead) {
   seen.operations = history({versioned(write("a", {0, 10}), "1.1.1.1"), versioned(write("b", {20, 30}), "2.1.1.2")});
   EXPECT_THAT(watch.follow(seen, true), IsEmpty());
   seen.operations.push_back(versioned(read("a", {1030, 1040}, 4), "1.1.1.1"));
-  EXPECT_THAT(watch.follow(seen, true), ElementsAre("n4 read an old k: n1 had changed it 1.0 s before"));
+  EXPECT_THAT(watch.follow(seen, true), ElementsAre("n4 served a stale read of k: n1 had changed it 1.0 s earlier"));
   EXPECT_THAT(watch.follow(seen, true), IsEmpty()) << "each answer is told once";
   EXPECT_EQ(watch.counts().stale, 1U);
 }
@@ -48,7 +48,7 @@ TEST(CostWatch, CountsAnItemAsLostOnlyWhenTheClusterIsWhole) {
   EXPECT_THAT(watch.follow(seen, true), IsEmpty()) << "clients may still use the cart";
   seen.operations.push_back(on("other", read(std::nullopt, {5000, 5005})));
   EXPECT_THAT(watch.follow(seen, false), IsEmpty());
-  EXPECT_THAT(watch.follow(seen, true), ElementsAre(HasSubstr("bank lost milk from k, confirmed by n1 at 0.0 s")));
+  EXPECT_THAT(watch.follow(seen, true), ElementsAre(HasSubstr("bank lost milk from k, acknowledged by n1 at 0.0 s")));
   EXPECT_THAT(watch.follow(seen, true), IsEmpty());
   EXPECT_EQ(watch.counts().lost, 1U);
 }

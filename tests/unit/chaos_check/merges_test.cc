@@ -51,8 +51,8 @@ TEST(MergedSet, HasEveryConfirmedItemAndNoRefusedOne) {
             "set"};
   EXPECT_EQ(run.ending_with({"milk tea"}).verdict, Verdict::pass);
   EXPECT_EQ(run.ending_with({"milk rice tea"}).verdict, Verdict::pass);
-  expect_failure(run.ending_with({"tea"}), "1 acknowledged writes are gone");
-  expect_failure(run.ending_with({"milk soap tea"}), "cannot have been written");
+  expect_failure(run.ending_with({"tea"}), "1 acknowledged writes are missing");
+  expect_failure(run.ending_with({"milk soap tea"}), "in the final state match no write");
   run.facts.disk_replaced_by = at_ms(5);
   EXPECT_EQ(run.ending_with({"tea"}).verdict, Verdict::expected);
 }
@@ -62,12 +62,12 @@ TEST(MergedCounter, LiesBetweenItsConfirmedAndItsUnknownAdditions) {
                      not_done(increment(0, {2, 3}))}),
             "counter"};
   for (const char* sum : {"2", "3"}) EXPECT_EQ(run.ending_with({sum}).verdict, Verdict::expected) << "both said 1";
-  expect_failure(run.ending_with({"1"}), "lack 1 acknowledged additions");
-  expect_failure(run.ending_with({}), "lack 2 acknowledged additions");
-  expect_failure(run.ending_with({"4"}), "1 more than was added");
+  expect_failure(run.ending_with({"1"}), "missing 1 acknowledged increments");
+  expect_failure(run.ending_with({}), "missing 2 acknowledged increments");
+  expect_failure(run.ending_with({"4"}), "exceed the sum of all increments by 1");
   run.facts.may_have_forgotten = true;
   EXPECT_EQ(run.ending_with({"1"}).verdict, Verdict::expected);
-  expect_failure(run.ending_with({"4"}), "1 more than was added");
+  expect_failure(run.ending_with({"4"}), "exceed the sum of all increments by 1");
 }
 
 TEST(MergedCounter, AnUnknownSubtractionMayLowerIt) {
@@ -117,14 +117,14 @@ TEST(PurgedKey, ExcusesNoLaterWrite) {
   run.operations.push_back(absent("", {90'000, 90'001}));
   run.operations = history(run.operations);
   const Row row = run.ending_with({});
-  expect_failure(row, "1 acknowledged writes are gone");
+  expect_failure(row, "1 acknowledged writes are missing");
   EXPECT_EQ(row.sessions.unread_writes, 1U);
 }
 
 TEST(PurgedKey, MayComeBackOnlyAfterAGracePeriod) {
   ApRun run = deleted_key();
   const std::vector<Held> zombie = {Held("a", "1.1.1.1")};
-  expect_failure(run.ending_with(zombie), "acknowledged writes are gone");
+  expect_failure(run.ending_with(zombie), "acknowledged writes are missing");
   run.grace = true;
   const Row row = run.ending_with(zombie);
   EXPECT_EQ(row.verdict, Verdict::expected);

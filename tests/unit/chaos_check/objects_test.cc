@@ -27,9 +27,10 @@ void expect_no(const KeyFinding& found, const std::string& reason) {
 TEST(Counters, CountEachDoneAdditionOnce) {
   const std::vector<Operation> two = {increment(1, {0, 1}), increment(2, {2, 3})};
   expect_yes(object_finding(two, left("2")));
-  expect_no(object_finding(two, left("9")), "the look at the end shows 9, which is more than other answers explain");
-  expect_no(object_finding(two, left("1")), "counted less than");
-  expect_no(object_finding(two, FinalState()), "counted less than");
+  expect_no(object_finding(two, left("9")),
+            "the final read returned 9, which is more than the recorded increments explain");
+  expect_no(object_finding(two, left("1")), "returned a lower count than");
+  expect_no(object_finding(two, FinalState()), "returned a lower count than");
 }
 
 TEST(Counters, CountAnUnknownAdditionOnceOrNotAtAllAndARefusedOneNever) {
@@ -37,8 +38,8 @@ TEST(Counters, CountAnUnknownAdditionOnceOrNotAtAllAndARefusedOneNever) {
                                       not_done(increment(0, {4, 5}))};
   expect_yes(object_finding(ops, left("1")));
   expect_yes(object_finding(ops, left("2")));
-  expect_no(object_finding(ops, left("3")), "more than other answers explain");
-  expect_no(object_finding({increment(2, {0, 1}), unknown(increment(0, {2, 3}))}), "an addition that had not begun");
+  expect_no(object_finding(ops, left("3")), "more than the recorded increments explain");
+  expect_no(object_finding({increment(2, {0, 1}), unknown(increment(0, {2, 3}))}), "an increment that had not started");
 }
 
 TEST(Counters, LoseAnAdditionIfTwoMadeItTheSame) {
@@ -48,13 +49,13 @@ TEST(Counters, LoseAnAdditionIfTwoMadeItTheSame) {
 }
 
 TEST(Counters, FollowRealTime) {
-  expect_no(object_finding({increment(2, {0, 1}), increment(1, {2, 3})}), "counted less than");
+  expect_no(object_finding({increment(2, {0, 1}), increment(1, {2, 3})}), "returned a lower count than");
   expect_yes(object_finding({increment(2, {0, 5}), increment(1, {2, 3})}));
 }
 
 TEST(Counters, BeginWithWhatWasWrittenBefore) {
   expect_yes(object_finding({write("10", {0, 1}), increment(11, {2, 3})}, left("11")));
-  expect_no(object_finding({write("10", {0, 1}), increment(1, {2, 3})}), "less than there was");
+  expect_no(object_finding({write("10", {0, 1}), increment(1, {2, 3})}), "less than an earlier value");
   EXPECT_EQ(object_finding({increment(1, {0, 1}), write("10", {2, 3})}).answer, Linearizable::inconclusive);
 }
 
@@ -63,14 +64,14 @@ TEST(Lists, HoldEachAppendedElementOnce) {
   expect_yes(object_finding(ops, left("a b")));
   expect_yes(object_finding(ops, left("a b c")));
   expect_no(object_finding(ops, left("a b a")), "has \"a\" twice");
-  expect_no(object_finding(ops, left("a")), "was confirmed, and the look at the end does not have it");
-  expect_no(object_finding(ops, left("a b x")), "which nobody added");
-  expect_no(object_finding({not_done(append("a", {0, 1}))}, left("a")), "had been refused");
+  expect_no(object_finding(ops, left("a")), "was acknowledged, but the final read did not return it");
+  expect_no(object_finding(ops, left("a b x")), "which no client added");
+  expect_no(object_finding({not_done(append("a", {0, 1}))}, left("a")), "that element was refused");
 }
 
 TEST(Lists, ShowTheOrderInWhichTheirElementsWereAppended) {
   const auto found = object_finding({append("a", {0, 1}), append("b", {2, 3}), read("b a", {4, 5})});
-  expect_no(found, "shows the other order");
+  expect_no(found, "shows the opposite order");
   EXPECT_THAT(found.witness, ElementsAre(10, 20, 30));
   expect_yes(object_finding({append("a", {0, 5}), append("b", {2, 3}), read("b a", {6, 7})}));
 }
@@ -81,18 +82,18 @@ TEST(Lists, DoNotGoBack) {
     return object_finding({ops[0], ops[1], std::move(first), std::move(second)});
   };
   expect_yes(then(read("a", {3, 4}), read("a b", {5, 6})));
-  expect_no(then(read("a b", {3, 4}), read("a", {5, 6})), "held less than");
-  expect_no(then(read("a b", {3, 9}), read("b", {3, 9})), "fit no single order");
+  expect_no(then(read("a b", {3, 4}), read("a", {5, 6})), "returned fewer elements than");
+  expect_no(then(read("a b", {3, 9}), read("b", {3, 9})), "no order of the writes explains");
 }
 
 TEST(Lists, ShowNoElementBeforeItsAdditionBegan) {
-  expect_no(object_finding({read("a", {0, 1}), append("a", {2, 3})}), "which had not begun");
+  expect_no(object_finding({read("a", {0, 1}), append("a", {2, 3})}), "which had not started");
 }
 
 TEST(Sets, HoldTheirElementsInAnyOrder) {
   const std::vector<Operation> ops = {add("a", {0, 1}), add("b", {2, 3})};
   expect_yes(object_finding(ops, left("b a")));
-  expect_no(object_finding(ops, left("b")), "was confirmed");
+  expect_no(object_finding(ops, left("b")), "was acknowledged");
   expect_yes(object_finding({add("a", {0, 1}), add("a", {2, 3})}, left("a")));
   // A client of the user's own may store JSON.
   expect_yes(object_finding(ops, left(R"(["b","a"])")));
@@ -107,9 +108,9 @@ TEST(Sets, AreNotJudgedByWhatIsNoElement) {
 TEST(Stocks, SellTheLastItemOnce) {
   expect_yes(object_finding({buy("ann", {0, 1}), failed(buy("bob", {2, 3}), "ann")}, left("ann")));
   const auto found = object_finding({buy("ann", {0, 5}), buy("bob", {2, 3})});
-  expect_no(found, "the last one was sold 2 times");
+  expect_no(found, "the last item was sold 2 times");
   EXPECT_THAT(found.witness, ElementsAre(10, 20));
-  expect_no(object_finding({buy("ann", {0, 1})}, left("bob")), "nobody had written");
+  expect_no(object_finding({buy("ann", {0, 1})}, left("bob")), "no client had written");
 }
 
 TEST(Wallets, NeitherMakeNorLoseMoney) {
@@ -123,23 +124,26 @@ TEST(Wallets, NeitherMakeNorLoseMoney) {
 TEST(Locks, HaveOneHolderAtATime) {
   const Operation ann = lock("ann", 1, {0, 1}, 100);
   expect_yes(object_finding({ann, unlock("ann", {30, 31}), lock("bob", 2, {20, 40}, 100)}));
-  expect_no(object_finding({ann, unlock("ann", {60, 61}), lock("bob", 2, {20, 40}, 100)}), "two held it at once");
-  expect_no(object_finding({ann, lock("bob", 2, {20, 90}, 100)}), "two held it at once");
+  expect_no(object_finding({ann, unlock("ann", {60, 61}), lock("bob", 2, {20, 40}, 100)}),
+            "two clients held the lock concurrently");
+  expect_no(object_finding({ann, lock("bob", 2, {20, 90}, 100)}), "two clients held the lock concurrently");
   expect_yes(object_finding({ann, lock("bob", 2, {20, 110}, 100)}));
 }
 
 TEST(Locks, GiveEveryHolderALargerFence) {
   const Operation ann = lock("ann", 7, {0, 1}, 100);
-  expect_no(object_finding({ann, unlock("ann", {2, 3}), lock("bob", 7, {20, 40}, 100)}), "got the same fence, 7");
-  expect_no(object_finding({ann, unlock("ann", {2, 3}), lock("bob", 6, {20, 40}, 100)}), "two held it at once");
+  expect_no(object_finding({ann, unlock("ann", {2, 3}), lock("bob", 7, {20, 40}, 100)}),
+            "got the same fencing token, 7");
+  expect_no(object_finding({ann, unlock("ann", {2, 3}), lock("bob", 6, {20, 40}, 100)}),
+            "two clients held the lock concurrently");
 }
 
 TEST(TimesToLive, EndNotEarlyAndNotLongAfter) {
   const Operation put = expiring(write("a", {0, 10}), 1000);
   expect_yes(object_finding({put, read("a", {20, 30}), read({}, {980, 990})}));
-  expect_no(object_finding({put, read({}, {960, 970})}), "before its time was over");
+  expect_no(object_finding({put, read({}, {960, 970})}), "its TTL had not expired");
   expect_yes(object_finding({put, read("a", {2900, 2910})}));
-  expect_no(object_finding({put, read("a", {3100, 3110})}), "long after its time");
+  expect_no(object_finding({put, read("a", {3100, 3110})}), "long after its TTL");
 }
 
 // Without a leader, no time passes for the keys of a group.
@@ -150,7 +154,7 @@ TEST(TimesToLive, StandStillWhileNothingIsAcknowledged) {
 
 TEST(TimesToLive, ExplainAnAbsenceOnlyByWhatMayHaveComeLater) {
   const Operation brief = expiring(write("a", {0, 10}), 50);
-  expect_no(object_finding({brief, write("b", {20, 30}), read({}, {100, 110})}), "before its time was over");
+  expect_no(object_finding({brief, write("b", {20, 30}), read({}, {100, 110})}), "its TTL had not expired");
   expect_yes(object_finding({brief, write("b", {5, 30}), read({}, {100, 110})}));
   expect_yes(object_finding({brief, write("b", {20, 30}), unknown(erase("", {15, 16})), read({}, {100, 110})}));
 }

@@ -18,9 +18,10 @@ std::string finding_of(std::vector<Operation> ops) {
 Operation set_nx(std::string holder, Span span) { return lock(std::move(holder), 0, span, 100); }
 
 TEST(LocksWithoutFences, HaveTwoHoldersIfBothWereToldSoWithinOneLease) {
-  EXPECT_THAT(finding_of({set_nx("ann", {0, 1}), set_nx("bob", {20, 30})}), HasSubstr("two held it at once"));
+  EXPECT_THAT(finding_of({set_nx("ann", {0, 1}), set_nx("bob", {20, 30})}),
+              HasSubstr("two clients held the lock concurrently"));
   EXPECT_THAT(finding_of({set_nx("ann", {0, 1}), set_nx("bob", {20, 30}), unlock("ann", {40, 41})}),
-              HasSubstr("two held it at once"));
+              HasSubstr("two clients held the lock concurrently"));
 }
 
 TEST(LocksWithoutFences, AreFreeOnceTheHolderHasAskedToUnlock) {

@@ -16,7 +16,7 @@ TEST(RowOfAnApKeyspace, BrokenSessionsAreHeldAgainstIt) {
   read.value = old.value;
   read.version = old.version;
   run.demands.stale = run.demands.not_linearizable = Violation::ignored;
-  expect(run.judge(), Verdict::fail, "written (0) or read (1): 1");
+  expect(run.judge(), Verdict::fail, "read-your-writes (0) or monotonic reads (1): 1");
   run.demands.sessions = Violation::must_show;
   EXPECT_EQ(run.judge().verdict, Verdict::expected);
 }
@@ -25,7 +25,7 @@ TEST(RowOfAnApKeyspace, SequentialLossesAreHeldAgainstIt) {
   Sample run = ap_sample();
   run.demands.sequential_lost = Violation::forbidden;
   (*run.last)["k3"] = {"v3120"};  // not the value that was written last
-  expect(run.judge(), Verdict::fail, "lost to writes that had ended before");
+  expect(run.judge(), Verdict::fail, "overwritten by an earlier write");
 }
 
 // Every setting must keep a write until a newer one has taken its place.
@@ -34,10 +34,10 @@ TEST(RowOfAnApKeyspace, AWriteThatVanishedWithoutAWinnerFails) {
   run.demands.lost = run.demands.stale = run.demands.not_linearizable = Violation::ignored;
   const Operation& old = run.first(Kind::write, 3'120);
   (*run.last)["k3"] = {Held(old.value, old.version)};
-  expect(run.judge(), Verdict::fail, "gone, and nothing newer has taken their place");
+  expect(run.judge(), Verdict::fail, "missing, although no newer write replaced them");
   EXPECT_GT(run.judge().witness.front(), old.index);
   run.last->erase("k3");
-  expect(run.judge(), Verdict::fail, "gone, and nothing newer has taken their place");
+  expect(run.judge(), Verdict::fail, "missing, although no newer write replaced them");
 }
 
 // The final value of an atomic keyspace counts as a last read of a register.
@@ -66,7 +66,7 @@ TEST(RowOfAnApKeyspace, LosesWhatTheLedgersTell) {
   run.demands.lost = Violation::must_show;
   EXPECT_EQ(run.judge().verdict, Verdict::expected);
   run.ledger.reset();
-  expect(run.judge(), Verdict::inconclusive, "not all ledgers could be read");
+  expect(run.judge(), Verdict::inconclusive, "some lost-write logs could not be read");
 }
 
 TEST(RowOfAnApKeyspace, ElementsLostFromSetsAreCounted) {
@@ -82,17 +82,17 @@ TEST(RowOfAnApKeyspace, ElementsLostFromSetsAreCounted) {
 TEST(RowOfAnApKeyspace, TheReplicasMustHaveAgreedInTime) {
   Sample run = ap_sample();
   run.demands.converged_within = std::chrono::seconds(5);
-  expect(run.judge(), Verdict::inconclusive, "no samples");
+  expect(run.judge(), Verdict::inconclusive, "no keys were sampled");
   const auto look = [&run](std::int64_t at, const char* other) {
     run.samples.push_back({.at = at_ms(at), .versions = {{"still00", {"a", other}}}});
   };
   look(heal_ms, "b");
-  expect(run.judge(), Verdict::fail, "agreed after the heal: never");
+  expect(run.judge(), Verdict::fail, "converge after the heal: never");
   look(heal_ms + 5'000, "a");
   EXPECT_EQ(run.judge().verdict, Verdict::pass);
   run.samples.pop_back();
   look(heal_ms + 5'001, "a");
-  expect(run.judge(), Verdict::fail, "agreed after the heal: 5.00 s");
+  expect(run.judge(), Verdict::fail, "converge after the heal: 5.00 s");
 }
 
 TEST(RowOfAnApKeyspace, ASideIsPromisedOnlyTheKeysThatHaveAnOwnerOnIt) {
@@ -102,7 +102,7 @@ TEST(RowOfAnApKeyspace, ASideIsPromisedOnlyTheKeysThatHaveAnOwnerOnIt) {
   for (const auto& [key, value] : *run.last) run.facts.homes[key] = {NodeId(1)};
   // On the side of node 2 there is no owner of any key, and it served none.
   const Row served = run.judge();
-  expect(served, Verdict::inconclusive, "no reads on the minority side were due");
+  expect(served, Verdict::inconclusive, "no reads on the minority side were scheduled");
   EXPECT_EQ(served.homes, 0);
   run.facts.homes["k3"] = {NodeId(1), NodeId(2)};
   expect(run.judge(), Verdict::fail, "reads on the minority side: 0 of ");
@@ -111,7 +111,7 @@ TEST(RowOfAnApKeyspace, ASideIsPromisedOnlyTheKeysThatHaveAnOwnerOnIt) {
   EXPECT_EQ(run.judge().verdict, Verdict::pass);
   // Node 1 wrote this key, although there is no owner of it on its side.
   run.facts.homes["k4"] = {NodeId(2)};
-  expect(run.judge(), Verdict::fail, "operations on keys without an owner on the majority side");
+  expect(run.judge(), Verdict::fail, "operations on keys without a replica on the majority side");
 }
 
 TEST(RowOfAnApKeyspace, AWriteAtLevelOneMayDieWithItsDisk) {
@@ -119,11 +119,11 @@ TEST(RowOfAnApKeyspace, AWriteAtLevelOneMayDieWithItsDisk) {
   run.demands.lost = run.demands.stale = run.demands.not_linearizable = Violation::ignored;
   run.last->erase("k3");
   run.facts.disk_replaced_by = at_ms(end_ms);
-  expect(run.judge(), Verdict::fail, "gone, and nothing newer");
+  expect(run.judge(), Verdict::fail, "missing, although no newer write");
   for (Operation& op : run.operations) op.level = Level::one;
   EXPECT_EQ(run.judge().verdict, Verdict::expected);
   run.facts.disk_replaced_by = at_ms(heal_ms);
-  expect(run.judge(), Verdict::fail, "gone, and nothing newer");
+  expect(run.judge(), Verdict::fail, "missing, although no newer write");
 }
 
 }  // namespace

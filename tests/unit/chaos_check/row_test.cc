@@ -67,7 +67,7 @@ TEST(Row, OneOperationDoneOnTheSideThatMustBeSilentFails) {
       break;
     }
   }
-  expect(run.judge(), Verdict::fail, "reads on the minority side: 1 answered");
+  expect(run.judge(), Verdict::fail, "reads on the minority side: 1 served");
 }
 
 TEST(Row, WhatMustBeShownAndIsNotIsNotShown) {
@@ -90,25 +90,25 @@ TEST(Row, GapsAndLatenessFail) {
   run.demands.majority_gap_max = std::chrono::milliseconds(1'100);
   EXPECT_EQ(run.judge().verdict, Verdict::pass);
   run.demands.first_success_within = std::chrono::milliseconds(900);
-  expect(run.judge(), Verdict::fail, "first operation after the cut: 1.0");
+  expect(run.judge(), Verdict::fail, "first success after the cut: 1.0");
   run.demands.first_success_within.reset();
   run.demands.majority_gap_max = std::chrono::milliseconds(900);
-  expect(run.judge(), Verdict::fail, "longest gap on the majority side");
+  expect(run.judge(), Verdict::fail, "longest outage on the majority side");
 }
 
 TEST(Row, WhatTheClusterShowedIsHeldAgainstTheDemands) {
   Sample run;
   run.demands.step_down_within = std::chrono::seconds(1);
-  expect(run.judge(), Verdict::fail, "stepped down: never");
+  expect(run.judge(), Verdict::fail, "step down: never");
   run.facts.stepped_down_after = std::chrono::milliseconds(800);
   run.demands.caught_up_within = std::chrono::seconds(3);
-  expect(run.judge(), Verdict::fail, "caught up after the heal: never");
+  expect(run.judge(), Verdict::fail, "catch up after the heal: never");
   run.facts.caught_up_after = std::chrono::milliseconds(100);
   run.demands.terms_grow_max = 1;
   run.facts.terms_grown = 1;
   EXPECT_EQ(run.judge().verdict, Verdict::pass);
   run.facts.terms_grown = 2;
-  expect(run.judge(), Verdict::fail, "the term grew by 2");
+  expect(run.judge(), Verdict::fail, "the Raft term grew by 2");
   run.facts.terms_grown = 0;
   run.demands.same_leader = true;
   run.facts.leader_changed = true;
@@ -126,13 +126,13 @@ TEST(Row, ReplicasThatDifferAndSlowHealsFail) {
   run.silence(heal_ms, end_ms);
   const Row silent = run.judge();
   EXPECT_EQ(silent.verdict, Verdict::fail);
-  EXPECT_THAT(silent.reasons, Contains(HasSubstr("after the heal ")));
+  EXPECT_THAT(silent.reasons, Contains(HasSubstr("after the heal, ")));
 }
 
 TEST(Row, WritesFasterThanTheNetworkFail) {
   Sample run;
   run.demands.write_p50_min = std::chrono::milliseconds(6);
-  expect(run.judge(), Verdict::fail, "faster than the network");
+  expect(run.judge(), Verdict::fail, "below the expected minimum");
   run.demands.write_p50_min = std::chrono::milliseconds(4);
   EXPECT_EQ(run.judge().verdict, Verdict::pass);
 }
@@ -147,7 +147,7 @@ TEST(Row, AttemptsThatTakeMuchLongerThanBeforeFail) {
     if (op.node == NodeId(1) && op.scheduled >= at_ms(cut_ms) && slowed++ < 6)
       op.complete += std::chrono::milliseconds(6);
   }
-  expect(run.judge(), Verdict::fail, "2.2 times as long as before, 2.0 times");
+  expect(run.judge(), Verdict::fail, "a factor of 2.2 (limit: 2.0)");
   run.demands.p99_factor_max = 2.3;
   EXPECT_EQ(run.judge().verdict, Verdict::pass);
 }
@@ -170,7 +170,7 @@ TEST(Row, ASideThatMayDoNothingSaysSoAtOnce) {
   run.demands.refused_within = std::chrono::milliseconds(4);
   expect(run.judge(), Verdict::fail, "slowest refusal: ");
   run.demands.minority = {.reads = Service::any, .writes = Service::any};
-  expect(run.judge(), Verdict::inconclusive, "nothing was there to be refused");
+  expect(run.judge(), Verdict::inconclusive, "cannot check 'refused_within': no request had to be refused");
 }
 
 TEST(Row, TooFewContendedKeysProveNothing) {
@@ -184,10 +184,10 @@ TEST(Row, ForbidsAValueFromNowhereInBothModes) {
     Sample read = is_ap ? ap_sample() : Sample();
     read.first(Kind::read, 1'000).value = "from nowhere";
     read.first(Kind::read, 1'000).version = "99";
-    expect(read.judge(), Verdict::fail, "1 reads returned a value that no write can have produced");
+    expect(read.judge(), Verdict::fail, "1 reads returned a value that matches no write");
     Sample left = is_ap ? ap_sample() : Sample();
     (*left.last)["never written"] = {"from nowhere"};
-    expect(left.judge(), Verdict::fail, "1 values found at the end cannot have been written");
+    expect(left.judge(), Verdict::fail, "1 values in the final state match no write");
   }
 }
 
@@ -210,10 +210,10 @@ TEST(Row, FailsForWrongAnswersEvenIfTheFaultIsUnproven) {
 TEST(Row, NeedsTheDigestOfEveryOwnerAndTheFinalState) {
   Sample few;
   few.digests.pop_back();
-  expect(few.judge(), Verdict::inconclusive, "what the replicas hold at the end is not known");
+  expect(few.judge(), Verdict::inconclusive, "the final state of the replicas could not be read");
   Sample blind;
   blind.last.reset();
-  expect(blind.judge(), Verdict::inconclusive, "what the replicas hold at the end is not known");
+  expect(blind.judge(), Verdict::inconclusive, "the final state of the replicas could not be read");
   EXPECT_FALSE(blind.judge().measured.has_final_state);
 }
 
@@ -238,7 +238,7 @@ TEST(Row, AnExcuseCoversMissingAnswersAndNeverWrongOnes) {
   late.demands.majority_gap_max = std::chrono::milliseconds(500);
   expect(late.judge(), Verdict::inconclusive, "the machine was busy");
   late.excuse.clear();
-  expect(late.judge(), Verdict::fail, "no answer was wrong, only too few or too late");
+  expect(late.judge(), Verdict::fail, "only availability or timing expectations failed; consistency expectations held");
 
   Sample wrong;
   wrong.excuse = "the machine was busy";
@@ -249,7 +249,7 @@ TEST(Row, AnExcuseCoversMissingAnswersAndNeverWrongOnes) {
   Operation& read = served.first(Kind::read, 15'000);
   read = failed(versioned(cas("a", "b", {15'001, 15'006}, 2), "1"), "v0");
   read.key = "k0";
-  expect(served.judge(), Verdict::fail, "on the minority side: 1 answered");
+  expect(served.judge(), Verdict::fail, "on the minority side: 1 served");
 }
 
 TEST(Row, MapsToExitCodes) {
@@ -281,10 +281,10 @@ TEST(Row, OnlyReadsAtLevelOneMayBeStale) {
   weak.level = Level::one;
   EXPECT_EQ(run.judge().verdict, Verdict::expected);
   const std::vector<Held> kept = std::exchange((*run.last)["k3"], {Held("v120", "4")});
-  expect(run.judge(), Verdict::fail, "not linearizable even without the reads at level one");
+  expect(run.judge(), Verdict::fail, "not linearizable even without the reads at ONE");
   (*run.last)["k3"] = kept;
   make_stale(4'200);
-  expect(run.judge(), Verdict::fail, "not linearizable even without the reads at level one");
+  expect(run.judge(), Verdict::fail, "not linearizable even without the reads at ONE");
 }
 
 TEST(Row, NobodyOwesTheClientsOfARemovedNodeAnAnswer) {

@@ -29,16 +29,15 @@ TEST(Zone, CallsAStaleReadByItsOperations) {
   EXPECT_EQ(found.answer, Linearizable::no);
   EXPECT_THAT(found.witness, ElementsAre(10, 20, 30));
   EXPECT_EQ(found.reason,
-            "n4's read at 0.005 s returned \"a\", although n1's write had confirmed \"b\" at 0.003 s; n1's write had "
-            "confirmed the "
-            "older one at 0.001 s, before n1's write of the newer one began at 0.002 s");
+            "n4's read at 0.005 s returned \"a\", although n1's write had established \"b\" at 0.003 s; n1's write had "
+            "established the older value at 0.001 s, before n1's write of the newer value began at 0.002 s");
 }
 
 TEST(Zone, CallsALostWriteWhenTheKeyLooksNeverWritten) {
   const auto found = zone_finding(history({write("a", {0, 1}), read(std::nullopt, {5, 6}, 2)}));
   EXPECT_EQ(found.answer, Linearizable::no);
   EXPECT_THAT(found.witness, ElementsAre(10, 20));
-  EXPECT_THAT(found.reason, HasSubstr("n2's read at 0.005 s returned the initial absence"));
+  EXPECT_THAT(found.reason, HasSubstr("n2's read at 0.005 s returned the initial state (no value)"));
 }
 
 TEST(Zone, CallsANewOldInversionUnderAnOpenWrite) {
@@ -47,7 +46,7 @@ TEST(Zone, CallsANewOldInversionUnderAnOpenWrite) {
   EXPECT_EQ(found.answer, Linearizable::no);
   EXPECT_THAT(found.witness, ElementsAre(10, 20, 30, 40));
   EXPECT_THAT(found.reason,
-              HasSubstr("n3's read at 0.005 s returned \"a\", although n2's read had confirmed \"b\" at 0.004 s"));
+              HasSubstr("n3's read at 0.005 s returned \"a\", although n2's read had established \"b\" at 0.004 s"));
 }
 
 TEST(Zone, CallsAReadFromTheFuture) {
@@ -163,7 +162,7 @@ TEST(Zone, TakesTheStateAtTheEndForAReadAfterEverything) {
   EXPECT_EQ(check_linearizable(ops, "bank", {{"k", {"b"}}}).answer, Linearizable::yes);
   const auto report = check_linearizable(ops, "bank", {{"k", {"a"}}});
   ASSERT_EQ(report.answer, Linearizable::no);
-  EXPECT_THAT(report.findings.front().reason, HasSubstr("the look at the end"));
+  EXPECT_THAT(report.findings.front().reason, HasSubstr("the final read"));
   // The value that was read is gone as well.
   EXPECT_THAT(report.findings.front().witness, ElementsAre(10, 20, 30));
   EXPECT_EQ(report.operations, 4U);

@@ -67,10 +67,9 @@ TEST(BuiltIns, HaveTheRowsThatFindPlantedMistakes) {
 TEST(FindExperiment, TakesAFileOrAName) {
   EXPECT_EQ(MUST(find_experiment("Split-Brain")).name, "split-brain");
   EXPECT_EQ(MUST(find_experiment("A7")).name, "A7");
-  EXPECT_THAT(find_experiment("C5").error().detail, HasSubstr("C5 has several forms: C5-halves, C5-shatter"));
-  EXPECT_THAT(
-      find_experiment("split-brian").error().detail,
-      HasSubstr("'split-brian' is no file and no experiment that comes with rift; did you mean 'split-brain'?"));
+  EXPECT_THAT(find_experiment("C5").error().detail, HasSubstr("C5 has several variants: C5-halves, C5-shatter"));
+  EXPECT_THAT(find_experiment("split-brian").error().detail,
+              HasSubstr("'split-brian' is neither a file nor a built-in experiment; did you mean 'split-brain'?"));
   EXPECT_THAT(find_experiment("none.toml").error().detail, HasSubstr("cannot read none.toml"));
 }
 

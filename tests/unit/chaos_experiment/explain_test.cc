@@ -18,25 +18,24 @@ std::string told(const std::string& keys) {
 TEST(Explain, TellsEachActionInWords) {
   EXPECT_EQ(told("cut = \"leader(bank), any / rest\""),
             "for 2 s the network is cut between the leader of bank and a random node | the others");
-  EXPECT_EQ(told("cut = \"leader > rest\""), "for 2 s what the leader sends does not reach the others");
-  EXPECT_EQ(told("cut = \"n1, n2 > rest\""), "for 2 s what n1 and n2 send does not reach the others");
-  EXPECT_EQ(told("cut = \"rest > leader\""), "for 2 s what the others send does not reach the leader");
+  EXPECT_EQ(told("cut = \"leader > rest\""), "for 2 s traffic from the leader does not reach the others");
+  EXPECT_EQ(told("cut = \"n1, n2 > rest\""), "for 2 s traffic from n1 and n2 does not reach the others");
+  EXPECT_EQ(told("cut = \"rest > leader\""), "for 2 s traffic from the others does not reach the leader");
   EXPECT_EQ(told("cut = \"each\""), "for 2 s every node is cut off from all others");
   EXPECT_EQ(told("cut = \"ring\""), "for 2 s each node reaches only its neighbours in a ring");
   EXPECT_EQ(told("delay = \"n1 / n2\"\nby = \"50ms\"\njitter = \"5ms\""),
-            "for 2 s the links between n1 and n2: 50 ms longer, give or take 5 ms");
-  EXPECT_EQ(told("delay = \"n1 > n2\"\nby = \"2s\""), "for 2 s what n1 sends to n2: 2 s longer");
+            "for 2 s the links between n1 and n2: delayed by 50 ms, jitter 5 ms");
+  EXPECT_EQ(told("delay = \"n1 > n2\"\nby = \"2s\""), "for 2 s traffic from n1 to n2: delayed by 2 s");
   EXPECT_EQ(told("loss = \"all\"\nshare = 0.2"), "for 2 s the links of all nodes: 20 % of the packets are lost");
   EXPECT_EQ(told("limit = \"any\"\nto = \"64kbit\""), "for 2 s the links of a random node: at most 64 kbit/s");
   EXPECT_EQ(told("garble = \"all\"\nshare = 0.05"), "for 2 s 5 % of the messages come twice, 0 % out of order");
   EXPECT_EQ(told("reset = \"all\""), "all connections are reset on the links of all nodes");
   EXPECT_EQ(told("kill = \"leader\""), "for 2 s the leader: killed (SIGKILL)");
-  EXPECT_EQ(told("pause = \"follower\""), "for 2 s a follower: the process stands still (SIGSTOP)");
+  EXPECT_EQ(told("pause = \"follower\""), "for 2 s a follower: paused (SIGSTOP)");
   EXPECT_EQ(told("restart = \"n1\""), "n1: stopped cleanly and started again");
   EXPECT_EQ(told("clock = \"any\"\nby = \"-60s\""), "for 2 s a random node: the wall clock jumps by -60 s");
-  EXPECT_EQ(told("disk = \"all\"\ntrouble = \"full\""), "for 2 s all nodes: the disk has the trouble 'full'");
-  EXPECT_EQ(told("disk = \"all\"\ntrouble = \"power loss\""),
-            "for 2 s all nodes: power loss, what was not synced is gone");
+  EXPECT_EQ(told("disk = \"all\"\ntrouble = \"full\""), "for 2 s all nodes: disk fault 'full'");
+  EXPECT_EQ(told("disk = \"all\"\ntrouble = \"power loss\""), "for 2 s all nodes: power loss (unsynced data is lost)");
   EXPECT_EQ(told("members = \"add\""), "a new node joins the cluster");
   EXPECT_EQ(told("members = \"remove n2\""), "n2: leaves the cluster");
   EXPECT_EQ(told("heal = \"all\""), "everything is healed");
@@ -63,7 +62,7 @@ TEST(Explain, DrawsWhenEachStepLasts) {
 }
 
 TEST(Explain, TellsThatNothingHappens) {
-  EXPECT_THAT(explain(MUST(parse_experiment("title = \"Tea\"", "tea"))), HasSubstr("nothing happens to the cluster"));
+  EXPECT_THAT(explain(MUST(parse_experiment("title = \"Tea\"", "tea"))), HasSubstr("no faults"));
 }
 
 }  // namespace

@@ -26,16 +26,17 @@ TEST(ExperimentFile, ThreeLinesMakeALesson) {
   const std::string asked = "question = \"Who?\"\nchoices = [\"no\", \"nobody\", \"all\"]\n";
   EXPECT_EQ(parsed(asked + "answer = \"Nobody, because of the cut.\"").lesson.right, 1U);
   EXPECT_THAT(error_of(asked), HasSubstr("all three of question, choices and answer"));
-  EXPECT_THAT(error_of(asked + "answer = \"Some.\""), StartsWith("tea.toml:3:10: the answer must begin with"));
+  EXPECT_THAT(error_of(asked + "answer = \"Some.\""), StartsWith("tea.toml:3:10: 'answer' must begin with"));
   for (const std::string choices : {"\"a\"", "[\"a\"]", "[\"a\", 2]", "[\"a\", \"\"]"})
-    EXPECT_THAT(error_of("question = \"?\"\nanswer = \"a\"\nchoices = " + choices), HasSubstr("write two or more"));
+    EXPECT_THAT(error_of("question = \"?\"\nanswer = \"a\"\nchoices = " + choices),
+                HasSubstr("must list at least two"));
 }
 
 TEST(ExperimentFile, ALoadMayRunForAPartOfTheTime) {
   EXPECT_EQ(parsed("[[load]]\nat = \"5s\"\nfor = \"2s\"").operations() * 10, parsed("[[load]]").operations());
   EXPECT_THAT(error_of_load("at = \"20s\""), HasSubstr("after the end of the run"));
-  EXPECT_THAT(error_of_load("for = \"0s\""), HasSubstr("would last no time"));
-  EXPECT_THAT(error_of_load("command = \"true\"\nat = \"1s\""), HasSubstr("a command runs all the time"));
+  EXPECT_THAT(error_of_load("for = \"0s\""), HasSubstr("('for') must be greater than 0"));
+  EXPECT_THAT(error_of_load("command = \"true\"\nat = \"1s\""), HasSubstr("a 'command' runs for the whole experiment"));
 }
 
 TEST(ExperimentFile, RunsWithATitleAlone) {
@@ -198,9 +199,11 @@ TEST(ExperimentFileError, NamesLineColumnAndTheNearestWord) {
       "members and heal");
   EXPECT_EQ(error_of_step("cut = \"leeder / rest\""),
             "tea.toml:3:7: 'leeder' is neither a node nor a role; did you mean 'leader'?");
-  EXPECT_EQ(error_of_load("workload = \"carts\""), "tea.toml:2:12: 'carts' is no workload; did you mean 'cart'?");
+  EXPECT_EQ(error_of_load("workload = \"carts\""),
+            "tea.toml:2:12: 'carts' is not a valid value for 'workload'; did you mean 'cart'?");
   EXPECT_EQ(error_of("[expect.bnak]\nstale = \"never\""), "tea.toml:1:1: unknown key 'bnak'; did you mean 'bank'?");
-  EXPECT_EQ(error_of("[expect.bank]\nstale = \"nver\""), "tea.toml:2:9: 'nver' is no stale; did you mean 'never'?");
+  EXPECT_EQ(error_of("[expect.bank]\nstale = \"nver\""),
+            "tea.toml:2:9: 'nver' is not a valid value for 'stale'; did you mean 'never'?");
   EXPECT_THAT(error_of("title = \"a"), StartsWith("tea.toml:1:11: "));
   EXPECT_THAT(error_of("title = 1"), HasSubstr("tea.toml:1:9: 'title' must be a string in quotes"));
 }
@@ -211,19 +214,19 @@ TEST(ExperimentFileError, OfTheClusterAndItsLength) {
   EXPECT_THAT(error_of("nodes = 5\nspares = 5"), HasSubstr("'spares' must be a whole number from 0 to 4"));
   EXPECT_THAT(error_of("retries = 1"), HasSubstr("'retries' must be true or false"));
   EXPECT_THAT(error_of("length = \"20\""), HasSubstr("'20' is no duration; say 50ms, 1.5s, 2m or 1h"));
-  EXPECT_THAT(error_of("length = \"25h\""), HasSubstr("an experiment takes from 1s to 24h"));
-  EXPECT_THAT(error_of("length = \"0s\""), HasSubstr("an experiment takes from 1s to 24h"));
+  EXPECT_THAT(error_of("length = \"25h\""), HasSubstr("the length of an experiment must be between 1s and 24h"));
+  EXPECT_THAT(error_of("length = \"0s\""), HasSubstr("the length of an experiment must be between 1s and 24h"));
   EXPECT_THAT(error_of("length = \"10s\"\n[[step]]\nat = \"5s\"\nfor = \"5s\"\npause = \"any\""),
-              HasSubstr("the run must go on for at least 1s after the last fault: raise 'length'"));
-  EXPECT_THAT(error_of("[step]\nat = \"5s\""), HasSubstr("write [[step]] above each, in two brackets"));
+              HasSubstr("the run must continue for at least 1s after the last fault: raise 'length'"));
+  EXPECT_THAT(error_of("[step]\nat = \"5s\""), HasSubstr("each entry needs the header [[step]], in double brackets"));
 }
 
 TEST(ExperimentFileError, OfAKeyspace) {
   EXPECT_THAT(error_of("[[keyspace]]\nmode = \"cp\""), HasSubstr("a keyspace needs a name"));
   EXPECT_THAT(error_of_keyspace("[[keyspace]]\nname = \"ks\""), HasSubstr("there are two keyspaces called ks"));
-  EXPECT_THAT(error_of_keyspace("mode = \"xp\""), HasSubstr("'xp' is no mode; did you mean"));
+  EXPECT_THAT(error_of_keyspace("mode = \"xp\""), HasSubstr("'xp' is not a valid value for 'mode'; did you mean"));
   EXPECT_THAT(error_of_keyspace("copies = 6"), HasSubstr("'copies' must be a whole number from 1 to 5"));
-  EXPECT_THAT(error_of_keyspace("clock = \"sun\""), HasSubstr("'sun' is no clock"));
+  EXPECT_THAT(error_of_keyspace("clock = \"sun\""), HasSubstr("'sun' is not a valid value for 'clock'"));
   // The cluster would refuse these after it has started.
   EXPECT_THAT(error_of_keyspace("sloppy = true"), HasSubstr("tea.toml:1:1: ks is cp; sloppy quorums"));
   EXPECT_THAT(error_of_keyspace("atomic = true"), HasSubstr("linearizable without `atomic`"));
@@ -234,30 +237,33 @@ TEST(ExperimentFileError, OfAKeyspace) {
 TEST(ExperimentFileError, OfALoad) {
   EXPECT_THAT(error_of_load("keyspace = \"bnak\""), HasSubstr("there is no keyspace 'bnak'; did you mean 'bank'?"));
   EXPECT_THAT(error_of_load("workload = \"cas\"\nkeyspace = \"carts\""),
-              HasSubstr("an ap keyspace refuses compare-and-set, which 'cas' needs"));
-  EXPECT_THAT(error_of_load("read_level = \"any\""), HasSubstr("only writes can have the level any"));
-  EXPECT_THAT(error_of_load("clients = 0"), HasSubstr("a load needs clients"));
+              HasSubstr("the workload 'cas' needs compare-and-set, which ap keyspaces do not support"));
+  EXPECT_THAT(error_of_load("read_level = \"any\""), HasSubstr("consistency level ANY is valid only for writes"));
+  EXPECT_THAT(error_of_load("clients = 0"), HasSubstr("a load needs clients; set 'clients' or 'roaming' above 0"));
   EXPECT_THAT(error_of_load("rate = 0"), HasSubstr("'rate' must be a number from 0.1 to 10000"));
   EXPECT_THAT(error_of_load("writes = 1.5"), HasSubstr("'writes' must be a number from 0 to 1"));
-  EXPECT_THAT(error_of_load("timeout = \"0s\""), HasSubstr("a timeout of 0 is over at once"));
+  EXPECT_THAT(error_of_load("timeout = \"0s\""), HasSubstr("'timeout' must be greater than 0"));
 }
 
 TEST(ExperimentFileError, OfAStep) {
-  EXPECT_THAT(error_of("[[step]]\ncut = \"leader / rest\""), HasSubstr("a step needs: at = \"5s\""));
+  EXPECT_THAT(error_of("[[step]]\ncut = \"leader / rest\""),
+              HasSubstr("a step needs a start time, such as at = \"5s\""));
   EXPECT_THAT(error_of_step("cut = \"leader / rest\"\nkill = \"any\""), HasSubstr("a step needs one of cut, delay"));
-  EXPECT_THAT(error_of_step("delay = \"all\""), HasSubstr("a delay needs: by = \"50ms\""));
-  EXPECT_THAT(error_of_step("limit = \"all\""), HasSubstr("a limit needs: to = \"2mbit\""));
+  EXPECT_THAT(error_of_step("delay = \"all\""), HasSubstr("a delay step needs a duration, such as by = \"50ms\""));
+  EXPECT_THAT(error_of_step("limit = \"all\""), HasSubstr("a limit step needs a bandwidth, such as to = \"2mbit\""));
   EXPECT_THAT(error_of_step("limit = \"all\"\nto = \"2 apples\""), HasSubstr("'2 apples' is no limit like 2mbit"));
-  EXPECT_THAT(error_of_step("loss = \"all\""), HasSubstr("a loss needs: share = 0.1"));
-  EXPECT_THAT(error_of_step("garble = \"all\""), HasSubstr("a garble needs: share = 0.05"));
-  EXPECT_THAT(error_of_step("clock = \"any\""), HasSubstr("a clock needs: by = \"+60s\""));
+  EXPECT_THAT(error_of_step("loss = \"all\""), HasSubstr("a loss step needs a loss rate, such as share = 0.1"));
+  EXPECT_THAT(error_of_step("garble = \"all\""), HasSubstr("a garble step needs a rate, such as share = 0.05"));
+  EXPECT_THAT(error_of_step("clock = \"any\""), HasSubstr("a clock step needs an offset, such as by = \"+60s\""));
   EXPECT_THAT(error_of_step("disk = \"any\"\ntrouble = \"fool\""),
-              HasSubstr("'fool' is no trouble; did you mean 'full'?"));
+              HasSubstr("'fool' is not a valid value for 'trouble'; did you mean 'full'?"));
   EXPECT_THAT(error_of_step("members = \"drop n2\""),
-              HasSubstr("write: members = \"add\", \"remove n2\" or \"replace n2\""));
-  EXPECT_EQ(error_of_step("cut = \"leader / rest\"\nby = \"5s\""), "tea.toml:4:6: 'by' means nothing for 'cut'");
-  EXPECT_THAT(error_of_step("pause = \"any\"\nrepeat = 3"), HasSubstr("write: repeat = {times = 10, every = \"12s\"}"));
-  EXPECT_THAT(error_of_step("pause = \"any\"\nrepeat = {times = 3}"), HasSubstr("a repeat needs: every = \"12s\""));
+              HasSubstr("'members' must have the form \"add\", \"remove n2\" or \"replace n2\""));
+  EXPECT_EQ(error_of_step("cut = \"leader / rest\"\nby = \"5s\""), "tea.toml:4:6: 'by' does not apply to 'cut'");
+  EXPECT_THAT(error_of_step("pause = \"any\"\nrepeat = 3"),
+              HasSubstr("'repeat' must be a table, such as repeat = {times = 10, every = \"12s\"}"));
+  EXPECT_THAT(error_of_step("pause = \"any\"\nrepeat = {times = 3}"),
+              HasSubstr("'repeat' needs an interval, such as every = \"12s\""));
   EXPECT_THAT(error_of_step("pause = \"any\"\nrepeat = {times = 3, evry = \"2s\"}"),
               HasSubstr("did you mean 'every'?"));
   const std::string many =
@@ -272,11 +278,12 @@ TEST(ExperimentFileError, OfAPlaceThatTheClusterLacks) {
               HasSubstr("there is no cp keyspace 'bnak'; did you mean 'bank'?"));
   EXPECT_THAT(error_of_step("kill = \"owner(shop,milk)\""), HasSubstr("there is no keyspace 'shop'"));
   EXPECT_THAT(error_of("[[keyspace]]\nname = \"ks\"\nmode = \"ap\"\n[[step]]\nat = \"5s\"\nkill = \"leader\""),
-              HasSubstr("only a cp keyspace has a leader and followers; 'any' is a random node"));
+              HasSubstr("only a cp keyspace has a leader and followers; use 'any' for a random node"));
   EXPECT_THAT(error_of_step("cut = \"leader\""), HasSubstr("a cut needs two groups, as in: leader / rest"));
-  EXPECT_THAT(error_of_step("kill = \"n1 / n2\""), HasSubstr("'kill' strikes nodes, not the links between them"));
-  EXPECT_THAT(error_of_step("kill = \"ring\""), HasSubstr("'each' and 'ring' stand alone, in a cut"));
-  EXPECT_THAT(error_of_step("kill = \"c\""), HasSubstr("'c' stands for clients, which are no nodes"));
+  EXPECT_THAT(error_of_step("kill = \"n1 / n2\""), HasSubstr("'kill' applies to nodes, not links"));
+  EXPECT_THAT(error_of_step("kill = \"ring\""),
+              HasSubstr("'each' and 'ring' are valid only as the entire value of 'cut'"));
+  EXPECT_THAT(error_of_step("kill = \"c\""), HasSubstr("'c' (the clients) is valid only in network faults"));
   EXPECT_THAT(error_of_step("heal = \"n1\""), HasSubstr("write: heal = \"all\""));
 }
 
@@ -340,17 +347,18 @@ TEST_F(SavedFile, IsRefusedIfItIsFarTooLong) {
 }
 
 TEST(ExperimentFile, RefusesWhatWouldBeIgnored) {
-  EXPECT_THAT(error_of("[expect.bank]\nagreed_within = \"5s\""), HasSubstr("means nothing for a keyspace of mode cp"));
-  EXPECT_THAT(error_of("[expect.carts]\nnew_terms = 1"), HasSubstr("means nothing for a keyspace of mode ap"));
-  EXPECT_THAT(error_of("[expect.bank]\nhealed = \"refused\""), HasSubstr("'refused' is no healed"));
+  EXPECT_THAT(error_of("[expect.bank]\nagreed_within = \"5s\""), HasSubstr("does not apply to a keyspace of mode cp"));
+  EXPECT_THAT(error_of("[expect.carts]\nnew_terms = 1"), HasSubstr("does not apply to a keyspace of mode ap"));
+  EXPECT_THAT(error_of("[expect.bank]\nhealed = \"refused\""),
+              HasSubstr("'refused' is not a valid value for 'healed'"));
   EXPECT_THAT(error_of_keyspace("mode = \"ap\"\n[[load]]\nworkload = \"cas\""), HasSubstr("needs a cp keyspace"));
-  EXPECT_THAT(error_of_step("members = \"remove n2, n3\""), HasSubstr("a step changes one member"));
-  EXPECT_THAT(error_of("length = \"15s\"\n[[step]]\nat = \"5s\"\npause = \"n3\""), HasSubstr("would last no time"));
+  EXPECT_THAT(error_of_step("members = \"remove n2, n3\""), HasSubstr("a step can change only one member"));
+  EXPECT_THAT(error_of("length = \"15s\"\n[[step]]\nat = \"5s\"\npause = \"n3\""), HasSubstr("has no duration"));
 }
 
 TEST(ExperimentFile, RefusesWhatNoMachineCouldRun) {
   EXPECT_THAT(error_of("length = \"60m\"\n[[load]]\nclients = 100\nrate = 10000"),
-              HasSubstr("a run can judge 20 million"));
+              HasSubstr("a run can check at most 20 million"));
   EXPECT_THAT(error_of_step("members = \"add\"\nrepeat = {times = 5, every = \"5s\"}"), HasSubstr("more than 9 nodes"));
 }
 

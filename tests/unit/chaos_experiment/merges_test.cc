@@ -34,8 +34,8 @@ TEST(MergesInAFile, GetTheLoadsThatFitThem) {
 TEST(MergesInAFile, RefuseOtherWorkloadsAndSayWhichFits) {
   const std::string set = ap("s", "merge = \"set\""), stock = "[[load]]\nworkload = \"stock\"\n";
   for (const std::string& text : {set + stock, set + stock + "keyspace = \"s\"", ap("plain", "") + set + stock}) {
-    EXPECT_THAT(refusal(text), HasSubstr("'stock' does not fit s, which has merge = \"set\": give it a load with "
-                                         "workload = \"cart\""));
+    EXPECT_THAT(refusal(text),
+                HasSubstr("'stock' cannot run on s, which has merge = \"set\"; use workload = \"cart\""));
   }
   EXPECT_EQ(refusal(set + "[[load]]\ncommand = \"./bot\"\nkeyspace = \"s\""), "accepted");
 }

@@ -28,32 +28,32 @@ TEST(RedisInAFile, TheProtocolAddsARealRedisToTheDefaultKeyspacesOnly) {
 
 TEST(RedisInAFile, WhatThePortLacksIsRefusedWithTheWayOut) {
   const std::pair<std::string, std::string> cases[] = {
-      {"tokens = true", "features of the SDK"},
-      {"retries = true", "features of the SDK"},
-      {"[[load]]\nworkload = \"wallet\"", "'wallet' needs the versions"},
-      {"[[load]]\nworkload = \"delete\"", "'delete' needs the versions"},
-      {"[[load]]\nlevel = \"any\"", "no level any"},
-      {"[[load]]\ncommand = \"true\"", "gRPC address"},
-      {own + "mode = \"ap\"\nmerge = \"siblings\"", "no reply for siblings"},
-      {"[expect.carts]\nbroken_sessions = \"never\"", "judged by versions"}};
+      {"tokens = true", "SDK features"},
+      {"retries = true", "SDK features"},
+      {"[[load]]\nworkload = \"wallet\"", "'wallet' needs key versions"},
+      {"[[load]]\nworkload = \"delete\"", "'delete' needs key versions"},
+      {"[[load]]\nlevel = \"any\"", "not support consistency level ANY"},
+      {"[[load]]\ncommand = \"true\"", "connects over gRPC"},
+      {own + "mode = \"ap\"\nmerge = \"siblings\"", "cannot return siblings"},
+      {"[expect.carts]\nbroken_sessions = \"never\"", "'broken_sessions' needs key versions"}};
   for (const auto& [text, cause] : cases) {
     EXPECT_EQ(error_of(text), "no error");
-    EXPECT_THAT(error_of(by_redis + text), AllOf(HasSubstr(cause), HasSubstr("'protocol' out")));
+    EXPECT_THAT(error_of(by_redis + text), AllOf(HasSubstr(cause), ::testing::ContainsRegex("remove .*'protocol'")));
   }
 }
 
 TEST(RedisInAFile, ARealRedisHasNoSettingsOfAKeyspace) {
-  EXPECT_THAT(error_of(real), HasSubstr("write protocol = \"redis\""));
-  EXPECT_THAT(error_of(by_redis + real + own + "mode = \"redis\""), HasSubstr("one real Redis at most"));
+  EXPECT_THAT(error_of(real), HasSubstr("set protocol = \"redis\""));
+  EXPECT_THAT(error_of(by_redis + real + own + "mode = \"redis\""), HasSubstr("only one keyspace can have"));
   EXPECT_THAT(error_of(by_redis + real + "copies = 2"), HasSubstr("copies"));
-  EXPECT_THAT(error_of(by_redis + real + "[expect.theirs]\nsame_leader = true"), HasSubstr("means nothing"));
+  EXPECT_THAT(error_of(by_redis + real + "[expect.theirs]\nsame_leader = true"), HasSubstr("does not apply"));
   EXPECT_THAT(error_of(by_redis + real + "[[step]]\nat = \"1s\"\ncut = \"leader(theirs) / rest\""),
-              HasSubstr("starts beside 'leader'"));
+              HasSubstr("starts on the node 'leader'"));
 }
 
 TEST(RedisInAFile, AFaultMustNotSpareTheRealRedis) {
   const std::string kill = "[[step]]\nat = \"1s\"\nkill = \"n1\"";
-  EXPECT_THAT(error_of(by_redis + kill), HasSubstr("only faults of the network"));
+  EXPECT_THAT(error_of(by_redis + kill), HasSubstr("only network faults"));
   EXPECT_EQ(error_of(by_redis + own + kill), "no error");
 }
 

@@ -143,7 +143,7 @@ TEST(Run, IsAnErrorIfNobodyLeadsForTenSeconds) {
   };
   const Outcome outcome = run(experiment("[[step]]\nat = \"2s\"\nfor = \"1s\"\nkill = \"leader\"", "25s"), stage);
   EXPECT_EQ(verdict(outcome), Verdict::error);
-  EXPECT_THAT(reasons(outcome), HasSubstr("a fault could not be injected: not_ready: nobody leads"));
+  EXPECT_THAT(reasons(outcome), HasSubstr("a fault could not be injected: not_ready: there is currently no leader"));
   EXPECT_THAT(stage.begun, IsEmpty());
 }
 
@@ -232,7 +232,7 @@ TEST(Run, IsAnErrorIfAnOperationNeverGetsAnAnswer) {
   stage.memory.is_silent = true;
   const Outcome outcome = run(experiment("", "2s"), stage);
   EXPECT_EQ(verdict(outcome), Verdict::error);
-  EXPECT_THAT(reasons(outcome), HasSubstr("operations never got an answer"));
+  EXPECT_THAT(reasons(outcome), HasSubstr("operations never got a response"));
 }
 
 TEST(Run, DoesNotPassIfACopyCannotBeRead) {
@@ -263,7 +263,7 @@ TEST(Run, ExcusesTheClusterIfThisProgramStoodStill) {
   busy.stands_still_for = seconds(3);
   const Outcome excused = run(experiment(steps, "20s"), busy);
   EXPECT_EQ(verdict(excused), Verdict::inconclusive) << reasons(excused);
-  EXPECT_THAT(reasons(excused), HasSubstr("stood still for 3.0"));
+  EXPECT_THAT(reasons(excused), HasSubstr("stalled for 3.0"));
   MemoryStage mute;
   mute.on_time = [&](Time now) {
     mute.memory.refusal =
@@ -280,7 +280,7 @@ TEST(Run, HoldsNoGapAgainstTheClusterThatAShortStallExplains) {
   const Outcome outcome = run(
       experiment("[[step]]\nat = \"2s\"\nfor = \"8s\"\npause = \"n5\"\n[expect.bank]\ngap = \"300ms\"", "120s"), stage);
   EXPECT_EQ(verdict(outcome), Verdict::inconclusive) << reasons(outcome);
-  EXPECT_THAT(reasons(outcome), HasSubstr("this program itself stood still for 0.35 s"));
+  EXPECT_THAT(reasons(outcome), HasSubstr("the experiment runner itself stalled for 0.35 s"));
 }
 
 TEST(Run, KnowsWhenEachNodeWasApart) {
@@ -341,7 +341,8 @@ TEST(Run, IsAnErrorIfThereIsNoLinkToDelay) {
 }
 
 TEST(Run, IsAnErrorIfAProgramNamesNoKeyspaceOfTheExperiment) {
-  for (const auto& [name, reason] : {std::pair("", "name no keyspace"), std::pair("bnak", "the keyspace 'bnak'")}) {
+  for (const auto& [name, reason] :
+       {std::pair("", "does not name a keyspace"), std::pair("bnak", "the keyspace 'bnak'")}) {
     MemoryStage stage;
     stage.recorded.emplace_back().history.operations.emplace_back().keyspace = name;
     const Outcome outcome = run(experiment("", "2s"), stage);
@@ -439,8 +440,8 @@ TEST(Controls, StrikeHealAndFinish) {
             {6, [&](const Controls& c) { told.push_back(c.heal()); }},
             {7, [&](const Controls& c) { told.push_back(c.strike(step(Action::kill, "n4")).value_or("refused")); }},
             {8, [&](const Controls& c) { c.finish(); }}})});
-  EXPECT_THAT(told, ElementsAre("cut n1 / n2 n3 n4 n5", "pause n5", "ended: cut n1 / n2 n3 n4 n5, pause n5",
-                                "nothing was wrong", "kill n4"));
+  EXPECT_THAT(told, ElementsAre("cut n1 / n2 n3 n4 n5", "pause n5", "healed: cut n1 / n2 n3 n4 n5, pause n5",
+                                "no fault was active", "kill n4"));
   ASSERT_THAT(stage.begun, SizeIs(3));
   EXPECT_GE(stage.begun[2].ended, Time(seconds(8)));
   EXPECT_LT(stage.begun[2].ended, Time(milliseconds(8500)));
@@ -458,7 +459,7 @@ TEST(Controls, StrikeNothingLaterIfNobodyLeadsNow) {
   run(experiment(""), stage,
       {.interact = Keys(
            stage, {{2, [&](const Controls& c) { told = c.strike(step(Action::kill, "leader")).error().detail; }}})});
-  EXPECT_EQ(told, "nobody leads at the moment");
+  EXPECT_EQ(told, "there is currently no leader");
   EXPECT_THAT(stage.begun, IsEmpty());
 }
 

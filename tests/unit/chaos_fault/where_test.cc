@@ -102,7 +102,8 @@ TEST(Where, DrawsAsManyAsAMinorityHas) {
 TEST(Where, TakesOwnersInTheirOrder) {
   EXPECT_THAT(groups("owner(carts,milk)"), ElementsAre(nodes({3})));
   EXPECT_THAT(groups("leader / owner(carts,milk)"), ElementsAre(nodes({3}), nodes({1})));
-  EXPECT_THAT(error_of("leader / owner(carts,a), owner(carts,b)").detail, HasSubstr("no owner of b is left"));
+  EXPECT_THAT(error_of("leader / owner(carts,a), owner(carts,b)").detail,
+              HasSubstr("no replica of b is left to select"));
 }
 
 TEST(Where, CallsOnlyNodesWithACopyFollowers) {
@@ -161,23 +162,23 @@ TEST(Where, FindsTheLinksOfNodes) {
 TEST(Where, SaysWhatIsWrongWithItsText) {
   EXPECT_EQ(error_of("leeder / rest").detail, "'leeder' is neither a node nor a role; did you mean 'leader'?");
   EXPECT_EQ(error_of("n0 / rest").code, Code::invalid);
-  EXPECT_EQ(error_of("").detail, "a group is empty");
-  EXPECT_EQ(error_of("leader /").detail, "a group is empty");
+  EXPECT_EQ(error_of("").detail, "a group of nodes is empty");
+  EXPECT_EQ(error_of("leader /").detail, "a group of nodes is empty");
   EXPECT_EQ(error_of("n1, N1 / rest").detail, "n1 is named twice");
-  EXPECT_EQ(error_of("n1 > n2 > n3").detail, "one way is written: n1 > n2");
-  EXPECT_EQ(error_of("any(bank)").detail, "'any' takes nothing in ()");
-  EXPECT_EQ(error_of("leader(bank / rest").detail, "the ')' of 'leader(bank / rest' is missing");
-  EXPECT_EQ(error_of("owner / rest").detail, "write owner(KEYSPACE,KEY)");
-  EXPECT_EQ(error_of("owner(carts) / rest").detail, "write owner(KEYSPACE,KEY)");
+  EXPECT_EQ(error_of("n1 > n2 > n3").detail, "a one-way fault needs exactly two groups, as in: n1 > n2");
+  EXPECT_EQ(error_of("any(bank)").detail, "'any' does not accept arguments");
+  EXPECT_EQ(error_of("leader(bank / rest").detail, "missing ')' in 'leader(bank / rest'");
+  EXPECT_EQ(error_of("owner / rest").detail, "expected the form owner(KEYSPACE,KEY)");
+  EXPECT_EQ(error_of("owner(carts) / rest").detail, "expected the form owner(KEYSPACE,KEY)");
   EXPECT_EQ(error_of("leader(bank,k) / rest").detail, "write leader(KEYSPACE)");
 }
 
 TEST(Where, SaysWhatTheClusterLacks) {
   EXPECT_EQ(error_of("leader(idle) / rest").code, Code::not_ready);
   EXPECT_EQ(error_of("follower(idle) / rest").code, Code::not_ready);
-  EXPECT_THAT(error_of("n9 / rest").detail, HasSubstr("n9 is named twice, or is no running node"));
-  EXPECT_EQ(error_of("majority, minority / rest").detail, "nobody is left for a group");
-  EXPECT_EQ(error_of("majority / majority").detail, "there are too few nodes");
+  EXPECT_THAT(error_of("n9 / rest").detail, HasSubstr("n9 is named twice or is not a running node"));
+  EXPECT_EQ(error_of("majority, minority / rest").detail, "a group is empty because no unassigned node matches it");
+  EXPECT_EQ(error_of("majority / majority").detail, "there are too few nodes for the roles in this step");
   EXPECT_EQ(error_of("leader").detail, "a cut needs two groups, as in: leader / rest");
 }
 

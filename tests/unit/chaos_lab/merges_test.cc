@@ -25,7 +25,7 @@ TEST(LabMerges, ASavedFileHasThePoliciesAndLoadsThatFitThem) {
   EXPECT_EQ(why_not_playable(saved, 5, lesson.keyspaces), "");
   EXPECT_EQ(saved.operations(), 4 * 100 * to_seconds(saved.length)) << "each keyspace gets the whole rate";
   lesson.keyspaces.front().merge = Merge::set;
-  EXPECT_THAT(why_not_playable(saved, 5, lesson.keyspaces), HasSubstr("its own keyspace carts"));
+  EXPECT_THAT(why_not_playable(saved, 5, lesson.keyspaces), HasSubstr("needs the keyspace carts"));
 }
 
 class LabMergedKey : public testing::Test {
@@ -58,7 +58,7 @@ TEST_F(LabMergedKey, ASetIsOldIfItLacksAConfirmedItem) {
   EXPECT_FALSE(answer(Kind::read, "milk.1 tea.2"));
   const auto lost = audit("tea.2");
   ASSERT_EQ(lost.size(), 1U);
-  EXPECT_THAT(explain(lost[0]).sentence, HasSubstr("confirmed milk in k, and no copy has it"));
+  EXPECT_THAT(explain(lost[0]).sentence, HasSubstr("acknowledged milk in k, but no replica has it"));
 }
 
 TEST_F(LabMergedKey, ACounterIsOldIfItIsTooSmall) {
@@ -71,7 +71,7 @@ TEST_F(LabMergedKey, ACounterIsOldIfItIsTooSmall) {
   answer(Kind::increment, std::nullopt);
   const auto lost = audit("2");
   ASSERT_EQ(lost.size(), 1U);
-  EXPECT_EQ(explain(lost[0]).sentence, "k lacks one of its confirmed additions.");
+  EXPECT_EQ(explain(lost[0]).sentence, "k is missing an acknowledged increment.");
 }
 
 }  // namespace

@@ -91,7 +91,7 @@ class LabObserver : public testing::Test {
 
 TEST_F(LabObserver, ACalmClusterCostsNothing) {
   pass(50s);
-  EXPECT_EQ(headline(scene()), "3 nodes, all connected. bank answers everybody. carts answers everybody.");
+  EXPECT_EQ(headline(scene()), "3 nodes, all connected. bank serves all clients. carts serves all clients.");
   EXPECT_EQ(scene().wrong, "");
   EXPECT_GT(scene().checked, 4900U);
 }
@@ -101,18 +101,18 @@ TEST_F(LabObserver, ASplitShowsWhatEachKeyspaceGivesUp) {
   split();
   pass(9s);
   EXPECT_THAT(headline(scene()), testing::MatchesRegex("n1 is cut off. bank refuses the clients of n1 .300 so far.. "
-                                                       "carts answers everybody, but [0-9]+ reads were old."));
+                                                       "carts serves all clients, but [0-9]+ reads were stale."));
   const Why& refused = *scene().lanes.example({"bank", n1}, 5);
-  EXPECT_THAT(refused.arithmetic, testing::MatchesRegex("1 of 3 copies can be reached from n1. .* needs 2."));
-  EXPECT_THAT(scene().lanes.example({"carts", n1}, std::nullopt)->sentence, HasSubstr("and got an old value: n"));
+  EXPECT_THAT(refused.arithmetic, testing::MatchesRegex("1 of 3 replicas can be reached from n1. .* needs 2."));
+  EXPECT_THAT(scene().lanes.example({"carts", n1}, std::nullopt)->sentence, HasSubstr("and got a stale value: n"));
   EXPECT_TRUE(scene().lost.empty()) << "the other side may still have them";
 
   heal();
   EXPECT_THAT(headline(scene()), Not(HasSubstr("lost"))) << "no cart was audited yet";
   pass(5s);
   EXPECT_THAT(headline(scene()),
-              testing::MatchesRegex("All copies agreed .* bank refused 300 requests, but nothing was old or lost. "
-                                    "carts answered everybody, but .* confirmed items are lost."));
+              testing::MatchesRegex("All replicas converged .* bank refused 300 requests, but had no stale reads or "
+                                    "lost writes. carts served all clients, but .* acknowledged items are lost."));
   ASSERT_FALSE(scene().lost.empty());
   for (const LostItem& lost : scene().lost) {
     ASSERT_TRUE(lost.winner);
@@ -176,7 +176,8 @@ TEST(LabJudge, AnAuditIsVoidIfTheCartWasUsedMeanwhile) {
   EXPECT_TRUE(judge.end_audit(first.at(0), "milk.1.1").empty());
   const auto lost = judge.end_audit(judge.due_audits(Time(2s), 1).at(0), "tea.2.1");
   ASSERT_EQ(lost.size(), 1U);
-  EXPECT_THAT(explain(lost[0]).sentence, testing::AllOf(HasSubstr("confirmed milk in cart:1"), HasSubstr("added tea")));
+  EXPECT_THAT(explain(lost[0]).sentence,
+              testing::AllOf(HasSubstr("acknowledged milk in cart:1"), HasSubstr("added tea")));
   EXPECT_TRUE(judge.due_audits(Time(2s), 1).empty());
 }
 
@@ -189,7 +190,7 @@ TEST(LabWords, ATimeoutIsNeverCalledARefusal) {
   const Why why =
       explain({op, request, response}, {.mode = Mode::cp, .owners = situation.nodes, .situation = situation});
   EXPECT_THAT(why.sentence, Not(HasSubstr("refused")));
-  EXPECT_THAT(why.moral, HasSubstr("may have happened"));
+  EXPECT_THAT(why.moral, HasSubstr("may have taken effect"));
   EXPECT_THAT(why.arithmetic, HasSubstr("needs 2")) << "a cp write needs a majority at any level";
   const Situation paused{.nodes = situation.nodes, .troubles = {{"", fault::Pause{{n1}}}}};
   EXPECT_THAT(explain({op, request, response}, {.owners = paused.nodes, .situation = paused}).moral,
@@ -215,8 +216,8 @@ TEST(LabWords, RefusalsAndSilenceAreToldApartNodeByNode) {
     scene.lanes.add({"carts", node}, Time(5s), mark,
                     [mark = mark] { return Why{.sentence = mark == Mark::stale ? "old" : "other"}; });
   EXPECT_EQ(headline(scene),
-            "n1 is dead. carts refuses the clients of n1 (1 so far) and does not answer the clients of n2 (1 so far), "
-            "and 1 read was old.");
+            "n1 is down. carts refuses the clients of n1 (1 so far) and does not respond to the clients of n2 (1 so "
+            "far), and 1 read was stale.");
   EXPECT_EQ(scene.lanes.example({"carts", n1}, 5, 1)->sentence, "old") << "a refusal hides no other mark";
 }
 
@@ -239,10 +240,10 @@ TEST(LabWords, SaysWhatIsWrong) {
   EXPECT_EQ(words({fault::Delay{{{n1, n3}}, 1s}, fault::Delay{{{n2, n3}}, 1s}}), "2 links of n3 are slow");
   EXPECT_EQ(words({fault::Cut{{{n1}, {n2}}, true}}), "n1 cannot send to n2");
   EXPECT_EQ(words({fault::Cut{{{n1}, {n2}}, true}, fault::Cut{{{n3}, {n1}}, true}}), "n1 is cut off");
-  EXPECT_EQ(words({fault::Cut{{{n1}, {n2}, {n3}}}}), "the network is in 3 parts, and none has a majority");
-  EXPECT_EQ(words({fault::Kill{{n2}}, fault::StepClock{{n3}, -2s}}), "n2 is dead, the clock of n3 is 2.0 s behind");
+  EXPECT_EQ(words({fault::Cut{{{n1}, {n2}, {n3}}}}), "the network is split into 3 parts, and none has a majority");
+  EXPECT_EQ(words({fault::Kill{{n2}}, fault::StepClock{{n3}, -2s}}), "n2 is down, the clock of n3 is 2.0 s behind");
   EXPECT_EQ(words({fault::Kill{{n1}}, fault::Pause{{n2}}, fault::Kill{{n3}}, fault::Loss{{{n1, n2}}, 0.1}}),
-            "n1 is dead, n2 is paused, 2 more things are wrong");
+            "n1 is down, n2 is paused, 2 more faults are active");
 }
 
 }  // namespace

@@ -112,7 +112,7 @@ TEST_F(ProgramsTest, AreAnErrorIfNoneRecordsAnything) {
   start("echo I do nothing");
   const auto histories = programs_.stop();
   ASSERT_FALSE(histories.has_value());
-  EXPECT_THAT(histories.error().detail, HasSubstr("the programs recorded nothing; what they printed is in "));
+  EXPECT_THAT(histories.error().detail, HasSubstr("the programs recorded no operations; their output is in "));
 }
 
 TEST_F(ProgramsTest, EndWithAllThatTheyHaveStarted) {

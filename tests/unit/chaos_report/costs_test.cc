@@ -24,7 +24,8 @@ TEST(Costs, JoinLossesWithTheClientsBehindThem) {
   const Costs& costs = story.costs[1];
   ASSERT_EQ(costs.elements.size(), 1U);
   EXPECT_EQ(headline(costs.elements[0]).text(),
-            "cart 7: milk, confirmed to n1's client at 8.2 s, is missing: n4's client had not seen it");
+            "cart 7: milk, acknowledged to n1's client at 8.2 s, is missing: n4's client overwrote it without having "
+            "seen it");
   ASSERT_EQ(costs.writes.size(), 1U);
   ASSERT_EQ(costs.registers().size(), 1U);
   EXPECT_EQ(costs.registers()[0]->over->node, NodeId(3));
@@ -44,13 +45,12 @@ TEST(Comics, ShowTheWorstLossesInTheOrderOfTime) {
   const Story story = example_story();
   ASSERT_EQ(story.comics.size(), 2U);
   EXPECT_THAT(texts_of(story.comics[0]),
-              ::testing::ElementsAre("From 5.0 s on, n1 and n4 cannot reach n2, n3 and n5.",
-                                     "n1's client adds milk to cart 7 and is told at 8.2 s that it is stored.",
-                                     "n4's client adds tea at 11.4 s. It had read cart 7 without milk, and writes it "
-                                     "back that way.",
-                                     "At the end no copy of cart 7 has milk. The last client to look found bread and "
-                                     "tea."));
-  EXPECT_THAT(texts_of(story.comics[1]).back(), HasSubstr("The copies keep c3,8, and c1,4 is gone."));
+              ::testing::ElementsAre(
+                  "Starting at 5.0 s, n1 and n4 cannot reach n2, n3 and n5.",
+                  "n1's client adds milk to cart 7. The write is acknowledged at 8.2 s.",
+                  "n4's client adds tea at 11.4 s. It had read cart 7 without milk, so its write drops that item.",
+                  "At the end, no replica of cart 7 contains milk. The last read returned bread and tea."));
+  EXPECT_THAT(texts_of(story.comics[1]).back(), HasSubstr("The replicas keep c3,8, and c1,4 is lost."));
 }
 
 TEST(Comics, ShowAnOldReadIfNothingIsLost) {
@@ -62,8 +62,9 @@ TEST(Comics, ShowAnOldReadIfNothingIsLost) {
   m.staleness.offenders = {{.read = milk_index + 4, .newer = milk_index + 2, .age = std::chrono::seconds(3)}};
   const Story story = make_story(example_experiment(), outcome);
   ASSERT_EQ(story.comics.size(), 1U);
-  EXPECT_EQ(story.comics[0].title.text(), "cart 7: an old value was read 3.0 s after a newer one had been confirmed");
-  EXPECT_THAT(html(story), HasSubstr("Nothing that was confirmed is missing"));
+  EXPECT_EQ(story.comics[0].title.text(),
+            "cart 7: a stale value was read 3.0 s after a newer one had been acknowledged");
+  EXPECT_THAT(html(story), HasSubstr("No acknowledged write was lost"));
 }
 
 TEST(Pace, SumsEachSideInTimeSteps) {

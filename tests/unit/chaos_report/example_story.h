@@ -123,9 +123,8 @@ inline check::Row example_row(Mode mode) {
                .is_acknowledged = true}};
   row.witness = {2310, 2388, 2402};
   row.witness_reason =
-      "n4's read at 12.301 s returned \"c31,140\", although n2's write had confirmed \"c25,148\" at 12.118 s; n4's "
-      "write had confirmed the "
-      "older one at 11.960 s, before n2's write of the newer one began at 12.116 s";
+      "n4's read at 12.301 s returned \"c31,140\", although n2's write had established \"c25,148\" at 12.118 s; n4's "
+      "write had established the older one at 11.960 s, before n2's write of the newer one began at 12.116 s";
   return row;
 }
 

@@ -25,28 +25,29 @@ class MergedRow : public testing::Test {
 
 TEST_F(MergedRow, TellsWhatItsSetsKept) {
   measured().merge = "set";
-  EXPECT_THAT(said(), HasSubstr("what it kept could not be judged"));
+  EXPECT_THAT(said(), HasSubstr("the final state could not be checked"));
   measured().elements.judged = 1200;
   measured().objects.findings = {{check::Model::set, check::violated("cart:1", "it lacked milk", {})}};
-  EXPECT_THAT(said(), HasSubstr("1 cart gave incomplete answers meanwhile; its sets kept all 1,200 confirmed items"));
-  EXPECT_THAT(table(story_), HasSubstr("confirmed items lost              0              1              0\n"));
+  EXPECT_THAT(said(),
+              HasSubstr("1 cart returned stale results during the run; its sets kept all 1,200 acknowledged items"));
+  EXPECT_THAT(table(story_), HasSubstr("acknowledged items lost           0              1              0\n"));
   measured().elements.lost.emplace_back();
-  EXPECT_THAT(said(), AllOf(HasSubstr("1 confirmed item is missing"), Not(HasSubstr("kept"))));
+  EXPECT_THAT(said(), AllOf(HasSubstr("1 acknowledged item is missing"), Not(HasSubstr("kept"))));
 }
 
 TEST_F(MergedRow, CallsOnlyExactCountersExact) {
   measured().merge = "counter";
   measured().counters.judged = 50;
-  EXPECT_THAT(said(), HasSubstr("its counters are exact, with all 50 confirmed additions"));
+  EXPECT_THAT(said(), HasSubstr("its counters are exact, with all 50 acknowledged increments"));
   measured().counters.lost = 2;
-  EXPECT_THAT(said(), AllOf(HasSubstr("2 confirmed additions are missing"), Not(HasSubstr("exact"))));
+  EXPECT_THAT(said(), AllOf(HasSubstr("2 acknowledged increments are missing"), Not(HasSubstr("exact"))));
 }
 
 TEST_F(MergedRow, CountsTheDeletedKeysThatCameBack) {
   measured().zombies.judged = 40;
-  EXPECT_THAT(said(), HasSubstr("no deleted key came back"));
+  EXPECT_THAT(said(), HasSubstr("no deleted key reappeared"));
   measured().zombies.lost = {1, 2};
-  EXPECT_THAT(said(), AllOf(HasSubstr("2 of 40 deleted keys came back"), Not(HasSubstr("no confirmed write"))));
+  EXPECT_THAT(said(), AllOf(HasSubstr("2 of 40 deleted keys reappeared"), Not(HasSubstr("no acknowledged write"))));
 }
 
 }  // namespace

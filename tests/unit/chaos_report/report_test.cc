@@ -84,11 +84,17 @@ std::size_t widest_line(const std::string& text) {
 TEST(Table, StandsSideBySide) {
   const std::string text = table(example_story());
   EXPECT_THAT(text, HasSubstr("verdict                           PASS                  EXPECTED\n"));
-  EXPECT_THAT(text, HasSubstr("answered, 2-node side             0 %                   99.9 %\n"));
+  EXPECT_THAT(text, HasSubstr("served, 2-node side               0 %                   99.9 %\n"));
   EXPECT_THAT(text, HasSubstr("stale reads                       0                     1,456 (worst 19.8 s)\n"));
-  EXPECT_THAT(text, HasSubstr("confirmed items lost              0                     1\n"));
+  EXPECT_THAT(text, HasSubstr("acknowledged items lost           0                     1\n"));
   EXPECT_THAT(text, Not(HasSubstr("\x1b")));
   EXPECT_THAT(table(example_story(), {.colour = true}), HasSubstr("\x1b[1;32mPASS"));
+}
+
+TEST(Table, CountsTheCutLinksThatBlockedTraffic) {
+  Story story = example_story();
+  story.results.rows[1].links.front().bytes_held = 0;
+  EXPECT_THAT(table(story), HasSubstr("cut links that blocked traffic    12 of 12              11 of 12\n"));
 }
 
 TEST(Table, FitsATerminalWhateverItHolds) {
@@ -162,7 +168,7 @@ TEST(ResultsJson, NamesTheExperimentItsFaultsAndWhatWasLost) {
   EXPECT_EQ(json["rows"][0]["lost"].size(), 0U);
   const auto& milk = json["rows"][1]["lost_elements"][0];
   EXPECT_EQ(milk["name"], "milk");
-  EXPECT_EQ(milk["confirmed_ms"], "8200");
+  EXPECT_EQ(milk["acknowledged_ms"], "8200");
   EXPECT_EQ(milk["winner"]["node"], "n4");
   ASSERT_EQ(json["rows"][1]["lost"].size(), 1U);
   const auto& lost = json["rows"][1]["lost"][0];
@@ -192,8 +198,8 @@ TEST(ResultsJson, SaysNothingOfWhatNobodyCouldLookAt) {
   EXPECT_TRUE(json["rows"][1]["lost_writes"].is_null());
   EXPECT_TRUE(json["rows"][1]["foreign_values"].is_null());
   EXPECT_THAT(table(story, {.colour = false}), HasSubstr("not known"));
-  EXPECT_THAT(summarize(story).text(), HasSubstr("whether confirmed writes were lost is not known"));
-  EXPECT_THAT(html(story), HasSubstr("What was lost is not known"));
+  EXPECT_THAT(summarize(story).text(), HasSubstr("lost writes could not be determined"));
+  EXPECT_THAT(html(story), HasSubstr("Lost writes could not be determined"));
 }
 
 TEST(HistorySchema, FitsEveryLine) {
@@ -233,10 +239,10 @@ TEST(Html, IsOneSmallFileThatNeedsNothingElse) {
   for (const char* outside : {"http://", "https://", "src=", "@import", "<script"})
     EXPECT_THAT(page, Not(HasSubstr(outside)));
   EXPECT_THAT(page, HasSubstr("default-src 'none'"));
-  EXPECT_THAT(page, HasSubstr("For 20.0 s the network was split 3|2, the CP leader among the 2."));
+  EXPECT_THAT(page, HasSubstr("For 20.0 s the network was split 3|2, with the CP leader on the 2-node side."));
   EXPECT_THAT(page, HasSubstr("prefers-color-scheme:dark"));
   EXPECT_THAT(page, HasSubstr("rift chaos run split-brain --seed 42"));
-  EXPECT_THAT(page, HasSubstr("n3 leads from 6.1 s"));
+  EXPECT_THAT(page, HasSubstr("n3 became leader at 6.1 s"));
   EXPECT_THAT(page, HasSubstr("12 of 12 links"));
   // Set RIFT_REPORT_OUT to look at the page in a browser.
   if (const char* path = std::getenv("RIFT_REPORT_OUT")) std::ofstream(path) << page;
@@ -244,11 +250,11 @@ TEST(Html, IsOneSmallFileThatNeedsNothingElse) {
 
 TEST(Html, NamesWhatWasLostFirst) {
   const std::string page = html(example_story());
-  EXPECT_THAT(page,
-              HasSubstr("cart 7: <em>milk</em>, confirmed to n1&#39;s client at 8.2 s, is missing: n4&#39;s client "
-                        "had not seen it</h2>"));
+  EXPECT_THAT(page, HasSubstr("cart 7: <em>milk</em>, acknowledged to n1&#39;s client at 8.2 s, is missing: n4&#39;s "
+                              "client overwrote it without having seen it</h2>"));
   std::size_t last = 0;
-  for (const char* part : {"What was lost", "What was promised", "Throughput of", "The faults", "The experiment<"}) {
+  for (const char* part :
+       {"Data loss", "Guarantees and observed", "Throughput of", "Injected faults", "The experiment<"}) {
     const std::size_t at = page.find(part);
     ASSERT_NE(at, std::string::npos) << part;
     EXPECT_GT(at, last) << part;

@@ -35,11 +35,23 @@ experiment::Struck struck(const fault::Fault& fault, std::int64_t begin, std::in
 
 TEST(Summary, SaysInMeasuredNumbersWhatHappened) {
   EXPECT_EQ(summarize(example_story()).text(),
-            "For 20.0 s the network was split 3|2, the CP leader among the 2. CP (bank): the 3-node side answered "
-            "again after 1.1 s, the 2-node side refused 1,588 requests and left 12 without an answer; no answer was "
-            "wrong. AP (carts): both sides answered 99.9 %; 1,456 reads returned an old value (worst: 19.8 s out of "
-            "date); 1 confirmed item is missing: milk from cart 7; 1 other confirmed write was lost; all copies were "
-            "equal 0.9 s after the heal.");
+            "For 20.0 s the network was split 3|2, with the CP leader on the 2-node side. CP (bank): the 3-node side "
+            "resumed service after 1.1 s, the 2-node side refused 1,588 requests and did not respond to 12; no "
+            "response violated consistency. AP (carts): both sides served 99.9 % of requests; 1,456 reads were stale "
+            "(by up to 19.8 s); 1 acknowledged write was lost; 1 acknowledged item is missing: milk from cart 7; the "
+            "replicas converged 0.9 s after the heal.");
+}
+
+TEST(Summary, BreaksDownTheLostWritesOfTheTable) {
+  Story story = example_story();
+  auto& m = story.results.rows[1].measured;
+  m.lost.lost.resize(3);
+  m.elements.lost.resize(5);
+  EXPECT_THAT(table(story), HasSubstr("acknowledged writes lost          0                     3\n"));
+  EXPECT_THAT(
+      summarize(story).text(),
+      HasSubstr("3 acknowledged writes were lost (1 to plain values, 2 to carts or other objects); 5 acknowledged "
+                "items are missing, such as milk from cart 7 (one lost write can hold several items);"));
 }
 
 TEST(Summary, HidesNoViolation) {
@@ -50,14 +62,14 @@ TEST(Summary, HidesNoViolation) {
   m.minority.late_done = 7;
   m.majority.first_success.reset();
   EXPECT_THAT(summarize(story).text(),
-              HasSubstr("the 3-node side served nothing, the 2-node side did 7 of 1,600 requests although it was cut "
-                        "off; 2 reads returned an old value (worst: 0.0 s out of date); 1 confirmed write was lost."));
+              HasSubstr("the 3-node side served no requests, the 2-node side served 7 of 1,600 requests although it "
+                        "was cut off; 2 reads were stale (by up to 0.0 s); 1 acknowledged write was lost."));
   auto& ap = story.results.rows[1].measured;
   ap.minority.all.available = 700;
   ap.convergence.took.reset();
   ap.digests_equal = false;
-  EXPECT_THAT(summarize(story).text(), HasSubstr("the 3-node side answered 99.9 %, the 2-node side 50.0 %"));
-  EXPECT_THAT(summarize(story).text(), HasSubstr("the copies were not seen to agree."));
+  EXPECT_THAT(summarize(story).text(), HasSubstr("the 3-node side served 99.9 % of requests, the 2-node side 50.0 %"));
+  EXPECT_THAT(summarize(story).text(), HasSubstr("the replicas were not seen to converge."));
 }
 
 TEST(Summary, SpeaksOfNoSidesIfTheRunBrokeOffBeforeTheFault) {
@@ -67,7 +79,7 @@ TEST(Summary, SpeaksOfNoSidesIfTheRunBrokeOffBeforeTheFault) {
   outcome.timeline.minority.clear();
   const Story story = make_story(example_experiment(), outcome);
   EXPECT_THAT(summarize(story).text(),
-              HasSubstr("The run broke off before the first fault. CP (bank): no answer was wrong."));
+              HasSubstr("The run was aborted before the first fault. CP (bank): no response violated consistency."));
   for (const std::string& text : {table(story), html(story)}) {
     EXPECT_THAT(text, Not(HasSubstr("0-node side")));
     EXPECT_THAT(text, Not(HasSubstr("0|0")));
@@ -77,14 +89,16 @@ TEST(Summary, SpeaksOfNoSidesIfTheRunBrokeOffBeforeTheFault) {
 TEST(Summary, CountsNoAnswersOfASplitThatIsAllGrace) {
   Story story = example_story();
   for (auto& row : story.results.rows) row.measured.majority.all = row.measured.minority.all = {};
-  EXPECT_THAT(summarize(story).text(), HasSubstr("AP (carts): the split was too short to count answers; "));
-  EXPECT_THAT(table(story), HasSubstr("answered, 2-node side             -                     -\n"));
+  EXPECT_THAT(summarize(story).text(),
+              HasSubstr("AP (carts): the network partition was too short to measure availability; "));
+  EXPECT_THAT(table(story), HasSubstr("served, 2-node side               -                     -\n"));
 }
 
 TEST(Summary, TellsAPauseWithoutWordsOfASplit) {
   const Story story = story_with({struck(fault::Pause{{NodeId(3)}}, 5012, 8012, {NodeId(3)})}, {NodeId(3)});
   const std::string text = summarize(story).text();
-  EXPECT_THAT(text, HasSubstr("For 3.0 s n3 was paused. CP (bank): n1, n2, n4 and n5 answered again after 1.1 s, n3 "));
+  EXPECT_THAT(text,
+              HasSubstr("For 3.0 s n3 was paused. CP (bank): n1, n2, n4 and n5 resumed service after 1.1 s, n3 "));
   for (const std::string& whole : {text, table(story), html(story)}) {
     for (const char* word : {"split 4", "-node side", "after the cut", "the heal"})
       EXPECT_THAT(whole, Not(HasSubstr(word)));
@@ -95,28 +109,27 @@ TEST(Summary, CountsWhatWasAnsweredIfNoNodeWasSetApart) {
   const fault::Delay delay{fault::Links(20), std::chrono::milliseconds(100), std::chrono::milliseconds(50)};
   const Story story = story_with({struck(delay, 5012, 25020)}, {});
   EXPECT_THAT(summarize(story).text(),
-              HasSubstr("For 20.0 s messages on 20 links were 100 ms late, give or take 50. CP "
-                        "(bank): "));
-  EXPECT_THAT(summarize(story).text(), HasSubstr(" of 4,000 requests were answered, "));
+              HasSubstr("For 20.0 s messages on 20 links were delayed by 100 ms with 50 ms of jitter. CP (bank): "));
+  EXPECT_THAT(summarize(story).text(), HasSubstr(" of 4,000 requests were served, "));
 }
 
 TEST(Summary, SaysWhatCouldNotBeDone) {
   const experiment::Struck skipped{
       .text = "clock = any", .skipped = "this stage has no clocks", .begin = at_ms(5000), .end = at_ms(5000)};
   const Story story = story_with({skipped}, {});
-  EXPECT_THAT(summarize(story).text(),
-              HasSubstr("For 35.0 s nothing happened to the cluster. 1 step could not be done here."));
+  EXPECT_THAT(summarize(story).text(), HasSubstr("The cluster ran for 35.0 s without faults. The run skipped 1 step."));
   EXPECT_THAT(html(story), HasSubstr("<td>SKIPPED</td><td>this stage has no clocks</td>"));
 }
 
 TEST(FaultWords, TellEveryFaultInThePastTense) {
   const std::vector<std::pair<fault::Fault, std::string>> expected = {
       {fault::Cut{{{NodeId(1)}, {NodeId(2), NodeId(3)}}}, "the network was split 2|1"},
-      {fault::Cut{{{NodeId(1)}, {NodeId(2), NodeId(3)}}, true}, "nothing that n1 sent reached n2 and n3"},
+      {fault::Cut{{{NodeId(1)}, {NodeId(2), NodeId(3)}}, true}, "messages from n1 did not reach n2 and n3"},
       {fault::Cut{{{NodeId()}, {NodeId(2)}}}, "the clients could not reach n2"},
-      {fault::Delay{{{NodeId(1), NodeId(2)}}, std::chrono::milliseconds(80)}, "messages on n1>n2 were 80 ms late"},
-      {fault::Loss{{{NodeId(1), NodeId(2)}}, 0.1}, "the network lost 10 % of the packets of n1>n2"},
-      {fault::Limit{{{NodeId(1), NodeId(2)}}, 12'500}, "n1>n2 carried at most 100 kbit/s"},
+      {fault::Delay{{{NodeId(1), NodeId(2)}}, std::chrono::milliseconds(80)},
+       "messages on n1>n2 were delayed by 80 ms"},
+      {fault::Loss{{{NodeId(1), NodeId(2)}}, 0.1}, "the network dropped 10 % of the packets on n1>n2"},
+      {fault::Limit{{{NodeId(1), NodeId(2)}}, 12'500}, "the bandwidth of n1>n2 was limited to 100 kbit/s"},
       {fault::Garble{0.05, 0.1}, "the network delivered 5 % of the messages twice and 10 % out of order"},
       {fault::Reset{{{NodeId(1), NodeId(2)}}}, "the connections of n1>n2 were reset"},
       {fault::Kill{{NodeId(1), NodeId(2)}}, "n1 and n2 were killed"},
@@ -169,7 +182,7 @@ TEST(BrokenObjects, AreToldInPlainWords) {
   check::Measured measured;
   measured.objects = check::check_objects(operations, "shop", nullptr);
   EXPECT_THAT(tell_broken(measured),
-              ::testing::ElementsAre("1 item was sold more than once", "1 lock had two holders at once"));
+              ::testing::ElementsAre("1 item was sold more than once", "1 lock had two concurrent holders"));
 }
 
 }  // namespace

@@ -44,7 +44,7 @@ TEST(SimRows, AreAViolationIfASecondRunGivesAnotherTrace) {
     const Exit exit = sim_rows({.format = Format::json}, {.rows = {all_rows().front()}, .twice = twice, .run = run});
     std::fflush(stdout);
     const std::string text = testing::internal::GetCapturedStdout();
-    EXPECT_EQ(text.find("another trace") != std::string::npos, twice) << text;
+    EXPECT_EQ(text.find("a different trace") != std::string::npos, twice) << text;
     return exit;
   };
   EXPECT_EQ(exit_of(false), Exit::done);
