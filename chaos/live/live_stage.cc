@@ -450,7 +450,7 @@ Result<experiment::Effect> LiveStage::end(experiment::FaultId id) {
           [&](const fault::Restart&) -> Result<void> { return finished("clean restarts"), Result<void>(); },
           [&](const fault::StepClock& f) -> Result<void> {
             for (const NodeId node : f.nodes) TRY(nodes.set_clock_offset(node, {}));
-            return proven("clocks that jumped", begun.done), Result<void>();
+            return proven("clock jumps", begun.done), Result<void>();
           },
           [&](const fault::Disk& f) -> Result<void> {
             for (const NodeId node : f.nodes) TRY(nodes.disturb_disk(node, {}));
