@@ -72,7 +72,7 @@ class Cluster:
             time.sleep(1)  # each look starts a process, which the clients would feel
 
     def are_all_owners(self) -> bool:
-        return "3 of 3 copies up; 2 more" in self.ask("status")["keyspaces"][-1]["what_can_fail"]
+        return "3 of 3 replicas available; tolerates 1 more" in self.ask("status")["keyspaces"][-1]["what_can_fail"]
 
 
 def change_members(cluster: Cluster, newcomer: str, begin_phase: Callable[[str], None]) -> None:

@@ -126,11 +126,11 @@ struct KeyView {
   std::vector<Seen> seen;      // ap: the version's causal context
   std::vector<NodeId> hinted;  // ap: owners for which this node keeps a hint of the key
   std::vector<NodeId> dirty;   // ap: owners with a bulk hint that covers this version
-  // ap with siblings, sets or counters: the writes that the value consists of, the oldest first.
+  // The writes that the value consists of, the oldest first. A plain value has one.
   struct Part {
     NodeId node;  // that took the write
     std::uint64_t hlc = 0;
-    std::string value;       // the first bytes of a sibling or element
+    std::string value;       // the first bytes of a value, sibling or element
     std::int64_t delta = 0;  // counters: one increment with a request id, or the sum of many
     friend bool operator==(const Part&, const Part&) = default;
   };

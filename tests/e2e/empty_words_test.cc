@@ -41,7 +41,7 @@ TEST_F(EmptyWords, DeleteWhatTheyAlwaysDidAndSaySoWhereNobodyCanBeAsked) {
     std::string told;
   };
   for (const Case& range : {Case{{"", "--prefix"}, "every key of bank: 3 deleted"},
-                            Case{{"b", "--range", ""}, "every key of bank from b on: 2 deleted"},
+                            Case{{"b", "--range", ""}, "every key of bank from b onward: 2 deleted"},
                             Case{{"", "--range", "c", "-o", "json"}, "every key of bank before c: 2 deleted"},
                             Case{{"", "--prefix", "--all"}, ""}, Case{{"--all"}, ""}}) {
     fill();
@@ -77,7 +77,7 @@ TEST_F(EmptyWords, AreAskedAboutOnATerminal) {
   };
   for (const Case& asked :
        {Case{{"", "--prefix"}, "", "\n"}, Case{{"", "--prefix", "-o", "json"}, "", "n\n"},
-        Case{{"a", "--range", ""}, " from a on", "\x04"}, Case{{"a", "--range", ""}, " from a on", "yes\n"}}) {
+        Case{{"a", "--range", ""}, " from a onward", "\x04"}, Case{{"a", "--range", ""}, " from a onward", "yes\n"}}) {
     EXPECT_EQ(keys(), "a\nb\nc\n") << asked.answer;
     const std::string question = "every key of bank" + asked.range + ": delete them?";
     EXPECT_EQ(answer_on_terminal(del(asked.words), question, asked.answer), asked.answer == "yes\n" ? 0 : 2);
@@ -96,7 +96,7 @@ TEST(EmptyName, OfACutMeansEveryCutAndIsAskedAboutOnATerminal) {
   const std::vector<std::string> words = {"net", "heal", "", "--dir", folder.path()};
   const Finished done = test::Program(folder).run(words);
   EXPECT_EQ(done.exit, 0);
-  EXPECT_EQ(done.err, "an empty name meant every cut: 1 healed; leave it out where that is meant\n");
+  EXPECT_EQ(done.err, "an empty name meant every cut: 1 healed; omit the name to heal all cuts without this warning\n");
   EXPECT_EQ(answer_on_terminal(words, "every cut: heal them?", "\n"), 2);
   EXPECT_EQ(heals, 1);
   EXPECT_EQ(answer_on_terminal(words, "every cut: heal them?", "y\n"), 0);

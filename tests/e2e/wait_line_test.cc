@@ -9,7 +9,7 @@ namespace {
 
 using test::Terminal;
 
-constexpr std::string_view line = "still waiting for an answer from any node";
+constexpr std::string_view line = "still waiting for a response from any node";
 
 // A node that accepts connections and never answers.
 class SilentNode : public testing::Test {

@@ -9,7 +9,7 @@ endif()
 
 # Of the large modules, only the files with parsers are compiled.
 set(parsers server/config server/config_keys server/http_request backup/layer_file backup/manifest backup/records
-            cli/context_text cli/csv_row cli/invitation cli/json_pair cli/txn_text)
+            cli/admin/invitation cli/data/context_text cli/data/txn_text cli/import_export/csv_row cli/import_export/json_pair)
 list(TRANSFORM parsers REPLACE ".+" "${CMAKE_SOURCE_DIR}/src/\\0.cc")
 rift_join(parsers fuzzed)
 list(TRANSFORM fuzzed_modules PREPEND rift_)

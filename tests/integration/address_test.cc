@@ -87,7 +87,7 @@ TEST(Wildcard, IsNeverTold) {
   EXPECT_FALSE(is_wildcard(MUST(parse_address(told.client_address)).host)) << told.client_address;
   EXPECT_FALSE(is_wildcard(MUST(parse_address(told.peer_address)).host)) << told.peer_address;
   EXPECT_EQ(MUST(parse_address(told.client_address)).port, listen.port);
-  EXPECT_THAT(folder.read("log"), HasSubstr("others are told " + MUST(parse_address(told.client_address)).host));
+  EXPECT_THAT(folder.read("log"), HasSubstr("advertising " + MUST(parse_address(told.client_address)).host));
 }
 
 // If the node started, it would give the others an address that may lead nowhere.
@@ -101,9 +101,9 @@ TEST(Wildcard, IsRefusedWhereNoAddressIsTheClearOne) {
   ASSERT_TRUE(node.wait(test::patience)) << "it serves";
   EXPECT_THAT(node.exit_text(), testing::AllOf(HasSubstr("exit status"), testing::Ne("exit status 0")));
   const std::string why = folder.read("log");
-  EXPECT_THAT(why, HasSubstr("node.listen is 0.0.0.0:0, which nobody else can dial"));
+  EXPECT_THAT(why, HasSubstr("node.listen is the wildcard address 0.0.0.0:0"));
   EXPECT_THAT(why, HasSubstr("198.51.100.1, 192.0.2.1"));
-  EXPECT_THAT(why, HasSubstr("say which one others use, such as node.advertise = "));
+  EXPECT_THAT(why, HasSubstr("choose the one to advertise, such as node.advertise = "));
 }
 
 }  // namespace

@@ -101,14 +101,14 @@ TEST_F(Answers, ANodeThatAnswersIsFoundBehindTwoThatAreSilent) {
 TEST_F(Answers, WhatIsShownRightAfterACutKnowsOfIt) {
   must({"net", "cut", "n3", "/", "n1,n2"});
   must({"put", "--ks", "carts", "k", "v", "-c", "one"});
-  EXPECT_THAT(must({"hints"}).out, HasSubstr(" owes n"));
+  EXPECT_THAT(must({"hints"}).out, HasSubstr(" has pending hints for n"));
   must({"net", "heal"});
   must({"hints", "--await", "30s"});
   ASSERT_TRUE(test::eventually([&] { return MUST(node(NodeId(1)).status()).status.reachable.size() == 3; }));
   must({"net", "cut", "n3", "/", "n1,n2"});
   const std::string text = must({"status"}).out;
   EXPECT_THAT(text, testing::AllOf(HasSubstr("reaches n1 n2\n"), HasSubstr("reaches n3\n"),
-                                   HasSubstr("bank: 2 of 3 copies up"), Not(HasSubstr("n1 n2 n3"))));
+                                   HasSubstr("bank: 2 of 3 replicas available"), Not(HasSubstr("n1 n2 n3"))));
 }
 
 TEST_F(Answers, ANodeThatHasNotHeardOfAKeyspaceSaysHowOldItsMapIs) {
@@ -119,7 +119,7 @@ TEST_F(Answers, ANodeThatHasNotHeardOfAKeyspaceSaysHowOldItsMapIs) {
   ASSERT_TRUE(test::eventually([&] { return age() > std::chrono::seconds(2); }));
   const Finished put = run({"put", "--ks", "late", "k", "v", "--via", "n3"});
   EXPECT_EQ(put.exit, not_done);
-  EXPECT_THAT(put.err, testing::AllOf(HasSubstr("no keyspace is called late"), HasSubstr(" s old"),
+  EXPECT_THAT(put.err, testing::AllOf(HasSubstr("there is no keyspace named late"), HasSubstr(" s old"),
                                       Not(HasSubstr("--mode cp"))));
 }
 

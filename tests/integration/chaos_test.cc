@@ -177,7 +177,7 @@ TEST(Check, JudgesWhatTheSdkHasRecorded) {
   EXPECT_NE(read_text(path).find("unsent"), std::string::npos) << "a refusal counts against availability";
   const Finished good = Program(folder).run({"check", path});
   EXPECT_EQ(good.exit, 0) << good.out << good.err;
-  EXPECT_NE(good.out.find("keys of deleted ranges"), std::string::npos) << good.out;
+  EXPECT_NE(good.out.find("keys in deleted ranges"), std::string::npos) << good.out;
 
   // A read of the first value after the second one was confirmed.
   std::ofstream(path, std::ios::app)
@@ -210,7 +210,7 @@ TEST(Check, LeavesOutReadsAtLevelOneUnlessToldOtherwise) {
 )");
   const Finished finished = Program(folder).run({"check", path});
   EXPECT_EQ(finished.exit, 0) << finished.out;
-  EXPECT_NE(finished.out.find("1 reads at level one"), std::string::npos) << finished.out;
+  EXPECT_NE(finished.out.find("1 reads at ONE"), std::string::npos) << finished.out;
   EXPECT_EQ(Program(folder).run({"check", path, "--mode", "cp"}).exit, 4);
 }
 

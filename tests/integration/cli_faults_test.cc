@@ -50,7 +50,7 @@ TEST_F(CliTest, AReadOfAReplicaThatIsCutOffSaysThatItMayBeStale) {
     const std::vector<std::string> get = {"get", "--ks", keyspace, "news", "-c", "one", "--via", "n1"};
     const Finished text = run(get);
     EXPECT_EQ(text.out, "old\n") << text.err;
-    EXPECT_EQ(text.err.find("may be stale: n1 answered from its own copy, "), 0U) << text.err;
+    EXPECT_EQ(text.err.find("may be stale: n1 read only its local replica, "), 0U) << text.err;
     const json receipt = run_json(get, done, "reply").at("receipt");
     EXPECT_EQ(receipt.at("staleness"), receipt.contains("staleness_bound_ms") ? "bounded" : "unbounded");
   }
@@ -69,7 +69,7 @@ TEST_F(CliTest, WhatIsOwedIsToldAndAwaitedAndCopiesConverge) {
     EXPECT_EQ(debt.at("keys"), "1");
     EXPECT_TRUE(debt.at("oldest_ms").is_string());
   }
-  EXPECT_NE(run({"hints"}).out.find("n1 owes n2   1 keys"), std::string::npos) << run({"hints"}).out;
+  EXPECT_NE(run({"hints"}).out.find("n1 has pending hints for n2: 1 key,"), std::string::npos) << run({"hints"}).out;
   const json apart = run_json({"converge", "carts", "--within", "0s"}, not_done, "converge");
   EXPECT_EQ(apart.at("agree"), false);
   EXPECT_EQ(apart.at("differing").size(), 1U);

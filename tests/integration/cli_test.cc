@@ -73,7 +73,7 @@ TEST_F(CliTest, TeachingVariantsAreOfClustersFoundedForThem) {
   for (const auto& node : plan().nodes) again.push_back(node.listen);
   EXPECT_EQ(run(again).exit, done) << "repeated it changes nothing";
   again.push_back("--allow-teaching");
-  EXPECT_NE(run(again).err.find("was founded without teaching variants"), std::string::npos) << run(again).err;
+  EXPECT_NE(run(again).err.find("was bootstrapped without --allow-teaching"), std::string::npos) << run(again).err;
   EXPECT_EQ(run({"cluster", "up", "--name", "class", "--nodes", "1", "--allow-teaching"}).exit, done);
   EXPECT_EQ(run({"keyspace", "create", "toys", "--mode", "ap", "--durability", "none", "--name", "class"}).exit, done);
   const json lesson = run_json({"put", "--ks", "toys", "k", "v", "--name", "class"}, done, "reply");
@@ -103,7 +103,7 @@ TEST_F(CliTest, AValueComesBackByteForByte) {
   EXPECT_TRUE(got({"-o", "raw"}).out == bytes);
   EXPECT_TRUE(got({"--value-file", "-"}).out == bytes);
   const Finished saved = got({"--value-file", out});
-  EXPECT_EQ(saved.out.find("DONE   300004 bytes in " + out), 0U) << saved.out;
+  EXPECT_EQ(saved.out.find("DONE   300004 bytes written to " + out), 0U) << saved.out;
   EXPECT_TRUE(test::read_text(out) == bytes);
   // A value that cannot be saved is an error, and an absent key leaves the file unchanged.
   EXPECT_EQ(got({"--value-file", folder_->path()}).exit, usage);
@@ -278,7 +278,7 @@ TEST_F(CliTest, ShowsStatusOfNodesAndProcesses) {
   ASSERT_EQ(status.at("nodes").size(), 3U);
   for (const json& keyspace : status.at("keyspaces")) {
     if (keyspace.at("name") != "bank") continue;
-    EXPECT_EQ(keyspace.at("what_can_fail"), "bank: 3 of 3 copies up; 2 more failures stop writes");
+    EXPECT_EQ(keyspace.at("what_can_fail"), "bank: 3 of 3 replicas available; tolerates 1 more failure");
   }
   for (const json& node : status.at("nodes")) EXPECT_TRUE(node.at("ready")) << node;
   const json processes = run_json({"cluster", "status"}, done, "cluster_status");

@@ -69,7 +69,7 @@ TEST_F(Crowd, OfClientsIsTurnedAway) {
   expect_puts(*before);
   auto idle = crowd(cluster.node(1).listen);
   EXPECT_TRUE(eventually([this] { return readyz().find("503") != std::string::npos; }));
-  EXPECT_THAT(readyz(), HasSubstr("has no room for another connection"));
+  EXPECT_THAT(readyz(), HasSubstr("cannot accept more connections"));
   EXPECT_THAT(http_get("/metrics"), testing::ContainsRegex("rift_node_connections_refused_total [1-9]"));
   expect_puts(*before);
   // Other nodes can still connect.
@@ -108,7 +108,7 @@ TEST_F(Crowd, OnThePortOfPeersLeavesItOpenAndTheStoreItsFiles) {
     status = test::Program(cluster.folder()).run({"status", "--endpoints", cluster.node(1).listen}).out;
     return status.find("NOT READY") != std::string::npos;
   })) << status;
-  EXPECT_THAT(status, HasSubstr("does not answer: it has no room for another connection"));
+  EXPECT_THAT(status, HasSubstr("is not responding: it cannot accept more connections"));
 
   idle.clear();
   MUST(cluster.supervisor().kill(NodeId(2)));
@@ -128,7 +128,7 @@ TEST(FewOpenFiles, AreEnoughForAFewClients) {
   const Planned cluster({.limits = "ulimit -n 80"});
   const Answer written = cluster.client_of(1)->put("bank", "k", "v", {.level = Level::all});
   EXPECT_TRUE(written.is_done()) << test::describe(written);
-  EXPECT_THAT(cluster.log(1), testing::AllOf(HasSubstr("only 80 may be open"), HasSubstr("LimitNOFILE")));
+  EXPECT_THAT(cluster.log(1), testing::AllOf(HasSubstr("the open file limit is 80, but"), HasSubstr("LimitNOFILE")));
 }
 
 TEST(CrowdBelowTheHardLimit, IsServed) {

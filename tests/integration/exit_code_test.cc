@@ -1,4 +1,4 @@
-// Every exit code of `rift` that docs/reference lists, each from a run of the program on real
+// Every exit code in docs/reference/errors.md, each from a run of the program on real
 // processes.
 #include <atomic>
 #include <thread>

@@ -61,7 +61,7 @@ TEST_F(FilesTest, LinesOfWindowsHoldNumbers) {
 TEST_F(FilesTest, NothingIsPutOfAFileWithAMistake) {
   const Finished refused = put("stock.txt", "tea=5\nmilk = 7\n");
   EXPECT_EQ(refused.exit, 1);
-  EXPECT_THAT(refused.err, HasSubstr("stock.txt:2: the key 'milk ' begins or ends with a blank; say --exact"));
+  EXPECT_THAT(refused.err, HasSubstr("stock.txt:2: the key 'milk ' begins or ends with whitespace; use --exact"));
   EXPECT_EQ(stored(), "");
   EXPECT_EQ(put("stock.txt", "tea=5\nmilk = 7\n", {"--exact"}).exit, 0);
   EXPECT_EQ(stored(), "milk \t 7\ntea\t5\n");
@@ -112,7 +112,7 @@ TEST_F(FilesTest, ATransactionIsReadFromAnyFile) {
   }
   const Finished empty = txn("");
   EXPECT_EQ(empty.exit, 1);
-  EXPECT_THAT(empty.err, HasSubstr("there is no statement"));
+  EXPECT_THAT(empty.err, HasSubstr("has no statements"));
   EXPECT_THAT(txn("then get a\nthen put a\n").err, HasSubstr("moves.txt:2: 'then put a'"));
 }
 

@@ -167,7 +167,7 @@ TEST_F(Folders, APortThatAnotherProgramTookDoesNotKeepAClusterDown) {
   others.push_back(std::make_unique<Listener>(before.nodes[1].listen));
   const Finished refused = run({"cluster", "up"});
   EXPECT_EQ(refused.exit, 1);
-  for (const std::string& said : {"n2 serves clients at " + before.nodes[1].listen,
+  for (const std::string& said : {"n2 needs its client address " + before.nodes[1].listen,
                                   "(pid " + std::to_string(::getpid()) + ")", std::string("--new-ports")})
     EXPECT_NE(refused.err.find(said), std::string::npos) << refused.err;
   const Finished renewed = run({"cluster", "up", "--new-ports"});
@@ -221,7 +221,7 @@ TEST_F(Folders, ACopyThatIsDownIsNotTheClusterThatIsUp) {
     words.insert(words.end(), {"--dir", moved_});
     const Finished refused = rift(words);
     EXPECT_EQ(refused.exit, 5) << verb.front();
-    EXPECT_NE(refused.err.find("the cluster in " + moved_ + " is down"), std::string::npos) << refused.err;
+    EXPECT_NE(refused.err.find("the local cluster in " + moved_ + " is down"), std::string::npos) << refused.err;
   }
   EXPECT_EQ(run({"get", "--ks", "bank", "a"}).out, "v\n");
 }
@@ -238,7 +238,7 @@ TEST_F(Folders, NodesThatCameOrWentAreKnownForWhatTheyAre) {
   ASSERT_EQ(run({"cluster", "down"}).exit, 0);
   const Finished again = run({"cluster", "up"});
   ASSERT_EQ(again.exit, 0) << again.err;
-  EXPECT_NE(again.out.find("left out: n4 was removed"), std::string::npos) << again.out;
+  EXPECT_NE(again.out.find("excluded: n4 was removed"), std::string::npos) << again.out;
 
   Child added = MUST(Child::start(
       {.command = {test::rift_binary(), "serve", "--set", "node.id=6", "--set", "node.listen=127.0.0.1:0", "--set",

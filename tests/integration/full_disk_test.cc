@@ -104,10 +104,10 @@ TEST_P(FullDiskOf, RefusesPutsAndGetsRoomByDeletes) {
   }
   EXPECT_EQ(refused.code, Code::disk_full);
   EXPECT_EQ(refused.outcome, Outcome::not_done);
-  EXPECT_THAT(refused.why, testing::ContainsRegex(
-                               "the disk of n[1-3] is full(: [0-9]+ MiB are free, and the store keeps [1-9][0-9]* "
-                               "MiB|, and things/[0-9]+ has no quorum without that node)"));
-  EXPECT_EQ(refused.hint, "delete keys, which is still taken, or make room on the disk");
+  EXPECT_THAT(refused.why,
+              testing::ContainsRegex("the disk of n[1-3] is full(: [0-9]+ MiB are free, and [1-9][0-9]* "
+                                     "MiB are reserved|, and things/[0-9]+ has no quorum without that node)"));
+  EXPECT_EQ(refused.hint, "delete keys (deletes are still accepted), or free disk space");
   EXPECT_GT(done_ * value_bytes, disk_mebibytes * limits::mebi / 16);
 
   const test::Folder elsewhere;
@@ -118,7 +118,7 @@ TEST_P(FullDiskOf, RefusesPutsAndGetsRoomByDeletes) {
     take_room_but(44 * limits::mebi);  // a compaction may have freed space
     text = rift.run({"status", "--endpoints", cluster_->endpoints().front()}).out;
     json = rift.run({"status", "--endpoints", cluster_->endpoints().front(), "-o", "json"}).out;
-    return text.find("no puts here: delete keys") != std::string::npos &&
+    return text.find("this node refuses puts: delete keys") != std::string::npos &&
            json.find("\"full\":true") != std::string::npos;
   };
   EXPECT_TRUE(test::eventually(is_told)) << text << json;

@@ -95,7 +95,7 @@ TEST_F(Grown, GetsADiskReplacedAndShrinksUnderLoad) {
 
   const auto writes = test::all_acknowledged(writers);
   EXPECT_THAT(test::missing(*nodes.client_of(n3), "bank", writes), testing::IsEmpty()) << "of " << writes.size();
-  EXPECT_TRUE(eventually([&] { return why("bank") == "bank: 3 of 3 copies up; 2 more failures stop writes"; }))
+  EXPECT_TRUE(eventually([&] { return why("bank") == "bank: 3 of 3 replicas available; tolerates 1 more failure"; }))
       << why("bank");
 }
 
@@ -134,18 +134,19 @@ TEST_F(Grown, TheDiskWithTheOnlyCopyIsReplacedWhenTheLossIsAccepted) {
   ASSERT_TRUE(nodes.supervisor().start(n3));
   std::vector<std::string> command = {"members", "replace", "n3", "--endpoints", nodes.node(n1).listen};
   const test::Program rift(nodes.folder());
-  EXPECT_THAT(rift.run(command).err, testing::HasSubstr("rift keyspace alter bank --copies 2"));
+  EXPECT_THAT(rift.run(command).err, testing::HasSubstr("rift keyspace alter bank --replication-factor 2"));
   ASSERT_TRUE(eventually([&] {
     return rift.run({"keyspace", "alter", "bank", "--copies", "2", "--endpoints", nodes.node(n1).listen}).exit == 0;
   }));
   const auto refused = rift.run(command);
   EXPECT_EQ(refused.exit, 2) << refused.out;
-  EXPECT_THAT(refused.err, testing::HasSubstr("too few other owners answer and have all their data"));
+  EXPECT_THAT(refused.err, testing::HasSubstr("too few other replicas are reachable and up to date"));
   EXPECT_FALSE(status(n3)->ready);
   command.push_back("--accept-loss");
   const auto accepted = rift.run(command);
   EXPECT_EQ(accepted.exit, 0) << accepted.err;
-  EXPECT_TRUE(eventually([&] { return why("carts").find("1 of 1 copies up") != std::string::npos; })) << why("carts");
+  EXPECT_TRUE(eventually([&] { return why("carts").find("1 of 1 replicas available") != std::string::npos; }))
+      << why("carts");
 }
 
 // A backup of a stopped node's disk is restored later. The copy lacks votes and writes that the
@@ -246,7 +247,7 @@ TEST_F(Grown, GoesOnFromOneSurvivorAndIsThreeAgain) {
   const test::Program rift(nodes.folder());
   const auto explained = rift.run(command);
   EXPECT_EQ(explained.exit, 2) << explained.err;
-  EXPECT_THAT(explained.err, testing::HasSubstr("bank/0: 1 of 3 voters are left; it goes on from n1"));
+  EXPECT_THAT(explained.err, testing::HasSubstr("bank/0: 1 of 3 voters are left; recovery uses the replica on n1"));
   EXPECT_THAT(explained.out + explained.err, testing::HasSubstr("--accept-loss"));
   EXPECT_EQ(MUST(members.catalog()).members.size(), 3U) << "only explained";
   auto accepted = command;
@@ -272,7 +273,7 @@ TEST_F(Grown, GoesOnFromOneSurvivorAndIsThreeAgain) {
                   .alter_keyspace({.name = "bank", .read = {}, .write = {}, .copies = 3})
                   .has_value());
   expect_voters("bank/0", {n1, n4, n5});
-  EXPECT_TRUE(eventually([&] { return why("bank") == "bank: 3 of 3 copies up; 2 more failures stop writes"; }))
+  EXPECT_TRUE(eventually([&] { return why("bank") == "bank: 3 of 3 replicas available; tolerates 1 more failure"; }))
       << why("bank");
   EXPECT_THAT(rift.run({"keyspace", "ls", "--endpoints", nodes.node(n1).listen}).out, testing::HasSubstr("1 of 3"));
   const auto restored = rift.run({"keyspace", "rebalance", "carts", "--endpoints", nodes.node(n1).listen});

@@ -88,7 +88,7 @@ TEST_F(Merges, KeepWhatBothSidesOfASplitWrote) {
   EXPECT_EQ(large.keyspace("set").get("split")->values(), (Words{"milk", "tea"}));
   EXPECT_EQ(large.keyspace("counter").get("split")->number(), 111);
   EXPECT_TRUE(eventually([] {
-    return run({"inspect", "--ks", "counter", "split"}).out.ends_with("3 of 3 owners hold the same state\n");
+    return run({"inspect", "--ks", "counter", "split"}).out.ends_with("3 of 3 replicas hold the same state\n");
   }));
 }
 

@@ -102,7 +102,8 @@ TEST_F(Moved, ADiskIsNotReplacedWhileItsProcessRuns) {
   ASSERT_TRUE(empty->start(n3));
   const auto refused = Members({listen(n1)}).replace(n3, plan.find(n3)->listen);
   ASSERT_FALSE(refused.has_value());
-  EXPECT_NE(refused.error().detail.find("still runs on its old disk"), std::string::npos) << refused.error().detail;
+  EXPECT_NE(refused.error().detail.find("still runs with its old data directory"), std::string::npos)
+      << refused.error().detail;
 }
 
 TEST_F(Moved, AMajorityIsFoundAgain) {

@@ -2,6 +2,7 @@
 // refused with a reason, no process may end, and old data must stay readable.
 #include <random>
 
+#include "base/text.h"
 #include "riftkv/internal/transport.grpc.pb.h"
 #include "tests/integration/program.h"
 #include "tests/integration/raw.h"

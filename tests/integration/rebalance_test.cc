@@ -141,7 +141,7 @@ TEST_F(Operated, ASlowMoveIsShownAndAborted) {
   EXPECT_THAT(must({"status"}), HasSubstr("3 partitions are moving"));
   EXPECT_EQ(must_json({"status"}, "status")["keyspaces"][1]["moves"].size(), 3U);
   EXPECT_EQ(must_json({"hints"}, "hints")["moving"], 3);
-  EXPECT_THAT(run({"converge", "carts", "--within", "0s"}).out, HasSubstr("(it is moving)"));
+  EXPECT_THAT(run({"converge", "carts", "--within", "0s"}).out, HasSubstr("(moving)"));
 
   EXPECT_EQ(must_json({"keyspace", "rebalance", "--abort"}, "rebalance")["moves"], begun["moves"]);
   EXPECT_THAT(must({"keyspace", "ls"}), testing::Not(HasSubstr("is moving")));
@@ -159,11 +159,11 @@ TEST_F(Operated, ADeadOwnerHoldsUpTombstonesUntilItIsGivenUp) {
   writes.pop_back();
   const auto tombstones = [&] { return must_json({"tombstones", "--ks", "carts"}, "tombstones")["keyspaces"][0]; };
   ASSERT_TRUE(eventually([&] { return !tombstones()["holdups"].empty(); }));
-  EXPECT_THAT(must({"tombstones"}), testing::AllOf(HasSubstr("carts: 1 tombstone;"), HasSubstr("n3 holds up")));
+  EXPECT_THAT(must({"tombstones"}), testing::AllOf(HasSubstr("carts: 1 tombstone;"), HasSubstr("n3 blocks the purge")));
 
   // Its copies move, but the writes that it alone may keep are not given up without a word.
   const auto removal = [&] { return run({"members", "remove", "n3", "--limit", "500ms"}); };
-  ASSERT_TRUE(eventually([&] { return removal().err.find("may keep writes") != std::string::npos; }));
+  ASSERT_TRUE(eventually([&] { return removal().err.find("may hold writes") != std::string::npos; }));
   EXPECT_EQ(copies_on(n3), 0U);
   EXPECT_EQ(must_json({"members", "recover", "--lost", "n3", "--accept-loss"}, "members")["members"].size(), 3U);
   EXPECT_TRUE(eventually([&] { return tombstones()["tombstones"] == "0"; })) << must({"tombstones"});
@@ -182,12 +182,12 @@ TEST_F(Operated, AdviceWritesNothingAndFollowsTheCopiesThatAreUp) {
   EXPECT_EQ(advice["levels"][1]["survives_failures"], 1);
   EXPECT_GT(advice["levels"][2]["median_ms"], 0);
   EXPECT_THAT(must({"advise", "carts"}), HasSubstr("no reads were sampled yet")) << "its own reads do not count";
-  EXPECT_THAT(must({"advise", "bank"}), HasSubstr("is never stale and survives 1 failure"));
+  EXPECT_THAT(must({"advise", "bank"}), HasSubstr("is never stale and tolerates 1 failure"));
   for (const std::string& address : nodes->addresses()) {
     for (const char* keyspace : {"bank", "carts"}) EXPECT_THAT(test::own_copy(address, keyspace), IsEmpty());
   }
   ASSERT_TRUE(nodes->supervisor().kill(n3));
-  EXPECT_THAT(must({"advise", "carts"}), testing::EndsWith("stops with the next failure; ALL fails now.\n"));
+  EXPECT_THAT(must({"advise", "carts"}), testing::EndsWith("tolerates no failures; ALL currently fails.\n"));
   EXPECT_EQ(run({"advise", "nothing"}).exit, 2);
   EXPECT_EQ(run({"advise", "carts", "--within", "soon"}).exit, 1);
   EXPECT_EQ(run({"tombstones", "--ks", "bank"}).exit, 2);

@@ -46,7 +46,7 @@ TEST(RedisExperiment, ASplitGivesALockTwoHoldersOnRedisAndNeverOnCp) {
   ASSERT_EQ(redis.at("verdict"), "EXPECTED") << redis.at("reasons");
   EXPECT_EQ(redis.at("mode"), "redis");
   EXPECT_EQ(redis.at("digests_equal"), true);
-  EXPECT_THAT(redis.at("broken_objects").dump(), HasSubstr("two held it at once"));
+  EXPECT_THAT(redis.at("broken_objects").dump(), HasSubstr("two clients held the lock concurrently"));
   ASSERT_FALSE(redis.at("lost").empty());
   for (const json& lost : redis.at("lost")) EXPECT_EQ(lost.at("acknowledged"), true) << lost;
   EXPECT_THAT(test::read_text(out + "/report.html"), HasSubstr("Redis <small>redis"));

@@ -118,7 +118,7 @@ TEST_F(Serve, ThePortOfARunningNode) {
 TEST_F(Serve, AMisspeltVariableButNotThoseOfAnOrchestrator) {
   before_ = "export RIFT_NODE_PORT=tcp://10.0.0.1:7001 RIFT_NODE_SERVICE_HOST=10.0.0.1 RIFT_NODE_HTTP=127.0.0.1:0; ";
   Child good = running(node("1", "data", {"node.log_level=info"}));
-  EXPECT_THAT(said(), testing::AllOf(HasSubstr("taken from it: RIFT_NODE_HTTP=127.0.0.1:0"),
+  EXPECT_THAT(said(), testing::AllOf(HasSubstr("from the environment: RIFT_NODE_HTTP=127.0.0.1:0"),
                                      HasSubstr("RIFT_NODE_PORT RIFT_NODE_SERVICE_HOST")));
   stop(good);
   before_ = "export RIFT_NODE_LISTN=127.0.0.1:0; ";

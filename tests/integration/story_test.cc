@@ -104,7 +104,7 @@ TEST(Story, ARunWithoutAGoodVerdictKeepsTheFolderOfTheClusterAndSaysWhere) {
                                                  "--calm", "1s", "--split", "1s", "--healed", "1s", "-o", "json"});
   EXPECT_TRUE(finished.exit == 2 || finished.exit == 4) << finished.exit << finished.err;
   const std::string left = named_folder(finished.err);
-  EXPECT_NE(finished.err.find("logs stay in " + left), std::string::npos) << finished.err;
+  EXPECT_NE(finished.err.find("logs are kept in " + left), std::string::npos) << finished.err;
   EXPECT_TRUE(std::filesystem::exists(left + "/n1/node.log") || std::filesystem::exists(left + "/cluster.json"));
   std::filesystem::remove_all(left);
 }

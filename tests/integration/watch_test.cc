@@ -252,7 +252,8 @@ TEST_F(WatchTest, TheVerbsOfManyKeysAnswerInTheirSchemas) {
   const auto gone = json_of({"watch", "--ks", "bank", "--from", "1"}, 2, "error");
   EXPECT_EQ(gone.at("code"), "compacted");
   const std::string hint = gone.at("hint");
-  EXPECT_TRUE(hint.starts_with("rift scan --ks bank, then go on with --resume ") && hint.ends_with(":2")) << hint;
+  EXPECT_TRUE(hint.starts_with("rift scan --ks bank, then continue the watch with --resume ") && hint.ends_with(":2"))
+      << hint;
   EXPECT_EQ(run({"put", "--ks", "bank", "brief", "v", "--ttl", "200ms"}), 0);
   ASSERT_TRUE(eventually([&] {
     return json_of({"get", "--ks", "bank", "brief", "-c", "majority"}, 0, "reply").at("found") == false;

@@ -82,7 +82,7 @@ def test_backups_under_load_survive_all_nodes_and_are_of_the_revision_they_name(
         new.rift.setting(RIFT_TOKEN=token)("get --ks bank k1")
         assert [keyspace["redis_db"] for keyspace in new.rift.json("keyspace ls")["keyspaces"]] == [None, 3, None]
         assert int(new.rift.json("put --ks bank fence 1")["version"]["modify_revision"]) > writes[-1][0]
-        assert "the keyspace bank exists" in new.rift.refused("backup restore ../backups")
+        assert "keyspace bank already exists" in new.rift.refused("backup restore ../backups")
 
 
 def test_every_kind_of_keyspace_comes_back(cluster: Cluster) -> None:
@@ -222,9 +222,9 @@ def test_a_restore_names_what_only_earlier_backups_hold(tmp_path: Path) -> None:
             rift(words)
         for words in ("backup create all", "backup create all --ks a", "keyspace drop a", "keyspace drop b", "auth rm shop"):
             rift(words + (" --yes" if "drop" in words else ""))
-        assert "--number 1 has it" in rift.refused("backup restore all --ks b")
+        assert "--number 1 for a backup that contains it" in rift.refused("backup restore all --ks b")
         warnings = rift.attempt("backup restore all").stderr
-        assert "--number 1 --ks b" in warnings and "the user shop" in warnings
+        assert "--number 1 --ks b" in warnings and "user shop was not restored" in warnings
         assert "restore only b (--skip-existing)" in rift.refused("backup restore all --number 1")
         assert rift.json("backup restore all --number 1 --skip-existing")["skipped"] == ["a"]
         assert "0 restored, 2 skipped" in rift("backup restore all --number 1 --skip-existing")
@@ -298,7 +298,7 @@ def test_the_old_owner_of_a_moving_partition_is_not_enough(local: Shell) -> None
     eventually(lambda: "moving" in local.attempt(move).stderr, "the move begins")
     eventually(lambda: "old" in local.attempt(f"export --ks one --via n{owner}").stdout, "two of the next owners answer")
     local(f"cluster kill {others[1]}")
-    assert "to which it is moving" in local.refused(f"export --ks one --via n{owner}")
+    assert "that it is moving to" in local.refused(f"export --ks one --via n{owner}")
 
 
 def test_a_restore_cannot_drop_a_keyspace_that_was_opened_meanwhile(tmp_path: Path) -> None:

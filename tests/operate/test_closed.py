@@ -87,7 +87,7 @@ def test_a_client_is_told_what_it_lacks(closed: Cluster) -> None:
     assert "RIFT_TLS" in closed.stranger.setting(RIFT_TLS="").refused("get --ks bank a --deadline 1s", 5)
     assert "nowhere/ca.crt" in closed.stranger.setting(RIFT_TLS="nowhere").refused("get --ks bank a", 1)
     closed.rift("certs init --ca other")
-    assert "another authority" in closed.stranger.setting(RIFT_TLS="other").refused("get --ks bank a --deadline 1s", 5)
+    assert "not signed by the CA" in closed.stranger.setting(RIFT_TLS="other").refused("get --ks bank a --deadline 1s", 5)
     assert "cluster up" not in closed.stranger.setting(RIFT_TLS="other").refused("get --ks bank a --deadline 1s", 5)
     assert "token" in closed.stranger.refused("status")
 
@@ -137,7 +137,7 @@ def test_roles_hold_for_each_keyspace(closed: Cluster) -> None:
     assert [user["name"] for user in shop.json("auth ls")["users"]] == ["shop"]
     closed.rift("auth grant shop --write bank")
     shop("put --ks bank a 1")
-    assert "users are left out" in closed.user("copier", "--read '*'").attempt("backup create copied").stderr
+    assert "users are skipped" in closed.user("copier", "--read '*'").attempt("backup create copied").stderr
     assert closed.rift.json("backup ls copied")["backups"][0]["users"] == 0
     closed.rift.setting(RIFT_ENDPOINTS="")(f"get --ks bank a --via {closed.nodes[0].address}")
     closed.rift("auth revoke shop bank")
@@ -207,11 +207,11 @@ def test_a_peer_must_be_the_node_that_it_says(closed: Cluster) -> None:
         return f"{call.code().name}: {call.details()}"
 
     assert answer_to_n2(None).startswith("UNAVAILABLE")
-    assert answer_to_n2("root-tls") == "PERMISSION_DENIED: the certificate is not that of a node"
-    assert answer_to_n2("n3-tls") == "PERMISSION_DENIED: the certificate is that of another node"
+    assert answer_to_n2("root-tls") == "PERMISSION_DENIED: the peer's certificate is not a node certificate"
+    assert answer_to_n2("n3-tls") == "PERMISSION_DENIED: the peer's certificate belongs to another node"
     # It has another disk.
     assert answer_to_n2("n2-tls") == "PERMISSION_DENIED: the node does not accept this peer"
-    assert "is no host" in closed.rift.refused("certs node n4 --host n1.riftkv")
+    assert "is not a valid host" in closed.rift.refused("certs node n4 --host n1.riftkv")
     assert "not the certificate of n2" in closed.rift.refused("serve --set node.id=2 --set node.data=x --set node.tls=n3-tls", 1)
 
 
@@ -257,9 +257,9 @@ def test_a_renewed_certificate_needs_no_restart_and_its_end_is_announced(closed:
                 return False
 
             eventually(is_renewed, "the new certificate is shown")
-        eventually(lambda: ("the certificate ends in 9 days" in closed.rift("status")) == is_warned, "status tells")
-        assert ("the certificate of n2 ends in 9 days" in closed.rift("doctor")) == is_warned
-    assert "the certificate ends in 9 days" in node.log.read_text()
+        eventually(lambda: ("the certificate expires in 9 days" in closed.rift("status")) == is_warned, "status tells")
+        assert ("the certificate of n2 expires in 9 days" in closed.rift("doctor")) == is_warned
+    assert "the certificate expires in 9 days" in node.log.read_text()
     closed.nodes[0].stop()  # so that its peers dial it with the new files
     closed.nodes[0].start()
     closed.await_health()
@@ -271,7 +271,7 @@ def test_the_doctor_finds_files_with_which_a_node_could_not_start_again(tmp_path
         certificate = tmp_path / "n1-tls/tls.crt"
         right = certificate.read_bytes()
         certificate.unlink()
-        eventually(lambda: "node.tls of n1 are not in order" in cluster.rift.attempt("doctor").stdout, "the doctor tells")
+        eventually(lambda: "node.tls of n1 are invalid" in cluster.rift.attempt("doctor").stdout, "the doctor tells")
         certificate.write_bytes(right)
         cluster.await_health()
 
@@ -280,7 +280,7 @@ def test_a_renewal_keeps_the_hosts_and_a_second_authority(tmp_path: Path) -> Non
     rift = Shell(tmp_path)
     for words in ("certs init --ca old", "certs init --ca new", "certs node n1 --ca old --host kv1.example,10.0.0.1"):
         rift(words)
-    assert "another authority" in rift.refused("certs node n1 --ca new")
+    assert "a different CA" in rift.refused("certs node n1 --ca new")
     assert "another node or user" in rift.refused("certs node n2 --ca old --out n1-tls")
     both = (tmp_path / "old/ca.crt").read_text() + (tmp_path / "new/ca.crt").read_text()
     (tmp_path / "n1-tls/ca.crt").write_text(both)
@@ -322,14 +322,14 @@ def test_http_beyond_loopback_wants_a_token(tmp_path: Path) -> None:
 def test_an_exposed_node_must_be_called_insecure_unless_it_is_upgraded(tmp_path: Path) -> None:
     rift = Shell(tmp_path)
     serve = "serve --set node.id=1 --set node.data=n1 --set node.http=0.0.0.0:0"
-    assert "say --insecure" in rift.refused(serve, 1)
+    assert "pass --insecure" in rift.refused(serve, 1)
     assert "experiments on one machine" in rift.refused(serve + " --insecure --set node.faults=board", 1)
     node = Node(tmp_path, 1, http="0.0.0.0:0", insecure="true")
     try:
         node.start()
         assert "INSECURE" in rift(f"status --endpoints {node.address}")
         node.stop()
-        assert "say --insecure" in rift.refused(serve, 1)
+        assert "pass --insecure" in rift.refused(serve, 1)
         (node.data / "format").unlink()  # as earlier releases have left it
         del node.settings["insecure"]
         for _ in range(2):
@@ -337,7 +337,7 @@ def test_an_exposed_node_must_be_called_insecure_unless_it_is_upgraded(tmp_path:
             assert rift.json(f"status --endpoints {node.address}")["nodes"][0]["insecure"]
             node.stop()
         (node.data / "format").write_text("5\n")
-        assert "stored format 5 of a newer release" in rift.refused(serve + " --insecure", 1)
+        assert "storage format 5 of a newer release" in rift.refused(serve + " --insecure", 1)
     finally:
         node.stop(kill=True)
 
@@ -357,12 +357,12 @@ def test_init_and_join_touch_nothing_that_is_set_up(closed: Cluster, tmp_path: P
     rift = Shell(tmp_path)
     (tmp_path / "etc").mkdir()
     (tmp_path / "etc/node.toml").write_text("[node]\nid = 7\ndata = 'd'\n")
-    assert "holds other settings" in rift.refused("init --etc etc --data data")
+    assert "contains a different configuration" in rift.refused("init --etc etc --data data")
     shutil.rmtree(tmp_path / "etc")
-    assert "holds the data of a node" in rift.refused(f"init --etc etc --data {closed.nodes[0].data}")
+    assert "already contains a node's data" in rift.refused(f"init --etc etc --data {closed.nodes[0].data}")
     (tmp_path / "token").write_text('{"schema":"rift.invitation/1","key":"secret"')
     assert "secret" not in rift.refused("join token --etc etc --data data")
-    assert "can see a command line" in rift.refused("join '{\"key\":1}' --etc etc --data data")
+    assert "visible to other users" in rift.refused("join '{\"key\":1}' --etc etc --data data")
     assert [path.name for path in tmp_path.iterdir()] == ["token"]
 
 

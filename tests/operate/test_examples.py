@@ -41,7 +41,7 @@ def steps(text: str) -> list[str]:
 
 
 def verbs(rift: Shell, group: str = "") -> Iterator[str]:
-    listed = re.search(r"^Subcommands:\n((?:  .*\n)+)", rift(f"{group} --help"), re.M)
+    listed = re.search(r"^Subcommands:\n((?:\n? .*\n)+)", rift(f"{group} --help"), re.M)
     if listed is None:
         yield group
         return

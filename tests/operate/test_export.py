@@ -55,7 +55,7 @@ def test_a_pipe_copies_a_keyspace_with_its_times_to_live(rift: Shell, form: str)
 
 
 def test_no_file_gets_a_name_that_lies(rift: Shell) -> None:
-    assert "no .xlsx file" in rift.refused("export --ks text --file out.XLSX") and not (rift.folder / "out.XLSX").exists()
+    assert "cannot export to a .xlsx file" in rift.refused("export --ks text --file out.XLSX") and not (rift.folder / "out.XLSX").exists()
 
 
 def test_another_program_reads_the_csv_and_is_warned_of_formulas(rift: Shell) -> None:
@@ -80,7 +80,7 @@ def test_bytes_that_are_no_text_need_json(rift: Shell) -> None:
     assert "--format jsonl" in rift.refused("export --ks raw --file raw.csv")
     assert not list(rift.folder.glob("raw.csv*"))
     os.mkfifo(rift.folder / "pipe")
-    assert "no ordinary file" in rift.refused("export --ks raw --file pipe")
+    assert "not a regular file" in rift.refused("export --ks raw --file pipe")
 
 
 @pytest.mark.parametrize("merge, values", [("set", ["a", "b"]), ("siblings", ["a", "b"]), ("counter", ["-5"])])

@@ -15,7 +15,7 @@ from conftest import running
 from steady import SteadyLoad
 
 SECONDS = int(os.environ.get("FLOOD_SECONDS", 120))
-# docs/reference/security.md states both.
+# docs/reference/limits.md states both.
 MEMORY_MIB_MAX = 1024
 ALL_THREADS_MEMORY_MIB_MAX = 2048
 P99_RATIO_MAX = 3

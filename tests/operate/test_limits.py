@@ -71,7 +71,7 @@ def test_a_batch_has_a_size_limit(lone: Cluster) -> None:
 
 def test_a_stream_has_a_limit_of_watches(lone: Cluster) -> None:
     with pipe(lone, [[on_bank(watch={})] * 1024, [on_bank(watch={})]]) as replies:
-        assert first_refusal(replies) == ("overloaded", "1024 watches are open in this stream")
+        assert first_refusal(replies) == ("overloaded", "too many watches: 1024 are already open on this stream")
     assert lone.counter("refused_streams") == 1
 
 
@@ -102,7 +102,7 @@ def test_each_user_has_its_own_rate(tmp_path: Path) -> None:
         refused = [reply for reply in execute(cluster, GET, greedy, 500) if reply.code != "ok"]
         assert 250 < len(refused) <= 490
         assert {(reply.code, reply.why) for reply in refused} == {
-            ("overloaded", "more than 10 requests a second from greedy (node.client_rate)")
+            ("overloaded", "rate limit exceeded: more than 10 requests per second from greedy (node.client_rate)")
         }
         assert [reply.code for reply in execute(cluster, GET, modest, 10)] == ["ok"] * 10
         assert cluster.counter("refused_client_rate") == len(refused)
@@ -118,7 +118,7 @@ def test_administration_calls_that_read_keys_count_towards_the_rate(tmp_path: Pa
         asked = getattr(admin_pb2, method + "Request")(keyspace="carts").SerializeToString()
         begun = time.monotonic()
         calls = [call.future(asked, metadata=reader) for _ in range(500)]
-        refusal = "overloaded: more than 2 requests a second from reader (node.client_rate)"
+        refusal = "overloaded: rate limit exceeded: more than 2 requests per second from reader (node.client_rate)"
         refused = [one.details() for one in calls].count(refusal)
         assert 2 <= len(calls) - refused <= 2 * (1 + time.monotonic() - begun)
         assert cluster.counter("refused_client_rate") == refused

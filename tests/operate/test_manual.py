@@ -31,7 +31,8 @@ def check_that_a_stranger_learns_nothing(machines: Machines) -> None:
     for tls in ("", "/root"):
         for words in ("get --ks bank acct:ann", "put --ks bank acct:ann 0", "keyspace ls", "status", "backup create loot"):
             done = machines.attempt("stranger", f"RIFT_TLS={tls} rift {words} --endpoints kv1:7001 --deadline 1s")
-            assert done.returncode in (2, 5) and not re.search(r"carts|\b100\b|\bn[123]\b|0\.1\.0", done.stdout), done.stdout
+            revealed = re.search(r"carts|\b100\b|\bn[123]\b|(?<![\d.])\d+\.\d+\.\d+(?!\.?\d)", done.stdout)  # or a version
+            assert done.returncode in (2, 5) and not revealed, done.stdout
     assert machines.attempt("stranger", "exec 3<>/dev/tcp/kv1/8001").returncode != 0
 
 
@@ -53,15 +54,15 @@ def test_every_recipe_works(tmp_path: Path) -> None:
         began = time.monotonic()
         for section in page.split("\n## ")[1:]:
             title = section.partition("\n")[0]
-            for name in {"A node has died": ["kv3"], "A majority is lost": ["kv2", "kv3"]}.get(title, []):
+            for name in {"Replace a dead node": ["kv3"], "Recover from quorum loss": ["kv2", "kv3"]}.get(title, []):
                 machines.kill_programs(name)
                 machines.run(name, "rm -rf /var/lib/riftkv /etc/riftkv")
-            if title == "A majority is lost":
+            if title == "Recover from quorum loss":
                 machines.run("kv1", ". /etc/riftkv/env; until rift doctor | grep '_system/0 has no leader'; do sleep 1; done")
             printed = follow(machines, section)
             if "rift get" in section:
                 assert "100\n" in printed, printed
-            if title == "Let a program in":
+            if title == "Connect an application":
                 print(f"set up in {time.monotonic() - began:.0f} s")
                 check_that_a_stranger_learns_nothing(machines)
 

@@ -153,6 +153,6 @@ def test_a_paused_node_shows_in_the_log_in_top_and_in_doctor(closed: Cluster) ->
             lambda: re.search(f"slow_request.*verb=put mode=ap level=all.*{TRACE}", closed.nodes[0].log.read_text()),
             "it is logged",
         )
-        assert re.search(r"problem +ports +n3 does not answer.*\n +try ", closed.rift.refused("doctor"))
+        assert re.search(r"problem +ports +n3 is unreachable.*\n +try ", closed.rift.refused("doctor"))
         lines = closed.rift("top").splitlines()
         assert lines[3].split() == ["n3", "down"] and max(map(len, lines)) < 80

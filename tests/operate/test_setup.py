@@ -127,7 +127,7 @@ def test_an_authority_that_expires_first_is_named(tmp_path: Path) -> None:
         short = rift.call(*"openssl x509 -in riftkv-ca/ca.crt -days 5 -key riftkv-ca/ca.key".split()).stdout
         for folder in ("riftkv-ca", "n1-tls"):
             (tmp_path / folder / "ca.crt").write_text(short)
-        eventually(lambda: "the CA certificate of n1 ends in 4 days" in rift("doctor"), "the doctor tells")
+        eventually(lambda: "the CA certificate of n1 expires in 4 days" in rift("doctor"), "the doctor tells")
         assert "change the CA" in rift("status")
         assert rift.json("certs node n2")["end_ms"] == rift.json("status")["nodes"][0]["certificate_end_ms"]
         expire(rift, "n1-tls/tls.crt", "riftkv-ca")
@@ -137,7 +137,7 @@ def test_an_authority_that_expires_first_is_named(tmp_path: Path) -> None:
 def test_del_all_refuses_a_stray_key(closed: Cluster) -> None:
     closed.rift("put --ks bank acct:1 100")
     for words in (f"--all --endpoints {closed.endpoints} acct:2", f"--endpoints {closed.endpoints} acct:2 --all"):
-        assert "--all beside a key" in closed.rift.refused(f"del --ks bank {words}", 1)
+        assert "--all with a key" in closed.rift.refused(f"del --ks bank {words}", 1)
     closed.rift.refused(f"del --ks bank --prefix '' --all --endpoints {closed.endpoints} acct:2", 1)
     assert closed.rift("get --ks bank acct:1 -o raw") == "100"
 
@@ -174,3 +174,9 @@ def test_the_wildcard_address_serves_ipv6_on_every_port(tmp_path: Path) -> None:
         for key in ("http", "redis_listen"):
             for host in ("::1", "127.0.0.1"):
                 socket.create_connection((host, cluster.nodes[0].port(key))).close()
+
+
+def test_an_invitation_needs_the_ca_of_the_cluster(first: Shell) -> None:
+    shutil.rmtree(first.folder / "e1/ca")
+    first("certs init --ca e1/ca")
+    assert "is not the CA" in first.refused("invite n3 --etc e1")

@@ -118,20 +118,23 @@ InspectedKey inspect_ap(ByteView user_key, const causal::Envelope& envelope) {
   return key;
 }
 
-void describe(const InspectedKey& key, std::uint64_t value_bytes, KeyView& view) {
+constexpr std::size_t value_bytes_shown = 64;
+
+void describe(const InspectedKey& key, ByteView value, KeyView& view) {
   view.found = true;
   view.version = key.version;
   view.deleted = key.deleted;
-  view.value_bytes = value_bytes;
+  view.value_bytes = value.size();
+  const std::string start(value.substr(0, value_bytes_shown));
+  if (!key.deleted) view.parts.push_back({.node = key.version.dot_node, .hlc = key.version.hlc, .value = start});
   view.value_hash = key.value_hash;
 }
 
 void describe_cp(const wire::CpValue& value, KeyView& view) {
-  describe(inspect_cp({}, value), value.value.size(), view);
+  describe(inspect_cp({}, value), value.value.view(), view);
 }
 
 std::vector<KeyView::Part> parts_of(const causal::State& state, topology::Merge policy) {
-  constexpr std::size_t value_bytes_shown = 64;
   std::vector<KeyView::Part> parts;
   if (state.base != 0) parts.push_back({.node = {}, .hlc = 0, .value = {}, .delta = state.base});
   for (const causal::State::Writer& writer : state.writers) {
@@ -150,7 +153,7 @@ std::vector<KeyView::Part> parts_of(const causal::State& state, topology::Merge 
 }
 
 void describe_ap(const causal::Envelope& envelope, KeyView& view) {
-  describe(inspect_ap({}, envelope), envelope.payload.size(), view);
+  describe(inspect_ap({}, envelope), envelope.payload.view(), view);
   view.expiry = envelope.expiry;
   for (const causal::ContextEntry& actor : envelope.context)
     view.seen.push_back({.node = actor.node, .incarnation = actor.incarnation, .sequence = actor.sequence});

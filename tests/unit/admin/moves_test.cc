@@ -172,7 +172,7 @@ TEST(Rebalance, SkipsARefusedKeyspaceUnlessItIsNamed) {
   map.keyspaces.at("carts").copies = 5;
   const Rebalancing plan = MUST(plan_rebalance(map, {}));
   EXPECT_EQ(plan.moves.size(), 3U);
-  EXPECT_THAT(plan.skipped.at("carts"), HasSubstr("5 copies need 5 nodes"));
+  EXPECT_THAT(plan.skipped.at("carts"), HasSubstr("replication factor 5 needs 5 nodes"));
   EXPECT_EQ(plan_rebalance(map, {.keyspace = "carts"}).error().code, Code::invalid);
   EXPECT_EQ(plan_rebalance(map, {.keyspace = "none"}).error().code, Code::unknown_keyspace);
 }

@@ -289,8 +289,7 @@ TEST_F(WithoutRoom, AWatchIsToldWhyItEndsAndWhereToGoOn) {
   EXPECT_EQ(response.reply().results().revision(), 1U);
   ASSERT_TRUE(stream->Read(&response));
   EXPECT_EQ(response.reply().code(), "overloaded");
-  EXPECT_EQ(response.reply().why(),
-            "the answers that wait in this node, to all its clients, leave no room for another");
+  EXPECT_EQ(response.reply().why(), "this node's response buffer, which all clients share, is full");
   EXPECT_EQ(response.reply().hint(), "watch again from revision 2");
   EXPECT_EQ(response.reply().results().revision(), 1U);
   EXPECT_FALSE(stream->Read(&response));

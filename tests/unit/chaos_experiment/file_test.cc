@@ -213,7 +213,8 @@ TEST(ExperimentFileError, OfTheClusterAndItsLength) {
   EXPECT_EQ(error_of("nodes = 2.5"), "tea.toml:1:9: 'nodes' must be a whole number from 1 to 9");
   EXPECT_THAT(error_of("nodes = 5\nspares = 5"), HasSubstr("'spares' must be a whole number from 0 to 4"));
   EXPECT_THAT(error_of("retries = 1"), HasSubstr("'retries' must be true or false"));
-  EXPECT_THAT(error_of("length = \"20\""), HasSubstr("'20' is no duration; say 50ms, 1.5s, 2m or 1h"));
+  EXPECT_THAT(error_of("length = \"20\""),
+              HasSubstr("'20' is not a duration; use a value such as 50ms, 1.5s, 2m or 1h"));
   EXPECT_THAT(error_of("length = \"25h\""), HasSubstr("the length of an experiment must be between 1s and 24h"));
   EXPECT_THAT(error_of("length = \"0s\""), HasSubstr("the length of an experiment must be between 1s and 24h"));
   EXPECT_THAT(error_of("length = \"10s\"\n[[step]]\nat = \"5s\"\nfor = \"5s\"\npause = \"any\""),
@@ -228,10 +229,10 @@ TEST(ExperimentFileError, OfAKeyspace) {
   EXPECT_THAT(error_of_keyspace("copies = 6"), HasSubstr("'copies' must be a whole number from 1 to 5"));
   EXPECT_THAT(error_of_keyspace("clock = \"sun\""), HasSubstr("'sun' is not a valid value for 'clock'"));
   // The cluster would refuse these after it has started.
-  EXPECT_THAT(error_of_keyspace("sloppy = true"), HasSubstr("tea.toml:1:1: ks is cp; sloppy quorums"));
-  EXPECT_THAT(error_of_keyspace("atomic = true"), HasSubstr("linearizable without `atomic`"));
+  EXPECT_THAT(error_of_keyspace("sloppy = true"), HasSubstr("tea.toml:1:1: ks is a cp keyspace; a sloppy quorum"));
+  EXPECT_THAT(error_of_keyspace("atomic = true"), HasSubstr("already linearizable"));
   EXPECT_THAT(error_of_keyspace("mode = \"ap\"\natomic = true\nread = \"one\""),
-              HasSubstr("read and written by majority"));
+              HasSubstr("consistency levels must be MAJORITY"));
 }
 
 TEST(ExperimentFileError, OfALoad) {
@@ -251,7 +252,8 @@ TEST(ExperimentFileError, OfAStep) {
   EXPECT_THAT(error_of_step("cut = \"leader / rest\"\nkill = \"any\""), HasSubstr("a step needs one of cut, delay"));
   EXPECT_THAT(error_of_step("delay = \"all\""), HasSubstr("a delay step needs a duration, such as by = \"50ms\""));
   EXPECT_THAT(error_of_step("limit = \"all\""), HasSubstr("a limit step needs a bandwidth, such as to = \"2mbit\""));
-  EXPECT_THAT(error_of_step("limit = \"all\"\nto = \"2 apples\""), HasSubstr("'2 apples' is no limit like 2mbit"));
+  EXPECT_THAT(error_of_step("limit = \"all\"\nto = \"2 apples\""),
+              HasSubstr("'2 apples' is not a rate; use a value such as 2mbit"));
   EXPECT_THAT(error_of_step("loss = \"all\""), HasSubstr("a loss step needs a loss rate, such as share = 0.1"));
   EXPECT_THAT(error_of_step("garble = \"all\""), HasSubstr("a garble step needs a rate, such as share = 0.05"));
   EXPECT_THAT(error_of_step("clock = \"any\""), HasSubstr("a clock step needs an offset, such as by = \"+60s\""));
@@ -336,7 +338,7 @@ TEST_F(SavedFile, IsRefusedIfItIsEmpty) {
 TEST_F(SavedFile, IsRefusedIfItIsNone) {
   EXPECT_THAT(read_experiment(folder_).error().detail, HasSubstr("Is a directory"));
   EXPECT_THAT(read_experiment(folder_ / "none.toml").error().detail, HasSubstr("No such file"));
-  EXPECT_THAT(read("title = \"a\xFF\"").error().detail, HasSubstr("is no UTF-8 text"));
+  EXPECT_THAT(read("title = \"a\xFF\"").error().detail, HasSubstr("is not valid UTF-8"));
 }
 
 TEST_F(SavedFile, IsRefusedIfItIsFarTooLong) {

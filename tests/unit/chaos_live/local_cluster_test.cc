@@ -161,7 +161,7 @@ TEST_F(LocalClusterTest, ARestartInAFolderThatWasRenamedStopsNothingAndSaysWhere
   std::filesystem::rename(cluster->dir(), moved);
   const json answer = json::parse(cluster->handle(R"({"do":"restart","node":"n2"})"));
   EXPECT_FALSE(answer.at("ok"));
-  EXPECT_NE(answer.at("why").get<std::string>().find("it is " + moved + " now"), std::string::npos) << answer;
+  EXPECT_NE(answer.at("why").get<std::string>().find("it is now at " + moved), std::string::npos) << answer;
   const cluster::NodeReport node = cluster->supervisor().report()[1];
   // The supervisor checks its folder too, and may have ended its nodes already.
   EXPECT_TRUE(node.pid == pid || node.exit_text == "killed by signal 9") << node.exit_text;

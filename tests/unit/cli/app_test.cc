@@ -52,7 +52,7 @@ TEST(Keyspace, OfNoCopiesOrNoPartitionsIsRefused) {
   for (const char* zero : {"0", "00"}) {
     const Ran copies = run_rift({"keyspace", "create", "k", "--mode", "cp", "--copies", zero});
     EXPECT_EQ(copies.exit, 1);
-    EXPECT_NE(copies.err.find("1 to 64 copies"), std::string::npos) << copies.err;
+    EXPECT_NE(copies.err.find("replication factor must be from 1 to 64"), std::string::npos) << copies.err;
     EXPECT_EQ(run_rift({"keyspace", "create", "k", "--mode", "ap", "--partitions", zero}).exit, 1);
   }
   // A valid number passes. The command then fails because there is no cluster.
@@ -64,7 +64,7 @@ TEST(Net, RefusesALimitWithoutAnEnd) {
   for (const char* limit : {"infmbit", "infinitykbit", "nanmbit"}) {
     const Ran ran = run_rift({"net", "limit", "n1>n3", "--dir", folder.path(), limit});
     EXPECT_EQ(ran.exit, 1) << limit;
-    EXPECT_NE(ran.err.find("is no limit like 2mbit"), std::string::npos) << ran.err;
+    EXPECT_NE(ran.err.find("is not a rate; use a value such as 2mbit"), std::string::npos) << ran.err;
   }
 }
 

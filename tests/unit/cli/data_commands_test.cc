@@ -25,7 +25,7 @@ TEST(Seen, ThatIsNoTokenIsRefusedByNameBeforeAnythingIsSent) {
       const Ran ran = run_rift(words);
       EXPECT_EQ(ran.exit, 1) << text.substr(0, 20);
       EXPECT_FALSE(has_control_bytes(ran.err)) << ran.err;
-      EXPECT_NE(ran.err.find("is no read token"), std::string::npos) << ran.err;
+      EXPECT_NE(ran.err.find("is not a read token"), std::string::npos) << ran.err;
     }
   }
 }

@@ -130,8 +130,8 @@ TEST_F(PairFileTest, CsvNamesTheLineAndTheCause) {
   expect("\"a\"b,1\n", "t.csv:1: unexpected text after a closing quote");
   expect("a, \"x\"\n", "t.csv:1: unexpected whitespace before an opening quote");
   expect("a ,1\n", "t.csv:1: the key 'a ' begins or ends with whitespace");
-  expect("key,value,ttl\na,1,10\n", "t.csv:2: '10' is no duration");
-  expect("key,value,ttl\na,1,10s\nb,1,0s\n", "t.csv:3: 0s would be over at once");
+  expect("key,value,ttl\na,1,10\n", "t.csv:2: '10' is not a duration");
+  expect("key,value,ttl\na,1,10s\nb,1,0s\n", "t.csv:3: 0s is too short");
 }
 
 TEST_F(PairFileTest, AHeaderMayNameATimeToLiveAndColumnsThatAreNotRead) {
@@ -169,7 +169,7 @@ TEST_F(PairFileTest, JsonLinesNameTheLineAndTheCause) {
   };
   expect("{\"key\":1.50,\"value\":1}", "t.jsonl:1: 'key' is 1.50; put it in quotes");
   expect("{\"key\":\"a\",\"value\":1e999}", "t.jsonl:1: a number in this object is too large; put it in quotes");
-  expect("{\"key\":\"a\",\"value\":\"1\",\"ttl\":\"0s\"}", "t.jsonl:1: 0s would be over at once");
+  expect("{\"key\":\"a\",\"value\":\"1\",\"ttl\":\"0s\"}", "t.jsonl:1: 0s is too short");
   expect("{\"key\":\"a\",\"value\":null}", "t.jsonl:1: 'value' is null; put it in quotes");
   expect("{\"key\":\"a\",\"value\":\"1\"},", "t.jsonl:1: syntax error");
   expect("\n{\"key\":\"a\",\"key\":\"b\",\"value\":\"1\"}", "t.jsonl:2: 'key' appears twice in this object");

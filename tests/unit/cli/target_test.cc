@@ -30,7 +30,7 @@ TEST(PrintedCommands, AreNotTheOneThatHasJustFailed) {
 
 TEST(Endpoints, ThatAreNoneAreRefusedWithAnExample) {
   ::setenv("RIFT_ENDPOINTS", "127.0.0.1", 1);
-  EXPECT_NE(run_rift({"keyspace", "ls"}).err.find("write host:port"), std::string::npos) << "no port";
+  EXPECT_NE(run_rift({"keyspace", "ls"}).err.find("use host:port"), std::string::npos) << "no port";
   ::unsetenv("RIFT_ENDPOINTS");
   const std::string address = "http://127.0.0.1:7001";
   for (const std::vector<std::string>& words : std::vector<std::vector<std::string>>{
@@ -41,7 +41,8 @@ TEST(Endpoints, ThatAreNoneAreRefusedWithAnExample) {
            {"cluster", "init", address}}) {
     const Ran ran = run_rift(words);
     EXPECT_NE(ran.exit, 0);
-    EXPECT_NE(ran.err.find("'" + address + "' is no address of a node: write host:port"), std::string::npos) << ran.err;
+    EXPECT_NE(ran.err.find("'" + address + "' is not a valid node address: use host:port"), std::string::npos)
+        << ran.err;
   }
 }
 
@@ -57,7 +58,7 @@ TEST(ClusterName, ThatIsAPathIsRefusedAndMakesNoFolder) {
     const Ran ran = run_rift(words);
     EXPECT_EQ(ran.exit, 1) << words.front();
     EXPECT_NE(ran.err.find("invalid"), std::string::npos) << ran.err;
-    EXPECT_NE(ran.err.find("cannot name a local cluster"), std::string::npos) << ran.err;
+    EXPECT_NE(ran.err.find("is not a valid cluster name"), std::string::npos) << ran.err;
     EXPECT_NE(ran.err.find("try   rift " + words.front()), std::string::npos) << ran.err;
   }
   const Ran as_json = run_rift({"cluster", "up", "--name", "../../esc", "-o", "json"});

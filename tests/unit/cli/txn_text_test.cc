@@ -50,8 +50,8 @@ TEST(TxnText, NamesThePlaceAndTheCause) {
               HasSubstr("moves.txt:2: 'then put a': the operation must be"));
   EXPECT_THAT(refusal({{"then put a 1 ttl 10", "moves.txt:1"}}),
               HasSubstr("moves.txt:1: 'then put a 1 ttl 10': '10' is no"));
-  EXPECT_THAT(refusal({{"then put a 1 ttl 0s"}}), HasSubstr("'then put a 1 ttl 0s': 0s would be over at once"));
-  EXPECT_THAT(refusal({{"then incr n 1 ttl 0ms"}}), HasSubstr("0ms would be over at once"));
+  EXPECT_THAT(refusal({{"then put a 1 ttl 0s"}}), HasSubstr("'then put a 1 ttl 0s': 0s is too short"));
+  EXPECT_THAT(refusal({{"then incr n 1 ttl 0ms"}}), HasSubstr("0ms is too short"));
   EXPECT_THAT(refusal({{"when a = 1"}}), testing::StartsWith("'when a = 1': a statement must begin with if"));
   EXPECT_THAT(refusal({{"then put a \"x"}}), HasSubstr("a quote is not closed"));
 }
