@@ -8,7 +8,7 @@ file(GLOB riftkv_sources CONFIGURE_DEPENDS "${riftkv_top}/src/sdk/*.cc" "${riftk
 # AdminClient would bring gRPC's health protocol, which clashes with a program's own copy of it.
 list(REMOVE_ITEM riftkv_sources "${riftkv_top}/src/client/admin.cc")
 foreach(file
-    base/address base/assert base/coding base/hash base/ids base/node_list base/outcome base/rng base/utf8
+    base/address base/assert base/coding base/hash base/ids base/node_list base/outcome base/rng base/text base/utf8
     topology/catalog topology/owners topology/moves topology/verify topology/durability topology/address
     kv/map_age kv/position kv/request kv/request_id kv/token kv/weight
     history/history history/json history/record history/text history/writer

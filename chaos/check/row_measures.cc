@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/percentile.h"
 #include "chaos/check/judgement.h"
 
 namespace rift::chaos::check {
@@ -32,9 +33,7 @@ std::optional<Duration> p99(const Evidence& evidence, Time from, Time to) {
     if (is_asked && op.scheduled >= from && op.scheduled < to) took.push_back(op.complete - op.invoke);
   }
   if (took.empty()) return std::nullopt;
-  const auto at = took.begin() + static_cast<std::ptrdiff_t>(took.size() * 99 / 100);
-  std::nth_element(took.begin(), at, took.end());
-  return *at;
+  return percentile(std::move(took), 0.99);
 }
 
 std::optional<double> p99_factor(const Evidence& evidence) {

@@ -5,7 +5,7 @@
 #include <fmt/core.h>
 
 #include "base/nearest.h"
-#include "base/utf8.h"
+#include "base/text.h"
 #include "chaos/experiment/file.h"
 
 namespace rift::chaos::experiment {

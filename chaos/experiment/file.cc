@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "base/limits.h"
+#include "base/text.h"
 #include "base/text_file.h"
 #include "chaos/experiment/table.h"
 #include "topology/durability.h"

@@ -1,4 +1,5 @@
 // The tables [[step]].
+#include "base/text.h"
 #include "base/units.h"
 #include "chaos/experiment/table.h"
 

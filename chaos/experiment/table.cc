@@ -2,6 +2,7 @@
 
 #include <toml++/toml.h>
 
+#include "base/text.h"
 #include "base/units.h"
 
 namespace rift::chaos::experiment {

@@ -13,7 +13,7 @@
 
 #include "base/nearest.h"
 #include "base/result.h"
-#include "base/utf8.h"
+#include "base/text.h"
 #include "chaos/experiment/experiment.h"
 
 namespace rift::chaos::experiment {

@@ -7,7 +7,7 @@
 #include <fmt/core.h>
 
 #include "base/nearest.h"
-#include "base/utf8.h"
+#include "base/text.h"
 
 namespace rift::chaos::fault {
 namespace {
@@ -20,27 +20,6 @@ constexpr Word words[] = {{"c", Role::clients},         {"leader", Role::leader}
                           {"owner", Role::owner},       {"any", Role::any},           {"cut-off", Role::cut_off},
                           {"minority", Role::minority}, {"majority", Role::majority}, {"rest", Role::rest},
                           {"all", Role::all},           {"each", Role::each},         {"ring", Role::ring}};
-
-std::string_view trim(std::string_view text) {
-  const auto first = text.find_first_not_of(" \t");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t") - first + 1);
-}
-
-// Splits at separators that are not inside parentheses.
-std::vector<std::string_view> split(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  std::size_t from = 0;
-  int depth = 0;
-  for (std::size_t i = 0; i <= text.size(); ++i) {
-    if (i < text.size() && text[i] == '(') ++depth;
-    if (i < text.size() && text[i] == ')') --depth;
-    if (i < text.size() && (text[i] != separator || depth > 0)) continue;
-    parts.push_back(trim(text.substr(from, i - from)));
-    from = i + 1;
-  }
-  return parts;
-}
 
 std::optional<NodeId> parse_node(std::string_view text) {
   std::uint32_t number = 0;
@@ -63,7 +42,7 @@ Result<Selector> parse_selector(std::string_view text) {
     return selector;
   }
   const auto open = text.find('(');
-  const std::string name = ascii_lower(trim(text.substr(0, open)));
+  const std::string name = ascii_lower(trimmed(text.substr(0, open)));
   const auto* word = std::find_if(std::begin(words), std::end(words), [&](const Word& w) { return w.name == name; });
   if (word == std::end(words)) {
     std::vector<std::string> known = {"n1"};
@@ -81,8 +60,8 @@ Result<Selector> parse_selector(std::string_view text) {
   if (!text.ends_with(')')) return fail(Code::invalid, fmt::format("missing ')' in '{}'", text));
   const std::string_view inside = text.substr(open + 1, text.size() - open - 2);
   const auto comma = inside.find(',');
-  selector.keyspace = trim(inside.substr(0, comma));
-  if (comma != std::string_view::npos) selector.key = trim(inside.substr(comma + 1));
+  selector.keyspace = trimmed(inside.substr(0, comma));
+  if (comma != std::string_view::npos) selector.key = trimmed(inside.substr(comma + 1));
   if ((word->role == Role::owner) == selector.key.empty())
     return fail(Code::invalid, word->role == Role::owner ? "expected the form owner(KEYSPACE,KEY)"
                                                          : fmt::format("expected the form {}(KEYSPACE)", name));
@@ -218,11 +197,11 @@ std::vector<Cut> ring(Nodes nodes, Rng& rng) {
 
 Result<Where> parse_where(std::string_view text) {
   Where where;
-  where.is_one_way = split(text, '>').size() > 1;
+  where.is_one_way = split_list(text, '>').size() > 1;
   std::set<NodeId> named;
-  for (const std::string_view group : split(text, where.is_one_way ? '>' : '/')) {
+  for (const std::string_view group : split_list(text, where.is_one_way ? '>' : '/')) {
     auto& selectors = where.groups.emplace_back();
-    for (const std::string_view word : split(group, ',')) {
+    for (const std::string_view word : split_list(group, ',')) {
       const Selector selector = selectors.emplace_back(TRY(parse_selector(word)));
       if (selector.role == Role::node && !named.insert(selector.node).second)
         return fail(Code::invalid, to_string(selector.node) + " is named twice");

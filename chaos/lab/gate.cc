@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "base/utf8.h"
+#include "base/text.h"
 
 namespace rift::chaos::lab {
 namespace {

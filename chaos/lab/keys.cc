@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/node_list.h"
+#include "base/text.h"
 #include "chaos/lab/judge.h"
 #include "chaos/report/words.h"
 #include "client/admin.h"
@@ -52,7 +53,7 @@ std::string quoted_values(const Response& read) {
   std::vector<std::string> values;
   for (const Bytes& value : read.collection ? read.collection->values : std::vector{read.value}) {
     if (values.size() == values_shown_max) {
-      values.push_back(report::grouped(read.collection->values.size() - values_shown_max) + " more");
+      values.push_back(grouped(read.collection->values.size() - values_shown_max) + " more");
       break;
     }
     values.push_back("“" + report::printable(value.view()) + "”");

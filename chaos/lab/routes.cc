@@ -8,8 +8,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/node_list.h"
+#include "base/text.h"
 #include "base/units.h"
-#include "base/utf8.h"
 #include "chaos/experiment/file.h"
 #include "chaos/lab/page.h"
 #include "chaos/live/network.h"

@@ -4,12 +4,11 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::lab {
 namespace {
-
-using report::counted;
 
 // The nodes with this mark as the worst, in the latest second that had requests.
 fault::Nodes marked(const Scene& scene, const std::string& keyspace, Mark mark) {
@@ -36,7 +35,7 @@ std::string costs_of(const Totals& totals) {
 // Who was answered, if no running node turned a client away.
 std::string everybody(const Totals& totals) {
   const std::string who = totals[Mark::down] > 0 ? "all clients of running nodes" : "all clients";
-  return totals[Mark::waited] > 0 ? fmt::format("{} ({} slowly)", who, report::grouped(totals[Mark::waited])) : who;
+  return totals[Mark::waited] > 0 ? fmt::format("{} ({} slowly)", who, grouped(totals[Mark::waited])) : who;
 }
 
 std::string service_now(const Scene& scene, const std::string& keyspace) {
@@ -48,7 +47,7 @@ std::string service_now(const Scene& scene, const std::string& keyspace) {
     if (nodes.empty()) continue;
     const std::string whom =
         nodes == scene.desk.situation.nodes ? "all clients" : "the clients of " + report::listed(nodes);
-    failures.push_back(fmt::format("{} {} ({} so far)", verb, whom, report::grouped(totals[mark])));
+    failures.push_back(fmt::format("{} {} ({} so far)", verb, whom, grouped(totals[mark])));
   }
   const std::string costs = costs_of(totals);
   if (failures.empty())
@@ -62,7 +61,7 @@ std::string service_since(const Scene& scene, const topology::KeyspaceSpec& spec
   std::vector<std::string> failures;
   if (totals[Mark::refused] > 0) failures.push_back("refused " + counted(totals[Mark::refused], "request", "requests"));
   if (totals[Mark::unknown] > 0)
-    failures.push_back(fmt::format("left {} with an unknown outcome", report::grouped(totals[Mark::unknown])));
+    failures.push_back(fmt::format("left {} with an unknown outcome", grouped(totals[Mark::unknown])));
   const std::string costs = costs_of(totals);
   const std::string service =
       keyspace + " " + (failures.empty() ? "served " + everybody(totals) : report::listed(failures));

@@ -2,7 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/node_list.h"
-#include "base/utf8.h"
+#include "base/text.h"
 #include "chaos/check/elements.h"
 #include "chaos/lab/scene.h"
 #include "topology/durability.h"

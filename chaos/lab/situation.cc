@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "base/node_list.h"
+#include "base/text.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::lab {
@@ -150,7 +151,7 @@ std::string in_words(const fault::Fault& fault) {
 }
 
 std::string in_words(const Situation& situation) {
-  if (situation.is_whole()) return report::counted(situation.nodes.size(), "node", "nodes") + ", all connected";
+  if (situation.is_whole()) return counted(situation.nodes.size(), "node", "nodes") + ", all connected";
   std::vector<std::string> parts;
   const std::string split = split_words(situation);
   if (!split.empty()) parts.push_back(split);

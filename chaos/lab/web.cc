@@ -12,7 +12,7 @@
 #include <fmt/format.h>
 
 #include "base/steady.h"
-#include "base/utf8.h"
+#include "base/text.h"
 #include "server/http_request.h"
 
 namespace rift::chaos::lab {

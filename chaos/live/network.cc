@@ -6,6 +6,8 @@
 
 #include <fmt/core.h>
 
+#include "base/text.h"
+
 namespace rift::chaos::live {
 namespace {
 
@@ -50,22 +52,6 @@ std::vector<LinkId> links_of(const Groups& groups, CutKind kind) {
     }
   }
   return links;
-}
-
-std::string trim(std::string text) {
-  const auto first = text.find_first_not_of(" \t");
-  if (first == std::string::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t") - first + 1);
-}
-
-std::vector<std::string> split(const std::string& text, char separator) {
-  std::vector<std::string> parts;
-  std::size_t start = 0;
-  for (std::size_t end = 0; end != std::string::npos; start = end + 1) {
-    end = text.find(separator, start);
-    parts.push_back(trim(text.substr(start, end == std::string::npos ? end : end - start)));
-  }
-  return parts;
 }
 
 }  // namespace
@@ -277,10 +263,10 @@ Result<NodeId> parse_end(const std::string& text) { return text == "c" ? NodeId(
 
 Result<Groups> parse_groups(const std::string& text) {
   Groups groups;
-  for (const std::string& part : split(text, '/')) {
+  for (const std::string_view part : split_list(text, '/')) {
     std::vector<NodeId> group;
-    for (const std::string& name : split(part, ',')) {
-      group.push_back(TRY(parse_end(name)));
+    for (const std::string_view name : split_list(part, ',')) {
+      group.push_back(TRY(parse_end(std::string(name))));
     }
     groups.push_back(std::move(group));
   }

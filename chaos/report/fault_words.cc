@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::report {

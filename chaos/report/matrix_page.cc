@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
 #include "chaos/report/html_parts.h"
 #include "chaos/report/html_style.h"
 #include "chaos/report/words.h"

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "base/node_list.h"
+#include "base/text.h"
 #include "chaos/report/fault_words.h"
 #include "chaos/report/objects.h"
 #include "chaos/report/story.h"

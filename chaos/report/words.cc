@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "base/text.h"
 #include "base/utf8.h"
 
 namespace rift::chaos::report {
@@ -52,16 +53,6 @@ std::string_view entity_of(std::string_view symbol) {
 }
 
 }  // namespace
-
-std::string grouped(std::uint64_t number) {
-  std::string text = std::to_string(number);
-  for (std::size_t at = text.size(); at > 3; at -= 3) text.insert(at - 3, 1, ',');
-  return text;
-}
-
-std::string counted(std::uint64_t number, std::string_view one, std::string_view more) {
-  return fmt::format("{} {}", grouped(number), number == 1 ? one : more);
-}
 
 std::string percent(double ratio) {
   const double tenths = std::floor(ratio * 1000 + 1e-9);

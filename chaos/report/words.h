@@ -10,10 +10,6 @@
 
 namespace rift::chaos::report {
 
-// 4,013
-std::string grouped(std::uint64_t number);
-// "1 read", "2 reads"
-std::string counted(std::uint64_t number, std::string_view one, std::string_view more);
 std::string percent(double ratio);                // rounded down: 99.96 % is not 100 %
 std::string answered(const check::Tally& tally);  // the share as percent; "-": nothing was counted
 std::string in_seconds(Duration duration);        // 1.1 s; below 0.1 s: 35 ms

@@ -14,8 +14,8 @@
 #include "base/address.h"
 #include "base/durable_file.h"
 #include "base/private_folder.h"
+#include "base/text.h"
 #include "base/text_file.h"
-#include "base/utf8.h"
 #include "topology/users.h"
 
 namespace rift::access {

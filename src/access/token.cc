@@ -7,7 +7,7 @@
 #include <openssl/rand.h>
 #include <openssl/sha.h>
 
-#include "base/utf8.h"
+#include "base/text.h"
 
 namespace rift::access {
 

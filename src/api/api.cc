@@ -17,7 +17,7 @@ namespace {
 // The time for the node's last answers. Api::shutdown() documents it.
 constexpr auto drain_patience = std::chrono::milliseconds(500);
 
-constexpr std::size_t server_count = 4;  // docs/reference/security.md states it
+constexpr std::size_t server_count = 4;  // docs/reference/limits.md states it
 // In a SinkId, a server's number stands above these bits, and below the bit of watches.
 constexpr int sink_bits = 56;
 

@@ -12,6 +12,4 @@ namespace rift {
 std::size_t utf8_length(std::string_view text);
 bool is_utf8(std::string_view text);
 
-std::string ascii_lower(std::string_view text);
-
 }  // namespace rift

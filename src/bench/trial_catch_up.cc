@@ -1,6 +1,7 @@
 // The catch-up trial: a follower is away while many keys are written, and comes back.
 #include <fmt/format.h>
 
+#include "base/percentile.h"
 #include "bench/pace.h"
 #include "bench/trial_run.h"
 

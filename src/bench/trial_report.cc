@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/percentile.h"
+
 namespace rift::bench {
 
 std::optional<std::string> too_slow(const Figure& figure, Duration p95_max) {
@@ -14,13 +16,6 @@ std::optional<std::string> too_slow(const Figure& figure, Duration p95_max) {
   if (p95 <= p95_max) return std::nullopt;
   return fmt::format("too slow: {}: p95 is {:.1f} ms, at most {:.1f} ms are allowed", figure.title,
                      to_milliseconds(p95), to_milliseconds(p95_max));
-}
-
-Duration percentile(std::vector<Duration> values, double q) {
-  if (values.empty()) return {};
-  std::sort(values.begin(), values.end());
-  const auto rank = static_cast<std::size_t>(std::ceil(q * static_cast<double>(values.size())));
-  return values[std::clamp<std::size_t>(rank, 1, values.size()) - 1];
 }
 
 double median(std::vector<double> values) {

@@ -61,8 +61,6 @@ TrialResult end_trial(Nodes& nodes, Result<TrialReport> report) {
 // measured. Returns nothing if all is well or `p95_max` is 0.
 std::optional<std::string> too_slow(const Figure& figure, Duration p95_max);
 
-// Nearest rank; 0 if `values` is empty.
-Duration percentile(std::vector<Duration> values, double q);
 double median(std::vector<double> values);
 
 }  // namespace rift::bench

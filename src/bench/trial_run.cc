@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/percentile.h"
+
 namespace rift::bench {
 namespace {
 

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/percentile.h"
 #include "bench/split_nodes.h"
 #include "bench/trial_load.h"
 #include "bench/trial_run.h"

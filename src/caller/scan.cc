@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 
 namespace rift::caller {
 
@@ -14,24 +15,6 @@ namespace {
 
 // The version in "version.partition.key", with the key in hexadecimal.
 constexpr std::string_view cursor_format = "1";
-
-std::string hex_of(ByteView bytes) {
-  std::string text;
-  for (const char byte : bytes) text += fmt::format("{:02x}", static_cast<unsigned char>(byte));
-  return text;
-}
-
-std::optional<std::string> from_hex(std::string_view text) {
-  if (text.size() % 2 != 0 || text.size() > 2 * limits::key_bytes_max) return std::nullopt;
-  std::string bytes;
-  for (std::size_t i = 0; i < text.size(); i += 2) {
-    unsigned byte = 0;
-    const auto [end, error] = std::from_chars(text.data() + i, text.data() + i + 2, byte, 16);
-    if (error != std::errc() || end != text.data() + i + 2) return std::nullopt;
-    bytes += static_cast<char>(byte);
-  }
-  return bytes;
-}
 
 }  // namespace
 
@@ -44,7 +27,7 @@ Result<Scan::Position> Scan::parse_cursor(const std::string& text, const topolog
     const auto [stopped, error] = std::from_chars(text.data() + first + 1, end, partition);
     const auto key = from_hex(std::string_view(text).substr(second + 1));
     const auto is_meant = [&](const topology::Partition& p) { return p.id.value() == partition; };
-    if (error == std::errc() && stopped == end && key) {
+    if (error == std::errc() && stopped == end && key && key->size() <= limits::key_bytes_max) {
       if (std::any_of(keyspace.partitions.begin(), keyspace.partitions.end(), is_meant))
         return Position{.partition = PartitionId(partition), .key = Bytes(*key)};
       return fail(Code::invalid,
@@ -77,7 +60,7 @@ Scan::Scan(ScanRange range, const topology::Keyspace& keyspace, Position from)
 std::string Scan::cursor() const {
   for (const auto& [partition, cursor] : cursors_) {
     if (cursor.is_over()) continue;
-    return fmt::format("{}.{}.{}", cursor_format, partition.value(), hex_of(cursor.position().view()));
+    return fmt::format("{}.{}.{}", cursor_format, partition.value(), to_hex(cursor.position().view()));
   }
   return {};
 }

@@ -1,7 +1,7 @@
 // A small JSON writer, and a scanner for one JSON text, for the lines of a history. There is no
 // document model, so a line takes about a microsecond. The writer replaces each invalid UTF-8 byte
 // by U+FFFD. The scanner accepts untrusted text: it never reads past the end, limits the nesting,
-// and rejects what it does not understand. Internal to this room.
+// and rejects what it does not understand.
 #pragma once
 
 #include <cstdint>

@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "base/hash.h"
+#include "base/text.h"
 #include "base/utf8.h"
 
 namespace rift::history {
@@ -140,9 +141,7 @@ Text recorded_value(std::string_view value) {
 
 Text recorded_key(std::string_view key) {
   if (is_text(key) && !key.starts_with(hex_prefix)) return key;
-  std::string hex(hex_prefix);
-  for (const char byte : key) hex += fmt::format("{:02x}", static_cast<unsigned char>(byte));
-  return hex;
+  return std::string(hex_prefix) + to_hex(key);
 }
 
 std::string version_text(const Version& version) {

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "topology/durability.h"
 
 namespace rift::redis {
@@ -22,12 +23,6 @@ std::optional<Verb> verb_of(const Invocation& invocation) {
   if (name == "sadd") return Verb::add;
   if (name == "srem") return Verb::remove;
   return std::nullopt;
-}
-
-std::string upper(ByteView name) {
-  std::string text(name);
-  for (char& letter : text) letter = letter >= 'a' && letter <= 'z' ? static_cast<char>(letter - 'a' + 'A') : letter;
-  return text;
 }
 
 Error unsupported(const std::string& why) { return {Code::unsupported, "UNSUPPORTED " + why}; }
@@ -147,7 +142,7 @@ void Run::on_written(const Response& response) {
 Error needs_agreement(const std::string& what, const topology::Keyspace& keyspace) {
   return unsupported(fmt::format(
       "{} needs consensus, but {} is an ap keyspace, whose replicas accept writes independently; use a cp keyspace",
-      upper(what), keyspace.name));
+      ascii_upper(what), keyspace.name));
 }
 
 Result<void> check_for_ap(const Invocation& invocation, const topology::Keyspace& keyspace) {
@@ -166,7 +161,7 @@ Result<void> check_for_ap(const Invocation& invocation, const topology::Keyspace
   if (keyspace.merge == needed || (verb == Verb::del && keyspace.merge != Merge::counter)) return {};
   return tl::unexpected(unsupported(fmt::format(
       "{} is not supported in {}, an ap keyspace with --merge {}; use a cp keyspace, or an ap keyspace with --merge {}",
-      upper(name), keyspace.name, to_string(keyspace.merge), to_string(needed))));
+      ascii_upper(name), keyspace.name, to_string(keyspace.merge), to_string(needed))));
 }
 
 void run_on_ap(Job job, const topology::Keyspace& keyspace, StoreCalls& store, Rng& random) {

@@ -1,6 +1,7 @@
 #include <array>
 #include <cmath>
 
+#include "base/text.h"
 #include "redis/command.h"
 
 namespace rift::redis {
@@ -25,7 +26,7 @@ Result<std::size_t> put_fields(const Call& call, std::span<const Bytes> pairs) {
 }
 
 Result<Reply> hset(const Call& call) {
-  if (call.words.size() % 2 != 0) return arity_error(lower(call.words[0]));
+  if (call.words.size() % 2 != 0) return arity_error(ascii_lower(call.words[0]));
   const std::size_t added = TRY(put_fields(call, call.from(2)));
   return is_word(call.words[0], "hmset") ? Reply::ok() : Reply::integer(added);
 }

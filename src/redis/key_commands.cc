@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "redis/command.h"
 #include "redis/limits.h"
 
@@ -42,7 +43,7 @@ Result<Reply> rename_key(const Call& call) {
 Result<bool> allows(std::span<const Bytes> words, Duration held, Duration wanted) {
   std::set<std::string> options;
   for (const Bytes& word : words) {
-    const std::string option = *options.insert(lower(word)).first;
+    const std::string option = *options.insert(ascii_lower(word)).first;
     if (option != "nx" && option != "xx" && option != "gt" && option != "lt")
       return error("Unsupported option " + in_quotes(word));
   }
@@ -54,7 +55,7 @@ Result<bool> allows(std::span<const Bytes> words, Duration held, Duration wanted
 }
 
 Result<Reply> expire(const Call& call) {
-  const std::string name = lower(call.words[0]);
+  const std::string name = ascii_lower(call.words[0]);
   const std::string unit = std::string(name.starts_with('p') ? "px" : "ex") + (name.ends_with("at") ? "at" : "");
   const Duration ttl = TRY(to_ttl(call, unit, call.words[2]));
   if (!TRY(allows(call.from(3), call.draft.at(call.key()).ttl, ttl))) return Reply::integer(0);
@@ -114,7 +115,7 @@ Result<Duration> to_ttl(const Call& call, ByteView unit, ByteView word) {
   milliseconds ttl = unit.starts_with("ex") ? seconds(number) : milliseconds(number);
   if (unit.ends_with("at")) ttl -= call.now.time_since_epoch();
   if (ttl > std::chrono::floor<milliseconds>(limits::ttl_max)) {
-    return error(fmt::format("invalid expire time in '{}' command: the maximum TTL is {} s", lower(call.words[0]),
+    return error(fmt::format("invalid expire time in '{}' command: the maximum TTL is {} s", ascii_lower(call.words[0]),
                              to_seconds(limits::ttl_max)));
   }
   return Duration(std::max(ttl, milliseconds(0)));

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text.h"
 #include "redis/command.h"
 
 namespace rift::redis {
@@ -11,7 +12,7 @@ enum class End : std::uint8_t { left, right };
 
 // LPUSH, RPOP, BLPOP and their kin name the end in their name.
 End end_named_by(ByteView command) {
-  const std::string name = lower(command);
+  const std::string name = ascii_lower(command);
   return name.starts_with('l') || name.starts_with("bl") ? End::left : End::right;
 }
 
@@ -47,7 +48,7 @@ Result<Reply> push(const Call& call) {
 }
 
 Result<Reply> pop(const Call& call) {
-  if (call.words.size() > 3) return arity_error(lower(call.words[0]));
+  if (call.words.size() > 3) return arity_error(ascii_lower(call.words[0]));
   const bool has_count = call.words.size() == 3;
   const std::size_t count = has_count ? TRY(to_count(call.words[2])) : 1;
   List* list = TRY(call.draft.find<List>(call.key()));
@@ -71,7 +72,7 @@ Result<Reply> pop_first_found(const Call& call) {
 }
 
 Result<Reply> move_element(const Call& call) {
-  const bool names_ends = lower(call.words[0]).ends_with("move");
+  const bool names_ends = ascii_lower(call.words[0]).ends_with("move");
   const End from = names_ends ? TRY(to_end(call.words[3])) : End::right;
   const End to = names_ends ? TRY(to_end(call.words[4])) : End::left;
   List* source = TRY(call.draft.find<List>(call.key()));

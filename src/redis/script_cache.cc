@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text.h"
 #include "redis/limits.h"
 #include "redis/words.h"
 
@@ -25,7 +26,7 @@ std::string ScriptCache::add(const Bytes& source) {
 }
 
 const Bytes* ScriptCache::find(ByteView hash) const {
-  const auto found = sources_.find(lower(hash));
+  const auto found = sources_.find(ascii_lower(hash));
   return found == sources_.end() ? nullptr : &found->second;
 }
 

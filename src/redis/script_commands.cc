@@ -20,6 +20,7 @@ extern "C" {
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "redis/command.h"
 #include "redis/limits.h"
 
@@ -187,7 +188,7 @@ Result<Reply> run_command(lua_State* lua) {
     bytes += words.back().size();
     if (bytes > command_bytes_max) return error(fmt::format("a command can have at most {} bytes", command_bytes_max));
   }
-  const Command* command = words.empty() ? nullptr : find_command(lower(words[0]));
+  const Command* command = words.empty() ? nullptr : find_command(ascii_lower(words[0]));
   if (command == nullptr || command->name == "eval")
     return error("a script can only call the commands that work on keys");
   const Invocation invocation = TRY(invocation_of(*command, std::move(words)));

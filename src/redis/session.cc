@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/node_list.h"
+#include "base/text.h"
 #include "redis/ap_jobs.h"
 #include "redis/limits.h"
 
@@ -159,7 +160,7 @@ Result<bool> Session::begin(const Words& words) {
     const topology::Keyspace& chosen = *TRY(keyspace(words.size() == 3 ? access::Role::write : access::Role::read));
     if (chosen.mode == Mode::ap && chosen.merge == topology::Merge::lww) return begin_plain(words, chosen);
   }
-  const std::string name = lower(words[0]);
+  const std::string name = ascii_lower(words[0]);
   if (is_subscribed() && settings_.protocol == Protocol::resp2 && !is_allowed_to_subscribers(name)) {
     if (name != "ping")
       return error(fmt::format(

@@ -2,6 +2,7 @@
 // stored, and a message reaches each subscriber at most once.
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "redis/limits.h"
 #include "redis/session.h"
 
@@ -16,7 +17,7 @@ void leave(Shared::Subscribers& subscribers, const Bytes& name, Session* session
   if (found != subscribers.end() && found->second.erase(session) > 0 && found->second.empty()) subscribers.erase(found);
 }
 
-bool is_for_patterns(const Words& words) { return lower(words[0]).starts_with('p'); }
+bool is_for_patterns(const Words& words) { return ascii_lower(words[0]).starts_with('p'); }
 
 Result<void> check_channel(ByteView name) {
   if (name.size() > limits::key_bytes_max)
@@ -25,7 +26,8 @@ Result<void> check_channel(ByteView name) {
 }
 
 Reply confirmation(const Words& words, Reply name, std::size_t subscriptions) {
-  return Reply::of(Reply::Kind::push, {Reply::bulk(lower(words[0])), std::move(name), Reply::integer(subscriptions)});
+  return Reply::of(Reply::Kind::push,
+                   {Reply::bulk(ascii_lower(words[0])), std::move(name), Reply::integer(subscriptions)});
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "redis/limits.h"
 #include "redis/session.h"
 
@@ -134,7 +135,7 @@ Session::Answer Session::client(const Words& words) {
 Session::Answer Session::level(const Words& words) {
   if (words.size() == 1)
     return Reply::bulk(Bytes(settings_.level == Level::unspecified ? "default" : to_string(settings_.level)));
-  const auto chosen = is_word(words[1], "default") ? Level::unspecified : parse_level(lower(words[1]));
+  const auto chosen = is_word(words[1], "default") ? Level::unspecified : parse_level(ascii_lower(words[1]));
   if (words.size() > 2 || !chosen || chosen == Level::any)
     return error("RIFT.LEVEL accepts one, majority, all or default");
   settings_.level = *chosen;
@@ -178,7 +179,7 @@ Session::Answer Session::info(const Words& words) {
   const bool wants_all = words.size() == 1 || is_named("all") || is_named("default") || is_named("everything");
   std::string text;
   for (const auto& [title, lines] : sections) {
-    if (wants_all || is_named(lower(title)))
+    if (wants_all || is_named(ascii_lower(title)))
       text += fmt::format("{}# {}\r\n{}", text.empty() ? "" : "\r\n", title, lines);
   }
   return Reply::bulk(text);
@@ -199,7 +200,7 @@ Session::Answer Session::config(const Words& words) {
   Words found;
   for (const auto& [name, value] : known) {
     const auto fits = [&name = name](const Bytes& pattern) {
-      return check_pattern(pattern) && matches(lower(pattern), name);
+      return check_pattern(pattern) && matches(ascii_lower(pattern), name);
     };
     if (std::any_of(words.begin() + 2, words.end(), fits)) found.insert(found.end(), {name, value});
   }
@@ -223,7 +224,7 @@ Session::Answer Session::command(const Words& words) {
   if (is_subcommand(words, "count", 2)) return Reply::integer(known.size());
   if (!is_subcommand(words, "info", -3)) return unknown_subcommand(words);
   for (const Bytes& name : std::span(words).subspan(2)) {
-    const auto each = known.find(lower(name));
+    const auto each = known.find(ascii_lower(name));
     found.push_back(each == known.end() ? Reply::null() : describe(each->second));
   }
   return Reply::array(std::move(found));

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text.h"
 #include "redis/command.h"
 #include "redis/limits.h"
 
@@ -81,7 +82,7 @@ Result<Reply> smove(const Call& call) {
 }
 
 Result<Reply> combine(const Call& call) {
-  const std::string name = lower(call.words[0]);
+  const std::string name = ascii_lower(call.words[0]);
   Set result = *TRY(call.draft.view<Set>(call.key()));
   for (const Bytes& key : Set(call.words.begin() + 2, call.words.end())) {
     const Set& other = *TRY(call.draft.view<Set>(key));

@@ -2,6 +2,7 @@
 #include <array>
 #include <cmath>
 
+#include "base/text.h"
 #include "redis/command.h"
 
 namespace rift::redis {
@@ -52,8 +53,9 @@ Result<AddOptions> to_add_options(const Call& call) {
   AddOptions options{.said = {}, .pairs = call.from(2)};
   if (is_word(call.words[0], "zincrby")) return AddOptions{.said = {"incr"}, .pairs = options.pairs};
   const std::set<std::string> known = {"nx", "xx", "gt", "lt", "ch", "incr"};
-  for (; !options.pairs.empty() && known.contains(lower(options.pairs[0])); options.pairs = options.pairs.subspan(1))
-    options.said.insert(lower(options.pairs[0]));
+  for (; !options.pairs.empty() && known.contains(ascii_lower(options.pairs[0]));
+       options.pairs = options.pairs.subspan(1))
+    options.said.insert(ascii_lower(options.pairs[0]));
   if (options.pairs.empty() || options.pairs.size() % 2 != 0) return syntax_error();
   if (options.has("nx") && options.has("xx")) return error("XX and NX options at the same time are not compatible");
   if (options.said.count("gt") + options.said.count("lt") + options.said.count("nx") > 1)
@@ -150,10 +152,10 @@ struct RangeOptions {
 };
 
 Result<RangeOptions> to_range_options(const Call& call) {
-  const std::string name = lower(call.words[0]);
+  const std::string name = ascii_lower(call.words[0]);
   RangeOptions options{.is_by_score = name.ends_with("byscore"), .is_reversed = name.starts_with("zrev")};
   for (std::size_t i = 4; i < call.words.size(); ++i) {
-    const std::string option = lower(call.words[i]);
+    const std::string option = ascii_lower(call.words[i]);
     if (option == "withscores") {
       options.has_scores = true;
     } else if (name == "zrange" && (option == "byscore" || option == "rev")) {

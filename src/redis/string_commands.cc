@@ -1,6 +1,7 @@
 #include <array>
 #include <limits>
 
+#include "base/text.h"
 #include "redis/command.h"
 
 namespace rift::redis {
@@ -19,14 +20,14 @@ bool is_unit(ByteView option) { return option == "ex" || option == "px" || optio
 
 // A time in the past becomes the shortest time to live.
 Result<Duration> to_positive_ttl(const Call& call, ByteView unit, ByteView word) {
-  if (TRY(to_integer(word)) <= 0) return error("invalid expire time in '" + lower(call.words[0]) + "' command");
+  if (TRY(to_integer(word)) <= 0) return error("invalid expire time in '" + ascii_lower(call.words[0]) + "' command");
   return std::max(TRY(to_ttl(call, unit, word)), Duration(1));
 }
 
 Result<SetOptions> to_set_options(const Call& call) {
   SetOptions options;
   for (std::size_t i = 3; i < call.words.size(); ++i) {
-    const std::string option = lower(call.words[i]);
+    const std::string option = ascii_lower(call.words[i]);
     const bool may_set_ttl = options.ttl == no_end;
     if (option == "nx" && !options.if_present) {
       options.if_absent = true;
@@ -76,8 +77,8 @@ Result<Reply> getdel(const Call& call) {
 Result<Reply> getex(const Call& call) {
   std::optional<Duration> ttl;
   if (call.words.size() == 3 && is_word(call.words[2], "persist")) ttl = no_end;
-  if (call.words.size() == 4 && is_unit(lower(call.words[2])))
-    ttl = TRY(to_positive_ttl(call, lower(call.words[2]), call.words[3]));
+  if (call.words.size() == 4 && is_unit(ascii_lower(call.words[2])))
+    ttl = TRY(to_positive_ttl(call, ascii_lower(call.words[2]), call.words[3]));
   if (!ttl && call.words.size() > 2) return syntax_error();
   Reply old = TRY(get(call));
   if (ttl) call.draft.set_ttl(call.key(), *ttl);

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "redis/limits.h"
 
 namespace rift::redis {
@@ -59,12 +60,6 @@ bool take_match(ByteView& pattern, unsigned char letter) {
 }
 
 }  // namespace
-
-std::string lower(ByteView word) {
-  std::string text(word);
-  std::transform(text.begin(), text.end(), text.begin(), to_lower);
-  return text;
-}
 
 bool is_word(ByteView word, ByteView name) {
   return std::equal(word.begin(), word.end(), name.begin(), name.end(),
@@ -162,7 +157,7 @@ Result<ScanOptions> to_scan_options(std::span<const Bytes> words) {
       if (count < 1) return syntax_error();
       options.count = static_cast<std::size_t>(count);
     } else if (is_word(words[i], "type")) {
-      options.type = lower(words[i + 1]);
+      options.type = ascii_lower(words[i + 1]);
     } else {
       return syntax_error();
     }

@@ -17,7 +17,6 @@ inline auto arity_error(ByteView name) {
   return error("wrong number of arguments for '" + std::string(name) + "' command");
 }
 
-std::string lower(ByteView word);
 // `name` is in lower case; the word may be in any.
 bool is_word(ByteView word, ByteView name);
 std::size_t bytes_of(std::span<const Bytes> words);

@@ -12,9 +12,9 @@
 
 #include "base/address.h"
 #include "base/nearest.h"
+#include "base/text.h"
 #include "base/text_file.h"
 #include "base/units.h"
-#include "base/utf8.h"
 
 namespace rift::server {
 namespace {
@@ -320,8 +320,8 @@ std::vector<std::string> config_keys() {
 }
 
 std::string variable_of(std::string_view key) {
-  std::string name = "RIFT_";
-  for (char c : key) name.push_back(c == '.' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(c))));
+  std::string name = "RIFT_" + ascii_upper(key);
+  std::ranges::replace(name, '.', '_');
   return name;
 }
 

@@ -87,7 +87,7 @@ Result<void> check_teaching(const Catalog& catalog, const Keyspace& keyspace) {
   return fail(
       Code::invalid,
       fmt::format("{} can lose acknowledged writes and is meant for teaching only; it requires a cluster bootstrapped "
-                  "with `rift cluster up --allow-teaching` or `rift cluster init --allow-teaching`",
+                  "with --allow-teaching",
                   what));
 }
 

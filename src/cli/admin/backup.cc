@@ -8,6 +8,7 @@
 
 #include "backup/backup.h"
 #include "base/node_list.h"
+#include "base/text.h"
 #include "cli/common/empty_word.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
@@ -85,7 +86,7 @@ void print_backup(const backup::Manifest& manifest, std::string_view state) {
       write_out("    could not read {}: writes at ONE that reached no other replica are missing\n",
                 names_of(keyspace.unread));
   }
-  if (!manifest.users.empty()) write_out("  {} user{}\n", manifest.users.size(), manifest.users.size() == 1 ? "" : "s");
+  if (!manifest.users.empty()) write_out("  {}\n", counted(manifest.users.size(), "user"));
 }
 
 Exit show_backups(const Context& context, std::string_view state, const std::vector<backup::Manifest>& manifests,

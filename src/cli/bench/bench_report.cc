@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/percentile.h"
+
 namespace rift::cli {
 namespace {
 
@@ -62,9 +64,9 @@ void print_text(const bench::BenchOptions& options, const bench::BenchResult& ru
 nlohmann::json in_json(const bench::Figure& figure) {
   nlohmann::json values = nlohmann::json::array();
   for (const Duration value : figure.values) values.push_back(to_milliseconds(value));
-  return {{"p50_ms", to_milliseconds(bench::percentile(figure.values, 0.5))},
-          {"p95_ms", to_milliseconds(bench::percentile(figure.values, 0.95))},
-          {"max_ms", to_milliseconds(bench::percentile(figure.values, 1))},
+  return {{"p50_ms", to_milliseconds(percentile(figure.values, 0.5))},
+          {"p95_ms", to_milliseconds(percentile(figure.values, 0.95))},
+          {"max_ms", to_milliseconds(percentile(figure.values, 1))},
           {"values_ms", std::move(values)}};
 }
 
@@ -91,9 +93,8 @@ void print_text(std::uint32_t nodes, const bench::TrialReport& report) {
             report.puts_per_second > 0 ? fmt::format(", {} puts/s", report.puts_per_second) : "");
   for (const bench::Figure& figure : report.figures) {
     write_out("  {:<34} p50 {:>8.1f} ms   p95 {:>8.1f} ms   max {:>8.1f} ms   ({})\n", figure.title,
-              to_milliseconds(bench::percentile(figure.values, 0.5)),
-              to_milliseconds(bench::percentile(figure.values, 0.95)),
-              to_milliseconds(bench::percentile(figure.values, 1)), figure.values.size());
+              to_milliseconds(percentile(figure.values, 0.5)), to_milliseconds(percentile(figure.values, 0.95)),
+              to_milliseconds(percentile(figure.values, 1)), figure.values.size());
   }
   for (const auto& [name, count] : report.counts) write_out("  {:<34} {}\n", name, count);
   for (const auto& [name, number] : report.numbers) write_out("  {:<34} {:.2f}\n", name, number);

@@ -9,7 +9,7 @@
 #include <CLI/CLI.hpp>
 
 #include "base/nearest.h"
-#include "base/utf8.h"
+#include "base/text.h"
 #include "chaos/report/words.h"
 
 namespace rift::cli {

@@ -7,7 +7,7 @@
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
 
-#include "base/utf8.h"
+#include "base/text.h"
 #include "cli/commands.h"
 #include "cli/common/empty_word.h"
 #include "cluster/plan.h"

@@ -16,7 +16,7 @@
 
 namespace rift::cli {
 
-// The exit codes of `rift`, as documented in docs/reference. `usage` also stands for lost output,
+// The exit codes of `rift` (docs/reference/errors.md). `usage` also stands for lost output,
 // an error of a test run itself, and a benchmark above its limit. `rift lock` also returns any exit
 // code of its command.
 enum class Exit : int { done = 0, usage = 1, not_done = 2, unknown = 3, violation = 4, unreachable = 5 };

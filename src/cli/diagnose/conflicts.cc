@@ -11,6 +11,7 @@
 #include "base/difference.h"
 #include "base/limits.h"
 #include "base/node_list.h"
+#include "base/text.h"
 #include "cli/commands.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"

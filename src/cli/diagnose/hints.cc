@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "admin/members.h"
+#include "base/text.h"
 #include "base/wall.h"
 #include "cli/commands.h"
 #include "cli/common/fresh_view.h"

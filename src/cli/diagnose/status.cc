@@ -10,6 +10,7 @@
 #include "access/certificates.h"
 #include "admin/members.h"
 #include "admin/moves.h"
+#include "base/text.h"
 #include "base/wall.h"
 #include "cli/commands.h"
 #include "cli/common/fresh_view.h"

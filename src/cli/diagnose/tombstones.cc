@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
 #include "base/wall.h"
 #include "cli/commands.h"
 #include "cli/common/empty_word.h"

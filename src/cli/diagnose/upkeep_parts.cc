@@ -29,10 +29,6 @@ Exit show_upkeep_error(const Context& context, const UpkeepOptions& options, con
       is_unreachable ? unreachable_hint(options.target, error) : "rift keyspace ls" + options.target.flag());
 }
 
-std::string counted(std::uint64_t count, const std::string& noun) {
-  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
-}
-
 json json_staleness(const admin::Staleness& staleness) {
   json value = {{"sampled", json_number(staleness.sampled)},
                 {"unchecked", json_number(staleness.unchecked)},

@@ -20,8 +20,6 @@ struct UpkeepOptions {
 Result<admin::Survey> survey_for(const UpkeepOptions& options);
 Exit show_upkeep_error(const Context& context, const UpkeepOptions& options, const Error& error);
 
-// Returns "1 tombstone" or "12 tombstones".
-std::string counted(std::uint64_t count, const std::string& noun);
 nlohmann::ordered_json json_staleness(const admin::Staleness& staleness);
 
 }  // namespace rift::cli

@@ -34,6 +34,4 @@ class CsvRow {
 // The separators (comma, semicolon, tab) that occur in the line outside quotes.
 std::string separators_in(std::string_view line);
 
-std::string_view trimmed(std::string_view text);  // without blanks, tabs and CRs at its ends
-
 }  // namespace rift::cli

@@ -7,6 +7,7 @@
 #include "backup/remote_nodes.h"
 #include "base/durable_file.h"
 #include "base/node_list.h"
+#include "base/text.h"
 #include "base/utf8.h"
 #include "base/wall.h"
 #include "chaos/report/words.h"
@@ -16,7 +17,6 @@
 #include "cli/common/target.h"
 #include "cli/common/ticker.h"
 #include "cli/data/data_hints.h"
-#include "cli/diagnose/upkeep_parts.h"
 
 namespace rift::cli {
 namespace {

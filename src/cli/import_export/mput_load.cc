@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "base/text.h"
 #include "chaos/report/words.h"
 #include "cli/import_export/csv_row.h"
 

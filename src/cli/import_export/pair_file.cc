@@ -7,7 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "base/limits.h"
-#include "base/utf8.h"
+#include "base/text.h"
 #include "cli/import_export/json_pair.h"
 
 namespace rift::cli {

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "base/utf8.h"
+#include "base/text.h"
 #include "chaos/report/words.h"
 #include "cli/import_export/csv_row.h"
 

@@ -16,8 +16,8 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
+#include "base/text.h"
 #include "base/text_file.h"
-#include "base/utf8.h"
 #include "cli/commands.h"
 #include "cli/import_export/csv_row.h"
 #include "cli/shell/completion.h"

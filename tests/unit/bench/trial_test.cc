@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "base/percentile.h"
 #include "bench/trial_run.h"
 
 namespace rift::bench {
