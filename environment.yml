@@ -49,3 +49,8 @@ dependencies:
   - redis-py
   - redis-server
   - zsh
+  # scripts/setup adds MkDocs when it is needed. Its small compiled dependencies are listed here, so
+  # that the solver chooses a Python for which they exist.
+  - markupsafe
+  - pyyaml
+  - watchdog

@@ -1,0 +1,69 @@
+# The manual as a static site: scripts/build site. It must build with Debian 12's MkDocs 1.4 and
+# Material 8.2, and with later versions.
+site_name: RiftKV
+site_dir: build/site
+strict: true
+use_directory_urls: false  # links also work without a web server
+
+theme:
+  name: material
+  font: false  # the default fonts come from another host
+  features:
+    - navigation.sections
+
+markdown_extensions:
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - toc:
+      permalink: true
+      # The same anchors as on GitHub.
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
+
+nav:
+  - Index: README.md
+  - Tutorial: tutorial.md
+  - Choosing CP or AP: cp-or-ap.md
+  - Guides:
+      - Installing: guides/install.md
+      - Clients: guides/clients.md
+      - Redis clients: guides/redis.md
+      - Running a cluster: guides/operate.md
+      - Sizing: guides/sizing.md
+      - Upgrading: guides/upgrade.md
+  - Application reference:
+      - Consistency levels: reference/consistency.md
+      - cp keyspaces: reference/cp.md
+      - ap keyspaces: reference/ap.md
+      - Merge policies: reference/merge-policies.md
+      - Errors: reference/errors.md
+      - Limits: reference/limits.md
+      - Command line: reference/cli.md
+      - Input files: reference/files.md
+      - Locks: reference/lock.md
+      - gRPC API: reference/grpc.md
+  - Operations reference:
+      - Node configuration: reference/serve.md
+      - Membership: reference/membership.md
+      - Security: reference/security.md
+      - Backups: reference/backup.md
+      - Health and metrics: reference/http.md
+      - Diagnostics: reference/diagnostics.md
+  - Fault injection:
+      - The lab: reference/lab.md
+      - Experiments: reference/experiments.md
+      - Histories: reference/history.md
+      - Local clusters: reference/control.md
+  - Results:
+      - Performance: results/performance.md
+      - Faults: results/faults.md
+  - Design:
+      - Architecture: architecture.md
+      - cp: design/cp.md
+      - ap: design/ap.md
+      - ap repair: design/ap-repair.md
+      - Storage: design/storage.md
+      - Recovery: design/recovery.md
+      - Network: design/network.md
+      - Redis port: design/redis.md
+      - Testing: design/testing.md
+  - Glossary: glossary.md

@@ -1,0 +1,5 @@
+# The manual: its code blocks work when pasted, its links lead somewhere, and its site builds.
+if(NOT RIFT_SANITIZE)
+  rift_pytest(docs.blocks test_blocks.py SECONDS 20)
+  rift_pytest(docs.links test_links.py BUSY SECONDS 5)
+endif()
