@@ -85,7 +85,8 @@ class Resolver {
       }
     }
     for (Nodes& group : resolved) {
-      if (group.empty()) return fail(Code::invalid, "a group is empty because no unassigned node matches it");
+      if (group.empty())
+        return fail(Code::invalid, "a node group of this fault is empty: no node outside the other groups matches it");
       std::sort(group.begin(), group.end());
     }
     return resolved;
@@ -161,7 +162,9 @@ class Resolver {
         return node == *leader || std::find(voters.begin(), voters.end(), node) == voters.end();
       });
     }
-    if (candidates.size() < count) return fail(Code::invalid, "there are too few nodes for the roles in this step");
+    if (candidates.size() < count)
+      return fail(Code::invalid,
+                  "there are too few nodes to fill the roles, such as follower, that this experiment step names");
     for (; count > 0; --count) {
       const auto drawn = candidates.begin() + static_cast<std::ptrdiff_t>(rng_.below(candidates.size()));
       TRY(take(*drawn, group));
@@ -231,7 +234,7 @@ Result<std::vector<Cut>> resolve_cuts(const Where& where, const Facts& facts, Rn
 Result<Links> resolve_links(const Where& where, const Facts& facts, Rng& rng) {
   const std::vector<Nodes> groups = TRY(resolve(where, facts, rng));
   if (groups.size() == 1 && links_between(groups[0], facts.nodes).empty())
-    return fail(Code::invalid, "a single node has no links");
+    return fail(Code::invalid, "a network fault needs at least two nodes");
   if (where.is_one_way) return links_between(groups[0], groups[1]);
   Links links;
   const auto add = [&](const Links& some) { links.insert(links.end(), some.begin(), some.end()); };

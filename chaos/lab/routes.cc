@@ -114,7 +114,7 @@ WebAnswer Routes::answer(const WebRequest& request) {
     return {.status = 405, .body = "only GET, HEAD and POST are allowed\n", .headers = {{"Allow", "GET, HEAD, POST"}}};
   const auto is_shallow = [](int depth, json::parse_event_t, const json&) { return depth <= json_depth_max; };
   const Body body{json::parse(request.body, is_shallow, false)};
-  if (!body.fields.is_object()) return {.status = 400, .body = "the body is not a JSON object\n"};
+  if (!body.fields.is_object()) return {.status = 400, .body = "the request body is not a JSON object\n"};
   // A refusal is an ordinary answer: the page shows it, and the browser logs no error.
   const auto done = guarded([&] { return post(request.path, body); });
   return {.type = "application/json", .body = done ? *done : body_of({{"failed", failure_of(done.error())}})};

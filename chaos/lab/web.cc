@@ -95,7 +95,8 @@ std::optional<WebRequest> parse_head(std::string_view head) {
 // `request.body` has the bytes that arrived with the head.
 WebAnswer answer_to(const WebConnection& connection, WebRequest request, const Web::Options& options) {
   if (auto refusal = options.gate(request)) return std::move(*refusal);
-  if (request.headers.contains("transfer-encoding")) return {.status = 411, .body = "a body needs a Content-Length\n"};
+  if (request.headers.contains("transfer-encoding"))
+    return {.status = 411, .body = "a request with a body needs a Content-Length header\n"};
   const std::string text = request.header("content-length");
   std::size_t length = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), length);

@@ -80,8 +80,9 @@ Final final_of(const std::map<NodeId, Copy>& copies, const std::string& keyspace
 void judge_written(const check::History& history, const std::string& keyspace, const check::FinalState& held,
                    std::vector<std::string>& failures) {
   for (const check::ForeignValue& foreign : check::find_foreign_values(history.operations, keyspace, held)) {
-    failures.push_back(fmt::format("{}: the final value is \"{}\" for key {}, which {}", keyspace, foreign.value,
-                                   foreign.key, foreign.refused ? "was reported as not done" : "no client wrote"));
+    failures.push_back(fmt::format(
+        "{0}: key {2} has the value \"{1}\" at the end of the run, but {3}", keyspace, foreign.value, foreign.key,
+        foreign.refused ? "the write of that value was reported as not done" : "no client wrote that value"));
   }
 }
 
@@ -196,7 +197,7 @@ void judge_ap(sim::Cluster& cluster, const std::string& keyspace, const check::H
       if (copy == copies.end()) continue;
       const auto held = copy->second.find(write.key);
       if (held != copy->second.end() && !is_older(held->second.version, write.version)) continue;
-      failures.push_back(fmt::format("{}: {} does not hold {} at version {} or newer, which was acknowledged", keyspace,
+      failures.push_back(fmt::format("{}: {} does not have key {} at the acknowledged version {} or newer", keyspace,
                                      to_string(owner), write.key, history::version_text(write.version)));
       return;
     }
@@ -219,8 +220,8 @@ void judge_steps(sim::Cluster& cluster, std::vector<std::string>& failures) {
     const sim::SimNode::Steps& worst = node->worst_tombstone_scan();
     if (worst.rows <= steps_max) continue;
     failures.push_back(
-        fmt::format("{}: a node skipped {} deleted rows of table {} in one loop iteration, at {:.3f} s: its work grows "
-                    "with history",
+        fmt::format("{}: one event loop iteration scanned past {} deleted rows of table {}, at {:.3f} s; scans must "
+                    "not slow down as deletes accumulate",
                     to_string(id), worst.rows, static_cast<int>(worst.table), to_seconds(worst.at.time_since_epoch())));
     return;
   }

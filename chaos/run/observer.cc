@@ -73,8 +73,9 @@ void Observer::look_at(NodeId id, const cp::CpReplica::Standing& replica) {
       states_.emplace(std::pair(partition, replica.applied), std::pair(replica.state_hash, id));
   if (is_new) return;
   if (state->second.first != replica.state_hash) {
-    say("state", fmt::format("partition {}: {} and {} differ in their state after entry {}", partition.value(),
-                             to_string(state->second.second), to_string(id), replica.applied.value()));
+    say("state",
+        fmt::format("partition {}: the state machines of {} and {} differ after Raft log entry {}", partition.value(),
+                    to_string(state->second.second), to_string(id), replica.applied.value()));
   }
 }
 
@@ -104,7 +105,8 @@ void Observer::compare_log(NodeId id, const ReplicaStatus& replica) {
   if (!entries) return;
   for (const env::KeyValue& record : *entries) {
     const auto index = wire::parse_log_key(record.key);
-    if (!index) return say("log", fmt::format("{} has a log key that cannot be read", to_string(id)));
+    if (!index)
+      return say("log", fmt::format("{} has a Raft log entry whose storage key cannot be read", to_string(id)));
     const auto entry = wire::decode_log_record(record.value, *index);
     if (!entry)
       return say("log", fmt::format("{} has a log entry that cannot be read: {}", to_string(id), entry.error().detail));

@@ -313,7 +313,7 @@ RunResult run_seed(const RunOptions& options) {
   const auto bank = cluster.keyspace("bank");
   if (!bank || !cluster.wait([&] { return have_caught_up(watching, *bank, store.answers()); }, converge_time)) {
     result.failures.push_back(
-        "a watch on the keyspace bank still lacks acknowledged writes long after the network healed");
+        "long after the network healed, a watcher of the keyspace bank has still not received all acknowledged writes");
   }
   for (const auto& watcher : watching) watcher->stop();
   if (bank) judge_watchers(watching, *bank, store.answers(), result.failures);

@@ -105,8 +105,9 @@ std::string sampled_staleness(const Advice& advice) {
   const std::string unchecked =
       staleness.unchecked > 0 ? fmt::format("{} more could not be checked", staleness.unchecked) : "";
   if (staleness.sampled == 0) {
-    return staleness.unchecked > 0 ? "may be stale without bound (no sampled read could be checked)"
-                                   : "may be stale without bound (no reads were sampled yet)";
+    return staleness.unchecked > 0
+               ? "may be arbitrarily stale (no sampled read could be compared with the other replicas)"
+               : "may be arbitrarily stale (no reads were sampled yet)";
   }
   const auto [least, most] = staleness.staler_than(advice.within);
   const std::string count = least == most ? std::to_string(most) : fmt::format("{} to {}", least, most);
@@ -126,7 +127,8 @@ std::string proved_staleness(const Advice& advice) {
 std::string majority_staleness(const topology::Keyspace& keyspace) {
   if (keyspace.mode == Mode::cp || keyspace.atomic) return "is never stale";
   if (keyspace.sloppy) return "may miss any write during a network partition (sloppy quorum)";
-  if (keyspace.write == Level::one) return "may miss writes at ONE (the keyspace's default)";
+  if (keyspace.write == Level::one)
+    return "may return stale data (by default, this keyspace acknowledges a write once a single replica has it)";
   return "sees every write acknowledged at MAJORITY";
 }
 

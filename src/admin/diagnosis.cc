@@ -112,7 +112,7 @@ void examine_limits(Examination it) {
                   remedy);
     }
   }
-  it.otherwise("no limit was reached");
+  it.otherwise("no node has reached a connection or request limit");
 }
 
 void examine_versions(Examination it) {
@@ -150,8 +150,9 @@ void examine_certificates(Examination it) {
                     ? access::change_authority_hint
                     : fmt::format("rift certs node {}, and copy the files into its node.tls directory", name));
   }
-  it.otherwise(is_closed ? fmt::format("all are valid for more than {} days", access::expiry_notice.count())
-                         : "none are needed: the nodes listen on loopback only");
+  it.otherwise(is_closed
+                   ? fmt::format("all certificates are valid for more than {} days", access::expiry_notice.count())
+                   : "no certificates are needed: the nodes listen on loopback only");
 }
 
 void find_lagging_nodes(Examination& it) {

@@ -147,8 +147,8 @@ void note_fallback_writes(const Survey& survey, const Group& group, LossPlan& pl
   const auto keyspace = survey.catalog.keyspaces.find(group.keyspace);
   if (keyspace == survey.catalog.keyspaces.end() || keyspace->second.atomic) return;
   std::string line = fmt::format(
-      "{}: in partitions that keep all their replicas, writes at ANY or ONE are lost if only fallback replicas on {} "
-      "had them",
+      "{}: even in partitions that lost no replica, a write at level ANY or ONE is lost if it was stored only as a "
+      "hint on {}",
       group.keyspace, names_of(plan.loss.lost));
   if (std::find(plan.consequences.begin(), plan.consequences.end(), line) == plan.consequences.end())
     plan.consequences.push_back(std::move(line));

@@ -284,8 +284,9 @@ Result<void> Members::wait_until_free(NodeId node, const topology::Catalog& chan
     const auto seen = survey_since(changed);
     if (seen) {
       if (topology::is_active(seen->catalog, node))
-        return rift::fail(Code::timeout,
-                          to_string(node) + " stays a member: its moves were aborted by another command");
+        return rift::fail(
+            Code::timeout,
+            to_string(node) + " stays a member: another command aborted the moves of its replicas to other nodes");
       last = departure_of(*seen, node);
       if (last->groups.empty()) return {};
       patience.observe(*seen, last->groups, steady_now());
@@ -316,7 +317,7 @@ Result<topology::Catalog> Members::await_moves(const topology::Catalog& changed,
     }
     if (patience.is_over(steady_now())) {
       if (!seen)
-        return half_done("the new replicas are assigned", seen.error(), "the moves continue in the background");
+        return half_done("the new replicas are assigned", seen.error(), "the replicas keep moving in the background");
       return rift::fail(Code::timeout, fmt::format("no progress for {:g} s: {}; the moves continue in the background",
                                                    to_seconds(limit_), describe(moves)));
     }

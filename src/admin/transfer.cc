@@ -88,7 +88,7 @@ Result<std::vector<Group>> groups_to_transfer(const Survey& survey, const std::s
     if (!holds(group.owners, to) || !holds(group.voters, to)) without_vote.push_back(group.name);
     named.push_back(group);
   }
-  if (named.empty()) return rift::fail(Code::unknown_keyspace, "unknown keyspace or partition: " + which);
+  if (named.empty()) return rift::fail(Code::unknown_keyspace, "there is no keyspace or partition '" + which + "'");
   if (!without_vote.empty()) {
     return rift::fail(Code::invalid,
                       fmt::format("{} is not a voter in {}, so no transfer was started; specify a partition where it "

@@ -58,7 +58,7 @@ std::optional<Response> refuse_token(const Request& request, const causal::Stamp
   const causal::Stamp seen = stamp_of(request.seen);
   if (plausible(seen) && !stamper.never_issued(seen.dot)) return std::nullopt;
   return refuse(request.id, Code::invalid,
-                fmt::format("the session token {} refers to a version that {} never wrote", token_text(request.seen),
+                fmt::format("the read token {} refers to a version that {} never wrote", token_text(request.seen),
                             to_string(seen.dot.node)),
                 "pass the token of an earlier response unchanged, or omit it");
 }

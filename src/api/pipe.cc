@@ -170,7 +170,8 @@ void PipeCall::take(v1::PipeRequest& batch) {
   if (owner_.is_draining()) return refuse_all(batch, Code::not_ready, why_stopping);
   if (batch.ids_size() != batch.operations_size()) {
     return refuse_all(batch, Code::invalid,
-                      fmt::format("the batch has {} ids for {} operations", batch.ids_size(), batch.operations_size()));
+                      fmt::format("the batch has {} ids for {} operations; each operation needs exactly one id",
+                                  batch.ids_size(), batch.operations_size()));
   }
   // Counts only keys and the values of puts, and programs may rely on that. take_one() bounds the
   // memory of all operations, whatever their kind.

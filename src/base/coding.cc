@@ -6,7 +6,7 @@
 namespace rift {
 namespace {
 
-static_assert(std::endian::native == std::endian::little, "the byte swaps below assume it");
+static_assert(std::endian::native == std::endian::little, "the key encoding requires a little-endian machine");
 
 template <class Integer>
 void put_memory_of(std::string& out, Integer value) {
@@ -28,7 +28,7 @@ void put_u32(std::string& out, std::uint32_t value) { put_memory_of(out, __built
 void put_u64(std::string& out, std::uint64_t value) { put_memory_of(out, __builtin_bswap64(value)); }
 
 Result<ByteView> KeyReader::take(std::size_t size) {
-  if (rest_.size() < size) return fail(Code::corruption, "stored key is too short");
+  if (rest_.size() < size) return fail(Code::corruption, "corrupt storage key: it is too short");
   const ByteView taken = rest_.substr(0, size);
   rest_.remove_prefix(size);
   return taken;

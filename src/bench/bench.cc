@@ -71,7 +71,7 @@ Result<void> check(const BenchOptions& options) {
     return fail(Code::too_large, fmt::format("values are limited to {} bytes", limits::value_bytes_max));
   if (options.keys == 0) return fail(Code::invalid, "--keys must be at least 1");
   if (options.duration <= Duration::zero() || options.warmup < Duration::zero())
-    return fail(Code::invalid, "--duration must be greater than zero");
+    return fail(Code::invalid, "--duration must be greater than zero, and --warmup must not be negative");
   if (options.target != BenchTarget::rift && options.shape == BenchShape::pipe) {
     return fail(Code::unsupported,
                 fmt::format("{} does not support --shape pipe; use --shape unary", to_string(options.target)));

@@ -62,7 +62,7 @@ Result<ClusterState> read_rift_state(const BenchOptions& options) {
   ClusterState state;
   const auto catalog = TRY(AdminClient(options.endpoints.front()).catalog());
   const topology::Keyspace* keyspace = catalog.find(options.keyspace);
-  if (keyspace == nullptr) return fail(Code::unknown_keyspace, "there is no keyspace named " + options.keyspace);
+  if (keyspace == nullptr) return fail(Code::unknown_keyspace, "there is no keyspace '" + options.keyspace + "'");
   const topology::Partition& first = keyspace->partitions.front();
   std::map<PartitionId, std::uint64_t> terms;
   for (const auto& [node, member] : catalog.members) {

@@ -76,8 +76,9 @@ Result<void> judge_load(TrialLoad& load, TrialVerdict& verdict) {
 
 void tell_progress(TrialRun& run, std::string_view what, NodeId node, Duration value) {
   if (!run.options.tell) return;
-  run.options.tell(fmt::format("{} {}: {:.1f} ms; slowest disk sync in this round: {:.1f} ms", what, to_string(node),
-                               to_milliseconds(value), to_milliseconds(percentile(run.disk->take(), 1))));
+  run.options.tell(fmt::format("{} {}: {:.1f} ms; slowest disk sync during this measurement: {:.1f} ms", what,
+                               to_string(node), to_milliseconds(value),
+                               to_milliseconds(percentile(run.disk->take(), 1))));
 }
 
 void rest(Duration time) { std::this_thread::sleep_for(time); }

@@ -329,9 +329,9 @@ void Caller::restart(Open& open, Time now) {
     return dispatch(open, now);
   }
   if (open.attempts.empty()) {
-    Response response =
-        refuse(open.id, Code::dedup_expired,
-               "this client's deduplication window has expired, and an earlier attempt may have taken effect");
+    Response response = refuse(open.id, Code::dedup_expired,
+                               "the write is too old to retry without the risk of applying it twice; an earlier "
+                               "attempt may have taken effect");
     response.outcome = Outcome::unknown;
     return finish(open, std::move(response), now);
   }

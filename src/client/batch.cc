@@ -27,7 +27,7 @@ Answer& worst_of(std::vector<Answer>& answers) {
 Response refuse_token(std::size_t partitions) {
   return refuse(
       {}, Code::invalid,
-      fmt::format("a session token is valid for one partition, but this request reads {} partitions", partitions),
+      fmt::format("a read token is valid for one partition, but this request reads {} partitions", partitions),
       "set ClientOptions::read_own, which keeps a token for each partition");
 }
 

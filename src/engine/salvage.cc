@@ -75,14 +75,15 @@ class Copy {
   Result<void> add(const rocksdb::Slice& key, const rocksdb::Slice& value) {
     if (!file_) {
       file_.emplace(rocksdb::EnvOptions(), options_);
-      TRY(check(file_->Open(folder_ + "/" + std::to_string(++files_)), "cannot create the salvage file"));
+      TRY(check(file_->Open(folder_ + "/" + std::to_string(++files_)),
+                "cannot create the file for the data salvaged from a corrupt table"));
     }
-    TRY(check(file_->Put(key, value), "cannot write the salvage file"));
+    TRY(check(file_->Put(key, value), "cannot write the data salvaged from a corrupt table"));
     return file_->FileSize() < options_.target_file_size_base ? Result<void>() : end_file();
   }
   // Syncs the file.
   Result<void> end_file() {
-    if (file_) TRY(check(file_->Finish(), "cannot write the salvage file"));
+    if (file_) TRY(check(file_->Finish(), "cannot write the data salvaged from a corrupt table"));
     file_.reset();
     return {};
   }

@@ -10,7 +10,7 @@ std::string describe_map_age(Duration age) {
 }
 
 Response refuse_unknown_keyspace(RequestId id, std::string_view name, Duration map_age) {
-  const std::string why = fmt::format("there is no keyspace named {}", name);
+  const std::string why = fmt::format("there is no keyspace '{}'", name);
   // The text output of `rift` prints "try" before a hint.
   Response refusal =
       map_age < map_age_fresh

@@ -170,7 +170,7 @@ Result<void> validate_enums(const Request& request) {
 
 Result<void> validate_op(const Request& request) {
   if (request.verb == Verb::resolve && !request.op)
-    return fail(Code::invalid, "resolve needs the op id of the write to look up");
+    return fail(Code::invalid, "resolve needs the operation id of the write to look up");
   if (!request.op) return {};
   if (request.op->client.is_zero() || request.op->sequence == 0)
     return fail(Code::invalid, "an op id needs a non-zero client id and a sequence number of at least 1");

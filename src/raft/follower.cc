@@ -10,7 +10,7 @@ namespace {
 // message's term can have.
 Result<void> validate(const Append& message) {
   if (message.prev_term > message.term)
-    return fail(Code::invalid, "AppendEntries has a previous entry from a later term");
+    return fail(Code::invalid, "invalid AppendEntries: prevLogTerm is higher than the leader's term");
   Term term = message.prev_term;
   LogIndex index = message.prev_index;
   for (const Entry& entry : message.entries) {

@@ -19,7 +19,7 @@ Result<void> validate(const Options& options) {
   }
   if (options.append_bytes_max == 0 || options.peer_in_flight_messages_max == 0 ||
       options.peer_in_flight_bytes_max == 0) {
-    return fail(Code::invalid, "the in-flight bounds must be above zero");
+    return fail(Code::invalid, "the limits on in-flight Raft messages must be above zero");
   }
   return {};
 }
@@ -58,7 +58,7 @@ Result<void> validate_start(const Restored& restored) {
 // The store's answers are input: a contradiction is corruption, not a failed assertion.
 Result<void> validate(const Restored& restored) {
   if (restored.last_term > restored.hard_state.term)
-    return fail(Code::corruption, "the Raft log is ahead of the stored term");
+    return fail(Code::corruption, "the last Raft log entry has a higher term than the stored current term");
   if (restored.applied > restored.last_index)
     return fail(Code::corruption, "the applied index is past the end of the Raft log");
   if (restored.first_index == LogIndex(0) || restored.first_index > next(restored.last_index)) {

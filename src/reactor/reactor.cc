@@ -42,7 +42,7 @@ class Reactor::Impl final : public env::Executor {
     try {
       thread_ = std::thread([this] { run(); });
     } catch (const std::system_error& e) {
-      return fail(Code::io, "cannot start the thread of shard " + name_ + ": " + e.what());
+      return fail(Code::io, "cannot start worker thread " + name_ + ": " + e.what());
     }
     return {};
   }
@@ -153,7 +153,7 @@ Result<std::unique_ptr<Reactor>> Reactor::create(const std::string& name) {
   try {
     return std::unique_ptr<Reactor>(new Reactor(std::make_unique<Impl>(name)));
   } catch (const std::system_error& e) {  // asio throws when file descriptors run out
-    return fail(Code::io, "cannot create the event loop of shard " + name + ": " + e.what());
+    return fail(Code::io, "cannot create the event loop of worker thread " + name + ": " + e.what());
   }
 }
 

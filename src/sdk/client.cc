@@ -35,7 +35,7 @@ rift::Result<rift::ClientOptions> complete_options(const ClientOptions& options)
   if (is_local) endpoints = TRY(rift::client::local_endpoints());
   for (const std::string& endpoint : endpoints) TRY(rift::check_endpoint(endpoint));
   if (options.pinned && endpoints.size() != 1)
-    return rift::fail(rift::Code::invalid, "a pinned client needs exactly one endpoint");
+    return rift::fail(rift::Code::invalid, "a client that is pinned to one node needs exactly one endpoint");
   // A local cluster has no TLS, so with RIFT_TLS the variables are meant for another cluster.
   const bool uses_environment = !is_local || std::getenv("RIFT_TLS") == nullptr;
   return rift::ClientOptions{

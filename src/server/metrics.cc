@@ -72,7 +72,7 @@ constexpr ApMetric ap_metrics[] = {
     {"comparisons", "rift_ap_comparisons_total", "Anti-entropy rounds completed with other replicas."},
     {"compare_bytes", "rift_ap_compare_bytes_total", "Bytes sent and received for anti-entropy."},
     {"keys_fetched", "rift_ap_keys_fetched_total", "Keys fetched by anti-entropy and partition moves."},
-    {"scrubs", "rift_ap_scrubs_total", "Completed scrubs of this replica."},
+    {"scrubs", "rift_ap_scrubs_total", "Completed scrubs (full scans for corrupt records) of this replica."},
     {"damaged_records", "rift_ap_damaged_records_total", "Corrupt records detected in this replica."},
     {"reads_sampled", "rift_ap_reads_sampled_total",
      "Reads at consistency level ONE that were sampled and checked against the other replicas."},

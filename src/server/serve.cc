@@ -292,7 +292,7 @@ bool follow_address(Advertised& port, const std::vector<HostAddress>& hosts, Log
   const std::string known_trouble = port.trouble();
   const bool is_other = port.follow(hosts);
   if (!port.trouble().empty() && port.trouble() != known_trouble)
-    LOG_WARN(log, "server.advertise", "{}; until then the node advertises {}", port.trouble(), port.address());
+    LOG_WARN(log, "server.advertise", "{}; meanwhile the node keeps advertising {}", port.trouble(), port.address());
   return is_other;
 }
 
@@ -382,9 +382,10 @@ Result<void> decide_access(const Config& config, Process& process) {
   LOG_WARN(*process.log, "server.insecure",
            "TLS and authentication are off: anyone who can reach {} can read and delete all data{}",
            fmt::join(exposed_listeners(config), " or "),
-           process.preflight.is_inherited ? "; set node.tls or node.insecure = true: with a new data directory, the "
-                                            "node will not start without one of them"
-                                          : "");
+           process.preflight.is_inherited
+               ? ". The node started only because its data directory comes from a release without TLS. Set node.tls to "
+                 "secure it, or node.insecure = true to accept the risk"
+               : "");
   return {};
 }
 

@@ -260,7 +260,7 @@ Result<void> check_promises(const Catalog& catalog, const Keyspace& keyspace) {
 Result<Catalog> drop_keyspace(const Catalog& catalog, std::string_view name) {
   if (name == system_keyspace_name) return fail(Code::invalid, "_system holds the cluster map and cannot be dropped");
   if (catalog.find(name) == nullptr)
-    return fail(Code::unknown_keyspace, "there is no keyspace named " + std::string(name));
+    return fail(Code::unknown_keyspace, "there is no keyspace '" + std::string(name) + "'");
   Catalog result = catalog;
   result.epoch = MapEpoch(catalog.epoch.value() + 1);
   const auto dropped = result.keyspaces.find(std::string(name));

@@ -195,7 +195,7 @@ Result<void> alter_owners(Catalog& catalog, Keyspace& keyspace, const KeyspaceAl
 
 Result<Catalog> alter_keyspace(const Catalog& catalog, const KeyspaceAlteration& change) {
   if (catalog.find(change.name) == nullptr)
-    return fail(Code::unknown_keyspace, "there is no keyspace named " + change.name);
+    return fail(Code::unknown_keyspace, "there is no keyspace '" + change.name + "'");
   if (change.name == system_keyspace_name)
     return fail(Code::invalid,
                 "_system cannot be altered: it has a replica on every node and always uses MAJORITY; choose its voters "

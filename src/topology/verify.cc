@@ -26,7 +26,7 @@ Result<void> verify_members(const Catalog& catalog) {
 
 Result<void> verify_partition(const Partition& partition, const Catalog& catalog) {
   if (partition.id == PartitionId() || partition.id >= catalog.next_partition)
-    return fail(Code::invalid, "a partition id was never allocated");
+    return fail(Code::invalid, "the cluster map uses a partition id that was never allocated");
   if (partition.era > era_max) return fail(Code::invalid, "a partition's recovery generation (era) is out of range");
   if (partition.owners.empty()) return fail(Code::invalid, "a partition has no replicas");
   if (!is_set(partition.owners)) return fail(Code::invalid, "a partition lists a replica twice");
@@ -64,7 +64,8 @@ Result<void> verify(const Catalog& catalog) {
   for (const auto& [name, keyspace] : catalog.keyspaces) {
     if (keyspace.name != name || name.empty())
       return fail(Code::invalid, "a keyspace has an empty or inconsistent name");
-    if (keyspace.id >= catalog.next_keyspace) return fail(Code::invalid, "a keyspace id was never allocated");
+    if (keyspace.id >= catalog.next_keyspace)
+      return fail(Code::invalid, "the cluster map uses a keyspace id that was never allocated");
     if (keyspace.copies == 0) return fail(Code::invalid, "a keyspace has replication factor 0");
     if (keyspace.partitions.empty()) return fail(Code::invalid, "a keyspace has no partitions");
     TRY(check_promises(catalog, keyspace));

@@ -125,11 +125,11 @@ Result<std::vector<Bytes>> FrameReader::read(const grpc::ByteBuffer& message) {
     if (tag != std::uint64_t{frame_tag} && tag != std::uint64_t{part_tag})
       return fail(Code::invalid, "the peer message has a field that is not a frame");
     const auto size = cursor.varint();
-    if (!size) return fail(Code::invalid, "a frame has no length");
-    if (*size == 0) return fail(Code::invalid, "a frame is empty");
+    if (!size) return fail(Code::invalid, "a frame in the peer message has no length");
+    if (*size == 0) return fail(Code::invalid, "a frame in the peer message is empty");
     if (begun_.size() + *size > limits::frame_bytes_max)
       return fail(Code::invalid, "a frame is too large: " + std::to_string(begun_.size() + *size) + " bytes");
-    if (!cursor.read(*size, begun_)) return fail(Code::invalid, "a frame is truncated");
+    if (!cursor.read(*size, begun_)) return fail(Code::invalid, "a frame in the peer message is truncated");
     if (tag == std::uint64_t{frame_tag}) frames.emplace_back(std::exchange(begun_, {}));
   }
   return frames;

@@ -85,7 +85,7 @@ class StreamConnection final : public Connection {
     } else if (options_.sender_of && !is_certified(any_node_name)) {
       finish({grpc::StatusCode::PERMISSION_DENIED, "the peer's certificate is not a node certificate"});
     } else if (!lane) {
-      finish({grpc::StatusCode::INVALID_ARGUMENT, "unknown peer connection type (lane)"});
+      finish({grpc::StatusCode::INVALID_ARGUMENT, "the peer requested an unknown connection type"});
     } else if (options_.self != NodeId() && !expected_node.empty() && expected_node != to_string(options_.self)) {
       ++options_.counters[static_cast<std::size_t>(*lane)].turned_away;
       finish({grpc::StatusCode::PERMISSION_DENIED, "wrong node: this is the address of " + to_string(options_.self)});
@@ -123,7 +123,7 @@ class StreamConnection final : public Connection {
     } else if (frames->size() == 1) {
       ask_shard(frames->front());
     } else {
-      reject_message("the first message must contain exactly one frame");
+      reject_message("the first message of a peer connection must contain exactly one frame, the handshake");
     }
   }
 

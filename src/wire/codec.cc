@@ -117,8 +117,10 @@ Bytes encode_hello(const Hello& hello) { return Bytes(proto::serialize(hello)); 
 
 Result<Hello> decode_hello(ByteView bytes) {
   Hello hello = TRY(proto::parse<Hello>(bytes, nullptr, "hello"));
-  if (hello.protocol_min > hello.protocol_max) return fail(Code::corruption, "hello: protocol range is empty");
-  if (!is_list_of_starts(hello.starts)) return fail(Code::corruption, "hello: invalid restart history");
+  if (hello.protocol_min > hello.protocol_max)
+    return fail(Code::corruption, "peer handshake: the range of supported protocol versions is empty");
+  if (!is_list_of_starts(hello.starts))
+    return fail(Code::corruption, "peer handshake: the list of the peer's earlier starts is invalid");
   return hello;
 }
 

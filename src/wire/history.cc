@@ -44,10 +44,10 @@ Bytes encode_history(std::span<const HistoryEvent> events) {
 
 Result<HistoryRecord> decode_history(const Bytes& bytes) {
   HistoryRecord record = TRY(proto::load<HistoryRecord>(bytes, &bytes, "history record"));
-  if (record.events.empty()) return fail(Code::corruption, "history record: no events");
+  if (record.events.empty()) return fail(Code::corruption, "corrupt change history: a record has no events");
   for (std::size_t i = 1; i < record.events.size(); ++i) {
     if (record.events[i - 1].revision > record.events[i].revision)
-      return fail(Code::corruption, "history record: revisions are out of order");
+      return fail(Code::corruption, "corrupt change history: revisions are out of order");
   }
   return record;
 }

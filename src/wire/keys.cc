@@ -39,7 +39,7 @@ env::Range range_of(std::string prefix) {
 
 Result<ByteView> after_state_prefix(ByteView key, char tag) {
   if (key.size() < state_prefix_bytes || key[state_prefix_bytes - 1] != tag)
-    return fail(Code::corruption, "stored key has an unexpected type");
+    return fail(Code::corruption, "corrupt storage key: unexpected record type");
   return key.substr(state_prefix_bytes);
 }
 
@@ -101,7 +101,8 @@ Result<LogIndex> parse_log_key(ByteView key) {
   TRY(reader.u32());
   TRY(reader.u32());
   const LogIndex index(TRY(reader.u64()));
-  if (!reader.rest().empty()) return fail(Code::corruption, "Raft log key is too long");
+  if (!reader.rest().empty())
+    return fail(Code::corruption, "corrupt storage key: trailing bytes in the key of a Raft log entry");
   return index;
 }
 
@@ -124,7 +125,8 @@ env::Range cp_data_range(PartitionId partition, Generation generation) {
 
 Result<ByteView> parse_cp_data_key(ByteView key) {
   const ByteView user_key = TRY(after_state_prefix(key, data_tag));
-  if (user_key.empty()) return fail(Code::corruption, "data key without a user key");
+  if (user_key.empty())
+    return fail(Code::corruption, "corrupt storage key: the user's key is missing after the prefix");
   return user_key;
 }
 
@@ -145,7 +147,8 @@ env::Range cp_history_range(PartitionId partition, Generation generation) {
 Result<Revision> parse_cp_history_key(ByteView key) {
   KeyReader reader(TRY(after_state_prefix(key, history_tag)));
   const Revision first(TRY(reader.u64()));
-  if (!reader.rest().empty()) return fail(Code::corruption, "history key is too long");
+  if (!reader.rest().empty())
+    return fail(Code::corruption, "corrupt storage key: trailing bytes in the key of a change history record");
   return first;
 }
 
@@ -179,7 +182,7 @@ Result<ExpiryKey> parse_cp_expiry_key(ByteView key) {
   KeyReader reader(TRY(after_state_prefix(key, expiry_tag)));
   const std::uint64_t at = TRY(reader.u64());
   if (at > static_cast<std::uint64_t>(Duration::max().count()) || reader.rest().empty())
-    return fail(Code::corruption, "malformed TTL index key");
+    return fail(Code::corruption, "corrupt storage key in the TTL index");
   return ExpiryKey{.at = Duration(static_cast<std::int64_t>(at)), .user_key = reader.rest()};
 }
 
@@ -199,7 +202,8 @@ Result<ClientId> parse_cp_dedup_key(ByteView key) {
   ClientId client;
   client.high = TRY(reader.u64());
   client.low = TRY(reader.u64());
-  if (!reader.rest().empty()) return fail(Code::corruption, "dedup key is too long");
+  if (!reader.rest().empty())
+    return fail(Code::corruption, "corrupt storage key: trailing bytes in the key of a request deduplication record");
   return client;
 }
 
@@ -221,8 +225,10 @@ env::Range ap_data_range(PartitionId partition, Generation generation) {
 Result<ByteView> parse_ap_data_key(ByteView key) {
   KeyReader reader(TRY(after_state_prefix(key, data_tag)));
   const std::uint32_t hash = TRY(reader.u32());
-  if (reader.rest().empty()) return fail(Code::corruption, "data key without a user key");
-  if (hash != order_hash(reader.rest())) return fail(Code::corruption, "hash mismatch in a data key");
+  if (reader.rest().empty())
+    return fail(Code::corruption, "corrupt storage key: the user's key is missing after the prefix");
+  if (hash != order_hash(reader.rest()))
+    return fail(Code::corruption, "corrupt storage key: its hash prefix does not match the user's key");
   return reader.rest();
 }
 
@@ -249,7 +255,8 @@ env::Range ap_merkle_range(PartitionId partition, Generation generation) {
 Result<std::uint32_t> parse_ap_merkle_key(ByteView key) {
   KeyReader reader(TRY(after_state_prefix(key, merkle_tag)));
   const std::uint32_t leaf = TRY(reader.u32());
-  if (!reader.rest().empty()) return fail(Code::corruption, "anti-entropy hash key is too long");
+  if (!reader.rest().empty())
+    return fail(Code::corruption, "corrupt storage key: trailing bytes in the key of a Merkle tree hash");
   return leaf;
 }
 
@@ -275,8 +282,11 @@ Result<HintKey> parse_hint_key(ByteView key) {
   parsed.target = NodeId(TRY(reader.u32()));
   parsed.partition = PartitionId(TRY(reader.u32()));
   const std::uint32_t hash = TRY(reader.u32());
-  if (parsed.target == NodeId() || reader.rest().empty()) return fail(Code::corruption, "malformed hint key");
-  if (hash != order_hash(reader.rest())) return fail(Code::corruption, "hash mismatch in a hint key");
+  if (parsed.target == NodeId() || reader.rest().empty())
+    return fail(Code::corruption, "corrupt storage key in a hinted handoff record");
+  if (hash != order_hash(reader.rest()))
+    return fail(Code::corruption,
+                "corrupt storage key in a hinted handoff record: its hash prefix does not match the user's key");
   parsed.user_key = std::string(reader.rest());
   return parsed;
 }
@@ -288,12 +298,14 @@ std::string bulk_hint_key(NodeId target, PartitionId partition) {
 env::Range bulk_hint_range() { return range_of(dirty_prefix()); }
 
 Result<BulkHintKey> parse_bulk_hint_key(ByteView key) {
-  if (!key.starts_with(dirty_prefix())) return fail(Code::corruption, "malformed bulk hint key");
+  if (!key.starts_with(dirty_prefix()))
+    return fail(Code::corruption, "corrupt storage key: wrong prefix for a hinted handoff record");
   KeyReader reader(key.substr(dirty_prefix().size()));
   BulkHintKey parsed;
   parsed.target = NodeId(TRY(reader.u32()));
   parsed.partition = PartitionId(TRY(reader.u32()));
-  if (!reader.rest().empty()) return fail(Code::corruption, "bulk hint key is too long");
+  if (!reader.rest().empty())
+    return fail(Code::corruption, "corrupt storage key: trailing bytes in the key of a hinted handoff record");
   return parsed;
 }
 
@@ -322,7 +334,7 @@ Result<LedgerKey> parse_ledger_key(ByteView key) {
   parsed.loser.incarnation = TRY(reader.u64());
   parsed.loser.sequence = TRY(reader.u64());
   if (seen_at > static_cast<std::uint64_t>(WallTime::max().time_since_epoch().count()) || !reader.rest().empty())
-    return fail(Code::corruption, "malformed key in the lost-write log");
+    return fail(Code::corruption, "corrupt storage key in the lost-write log");
   parsed.seen_at = WallTime(WallTime::duration(static_cast<std::int64_t>(seen_at)));
   return parsed;
 }

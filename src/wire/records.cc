@@ -143,7 +143,8 @@ Bytes encode_starts(const std::vector<std::uint64_t>& starts) { return proto::st
 
 Result<std::vector<std::uint64_t>> decode_starts(ByteView bytes) {
   auto starts = TRY(proto::load<proto::Starts>(bytes, nullptr, "starts")).starts;
-  if (!is_list_of_starts(starts)) return fail(Code::corruption, "restart history: invalid or out of order");
+  if (!is_list_of_starts(starts))
+    return fail(Code::corruption, "the stored list of node starts is invalid or out of order");
   return starts;
 }
 
@@ -153,7 +154,7 @@ Result<std::vector<LogIndex>> decode_config_indexes(ByteView bytes) {
   auto indexes = TRY(proto::load<proto::ConfigIndexes>(bytes, nullptr, "Raft configuration indexes")).indexes;
   if (std::adjacent_find(indexes.begin(), indexes.end(), std::greater_equal<>()) != indexes.end() ||
       (!indexes.empty() && indexes.front() == LogIndex(0)))
-    return fail(Code::corruption, "Raft configuration indexes: out of order");
+    return fail(Code::corruption, "the stored log indexes of the Raft configurations are out of order");
   return indexes;
 }
 
@@ -187,7 +188,7 @@ Result<raft::SnapshotMeta> decode_snapshot_meta(ByteView bytes) {
   if (const auto valid = raft::validate(meta.config.config); !valid)
     return fail(Code::corruption, "snapshot meta: " + valid.error().detail);
   if (meta.config.index > meta.index)
-    return fail(Code::corruption, "snapshot meta: the configuration is newer than the snapshot");
+    return fail(Code::corruption, "corrupt snapshot metadata: the Raft configuration is newer than the snapshot");
   return meta;
 }
 
@@ -197,10 +198,10 @@ Result<CpValue> decode_cp_value(const Bytes& bytes) { return proto::load<CpValue
 Bytes encode(const DedupRow& row) { return proto::store(row); }
 
 Result<DedupRow> decode_dedup_row(ByteView bytes) {
-  DedupRow row = TRY(proto::load<DedupRow>(bytes, nullptr, "dedup row"));
+  DedupRow row = TRY(proto::load<DedupRow>(bytes, nullptr, "request deduplication record"));
   for (std::size_t i = 1; i < row.outcomes.size(); ++i) {
     if (row.outcomes[i - 1].sequence >= row.outcomes[i].sequence)
-      return fail(Code::corruption, "dedup row: sequence numbers are out of order");
+      return fail(Code::corruption, "corrupt request deduplication record: sequence numbers are out of order");
   }
   return row;
 }

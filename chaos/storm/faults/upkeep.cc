@@ -90,10 +90,13 @@ void Storm::remove_guest(NodeId id) {
     if (!bank || bank->copies <= initial_nodes_)
       return admin.change_members({.kind = topology::MemberChange::Kind::remove, .node = id}, std::move(done));
     MARK(&cluster_.world().recorder(), "sim.late_wish_carried_out");
-    admin.alter_keyspace({.name = bank->name, .read = {}, .write = {}, .copies = initial_nodes_},
-                         [done = std::move(done)](const Result<topology::Catalog>&) {
-                           done(fail(Code::not_ready, "the replication factor had to be lowered again"));
-                         });
+    admin.alter_keyspace(
+        {.name = bank->name, .read = {}, .write = {}, .copies = initial_nodes_},
+        [done = std::move(done)](const Result<topology::Catalog>&) {
+          done(fail(
+              Code::not_ready,
+              "a delayed request raised the replication factor, which must be lowered before the node is removed"));
+        });
   };
   administrator_.change(verb, [this, id] { forget_when_removed(id); });
 }

@@ -68,7 +68,9 @@ std::size_t LeaseLoad::count_left() {
 
 void LeaseLoad::judge(std::vector<std::string>& failures) {
   if (!cluster_.wait([this] { return count_left() == 0; }, gone_within))
-    failures.push_back(fmt::format("{}: {} of {} expired records were not deleted", keyspace_, count_left(), keys_));
+    failures.push_back(fmt::format(
+        "{}: {} records, counted over all replicas, still exist long after their TTL ({} keys were written)", keyspace_,
+        count_left(), keys_));
 }
 
 }  // namespace rift::chaos::storm

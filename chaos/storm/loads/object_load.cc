@@ -264,7 +264,7 @@ void ObjectLoad::read_own(Actor& actor) {
     read.level = Level::one;
     ask(actor, std::move(read), [this, key, number, version](const Response& seen, const Attempted&) {
       if (seen.outcome != Outcome::done || (seen.found && seen.version.version >= version)) return;
-      stale_reads_.push_back(fmt::format("{} was written as {} by a client that then read {}", key, number,
+      stale_reads_.push_back(fmt::format("key {} was set to {}, but the same client then read {}", key, number,
                                          seen.found ? seen.value.to_string() : "nothing"));
     });
   });

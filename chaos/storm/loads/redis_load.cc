@@ -140,7 +140,8 @@ void RedisLoad::race_with_watch() {
     return [=, this](const Lines& reply) {
       if (reply != expected) return;
       MARK(&cluster_.world().recorder(), mark);
-      if (++*winners == 2) failures_.push_back(fmt::format("EXEC has missed a write to the watched key {}lock", tag));
+      if (++*winners == 2)
+        failures_.push_back(fmt::format("EXEC succeeded although the key {}lock was modified after WATCH", tag));
     };
   };
   const redis::SessionId session = port->open();

@@ -62,16 +62,17 @@ void SimWatcher::take(caller::WatchBatch batch) {
     // missing.
     const Revision last = events.empty() ? Revision() : events.back().revision;
     if (event.revision != last && event.revision != next(last)) {
-      failures_.push_back(fmt::format("partition {}: a watcher received revision {} after {}", batch.partition.value(),
-                                      event.revision.value(), last.value()));
+      failures_.push_back(fmt::format(
+          "partition {}: a watcher received revision {} directly after {}, but revisions must be consecutive",
+          batch.partition.value(), event.revision.value(), last.value()));
     }
     events.push_back(std::move(event));
   }
   const Revision last = events.empty() ? Revision() : events.back().revision;
   if (last != batch.revision) {
-    failures_.push_back(
-        fmt::format("partition {}: a watcher received a progress notice for revision {}, but its last event was {}",
-                    batch.partition.value(), batch.revision.value(), last.value()));
+    failures_.push_back(fmt::format(
+        "partition {}: a watcher was told that it had all events up to revision {}, but its last event has revision {}",
+        batch.partition.value(), batch.revision.value(), last.value()));
   }
 }
 
@@ -160,8 +161,10 @@ void judge_compacted(const SimWatcher& watcher, std::vector<std::string>& failur
   const bool is_behind =
       std::any_of(position.begin(), position.end(), [&](const auto& at) { return at.second < compacted; });
   if (is_behind || (position.empty() && compacted > Revision())) return;
-  failures.push_back(fmt::format("a watch failed as compacted up to revision {}, although it had received later events",
-                                 compacted.value()));
+  failures.push_back(
+      fmt::format("a watch was wrongly canceled with the error 'compacted': history was compacted up to revision {}, "
+                  "and the watch needed only later revisions",
+                  compacted.value()));
 }
 
 // Whether the watch was told this write. The events of a partition ascend by revision.

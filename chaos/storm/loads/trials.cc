@@ -103,10 +103,11 @@ void Trials::slow_syncs(const std::string& keyspace, std::vector<std::string>& f
     if (cluster_.world().now() > until) break;
   }
   if (!stays) {
-    failures.push_back(fmt::format(
-        "{}: no leader stayed in office for {:.0f} s within {:.0f} s, with disk syncs of {:.0f} s; terms {} to {}",
-        keyspace, to_seconds(leader_stays), to_seconds(syncs_until_a_leader * sync), to_seconds(sync), before.value(),
-        term_of(keyspace).value()));
+    failures.push_back(
+        fmt::format("{}: no leader lasted {:.0f} s during a wait of {:.0f} s, while each disk sync took {:.0f} s (Raft "
+                    "terms {} to {})",
+                    keyspace, to_seconds(leader_stays), to_seconds(syncs_until_a_leader * sync), to_seconds(sync),
+                    before.value(), term_of(keyspace).value()));
   }
   for (const NodeId id : cluster_.ids()) cluster_.node(id).disk().stall(Duration(0));
 }

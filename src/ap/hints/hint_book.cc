@@ -37,7 +37,8 @@ Result<void> HintBook::open(Turn& turn) {
 
 void HintBook::forget(Turn& turn, NodeId target) {
   MARK(turn.recorder(), "ap.hints_to_no_owner");
-  LOG_INFO(turn.log(), "ap.hints_forgotten", "partition={} target={}: the target is no longer a replica",
+  LOG_INFO(turn.log(), "ap.hints_forgotten",
+           "partition={} target={}: hints discarded, because their target node is no longer a replica",
            core_.options.partition.value(), to_string(target));
   const auto range = wire::hint_range(target, core_.options.partition);
   turn.erase_range(env::Table::hint, range.first, range.last);

@@ -94,7 +94,7 @@ bool Reads::refuse_if_hopeless(const Pending& read, Turn& turn) {
   Response response = refuse(
       read.request, Code::level_unreachable,
       fmt::format(
-          "{} lost data of {} and must catch up first: {} of {} replicas can respond to {}, but level {} needs {}",
+          "{} lost data of {} and must catch up first: only {} of {} replicas can respond to {}, but level {} needs {}",
           names_of(behind), core_.options.name, left, read.answers.size(), to_string(core_.self()),
           to_string(read.level), read.needed),
       "retry, or use a lower consistency level; `rift status` shows when the replicas have caught up");
@@ -200,10 +200,11 @@ void Reads::refuse_token(const Pending& read, Turn& turn) {
   const Version found = version_of(newest_of(read));
   Response response = refuse(
       read.request, Code::token_not_met,
-      fmt::format("the session token requires version {}; of {} replicas, {} responded to {}, with {}",
+      fmt::format("the read token requires version {}, but the replicas that responded are behind: of {} replicas, {} "
+                  "responded to {}, with {}",
                   token_text(version_of(read.seen)), read.answers.size(), names_of(heard), to_string(core_.self()),
                   found == Version{} ? "no version of the key" : "nothing newer than " + token_text(found)),
-      "use another node, or read without the session token");
+      "use another node, or omit the read token");
   response.version = found;
   response.receipt = core_.receipt(read.asked);
   response.receipt.acknowledged_by = std::move(heard);

@@ -76,8 +76,8 @@ Result<void> Reads::submit_joint(const Request& request, Turn& turn) {
   if (pending_.size() + steps.size() > core_.options.bounds.pending_reads_max) {
     MARK(turn.recorder(), "ap.reads_overflow");
     turn.reply(refuse(request.id, Code::overloaded,
-                      fmt::format("too many pending reads: {} for {} on {}", pending_.size(), core_.options.name,
-                                  to_string(core_.self())),
+                      fmt::format("too many pending reads ({}) for partition {} on {}", pending_.size(),
+                                  core_.options.name, to_string(core_.self())),
                       "retry"));
     return {};
   }

@@ -30,8 +30,8 @@ Result<void> WriteQueries::submit(const Request& request, Turn& turn) {
   if (queries_.size() >= bounds.pending_writes_max || bytes_ + bytes_of(request) > bounds.pending_bytes_max) {
     MARK(turn.recorder(), "ap.queries_overflow");
     turn.reply(refuse(request.id, Code::overloaded,
-                      fmt::format("{} has too many pending atomic writes: {} for {}", to_string(core_.self()),
-                                  queries_.size(), core_.options.name),
+                      fmt::format("{} has too many pending atomic writes ({}) for partition {}",
+                                  to_string(core_.self()), queries_.size(), core_.options.name),
                       "retry"));
     return {};
   }

@@ -27,7 +27,7 @@ std::optional<Response> Writes::refusal(const Request& request, Turn& turn) cons
   }
   if (turn.pressure() == env::Pressure::stalled && takes_space) {
     return refuse(request.id, Code::overloaded,
-                  fmt::format("the store of {} is behind with compaction", to_string(core_.self())), "retry");
+                  fmt::format("the storage engine of {} cannot keep up with writes", to_string(core_.self())), "retry");
   }
   // With a clock that is ahead, this write would beat later ones of other nodes. With one that is
   // behind, it would lose to earlier ones.
@@ -53,8 +53,8 @@ std::optional<Response> Writes::refusal(const Request& request, Turn& turn) cons
   if (placement.copies() > 1 && ahead > ahead.zero() && !by_wall) {
     MARK(turn.recorder(), "ap.refused_stamps_are_ahead");
     return refuse(request.id, Code::clock_skewed,
-                  fmt::format("the clock of {} was set back behind its latest write; the node refuses ap writes for {} "
-                              "ms, but still serves reads",
+                  fmt::format("the clock of {} was set back, and is now earlier than the timestamp of its latest "
+                              "write; the node refuses ap writes for {} ms, but still serves reads",
                               to_string(core_.self()), ahead.count()),
                   "write through another node");
   }
@@ -66,8 +66,9 @@ std::optional<Response> Writes::refusal(const Request& request, Turn& turn) cons
 std::optional<Response> Writes::refuse_seen(const Request& request, const causal::Stamp& known, Turn& turn) const {
   if (request.seen != Version{} && core_.placement.keyspace().wall_clock) {
     return refuse(request.id, Code::unsupported,
-                  core_.options.name + " orders writes by wall clock only, so it cannot honor a session token",
-                  "write without a session token, or use a keyspace with hybrid logical clocks");
+                  core_.options.name +
+                      " orders writes by wall clock only, so it cannot order a write after the version in a read token",
+                  "omit the read token, or use a keyspace with hybrid logical clocks");
   }
   const causal::Hlc seen = stamp_of(request.seen).hlc;
   const causal::Hlc reached = std::max(known.hlc, core_.options.stamper->latest());
@@ -78,9 +79,9 @@ std::optional<Response> Writes::refuse_seen(const Request& request, const causal
   ++core_.counters.clock_skew_refused;
   return refuse(
       request.id, Code::clock_skewed,
-      fmt::format("the session token {} is {} ms ahead of the clock of {}; the limit is {} ms",
+      fmt::format("the timestamp in the read token {} is {} ms ahead of the clock of {}; the limit is {} ms",
                   token_text(request.seen), (seen.wall() - wall).count(), to_string(core_.self()), most.count()),
-      "write through a node that has that version, or without the session token");
+      "write through a node that has that version, or omit the read token");
 }
 
 // Like a token, a context must not drag this node's clock along.

@@ -80,7 +80,7 @@ CLI::App* add_trial(CLI::App& bench, Context& context, const char* name, const c
       ->check(CLI::Range(3, 9))
       ->capture_default_str();
   verb->add_option("--rounds", options->rounds)->check(CLI::Range(1, 1000))->capture_default_str();
-  verb->add_option("--rate", options->rate, "Puts per second; half as many gets")
+  verb->add_option("--rate", options->rate, "Puts per second; gets are sent at half this rate")
       ->check(CLI::Range(1, 100'000))
       ->capture_default_str();
   verb->add_option("--value-size", options->value_size, "Value size in bytes")
@@ -110,10 +110,12 @@ void add_split_trial(CLI::App& bench, Context& context) {
       ->check(CLI::Range(2, 9))
       ->capture_default_str();
   verb->add_option("--rounds", options->rounds)->check(CLI::Range(1, 1000))->capture_default_str();
-  verb->add_option("--rate", options->rate, "Puts per second at ONE, over all nodes; half as many gets")
+  verb->add_option("--rate", options->rate,
+                   "Total puts per second, at consistency level ONE; gets are sent at half this rate")
       ->check(CLI::Range(10, 100'000))
       ->capture_default_str();
-  verb->add_option("--phase", *phase, "Duration of each half of a round: connected, then isolated")
+  verb->add_option("--phase", *phase,
+                   "How long to measure in each phase: first with the nodes connected, then isolated")
       ->capture_default_str();
   verb->add_flag("--keep", options->keep, "Keep the directory with the node logs");
   verb->footer(
@@ -148,7 +150,7 @@ void add_heal_trial(CLI::App& bench, Context& context) {
   const auto limit = [options](const std::uint32_t& ms) { options->p95_max = std::chrono::milliseconds(ms); };
   verb->add_option_function<std::uint32_t>(
           "--p95-max", limit,
-          "Exit with code 1 if convergence takes longer than this many milliseconds (default: no limit)")
+          "Exit with code 1 if the p95 convergence time exceeds this many milliseconds (default: no limit)")
       ->check(CLI::Range(1, 600'000));
   add_format(*verb, context);
   verb->callback([&context, options, cut] {

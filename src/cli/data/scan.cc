@@ -132,7 +132,7 @@ void add_scan(CLI::App& app, Context& context) {
   add_level_option(command, options->level)
       ->description(
           "Consistency level: one, majority (or quorum) or all (default: the keyspace's). Scans of ap keyspaces "
-          "support only one");
+          "support only level one");
   add_target(command, options->target);
   add_format(command, context);
   command.callback([&context, options] { context.exit = scan(context, *options); });

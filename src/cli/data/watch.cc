@@ -76,7 +76,7 @@ void show_resume(const WatchPrinter::Resume& resume) {
   if (!resume.flags.empty()) tell("to continue, use{}\n", resume.flags);
   for (const PartitionId partition : resume.unknown) {
     tell("partition {} has not responded yet: {}\n", partition.value(),
-         resume.flags.empty() ? "changes made there before the next watch starts will be missed"
+         resume.flags.empty() ? "the next watch will miss changes made in that partition before it starts"
                               : "the resumed watch will replay that partition's entire history");
   }
 }

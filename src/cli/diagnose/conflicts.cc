@@ -95,7 +95,7 @@ Result<Losses> gather(const ConflictsOptions& options) {
   const auto catalog = TRY(admin::Members(endpoints).catalog());
   const topology::Keyspace* named = options.keyspace.empty() ? nullptr : catalog.find(options.keyspace);
   if (!options.keyspace.empty() && named == nullptr)
-    return rift::fail(Code::unknown_keyspace, "unknown keyspace '" + options.keyspace + "'");
+    return rift::fail(Code::unknown_keyspace, "there is no keyspace '" + options.keyspace + "'");
   if (named != nullptr && named->mode == Mode::cp)
     return rift::fail(Code::invalid,
                       "'" + named->name + "' is a cp keyspace: its writes are linearizable, so it has no conflicts");

@@ -42,7 +42,7 @@ std::string progress_of(const Compared& compared) {
 Result<Compared> compare(const ConvergeOptions& options, const std::vector<std::string>& endpoints) {
   const auto catalog = TRY(admin::Members(endpoints).catalog());
   const topology::Keyspace* keyspace = catalog.find(options.keyspace);
-  if (keyspace == nullptr) return rift::fail(Code::unknown_keyspace, "unknown keyspace '" + options.keyspace + "'");
+  if (keyspace == nullptr) return rift::fail(Code::unknown_keyspace, "there is no keyspace '" + options.keyspace + "'");
   return Compared{.keyspace = *keyspace, .copies = admin::read_copies(catalog, *keyspace)};
 }
 

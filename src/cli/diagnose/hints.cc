@@ -87,7 +87,7 @@ Result<HintReport> look(const HintsOptions& options, const std::vector<std::stri
   const auto survey = TRY(admin::Members(endpoints).survey());
   const topology::Keyspace* named = options.keyspace.empty() ? nullptr : survey.catalog.find(options.keyspace);
   if (!options.keyspace.empty() && named == nullptr)
-    return rift::fail(Code::unknown_keyspace, "unknown keyspace '" + options.keyspace + "'");
+    return rift::fail(Code::unknown_keyspace, "there is no keyspace '" + options.keyspace + "'");
   if (named != nullptr && named->mode == Mode::cp)
     return rift::fail(Code::invalid, "'" + named->name + "' is a cp keyspace: only ap keyspaces use hinted handoff");
   HintReport report;

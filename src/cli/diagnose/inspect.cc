@@ -45,7 +45,7 @@ Result<KeyCopies> gather_copies(const InspectOptions& options) {
   const auto endpoints = TRY(endpoints_of(options.target));
   const auto catalog = TRY(admin::Members(endpoints).catalog());
   const topology::Keyspace* keyspace = catalog.find(options.keyspace);
-  if (keyspace == nullptr) return rift::fail(Code::unknown_keyspace, "unknown keyspace '" + options.keyspace + "'");
+  if (keyspace == nullptr) return rift::fail(Code::unknown_keyspace, "there is no keyspace '" + options.keyspace + "'");
   if (options.key.empty() || options.key.size() > limits::key_bytes_max)
     return rift::fail(Code::invalid, "a key must have 1 to 4096 bytes");
   const topology::Partition& partition = topology::place(*keyspace, options.key);

@@ -18,7 +18,7 @@ Result<admin::Survey> survey_for(const UpkeepOptions& options) {
   const auto endpoints = TRY(endpoints_of(options.target));
   admin::Survey survey = TRY(admin::Members(await_fresh_view(endpoints)).survey());
   if (!options.keyspace.empty() && survey.catalog.find(options.keyspace) == nullptr)
-    return rift::fail(Code::unknown_keyspace, "unknown keyspace '" + options.keyspace + "'");
+    return rift::fail(Code::unknown_keyspace, "there is no keyspace '" + options.keyspace + "'");
   return survey;
 }
 

@@ -79,7 +79,8 @@ Exit why_leader(const Context& context, const WhyOptions& options) {
     }
   }
   if (!found)
-    return show_error(context.format, {Code::unknown_keyspace, "unknown keyspace or partition: " + options.group},
+    return show_error(context.format,
+                      {Code::unknown_keyspace, "there is no keyspace or partition '" + options.group + "'"},
                       "rift keyspace ls" + options.target.flag());
   if (context.format == Format::json) {
     const json value = {{"schema", "rift.why_leader/1"}, {"groups", groups}};

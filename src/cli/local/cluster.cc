@@ -289,8 +289,9 @@ void add_cluster(CLI::App& app, Context& context) {
       ->check(CLI::Range(1, 64))
       ->capture_default_str();
   const auto add_teaching = [](CLI::App& verb, ClusterOptions& of) {
-    verb.add_flag("--allow-teaching", of.allow_teaching,
-                  "New cluster only: allow the keyspace options for teaching, which can lose acknowledged writes");
+    verb.add_flag(
+        "--allow-teaching", of.allow_teaching,
+        "New cluster only: allow unsafe keyspace options that are meant for teaching and can lose acknowledged writes");
   };
   add_teaching(*up_verb, *up_options);
   up_verb->add_flag("--new-ports", up_options->new_ports,

@@ -73,7 +73,8 @@ Result<DedupTable> DedupTable::load(Space space, Limits limits, Turn& turn) {
 Result<void> DedupTable::load_row(const ClientId& id, Client& client, Turn& turn) {
   if (client.row) return {};
   const auto stored = TRY(turn.get(env::Table::state_cp, wire::cp_dedup_key(space_.partition, space_.generation, id)));
-  if (!stored) return fail(Code::corruption, "the dedup row of client " + to_string(id) + " is missing");
+  if (!stored)
+    return fail(Code::corruption, "the request deduplication record of client " + to_string(id) + " is missing");
   client.row = std::make_unique<wire::DedupRow>(TRY(wire::decode_dedup_row(*stored)));
   loaded_.push_back(id);
   for (const auto& outcome : client.row->outcomes) loaded_bytes_ += cost(outcome);

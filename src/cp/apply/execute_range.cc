@@ -102,7 +102,7 @@ Result<Applied> execute_expire(State& state, Turn& turn) {
       key_bytes += due.user_key.size();
       const auto old = TRY(state.read(due.user_key, turn));
       if (!is_live(old) || old->expiry != due.at)
-        return fail(Code::corruption, "the expiry index does not match the TTL of a key");
+        return fail(Code::corruption, "corrupt TTL index: an entry does not match the expiry time of its key");
       if (result.version.modify_revision == Revision()) result.version.modify_revision = state.spend();
       state.store(Bytes(due.user_key), old, tombstone(*old, state.applied().revision), Event::Kind::expired, turn);
     }
@@ -117,7 +117,7 @@ Result<Applied> execute_expire(State& state, Turn& turn) {
 Applied execute_compact(const wire::Command& command, State& state) {
   const Revision up_to = command.operands ? command.operands->revision : Revision();
   if (up_to > state.applied().revision)
-    return refused(Code::invalid, Outcome::not_done, "the requested revision is a future revision");
+    return refused(Code::invalid, Outcome::not_done, "cannot compact up to a future revision");
   state.compact(up_to);
   Applied result;
   result.results.emplace().compacted = state.applied().compacted;

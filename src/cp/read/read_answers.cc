@@ -98,8 +98,9 @@ std::string Reads::why_expired(const ReadBatch& batch) const {
     return "timed out waiting for all voters to confirm the read";
   const std::string self = to_string(core_.options.self);
   if (*batch.index <= core_.applier.index()) return self + " was too busy with other reads to respond in time";
-  return fmt::format("{} has applied {} only up to index {}, and {} a later one", self, core_.options.name,
-                     core_.applier.index().value(), batch.is_local ? "the read token requires" : "the read needs");
+  return fmt::format("{} has applied the Raft log of {} only up to index {}, but {} a later index", self,
+                     core_.options.name, core_.applier.index().value(),
+                     batch.is_local ? "the read token requires" : "the read needs");
 }
 
 void Reads::refuse_unreachable(Turn& turn) {

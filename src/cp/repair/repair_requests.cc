@@ -101,7 +101,7 @@ Result<std::optional<SnapshotSender::Want>> RepairRequests::on_request(NodeId fr
   const auto peer = std::find_if(peers.begin(), peers.end(), [&](const auto& it) { return it.node == from; });
   if (peer == peers.end()) return std::optional<Want>();
   if (request.at_least > core_.raft.last_index())
-    return fail(Code::invalid, "a snapshot request has an impossible log position");
+    return fail(Code::invalid, "a snapshot request asks for an index past the end of this replica's Raft log");
   const LogIndex added = peer->voter ? LogIndex(0) : peer->added;
   if (!request.amnesiac) {
     return std::optional(

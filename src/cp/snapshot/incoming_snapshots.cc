@@ -70,7 +70,7 @@ std::optional<std::uint64_t> IncomingSnapshots::size_of(const wire::SnapshotOffe
 // another leader starts a new transfer, unless its term is older.
 Result<void> IncomingSnapshots::on_offer(NodeId from, wire::SnapshotOffer offer, bool is_wanted, Round& round) {
   if (!core_.raft.is_credible(offer.term) || offer.meta.index > raft::index_max)
-    return fail(Code::invalid, "a snapshot offer has an impossible log position");
+    return fail(Code::invalid, "a peer offered a Raft snapshot whose term or index is out of range");
   if (core_.raft.is_leader() || (offer.term < core_.raft.term() && core_.health != Health::recovering)) return {};
   if (receiver_.is_current(from, offer.id)) {
     pull_next(round.turn);

@@ -44,7 +44,8 @@ Result<void> read_tail(LogIndex from, StoredLog& log, raft::Restored& restored) 
     if (page.empty()) break;
     for (raft::Entry& entry : page) {
       if (!tail.empty() && entry.term < tail.back().term) {
-        return fail(Code::corruption, fmt::format("the term decreases at log entry {}", entry.index.value()));
+        return fail(Code::corruption,
+                    fmt::format("corrupt Raft log: the term decreases at entry {}", entry.index.value()));
       }
       bytes += entry.payload.size();
       tail.push_back(std::move(entry));
@@ -61,15 +62,16 @@ Result<void> read_tail(LogIndex from, StoredLog& log, raft::Restored& restored) 
 }
 
 Result<void> verify_applied(const wire::AppliedRecord& applied, const LogFloor& floor, StoredLog& log) {
-  if (applied.index < floor.index) return fail(Code::corruption, "unapplied entries are missing from the log");
+  if (applied.index < floor.index) return fail(Code::corruption, "unapplied entries are missing from the Raft log");
   if (applied.index == LogIndex(0)) return {};
   const auto term = applied.index == floor.index ? std::optional(floor.term) : TRY(log.term(applied.index));
   if (!term)
     return fail(Code::corruption,
-                fmt::format("entry {} was applied and is missing from the log", applied.index.value()));
+                fmt::format("entry {} was applied, but is missing from the Raft log", applied.index.value()));
   if (*term == applied.term) return {};
   return fail(Code::corruption,
-              fmt::format("entry {} was applied with a term that differs from the log's", applied.index.value()));
+              fmt::format("entry {} was applied with one term, but has a different term in the Raft log",
+                          applied.index.value()));
 }
 
 }  // namespace
@@ -151,11 +153,13 @@ Result<Recovered> recover(Space space, Turn& turn) {
   // and a log.
   const bool created = TRY(turn.get(env::Table::meta, wire::partition_meta_key(space.partition, "create"))).has_value();
   const bool whole = hard_state && applied && found.raft.last_index != LogIndex(0);
-  if (created && !whole) return fail(Code::corruption, "the replica's initial record is missing");
+  if (created && !whole)
+    return fail(Code::corruption,
+                "the replica was initialized, but its Raft log, stored term or applied index is missing");
   if (!hard_state && found.raft.last_index != LogIndex(0))
     return fail(Code::corruption, "the Raft log exists, but the stored term is missing");
   if (hard_state && found.raft.last_term > hard_state->term)
-    return fail(Code::corruption, "the log is ahead of the stored term");
+    return fail(Code::corruption, "the last Raft log entry has a higher term than the stored current term");
 
   found.config_indexes = TRY(read_config_indexes(space, turn));
   if (!found.config_indexes.empty() && found.config_indexes.back() > found.raft.last_index)

@@ -13,7 +13,9 @@ Result<Generation> read_generation(PartitionId partition, std::string_view name,
   if (!stored) return first_generation;
   const std::uint64_t value = TRY(wire::decode_u64(*stored));
   if (value == 0 || value > generation_max)
-    return fail(Code::corruption, "the replica's stored generation number is invalid");
+    return fail(Code::corruption,
+                "corrupt replica metadata: the generation number, which identifies the replica's current data on disk, "
+                "is out of range");
   return Generation(static_cast<std::uint32_t>(value));
 }
 

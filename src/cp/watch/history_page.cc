@@ -50,7 +50,9 @@ Result<std::optional<Revision>> record_of(Space space, Revision wanted, Turn& tu
 Result<HistoryPage> read_history(Space space, Revision from, Revision last, std::size_t bytes_max, Turn& turn) {
   HistoryPage page{.events = {}, .next = from};
   const auto begin = TRY(record_of(space, from, turn));
-  if (!begin) return fail(Code::corruption, fmt::format("no history record holds revision {}", from.value()));
+  if (!begin)
+    return fail(Code::corruption,
+                fmt::format("no record in the stored change history contains revision {}", from.value()));
   const env::Range range{wire::cp_history_key(space.partition, space.generation, *begin),
                          wire::cp_history_key(space.partition, space.generation, next(last))};
   for (const env::KeyValue& row : TRY(turn.scan(env::Table::state_cp, range, records_per_page, bytes_max))) {
@@ -59,12 +61,14 @@ Result<HistoryPage> read_history(Space space, Revision from, Revision last, std:
       if (event.revision < from) continue;
       // Every revision has at least one event, so a gap means that a record is missing.
       if (event.revision > page.next)
-        return fail(Code::corruption, fmt::format("history has no revision {}", page.next.value()));
+        return fail(Code::corruption,
+                    fmt::format("revision {} is missing from the stored change history", page.next.value()));
       if (event.revision == page.next) page.next = next(page.next);
       page.events.push_back(wire::to_event(std::move(event)));
     }
   }
-  if (page.next == from) return fail(Code::corruption, fmt::format("history has no revision {}", from.value()));
+  if (page.next == from)
+    return fail(Code::corruption, fmt::format("revision {} is missing from the stored change history", from.value()));
   return page;
 }
 

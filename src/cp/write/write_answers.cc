@@ -19,8 +19,9 @@ std::string why_not(const Applied& result) {
   if (result.code == Code::overloaded)
     return "the deduplication table is full: too many new clients have written recently";
   if (result.code != Code::condition_failed) return "the operation was refused when it was applied";
-  return result.seen_omitted ? "the condition did not hold; the value at that time was too large to keep for a retry"
-                             : "the condition did not hold";
+  return result.seen_omitted
+             ? "the condition did not hold; this response to a retry omits the key's value, which was too large to keep"
+             : "the condition did not hold";
 }
 
 }  // namespace
@@ -66,7 +67,8 @@ Response Writes::response_to(const Waiter& waiter, const raft::Entry& entry, con
   if (result.code != Code::ok) {
     response.why = why_not(result);
   } else if (result.seen_omitted) {
-    response.why = "the operation was already applied; its results were too large to keep for a retry";
+    response.why =
+        "the operation was already applied; this response to a retry omits its results, which were too large to keep";
   }
   return response;
 }
@@ -87,8 +89,10 @@ void Writes::expire_proposed(Turn& turn) {
     ++core_.counters.unknown;
     const bool lost = !core_.raft.is_leader() || core_.raft.term() != term;
     const Code code = lost ? Code::leadership_lost : Code::timeout;
-    const std::string why = lost ? fmt::format("{} lost the leadership of {} before the write was committed",
-                                               to_string(core_.options.self), core_.options.name)
+    const std::string why = lost ? fmt::format(
+                                       "{} lost the leadership of {} while the write was waiting for a quorum; the "
+                                       "write may still take effect",
+                                       to_string(core_.options.self), core_.options.name)
                                  : "timed out waiting for a quorum; the write may still take effect";
     turn.reply(
         core_.refusal(waiter.id, code, why, "retry with the same operation id, or look up the outcome with resolve()"));

@@ -195,9 +195,11 @@ void Node::await_drop_heard(std::shared_ptr<DroppedKeyspace> dropped) {
   if (unaware.empty() && dropped->refusal) return dropped->done(tl::unexpected(*dropped->refusal));
   if (unaware.empty()) return dropped->done(dropped->catalog);
   if (loop_.now().steady >= dropped->deadline) {
-    return dropped->done(fail(Code::timeout, fmt::format("'{}' was dropped, but {} did not acknowledge that: until "
-                                                         "they reconnect, they may still serve the keyspace",
-                                                         dropped->name, names_of(unaware))));
+    return dropped->done(fail(
+        Code::timeout,
+        fmt::format(
+            "'{}' was dropped, but {} did not acknowledge the drop, and may keep serving the keyspace until notified",
+            dropped->name, names_of(unaware))));
   }
   loop_.call_at(loop_.now().steady + hearing_poll_interval, [this, dropped] { await_drop_heard(dropped); });
 }

@@ -15,9 +15,9 @@ void Node::recover(topology::AcceptedLoss loss, Done<topology::Catalog> done) {
   const auto survivor = loss.survivors.find(topology::system_partition);
   if (survivor == loss.survivors.end()) return write_loss(std::move(loss), std::move(done));
   if (survivor->second != options_.self) {
-    return done(fail(Code::invalid,
-                     fmt::format("only the surviving replica can recover the keyspace _system: send the request to {}",
-                                 to_string(survivor->second))));
+    return done(fail(Code::invalid, fmt::format("the keyspace _system must be recovered on the node whose replica was "
+                                                "chosen for the recovery: send the request to {}",
+                                                to_string(survivor->second))));
   }
   loop_.run([this, loss = std::move(loss), done = std::move(done)](Turn& turn) {
     if (auto founded = recover_system(turn); !founded) return done(tl::unexpected<Error>(founded.error()));

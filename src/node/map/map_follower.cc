@@ -114,7 +114,8 @@ bool MapFollower::set_view(topology::View next) {
   }
   if (next.stamp_lead && last && !last->stamp_lead) {
     LOG_WARN(env_.log, "node.clocks_set_back",
-             "the clocks of most members were set back; ap timestamps continue from their previous value");
+             "the clocks of most members were set back; the timestamps of ap writes do not follow them, and keep "
+             "increasing");
   }
   view_ = std::make_shared<const topology::View>(std::move(next));
   return true;

@@ -228,8 +228,8 @@ Result<void> recover_quorum(const topology::Partition& partition, NodeId self, s
       cp::recover_quorum({.partition = partition.id, .survivor = self, .times = times, .era = partition.era}, turn));
   put_group_generation(partition.id, group_generation(times, self), turn);
   LOG_WARN(turn.log(), "node.refounded",
-           "partition={} times={} survivor={} committed={} taken_for_committed={}: later entries that only the lost "
-           "members had are lost",
+           "partition={} times={} survivor={} committed={} taken_for_committed={}: the Raft group was recovered from "
+           "this replica; any later log entries that only the lost members had are discarded",
            partition.id.value(), times, to_string(self), found.committed.value(), found.last.value());
   return {};
 }

@@ -208,10 +208,10 @@ Peers::Verdict Peers::judge(const wire::Hello& hello, const topology::Catalog* c
   if (!has_seen_start(hello.starts, known)) {
     MARK(env_.recorder, "node.old_disk_refused");
     return {.peer = std::nullopt,
-            .why = fmt::format(
-                "{0} runs on an outdated or copied data directory, which has no record of its run {1:x}; if its newer "
-                "data is lost, start it with an empty data directory and run `rift members replace {0}`",
-                to_string(hello.node), known)};
+            .why = fmt::format("{0} runs on an outdated or copied data directory: the directory has no record of an "
+                               "earlier start of {0} (id {1:x}) that this node has seen. If the newer data is lost, "
+                               "start {0} with an empty data directory and run `rift members replace {0}`",
+                               to_string(hello.node), known)};
   }
   const bool raised = hello.starts.front() != known;
   starts_[start_name(hello.node, hello.disk)] = hello.starts.front();

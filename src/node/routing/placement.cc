@@ -58,9 +58,11 @@ Level default_level(const topology::Keyspace& keyspace, Verb verb) {
 
 Result<const topology::Partition*> partition_of(const topology::Keyspace& keyspace, const Request& request) {
   if (keyspace.mode == Mode::cp && request.seen != Version{}) {
-    return fail(Code::invalid,
-                fmt::format("'{}' is a cp keyspace: it accepts a read token, not the session token of an ap keyspace",
-                            keyspace.name));
+    return fail(
+        Code::invalid,
+        fmt::format(
+            "'{}' is a cp keyspace: its read token is a Raft log index, not the `seen` version that ap keyspaces use",
+            keyspace.name));
   }
   if (keyspace.mode == Mode::cp && request.operands && !request.operands->cursor.empty()) {
     return fail(Code::invalid,
