@@ -61,7 +61,7 @@ std::string Core::why_no_leader(Time now) const {
   if (config == nullptr) return fmt::format("{} is not a member of {} yet", to_string(options.self), options.name);
   const std::string since = roles.no_leader_since() == Time::max()
                                 ? ""
-                                : fmt::format(", for {:.1f} s", to_seconds(now - roles.no_leader_since()));
+                                : fmt::format("; no leader for {:.1f} s", to_seconds(now - roles.no_leader_since()));
   if (!view) return fmt::format("{} does not know the leader of {}{}", to_string(options.self), options.name, since);
   // In a joint configuration each half needs its own majority. Name the half that lacks it.
   const auto reaches_enough = [&](const std::vector<NodeId>& voters) {
@@ -69,7 +69,7 @@ std::string Core::why_no_leader(Time now) const {
   };
   const bool is_outgoing = config->is_joint() && reaches_enough(config->voters) && !reaches_enough(config->outgoing);
   const std::vector<NodeId>& half = is_outgoing ? config->outgoing : config->voters;
-  const std::string counted = fmt::format("{} can reach {} of {} {}voters of {}, but a quorum needs {}",
+  const std::string counted = fmt::format("{} can reach {} of {} {}voters of {}, and a quorum needs {}",
                                           to_string(options.self), view->count_reachable(half), half.size(),
                                           is_outgoing ? "outgoing " : "", options.name, half.size() / 2 + 1);
   if (!reaches_enough(half)) return counted + since;
@@ -77,7 +77,7 @@ std::string Core::why_no_leader(Time now) const {
   if (raft.leader() != NodeId(0))
     return fmt::format("{} has not heard from {}, the last leader of {}, for {:.1f} s", to_string(options.self),
                        to_string(raft.leader()), options.name, to_seconds(now - roles.leader_heard()));
-  return fmt::format("{} has no leader at the moment{} ({})", options.name, since, counted);
+  return fmt::format("{} is electing a leader{} ({})", options.name, since, counted);
 }
 
 std::string Core::why_no_copy() const {

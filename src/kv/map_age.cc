@@ -17,7 +17,7 @@ Response refuse_unknown_keyspace(RequestId id, std::string_view name, Duration m
           ? refuse(id, Code::unknown_keyspace, why)
           : refuse(id, Code::unknown_keyspace,
                    fmt::format("{} in this node's cluster map, which {}", why, describe_map_age(map_age)),
-                   "again at another node: the keyspace may have been created since");
+                   "retry on another node: the keyspace may have been created since");
   refusal.receipt.map_age = map_age;
   return refusal;
 }

@@ -274,15 +274,6 @@ Result<Catalog> drop_keyspace(const Catalog& catalog, std::string_view name) {
   return result;
 }
 
-const Partition& place(const Keyspace& keyspace, ByteView key) {
-  ByteView hashed = key;
-  if (const auto open = key.find('{'); open != ByteView::npos) {
-    const auto close = key.find('}', open + 1);
-    if (close != ByteView::npos && close > open + 1) hashed = key.substr(open + 1, close - open - 1);
-  }
-  return keyspace.partitions[xxh3_64(hashed) % keyspace.partitions.size()];
-}
-
 bool is_founder(const Catalog& catalog, const Partition& partition, NodeId node) {
   const Member* member = catalog.member(node);
   if (member == nullptr || partition.id < member->first_partition || partition.refounded > 0) return false;

@@ -63,7 +63,8 @@ async def connect(endpoints: str | Sequence[str] | None = None, *, pinned: bool 
     for address in addresses:
         check_endpoint(address)
     if not addresses or (pinned and len(addresses) > 1):
-        raise NotDone("invalid", "a pinned client needs exactly one endpoint" if addresses else "no endpoint to connect to")
+        why = "a client that is pinned to one node needs exactly one endpoint" if addresses else "no endpoint to connect to"
+        raise NotDone("invalid", why)
     nodes = Nodes(addresses, pinned, Credentials(tls, token, is_local))
     try:
         await nodes.fetch_map(time.monotonic() + deadline)

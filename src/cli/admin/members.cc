@@ -177,7 +177,7 @@ Exit recover(const Context& context, const MembersOptions& options) {
   }
   if (!options.accept_loss) {
     return show_error(context.format, {Code::invalid, "nothing was changed: this was a dry run"},
-                      "the same command with --accept-loss");
+                      "repeat the command with --accept-loss");
   }
   const auto catalog = members->recover(*plan, [](const std::string& what) { say(stderr, what + "\n"); });
   if (!catalog) return show_error(context.format, catalog.error(), hint_of(options));

@@ -28,7 +28,7 @@ std::pair<CLI::App*, std::shared_ptr<SetupOptions>> add_setup_command(CLI::App& 
     if (!done)
       context.exit =
           show_error(Format::text, done.error(),
-                     took_no_effect(done.error().code) ? "" : "the same command again: it resumes where it stopped");
+                     took_no_effect(done.error().code) ? "" : "repeat the command: it resumes where it stopped");
   });
   return std::pair(verb, options);
 }

@@ -238,13 +238,6 @@ std::string with_level_flags(std::string_view hint) {
   return text;
 }
 
-// Removes a leading "try ", which the text output has already printed.
-std::string_view without_try(std::string_view hint) {
-  constexpr std::string_view word = "try ";
-  if (hint.starts_with(word)) hint.remove_prefix(word.size());
-  return hint;
-}
-
 // Prints key and value separated by a tab, as `cut -f` expects. Each sibling and each element of a
 // set gets a line.
 void show_items(const std::vector<Item>& items, bool keys_only) {
@@ -340,7 +333,7 @@ void show_text(const Show& show, const Response& response) {
        to_milliseconds(show.took));
   if (response.code == Code::condition_failed) tell("  seen  {}\n", seen_text(response));
   if (!response.why.empty()) tell("  why   {}\n", response.why);
-  if (!response.hint.empty()) tell("  try   {}\n", without_try(with_level_flags(response.hint)));
+  if (!response.hint.empty()) tell("  hint  {}\n", with_level_flags(response.hint));
 }
 
 void show_json(const Show& show, const std::string& key, const Response& response) {
@@ -431,7 +424,7 @@ Exit show_error(Format format, const Error& error, std::string_view hint) {
     return exit;
   }
   tell("{}   {}\n  why   {}\n", outcome_word(outcome_of(error.code)), to_string(error.code), error.detail);
-  if (!hint.empty()) tell("  try   {}\n", without_try(hint));
+  if (!hint.empty()) tell("  hint  {}\n", hint);
   return exit;
 }
 

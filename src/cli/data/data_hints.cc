@@ -10,7 +10,7 @@ namespace rift::cli {
 namespace {
 
 std::string no_quorum_hint(const Target& target) {
-  std::string hint = target.via.empty() ? "" : "without --via   |   ";
+  std::string hint = target.via.empty() ? "" : "retry without --via   |   ";
   if (target.is_local())
     hint += fmt::format("rift net {}{}   |   ", target.via.empty() ? "show" : "heal", target.cluster.flag());
   return hint + "rift status" + target.flag();

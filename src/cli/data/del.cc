@@ -85,7 +85,7 @@ Exit run_del(const Context& context, const DelOptions& options) {
   if (!extent.surprise.empty() && can_ask(context.format) &&
       !is_confirmed("an empty prefix or range bound selects " + extent.surprise + ": delete them?")) {
     return show_error(context.format, {Code::invalid, "nothing was deleted: the deletion was not confirmed"},
-                      "the same command with --all to delete " + extent.surprise + " without a prompt");
+                      "repeat the command with --all to delete " + extent.surprise + " without a prompt");
   }
   const auto send = [&](Client& client) { return delete_range(client, options, extent, operation->level); };
   const auto show = [&](const Show& how, const Answer& reply) {

@@ -33,7 +33,7 @@ Result<caller::Operation> increment_of(const IncrOptions& options) {
 
 void explain_request_id(Answer& answer) {
   if (answer.outcome == Outcome::unknown)
-    answer.hint = "the same command again within two minutes: the increment is applied only once";
+    answer.hint = "repeat the command within two minutes: the increment is applied only once";
   // A cp keyspace repeats the first answer, whichever write had that id.
   if (answer.is_done() && answer.value.empty())
     static_cast<Response&>(answer) =

@@ -81,7 +81,7 @@ Exit rm(const Context& context, const RmOptions& options) {
   if (!left) {
     const bool has_begun = left.error().code == Code::io;  // other errors delete nothing
     return show_error(context.format, left.error(),
-                      has_begun ? "the same command again: the deletion may have stopped halfway" : "rift cluster ls");
+                      has_begun ? "repeat the command: the deletion may have stopped halfway" : "rift cluster ls");
   }
   if (context.format == Format::json) {
     write_json({{"schema", "rift.cluster_rm/1"}, {"dir", dir}, {"left", *left}});

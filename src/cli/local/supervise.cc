@@ -116,7 +116,7 @@ std::string unreachable_hint(const ClusterChoice& cluster, const Error& error) {
   }
   const bool has_listener = cluster::has_listener(cluster::control_path(dir)).value_or(false);
   return has_listener ? "rift cluster status" + cluster.flag()
-                      : "again in a moment: the cluster is starting or stopping";
+                      : "retry in a moment: the cluster is starting or stopping";
 }
 
 std::string unreachable_hint(const Target& target, const Error& error) {

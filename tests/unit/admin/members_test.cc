@@ -194,7 +194,7 @@ TEST(Transfer, TellsNobodyWhereTheTargetHasNoVoteInOneOfThem) {
 }
 
 TEST(Transfer, IsRefusedWhereNothingCanBeLed) {
-  EXPECT_EQ(handed_over(spread(), "bank/7", NodeId(3)), "unknown_keyspace: unknown keyspace or partition: bank/7");
+  EXPECT_EQ(handed_over(spread(), "bank/7", NodeId(3)), "unknown_keyspace: there is no keyspace or partition 'bank/7'");
   Survey survey = spread();
   survey.groups[1].leader = NodeId();
   EXPECT_EQ(handed_over(survey, "bank", NodeId(3)), "no_leader: bank/1 has no leader at the moment");

@@ -122,7 +122,7 @@ TEST(CheckReplacement, CountsNoNextOwnerAsACopy) {
 TEST(PlanLoss, SaysWhatBecomesOfAMove) {
   EXPECT_THAT(plan_loss(Moving({n1, n2, n3}).survey, {n4})->consequences,
               ElementsAre(HasSubstr("the move restarts, to n1, n2 only"),
-                          HasSubstr("in partitions that keep all their replicas")));
+                          HasSubstr("even in partitions that lost no replica")));
   EXPECT_THAT(plan_loss(Moving({n4}).survey, {n1, n2, n3})->consequences,
               ElementsAre(HasSubstr("recovery keeps the data already copied to n4, and the rest is lost")));
   Moving calm({n1, n2, n4});

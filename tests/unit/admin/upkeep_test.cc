@@ -101,7 +101,7 @@ TEST(Advice, AdmitsWhatTheSamplesCannotTell) {
   EXPECT_THAT(sentence_of(advice),
               HasSubstr("in 0 of 12 sampled reads (too few samples, 5 more could not be checked)"));
   advice.staleness = {};
-  EXPECT_THAT(sentence_of(advice), HasSubstr("may be stale without bound (no reads were sampled yet)"));
+  EXPECT_THAT(sentence_of(advice), HasSubstr("may be arbitrarily stale (no reads were sampled yet)"));
 }
 
 TEST(Advice, NamesLevelsThatFailOrDoNotMeet) {
@@ -109,7 +109,8 @@ TEST(Advice, NamesLevelsThatFailOrDoNotMeet) {
   advice.keyspace.write = Level::one;
   advice.majority.refused = 8;
   advice.all = {.keys = 64, .refused = 64};
-  EXPECT_THAT(sentence_of(advice), testing::EndsWith("may miss writes at ONE (the keyspace's default) and currently "
+  EXPECT_THAT(sentence_of(advice), testing::EndsWith("may return stale data (by default, this keyspace acknowledges a "
+                                                     "write once a single replica has it) and currently "
                                                      "fails for 8 of 64 keys; ALL currently fails."));
 }
 

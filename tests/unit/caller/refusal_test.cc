@@ -90,7 +90,7 @@ TEST(Refusals, OfAnUnknownKeyspaceNameTheAgeOfAnOldMap) {
   w.put(2, "late");
   w.caller.observe(three_nodes(), w.now);
   const Response fresh = w.ended().response;
-  EXPECT_EQ(fresh.why, "there is no keyspace named late");
+  EXPECT_EQ(fresh.why, "there is no keyspace 'late'");
   EXPECT_TRUE(fresh.hint.empty());
 }
 
@@ -100,7 +100,7 @@ TEST(Refusals, OfAnUnknownKeyspaceTrustTheNodeThatConfirmedTheMapLast) {
     w.put(1, "late");
     w.caller.observe(three_nodes(), w.now, age_at_cut_off_node);
     const Response end = w.ended().response;
-    EXPECT_EQ(end.why, "there is no keyspace named late");
+    EXPECT_EQ(end.why, "there is no keyspace 'late'");
     w.pass(std::chrono::seconds(12));
     EXPECT_EQ(w.caller.map_age(w.now), std::chrono::seconds(12)) << "nobody has confirmed it since";
     w.caller.observe(three_nodes(), w.now, std::chrono::seconds(2));

@@ -337,7 +337,7 @@ TEST(Run, IsAnErrorIfThereIsNoLinkToDelay) {
   MemoryStage stage;
   const Outcome outcome =
       run(experiment("[[step]]\nat = \"1s\"\ndelay = \"all\"\nby = \"50ms\"", "15s", "nodes = 1"), stage);
-  EXPECT_THAT(reasons(outcome), HasSubstr("a single node has no links"));
+  EXPECT_THAT(reasons(outcome), HasSubstr("a network fault needs at least two nodes"));
 }
 
 TEST(Run, IsAnErrorIfAProgramNamesNoKeyspaceOfTheExperiment) {

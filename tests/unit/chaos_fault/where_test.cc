@@ -177,8 +177,10 @@ TEST(Where, SaysWhatTheClusterLacks) {
   EXPECT_EQ(error_of("leader(idle) / rest").code, Code::not_ready);
   EXPECT_EQ(error_of("follower(idle) / rest").code, Code::not_ready);
   EXPECT_THAT(error_of("n9 / rest").detail, HasSubstr("n9 is named twice or is not a running node"));
-  EXPECT_EQ(error_of("majority, minority / rest").detail, "a group is empty because no unassigned node matches it");
-  EXPECT_EQ(error_of("majority / majority").detail, "there are too few nodes for the roles in this step");
+  EXPECT_EQ(error_of("majority, minority / rest").detail,
+            "a node group of this fault is empty: no node outside the other groups matches it");
+  EXPECT_EQ(error_of("majority / majority").detail,
+            "there are too few nodes to fill the roles, such as follower, that this experiment step names");
   EXPECT_EQ(error_of("leader").detail, "a cut needs two groups, as in: leader / rest");
 }
 

@@ -12,7 +12,7 @@ TEST(Verb, ThatIsUnknownIsNamedWithoutAListOfTheOthers) {
   EXPECT_EQ(text.exit, 1);
   EXPECT_NE(text.err.find("unknown command 'frob'"), std::string::npos) << text.err;
   EXPECT_EQ(text.err.find("keyspace"), std::string::npos) << text.err;
-  EXPECT_NE(text.err.find("try   rift --help"), std::string::npos) << text.err;
+  EXPECT_NE(text.err.find("hint  rift --help"), std::string::npos) << text.err;
   for (const std::vector<std::string>& words :
        std::vector<std::vector<std::string>>{{"frob", "-o", "json"}, {"-o", "json", "frob"}}) {
     const Ran as_json = run_rift(words);
@@ -22,7 +22,7 @@ TEST(Verb, ThatIsUnknownIsNamedWithoutAListOfTheOthers) {
   }
   const Ran deeper = run_rift({"cluster", "frob"});
   EXPECT_EQ(deeper.exit, 1);
-  EXPECT_NE(deeper.err.find("unknown command 'frob' for `rift cluster`\n  try   rift cluster --help"),
+  EXPECT_NE(deeper.err.find("unknown command 'frob' for `rift cluster`\n  hint  rift cluster --help"),
             std::string::npos)
       << deeper.err;
   EXPECT_NE(run_rift({}).err.find("a command is missing"), std::string::npos);
@@ -55,8 +55,8 @@ TEST(Verb, ThatIsUnknownGetsASuggestion) {
   expect({"\x1b[31m"}, "unknown command");
   expect({"keyspace"}, "`rift keyspace` needs a subcommand: create, ");
   expect({"--ks", "bank", "set", "k", "v"}, "flags must come after the command `rift put`");
-  expect({"get", "--prefix", "acct"}, "try   rift scan ");
-  expect({"get", "--ks", "bank", "acct", "--prefix"}, "try   rift scan ");
+  expect({"get", "--prefix", "acct"}, "hint  rift scan ");
+  expect({"get", "--ks", "bank", "acct", "--prefix"}, "hint  rift scan ");
 }
 
 TEST(Alias, LsAndListBothWorkWhereOneExists) {

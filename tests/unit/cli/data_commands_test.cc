@@ -114,7 +114,7 @@ TEST(Delete, OfARangeThatMayHaveEndedHalfWayAdvisesToScanTheRange) {
     const Ran ran = run_rift(words);
     EXPECT_EQ(ran.exit, 3) << ran.err;
     const std::string scan = "rift scan --ks bank --endpoints " + cluster.address() + " --keys-only" + deleted.bounds;
-    EXPECT_NE(ran.err.find("  try   " + scan + "   ("), std::string::npos) << ran.err;
+    EXPECT_NE(ran.err.find("  hint  " + scan + "   ("), std::string::npos) << ran.err;
   }
 }
 

@@ -205,13 +205,13 @@ TEST(Receipt, AnAgeThatIsNotKnownIsNoNumber) {
 }
 
 TEST(Hint, SaysTryOnceAndNamesLevelsAsTheOptionWantsThem) {
-  EXPECT_NE(shown(Format::text, "try MAJORITY").find("  try   --level majority\n"), std::string::npos);
-  EXPECT_NE(shown(Format::text, "use consistency level ONE").find("  try   use --level one\n"), std::string::npos);
-  EXPECT_NE(shown(Format::text, "try again later").find("  try   again later\n"), std::string::npos);
+  EXPECT_NE(shown(Format::text, "try MAJORITY").find("  hint  try --level majority\n"), std::string::npos);
+  EXPECT_NE(shown(Format::text, "use consistency level ONE").find("  hint  use --level one\n"), std::string::npos);
+  EXPECT_NE(shown(Format::text, "try again later").find("  hint  try again later\n"), std::string::npos);
   EXPECT_NE(
-      shown(Format::text, "ONE reads this, ALL does not").find("  try   --level one reads this, --level all does"),
+      shown(Format::text, "ONE reads this, ALL does not").find("  hint  --level one reads this, --level all does"),
       std::string::npos);
-  EXPECT_NE(shown(Format::text, "trying ALLOWED.").find("  try   trying ALLOWED.\n"), std::string::npos);
+  EXPECT_NE(shown(Format::text, "trying ALLOWED.").find("  hint  trying ALLOWED.\n"), std::string::npos);
   EXPECT_NE(shown(Format::json, "try MAJORITY").find("\"try --level majority\""), std::string::npos);
 }
 

@@ -59,7 +59,7 @@ TEST(ClusterName, ThatIsAPathIsRefusedAndMakesNoFolder) {
     EXPECT_EQ(ran.exit, 1) << words.front();
     EXPECT_NE(ran.err.find("invalid"), std::string::npos) << ran.err;
     EXPECT_NE(ran.err.find("is not a valid cluster name"), std::string::npos) << ran.err;
-    EXPECT_NE(ran.err.find("try   rift " + words.front()), std::string::npos) << ran.err;
+    EXPECT_NE(ran.err.find("hint  rift " + words.front()), std::string::npos) << ran.err;
   }
   const Ran as_json = run_rift({"cluster", "up", "--name", "../../esc", "-o", "json"});
   EXPECT_NE(as_json.out.find("rift.error/1"), std::string::npos) << as_json.out;
@@ -114,12 +114,12 @@ TEST(Remedy, IsTheVerbThatMakesTheNodeRunAgain) {
     EXPECT_EQ(restart_command_for(choice, "n1"), "");
     EXPECT_EQ(restart_command_for(choice, "n2"), "rift cluster resume n2" + flag);
     EXPECT_EQ(restart_command_for(choice, "n3"), "rift cluster restart n3" + flag);
-    EXPECT_NE(run_rift({"cluster", "kill", "n3", "--dir", folder}).err.find("try   rift cluster restart n3" + flag),
+    EXPECT_NE(run_rift({"cluster", "kill", "n3", "--dir", folder}).err.find("hint  rift cluster restart n3" + flag),
               std::string::npos);
-    EXPECT_NE(run_rift({"cluster", "kill", "n9", "--dir", folder}).err.find("try   rift cluster status" + flag),
+    EXPECT_NE(run_rift({"cluster", "kill", "n9", "--dir", folder}).err.find("hint  rift cluster status" + flag),
               std::string::npos);
   }
-  EXPECT_NE(run_rift({"cluster", "down", "--dir", folder}).err.find("try   rift cluster ls"), std::string::npos);
+  EXPECT_NE(run_rift({"cluster", "down", "--dir", folder}).err.find("hint  rift cluster ls"), std::string::npos);
   std::filesystem::remove_all(folder);
 }
 

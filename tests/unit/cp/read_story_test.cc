@@ -191,7 +191,7 @@ TEST(CpReads, OneThatExpiresBeforeItsIndexIsAppliedDoesNotBlameTheMajority) {
   const auto expired = group.must_call(leader, with_budget(get("k"), 200ms));
   EXPECT_EQ(expired.code, Code::timeout);
   EXPECT_EQ(expired.outcome, Outcome::not_done);
-  EXPECT_NE(expired.why.find("the read needs a later one"), std::string::npos) << expired.why;
+  EXPECT_NE(expired.why.find("the read needs a later index"), std::string::npos) << expired.why;
 }
 
 TEST(CpReads, AMinorityServesNoneAndFailsThoseThatWait) {

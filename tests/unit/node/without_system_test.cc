@@ -93,7 +93,7 @@ TEST_F(WithoutSystem, APauseOfTheProcessMakesItsMapNoYounger) {
 
 TEST_F(WithoutSystem, WhoLacksAKeyspaceSaysHowOldItsMapIs) {
   const auto refusal = [&] { return world.call(in("late", kit::get("a")), 3); };
-  EXPECT_EQ(refusal().why, "there is no keyspace named late");
+  EXPECT_EQ(refusal().why, "there is no keyspace 'late'");
   world.cut(1, 3);
   world.cut(2, 3);
   world.pass(seconds(5));

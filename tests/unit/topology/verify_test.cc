@@ -86,11 +86,12 @@ TEST(Verify, RefusesPartitionsThatNobodyCanServe) {
 }
 
 TEST(Verify, RefusesIdsThatCannotBe) {
-  const std::string never = "a partition id was never allocated";
+  const std::string never = "the cluster map uses a partition id that was never allocated";
   EXPECT_EQ(told([](Catalog& map) { first_partition(map).id = map.next_partition; }), never);
   EXPECT_EQ(told([](Catalog& map) { first_partition(map).id = PartitionId(); }), never);
   EXPECT_EQ(told([](Catalog& map) { first_partition(map).id = PartitionId(3); }), "two partitions have the same id");
-  EXPECT_EQ(told([](Catalog& map) { bank_keyspace(map).id = map.next_keyspace; }), "a keyspace id was never allocated");
+  EXPECT_EQ(told([](Catalog& map) { bank_keyspace(map).id = map.next_keyspace; }),
+            "the cluster map uses a keyspace id that was never allocated");
   EXPECT_EQ(told([](Catalog& map) { bank_keyspace(map).name = "x"; }), "a keyspace has an empty or inconsistent name");
   EXPECT_EQ(told([](Catalog& map) { map.members.at(NodeId(1)).node = NodeId(2); }), "a member has an invalid node id");
   EXPECT_EQ(told([](Catalog& map) { map.members.clear(); }), "the number of members is out of range");

@@ -225,7 +225,7 @@ TEST(HostileMessages, WhatMustBeThereIsAskedFor) {
   expect_corruption(decode_hello(Bytes()), "a node");
   Hello hello = samples::hello();
   hello.protocol_min = 3;
-  expect_corruption(decode_hello(encode_hello(hello)), "protocol range");
+  expect_corruption(decode_hello(encode_hello(hello)), "range of supported protocol versions");
 }
 
 TEST(HostileMessages, AHellosStartsAreAListOfThem) {
