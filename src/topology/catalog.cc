@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "base/hash.h"
 #include "base/limits.h"
 #include "topology/address.h"
 #include "topology/loss.h"

@@ -11,6 +11,7 @@
 #include "admin/members.h"
 #include "base/limits.h"
 #include "base/node_list.h"
+#include "base/text.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
 #include "cli/common/wait_line.h"
@@ -97,7 +98,7 @@ const KeyView* newest_of(const KeyCopies& copies) {
 std::string state_of(Mode mode, const KeyView& view) {
   if (!view.found) return "not found";
   const std::string what =
-      view.deleted ? "tombstone" : fmt::format("{} bytes, hash {:016x}", view.value_bytes, view.value_hash);
+      view.deleted ? "tombstone" : fmt::format("{}, hash {:016x}", counted(view.value_bytes, "byte"), view.value_hash);
   if (mode == Mode::cp) return fmt::format("revision {}: {}", view.version.modify_revision.value(), what);
   return fmt::format("{} via {} (sequence {}): {}", moment_text(written_at(view.version)),
                      to_string(view.version.dot_node), view.version.dot_sequence, what);
