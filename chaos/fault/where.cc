@@ -86,7 +86,8 @@ class Resolver {
     }
     for (Nodes& group : resolved) {
       if (group.empty())
-        return fail(Code::invalid, "a node group of this fault is empty: no node outside the other groups matches it");
+        return fail(Code::invalid,
+                    "a node group of this fault is empty: all nodes that it could select are already in other groups");
       std::sort(group.begin(), group.end());
     }
     return resolved;
@@ -164,7 +165,7 @@ class Resolver {
     }
     if (candidates.size() < count)
       return fail(Code::invalid,
-                  "there are too few nodes to fill the roles, such as follower, that this experiment step names");
+                  "this experiment step needs more nodes in a role (such as follower) than are available");
     for (; count > 0; --count) {
       const auto drawn = candidates.begin() + static_cast<std::ptrdiff_t>(rng_.below(candidates.size()));
       TRY(take(*drawn, group));

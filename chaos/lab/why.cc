@@ -42,7 +42,7 @@ std::string moral_of_failure(const Ended& ended, const Circumstances& around, bo
            (may_have_written ? "The write may still have happened." : "A real client would fail over to another node.");
   }
   if (may_have_written)
-    return "The write may have taken effect, or may do so later. Unlike after a refusal, the client has to check.";
+    return "The write may have taken effect, or may do so later. The client has to read the key to find out.";
   if (mark == Mark::unknown) return "The request timed out after one second. Nothing was changed.";
   if (ended.response.code == Code::clock_skewed)
     return "The write with the latest timestamp wins, so a skewed clock would pick wrong winners. The node refuses "
@@ -52,7 +52,8 @@ std::string moral_of_failure(const Ended& ended, const Circumstances& around, bo
            " could not reach a leader in time. Electing a new leader takes about a second.";
   if (reaches_enough) return "Enough replicas are reachable, but they did not respond in time.";
   if (ended.request.level == Level::all)
-    return "ALL needs every replica, so one unreachable node blocks these requests on both sides.";
+    return "ALL needs every replica, so one unreachable node blocks these requests on both sides of a network "
+           "partition.";
   return "Without a quorum, " + node +
          " could miss or contradict a write on the other side. It refuses the request to stay consistent.";
 }

@@ -219,10 +219,10 @@ void judge_steps(sim::Cluster& cluster, std::vector<std::string>& failures) {
   for (const auto& [id, node] : cluster.nodes()) {
     const sim::SimNode::Steps& worst = node->worst_tombstone_scan();
     if (worst.rows <= steps_max) continue;
-    failures.push_back(
-        fmt::format("{}: one event loop iteration scanned past {} deleted rows of table {}, at {:.3f} s; scans must "
-                    "not slow down as deletes accumulate",
-                    to_string(id), worst.rows, static_cast<int>(worst.table), to_seconds(worst.at.time_since_epoch())));
+    failures.push_back(fmt::format(
+        "{}: one event loop iteration scanned past {} deleted records of storage table {}, at {:.3f} s; scans must "
+        "not slow down as deletes accumulate",
+        to_string(id), worst.rows, static_cast<int>(worst.table), to_seconds(worst.at.time_since_epoch())));
     return;
   }
 }

@@ -84,8 +84,9 @@ std::string await_rest(sim::Cluster& cluster, Mover& mover, MergeLoad& merges,
 void judge_atomic(const check::History& history, std::vector<std::string>& failures) {
   const auto report = check::check_linearizable(history.operations, "carts");
   if (report.answer != check::Linearizable::no) return;
-  failures.push_back(fmt::format("the atomic keyspace carts is not linearizable: key {}: {}",
-                                 report.findings.front().key, report.findings.front().reason));
+  failures.push_back(
+      fmt::format("the keyspace carts is not linearizable, although it was created with --atomic: key {}: {}",
+                  report.findings.front().key, report.findings.front().reason));
 }
 
 }  // namespace

@@ -73,7 +73,8 @@ bool Core::on_damage(const Error& error, Turn& turn) {
     return true;
   }
   LOG_ERROR(turn.log(), "ap.damaged", "partition={} {}: {}", options.partition.value(), error.detail,
-            has_others ? "this replica is repaired from the others" : "no other replica can supply it");
+            has_others ? "this replica will be repaired from the other replicas"
+                       : "there is no other replica to repair the data from");
   if (!has_others) return false;
   MARK(turn.recorder(), "ap.damage_found");
   is_resyncing = has_new_damage = true;

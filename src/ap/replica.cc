@@ -230,7 +230,8 @@ std::optional<Response> ApReplica::refuse_as_fallback(const Request& request) co
 std::optional<Response> ApReplica::refuse_any(const Request& request) const {
   if (request.level != Level::any || !core_.placement.keyspace().atomic) return std::nullopt;
   return refuse(request.id, Code::unsupported,
-                core_.options.name + " belongs to an atomic keyspace, where every write needs a quorum of replicas",
+                core_.options.name +
+                    " belongs to a linearizable (--atomic) ap keyspace, where every write needs a quorum of replicas",
                 "write with MAJORITY");
 }
 

@@ -19,7 +19,8 @@ ReplicaStatus ApReplica::status() const {
   status.pending = writes_.size() + queries_.size() + reads_.size();
   status.hints = hints_.total();
   status.debts = hints_.pending();
-  if (core_.horizon.is_behind()) status.last_change = "waiting for anti-entropy with a complete replica";
+  if (core_.horizon.is_behind())
+    status.last_change = "waiting to catch up by anti-entropy from a replica that has all the data";
   if (core_.is_resyncing) {
     status.last_change = fmt::format("this replica lost acknowledged writes, and is fetching them from {}",
                                      names_of({resync_.awaited().begin(), resync_.awaited().end()}));

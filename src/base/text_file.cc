@@ -51,10 +51,9 @@ Result<std::vector<char>> read_rest(std::FILE* file, const std::string& name) {
     bytes.resize(std::max(2 * size, 64 * limits::kibi));
     size += std::fread(bytes.data() + size, 1, bytes.size() - size, file);
     if (size > TextFile::held_bytes_max) {
-      return fail(
-          Code::too_large,
-          fmt::format("{} has more than {} MiB, too much to buffer in memory; save it as a regular file in UTF-8", name,
-                      TextFile::held_bytes_max / limits::mebi));
+      return fail(Code::too_large, fmt::format("{} has more than {} MiB, too much to buffer in memory; save it as a "
+                                               "regular file in UTF-8, which needs no buffering",
+                                               name, TextFile::held_bytes_max / limits::mebi));
     }
   } while (size == bytes.size());
   bytes.resize(size);

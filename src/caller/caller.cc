@@ -237,13 +237,14 @@ void Caller::assign_partition(Open& open, const topology::Keyspace& keyspace, Ti
   if (keyspace.mode == Mode::ap && keyspace.merge != topology::Merge::counter && has_request_id(open.request))
     return finish(open, refuse_request_id(open.id, keyspace.name), now);
   if (keyspace.mode == Mode::ap && open.sure_until != Time()) {
-    return finish(open,
-                  refuse(open.id, Code::unsupported,
-                         keyspace.name + " is an ap keyspace, which cannot resolve the unknown outcome of a write",
-                         keyspace.merge == topology::Merge::counter
-                             ? "give the increment a request id and retry until it is done, or use a cp keyspace"
-                             : "retry the write if its outcome is unknown, or use a cp keyspace"),
-                  now);
+    return finish(
+        open,
+        refuse(open.id, Code::unsupported,
+               keyspace.name + " is an ap keyspace, which cannot look up whether an unacknowledged write took effect",
+               keyspace.merge == topology::Merge::counter
+                   ? "give the increment a request id and retry until it is done, or use a cp keyspace"
+                   : "retry the write if its outcome is unknown, or use a cp keyspace"),
+        now);
   }
   const PartitionId partition = placed->id;
   const bool has_id = open.op || (has_request_id(open.request) && open.sent > 0);

@@ -202,11 +202,11 @@ Result<Findings> examine(const Options& options, const StoreDirectory& directory
   std::error_code ignored;
   if (fs::exists(options.path + "/CURRENT", ignored)) {
     if (!recorded) {
-      return fail(
-          Code::corruption,
-          "store " + options.path +
-              ": the file 'witness' is missing, so the node cannot check for lost writes; restore the directory from a "
-              "backup, or start the node with an empty one and rebuild it with `rift members replace`");
+      return fail(Code::corruption,
+                  "store " + options.path +
+                      ": the file 'witness', which records the last disk sync, is missing, so the node cannot check "
+                      "for lost writes; restore the directory from a "
+                      "backup, or start the node with an empty one and rebuild it with `rift members replace`");
     }
     if (const auto checked = check_manifest(options.path, recorded->manifest); !checked) {
       return fail(Code::corruption,

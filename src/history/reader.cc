@@ -77,7 +77,8 @@ class LineReader {
     if (!json_.at_end()) return wrong("unexpected text after the JSON object");
     if (!line_.time)
       return wrong(
-          "\"time\" is missing: nanoseconds of a monotonic clock. If the lines are in order of time, number them: jq "
+          "\"time\" is missing: each line needs a monotonic timestamp in nanoseconds. If the lines are in order of "
+          "time, number them: jq "
           "-c '.time = input_line_number'");
     if (!line_.type) return wrong("\"type\" is missing: invoke, ok, fail or info");
     if (!line_.has_value) return wrong("\"value\" is missing, such as [\"key\", \"value\"]");

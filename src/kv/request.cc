@@ -209,7 +209,7 @@ Result<void> validate(const Request& request) {
     return fail(Code::invalid, "cas needs a condition: expected value, version or absent");
   const bool is_fenced = request.verb == Verb::lock && request.condition.kind == Condition::Kind::created;
   if (request.verb != Verb::cas && conditional && !is_fenced)
-    return fail(Code::invalid, "only cas accepts a condition, except that a lock renewal accepts its fencing token");
+    return fail(Code::invalid, "a condition is allowed only in a cas, or as the fencing token of a lock renewal");
   if (request.budget < Duration::zero() || request.budget > limits::request_budget_max) {
     return fail(Code::invalid,
                 fmt::format("the timeout must be between 0 and {} s", to_seconds(limits::request_budget_max)));

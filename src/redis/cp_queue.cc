@@ -138,7 +138,9 @@ void CpQueue::on_txn(const Response& response, bool has_compares) {
   if (response.outcome != Outcome::done) return on_refusal(response);
   op_.first = false;
   if (!response.results->succeeded)
-    return put_back(Reply::error("REFUSED nothing was changed: clients of other nodes kept changing the same keys"));
+    return put_back(
+        Reply::error("REFUSED nothing was changed: the command repeatedly conflicted with writes to the same keys "
+                     "through other nodes"));
   if (is_weaker(response.receipt.reached, response.receipt.asked)) {
     for (std::string& reply : replies_)
       reply = encode(Reply::error("UNKNOWN a majority has the write, but not all replicas have acknowledged it"),

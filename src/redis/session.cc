@@ -255,9 +255,12 @@ Result<CpQueue::Options> Session::queue_for(const Job& job, const topology::Keys
   }
   const bool needs_log = job.writes || job.reads_ttl;
   if (needs_log && !shared_.older_members.empty())
-    return fail(Code::not_ready, fmt::format("REFUSED nothing was changed: {} must be upgraded first, or has not "
-                                             "connected yet; if all nodes are up to date, give a keyspace a --redis-db",
-                                             names_of(shared_.older_members)));
+    return fail(
+        Code::not_ready,
+        fmt::format(
+            "REFUSED nothing was changed: {} must be upgraded first, or has not "
+            "connected yet; if all nodes are up to date, set --redis-db on any keyspace to skip this version check",
+            names_of(shared_.older_members)));
   // A read follows this session's writes through their queue, instead of waiting for them.
   const bool follows_writes =
       !replies_.empty() && queue_ && queue_->takes_writes && job.keys.size() <= limits::txn_operations_max;

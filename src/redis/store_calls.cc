@@ -48,7 +48,7 @@ void StoreCalls::on_response(Response response) {
   const Nature nature = nature_of(open.request);
   if (nature == Nature::read && response.receipt.degraded && response.receipt.asked != Level::one)
     response = refuse(response.id, Code::level_unreachable,
-                      "the value was read, but later reads at this consistency level might not see it");
+                      "too few replicas have the value for this consistency level, so a later read might not see it");
   if (caller::is_conclusive(nature, response)) return open.done(std::move(response));
   open.is_in_doubt = nature != Nature::read && (open.is_in_doubt || response.outcome == Outcome::unknown);
   open.pause = std::clamp(open.pause * 2, pause_min, pause_max);

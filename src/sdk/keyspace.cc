@@ -194,10 +194,10 @@ Call<std::uint64_t> Keyspace::async_del_range(const Range& range, const WriteOpt
     return Access::refused<Count>(
         core_, {.why = "an empty prefix would delete every key", .hint = "use Range::all() to delete all keys"});
   if (options.sure || !options.request_id.view().empty()) {
-    return Access::refused<Count>(core_,
-                                  {.code = Code::unsupported,
-                                   .why = "del_range is not atomic, so it supports neither `sure` nor a request id",
-                                   .hint = "retry the call until it is done"});
+    return Access::refused<Count>(core_, {.code = Code::unsupported,
+                                          .why = "del_range is not atomic, so it supports neither the `sure` option "
+                                                 "(retry until the outcome is known) nor a request id",
+                                          .hint = "retry the call until it is done"});
   }
   return Access::call<Count>(
       core_, [&runner = core_->runner(), pattern = write_of(*core_, name_, options), keys](Call<Count>::Callback done) {

@@ -47,7 +47,8 @@ const std::string& Item::value() const {
     const std::string what = context_.bytes().empty() ? "a set" : fmt::format("{} siblings", values_.size());
     raise_no_value(fmt::format("the key '{}' holds {}, not one value", key_, what), "use values()");
   }
-  if (!value_) raise_no_value(fmt::format("the value of '{}' was not read", key_), "read it with get()");
+  if (!value_)
+    raise_no_value(fmt::format("this result contains the key '{}' but not its value", key_), "read it with get()");
   return *value_;
 }
 

@@ -48,15 +48,18 @@ Result<void> check_atomic(const Keyspace& keyspace) {
         Code::invalid,
         keyspace.name + " is a cp keyspace, which is already linearizable; the atomic option is only for ap keyspaces");
   if (keyspace.durability != Durability::fsync) {
-    return fail(
-        Code::invalid,
-        keyspace.name + " is atomic, so its durability must be fsync: acknowledged writes must survive a power loss");
+    return fail(Code::invalid, keyspace.name +
+                                   " is linearizable (--atomic), so its durability must be fsync: acknowledged writes "
+                                   "must survive a power loss");
   }
   if (keyspace.read != Level::majority || keyspace.write != Level::majority)
-    return fail(Code::invalid, keyspace.name + " is atomic, so its read and write consistency levels must be MAJORITY");
+    return fail(
+        Code::invalid,
+        keyspace.name + " is linearizable (--atomic), so its read and write consistency levels must be MAJORITY");
   if (keyspace.sloppy || keyspace.wall_clock || keyspace.grace)
     return fail(Code::invalid,
-                keyspace.name + " is atomic, so it cannot use sloppy quorums, `--clock wall` or `--purge grace`");
+                keyspace.name +
+                    " is linearizable (--atomic), so it cannot use sloppy quorums, `--clock wall` or `--purge grace`");
   return {};
 }
 
@@ -66,8 +69,9 @@ Result<void> check_merge(const Keyspace& keyspace) {
     return fail(Code::invalid,
                 keyspace.name + " is a cp keyspace: its writes are totally ordered, so there is nothing to merge");
   if (keyspace.atomic)
-    return fail(Code::invalid,
-                keyspace.name + " is atomic: its writes are totally ordered, so there is nothing to merge");
+    return fail(
+        Code::invalid,
+        keyspace.name + " is linearizable (--atomic): its writes are totally ordered, so there is nothing to merge");
   if (keyspace.wall_clock || keyspace.grace)
     return fail(Code::invalid, keyspace.name + ": `--clock wall` and `--purge grace` require `--merge lww`");
   return {};

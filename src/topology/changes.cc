@@ -124,9 +124,10 @@ Result<void> check_other_owners(const Catalog& catalog, NodeId node) {
       if (partition.owners != Nodes{node}) continue;
       return fail(
           Code::invalid,
-          fmt::format("the cluster map lists {1} as the only replica of {0}. First add a second replica, which fetches "
-                      "the data from the node that has it: rift keyspace alter {2} --replication-factor 2",
-                      partition_name(keyspace, partition), to_string(node), name));
+          fmt::format(
+              "the cluster map lists {1} as the only replica of {0}. First add a second replica, "
+              "which fetches the data from any node that still has it: rift keyspace alter {2} --replication-factor 2",
+              partition_name(keyspace, partition), to_string(node), name));
     }
   }
   return {};
@@ -211,7 +212,9 @@ Result<Catalog> alter_keyspace(const Catalog& catalog, const KeyspaceAlteration&
   TRY(check_promises(result, keyspace));
   TRY(alter_owners(result, keyspace, change));
   if (!change.may_change_members && result.members != catalog.members)
-    return fail(Code::denied, "this would cancel the removal of a member, which needs the role admin in '*'");
+    return fail(Code::denied,
+                "this change would cancel the removal of a member; only a user with the admin role for all keyspaces "
+                "('*') can do that");
   if (result.keyspaces == catalog.keyspaces) return catalog;
   return result;
 }

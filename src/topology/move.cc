@@ -9,7 +9,10 @@ Result<Catalog> move_member(const Catalog& catalog, const Member& member) {
   const Member* known = catalog.member(member.node);
   if (known == nullptr) return fail(Code::invalid, name + " is not a member of this cluster");
   if (known->disk != member.disk || known->state == MemberState::lost)
-    return fail(Code::invalid, name + " is registered with a different data directory, or was declared lost");
+    return fail(
+        Code::invalid,
+        name +
+            " cannot change its address: it joined with a different data directory, or was declared permanently lost");
   TRY(check_addresses(member));
   if (known->client_address == member.client_address && known->peer_address == member.peer_address) return catalog;
   Catalog result = catalog;

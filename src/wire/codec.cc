@@ -120,7 +120,7 @@ Result<Hello> decode_hello(ByteView bytes) {
   if (hello.protocol_min > hello.protocol_max)
     return fail(Code::corruption, "peer handshake: the range of supported protocol versions is empty");
   if (!is_list_of_starts(hello.starts))
-    return fail(Code::corruption, "peer handshake: the list of the peer's earlier starts is invalid");
+    return fail(Code::corruption, "peer handshake: the peer's restart history is invalid");
   return hello;
 }
 

@@ -144,7 +144,7 @@ Bytes encode_starts(const std::vector<std::uint64_t>& starts) { return proto::st
 Result<std::vector<std::uint64_t>> decode_starts(ByteView bytes) {
   auto starts = TRY(proto::load<proto::Starts>(bytes, nullptr, "starts")).starts;
   if (!is_list_of_starts(starts))
-    return fail(Code::corruption, "the stored list of node starts is invalid or out of order");
+    return fail(Code::corruption, "the stored restart history of a node is invalid or out of order");
   return starts;
 }
 

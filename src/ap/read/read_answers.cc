@@ -53,11 +53,11 @@ bool Reads::pass_write_on(const Pending& read, Turn& turn) {
   const auto slot = core_.records.load(turn, read.key);
   const bool has_lost_it = slot && read.best && !has_seen_entries(slot->held, *read.best);
   if (has_lost_it || std::any_of(read.answers.begin(), read.answers.end(), is_own_and_stale)) {
-    turn.reply(refuse(
-        read.request, Code::not_ready,
-        fmt::format("{} is catching up or out of disk space, so it cannot fetch the values that this write must remove",
-                    to_string(core_.self())),
-        "use another replica"));
+    turn.reply(refuse(read.request, Code::not_ready,
+                      fmt::format("{} is catching up or out of disk space, so it cannot fetch the key's current "
+                                  "values, which it needs in order to remove them",
+                                  to_string(core_.self())),
+                      "use another replica"));
     return true;
   }
   gathered_.push_back(*read.write);

@@ -43,9 +43,10 @@ std::optional<Response> refuse_scan(const Core& core, const Request& request) {
   if (placement.keyspace().atomic) {
     return refuse(request.id, Code::unsupported,
                   core.options.name +
-                      " belongs to an atomic keyspace, which cannot be scanned: its reads need a quorum, and a scan "
+                      " belongs to a linearizable (--atomic) ap keyspace, which cannot be scanned: its reads need a "
+                      "quorum, and a scan "
                       "reads one replica",
-                  "read the keys individually, or use a keyspace that is not atomic");
+                  "read the keys individually, or use a keyspace created without --atomic");
   }
   if (placement.read_level(request.level) != Level::one) {
     return refuse(request.id, Code::unsupported,

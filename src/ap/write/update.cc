@@ -98,7 +98,9 @@ Result<void> Update::replace_siblings(const Request& request) {
     const bool brings_writers = std::any_of(context.writers.begin(), context.writers.end(), is_news);
     state_ = causal::merge(state_, context);
     if (brings_writers && state_.writers.size() > context_writers_max)
-      return fail(Code::invalid, "the causal context lists too many writers; write through the node that returned it");
+      return fail(Code::invalid,
+                  "the causal context would add too many entries to the key's version vector; send the write to the "
+                  "node that returned the context");
   } else if (request.verb == Verb::del) {
     state_.entries.clear();
   }

@@ -20,17 +20,19 @@ Result<void> WriteQueries::submit(const Request& request, Turn& turn) {
     return {};
   }
   if (request.operands && request.operands->ttl > Duration::zero()) {
-    turn.reply(refuse(request.id, Code::unsupported,
-                      core_.options.name + " belongs to an atomic keyspace, which does not support a TTL: linearizable "
-                                           "reads must not depend on clocks",
-                      "use a cp keyspace, or an ap keyspace that is not atomic"));
+    turn.reply(
+        refuse(request.id, Code::unsupported,
+               core_.options.name +
+                   " belongs to an ap keyspace created with --atomic, which does not support a TTL: linearizable "
+                   "reads must not depend on clocks",
+               "use a cp keyspace, or an ap keyspace created without --atomic"));
     return {};
   }
   const Bounds& bounds = core_.options.bounds;
   if (queries_.size() >= bounds.pending_writes_max || bytes_ + bytes_of(request) > bounds.pending_bytes_max) {
     MARK(turn.recorder(), "ap.queries_overflow");
     turn.reply(refuse(request.id, Code::overloaded,
-                      fmt::format("{} has too many pending atomic writes ({}) for partition {}",
+                      fmt::format("{} has too many pending linearizable writes ({}) for partition {}",
                                   to_string(core_.self()), queries_.size(), core_.options.name),
                       "retry"));
     return {};
@@ -100,7 +102,7 @@ bool WriteQueries::refuse_if_hopeless(const Query& query, std::size_t needed, Tu
   if (behind.empty() || left >= needed) return false;
   turn.reply(refuse(query.request.id, Code::level_unreachable,
                     fmt::format("{} lost data of {} and must catch up first: {} of {} replicas can respond to {}, "
-                                "but an atomic write needs {}",
+                                "but a linearizable write needs {}",
                                 names_of(behind), core_.options.name, left, core_.placement.copies(),
                                 to_string(core_.self()), needed),
                     "retry; `rift status` shows when the replicas have caught up"));
@@ -123,11 +125,12 @@ Result<void> WriteQueries::on_deadline(std::uint64_t call_id, Turn& turn) {
   const Time now = turn.now().steady;
   if (now >= query.deadline) {
     ++core_.counters.levels_missed;
-    turn.reply(refuse(query.request.id, Code::level_unreachable,
-                      fmt::format("an atomic write first reads the current version, but fewer than {} replicas of {} "
-                                  "responded to {} in time; nothing was written",
-                                  core_.owners_to_hear(Level::majority), core_.options.name, to_string(core_.self())),
-                      "retry, or use another node"));
+    turn.reply(
+        refuse(query.request.id, Code::level_unreachable,
+               fmt::format("a linearizable write first reads the current version, but fewer than {} replicas of {} "
+                           "responded to {} in time; nothing was written",
+                           core_.owners_to_hear(Level::majority), core_.options.name, to_string(core_.self())),
+               "retry, or use another node"));
     end(entry);
     return {};
   }

@@ -144,8 +144,8 @@ std::string HashCheck::why_disputed() const {
   const raft::Config* config = core_.raft.config();
   const auto silent = config != nullptr ? names_of(checks_.silent_voters(*config), ", ") : std::string();
   return fmt::format(
-      "the replicas of {} have diverged: the state hash of {} differs from that of {}, and neither has a known "
-      "majority{}",
+      "the replicas of {} have diverged: the state hash of {} differs from that of {}, and no hash is yet confirmed by "
+      "a majority{}",
       core_.options.name, to_string(core_.options.self), others.empty() ? "another" : others,
       silent.empty() ? "" : "; waiting for " + silent);
 }

@@ -18,7 +18,8 @@ std::string why_not(const Applied& result) {
     return "the operation is too old: its outcome is no longer in the deduplication table";
   if (result.code == Code::overloaded)
     return "the deduplication table is full: too many new clients have written recently";
-  if (result.code != Code::condition_failed) return "the operation was refused when it was applied";
+  if (result.code != Code::condition_failed)
+    return "the operation reached the Raft log, but the state machine rejected it";
   return result.seen_omitted
              ? "the condition did not hold; this response to a retry omits the key's value, which was too large to keep"
              : "the condition did not hold";

@@ -245,10 +245,10 @@ void Node::confirm(std::shared_ptr<CatalogAttempt> attempt, Result<topology::Cat
     if (!answer) return retry_change(attempt, answer.error());
     if (is_old) return retry_change(attempt, Error{Code::not_ready, "this node's cluster map is out of date"});
     // The read changed nothing, so the error must not leave the outcome open.
-    Error error{
-        took_no_effect(response.code) ? response.code : Code::no_leader,
-        "this node's cluster map already has the requested state, but no quorum confirmed that the map is current: " +
-            response.why};
+    Error error{took_no_effect(response.code) ? response.code : Code::no_leader,
+                "the requested change is already in this node's cluster map, but no quorum confirmed that the map is "
+                "current: " +
+                    response.why};
     if (is_worth_retrying(error.code)) return retry_change(attempt, std::move(error));
     attempt->done(tl::unexpected<Error>(std::move(error)));
   };

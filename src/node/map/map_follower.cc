@@ -114,8 +114,8 @@ bool MapFollower::set_view(topology::View next) {
   }
   if (next.stamp_lead && last && !last->stamp_lead) {
     LOG_WARN(env_.log, "node.clocks_set_back",
-             "the clocks of most members were set back; the timestamps of ap writes do not follow them, and keep "
-             "increasing");
+             "the clocks of most members were set back; the timestamps of ap writes keep increasing, so they are now "
+             "ahead of those clocks");
   }
   view_ = std::make_shared<const topology::View>(std::move(next));
   return true;

@@ -172,7 +172,8 @@ class HashedScan final : public Gathering {
 // A token is a log index of one partition; another partition might never reach it.
 Result<void> check_token(const Request& request, std::size_t partitions) {
   if (request.token == 0 || partitions == 1) return {};
-  return fail(Code::invalid, fmt::format("a read token covers one partition, but this request reads {}", partitions));
+  return fail(Code::invalid,
+              fmt::format("a read token covers one partition, but this request reads {} partitions", partitions));
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ Teaching teaching_of(const topology::Keyspace& keyspace) {
 Response refuse_for_restore(const Request& request, const topology::Keyspace& keyspace) {
   if (request.restores)
     return refuse(request.id, Code::invalid,
-                  keyspace.name + " is no longer being restored, and rejects the writes of a restore");
+                  keyspace.name + " accepts no more data from a backup, because its restore has already ended");
   return refuse(request.id, Code::not_ready, keyspace.name + " is being restored from a backup",
                 "wait for `rift backup restore`; if that was interrupted, run it again");
 }
@@ -129,9 +129,10 @@ void Router::route(Origin origin, Request request) {
   }
   if (may_be_old(request)) {
     MARK(env_.recorder, "node.old_first_write_refused");
-    requests_.answer(origin,
-                     refuse(request.id, Code::not_ready,
-                            "the request may be outdated: this node was paused for more than a minute", "retry"));
+    requests_.answer(
+        origin,
+        refuse(request.id, Code::not_ready,
+               "this node was paused for more than a minute, so the request may be too old to apply safely", "retry"));
     return;
   }
   const auto found = find_keyspace(request);
