@@ -120,7 +120,7 @@ std::string sampled_staleness(const Advice& advice) {
 
 std::string proved_staleness(const Advice& advice) {
   const auto proved = std::ranges::count_if(advice.one.stale_bounds, [&](Duration it) { return it <= advice.within; });
-  return fmt::format("was provably at most {} stale in {} of {} reads", short_time(advice.within), proved,
+  return fmt::format("was guaranteed to be at most {} behind in {} of {} reads", short_time(advice.within), proved,
                      advice.one.latencies.size());
 }
 
@@ -133,7 +133,7 @@ std::string majority_staleness(const topology::Keyspace& keyspace) {
 }
 
 std::string clause_of_one(const Advice& advice) {
-  if (advice.keyspace.atomic) return "ONE is raised to MAJORITY";
+  if (advice.keyspace.atomic) return "reads at ONE run at MAJORITY in a keyspace created with --atomic";
   const std::string staleness = advice.keyspace.mode == Mode::cp ? proved_staleness(advice) : sampled_staleness(advice);
   return clause("ONE", advice.one, staleness, advice.margins.one);
 }

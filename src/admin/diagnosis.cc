@@ -100,7 +100,7 @@ void examine_limits(Examination it) {
                 "raise LimitNOFILE= or ulimit -n to 16384");
     for (const auto& [counter_name, what, remedy] :
          {std::tuple{"connections_refused", "connections for lack of file descriptors",
-                     "raise LimitNOFILE=, or share clients between threads"},
+                     "raise LimitNOFILE=, or let your application's threads share one client"},
           {"refused_client_connections", "connections over the per-address limit",
            "find that client, or raise node.client_connections"},
           {"refused_client_rate", "requests over the per-client rate limit",

@@ -206,9 +206,9 @@ std::string backup_advice(const Group& group, NodeId survivor, const GroupReport
   }
   if (holders.empty()) return {};
   const bool is_one = holders.size() == 1;
-  return fmt::format("; {} {} before {} the recovered data: back up {} first", names_of(holders),
-                     is_one ? "deletes its replica" : "delete their replicas", is_one ? "it has" : "they have",
-                     is_one ? "its data directory" : "their data directories");
+  return fmt::format("; {} {} before {} received the recovered data, so back up {} before you recover",
+                     names_of(holders), is_one ? "will delete its replica" : "will delete their replicas",
+                     is_one ? "it has" : "they have", is_one ? "its data directory" : "their data directories");
 }
 
 // Empty if the keyspace has several partitions, so that they can share one line.
@@ -242,8 +242,8 @@ Result<void> plan_cp(const Survey& survey, const Group& group, LossPlan& plan) {
     TRY(reports.check_everybody_heard());
     plan.loss.survivors[group.partition] = best.node;
     plan.consequences.push_back(
-        fmt::format("{}: no reachable node has data from the earlier recovery on {}; recovery uses the older replica "
-                    "on {}{}; later writes are lost{}",
+        fmt::format("{}: an earlier recovery used the data on {}, which no reachable node has; this recovery uses the "
+                    "older replica on {}{}; later writes are lost{}",
                     group.name, to_string(partition.survivor), to_string(best.node), log_end(survey, group, best),
                     backup_advice(group, best.node, reports)));
     return {};

@@ -228,10 +228,11 @@ Result<topology::Catalog> Members::replace(NodeId node, std::string address, OnL
   if (address.empty()) address = known->client_address;
   const IdentityReply newcomer = TRY(identity_of(address));
   if (newcomer.identity.node != node)
-    return rift::fail(Code::invalid, fmt::format("the node at {} is {}", address, to_string(newcomer.identity.node)));
+    return rift::fail(Code::invalid, fmt::format("the node at {} is {}, not the member that you are replacing", address,
+                                                 to_string(newcomer.identity.node)));
   if (newcomer.identity.disk == known->disk && !newcomer.identity.cluster.is_zero())
     return rift::fail(Code::already_exists,
-                      to_string(node) + " still has its registered data directory, so there is nothing to replace");
+                      to_string(node) + " still runs with the same data directory, so there is nothing to replace");
   if (!newcomer.identity.cluster.is_zero() && newcomer.identity.cluster != map.cluster)
     return rift::fail(Code::invalid, fmt::format("the node at {} belongs to another cluster", address));
   const topology::Member renewed{.node = node,
@@ -286,7 +287,8 @@ Result<void> Members::wait_until_free(NodeId node, const topology::Catalog& chan
       if (topology::is_active(seen->catalog, node))
         return rift::fail(
             Code::timeout,
-            to_string(node) + " stays a member: another command aborted the moves of its replicas to other nodes");
+            to_string(node) +
+                " stays a member: its replicas were moving to other nodes, but another command aborted the moves");
       last = departure_of(*seen, node);
       if (last->groups.empty()) return {};
       patience.observe(*seen, last->groups, steady_now());

@@ -72,7 +72,7 @@ bool has_same_destinations(const topology::Keyspace& planned, const topology::Ke
 std::string route_of(const Move& move) {
   const Nodes leaving = without(move.from, move.to);
   const Nodes entering = without(move.to, move.from);
-  if (leaving.empty() && entering.empty()) return "to the replica order " + names_of(move.to);
+  if (leaving.empty() && entering.empty()) return "to the same nodes, reordered as " + names_of(move.to);
   if (leaving.empty()) return fmt::format("to {} too", names_of(entering));
   if (entering.empty()) return "away from " + names_of(leaving);
   return fmt::format("from {} to {}", names_of(leaving), names_of(entering));

@@ -31,8 +31,10 @@ Result<Rebalancing> rebalance(const topology::Catalog& map, const RebalanceReque
         continue;
       }
       if (result.moves.empty()) return tl::unexpected<Error>(error);
-      return rift::fail(Code::timeout, fmt::format("the keyspaces before {} were changed, but {}; repeat the command",
-                                                   name, error.detail));
+      return rift::fail(
+          Code::timeout,
+          fmt::format("some keyspaces were already changed, but keyspace {} failed: {}; repeat the command", name,
+                      error.detail));
     }
     const topology::Keyspace* before = result.map.find(name);
     const topology::Keyspace* after = request.moves == Moves::abort ? before : altered->find(name);

@@ -158,7 +158,8 @@ std::string explain_holdup(const topology::Catalog& catalog, NodeId node, Holdup
           "members replace {0}`. If it will never come back: `rift members recover --lost {0}`",
           name);
     case Holdup::Why::other_map:
-      return "The node has a different cluster map version until it reconnects; `rift status` shows which nodes it can "
+      return "The node has a different cluster map version, and must reconnect to synchronize it; `rift status` shows "
+             "which nodes it can "
              "reach";
     case Holdup::Why::keeps_writes:
       return "The node has pending hints, which it delivers once all replicas are reachable; see `rift hints`";

@@ -194,7 +194,8 @@ Result<OwnerDumps> open_owners(const topology::Catalog& catalog, const topology:
         std::erase_if(begun, [&](const auto& one) { return one.second->placement() < moved->placement; });
         return open_owners(*newer, *moved, request, nodes, std::move(begun));
       }
-      if (dump) dump = fail(Code::wrong_node, to_string(owner) + " has a newer cluster map, which cannot be read");
+      if (dump)
+        dump = fail(Code::wrong_node, to_string(owner) + " has a newer cluster map, but fetching that map failed");
     }
     if (dump) {
       opened.dumps.push_back(*dump);

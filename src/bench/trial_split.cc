@@ -87,9 +87,10 @@ Result<TrialReport> split(SplitNodes& nodes, const SplitTrialOptions& options) {
     worst = std::min(worst, alone.worst_share);
     if (before.p99 > Duration::zero()) factors.push_back(to_seconds(alone.p99) / to_seconds(before.p99));
     if (options.tell) {
-      options.tell(fmt::format(
-          "every node isolated: {:.2f} % of requests done on the worst node, p99 {:.1f} ms ({:.1f} ms when connected)",
-          100 * alone.worst_share, to_milliseconds(alone.p99), to_milliseconds(before.p99)));
+      options.tell(
+          fmt::format("every node isolated: each node completed at least {:.2f} % of its requests; p99 latency {:.1f} "
+                      "ms ({:.1f} ms before isolation)",
+                      100 * alone.worst_share, to_milliseconds(alone.p99), to_milliseconds(before.p99)));
     }
   }
   const auto copies = TRY(nodes.compare());

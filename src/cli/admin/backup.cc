@@ -78,12 +78,12 @@ void print_backup(const backup::Manifest& manifest, std::string_view state) {
     const std::vector<std::string> revisions = revisions_of(keyspace);
     const std::string at = revisions.empty()       ? ""
                            : revisions.size() == 1 ? "   at revision " + revisions.front()
-                                                   : "   each partition at one revision";
+                                                   : "   each partition at its own revision";
     write_out("  {:<16} {} {:>9} keys {:>11} bytes new in this backup   hash {:016x}{}\n", keyspace.spec.name,
               to_string(keyspace.spec.mode), keyspace.digest().keys, new_bytes(manifest, keyspace),
               keyspace.digest().hash, at);
     if (!keyspace.unread.empty())
-      write_out("    could not read {}: writes at ONE that reached no other replica are missing\n",
+      write_out("    could not read {}: the backup lacks any writes at level ONE that reached no other replica\n",
                 names_of(keyspace.unread));
   }
   if (!manifest.users.empty()) write_out("  {}\n", counted(manifest.users.size(), "user"));
@@ -165,10 +165,11 @@ Exit verify_backup(const Context& context, const BackupOptions& options) {
     return manifest;
   }();
   if (!verified)
-    return show_backup_error(context, verified.error(),
-                             verified.error().code == Code::corruption
-                                 ? "a backup that does not use this file (--number), or a new one with --full"
-                                 : "");
+    return show_backup_error(
+        context, verified.error(),
+        verified.error().code == Code::corruption
+            ? "use --number to choose a backup that does not need the corrupt file, or create a new backup with --full"
+            : "");
   if (options.asked.number == 0 && backup::numbers_in(options.asked.folder).size() > 1)
     tell("Only the newest backup was checked; --number chooses another.\n");
   return show_backups(context, " is intact", {*verified});

@@ -18,7 +18,8 @@ Result<void> init_machine(const SetupOptions& options) {
   std::filesystem::create_directories(machine.folder, ignored);
   if (!std::filesystem::exists(machine.authority_folder() + "/ca.crt", ignored)) {
     if (std::filesystem::exists(machine.tls().certificate(), ignored))
-      return rift::fail(Code::already_exists, "this machine is already set up, with a CA that is stored elsewhere");
+      return rift::fail(Code::already_exists,
+                        "this machine is already set up: it has a node certificate from a CA that is stored elsewhere");
     const access::KeyPair made = TRY(access::make_authority(authority_life));
     TRY(access::write_authority(machine.authority_folder(), made));
   }

@@ -43,8 +43,10 @@ Result<void> invite_machine(const SetupOptions& options) {
       TRY(access::issue(*authority, {.user = std::string(topology::root_user), .life = invitation_life})).own;
   make_output_private();
   write_out("{}", invitation_text(invitation));
-  tell("This token gives full access to the cluster for {} hours, and after that while {} is a member.\n",
-       invitation_life.count(), to_string(invitation.node));
+  tell(
+      "This token gives full access to the cluster for {} hours. After that, it still gives full access as long as {} "
+      "is a member.\n",
+      invitation_life.count(), to_string(invitation.node));
   tell(
       "Copy this token to the new machine over a secure channel, run `rift join{} FILE` there, and delete both "
       "copies.\n",

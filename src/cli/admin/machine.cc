@@ -115,10 +115,9 @@ Result<Machine> apply_new_flags(Machine machine, const server::Config& present) 
   const bool is_edited =
       read_text(machine.config_path(), limits::mebi) != server::config_text(closed_settings(earlier, present.node));
   if (may_hold_data || is_edited)
-    return rift::fail(
-        Code::already_exists,
-        fmt::format("{} conflicts with these flags. Omit the flags, or edit that file and restart the node",
-                    machine.config_path()));
+    return rift::fail(Code::already_exists, fmt::format("the configuration in {} conflicts with these flags. Omit the "
+                                                        "flags, or edit that file and restart the node",
+                                                        machine.config_path()));
   if (is_running && !uses_systemd(machine))
     return rift::fail(Code::already_exists,
                       fmt::format("the node is still running with the previous flags; stop it first: kill $(cat {})",

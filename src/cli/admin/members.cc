@@ -216,7 +216,7 @@ void add_members(CLI::App& app, Context& context) {
                "Promote a learner to voter in the _system Raft group, which stores the cluster map", promote);
   promote_it->add_option("node", promoted->node, "Node, such as n6")->required();
   refuse_empty(promote_it->add_option("--instead-of", promoted->instead_of,
-                                      "Voter to demote in exchange; _system has at most five voters"),
+                                      "Voter to demote in exchange; the _system Raft group has at most five voters"),
                "no voter");
   const auto [transfer_it, transferred] =
       add_verb("transfer", " bank n2", "Transfer leadership of a cp keyspace or partition to another node", transfer);

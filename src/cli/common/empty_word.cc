@@ -8,7 +8,8 @@ namespace rift::cli {
 
 void refuse_empty(CLI::Option* option, const std::string& otherwise) {
   const auto refusal = [otherwise](const std::string& text) {
-    return text.empty() ? "the value is empty: is a variable not set? Omit it to mean " + otherwise : std::string();
+    return text.empty() ? "the value is empty: is a variable not set? Omitting the argument means " + otherwise
+                        : std::string();
   };
   option->check(CLI::Validator(refusal, ""));
 }

@@ -216,7 +216,7 @@ std::string receipt_line(const Show& show, const Response& response) {
 void show_caveats(const Receipt& receipt) {
   if (receipt.degraded) tell("degraded: this response has a weaker guarantee than the requested consistency level\n");
   for (const std::string& name : options_of(receipt.teaching))
-    tell("teaching keyspace: {} deliberately weakens its guarantees\n", name);
+    tell("teaching keyspace: {} deliberately weakens the guarantees of this keyspace\n", name);
   if (receipt.map_age >= map_age_shown) tell("the node's cluster map {}\n", describe_map_age(receipt.map_age));
 }
 

@@ -112,8 +112,8 @@ void add_target(CLI::App& app, Target& target) {
                      "Send requests only to this node, even if it is not the leader or a replica: n3 or host:port"),
       "any node");
   target.deadline_option = app.add_option("--deadline", target.deadline,
-                                          "Request timeout. If not set, large values get extra time, and a request "
-                                          "that the --via node rejects is retried for only 1.5 s")
+                                          "Request timeout. The default is extended for large values, and cut to 1.5 s "
+                                          "if the node chosen with --via keeps rejecting the request")
                                ->capture_default_str();
   const CLI::Option* keyspace = app.get_option_no_throw("--ks");
   const bool has_no_single_answer =
@@ -128,8 +128,7 @@ void add_target(CLI::App& app, Target& target) {
 
 void add_survey_target(CLI::App& app, Target& target) {
   add_target(app, target);
-  app.get_option("--via")->description(
-      "Read the list of members from this node (n3 or host:port); all members are still queried");
+  app.get_option("--via")->description("Get the member list from this node (n3 or host:port), then query every member");
   target.deadline_option->description(deadline_without_effect);
 }
 

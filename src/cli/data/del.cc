@@ -21,8 +21,8 @@ Result<void> check_extent(const DelOptions& options) {
   const bool is_range = options.is_prefix || options.range_option->count() > 0;
   if (options.key_option->count() > 0 && options.is_all && !is_range)
     return rift::fail(Code::invalid,
-                      "--all with a key needs --prefix or --range; without a key it deletes every key. Separate "
-                      "--endpoints with commas");
+                      "--all with a key needs --prefix or --range; omit the key to delete every key. If an endpoint "
+                      "was mistaken for the key, separate --endpoints with commas");
   // The key may have ended up in the list of --endpoints, which takes every word that follows.
   if (options.key_option->count() == 0 && options.is_all && is_range)
     return rift::fail(Code::invalid, "--prefix and --range need a key; use '' to start at the first key");
@@ -66,8 +66,10 @@ std::string scan_of_the_rest(const DelOptions& options) {
 // For a script, which cannot be asked before: reports afterwards what an empty bound has deleted.
 void tell_surprise(const Extent& extent, const Answer& reply) {
   if (extent.surprise.empty() || !reply.is_done() || !reply.results) return;
-  tell("an empty prefix or range bound selected {}: {} deleted; use --all to confirm that this is intended\n",
-       extent.surprise, reply.results->deleted);
+  tell(
+      "an empty prefix or range bound selected {}: {} deleted; if this was intended, pass --all next time to turn off "
+      "this warning\n",
+      extent.surprise, reply.results->deleted);
 }
 
 Answer delete_range(Client& client, const DelOptions& options, const Extent& extent, Level level) {
@@ -108,12 +110,11 @@ void add_delete_options(CLI::App& command, DelOptions& options) {
     options.is_all = true;
     options.key_option->required(false);
   };
-  CLI::Option* all =
-      command
-          .add_flag_callback(
-              "--all", take_all,
-              "Delete all keys (cp keyspaces). With an empty KEY or --range, skip the confirmation prompt")
-          ->trigger_on_parse();
+  CLI::Option* all = command
+                         .add_flag_callback("--all", take_all,
+                                            "Delete all keys (cp keyspaces). With --prefix or --range, it only skips "
+                                            "the confirmation prompt for an empty prefix or range bound")
+                         ->trigger_on_parse();
   for (CLI::Option* of_one_key :
        {add_seen_option(command, options), add_context_option(command, options, "all siblings")})
     of_one_key->excludes(prefix)->excludes(options.range_option)->excludes(all);

@@ -30,7 +30,7 @@ void insist_on_one_value(Answer& reply) {
   const Collection& found = *reply.collection;
   reply.why = fmt::format("the key holds {}, not one value",
                           client::is_set(found) ? "a set" : fmt::format("{} siblings", found.values.size()));
-  reply.hint = "-o json without --value-file, which prints every value";
+  reply.hint = "to print every value, use -o json without --value-file";
   reply.code = Code::unsupported;
   reply.outcome = Outcome::not_done;
 }

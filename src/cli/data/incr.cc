@@ -70,9 +70,9 @@ void add_incr(CLI::App& app, Context& context) {
   command.add_option("key", options->keys, "Key; a missing key starts at 0")->required()->expected(1);
   add_number(command, "--by", options->delta, "Amount to add; may be negative");
   command.add_option("--ttl", options->ttl, "Expire the key after this time: 10s, 5m (cp keyspaces)");
-  refuse_empty(command.add_option(
-                   "--request-id", options->request_id,
-                   "Idempotency key: retries with the same id and key are applied only once, for at least two minutes"),
+  refuse_empty(command.add_option("--request-id", options->request_id,
+                                  "Idempotency key: retries with the same id and KEY increment only once. The id is "
+                                  "remembered for at least two minutes"),
                "that every call increments");
   refuse_empty(
       command.add_option("--seen", options->seen, "Read token from an earlier response for this key (ap keyspaces)"),

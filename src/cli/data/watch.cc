@@ -163,8 +163,9 @@ void add_watch(CLI::App& app, Context& context) {
   options->end_option =
       command->add_option("--range", options->end, "Watch all keys from KEY up to, but not including, this key")
           ->excludes(prefix);
-  add_number(*command, "--from", options->from,
-             "Start at this revision (default: now; with --resume, unlisted partitions start at revision 1)");
+  add_number(
+      *command, "--from", options->from,
+      "Start at this revision (default: now; if --resume omits a partition, that partition starts at revision 1)");
   command->add_option("--resume", options->resume,
                       "Resume after this PARTITION:REVISION, which an earlier watch of the keyspace printed on exit");
   add_number(*command, "--count", options->count, "Exit after this many changes");

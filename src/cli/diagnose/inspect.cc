@@ -111,7 +111,7 @@ std::string details_of(Mode mode, const KeyView& view) {
   if (!view.hinted.empty()) text += fmt::format("   pending hint for {}", names_of(view.hinted));
   // The owners with a bulk hint that covers this version.
   if (!view.dirty.empty()) text += fmt::format("   pending bulk hint for {}", names_of(view.dirty));
-  if (view.pending > 0) text += fmt::format("   {} requests in flight in the partition", view.pending);
+  if (view.pending > 0) text += fmt::format("   {} requests in flight for this key's partition", view.pending);
   return text;
 }
 
@@ -162,7 +162,7 @@ void print(const InspectOptions& options, const KeyCopies& copies) {
     write_out("no reachable replica has this key\n");
   } else if (merges) {
     write_out("{} of {} replicas hold the same state{}\n", holders, owners,
-              holders < owners ? "; the other states will be merged with it" : "");
+              holders < owners ? "; the others differ until the replicas merge their states" : "");
   } else if (copies.silent.empty()) {
     write_out("{} of {} replicas hold the newest version\n", holders, owners);
   } else {

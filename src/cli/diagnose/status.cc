@@ -160,7 +160,8 @@ void print_node(const NodeRow& row) {
               status.process.ca_expires_first ? access::change_authority_hint
                                               : "rift certs node " + to_string(status.identity.node));
   if (status.map_age && *status.map_age >= map_age_fresh) {
-    write_out("     map   {}: keyspaces and members may have changed since\n", describe_map_age(*status.map_age));
+    write_out("     map   {}: this node's list of keyspaces and members may be stale\n",
+              describe_map_age(*status.map_age));
   }
   if (status.clock_skew) {
     write_out("     clock {}: this node refuses ap writes until its clock is corrected\n",

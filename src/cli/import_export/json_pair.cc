@@ -63,7 +63,8 @@ Result<std::string> text_of(const std::string& name, const nlohmann::json& field
   if (field.is_string()) return field.get<std::string>();
   if (field.is_number_integer() || (is_value && !field.is_null())) return std::string(source);
   return rift::fail(Code::invalid,
-                    fmt::format("'{}' is {}; put it in quotes to store it as a string", name, source.substr(0, 64)));
+                    fmt::format("the field '{}' is {}, which is not allowed; put it in quotes to store it as a string",
+                                name, source.substr(0, 64)));
 }
 
 Result<std::string> bytes_of(const std::string& name, std::string text) {

@@ -113,7 +113,7 @@ std::vector<std::string> PairFile::doubts(bool is_likely) const {
         "is stored as data; --header would skip it, and --no-header turns off this warning");
   } else if (auto second = edges_.header(); layout_.has_header == true && second && second->is_likely) {
     second->is_likely = false;
-    add(second, "", "may be the header below a title, but is stored as data");
+    add(second, "", "is stored as data, but may be the real header; if the first row is a title, delete the title");
   }
   add(edges_.total(), "is the total of the other rows; delete it, or use --exact to store it",
       "may be a total, but is stored as data");
@@ -177,9 +177,9 @@ std::string PairFile::summary() const {
 std::vector<std::string> PairFile::remarks() const {
   std::vector<std::string> result = doubts(/*is_likely=*/false);
   if (blank_values_ > 0) {
-    result.push_back(
-        fmt::format("{}:{}: a value begins or ends with whitespace and is stored unchanged ({} in this file)",
-                    text_.name(), first_blank_value_, blank_values_));
+    result.push_back(fmt::format(
+        "{}:{}: a value begins or ends with whitespace and is stored unchanged (such values in this file: {})",
+        text_.name(), first_blank_value_, blank_values_));
   }
   for (const auto* names : {&table_.ignored_columns(), &ignored_fields_}) {
     if (!names->empty())

@@ -57,7 +57,7 @@ Exit disturb_disk(const Context& context, const FaultOptions& options) {
 
 Exit lose_power(const Context& context, const FaultOptions& options) {
   return strike(context, options, {.verb = "power_loss"},
-                "lost power, and all unsynced data; start it with: rift cluster restart " + options.node +
+                "lost power, and its unsynced data was discarded; start it with: rift cluster restart " + options.node +
                     options.cluster.flag());
 }
 

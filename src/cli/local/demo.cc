@@ -103,7 +103,8 @@ Result<Exit> demo(const Context& context, const DemoOptions& options, Stop& stop
 
 Exit run_demo(const Context& context, const DemoOptions& options) {
   if (options.story != "split-brain") {
-    show_error(context.format, {Code::invalid, "unknown story '" + options.story + "'; the only story is split-brain"},
+    show_error(context.format,
+               {Code::invalid, "unknown --story '" + options.story + "'; the only story is split-brain"},
                "rift chaos list   |   rift chaos run " + options.story);
     return Exit::usage;
   }

@@ -90,8 +90,8 @@ void add_lab(CLI::App& app, Context& context) {
   const auto cluster = std::make_shared<ClusterChoice>();
   CLI::App* verb = app.add_subcommand("lab", "Inject faults from a browser and watch how cp and ap respond");
   verb->footer("Starts a temporary cluster and prints the URL to open.\nExample:  rift lab");
-  CLI::Option* file = verb->add_option("file", choice->file,
-                                       "Experiment file that defines the nodes, the keyspaces and the first lesson");
+  CLI::Option* file = verb->add_option(
+      "file", choice->file, "Experiment file that defines the nodes, the keyspaces and the lab's first guided lesson");
   // RIFT_CLUSTER does not count: nobody should put load on a cluster without naming it.
   CLI::Option* name = verb->add_option("--name", cluster->name, "Use the running local cluster with this name");
   CLI::Option* dir = verb->add_option("--dir", cluster->dir, "Use the running local cluster in this directory");

@@ -88,8 +88,10 @@ Exit heal(const Context& context, const NetOptions& options) {
   if (!answer) return failed(context, options, answer.error());
   const json value = json::parse(*answer);
   if (is_empty_name && !asks_first) {
-    tell("an empty name meant every cut: {} healed; omit the name to heal all cuts without this warning\n",
-         value.at("healed").size());
+    tell(
+        "the cut name was empty, which selects every cut: {} healed; omit the name to heal all cuts without this "
+        "warning\n",
+        value.at("healed").size());
   }
   if (context.format == Format::json) {
     print_answer("rift.net_heal/1", value);
@@ -249,7 +251,8 @@ void add_net(CLI::App& app, Context& context) {
       add("cut", " n1,n2 / n3,n4,n5", "Create a network partition by cutting the links between groups of nodes", cut);
   cut_verb
       ->add_option("groups", cut_options->words,
-                   "Groups of nodes separated by /; c means clients that connect through a node's client proxy")
+                   "Groups of nodes separated by /; the name c stands for clients that use a client_proxy address from "
+                   "`rift cluster status -o json`")
       ->required();
   cut_verb->add_flag("--one-way", cut_options->one_way, "Block only the traffic that the first group sends");
   const auto [heal_verb, heal_options] =
@@ -258,25 +261,33 @@ void add_net(CLI::App& app, Context& context) {
       heal_verb->add_option("cut", heal_options->cut, "Name printed by `rift net cut` (default: all)");
   const auto [delay_verb, delay_options] = add("delay", " 'n1>n3' 50ms", "Add latency from one node to another", delay);
   delay_verb
-      ->add_option("link", delay_options->link, "FROM>TO; c means clients that connect through a node's client proxy")
+      ->add_option("link", delay_options->link,
+                   "Link, such as 'n1>n3'; the name c stands for clients that use a client_proxy address from `rift "
+                   "cluster status -o json`")
       ->required();
   delay_verb->add_option("delay", delay_options->delay, "Delay, such as 50ms; 0s removes it")->required();
   delay_verb->add_option("--jitter", delay_options->jitter, "Maximum random variation of the delay");
   const auto [loss_verb, loss_options] =
       add("loss", " 'n1>n3' 5%", "Simulate packet loss from one node to another", lose);
   loss_verb
-      ->add_option("link", loss_options->link, "FROM>TO; c means clients that connect through a node's client proxy")
+      ->add_option("link", loss_options->link,
+                   "Link, such as 'n1>n3'; the name c stands for clients that use a client_proxy address from `rift "
+                   "cluster status -o json`")
       ->required();
   loss_verb->add_option("share", loss_options->loss, "Loss rate, such as 5%; 0 removes it")->required();
   const auto [reset_verb, reset_options] =
       add("reset", " 'n1>n3'", "Reset the connections from one node to another", reset);
   reset_verb
-      ->add_option("link", reset_options->link, "FROM>TO; c means clients that connect through a node's client proxy")
+      ->add_option("link", reset_options->link,
+                   "Link, such as 'n1>n3'; the name c stands for clients that use a client_proxy address from `rift "
+                   "cluster status -o json`")
       ->required();
   const auto [limit_verb, limit_options] =
       add("limit", " 'n1>n3' 2mbit", "Limit the bandwidth from one node to another", limit);
   limit_verb
-      ->add_option("link", limit_options->link, "FROM>TO; c means clients that connect through a node's client proxy")
+      ->add_option("link", limit_options->link,
+                   "Link, such as 'n1>n3'; the name c stands for clients that use a client_proxy address from `rift "
+                   "cluster status -o json`")
       ->required();
   limit_verb
       ->add_option("limit", limit_options->limit, "Bandwidth per second, such as 2mbit or 500kbit; 0 removes the limit")

@@ -110,7 +110,9 @@ Exit run_under(const Context& context, const LockFlags& options, const HeldLock&
                Duration notice) {
   if (!shim.start_forwarding(3 * notice)) {
     if (!shim.is_gone())
-      tell("rift lock: this process was suspended when it acquired the lock, so the command did not run\n");
+      tell(
+          "rift lock: the lock was acquired, but this process stayed suspended for too long, so the command did not "
+          "run\n");
     return Exit::not_done;
   }
   if (lock.is_lost()) return Exit::not_done;
@@ -209,7 +211,8 @@ void add_lock(CLI::App& app, Context& context) {
   auto options = std::make_shared<LockFlags>();
   CLI::App* take = app.add_subcommand("lock", "Acquire a lock, or run a command under it (cp keyspaces)");
   take->footer(
-      "With a command, the lock is held until the command and its child processes exit (except daemons: setsid).\n"
+      "With a command, the lock is held until the command and its child processes exit (except those that call "
+      "setsid).\n"
       "Signals are forwarded to them. RIFT_FENCE holds the fencing token. The exit code is the command's.\n"
       "Without a command, the lock is held until its lease expires.\n"
       "To renew it, run rift lock again with the same --holder. To release it, run rift unlock.\n"
