@@ -96,7 +96,9 @@ TEST(EmptyName, OfACutMeansEveryCutAndIsAskedAboutOnATerminal) {
   const std::vector<std::string> words = {"net", "heal", "", "--dir", folder.path()};
   const Finished done = test::Program(folder).run(words);
   EXPECT_EQ(done.exit, 0);
-  EXPECT_EQ(done.err, "an empty name meant every cut: 1 healed; omit the name to heal all cuts without this warning\n");
+  EXPECT_EQ(done.err,
+            "the cut name was empty, which selects every cut: 1 healed; omit the name to heal all cuts without this "
+            "warning\n");
   EXPECT_EQ(answer_on_terminal(words, "every cut: heal them?", "\n"), 2);
   EXPECT_EQ(heals, 1);
   EXPECT_EQ(answer_on_terminal(words, "every cut: heal them?", "y\n"), 0);

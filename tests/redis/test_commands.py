@@ -26,8 +26,9 @@ CASES = list(read_cases((HERE / "cases.txt").read_text().replace("$SOON", str(in
 HEADING = "## Commands\n"
 PREFACE = """
 A test sends each command to RiftKV and to Redis 7.0, compares the replies, and writes this table.
-*no*: the command is refused with `UNSUPPORTED`. *partly*: some of its forms are. A read of a type
-that the keyspace cannot hold finds nothing, or `WRONGTYPE`. Other commands are unknown.
+*no*: the command is refused with `UNSUPPORTED`. *partly*: some of its forms are refused. Reading a
+data type that the keyspace does not support returns an empty result or `WRONGTYPE`. Unlisted
+commands fail as unknown commands.
 
 """
 

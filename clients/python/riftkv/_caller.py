@@ -223,8 +223,8 @@ class Caller:
         if sure and keyspace.mode != admin.MODE_CP:
             advice = ("give the increment a request id and retry until it is done"
                       if keyspace.merge == admin.MERGE_COUNTER else "retry the write if its outcome is unknown")
-            raise NotDone("unsupported", f"{keyspace.name} is an ap keyspace, which cannot resolve the unknown "
-                          "outcome of a write", advice + ", or use a cp keyspace")
+            raise NotDone("unsupported", f"{keyspace.name} is an ap keyspace, which cannot look up whether an "
+                          "unacknowledged write took effect", advice + ", or use a cp keyspace")
         has_id = keyspace.mode == admin.MODE_CP and operation.WhichOneof("verb") not in READS
         lane = self._take_lane(operation) if has_id and not operation.request_id else None
         if self._read_own:

@@ -121,7 +121,7 @@ class Item:
             what = f"{len(self._values)} siblings" if self.context else "a set"
             raise NoValue(f"the key {self.key!r} holds {what}, not one value; use `values`")
         if self._value is None:
-            raise NoValue(f"the value of {self.key!r} was not read; read it with get()")
+            raise NoValue(f"this result contains the key {self.key!r} but not its value; read it with get()")
         return self._value
 
     @property

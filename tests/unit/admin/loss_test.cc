@@ -48,14 +48,11 @@ TEST(PlanLoss, AdvisesToBackUpTheOtherCopies) {
   cluster.holds({.node = 1, .last_term = 3, .last = 90});
   cluster.holds({.node = 2, .last_term = 3, .last = 80});
   const auto advice = [&] { return plan_loss(cluster.survey, {n4, n5, NodeId(6)})->consequences; };
-  EXPECT_THAT(advice(),
-              ElementsAre(EndsWith(
-                  "; n2 deletes its replica before it has the recovered data: back up its data directory first")));
+  EXPECT_THAT(advice(), ElementsAre(EndsWith("; n2 will delete its replica before it has received the recovered data, "
+                                             "so back up its data directory before you recover")));
   cluster.holds({.node = 3, .last_term = 3, .last = 80});
-  EXPECT_THAT(
-      advice(),
-      ElementsAre(EndsWith(
-          "; n2, n3 delete their replicas before they have the recovered data: back up their data directories first")));
+  EXPECT_THAT(advice(), ElementsAre(EndsWith("; n2, n3 will delete their replicas before they have received the "
+                                             "recovered data, so back up their data directories before you recover")));
 }
 
 TEST(PlanLoss, PrefersLaterTermsThenLongerLogsAndSoundStates) {

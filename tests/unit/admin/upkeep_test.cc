@@ -117,10 +117,13 @@ TEST(Advice, NamesLevelsThatFailOrDoNotMeet) {
 TEST(Advice, FitsCpAndAtomicKeyspaces) {
   Advice cp = healthy(Mode::cp);
   cp.one.stale_bounds = {20ms, 150ms};
-  EXPECT_THAT(sentence_of(cp), HasSubstr("was provably at most 100 ms stale in 1 of 3 reads"));
+  EXPECT_THAT(sentence_of(cp), HasSubstr("was guaranteed to be at most 100 ms behind in 1 of 3 reads"));
   Advice atomic = healthy(Mode::ap);
   atomic.keyspace.atomic = true;
-  EXPECT_THAT(sentence_of(atomic), HasSubstr("ONE is raised to MAJORITY; MAJORITY takes 1.5 ms, is never stale"));
+  EXPECT_THAT(
+      sentence_of(atomic),
+      HasSubstr(
+          "reads at ONE run at MAJORITY in a keyspace created with --atomic; MAJORITY takes 1.5 ms, is never stale"));
 }
 
 }  // namespace

@@ -178,9 +178,9 @@ TEST(Where, SaysWhatTheClusterLacks) {
   EXPECT_EQ(error_of("follower(idle) / rest").code, Code::not_ready);
   EXPECT_THAT(error_of("n9 / rest").detail, HasSubstr("n9 is named twice or is not a running node"));
   EXPECT_EQ(error_of("majority, minority / rest").detail,
-            "a node group of this fault is empty: no node outside the other groups matches it");
+            "a node group of this fault is empty: all nodes that it could select are already in other groups");
   EXPECT_EQ(error_of("majority / majority").detail,
-            "there are too few nodes to fill the roles, such as follower, that this experiment step names");
+            "this experiment step needs more nodes in a role (such as follower) than are available");
   EXPECT_EQ(error_of("leader").detail, "a cut needs two groups, as in: leader / rest");
 }
 

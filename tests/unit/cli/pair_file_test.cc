@@ -83,9 +83,10 @@ TEST_F(PairFileTest, AnExportIsKnownWithoutAName) {
 TEST_F(PairFileTest, TellsOfBlanksThatItStores) {
   PairFile file = MUST(open("pairs", "a=1\nb=2 \nc= 3\n"));
   while (MUST(file.next())) continue;
-  EXPECT_THAT(file.remarks(),
-              ElementsAre(HasSubstr(
-                  "pairs:2: a value begins or ends with whitespace and is stored unchanged (2 in this file)")));
+  EXPECT_THAT(
+      file.remarks(),
+      ElementsAre(HasSubstr(
+          "pairs:2: a value begins or ends with whitespace and is stored unchanged (such values in this file: 2)")));
   ASSERT_TRUE(file.rewind().has_value());
   EXPECT_THAT(file.remarks(), IsEmpty());
   EXPECT_EQ(MUST(file.next())->key, "a");
@@ -167,10 +168,11 @@ TEST_F(PairFileTest, JsonLinesNameTheLineAndTheCause) {
   const auto expect = [&](const std::string& text, const std::string& why) {
     EXPECT_THAT(refusal("t.jsonl", text), HasSubstr(why)) << text;
   };
-  expect("{\"key\":1.50,\"value\":1}", "t.jsonl:1: 'key' is 1.50; put it in quotes");
+  expect("{\"key\":1.50,\"value\":1}", "t.jsonl:1: the field 'key' is 1.50, which is not allowed; put it in quotes");
   expect("{\"key\":\"a\",\"value\":1e999}", "t.jsonl:1: a number in this object is too large; put it in quotes");
   expect("{\"key\":\"a\",\"value\":\"1\",\"ttl\":\"0s\"}", "t.jsonl:1: 0s is too short");
-  expect("{\"key\":\"a\",\"value\":null}", "t.jsonl:1: 'value' is null; put it in quotes");
+  expect("{\"key\":\"a\",\"value\":null}",
+         "t.jsonl:1: the field 'value' is null, which is not allowed; put it in quotes");
   expect("{\"key\":\"a\",\"value\":\"1\"},", "t.jsonl:1: syntax error");
   expect("\n{\"key\":\"a\",\"key\":\"b\",\"value\":\"1\"}", "t.jsonl:2: 'key' appears twice in this object");
   expect("{\"key\":\"a\",\"key_base64\":\"YQ==\",\"value\":\"1\"}", "conflicts with another field");

@@ -288,7 +288,7 @@ TEST_F(Damage, RefusesAFlippedBitInTheDurablePartOfTheLog) {
 TEST_F(Damage, RefusesAStoreWithoutItsSyncRecordOrItsCurrentFile) {
   make_store(10, 10);
   fs::remove(in(copy("witness"), "witness"));
-  EXPECT_THAT(refusal("witness").detail, HasSubstr("the file 'witness' is missing"));
+  EXPECT_THAT(refusal("witness").detail, HasSubstr("the file 'witness', which records the last disk sync, is missing"));
   fs::remove(in(copy("current"), "CURRENT"));
   EXPECT_THAT(refusal("current").detail, HasSubstr("the file CURRENT is missing"));
 }

@@ -123,10 +123,12 @@ TEST(CreateKeyspace, RefusesAnAtomicOneThatCouldNotBeByName) {
   EXPECT_EQ(
       told([](KeyspaceSpec& w) { w.mode = Mode::cp; }),
       "invalid: seats is a cp keyspace, which is already linearizable; the atomic option is only for ap keyspaces");
-  EXPECT_EQ(told([](KeyspaceSpec& w) { w.durability = Durability::wal; }),
-            "invalid: seats is atomic, so its durability must be fsync: acknowledged writes must survive a "
-            "power loss");
-  const std::string by_majority = "invalid: seats is atomic, so its read and write consistency levels must be MAJORITY";
+  EXPECT_EQ(
+      told([](KeyspaceSpec& w) { w.durability = Durability::wal; }),
+      "invalid: seats is linearizable (--atomic), so its durability must be fsync: acknowledged writes must survive a "
+      "power loss");
+  const std::string by_majority =
+      "invalid: seats is linearizable (--atomic), so its read and write consistency levels must be MAJORITY";
   EXPECT_EQ(told([](KeyspaceSpec& w) { w.read = Level::one; }), by_majority);
   EXPECT_EQ(told([](KeyspaceSpec& w) { w.write = Level::all; }), by_majority);
 }
