@@ -99,9 +99,9 @@ TEST(EmptyName, OfACutMeansEveryCutAndIsAskedAboutOnATerminal) {
   EXPECT_EQ(done.err,
             "the cut name was empty, which selects every cut: 1 healed; omit the name to heal all cuts without this "
             "warning\n");
-  EXPECT_EQ(answer_on_terminal(words, "every cut: heal them?", "\n"), 2);
+  EXPECT_EQ(answer_on_terminal(words, "every cut: heal them all?", "\n"), 2);
   EXPECT_EQ(heals, 1);
-  EXPECT_EQ(answer_on_terminal(words, "every cut: heal them?", "y\n"), 0);
+  EXPECT_EQ(answer_on_terminal(words, "every cut: heal them all?", "y\n"), 0);
   EXPECT_EQ(heals, 2);
   EXPECT_EQ(test::Program(folder).run({"net", "heal", "--dir", folder.path()}).err, "");
 }

@@ -233,7 +233,7 @@ TEST_F(Folders, NodesThatCameOrWentAreKnownForWhatTheyAre) {
   const Finished went = run({"members", "remove", "n4"});
   ASSERT_EQ(went.exit, 0) << went.err;
   EXPECT_TRUE(test::eventually([&] {
-    return run({"status", "--via", "n4"}).out.find("removed from the cluster") != std::string::npos;
+    return run({"status", "--via", "n4"}).out.find("or was removed") != std::string::npos;
   }));
   ASSERT_EQ(run({"cluster", "down"}).exit, 0);
   const Finished again = run({"cluster", "up"});

@@ -86,7 +86,7 @@ TEST_F(Grown, GetsADiskReplacedAndShrinksUnderLoad) {
   EXPECT_EQ(removed->member(n2), nullptr);
   EXPECT_TRUE(eventually([&] {
     const auto told = status(n2);
-    return told && !told->ready && told->not_ready_because.find("removed from the cluster") != std::string::npos;
+    return told && !told->ready && told->not_ready_because.find("or was removed") != std::string::npos;
   }));
   expect_voters("_system/0", {n1, n3, n4, n5});
   ASSERT_TRUE(nodes.supervisor().kill(n2));

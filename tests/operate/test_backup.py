@@ -197,7 +197,7 @@ def test_a_dead_owner_is_waited_for_once_and_named_in_the_backup(tmp_path: Path)
         cluster.rift("backup create backups")
         assert time.monotonic() - begun < 48 * 2 / 2, "the first wait for a node takes 2 s"
         assert cluster.rift.json("backup ls backups")["backups"][0]["keyspaces"][0]["unread"] == [3]
-        assert "without n3" in cluster.rift("backup verify backups")
+        assert "could not read n3" in cluster.rift("backup verify backups")
 
 
 def test_a_backup_leaves_other_files_alone_and_ls_shows_the_sound_ones(cluster: Cluster) -> None:

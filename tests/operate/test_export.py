@@ -55,7 +55,8 @@ def test_a_pipe_copies_a_keyspace_with_its_times_to_live(rift: Shell, form: str)
 
 
 def test_no_file_gets_a_name_that_lies(rift: Shell) -> None:
-    assert "cannot export to a .xlsx file" in rift.refused("export --ks text --file out.XLSX") and not (rift.folder / "out.XLSX").exists()
+    assert "cannot export to a .xlsx file" in rift.refused("export --ks text --file out.XLSX")
+    assert not (rift.folder / "out.XLSX").exists()
 
 
 def test_another_program_reads_the_csv_and_is_warned_of_formulas(rift: Shell) -> None:

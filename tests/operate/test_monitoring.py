@@ -101,7 +101,7 @@ def test_explain_shows_each_replica_with_its_time(closed: Cluster) -> None:
     for words, step, nodes in (
         ("put --ks bank a 1 -c all", "has the log entry on disk", 3),
         ("get --ks bank a -c all", "confirmed the leader", 2),
-        ("put --ks carts a 1 -c all", "has (stored )?its copy", 3),
+        ("put --ks carts a 1 -c all", "(has|stored) the write", 3),
         ("get --ks carts a -c all", "reported its version", 2),
     ):
         told = closed.rift.attempt(words + " --explain").stderr

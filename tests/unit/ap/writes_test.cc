@@ -147,7 +147,7 @@ TEST(ApWrites, ALevelThatCannotBeMetIsRefusedBeforeAnythingIsTouched) {
   ASSERT_TRUE(reply);
   EXPECT_EQ(reply->code, Code::level_unreachable);
   EXPECT_EQ(reply->outcome, Outcome::not_done);
-  EXPECT_NE(reply->why.find("reaches 2 of 5 owners of k/0"), std::string::npos) << reply->why;
+  EXPECT_NE(reply->why.find("can reach 2 of 5 replicas of k/0"), std::string::npos) << reply->why;
   EXPECT_TRUE(c.contents(1).empty());
   EXPECT_EQ(c.hints(1), 0U);
   EXPECT_EQ(c.call(NodeId(3), at_level(put("k", "v"), Level::majority))->outcome, Outcome::done);
@@ -198,7 +198,7 @@ TEST(ApWrites, T47WhatNeedsOneOrderIsRefusedByName) {
                                                                 {of(Verb::increment, "k"), "increment"},
                                                                 {of(Verb::lock, "k"), "lock"},
                                                                 {of(Verb::unlock, "k"), "lock"},
-                                                                {kit::resolve("k", kit::op_of(1, 1)), "op id"}};
+                                                                {kit::resolve("k", kit::op_of(1, 1)), "operation id"}};
   for (const auto& [request, name] : refused) {
     const auto reply = c.call(NodeId(1), request);
     EXPECT_EQ(reply->code, Code::unsupported) << name;

@@ -127,7 +127,7 @@ TEST(AdminClient, ErrorsCarryTheirCodeAndReason) {
             Code::invalid);
   const auto full = admin.create_keyspace({.name = "x", .mode = Mode::cp, .copies = 9}).error();
   EXPECT_EQ(full.code, Code::invalid);
-  EXPECT_NE(full.detail.find("9 copies"), std::string::npos);
+  EXPECT_NE(full.detail.find("replication factor 9"), std::string::npos);
   EXPECT_EQ(AdminClient("127.0.0.1:1", seconds(2)).identity().error().code, Code::unreachable);
 }
 

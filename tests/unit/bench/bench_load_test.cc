@@ -107,7 +107,7 @@ TEST(BenchOptions, AProcessThatDoesNotRunIsRefusedByItsNumber) {
   EXPECT_TRUE(check(BenchOptions{.endpoints = {"127.0.0.1:1"}, .server_pids = {::getpid()}}));
   const auto checked = check(BenchOptions{.endpoints = {"127.0.0.1:1"}, .server_pids = {::getpid(), above_all_pids}});
   ASSERT_FALSE(checked);
-  EXPECT_EQ(checked.error().detail, "no process 8388608 runs on this machine");
+  EXPECT_EQ(checked.error().detail, "no process with pid 8388608 runs on this machine");
 }
 
 }  // namespace

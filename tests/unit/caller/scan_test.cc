@@ -128,8 +128,9 @@ TEST(CallerScan, T24ACursorOfAnotherLifeOrNoneIsRefused) {
            "x", "1", "1.", "1..", "2." + first + ".6b", "1." + first + ".6", "1." + first + ".6g", "1.-1.6b",
            "1.99999999999.6b", "1." + first + "." + std::string(2 * limits::key_bytes_max + 2, 'a')})
     EXPECT_EQ(told(hostile).rfind("invalid: invalid scan cursor", 0), 0U) << hostile.substr(0, 40) << told(hostile);
-  EXPECT_EQ(told("1.9999.6b"),
-            "invalid: the cursor is of another life of wide: it was dropped and created again, restart the operation");
+  EXPECT_EQ(
+      told("1.9999.6b"),
+      "invalid: the cursor is no longer valid because keyspace wide was dropped and created again; restart the scan");
   const auto of_cp =
       Scan::create({.keyspace = "wide", .cursor = "1." + first + ".6b"}, *four_partitions().find("wide"));
   ASSERT_FALSE(of_cp);

@@ -63,7 +63,7 @@ TEST(Lists, HoldEachAppendedElementOnce) {
   const std::vector<Operation> ops = {append("a", {0, 1}), append("b", {2, 3}), unknown(append("c", {4, 5}))};
   expect_yes(object_finding(ops, left("a b")));
   expect_yes(object_finding(ops, left("a b c")));
-  expect_no(object_finding(ops, left("a b a")), "has \"a\" twice");
+  expect_no(object_finding(ops, left("a b a")), "returned \"a\" twice");
   expect_no(object_finding(ops, left("a")), "was acknowledged, but the final read did not return it");
   expect_no(object_finding(ops, left("a b x")), "which no client added");
   expect_no(object_finding({not_done(append("a", {0, 1}))}, left("a")), "that element was refused");

@@ -286,7 +286,7 @@ TEST(ExperimentFileError, OfAPlaceThatTheClusterLacks) {
   EXPECT_THAT(error_of_step("kill = \"ring\""),
               HasSubstr("'each' and 'ring' are valid only as the entire value of 'cut'"));
   EXPECT_THAT(error_of_step("kill = \"c\""), HasSubstr("'c' (the clients) is valid only in network faults"));
-  EXPECT_THAT(error_of_step("heal = \"n1\""), HasSubstr("write: heal = \"all\""));
+  EXPECT_THAT(error_of_step("heal = \"n1\""), HasSubstr("use heal = \"all\""));
 }
 
 // Files as people save them.

@@ -170,7 +170,7 @@ TEST(Where, SaysWhatIsWrongWithItsText) {
   EXPECT_EQ(error_of("leader(bank / rest").detail, "missing ')' in 'leader(bank / rest'");
   EXPECT_EQ(error_of("owner / rest").detail, "expected the form owner(KEYSPACE,KEY)");
   EXPECT_EQ(error_of("owner(carts) / rest").detail, "expected the form owner(KEYSPACE,KEY)");
-  EXPECT_EQ(error_of("leader(bank,k) / rest").detail, "write leader(KEYSPACE)");
+  EXPECT_EQ(error_of("leader(bank,k) / rest").detail, "expected the form leader(KEYSPACE)");
 }
 
 TEST(Where, SaysWhatTheClusterLacks) {

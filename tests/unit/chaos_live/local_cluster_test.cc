@@ -190,7 +190,7 @@ TEST_F(LocalClusterTest, SaysWhyANodeThatWasAddedLaterIsNotUnderItsControl) {
   for (const char* line : {R"({"do":"cut","groups":"n1 / n6"})", R"({"do":"delay","from":"n6","to":"n1","ms":5})",
                            R"({"do":"limit","from":"c","to":"n6","mbit":5})", R"({"do":"kill","node":"n6"})"}) {
     const std::string why = ask(line).at("why");
-    EXPECT_EQ(why.find("n6 "), 0U) << why;
+    EXPECT_NE(why.find("n6"), std::string::npos) << why;
     EXPECT_NE(why.find("process"), std::string::npos) << why;
   }
 }

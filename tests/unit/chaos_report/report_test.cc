@@ -168,7 +168,7 @@ TEST(ResultsJson, NamesTheExperimentItsFaultsAndWhatWasLost) {
   EXPECT_EQ(json["rows"][0]["lost"].size(), 0U);
   const auto& milk = json["rows"][1]["lost_elements"][0];
   EXPECT_EQ(milk["name"], "milk");
-  EXPECT_EQ(milk["acknowledged_ms"], "8200");
+  EXPECT_EQ(milk["confirmed_ms"], "8200");
   EXPECT_EQ(milk["winner"]["node"], "n4");
   ASSERT_EQ(json["rows"][1]["lost"].size(), 1U);
   const auto& lost = json["rows"][1]["lost"][0];

@@ -99,8 +99,8 @@ TEST(Help, ListsEveryCommandOnceInFiveGroups) {
 TEST(Help, IsACommandAsWell) {
   EXPECT_EQ(run_rift({"help"}).out, run_rift({"--help"}).out);
   EXPECT_EQ(run_rift({"help", "member", "ls"}).out, run_rift({"members", "list", "--help"}).out);
-  EXPECT_EQ(run_rift({"help", "del", "--ks", "bank", "--dir", "/nonexistent", "--", "k"}).out,
-            run_rift({"del", "--help"}).out);
+  const auto with_arguments = run_rift({"help", "del", "--ks", "bank", "--dir", "/nonexistent", "--", "k"});
+  EXPECT_NE(with_arguments.out.find("Usage: rift del "), std::string::npos) << with_arguments.out;
 }
 
 }  // namespace

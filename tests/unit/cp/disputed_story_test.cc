@@ -54,7 +54,7 @@ TEST_F(Disputed, NeitherCopyIsServedUntilTheThirdVoterHasSpoken) {
       EXPECT_EQ(refused.code, Code::not_ready);
       EXPECT_EQ(refused.outcome, Outcome::not_done);
       EXPECT_NE(refused.why.find("the replicas of k/0 have diverged"), std::string::npos) << refused.why;
-      EXPECT_NE(refused.why.find("waits for " + to_string(judge)), std::string::npos) << refused.why;
+      EXPECT_NE(refused.why.find("waiting for " + to_string(judge)), std::string::npos) << refused.why;
     }
     EXPECT_EQ(group.replica(node).status().last_change, group.must_call(node, get("k1")).why);
   }

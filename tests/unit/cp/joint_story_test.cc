@@ -91,7 +91,8 @@ TEST_F(Joint, SaysWhichHalfLacksItsMajority) {
   group.run_for(2s);
   const Response refused = group.must_call(leader, put("k", "v"));
   EXPECT_EQ(refused.code, Code::no_leader);
-  EXPECT_THAT(refused.why, testing::HasSubstr("2 of 5 outgoing voters of k/0, needs 3")) << "and 2 of the 3 that stay";
+  EXPECT_THAT(refused.why, testing::HasSubstr("2 of 5 outgoing voters of k/0, and a quorum needs 3"))
+      << "and 2 of the 3 that stay";
 }
 
 TEST_F(Joint, BothHalvesAreAskedWhatTheStateIs) {

@@ -154,7 +154,7 @@ TEST(CpReads, AllWithAMissingVoterIsRefusedOrEndsNotDone) {
   const auto timed_out = group.must_call(leader, with_budget(with_level(get("k"), Level::all), 300ms));
   EXPECT_EQ(timed_out.code, Code::timeout);
   EXPECT_EQ(timed_out.outcome, Outcome::not_done);
-  EXPECT_NE(timed_out.why.find("not every voter"), std::string::npos) << timed_out.why;
+  EXPECT_NE(timed_out.why.find("all voters"), std::string::npos) << timed_out.why;
   const RequestId waiting = group.submit(leader, with_level(get("k"), Level::all));
   group.split({missing});
   EXPECT_EQ(wait(group, leader, waiting)->code, Code::level_unreachable);

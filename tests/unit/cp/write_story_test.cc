@@ -176,7 +176,9 @@ TEST(CpWrites, TheMinorityRefusesFastAndExplains) {
   EXPECT_EQ(response.code, Code::no_leader);
   EXPECT_EQ(response.outcome, Outcome::not_done);
   EXPECT_EQ(group.now() - begin, Duration::zero());
-  EXPECT_NE(response.why.find(to_string(leader) + " reaches 2 of 5 voters of k/0, needs 3, for "), std::string::npos)
+  EXPECT_NE(
+      response.why.find(to_string(leader) + " can reach 2 of 5 voters of k/0, and a quorum needs 3; no leader for "),
+      std::string::npos)
       << response.why;
 }
 

@@ -252,7 +252,7 @@ TEST(HistoryForms, ReadsWholeNumbersWithAPointAndExplainsOtherForms) {
   for (const char* time : {"1000.0", "1e3"})
     EXPECT_EQ(MUST(read_history(line(time, R"(["k",1])"))).operations.at(0).invoke, Time(Duration(1000)));
   for (const char* time : {"0.5", "1e18"})
-    EXPECT_THAT(read_history(line(time, "[]")).error().detail, HasSubstr("whole number"));
+    EXPECT_THAT(read_history(line(time, "[]")).error().detail, HasSubstr("expected an integer"));
   EXPECT_THAT(read_history(line("1", "3")).error().detail, HasSubstr("have no keys"));
   EXPECT_THAT(read_history("[" + line("1", "3") + "]").error().detail, HasSubstr("jq -c '.[]'"));
   EXPECT_THAT(read_history("[{:type :invoke}]").error().detail, HasSubstr("EDN"));

@@ -14,7 +14,7 @@ topology::Catalog other_than(topology::Catalog catalog) {
 TEST(Founding, MakesTheNodeServe) {
   NodeWorld world;
   EXPECT_FALSE(world.status().ready);
-  EXPECT_THAT(world.status().not_ready_because, testing::HasSubstr("not founded"));
+  EXPECT_THAT(world.status().not_ready_because, testing::HasSubstr("not bootstrapped"));
   world.found(world.first_catalog(1));
   EXPECT_EQ(world.status().identity.cluster, world.first_catalog(1).cluster);
   EXPECT_EQ(world.call(in("_system", kit::get("catalog"))).code, Code::ok);

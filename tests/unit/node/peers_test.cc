@@ -84,10 +84,11 @@ TEST(PeersJudge, RefusesEverybodyBeforeItIsFounded) {
   EXPECT_FALSE(f.peers.judge(f.hello(), nullptr).peer);
   f.peers.set_identity(NodeIdentity{.node = NodeId(1), .cluster = {}, .disk = f.identity.disk, .incarnation = 1},
                        {incarnation_of(1, 1)}, MapEpoch());
-  EXPECT_THAT(f.refusal(f.hello()), testing::HasSubstr("not founded"));
+  EXPECT_THAT(f.refusal(f.hello()), testing::HasSubstr("not bootstrapped"));
   wire::Hello unfounded = f.hello();
   unfounded.cluster = {};
-  EXPECT_THAT(f.refusal(unfounded), testing::HasSubstr("not founded")) << "two zero clusters are not the same cluster";
+  EXPECT_THAT(f.refusal(unfounded), testing::HasSubstr("not bootstrapped"))
+      << "two zero clusters are not the same cluster";
 }
 
 TEST(PeersJudge, RefusesAnotherCluster) {
@@ -122,9 +123,9 @@ TEST(PeersJudge, RefusesAWipedDisk) {
   PeersFixture f;
   wire::Hello wiped = f.hello();
   wiped.disk.low += 1;
-  EXPECT_THAT(f.refusal(wiped), testing::HasSubstr("another disk"));
+  EXPECT_THAT(f.refusal(wiped), testing::HasSubstr("different data directory"));
   wiped.disk = f.catalog.member(NodeId(3))->disk;  // the disk of another member
-  EXPECT_THAT(f.refusal(wiped), testing::HasSubstr("another disk"));
+  EXPECT_THAT(f.refusal(wiped), testing::HasSubstr("different data directory"));
   EXPECT_EQ(f.known(2), 0u) << "it must not push the true one out";
 }
 
@@ -192,7 +193,7 @@ TEST(PeersJudge, AReplacedDiskHasLivesOfItsOwn) {
   EXPECT_THAT(f.refusal(fresh), testing::HasSubstr("rift members replace n2"));
   f.catalog.members.at(NodeId(2)).disk = fresh.disk;
   EXPECT_EQ(f.refusal(fresh), "accepted");
-  EXPECT_THAT(f.refusal(old), testing::HasSubstr("another disk"));
+  EXPECT_THAT(f.refusal(old), testing::HasSubstr("different data directory"));
 }
 
 TEST(Peers, RememberTheStartsOnTheirDisk) {

@@ -43,7 +43,7 @@ TEST_F(Loss, AGroupGoesOnFromItsSurvivorAndSaysSoEverAfter) {
   const Revision before = read("k9").version.modify_revision;
   const auto too_early = recover({.epoch = {}, .lost = {n2, n3}, .survivors = {{bank, n1}, {system, n1}}});
   ASSERT_FALSE(too_early.has_value());
-  EXPECT_THAT(too_early.error().detail, testing::HasSubstr("has a leader"));
+  EXPECT_THAT(too_early.error().detail, testing::HasSubstr("needs no recovery"));
 
   lose_two();
   for (int i = 0; i < 10; ++i) {

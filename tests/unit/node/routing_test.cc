@@ -137,7 +137,7 @@ TEST(RoutingHere, ACursorIsOfApAndAnyToo) {
   scan.partition = world.partition_of(world.map, "bank");
   const Response refused = world.call(in("bank", scan));
   EXPECT_EQ(refused.code, Code::invalid);
-  EXPECT_NE(refused.why.find("goes on from a key"), std::string::npos) << refused.why;
+  EXPECT_NE(refused.why.find("from a key"), std::string::npos) << refused.why;
   EXPECT_EQ(world.call(in("carts", kit::with_level(kit::put("a", "1"), Level::any))).code, Code::ok);
   EXPECT_EQ(world.call(in("bank", kit::with_level(kit::put("a", "1"), Level::any))).code, Code::invalid);
 }

@@ -125,9 +125,9 @@ TEST(AlterKeyspace, RefusesWhatCannotBe) {
   expect_refused(alter_keyspace(catalog, {.name = "_system", .read = {}, .write = {}, .copies = 2}), Code::invalid,
                  "promote");
   expect_refused(alter_keyspace(catalog, {.name = "_system", .read = {}, .write = Level::all}), Code::invalid,
-                 "majority");
+                 "MAJORITY");
   expect_refused(alter_keyspace(catalog, {.name = "_system", .read = Level::one, .write = {}}), Code::invalid,
-                 "majority");
+                 "MAJORITY");
 }
 
 // All owners in the map are lost. The data may be on other nodes, which the group had not left yet.
