@@ -87,7 +87,8 @@ TEST_F(Trial, ABenchmarkInTheWrongModeWritesNothing) {
   const auto finished =
       program_.run({"bench", "--endpoints", nodes.addresses().front(), "--ks", "mine", "--mode", "ap"});
   EXPECT_NE(finished.exit, 0);
-  EXPECT_NE((finished.out + finished.err).find("exists and is cp"), std::string::npos) << finished.out << finished.err;
+  EXPECT_NE((finished.out + finished.err).find("already exists with mode cp"), std::string::npos)
+      << finished.out << finished.err;
   const Answer written = nodes.client()->get("mine", "bench/start");
   EXPECT_TRUE(written.is_done()) << written.why;
   EXPECT_FALSE(written.found);

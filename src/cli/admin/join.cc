@@ -76,8 +76,9 @@ Result<void> join_machine(const SetupOptions& options) {
   const RunningNode node = TRY(set_up_node(machine, invitation.node, invitation.identity));
   const std::string& address = node.address;
   const auto joined = become_member(machine, invitation, address, options);
-  // After an unknown outcome, the cluster may already count on this node.
-  if (!joined && took_no_effect(joined.error().code) && stop_unused_node(machine, node)) {
+  // After any other error, the cluster may already count on this node.
+  const bool is_refused = !joined && (joined.error().code == Code::invalid || joined.error().code == Code::denied);
+  if (is_refused && stop_unused_node(machine, node)) {
     tell("The node on this machine was stopped, because it could not join.\n");
   } else {
     report_process(machine, node);

@@ -309,7 +309,8 @@ Exit status(const Context& context, const StatusOptions& options) {
   // for what one node reports.
   const auto survey = target.via.empty() && reached > 0 ? admin::Members(fresh_endpoints).survey()
                                                         : Result<admin::Survey>(rift::fail(Code::not_ready, ""));
-  if (survey) add_other_members(*survey, rows);
+  // Scripts rely on one JSON entry for each endpoint.
+  if (survey && context.format == Format::text) add_other_members(*survey, rows);
   if (context.format == Format::text) std::ranges::for_each(rows, print_node);
   if (context.format == Format::json) {
     json nodes = json::array();
