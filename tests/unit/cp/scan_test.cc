@@ -324,7 +324,7 @@ TEST(CpWatchOfALearner, EndsWhenItHearsOfNothing) {
   while (auto reply = group.take_reply(learner, watching)) last = std::move(reply);
   ASSERT_TRUE(last.has_value());
   EXPECT_EQ(last->code, Code::no_leader);
-  EXPECT_NE(last->why.find("has no leader"), std::string::npos) << last->why;
+  EXPECT_NE(last->why.find("no leader for"), std::string::npos) << last->why;
   EXPECT_EQ(group.must_call(learner, request).code, Code::no_leader);
   group.heal();
   group.write(put("k", "v"));
