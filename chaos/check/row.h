@@ -114,7 +114,13 @@ struct Row {
   std::string keyspace;
   Mode mode = Mode::cp;
   bool is_real_redis = false;  // no keyspace of RiftKV; `mode` is then cp, as it has one primary
-  // EXPECTED if something broke that the keyspace does not promise.
+  // For a level of another store, from its recipe; `keyspace` names the level, and `mode` is cp.
+  std::string store;  // its title; empty for RiftKV
+  std::string store_version;
+  std::string store_settings;
+  std::string level_description;
+  std::vector<std::string> promises;  // "linearizable", "durable"
+                                      // EXPECTED if something broke that the keyspace does not promise.
   Verdict verdict = Verdict::error;
   std::vector<std::string> reasons;  // one sentence each
   Measured measured;

@@ -32,6 +32,8 @@ struct Evidence {
   std::string id = "T1";
   std::string keyspace;
   Mode mode = Mode::cp;
+  // Not RiftKV: there are no versions and no ledger. `mode` is then cp.
+  bool is_other_store = false;
   // ap: each key is a linearizable register, as in a cp keyspace.
   bool atomic = false;
   std::string merge;   // ap: "siblings", "set" or "counter"; empty: the last writer wins
