@@ -27,13 +27,14 @@ std::vector<const BuiltIn*> find_built_ins(std::string_view name) {
 
 Experiment parse(const BuiltIn& built_in) { return MUST(parse_experiment(std::string(built_in.text), built_in.name)); }
 
-Result<Experiment> find_experiment(const std::string& name) {
+Result<Experiment> find_experiment(const std::string& name, const std::vector<std::string>& stores) {
   std::error_code ignored;
   if (std::filesystem::is_regular_file(name, ignored) || name.ends_with(".toml") || name == "-")
-    return read_experiment(name);
+    return read_experiment(name, stores);
   const auto found = find_built_ins(name);
   const bool is_exact = !found.empty() && ascii_lower(found.front()->name) == ascii_lower(name);
-  if (found.size() == 1 || is_exact) return parse(*found.front());
+  if (found.size() == 1 || is_exact)
+    return parse_experiment(std::string(found.front()->text), found.front()->name, stores);
   std::vector<std::string> names;
   for (const BuiltIn& one : built_ins()) names.push_back(one.name);
   if (found.empty())

@@ -23,7 +23,7 @@ bool is_row(std::string_view name);  // of the matrix
 std::vector<const BuiltIn*> find_built_ins(std::string_view name);
 Experiment parse(const BuiltIn& built_in);
 
-// Reads `name` as a file, or else as a built-in experiment.
-Result<Experiment> find_experiment(const std::string& name);
+// Reads `name` as a file, or else as a built-in experiment. For `stores`, see file.h.
+Result<Experiment> find_experiment(const std::string& name, const std::vector<std::string>& stores = {});
 
 }  // namespace rift::chaos::experiment

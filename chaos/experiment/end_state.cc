@@ -252,31 +252,15 @@ EndState read_end_state(Stage& stage, const std::string& keyspace, const history
   return end;
 }
 
-EndState read_end_of_redis(Stage& stage, Duration limit) {
-  const Time deadline = stage.now() + limit;
-  Result<RedisState> state = stage.redis_state();
-  const auto do_agree = [&] {
-    return std::ranges::adjacent_find(state->copies, std::not_equal_to()) == state->copies.end();
-  };
-  while (!(state && do_agree()) && stage.now() < deadline) {
-    stage.run_until(stage.now() + end_state_look_again);
-    state = stage.redis_state();
-  }
+EndState read_end_of_store(Stage& stage, const std::string& level) {
   EndState end;
-  if (!state) {
-    end.trouble = state.error().detail;
-    return end;
-  }
-  end.owners = state->copies.size();
-  for (const auto& copy : state->copies) {
-    std::string text;
-    for (const auto& [key, value] : copy) text += fmt::format("{} {} {:x}\n", key.size(), key, xxh3_64(value));
-    end.digests.push_back(fmt::format("{:016x}", xxh3_64(text)));
-  }
+  const auto dump = stage.settled_dump(level);
+  if (!dump) end.trouble = dump.error().detail;
+  if (!dump || !*dump) return end;
+  end.owners = stage.members().size();
+  end.digests.assign(end.owners, "equal");
   end.values.emplace();
-  for (const auto& [key, value] : state->copies.front()) (*end.values)[key] = {check::Held(value)};
-  end.ledger = std::move(state->lost);
-  end.failovers = std::move(state->failovers);
+  for (const auto& [key, value] : **dump) (*end.values)[key] = {check::Held(value)};
   return end;
 }
 

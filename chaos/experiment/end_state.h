@@ -18,8 +18,7 @@ struct EndState {
   // What a majority of the copies agrees on. Nothing if there is none, or an owner could not be
   // asked.
   std::optional<check::FinalState> values;
-  std::optional<std::vector<check::LedgerRow>> ledger;  // ap, and a real Redis
-  std::vector<std::string> failovers;                   // of a real Redis, in words
+  std::optional<std::vector<check::LedgerRow>> ledger;  // ap
   // Why something is missing; empty if nothing is.
   std::string trouble;
 };
@@ -29,7 +28,7 @@ bool is_moving(const topology::Keyspace& keyspace);
 
 // Waits until no partition moves and the copies agree, at most for `limit`.
 EndState read_end_state(Stage& stage, const std::string& keyspace, const history::History& history, Duration limit);
-// The same for a real Redis.
-EndState read_end_of_redis(Stage& stage, Duration limit);
+// The same for a level of another store.
+EndState read_end_of_store(Stage& stage, const std::string& level);
 
 }  // namespace rift::chaos::experiment

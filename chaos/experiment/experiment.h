@@ -63,6 +63,8 @@ struct Step {
   fault::DiskTrouble trouble = fault::DiskTrouble::slow;
   fault::MemberMove move = fault::MemberMove::add;
   std::string text;  // as it stands in the file: "cut = leader / rest"
+  // If not empty, these faults of an earlier run strike, and `where` is not resolved again.
+  std::vector<fault::Fault> repeated{};
 };
 
 // What is expected if nothing is said: right answers of a cp keyspace, and no demand on the
@@ -77,8 +79,8 @@ struct Lesson {
   std::string answer;     // begins with that choice
 };
 
-// How the workloads reach the nodes.
-enum class Protocol : std::uint8_t { grpc, redis };
+// How the workloads reach the nodes. recipe: through the client of another store (chaos/stores).
+enum class Protocol : std::uint8_t { grpc, redis, recipe };
 
 struct Experiment {
   std::string name = "experiment";  // of the file, without its folder and ending
@@ -89,9 +91,10 @@ struct Experiment {
   std::uint32_t spares = 0;  // more members, without pinned clients
   Protocol protocol = Protocol::grpc;
   std::vector<topology::KeyspaceSpec> keyspaces;
-  // Names the entry of `keyspaces` that stands for a real Redis beside the nodes; empty: none. Its
-  // mode is cp, because its clients use conditions.
-  std::string real_redis;
+  // Where it runs: "rift", built-in recipes, paths of recipes. Empty: on RiftKV.
+  std::vector<std::string> stores;
+  // Names the entry of `keyspaces` with mode = "redis", which chaos/stores runs; empty: none.
+  std::string redis_keyspace;
   // Simulator: the wall clocks differ by at most this, in either direction.
   Duration clocks_apart = std::chrono::milliseconds(20);
   bool retries = false;  // clients repeat what is safe to repeat, until the timeout

@@ -197,8 +197,8 @@ std::string explain(const Experiment& experiment) {
   std::string keyspaces;
   for (const auto& spec : experiment.keyspaces) {
     keyspaces += keyspaces.empty() ? "" : ", ";
-    keyspaces += spec.name == experiment.real_redis ? spec.name + " (a real Redis with failover, one server per node)"
-                                                    : tell(spec, experiment.nodes);
+    keyspaces += spec.name == experiment.redis_keyspace ? spec.name + " (Redis with Sentinel, in a second run)"
+                                                        : tell(spec, experiment.nodes);
   }
   text += labelled(
       "cluster    ",

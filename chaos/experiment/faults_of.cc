@@ -3,6 +3,7 @@
 namespace rift::chaos::experiment {
 
 Result<std::vector<fault::Fault>> faults_of(const Step& step, const fault::Facts& known, Rng& rng) {
+  if (!step.repeated.empty()) return step.repeated;
   const auto nodes = [&]() -> Result<fault::Nodes> {
     fault::Nodes all;
     for (const fault::Nodes& group : TRY(fault::resolve(step.where, known, rng)))

@@ -46,8 +46,8 @@ Result<void> try_to_create(const topology::KeyspaceSpec& spec, std::uint32_t nod
   return {};
 }
 
-void add_real_redis(const std::string& name, Experiment& experiment) {
-  experiment.real_redis = name;
+void add_redis_keyspace(const std::string& name, Experiment& experiment) {
+  experiment.redis_keyspace = name;
   experiment.keyspaces.push_back({.name = name, .mode = Mode::cp, .copies = experiment.founders(), .partitions = 1});
 }
 
@@ -62,8 +62,8 @@ Result<void> read_keyspace(Table& table, std::uint32_t nodes, Experiment& experi
   if (ascii_lower(mode) == "redis") {
     if (experiment.protocol != Protocol::redis)
       return table.wrong("mode = \"redis\" requires Redis clients; set protocol = \"redis\" at the top of the file");
-    if (!experiment.real_redis.empty()) return table.wrong("only one keyspace can have mode = \"redis\"");
-    add_real_redis(spec.name, experiment);
+    if (!experiment.redis_keyspace.empty()) return table.wrong("only one keyspace can have mode = \"redis\"");
+    add_redis_keyspace(spec.name, experiment);
     return {};
   }
   TRY(table.word("mode", spec.mode, parse_mode, {"cp", "ap", "redis"}));
@@ -195,15 +195,15 @@ Result<void> read_lesson(Table& table, Lesson& lesson) {
 }
 
 // Nobody could measure these, so the demand would hold, or fail, for no reason.
-Result<void> check_redis_demands(Table& table, bool is_real_redis) {
-  if (const Node* node = table.find("broken_sessions"))
+Result<void> check_unversioned_demands(Table& table, bool is_other_store) {
+  if (const Node* node = table.find("broken_sessions"); node != nullptr && !is_other_store)
     return table.wrong(
         *node,
         "'broken_sessions' needs key versions, which the Redis port does not return; remove this key or 'protocol'");
   for (const char* key : {"step_down_within", "caught_up_within", "voters_equal_within", "same_leader", "new_terms",
-                          "raft", "owned_keys_only"}) {
-    if (const Node* node = table.find(key); node != nullptr && is_real_redis)
-      return table.wrong(*node, fmt::format("'{}' does not apply to a real Redis", key));
+                          "raft", "owned_keys_only", "broken_sessions"}) {
+    if (const Node* node = table.find(key); node != nullptr && is_other_store)
+      return table.wrong(*node, fmt::format("'{}' does not apply to other stores than RiftKV", key));
   }
   return {};
 }
@@ -219,11 +219,25 @@ Result<void> read_expectations(Table& table, Experiment& experiment) {
     if (of_one == nullptr) continue;
     if (!of_one->is_table()) return table.wrong(*of_one, "expectations must be in a table: [expect." + spec.name + "]");
     Table demands(*of_one, table.file());
-    if (experiment.protocol == Protocol::redis) TRY(check_redis_demands(demands, spec.name == experiment.real_redis));
+    if (experiment.protocol == Protocol::redis)
+      TRY(check_unversioned_demands(demands, spec.name == experiment.redis_keyspace));
     TRY(read_demands(demands, spec.mode, experiment.demands[spec.name]));
     TRY(demands.end());
   }
-  return expect.end();
+  return experiment.stores.empty() ? expect.end() : Result<void>();  // see read_level_demands()
+}
+
+// The path of a recipe starts at the directory of the file.
+Result<void> read_stores(Table& table, std::vector<std::string>& stores) {
+  std::string list;
+  TRY(table.text("store", list));
+  if (!table.has("store") || !stores.empty()) return {};
+  if (trimmed(list).empty()) return table.wrong(*table.find("store"), "'store' must name a store, such as \"etcd\"");
+  for (const std::string_view name : split_list(list, ',')) {
+    const bool is_path = name.find_first_of("./") != std::string_view::npos;
+    stores.push_back(is_path ? (std::filesystem::path(table.file()).parent_path() / name).string() : std::string(name));
+  }
+  return {};
 }
 
 void add_defaults(Experiment& experiment) {
@@ -235,7 +249,7 @@ void add_defaults(Experiment& experiment) {
                              .partitions = 1,
                              .read = Level::one,
                              .write = Level::one}};
-    if (experiment.protocol == Protocol::redis) add_real_redis("redis", experiment);
+    if (experiment.protocol == Protocol::redis) add_redis_keyspace("redis", experiment);
   }
 }
 
@@ -287,11 +301,6 @@ Result<void> check_whole(Table& table, const Experiment& experiment) {
   if (!experiment.steps.empty() && experiment.fault_ends() + std::chrono::seconds(1) > experiment.length)
     return table.wrong("the run must continue for at least 1s after the last fault: raise 'length'");
   for (const Step& step : experiment.steps) {
-    if (!experiment.real_redis.empty() && !is_on_links(step.action) && step.action != Action::heal)
-      return table.wrong(
-          fmt::format("a real Redis supports only network faults, so the step {} would not affect it; remove the step, "
-                      "or list the keyspaces without one of mode = \"redis\"",
-                      step.text));
     const bool is_instant = step.action == Action::heal || step.action == Action::reset;
     if (is_instant || experiment.end_of(step) > step.at) continue;
     return table.wrong(fmt::format("the step {} has no duration; add one, such as for = \"3s\"", step.text));
@@ -308,6 +317,7 @@ Result<void> check_whole(Table& table, const Experiment& experiment) {
 Result<void> read_all(Table& table, Experiment& experiment) {
   TRY(table.text("title", experiment.title));
   TRY(read_lesson(table, experiment.lesson));
+  TRY(read_stores(table, experiment.stores));
   TRY(table.number("nodes", experiment.nodes, 1, nodes_max));
   TRY(table.number("spares", experiment.spares, 0, nodes_max - experiment.nodes));
   TRY(table.duration("clocks_apart", experiment.clocks_apart));
@@ -345,8 +355,10 @@ Result<void> read_all(Table& table, Experiment& experiment) {
 
 }  // namespace
 
-Result<Experiment> parse_experiment(const std::string& text, const std::string& name) {
+Result<Experiment> parse_experiment(const std::string& text, const std::string& name,
+                                    const std::vector<std::string>& stores) {
   Experiment experiment;
+  experiment.stores = stores;
   experiment.name = std::filesystem::path(name).stem().string();
   experiment.source = text;
   const Node parsed = TRY(parse_toml(text, name));
@@ -360,8 +372,29 @@ Result<Experiment> parse_experiment(const std::string& text, const std::string& 
   return experiment;
 }
 
-Result<Experiment> read_experiment(const std::string& path) {
-  return parse_experiment(TRY(read_text(path, file_bytes_max)), path);
+Result<Experiment> read_experiment(const std::string& path, const std::vector<std::string>& stores) {
+  return parse_experiment(TRY(read_text(path, file_bytes_max)), path, stores);
+}
+
+Result<void> read_level_demands(const Experiment& experiment, const std::vector<std::string>& other_levels,
+                                std::map<std::string, check::Demands>& levels) {
+  const std::string file = experiment.name + ".toml";
+  const Node parsed = TRY(parse_toml(experiment.source, file));
+  const Node* tables = Table(parsed, file).find("expect");
+  if (tables == nullptr) return {};
+  Table expect(*tables, file);
+  for (const auto& spec : experiment.keyspaces) expect.find(spec.name);
+  for (const std::string& name : other_levels) expect.find(name);
+  for (auto& [name, demands] : levels) {
+    const Node* node = expect.find(name);
+    if (node == nullptr || (experiment.find(name) != nullptr && name != experiment.redis_keyspace)) continue;
+    if (!node->is_table()) return expect.wrong(*node, "expectations must be in a table: [expect." + name + "]");
+    Table table(*node, file);
+    TRY(check_unversioned_demands(table, /*is_other_store=*/true));
+    TRY(read_demands(table, Mode::cp, demands));
+    TRY(table.end());
+  }
+  return expect.end();
 }
 
 }  // namespace rift::chaos::experiment

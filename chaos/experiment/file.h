@@ -10,7 +10,15 @@
 namespace rift::chaos::experiment {
 
 // `name` is shown in errors and, without its folder and ending, becomes the name of the experiment.
-Result<Experiment> parse_experiment(const std::string& text, const std::string& name);
-Result<Experiment> read_experiment(const std::string& path);
+// `stores`, if not empty, replaces the file's `store`.
+Result<Experiment> parse_experiment(const std::string& text, const std::string& name,
+                                    const std::vector<std::string>& stores = {});
+Result<Experiment> read_experiment(const std::string& path, const std::vector<std::string>& stores = {});
+
+// An experiment with stores may have tables [expect.LEVEL], which only recipes can explain. Applies
+// them to `levels`. A table that names no keyspace, none of `levels` and none of `other_levels` is
+// an error.
+Result<void> read_level_demands(const Experiment& experiment, const std::vector<std::string>& other_levels,
+                                std::map<std::string, check::Demands>& levels);
 
 }  // namespace rift::chaos::experiment

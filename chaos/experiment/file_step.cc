@@ -150,7 +150,7 @@ std::string why_not_there(const Step& step, std::uint32_t nodes, const Experimen
     return fmt::format("'{}' applies to nodes, not links; separate the nodes with commas", to_string(step.action));
   std::vector<std::string> cp_names;
   for (const auto& spec : experiment.keyspaces) {
-    if (spec.mode == Mode::cp && spec.name != experiment.real_redis) cp_names.push_back(spec.name);
+    if (spec.mode == Mode::cp && spec.name != experiment.redis_keyspace) cp_names.push_back(spec.name);
   }
   for (const auto& group : groups) {
     for (const fault::Selector& selector : group) {
@@ -161,7 +161,7 @@ std::string why_not_there(const Step& step, std::uint32_t nodes, const Experimen
         return "'c' (the clients) is valid only in network faults";
       if (selector.role == Role::node && selector.node.value() > nodes)
         return fmt::format("there is no {}: the cluster has n1 to n{}", to_string(selector.node), nodes);
-      if (!selector.keyspace.empty() && selector.keyspace == experiment.real_redis)
+      if (!selector.keyspace.empty() && selector.keyspace == experiment.redis_keyspace)
         return "roles cannot refer to a real Redis; its primary starts on the node 'leader' (n1 if there is no cp "
                "keyspace), so name that node";
       if (selector.role == Role::owner && experiment.find(selector.keyspace) == nullptr)

@@ -30,7 +30,11 @@ constexpr Duration stall_min = std::chrono::seconds(1);
 class Runner {
  public:
   Runner(const Experiment& experiment, Stage& stage, const RunOptions& options)
-      : experiment_(experiment), stage_(stage), options_(options), recorder_(options.history), rng_(options.seed) {}
+      : experiment_(experiment),
+        stage_(stage),
+        options_(options),
+        recorder_(options.history, options.first_index),
+        rng_(options.seed) {}
 
   Result<Outcome> run() {
     TRY(check_not_stopped());
@@ -42,15 +46,16 @@ class Runner {
         groups_.try_emplace(spec.name, map->partitions.front().id, map->partitions.front().owners);
     }
     stage_.start([this](Time now, const Statuses& statuses) { observe(now, statuses); });
-    TRY(await_leaders());
+    if (!is_other_store()) TRY(await_leaders());  // it may have none
     TRY(make_loads());
     Strikes strikes(experiment_, stage_, recorder_, groups_, rng_.fork());
     strikes_ = &strikes;
     stage_.zero_clock();
-    // `rift check` cannot tell the mode by a history without versions. A real Redis promises no
-    // order either.
+    // `rift check` cannot tell the mode by a history without versions. Some levels of other
+    // stores promise no order either.
     for (const auto& spec : experiment_.keyspaces) {
-      if (spec.mode == Mode::ap || is_real_redis(spec))
+      const bool is_ordered = experiment_.demands.at(spec.name).not_linearizable == check::Violation::forbidden;
+      if (spec.mode == Mode::ap || (is_other_store() && !is_ordered))
         recorder_.fault({.at = Time(), .name = std::string(history::ap_keyspace), .keyspace = spec.name});
     }
     if (const auto carried = carry_out(); !carried) {
@@ -69,10 +74,7 @@ class Runner {
     return {};
   }
 
-  bool is_real_redis(const topology::KeyspaceSpec& spec) const { return spec.name == experiment_.real_redis; }
-  bool is_missing(const topology::KeyspaceSpec& spec) const {
-    return is_real_redis(spec) && !stage_.why_no_redis().empty();
-  }
+  bool is_other_store() const { return experiment_.protocol == Protocol::recipe; }
 
   Result<void> await_leaders() {
     const Time deadline = stage_.now() + leader_limit;
@@ -99,9 +101,8 @@ class Runner {
       load::LoadOptions options{.seed = rng_.next(), .workload = plan.workload};
       for (std::uint32_t n = 1; n <= experiment_.nodes; ++n) options.nodes.push_back(NodeId(n));
       for (const topology::KeyspaceSpec* keyspace : experiment_.keyspaces_of(plan)) {
-        if (is_missing(*keyspace)) continue;
         load::Clients clients = plan.shape;
-        clients.speak_redis = experiment_.protocol == Protocol::redis;
+        clients.speak_redis = experiment_.protocol != Protocol::grpc;
         clients.keyspace = keyspace->name;
         clients.mode = keyspace->mode;
         clients.merge = keyspace->merge;
@@ -275,7 +276,6 @@ class Runner {
     row.id = experiment_.name;
     row.keyspace = spec.name;
     row.mode = spec.mode;
-    row.is_real_redis = is_real_redis(spec);
     row.verdict = verdict;
     row.reasons = {why};
     note_skipped(row);
@@ -286,17 +286,17 @@ class Runner {
     const history::History& history = recorder_.history();
     const bool is_used = std::any_of(history.operations.begin(), history.operations.end(),
                                      [&](const auto& op) { return op.keyspace == spec.name; });
-    if (is_missing(spec)) return unjudged(spec, check::Verdict::skipped, stage_.why_no_redis());
     if (!is_used && trouble_.empty()) return unjudged(spec, check::Verdict::skipped, "no client used this keyspace");
     // Without all writes, a right answer looks like one from nowhere.
     if (lacks_writes_) return unjudged(spec, check::Verdict::error, trouble_);
     const Duration limit = trouble_.empty() ? settled_by - now() : Duration();
     EndState end =
-        is_real_redis(spec) ? read_end_of_redis(stage_, limit) : read_end_state(stage_, spec.name, history, limit);
+        is_other_store() ? read_end_of_store(stage_, spec.name) : read_end_state(stage_, spec.name, history, limit);
     check::Evidence evidence;
     evidence.id = experiment_.name;
     evidence.keyspace = spec.name;
     evidence.mode = spec.mode;
+    evidence.is_other_store = is_other_store();
     evidence.atomic = spec.atomic;
     if (spec.merge != topology::Merge::lww) evidence.merge = to_string(spec.merge);
     evidence.grace = spec.grace;
@@ -323,14 +323,11 @@ class Runner {
     strikes_->add_to(facts, stage_.keyspace(spec.name).value_or(topology::Keyspace()));
     if (const auto group = groups_.find(spec.name); group != groups_.end()) group->second.add_to(facts);
     facts.timeout = timeout_;
-    facts.may_have_forgotten |= is_real_redis(spec);  // it confirms a write before a replica has it
     facts.broken = stage_.broken(spec.name);
     const check::Demands& demands = experiment_.demands.at(spec.name);
     if (demands.owned_keys_only) facts.homes = homes_of(spec.name);
     check::Row row = check::judge(evidence, facts, demands);
-    row.is_real_redis = is_real_redis(spec);
-    row.reasons.insert(row.reasons.end(), end.failovers.begin(), end.failovers.end());
-    if (experiment_.protocol == Protocol::redis) note_unsupported(row);
+    if (experiment_.protocol != Protocol::grpc) note_unsupported(row);
     note_skipped(row);
     return row;
   }

@@ -40,6 +40,7 @@ struct RunOptions {
   std::function<bool()> is_stopped = nullptr;
   // Called in the same way, for a run without steps and without an end of its own.
   std::function<void(const Controls&)> interact = nullptr;
+  std::uint64_t first_index = 0;  // above 0 if the history continues that of another run
 };
 
 // One fault of the run, for the report.
@@ -52,6 +53,7 @@ struct Struck {
   fault::Nodes minority{};  // the nodes that it left without service
   bool is_felt = true;      // false: clients must not notice it
   Effect effect{};
+  std::size_t step = 0;  // its position in Experiment::steps
 
   template <class Kind>
   const Kind* as() const {  // null if it is of another kind

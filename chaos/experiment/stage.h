@@ -27,12 +27,7 @@ struct Effect {
 };
 using FaultId = std::uint64_t;
 
-// What a real Redis holds, and what its failovers have cost.
-struct RedisState {
-  std::vector<std::map<std::string, std::string>> copies{};  // the primary's comes first
-  std::vector<check::LedgerRow> lost{};                      // confirmed, and dropped by a failover
-  std::vector<std::string> failovers{};                      // in words
-};
+using Dump = std::map<std::string, std::string>;  // the keys and values of one replica
 
 class Stage {
  public:
@@ -68,9 +63,9 @@ class Stage {
   virtual void start_sampling() = 0;
   virtual std::vector<check::VersionSample> samples(const std::string& keyspace) = 0;
 
-  // After set_up(): why Experiment::real_redis does not run; empty if it does.
-  virtual std::string why_no_redis() const { return "a real Redis is available only with --on processes"; }
-  virtual Result<RedisState> redis_state() { return rift::fail(Code::unsupported, why_no_redis()); }
+  // With Protocol::recipe, this replaces copy_of(): what all replicas hold once they agree. Nothing
+  // if they do not. It lets time pass.
+  virtual Result<std::optional<Dump>> settled_dump(const std::string& /*keyspace*/) { return std::optional<Dump>(); }
 
   // Violated rules of the protocol that clients cannot see.
   virtual std::vector<std::string> broken(const std::string& keyspace) = 0;

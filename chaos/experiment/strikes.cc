@@ -128,6 +128,7 @@ void Strikes::begin(std::size_t number) {
     if (const auto begun = stage_.begin(id, fault, lasts); !begun) return note_trouble(begun.error());
     Struck& struck =
         struck_.emplace_back(Struck{.text = fault::describe(fault), .fault = fault, .begin = stage_.now()});
+    struck.step = number;
     struck.is_felt = step.action != Action::members;
     note_sides(step, fault, struck);
     history::FaultRecord record{.at = struck.begin, .name = std::string(fault::name_of(fault))};

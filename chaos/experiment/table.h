@@ -1,5 +1,5 @@
 // Table: one table of an experiment file, read key by key. A key that nobody has asked for is an
-// error. Internal to this room.
+// error. Recipes (chaos/stores) use it too.
 #pragma once
 
 #include <algorithm>

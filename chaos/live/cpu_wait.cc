@@ -10,6 +10,8 @@ namespace rift::chaos::live {
 namespace {
 
 constexpr auto watched_min = std::chrono::seconds(2);
+// On two idle cores the threads of five nodes wait for 5 to 10 % of the time.
+constexpr double waited_share_max = 0.25;
 
 }  // namespace
 
@@ -17,10 +19,11 @@ void CpuWait::observe(const std::vector<int>& pids) {
   const auto now = std::chrono::steady_clock::now();
   for (const int pid : pids) {
     std::error_code error;
-    for (const auto& entry : std::filesystem::directory_iterator(fmt::format("/proc/{}/task", pid), error)) {
-      std::ifstream file(entry.path() / "schedstat");
+    for (std::filesystem::directory_iterator entry(fmt::format("/proc/{}/task", pid), error), end; entry != end;
+         entry.increment(error)) {
+      std::ifstream file(entry->path() / "schedstat");
       std::uint64_t ran = 0, waited = 0;
-      const std::string name = entry.path().filename().string();
+      const std::string name = entry->path().filename().string();
       int thread = 0;
       std::from_chars(name.data(), name.data() + name.size(), thread);
       if (!(file >> ran >> waited)) continue;
@@ -39,6 +42,12 @@ double CpuWait::worst_share() const {
     worst = std::max(worst, static_cast<double>(thread.last - thread.first) / static_cast<double>(time.count()));
   }
   return worst;
+}
+
+std::string CpuWait::excuse() const {
+  const double share = worst_share();
+  if (share <= waited_share_max) return {};
+  return fmt::format("a node's thread waited for a free core {:.0f} % of the time: this machine was busy", share * 100);
 }
 
 }  // namespace rift::chaos::live

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 #include <vector>
 
 #include "base/time.h"
@@ -16,6 +17,7 @@ class CpuWait {
   void observe(const std::vector<int>& pids);
   // The worst thread: the share of the time since the first call in which it waited.
   double worst_share() const;
+  std::string excuse() const;  // for Stage::excuse()
 
  private:
   struct Thread {

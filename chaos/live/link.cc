@@ -31,7 +31,11 @@ class TcpLink final : public Link {
     for (Line* line : {&lines.forward, &lines.back}) line->links.push_back(this);
   }
 
-  void accept() override;
+  void accept(std::function<void(tcp::socket&)> route) override {
+    route_ = std::move(route);
+    accept_next();
+  }
+  void admit(tcp::socket socket) override;
   void set_shape(const LinkShape& shape) override;
   std::size_t reset() override;
   void forget(const std::shared_ptr<Connection>& connection) override { connections_.erase(connection); }
@@ -45,15 +49,16 @@ class TcpLink final : public Link {
   void close() override;
 
  private:
-  void admit(tcp::socket socket);
+  void accept_next();
   void watch_held();
   void drop(const std::shared_ptr<Connection>& connection);
 
   asio::io_context& io_;
   tcp::acceptor acceptor_;
+  std::function<void(tcp::socket&)> route_;
   tcp::endpoint target_;
   asio::steady_timer timer_;  // for watch_held()
-  asio::steady_timer retry_;  // for accept()
+  asio::steady_timer retry_;  // for accept_next()
   bool watching_ = false;
   LinkShape shape_;
   const Lines lines_;
@@ -62,18 +67,18 @@ class TcpLink final : public Link {
   std::set<std::shared_ptr<Connection>> connections_;
 };
 
-void TcpLink::accept() {
+void TcpLink::accept_next() {
   acceptor_.async_accept([this](asio::error_code error, tcp::socket socket) {
     if (!acceptor_.is_open()) return;
     if (!error) {
-      admit(std::move(socket));
-      accept();
+      route_ ? route_(socket) : admit(std::move(socket));
+      accept_next();
       return;
     }
     // There may be no descriptors left. Without a pause this would spin.
     retry_.expires_after(accept_retry);
     retry_.async_wait([this](asio::error_code stopped) {
-      if (!stopped && acceptor_.is_open()) accept();
+      if (!stopped && acceptor_.is_open()) accept_next();
     });
   });
 }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 
 #include "base/rng.h"
@@ -26,7 +27,9 @@ class Link {
                                     Rng& random);
   virtual ~Link() = default;
 
-  virtual void accept() = 0;
+  // Passes each new connection to `route`, or else to admit().
+  virtual void accept(std::function<void(TcpSocket&)> route) = 0;
+  virtual void admit(TcpSocket socket) = 0;
   virtual void set_shape(const LinkShape& shape) = 0;
   virtual std::size_t reset() = 0;  // resets all connections and returns how many there were
   virtual void forget(const std::shared_ptr<Connection>& connection) = 0;

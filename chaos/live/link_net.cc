@@ -11,6 +11,7 @@
 #include <asio.hpp>
 
 #include "base/rng.h"
+#include "chaos/live/connection.h"
 #include "chaos/live/line.h"
 #include "chaos/live/link.h"
 
@@ -83,6 +84,7 @@ class LinkNet::Impl {
   Result<std::string> add(LinkId id, const tcp::endpoint& target) {
     if (links_.contains(id)) return rift::fail(Code::already_exists, "link " + to_string(id) + " already exists");
     auto [link, address] = TRY(listen(id, target));
+    link->accept(nullptr);
     links_.emplace(id, std::move(link));
     return address;
   }
@@ -90,8 +92,34 @@ class LinkNet::Impl {
   Result<std::string> add_beside(LinkId id, const tcp::endpoint& target) {
     if (!links_.contains(id)) return rift::fail(Code::invalid, "there is no link " + to_string(id));
     auto [link, address] = TRY(listen(id, target));
+    link->accept(nullptr);
     beside_.emplace(id, std::move(link));
     shape_beside(id);
+    return address;
+  }
+
+  // The listener is the link of the node to itself, which no fault affects.
+  Result<std::string> add_front(const Front& front, const tcp::endpoint& target) {
+    std::map<NodeId, Link*> routes;
+    for (const NodeId caller : front.callers) {
+      const LinkId id{.from = caller, .to = front.node};
+      if (!links_.contains(id)) links_.emplace(id, make_link(id, tcp::acceptor(io_), target));
+      routes[caller] = beside_.emplace(id, make_link(id, tcp::acceptor(io_), target))->second.get();
+      shape_beside(id);
+    }
+    const LinkId own{.from = front.node, .to = front.node};
+    auto [link, address] = TRY(listen(own, target));
+    routes[front.node] = link.get();
+    link->accept([routes, identify = front.identify](tcp::socket& socket) {
+      asio::error_code gone;
+      const std::uint16_t port = socket.local_endpoint(gone).port();
+      const tcp::endpoint from = socket.remote_endpoint(gone);
+      if (gone) return;
+      const auto caller =
+          identify({.from_address = from.address().to_v4().to_uint(), .from_port = from.port(), .to_port = port});
+      caller ? routes.at(*caller)->admit(std::move(socket)) : close_with_reset(socket);
+    });
+    beside_.emplace(own, std::move(link));
     return address;
   }
 
@@ -128,10 +156,12 @@ class LinkNet::Impl {
     if (error)
       return rift::fail(Code::io, fmt::format("cannot listen for link {}: {}", to_string(id), error.message()));
     const auto port = acceptor.local_endpoint(error).port();
+    return std::pair(make_link(id, std::move(acceptor), target), fmt::format("127.0.0.1:{}", port));
+  }
+
+  std::unique_ptr<Link> make_link(LinkId id, tcp::acceptor acceptor, const tcp::endpoint& target) {
     const Link::Lines lines{.forward = lines_[id], .back = lines_[{.from = id.to, .to = id.from}]};
-    auto link = Link::make(io_, std::move(acceptor), target, lines, random_);
-    link->accept();
-    return std::pair(std::move(link), fmt::format("127.0.0.1:{}", port));
+    return Link::make(io_, std::move(acceptor), target, lines, random_);
   }
 
   Rng random_;  // used by the proxies' thread only, like lines_ and links_
@@ -163,6 +193,11 @@ Result<std::string> LinkNet::add(LinkId link, const std::string& target) {
 Result<std::string> LinkNet::add_beside(LinkId link, const std::string& target) {
   const tcp::endpoint endpoint = TRY(parse(target));
   return impl_->ask([&] { return impl_->add_beside(link, endpoint); });
+}
+
+Result<std::string> LinkNet::add_front(const Front& front) {
+  const tcp::endpoint endpoint = TRY(parse(front.target));
+  return impl_->ask([&] { return impl_->add_front(front, endpoint); });
 }
 
 Result<void> LinkNet::shape(LinkId id, const LinkShape& shape) {

@@ -18,7 +18,9 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -80,6 +82,23 @@ struct LinkCounters {
   std::uint64_t pieces_slowed = 0;
 };
 
+// A connection that a proxy has accepted on 127.0.0.1. Numbers are in host byte order.
+struct IncomingCall {
+  std::uint32_t from_address = 0;
+  std::uint16_t from_port = 0;
+  std::uint16_t to_port = 0;
+};
+
+// One proxy for all callers of a port, for stores whose nodes advertise a single address.
+struct Front {
+  NodeId node;
+  std::string target;
+  std::vector<NodeId> callers;  // other nodes, and the clients
+  // Returns one of `callers`, or `node`; nothing resets the connection. Runs on the proxies'
+  // thread.
+  std::function<std::optional<NodeId>(const IncomingCall&)> identify;
+};
+
 class LinkNet {
  public:
   // `seed` decides the jitter and the losses.
@@ -94,6 +113,9 @@ class LinkNet {
   // The same for a link that exists: one more proxy, which shares its shape, its lines and its
   // counters. Both ends send data on its connections, so a cut of the opposite link holds it too.
   Result<std::string> add_beside(LinkId link, const std::string& target);
+  // Returns the address to advertise. Each connection belongs to the link from its caller, as with
+  // add_beside(). Creates the links that are missing.
+  Result<std::string> add_front(const Front& front);
   // Sets the shape of a link. If this ends a cut, every connection of the link is reset. An unknown
   // link is an error.
   Result<void> shape(LinkId link, const LinkShape& shape);

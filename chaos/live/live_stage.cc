@@ -20,8 +20,6 @@ constexpr auto call_limit = std::chrono::seconds(3);
 constexpr auto leader_limit = std::chrono::seconds(20);
 constexpr std::size_t pages_max = 10'000;
 constexpr unsigned resting_max = 40;  // registers whose copies are compared
-// On two idle cores the threads of five nodes wait for 5 to 10 % of the time.
-constexpr double waited_share_max = 0.25;
 
 bool needs_node_faults(const experiment::Experiment& experiment) {
   return std::any_of(experiment.steps.begin(), experiment.steps.end(), [](const experiment::Step& step) {
@@ -48,15 +46,6 @@ std::vector<std::string> values_of(const std::map<NodeId, std::string>& endpoint
   std::vector<std::string> list;
   for (const auto& [node, endpoint] : endpoints) list.push_back(endpoint);
   return list;
-}
-
-// The primary of a real Redis starts there, so that a step which strikes `leader` strikes both.
-NodeId first_leader(const experiment::Experiment& experiment, const topology::Catalog& catalog) {
-  for (const topology::KeyspaceSpec& spec : experiment.keyspaces) {
-    const topology::Keyspace* keyspace = catalog.find(spec.name);
-    if (keyspace != nullptr && spec.mode == Mode::cp) return keyspace->partitions.front().owners.front();
-  }
-  return NodeId(1);
 }
 
 env::DiskFault disk_fault(const fault::Disk& disk) {
@@ -95,6 +84,7 @@ Result<void> LiveStage::set_up(const experiment::Experiment& experiment) {
                                    .binary = options_.binary,
                                    .node_faults = needs_node_faults(experiment),
                                    .on_down = options_.on_down}));
+  link_faults_.emplace(cluster_->network(), LinkFaults::Traffic::full_mesh);
   endpoints_ = direct_endpoints(cluster_->plan());
   std::map<NodeId, std::string> founding = endpoints_;
   std::erase_if(founding, [founders](const auto& entry) { return entry.first.value() > founders; });
@@ -105,7 +95,6 @@ Result<void> LiveStage::set_up(const experiment::Experiment& experiment) {
   TRY(admin::wait_until_ready(values_of(founding)));
   AdminClient admin(founding.begin()->second);
   std::vector<topology::KeyspaceSpec> specs = experiment.keyspaces;
-  std::erase_if(specs, [&](const auto& spec) { return spec.name == experiment.real_redis; });
   specs.insert(specs.end(), options_.playground.begin(), options_.playground.end());
   for (const topology::KeyspaceSpec& spec : specs) {
     auto made = admin.create_keyspace(spec);
@@ -131,19 +120,9 @@ Result<void> LiveStage::set_up(const experiment::Experiment& experiment) {
 
 Result<void> LiveStage::connect_by_redis() {
   Network& network = cluster_->network();
-  RedisStore::Options options{.experiment = experiment_, .ports = {}, .real = {}, .calls = TRY(RedisCalls::create())};
+  RedisStore::Options options{.experiment = experiment_, .ports = {}, .calls = TRY(RedisCalls::create())};
   for (const cluster::NodePlan& node : cluster_->plan().nodes)
     options.ports[node.node] = TRY(network.add_beside({NodeId(), node.node}, node.redis));
-  const auto program = find_redis_server();
-  if (!program) why_no_redis_ = "Redis is not installed: put redis-server into PATH, or install Debian's redis-tools";
-  if (program && !experiment_.real_redis.empty()) {
-    options.real = TRY(RealRedis::start({.program = *program,
-                                         .dir = cluster_->dir() + "/redis",
-                                         .nodes = members(),
-                                         .primary = first_leader(experiment_, *catalog_)},
-                                        network));
-    real_redis_ = options.real.get();
-  }
   store_ = std::make_unique<RedisStore>(std::move(options), mailbox_, clock_);
   return {};
 }
@@ -171,9 +150,7 @@ Result<void> LiveStage::lead_from_first_owners(const std::vector<std::string>& e
 void LiveStage::start(std::function<void(Time, const experiment::Statuses&)> watch) {
   on_status_ = std::move(watch);
   NodeWatch::Samples samples;
-  for (const topology::KeyspaceSpec& spec : experiment_.keyspaces) {
-    if (spec.name != experiment_.real_redis) samples[spec.name] = resting_keys(experiment_, spec);
-  }
+  for (const topology::KeyspaceSpec& spec : experiment_.keyspaces) samples[spec.name] = resting_keys(experiment_, spec);
   watch_ = std::make_unique<NodeWatch>(endpoints_, std::move(samples));
 }
 
@@ -189,7 +166,6 @@ void LiveStage::look() {
   const auto now = std::chrono::steady_clock::now();
   if (now < next_look_) return;
   next_look_ = now + look_period;
-  if (real_redis_ != nullptr) real_redis_->watch(clock_.now());
   if (on_status_) {
     experiment::Statuses statuses = watch_->statuses();
     follow_map(statuses);
@@ -230,51 +206,18 @@ Result<void> LiveStage::each(Begun& begun, const fault::Nodes& nodes, const std:
   return {};
 }
 
-std::uint64_t LiveStage::slowed(const fault::Links& links) const {
-  std::uint64_t pieces = 0;
-  const auto all = cluster_->network().show();
-  for (const LinkState& state : all) {
-    const bool is_meant = std::any_of(links.begin(), links.end(), [&](const fault::Link& link) {
-      return state.id == LinkId{link.from, link.to};
-    });
-    if (is_meant) pieces += state.counters.pieces_slowed;
-  }
-  return pieces;
-}
-
 Result<void> LiveStage::begin(experiment::FaultId id, const fault::Fault& fault, Duration) {
+  TRY(link_faults_->begin(id, fault));
   return strike(faults_.emplace(id, Begun{.fault = fault}).first->second);
 }
 
 Result<void> LiveStage::strike(Begun& begun) {
-  Network& network = cluster_->network();
   cluster::Supervisor& nodes = cluster_->supervisor();
-  const auto shape = [&](const fault::Links& links, auto set) -> Result<void> {
-    begun.before = slowed(links);
-    for (const fault::Link& link : links) TRY(set(LinkId{link.from, link.to}));
-    return {};
-  };
   return std::visit(
       overloaded{
-          [&](const fault::Cut& f) -> Result<void> {
-            begun.cuts.push_back(TRY(network.cut(f.groups, f.is_one_way ? CutKind::one_way : CutKind::both_ways)).name);
-            return {};
-          },
-          [&](const fault::Delay& f) {
-            return shape(f.links, [&](LinkId link) { return network.delay(link, f.delay, f.jitter); });
-          },
-          [&](const fault::Loss& f) {
-            return shape(f.links, [&](LinkId link) { return network.lose(link, f.share); });
-          },
-          [&](const fault::Limit& f) {
-            return shape(f.links, [&](LinkId link) { return network.limit(link, f.bytes_per_second); });
-          },
+          [](const LinkFault auto&) -> Result<void> { return {}; },
           [&](const fault::Garble&) -> Result<void> {
             return rift::fail(Code::unsupported, "TCP hides duplicated and reordered packets");
-          },
-          [&](const fault::Reset& f) -> Result<void> {
-            for (const fault::Link& link : f.links) begun.done += TRY(network.reset(LinkId{link.from, link.to}));
-            return {};
           },
           [&](const fault::Kill& f) { return each(begun, f.nodes, [&](NodeId node) { return nodes.kill(node); }); },
           [&](const fault::PowerLoss& f) -> Result<void> {
@@ -306,22 +249,11 @@ Result<void> LiveStage::strike(Begun& begun) {
       begun.fault);
 }
 
-// The end of a fault clears what another one, which still lasts, has set on the same link or node.
+// The end of a fault clears what another one, which still lasts, has set on the same node.
 Result<void> LiveStage::renew_others() {
-  Network& network = cluster_->network();
   cluster::Supervisor& nodes = cluster_->supervisor();
-  const auto each_link = [](const fault::Links& links, auto set) -> Result<void> {
-    for (const fault::Link& link : links) TRY(set(LinkId{link.from, link.to}));
-    return {};
-  };
   for (auto& [id, begun] : faults_) {
     if (begun.is_ended) continue;
-    if (const auto* delay = std::get_if<fault::Delay>(&begun.fault))
-      TRY(each_link(delay->links, [&](LinkId link) { return network.delay(link, delay->delay, delay->jitter); }));
-    if (const auto* loss = std::get_if<fault::Loss>(&begun.fault))
-      TRY(each_link(loss->links, [&](LinkId link) { return network.lose(link, loss->share); }));
-    if (const auto* limit = std::get_if<fault::Limit>(&begun.fault))
-      TRY(each_link(limit->links, [&](LinkId link) { return network.limit(link, limit->bytes_per_second); }));
     if (const auto* clock = std::get_if<fault::StepClock>(&begun.fault)) {
       for (const NodeId node : clock->nodes) TRY(nodes.set_clock_offset(node, clock->by));
     }
@@ -392,16 +324,10 @@ Result<void> LiveStage::change_members(const fault::ChangeMembers& change, const
 Result<experiment::Effect> LiveStage::end(experiment::FaultId id) {
   Begun& begun = faults_.at(id);
   begun.is_ended = true;
-  Network& network = cluster_->network();
   cluster::Supervisor& nodes = cluster_->supervisor();
-  experiment::Effect effect;
+  experiment::Effect effect = TRY(link_faults_->end(id));
   const auto proven = [&](const char* what, std::uint64_t count) {
     effect.proofs.push_back({.what = what, .count = count});
-  };
-  const auto shaped = [&](const fault::Links& links, auto clear) -> Result<void> {
-    proven("delayed messages", slowed(links) - begun.before);
-    for (const fault::Link& link : links) TRY(clear(LinkId{link.from, link.to}));
-    return {};
   };
   // A start takes a while, and the load must go on.
   const auto start_again = [&](const fault::Nodes& all) {
@@ -423,18 +349,8 @@ Result<experiment::Effect> LiveStage::end(experiment::FaultId id) {
   };
   const auto ended = std::visit(
       overloaded{
-          [&](const fault::Cut&) -> Result<void> {
-            for (const std::string& name : begun.cuts) {
-              for (const HealedCut& cut : TRY(network.heal(name)))
-                effect.links.insert(effect.links.end(), cut.links.begin(), cut.links.end());
-            }
-            return {};
-          },
-          [&](const fault::Delay& f) { return shaped(f.links, [&](LinkId link) { return network.delay(link, {}); }); },
-          [&](const fault::Loss& f) { return shaped(f.links, [&](LinkId link) { return network.lose(link, 0); }); },
-          [&](const fault::Limit& f) { return shaped(f.links, [&](LinkId link) { return network.limit(link, 0); }); },
+          [](const LinkFault auto&) -> Result<void> { return {}; },
           [&](const fault::Garble&) -> Result<void> { return {}; },
-          [&](const fault::Reset&) -> Result<void> { return proven("connections reset", begun.done), Result<void>(); },
           [&](const fault::Kill& f) -> Result<void> {
             return start_again(f.nodes), proven("killed nodes", begun.done), Result<void>();
           },
@@ -521,16 +437,6 @@ Result<std::vector<ConcurrentLoss>> LiveStage::ledger_of(NodeId node, const std:
     cursor = std::move(page.next);
   }
   return losses;
-}
-
-std::string LiveStage::excuse() {
-  const double share = cpu_wait_.worst_share();
-  if (share <= waited_share_max) return {};
-  return fmt::format("a node's thread waited for a free core {:.0f} % of the time: this machine was busy", share * 100);
-}
-
-Result<experiment::RedisState> LiveStage::redis_state() {
-  return real_redis_ == nullptr ? Stage::redis_state() : real_redis_->state();
 }
 
 Result<void> LiveStage::start_programs(const experiment::LoadPlan& load) {

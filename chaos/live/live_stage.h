@@ -14,14 +14,13 @@
 
 #include "chaos/experiment/stage.h"
 #include "chaos/live/cpu_wait.h"
+#include "chaos/live/link_faults.h"
 #include "chaos/live/live_store.h"
 #include "chaos/live/local_cluster.h"
 #include "chaos/live/node_watch.h"
 #include "chaos/live/programs.h"
 
 namespace rift::chaos::live {
-
-class RealRedis;
 
 class LiveStage final : public experiment::Stage {
  public:
@@ -55,10 +54,8 @@ class LiveStage final : public experiment::Stage {
   Result<std::vector<ConcurrentLoss>> ledger_of(NodeId node, const std::string& keyspace) override;
   void start_sampling() override { watch_->start_sampling(clock_); }
   std::vector<check::VersionSample> samples(const std::string& keyspace) override { return watch_->samples(keyspace); }
-  std::string why_no_redis() const override { return why_no_redis_; }
-  Result<experiment::RedisState> redis_state() override;
   std::vector<std::string> broken(const std::string&) override { return {}; }
-  std::string excuse() override;
+  std::string excuse() override { return cpu_wait_.excuse(); }
   Result<void> start_programs(const experiment::LoadPlan& load) override;
   std::uint64_t count_program_operations() override { return programs_->count_operations(); }
   Result<std::vector<Recorded>> stop_programs() override;
@@ -74,9 +71,7 @@ class LiveStage final : public experiment::Stage {
   };
   struct Begun {
     fault::Fault fault;
-    std::vector<std::string> cuts{};  // by their names in Network
-    std::uint64_t before = 0;         // a counter when it began
-    std::uint64_t done = 0;           // how often it had its effect
+    std::uint64_t done = 0;  // how often it had its effect
     std::vector<std::shared_ptr<Job>> jobs{};
     bool is_ended = false;
   };
@@ -88,7 +83,6 @@ class LiveStage final : public experiment::Stage {
   Result<void> change_members(const fault::ChangeMembers& change, const std::vector<std::string>& endpoints);
   Result<void> renew_others();
   bool is_held(NodeId node) const;
-  std::uint64_t slowed(const fault::Links& links) const;
   std::vector<std::string> endpoints_of_majority();
   void follow_map(const experiment::Statuses& statuses);
   const std::vector<cluster::NodeReport>& processes();
@@ -101,8 +95,7 @@ class LiveStage final : public experiment::Stage {
   RunClock clock_;
   std::map<NodeId, std::string> endpoints_;  // direct ones
   std::unique_ptr<load::Store> store_;
-  RealRedis* real_redis_ = nullptr;  // the store owns it; null if none runs
-  std::string why_no_redis_;
+  std::optional<LinkFaults> link_faults_;
   std::unique_ptr<NodeWatch> watch_;
   std::function<void(Time, const experiment::Statuses&)> on_status_;
   std::chrono::steady_clock::time_point next_look_{};

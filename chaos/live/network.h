@@ -48,6 +48,7 @@ class Network {
 
   Result<std::string> add_link(LinkId link, const std::string& target) { return links_->add(link, target); }
   Result<std::string> add_beside(LinkId link, const std::string& target) { return links_->add_beside(link, target); }
+  Result<std::string> add_front(const Front& front) { return links_->add_front(front); }
 
   // Takes at least two disjoint groups of known nodes. Nodes in no group keep all their links.
   Result<Cut> cut(const Groups& groups, CutKind kind);

@@ -6,11 +6,9 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <future>
 #include <list>
 #include <thread>
 
-#include <fmt/core.h>
 #include <hiredis/hiredis.h>
 
 #include "base/address.h"
@@ -177,18 +175,6 @@ Result<std::unique_ptr<RedisCalls>> RedisCalls::create() {
   const int wake_fd = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   if (wake_fd < 0) return rift::fail(Code::io, "cannot start a Redis client: too many open files");
   return std::unique_ptr<RedisCalls>(std::make_unique<Pool>(wake_fd));
-}
-
-Result<RedisReply> RedisCalls::ask(const std::string& address, RedisCommand command) {
-  const std::string name = command.front();
-  const auto promise = std::make_shared<std::promise<Result<RedisReplies>>>();
-  auto future = promise->get_future();
-  send({.address = address, .commands = {std::move(command)}},
-       [promise](Result<RedisReplies> replies) { promise->set_value(std::move(replies)); });
-  Result<RedisReplies> replies = future.get();
-  if (replies && replies->front().kind != RedisReply::Kind::error) return std::move(replies->front());
-  return rift::fail(Code::io, fmt::format("{} at the Redis server {}: {}", name, address,
-                                          replies ? replies->front().text : replies.error().detail));
 }
 
 }  // namespace rift::chaos::live

@@ -41,8 +41,6 @@ class RedisCalls {
   // Errors: unreachable, if the commands were not sent; else timeout or disconnected.
   using Done = std::function<void(Result<RedisReplies>)>;
   virtual void send(RedisCall call, Done done) = 0;  // `done` runs on the thread of this object
-  // Waits for the reply to one command. An error reply becomes an error.
-  Result<RedisReply> ask(const std::string& address, RedisCommand command);
 };
 
 }  // namespace rift::chaos::live

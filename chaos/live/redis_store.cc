@@ -15,10 +15,7 @@ constexpr const char* unlock_script =
 
 Code code_of(const std::string& error) {
   if (error.starts_with("UNSUPPORTED")) return Code::unsupported;
-  if (error.starts_with("REFUSED")) return Code::level_unreachable;
-  // These two come from a real Redis.
-  if (error.starts_with("READONLY")) return Code::not_leader;
-  return error.starts_with("LOADING") ? Code::not_ready : Code::timeout;
+  return error.starts_with("REFUSED") ? Code::level_unreachable : Code::timeout;
 }
 
 RedisCommand with_ttl(RedisCommand command, const caller::Operation& request) {
@@ -68,27 +65,14 @@ void RedisStore::submit(const load::Ask& ask, Done done) {
   RedisCommand command = command_for(request, spec != nullptr && spec->merge == topology::Merge::set);
   if (command.empty()) return done(refuse({}, Code::unsupported, "Redis has no such command"), clock_.now());
   RedisCall call{.address = options_.ports.at(ask.node), .timeout = request.deadline};
-  std::function<void(const RedisReply&)> note_write;
-  if (request.keyspace == options_.experiment.real_redis) {
-    call.address = options_.real->address_for(ask.node);
-    if (request.verb == Verb::put || request.verb == Verb::cas) {
-      call.commands.push_back({"ROLE"});
-      const check::LedgerRow write{.key = request.key.to_string(), .loser = request.value.to_string(), .winner = {}};
-      note_write = [real = options_.real.get(), server = options_.real->primary_of(ask.node),
-                    write](const RedisReply& role) { real->note_write(server, role, write); };
-    }
-  } else {
-    call.greeting = {{"AUTH", request.keyspace, "any"}};
-    if (request.level != Level::unspecified)
-      call.greeting.push_back({"RIFT.LEVEL", std::string(to_string(request.level))});
-  }
+  call.greeting = {{"AUTH", request.keyspace, "any"}};
+  if (request.level != Level::unspecified)
+    call.greeting.push_back({"RIFT.LEVEL", std::string(to_string(request.level))});
   call.commands.push_back(std::move(command));
-  options_.calls->send(std::move(call), [this, verb = request.verb, note_write, done](Result<RedisReplies> replies) {
-    mailbox_.post([verb, note_write, done, replies = std::move(replies), now = clock_.now()] {
+  options_.calls->send(std::move(call), [this, verb = request.verb, done](Result<RedisReplies> replies) {
+    mailbox_.post([verb, done, replies = std::move(replies), now = clock_.now()] {
       if (!replies) return done(refuse({}, replies.error().code, replies.error().detail), now);
-      const Response response = response_to(verb, replies->back());
-      if (note_write && response.outcome == Outcome::done) note_write(replies->front());
-      done(response, now);
+      done(response_to(verb, replies->back()), now);
     });
   });
 }

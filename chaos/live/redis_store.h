@@ -1,5 +1,5 @@
 // The load's Store for `protocol = "redis"`: it turns requests into Redis commands, for the Redis
-// port of a node or for a real Redis. The thread that drives the load owns this object; the thread
+// port of a node. The thread that drives the load owns this object; the thread
 // of the Redis client only posts answers to it.
 #pragma once
 
@@ -7,8 +7,9 @@
 #include <memory>
 #include <string>
 
+#include "chaos/experiment/experiment.h"
 #include "chaos/live/live_store.h"
-#include "chaos/live/real_redis.h"
+#include "chaos/live/redis_calls.h"
 
 namespace rift::chaos::live {
 
@@ -23,7 +24,6 @@ class RedisStore final : public load::Store {
   struct Options {
     const experiment::Experiment& experiment;
     std::map<NodeId, std::string> ports;  // the Redis ports of the nodes
-    std::unique_ptr<RealRedis> real;      // null if none runs
     std::unique_ptr<RedisCalls> calls;
   };
   RedisStore(Options options, Mailbox& mailbox, const RunClock& clock)

@@ -115,6 +115,9 @@ void Load::send(Worker& worker, Recorder::Ticket ticket, std::shared_ptr<Action>
       action->request = std::move(*next);
       return send(worker, ticket, action);
     }
+    // Without versions, the reply to a delete does not show whether the key existed.
+    if (action->request.verb == Verb::del && options_.keyspaces[worker.keyspace].speak_redis)
+      action->record.has_seen = false;
     // Further refusals would count against the availability of the keyspace.
     worker.has_given_up |= response.code == Code::unsupported && options_.keyspaces[worker.keyspace].speak_redis;
     recorder_.end(ticket, action->record, now);

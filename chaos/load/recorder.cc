@@ -6,7 +6,8 @@
 
 namespace rift::chaos::load {
 
-Recorder::Recorder(history::HistoryWriter::Sink sink) {
+Recorder::Recorder(history::HistoryWriter::Sink sink, std::uint64_t first_index)
+    : next_process_(first_index), next_index_(first_index) {
   if (sink) writer_.emplace(std::move(sink));
 }
 

@@ -16,7 +16,8 @@ namespace rift::chaos::load {
 
 class Recorder {
  public:
-  explicit Recorder(history::HistoryWriter::Sink sink = nullptr);
+  // Events and processes are numbered from `first_index` on.
+  explicit Recorder(history::HistoryWriter::Sink sink = nullptr, std::uint64_t first_index = 0);
 
   using Ticket = std::size_t;
   // `asked` has everything but the times, the process and the numbers of the events.

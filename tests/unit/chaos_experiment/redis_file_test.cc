@@ -16,13 +16,13 @@ const std::string own = "[[keyspace]]\nname = \"ours\"\n";
 
 TEST(RedisInAFile, TheProtocolAddsARealRedisToTheDefaultKeyspacesOnly) {
   EXPECT_EQ(parsed("title = \"x\"").protocol, Protocol::grpc);
-  EXPECT_EQ(parsed("protocol = \"grpc\"").real_redis, "");
+  EXPECT_EQ(parsed("protocol = \"grpc\"").redis_keyspace, "");
   const Experiment plain = parsed(by_redis);
   EXPECT_EQ(plain.protocol, Protocol::redis);
-  EXPECT_EQ(plain.real_redis, "redis");
+  EXPECT_EQ(plain.redis_keyspace, "redis");
   EXPECT_EQ(plain.keyspaces_of(plain.loads.front()).size(), 3U);
-  EXPECT_EQ(parsed(by_redis + own).real_redis, "");
-  EXPECT_EQ(parsed(by_redis + own + real).real_redis, "theirs");
+  EXPECT_EQ(parsed(by_redis + own).redis_keyspace, "");
+  EXPECT_EQ(parsed(by_redis + own + real).redis_keyspace, "theirs");
   EXPECT_THAT(error_of("protocol = \"reddis\""), HasSubstr("did you mean 'redis'?"));
 }
 
@@ -49,12 +49,6 @@ TEST(RedisInAFile, ARealRedisHasNoSettingsOfAKeyspace) {
   EXPECT_THAT(error_of(by_redis + real + "[expect.theirs]\nsame_leader = true"), HasSubstr("does not apply"));
   EXPECT_THAT(error_of(by_redis + real + "[[step]]\nat = \"1s\"\ncut = \"leader(theirs) / rest\""),
               HasSubstr("starts on the node 'leader'"));
-}
-
-TEST(RedisInAFile, AFaultMustNotSpareTheRealRedis) {
-  const std::string kill = "[[step]]\nat = \"1s\"\nkill = \"n1\"";
-  EXPECT_THAT(error_of(by_redis + kill), HasSubstr("only network faults"));
-  EXPECT_EQ(error_of(by_redis + own + kill), "no error");
 }
 
 }  // namespace

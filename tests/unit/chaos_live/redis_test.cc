@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "chaos/live/network.h"
 #include "chaos/live/redis_store.h"
 #include "tests/unit/chaos_live/sockets.h"
 
@@ -15,7 +16,7 @@ TEST(RedisReplies, OnlyKnownRefusalsAreNotDone) {
   const auto outcome = [](const char* error) {
     return response_to(Verb::put, {.kind = Kind::error, .text = error}).outcome;
   };
-  for (const char* error : {"REFUSED no majority", "UNSUPPORTED SET", "READONLY replica", "LOADING"})
+  for (const char* error : {"REFUSED no majority", "UNSUPPORTED SET"})
     EXPECT_EQ(outcome(error), Outcome::not_done) << error;
   for (const char* error : {"UNKNOWN no answer", "ERR something"}) EXPECT_EQ(outcome(error), Outcome::unknown) << error;
 }
