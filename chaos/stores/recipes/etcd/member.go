@@ -1,0 +1,157 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"strings"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
+)
+
+// A member is a connection to one etcd server. clientv3 repeats a write only if it was never sent.
+type member struct{ *clientv3.Client }
+
+func dial(address string) (member, error) {
+	// gRPC's default backoff grows to two minutes, which would count as etcd's time to recover.
+	reconnect := grpc.WithConnectParams(grpc.ConnectParams{
+		Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 2, MaxDelay: 250 * time.Millisecond},
+		MinConnectTimeout: 20 * time.Second,
+	})
+	client, err := clientv3.New(clientv3.Config{
+		Endpoints: []string{address}, DialOptions: []grpc.DialOption{reconnect}, Logger: zap.NewNop(),
+	})
+	return member{client}, err
+}
+
+// The server returns these errors before it proposes the request to Raft.
+func hadNoEffect(err error) bool {
+	return errors.Is(err, rpctypes.ErrNoLeader) || errors.Is(err, rpctypes.ErrTooManyRequests)
+}
+
+func (m member) invoke(local context.Context, r request) (any, error) {
+	ctx := clientv3.WithRequireLeader(local)
+	key := r.Level + "/" + r.Key
+	switch r.F {
+	case "setup":
+		return m.read(ctx, key)
+	case "status":
+		return m.status(local)
+	case "dump":
+		return m.dump(local, r.Level+"/")
+	case "read":
+		if r.Level == "serializable" {
+			return m.read(local, key, clientv3.WithSerializable())
+		}
+		return m.read(ctx, key)
+	case "write", "lock":
+		lease, err := m.lease(ctx, r.TTL)
+		if err != nil {
+			return nil, err
+		}
+		put := clientv3.OpPut(key, r.Value, clientv3.WithLease(lease))
+		if r.F == "lock" {
+			return m.doIf(ctx, nil, put)
+		}
+		_, err = m.Do(ctx, put)
+		return nil, err
+	case "delete":
+		_, err := m.Delete(ctx, key)
+		return nil, err
+	case "cas":
+		return m.doIf(ctx, r.Expected, clientv3.OpPut(key, r.Value))
+	case "unlock":
+		return m.doIf(ctx, &r.Value, clientv3.OpDelete(key))
+	case "incr":
+		return m.increment(ctx, key, r.Delta)
+	}
+	return nil, errUnsupported
+}
+
+func valueOf(pairs []*mvccpb.KeyValue) *string {
+	if len(pairs) == 0 {
+		return nil
+	}
+	value := string(pairs[0].Value)
+	return &value
+}
+
+func (m member) read(ctx context.Context, key string, options ...clientv3.OpOption) (*string, error) {
+	response, err := m.Get(ctx, key, options...)
+	if err != nil {
+		return nil, err
+	}
+	return valueOf(response.Kvs), nil
+}
+
+// Leases last whole seconds, so the TTL is rounded up.
+func (m member) lease(ctx context.Context, milliseconds int64) (clientv3.LeaseID, error) {
+	if milliseconds == 0 {
+		return clientv3.NoLease, nil
+	}
+	response, err := m.Grant(ctx, (milliseconds+999)/1000)
+	if err != nil {
+		return clientv3.NoLease, err
+	}
+	return response.ID, nil
+}
+
+// doIf applies op if its key has the expected value. Otherwise it returns the value found.
+func (m member) doIf(ctx context.Context, expected *string, op clientv3.Op) (*string, error) {
+	key := string(op.KeyBytes())
+	condition := clientv3.Compare(clientv3.CreateRevision(key), "=", 0)
+	if expected != nil {
+		condition = clientv3.Compare(clientv3.Value(key), "=", *expected)
+	}
+	response, err := m.Txn(ctx).If(condition).Then(op).Else(clientv3.OpGet(key)).Commit()
+	if err != nil || response.Succeeded {
+		return nil, err
+	}
+	return valueOf(response.Responses[0].GetResponseRange().Kvs), errCondition
+}
+
+// etcd has no increment. This repeats a compare-and-set while its condition fails.
+func (m member) increment(ctx context.Context, key string, delta int64) (string, error) {
+	found, err := m.read(ctx, key, clientv3.WithSerializable())
+	for err == nil || err == errCondition {
+		var number int64
+		if found != nil {
+			if number, err = strconv.ParseInt(*found, 10, 64); err != nil {
+				break
+			}
+		}
+		sum := strconv.FormatInt(number+delta, 10)
+		if found, err = m.doIf(ctx, found, clientv3.OpPut(key, sum)); err == nil {
+			return sum, nil
+		}
+	}
+	return "", err
+}
+
+func (m member) status(ctx context.Context) (any, error) {
+	// Client.Status would open a new connection for each call.
+	s, err := etcdserverpb.NewMaintenanceClient(m.ActiveConnection()).Status(ctx, &etcdserverpb.StatusRequest{})
+	if err != nil {
+		return nil, err
+	}
+	return map[string]any{"ready": s.Leader != 0, "leader": s.Leader == s.Header.MemberId, "term": s.RaftTerm}, nil
+}
+
+func (m member) dump(ctx context.Context, prefix string) (any, error) {
+	response, err := m.Get(ctx, prefix, clientv3.WithPrefix(), clientv3.WithSerializable())
+	if err != nil {
+		return nil, err
+	}
+	values := map[string]string{}
+	for _, pair := range response.Kvs {
+		values[strings.TrimPrefix(string(pair.Key), prefix)] = string(pair.Value)
+	}
+	return values, nil
+}

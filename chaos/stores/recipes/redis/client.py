@@ -1,0 +1,101 @@
+"""A client of Redis or Valkey that finds the primary through Sentinel, with redis-py."""
+
+from __future__ import annotations
+
+import functools
+from typing import Any
+
+from redis import BusyLoadingError, ReadOnlyError, Redis
+from redis.backoff import NoBackoff
+from redis.retry import Retry
+from redis.sentinel import MasterNotFoundError, Sentinel
+from rift_client import Mismatch, Request, ports, serve
+
+SERVICE = "rift"
+[OWN_SERVER], [OWN_SENTINEL] = ports("ADVERTISE_redis"), ports("ADVERTISE_sentinel")
+SENTINELS = sorted(ports("ALL_sentinel"), key=lambda port: port != OWN_SENTINEL)
+DISCOVERY_TIMEOUT_MS = 300  # Sentinel's client specification asks for a few hundred milliseconds
+
+# Both scripts return the value that they found. Without ARGV[2], SWAP expects an absent key.
+SWAP = """local found = redis.call('GET', KEYS[1])
+if found == (ARGV[2] or false) then redis.call('SET', KEYS[1], ARGV[1]) end
+return found"""
+UNLOCK = """local found = redis.call('GET', KEYS[1])
+if found == ARGV[1] then redis.call('DEL', KEYS[1]) end
+return found"""
+
+
+def options(timeout_ms: int) -> dict[str, Any]:
+    # Recent versions of redis-py would repeat a write after a timeout.
+    return {"socket_timeout": timeout_ms / 1000, "retry": Retry(NoBackoff(), 0), "decode_responses": True}
+
+
+@functools.lru_cache
+def primary(timeout_ms: int) -> Any:
+    sentinels = Sentinel([("127.0.0.1", port) for port in SENTINELS], sentinel_kwargs=options(DISCOVERY_TIMEOUT_MS))
+    return sentinels.master_for(SERVICE, **options(timeout_ms))
+
+
+@functools.lru_cache
+def direct(port: int, timeout_ms: int) -> Any:
+    return Redis("127.0.0.1", port, **options(timeout_ms))
+
+
+def key_of(request: Request) -> str:
+    return f"{request.level}/{request.key}"
+
+
+def had_no_effect(error: Exception) -> bool:
+    # redis-py turns a demoted primary's READONLY into a ConnectionError.
+    return isinstance(error, (MasterNotFoundError, BusyLoadingError)) or isinstance(error.__context__, ReadOnlyError)
+
+
+class Client:
+    def setup(self, request: Request) -> None:
+        primary(request.timeout_ms).ping()
+
+    def status(self, request: Request) -> dict[str, Any]:
+        """A node is ready when its server has the role that its Sentinel expects."""
+        view = direct(OWN_SENTINEL, request.timeout_ms).sentinel_masters()[SERVICE]
+        server = direct(OWN_SERVER, request.timeout_ms).info("replication")
+        leads = server["role"] == "master" and view["port"] == OWN_SERVER
+        follows = server.get("master_link_status") == "up" and server["master_port"] == view["port"]
+        knows_all = view["num-other-sentinels"] >= len(SENTINELS) - 1
+        return {"ready": (leads or follows) and knows_all, "leader": leads, "term": int(view["config-epoch"])}
+
+    def dump(self, request: Request) -> dict[str, str]:
+        server = direct(OWN_SERVER, request.timeout_ms)
+        keys = server.keys(f"{request.level}/*")
+        values = server.mget(keys) if keys else []
+        return {key.partition("/")[2]: value for key, value in zip(keys, values) if value is not None}
+
+    def read(self, request: Request) -> str | None:
+        return primary(request.timeout_ms).get(key_of(request))
+
+    def write(self, request: Request) -> None:
+        primary(request.timeout_ms).set(key_of(request), request.value, px=request.ttl_ms)
+
+    def delete(self, request: Request) -> None:
+        primary(request.timeout_ms).delete(key_of(request))
+
+    def incr(self, request: Request) -> str:
+        return str(primary(request.timeout_ms).incrby(key_of(request), request.delta))
+
+    def cas(self, request: Request) -> None:
+        expected = [] if request.expected is None else [request.expected]
+        found = primary(request.timeout_ms).eval(SWAP, 1, key_of(request), request.value, *expected)
+        if found != request.expected:
+            raise Mismatch(found)
+
+    def lock(self, request: Request) -> None:
+        if not primary(request.timeout_ms).set(key_of(request), request.value, nx=True, px=request.ttl_ms):
+            raise Mismatch()
+
+    def unlock(self, request: Request) -> None:
+        found = primary(request.timeout_ms).eval(UNLOCK, 1, key_of(request), request.value)
+        if found != request.value:
+            raise Mismatch(found)
+
+
+if __name__ == "__main__":
+    serve(Client(), had_no_effect)

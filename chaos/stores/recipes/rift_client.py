@@ -1,0 +1,74 @@
+"""The JSON-lines protocol between `rift chaos run` and a store's client.
+
+A client passes `serve` an object with one method for each operation that the store supports. The
+method receives a Request and returns the reply's value. Methods run concurrently, in threads.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+import os
+import sys
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any, Callable, NoReturn
+
+THREADS_MAX = 512
+
+
+@dataclasses.dataclass(frozen=True)
+class Request:
+    timeout_ms: int
+    level: str = ""
+    key: str = ""
+    value: str = ""
+    expected: str | None = None
+    delta: int = 0
+    ttl_ms: int | None = None
+
+
+class NotDone(Exception):
+    """The operation had no effect, and never will."""
+
+
+class Mismatch(Exception):
+    """The condition does not hold. The optional argument is the value found, or None if absent."""
+
+
+def ports(variable: str) -> list[int]:
+    return [int(port) for port in os.environ[variable].split()]
+
+
+def outcome(client: object, message: dict[str, Any], had_no_effect: Callable[[Exception], bool]) -> dict[str, Any]:
+    try:
+        if not hasattr(client, message["f"]):
+            raise NotDone("unsupported")
+        names = {field.name for field in dataclasses.fields(Request)}
+        request = Request(**{name: value for name, value in message.items() if name in names})
+        return {"type": "ok", "value": getattr(client, message["f"])(request)}
+    except Mismatch as mismatch:
+        return {"type": "fail", "error": "condition", **({"value": mismatch.args[0]} if mismatch.args else {})}
+    except NotDone as refusal:
+        return {"type": "fail", "error": str(refusal)}
+    except Exception as error:
+        return {"type": "fail" if had_no_effect(error) else "info", "error": f"{type(error).__name__}: {error}"[:300]}
+
+
+def serve(client: object, had_no_effect: Callable[[Exception], bool] = lambda error: False) -> NoReturn:
+    """Serves stdin until it ends. An exception is an unknown outcome, unless `had_no_effect`."""
+    output = threading.Lock()
+
+    def reply(message: dict[str, Any]) -> None:
+        try:
+            line = json.dumps({"id": message["id"], **outcome(client, message, had_no_effect)})
+        except Exception as error:  # a bug in the client, which the pool would hide
+            print(f"cannot reply to {message}: {error!r}", file=sys.stderr, flush=True)
+            os._exit(1)
+        with output:
+            print(line, flush=True)
+
+    pool = ThreadPoolExecutor(THREADS_MAX)
+    for line in sys.stdin:
+        pool.submit(reply, json.loads(line))
+    os._exit(0)  # sys.exit would wait for blocked requests
