@@ -23,6 +23,12 @@ bool found_nothing(const Operation& op) {
   return op.kind == Kind::erase && op.outcome == Outcome::done && op.has_seen && op.version.empty();
 }
 
+// An acknowledged delete that does not name its tombstone, such as a Redis DEL. Its tombstone can
+// only be found by time.
+bool is_anonymous_delete(const Operation* op) {
+  return op->kind == Kind::erase && op->outcome == Outcome::done && !op->has_seen && op->version.empty();
+}
+
 // What an operation tells about a state that it did not make.
 struct Sight {
   MaybeText value;
@@ -78,6 +84,10 @@ StateId States::find_version(const MaybeText& value, std::string_view version) c
 // unknown outcome. Each of those has made at most one. The latest serve first, because the earlier
 // ones explain all that the later ones do.
 void States::match_tombstones(Positions plain_deletes) {
+  if (std::ranges::any_of(operations_, is_anonymous_delete)) {
+    for (const std::uint32_t i : plain_deletes) made_[i] = make(*operations_[i]);
+    return;
+  }
   std::map<std::string_view, Time> orphans;  // when an answer first showed them
   for (const Operation* op : operations_) {
     const auto sight = sight_of(*op);
@@ -107,6 +117,7 @@ void States::match_tombstones(Positions plain_deletes) {
 }
 
 void States::match_answers() {
+  const bool knows_tombstones = std::ranges::none_of(operations_, is_anonymous_delete);
   Positions unmatched;
   for (std::uint32_t i = 0; i < operations_.size(); ++i) {
     // A delete that did not make its tombstone has seen it.
@@ -115,7 +126,7 @@ void States::match_answers() {
     const auto sight = sight_of(*operations_[i]);
     if (!sight) continue;
     const StateId id = sight->version.empty() ? Match::none : find_version(sight->value, sight->version);
-    if (id != Match::none || (!sight->value && !sight->version.empty())) {
+    if (id != Match::none || (knows_tombstones && !sight->value && !sight->version.empty())) {
       shown_[i].id = id == Match::none ? Match::nowhere : id;
     } else {
       unmatched.push_back(i);

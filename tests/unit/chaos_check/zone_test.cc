@@ -105,6 +105,16 @@ TEST(Zone, ReadsADeleteAsAWriteOfItsTombstone) {
   EXPECT_EQ(zone_finding(history({write("a", {0, 1}), absent("t1", {4, 5})})).answer, Linearizable::no);
 }
 
+// A Redis DEL returns no version. The tombstone need not be that of the delete that began last.
+TEST(Zone, FindsTheTombstoneOfADeleteWithoutAVersionByTime) {
+  const auto after = [](Operation first) {
+    return zone_finding(history({std::move(first), erase("", {2, 3}), write("a", {4, 5}), absent("t", {10, 11})}))
+        .answer;
+  };
+  EXPECT_EQ(after(erase("", {0, 9})), Linearizable::yes);
+  EXPECT_EQ(after(erase("", {0, 1})), Linearizable::no);
+}
+
 // A second delete changes nothing and returns the version of the first. So it confirms the absence.
 TEST(Zone, TakesASecondDeleteForAReadOfTheTombstone) {
   const auto twice = [](Operation between) {
