@@ -76,8 +76,11 @@ rift_module(chaos_run    DIR chaos/run
 rift_module(chaos_storm  DIR chaos/storm
                          DEPS topology causal kv wire caller history redis backup chaos_sim chaos_load chaos_check chaos_fault
                               chaos_run)
+rift_module(chaos_record COLD DIR chaos/record
+                         DEPS topology access history redis rpc client chaos_check PRIVATE rift_asio rift_proto_stubs)
 rift_module(chaos_live   DIR chaos/live
                          DEPS env topology kv client history admin cluster chaos_load chaos_check chaos_fault chaos_experiment
+                              chaos_record
                          PRIVATE rift_asio rift_hiredis nlohmann_json::nlohmann_json)
 
 rift_module(bench DEPS topology kv client admin cluster chaos_live PRIVATE rift_proto_stubs)

@@ -27,6 +27,7 @@ nav:
       - Installing: guides/install.md
       - Clients: guides/clients.md
       - Redis clients: guides/redis.md
+      - Testing your program: guides/test-your-program.md
       - Running a cluster: guides/operate.md
       - Sizing: guides/sizing.md
       - Upgrading: guides/upgrade.md

@@ -224,7 +224,7 @@ EndState read_end_state(Stage& stage, const std::string& keyspace, const history
   for (const auto& [key, operations] : check::by_key(history.operations, keyspace)) {
     const check::Model model = check::model_of(operations);
     if (model == check::Model::expiring || model == check::Model::lock) expiring.emplace(key);
-    if (model != check::Model::expiring) lasting.emplace(key);
+    if (model != check::Model::expiring && model != check::Model::none) lasting.emplace(key);
   }
   const Time deadline = stage.now() + limit;
   Result<Copies> copies = rift::fail(Code::not_ready, "no node was queried");

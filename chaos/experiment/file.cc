@@ -109,8 +109,6 @@ std::string misfit(load::Workload workload, const topology::KeyspaceSpec& spec) 
 
 // Says what the load needs that Redis clients lack, and the way out; empty if there is nothing.
 std::string why_not_by_redis(const LoadPlan& plan) {
-  if (!plan.command.empty())
-    return "a 'command' load connects over gRPC, not the Redis protocol; use a workload or remove 'protocol'";
   if (plan.shape.level == Level::any)
     return "the Redis port does not support consistency level ANY; use \"one\" or remove 'protocol'";
   if (plan.workload != load::Workload::wallet && plan.workload != load::Workload::deletion) return {};

@@ -48,6 +48,7 @@ class Runner {
     stage_.start([this](Time now, const Statuses& statuses) { observe(now, statuses); });
     if (!is_other_store()) TRY(await_leaders());  // it may have none
     TRY(make_loads());
+    TRY(await_programs());
     Strikes strikes(experiment_, stage_, recorder_, groups_, rng_.fork());
     strikes_ = &strikes;
     stage_.zero_clock();
@@ -60,6 +61,7 @@ class Runner {
     }
     if (const auto carried = carry_out(); !carried) {
       TRY(check_not_stopped());
+      TRY(stage_.check_programs());
       note_trouble(carried.error().detail);
     }
     note_trouble(strikes.trouble());
@@ -85,6 +87,19 @@ class Runner {
       stage_.run_until(stage_.now() + std::chrono::milliseconds(50));
     }
     return {};
+  }
+
+  // The stage limits this wait. Operations before its end get negative times.
+  Result<void> await_programs() {
+    for (bool is_first = true;; is_first = false) {
+      TRY(check_not_stopped());
+      const bool have_begun = TRY(stage_.check_programs());
+      if (have_begun) return {};
+      if (is_first && options_.progress)
+        options_.progress(
+            {.length = experiment_.length, .phase = "waiting for the programs", .history = &recorder_.history()});
+      stage_.run_until(stage_.now() + std::chrono::milliseconds(10));
+    }
   }
 
   Result<void> make_loads() {
@@ -140,6 +155,7 @@ class Runner {
     Time last_attempt = now();
     while (is_due_later() || open_count() > 0) {
       TRY(check_not_stopped());
+      TRY(stage_.check_programs());
       if (now() >= Time(experiment_.fault_ends()) && !is_still_) hold_still();
       const Time awake = now();
       strikes_->run_due();

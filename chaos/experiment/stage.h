@@ -75,6 +75,8 @@ class Stage {
   // Runs a program of the user's once for each node. stop_programs() returns what they recorded,
   // with the moment of their clock at which this run began.
   virtual Result<void> start_programs(const LoadPlan& load) = 0;
+  // Whether the programs have begun their work. An error means that one has failed.
+  virtual Result<bool> check_programs() { return true; }
   virtual std::uint64_t count_program_operations() = 0;  // so far, to show progress
   struct Recorded {
     history::History history;

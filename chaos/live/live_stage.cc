@@ -95,6 +95,9 @@ Result<void> LiveStage::set_up(const experiment::Experiment& experiment) {
   TRY(admin::wait_until_ready(values_of(founding)));
   AdminClient admin(founding.begin()->second);
   std::vector<topology::KeyspaceSpec> specs = experiment.keyspaces;
+  const bool has_programs =
+      std::ranges::any_of(experiment.loads, [](const auto& load) { return !load.command.empty(); });
+  for (std::uint32_t i = 0; has_programs && i < specs.size(); ++i) specs[i].redis_db = i;
   specs.insert(specs.end(), options_.playground.begin(), options_.playground.end());
   for (const topology::KeyspaceSpec& spec : specs) {
     auto made = admin.create_keyspace(spec);
@@ -443,7 +446,11 @@ Result<void> LiveStage::start_programs(const experiment::LoadPlan& load) {
   std::map<NodeId, std::string> proxies = client_endpoints(cluster_->plan());
   std::erase_if(proxies, [this](const auto& entry) { return entry.first.value() > experiment_.nodes; });
   const auto keyspaces = experiment_.keyspaces_of(load);
-  return programs_->start(load.command, proxies, keyspaces.size() == 1 ? keyspaces.front()->name : std::string());
+  Programs::Load programs{.command = load.command, .endpoints = proxies, .databases = experiment_.keyspaces};
+  if (keyspaces.size() == 1) programs.keyspace = keyspaces.front()->name;
+  for (const cluster::NodePlan& node : cluster_->plan().nodes)
+    programs.redis[node.node] = TRY(cluster_->network().add_beside({NodeId(), node.node}, node.redis));
+  return programs_->start(programs);
 }
 
 Result<std::vector<experiment::Stage::Recorded>> LiveStage::stop_programs() {

@@ -57,6 +57,7 @@ class LiveStage final : public experiment::Stage {
   std::vector<std::string> broken(const std::string&) override { return {}; }
   std::string excuse() override { return cpu_wait_.excuse(); }
   Result<void> start_programs(const experiment::LoadPlan& load) override;
+  Result<bool> check_programs() override { return programs_->check(); }
   std::uint64_t count_program_operations() override { return programs_->count_operations(); }
   Result<std::vector<Recorded>> stop_programs() override;
 

@@ -1,7 +1,10 @@
 #include "chaos/live/programs.h"
 
 #include <signal.h>
+#include <sys/wait.h>
 
+#include <algorithm>
+#include <array>
 #include <filesystem>
 #include <fstream>
 #include <set>
@@ -14,6 +17,13 @@ namespace rift::chaos::live {
 namespace {
 
 constexpr auto stop_limit = std::chrono::seconds(5);
+constexpr std::streamoff stderr_bytes_max = 1500;  // in an error message
+
+constexpr const char* sdk_ending = ".jsonl";
+constexpr const char* redis_ending = ".redis.jsonl";
+constexpr const char* grpc_ending = ".grpc.jsonl";
+constexpr const char* printed_ending = ".out";
+constexpr std::array history_endings = {sdk_ending, redis_ending, grpc_ending, printed_ending};
 
 // The kernel ends the shell when this process dies (cluster::Child). The loop then ends what the
 // shell has started. All that the command starts inherits descriptor 3, so the child's output
@@ -35,7 +45,29 @@ void replace_all(std::string& text, std::string_view what, const std::string& wi
     text.replace(at, what.size(), with);
 }
 
-const char* ending(bool is_printed) { return is_printed ? ".out" : ".jsonl"; }
+// Returns the status as a shell reports it. Does not reap the process: its id must stay reserved
+// for its group, in which background jobs may still run.
+std::optional<int> exit_status_of(const cluster::Child& child) {
+  siginfo_t info{};
+  if (::waitid(P_PID, static_cast<id_t>(child.pid()), &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid == 0)
+    return std::nullopt;
+  return info.si_code == CLD_EXITED ? info.si_status : 128 + info.si_status;
+}
+
+// Names the program's files, and quotes the end of its stderr without control characters.
+std::string describe_output(const std::string& path) {
+  std::ifstream file(path + ".err", std::ios::binary | std::ios::ate);
+  const std::streamoff size = std::clamp<std::streamoff>(file.tellg(), 0, stderr_bytes_max);
+  std::string tail(static_cast<std::size_t>(size), '\0');
+  file.seekg(-size, std::ios::end).read(tail.data(), size);
+  tail.erase(tail.find_last_not_of('\n') + 1);
+  if (size == stderr_bytes_max) tail.replace(0, 0, "...");
+  std::ranges::replace(tail, '\t', ' ');
+  std::ranges::replace_if(
+      tail, [](char c) { return c != '\n' && (c < ' ' || c > '~'); }, '?');
+  replace_all(tail, "\n", "\n  ");
+  return fmt::format("output is in {}.out and .err{}{}", path, tail.empty() ? "" : ":\n  ", tail);
+}
 
 // A program may print other things too, JSON among them: an operation has "f".
 bool is_operation(const std::string& line) { return line.starts_with('{') && line.find("\"f\"") != std::string::npos; }
@@ -56,8 +88,8 @@ Result<void> read_lines(const std::string& path, bool is_printed, history::Histo
   return {};
 }
 
-// A program that calls `rift` or the SDK and also prints an operation has recorded it twice. Its
-// own line counts: it may know that a read and a write were one `add`.
+// An operation that a program prints may also have been recorded by the SDK or a port. The printed
+// line counts: it may know that a read and a write were one `add`.
 void drop_what_was_printed(std::vector<history::History>& recorded, const std::vector<history::History>& printed) {
   std::set<std::pair<std::string_view, std::string_view>> keys;
   for (const history::History& history : printed) {
@@ -73,45 +105,87 @@ Programs::~Programs() {
   for (Running& one : running_) ::kill(-one.child.pid(), SIGKILL);
 }
 
-Result<void> Programs::start(const std::string& command, const std::map<NodeId, std::string>& endpoints,
-                             const std::string& keyspace) {
+// Fills in the placeholders, and opens the ports that they need.
+Result<std::string> Programs::command_for(const Load& load, NodeId node, const std::string& path) {
+  std::string words = load.command;
+  const auto has = [&words](const char* placeholder) { return words.find(placeholder) != std::string::npos; };
+  if (has("{redis}") || has("{redis_port}")) {
+    ports_.push_back(TRY(record::open_redis_port({node, load.redis.at(node), path + redis_ending}, load.databases)));
+    const auto named = std::ranges::find(load.databases, load.keyspace, &topology::KeyspaceSpec::name);
+    const auto database = named == load.databases.end() ? 0 : named - load.databases.begin();
+    replace_all(words, "{redis}", fmt::format("redis://127.0.0.1:{}/{}", ports_.back()->number(), database));
+    replace_all(words, "{redis_port}", std::to_string(ports_.back()->number()));
+  }
+  if (has("{grpc}")) {
+    ports_.push_back(TRY(record::open_grpc_port({node, load.endpoints.at(node), path + grpc_ending})));
+    replace_all(words, "{grpc}", fmt::format("127.0.0.1:{}", ports_.back()->number()));
+  }
+  replace_all(words, "{endpoint}", load.endpoints.at(node));
+  replace_all(words, "{node}", to_string(node));
+  return words;
+}
+
+Result<void> Programs::start(const Load& load) {
+  started_ = std::chrono::steady_clock::now();
   std::error_code error;
   std::filesystem::create_directories(folder_, error);
   if (error) return rift::fail(Code::io, fmt::format("cannot create {}: {}", folder_, error.message()));
-  for (const auto& [node, endpoint] : endpoints) {
-    std::string words = command;
-    replace_all(words, "{endpoint}", endpoint);
-    replace_all(words, "{node}", to_string(node));
+  for (const auto& [node, endpoint] : load.endpoints) {
     const std::string path = fmt::format("{}/program-{}-{}", folder_, running_.size() + 1, to_string(node));
     // An earlier run may have left these, and they are appended to.
-    for (const char* old : {".jsonl", ".out", ".err"}) std::filesystem::remove(path + old, error);
+    for (const char* ending : history_endings) std::filesystem::remove(path + ending, error);
+    std::filesystem::remove(path + ".err", error);
+    const std::string words = TRY(command_for(load, node, path));
     // A child has its own process group, so what it starts can be ended with it.
-    auto child =
-        cluster::Child::start({.command = {"/bin/sh", "-c",
-                                           fmt::format(script, shell_quoted(path + ".jsonl"), to_string(node),
-                                                       shell_quoted(endpoint), words, shell_quoted(path + ".out"))},
-                               .stderr_path = path + ".err"});
+    auto child = cluster::Child::start(
+        {.command = {"/bin/sh", "-c",
+                     fmt::format(script, shell_quoted(path + sdk_ending), to_string(node), shell_quoted(endpoint),
+                                 words, shell_quoted(path + printed_ending))},
+         .stderr_path = path + ".err"});
     if (!child) return tl::unexpected(child.error());
-    running_.push_back({.node = node, .keyspace = keyspace, .path = path, .child = std::move(*child)});
+    running_.push_back({.node = node, .keyspace = load.keyspace, .path = path, .child = std::move(*child)});
   }
   return {};
+}
+
+Result<bool> Programs::check() {
+  const bool has_operations = has_begun_ || running_.empty() || count_operations() > 0;
+  bool is_any_starting = false;
+  for (const Running& one : running_) {
+    const auto status = exit_status_of(one.child);
+    if (status && *status != 0)
+      return rift::fail(Code::invalid, fmt::format("the program for {} exited with status {}; its {}",
+                                                   to_string(one.node), *status, describe_output(one.path)));
+    is_any_starting |= !status && one.printed + one.recorded == 0;
+  }
+  const bool is_late = std::chrono::steady_clock::now() - started_ >= start_limit_;
+  if (is_late && !has_operations) return nothing_recorded(fmt::format(" within {:.0f} s", to_seconds(start_limit_)));
+  has_begun_ = has_operations && (is_late || !is_any_starting);
+  return has_begun_;
+}
+
+tl::unexpected<Error> Programs::nothing_recorded(const std::string& when) const {
+  return rift::fail(Code::invalid,
+                    fmt::format("the programs recorded no operations{}; their {}\nA Redis client must connect to "
+                                "{{redis}}, a plain gRPC client to {{grpc}}, and an SDK to {{endpoint}}.",
+                                when, describe_output(running_.front().path)));
 }
 
 std::uint64_t Programs::count_operations() {
   std::uint64_t all = 0;
   for (Running& one : running_) {
-    for (const bool is_printed : {false, true}) {
-      std::streamoff& counted_to = one.counted_to.at(is_printed ? 1 : 0);
-      std::ifstream file(one.path + ending(is_printed), std::ios::binary);
+    for (const std::string ending : history_endings) {
+      std::streamoff& counted_to = one.counted_to[ending];
+      std::ifstream file(one.path + ending, std::ios::binary);
       file.seekg(counted_to);
       for (std::string line; std::getline(file, line) && !file.eof();) {
         counted_to += static_cast<std::streamoff>(line.size()) + 1;
         const bool is_completion =
             line.find("\"invoke\"") == std::string::npos && line.find("\"nemesis\"") == std::string::npos;
-        if (is_operation(line) && is_completion) ++one.operations;
+        if (is_operation(line) && is_completion) ++(ending == printed_ending ? one.printed : one.recorded);
       }
     }
-    all += one.operations;
+    all += std::max(one.printed, one.recorded);  // they may be the same operations
   }
   return all;
 }
@@ -125,9 +199,13 @@ Result<std::vector<history::History>> Programs::stop() {
   for (Running& one : running_) {
     (void)one.child.read_line(time_left());  // waits for the end of the output
     ::kill(-one.child.pid(), SIGKILL);       // what the program has left behind
-    for (const bool is_printed : {false, true}) {
+  }
+  for (const auto& port : ports_) TRY(port->close());
+  for (const Running& one : running_) {
+    for (const std::string ending : history_endings) {
+      const bool is_printed = ending == printed_ending;
       history::HistoryReader reader;
-      TRY(read_lines(one.path + ending(is_printed), is_printed, reader));
+      TRY(read_lines(one.path + ending, is_printed, reader));
       history::History history = reader.take();
       for (history::Operation& op : history.operations) {
         if (op.keyspace.empty()) op.keyspace = one.keyspace;
@@ -140,9 +218,8 @@ Result<std::vector<history::History>> Programs::stop() {
   drop_what_was_printed(histories, printed);
   std::move(printed.begin(), printed.end(), std::back_inserter(histories));
   std::erase_if(histories, [](const history::History& history) { return history.operations.empty(); });
-  if (histories.empty() && !running_.empty())
-    return rift::fail(Code::invalid, fmt::format("the programs recorded no operations; their output is in {}",
-                                                 running_.front().path + ".out and .err"));
+  if (histories.empty() && !running_.empty()) return nothing_recorded("");
+  ports_.clear();
   running_.clear();
   return histories;
 }

@@ -1,9 +1,8 @@
-// Runs programs of the user's as the load of an experiment, and collects what they recorded. A
-// program records with the SDK (RIFT_HISTORY), or prints the same JSON lines
-// (docs/reference/history.md).
+// Runs programs of the user's as the load of an experiment, and collects their histories. An SDK
+// records its own (RIFT_HISTORY), and a port of chaos/record that of a Redis or gRPC client. A
+// program may also print one (docs/reference/history.md).
 #pragma once
 
-#include <array>
 #include <ios>
 #include <map>
 #include <memory>
@@ -11,6 +10,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "chaos/record/port.h"
 #include "cluster/child.h"
 #include "history/history.h"
 
@@ -18,15 +18,25 @@ namespace rift::chaos::live {
 
 class Programs {
  public:
-  explicit Programs(std::string folder) : folder_(std::move(folder)) {}
+  explicit Programs(std::string folder, Duration start_limit = std::chrono::seconds(30))
+      : folder_(std::move(folder)), start_limit_(start_limit) {}
   ~Programs();  // ends what still runs
   Programs(const Programs&) = delete;
   Programs& operator=(const Programs&) = delete;
 
-  // Runs the command once for each node, by a shell. {endpoint} and {node} stand for the node. The
-  // keyspace is that of operations that name none; it may be empty.
-  Result<void> start(const std::string& command, const std::map<NodeId, std::string>& endpoints,
-                     const std::string& keyspace);
+  struct Load {
+    std::string command;  // with the placeholders of docs/guides/test-your-program.md
+    std::map<NodeId, std::string> endpoints;
+    std::string keyspace{};  // of operations that name none; may be empty
+    // Needed for {redis}: the nodes' Redis ports, and the keyspaces by database number.
+    std::map<NodeId, std::string> redis{};
+    std::vector<topology::KeyspaceSpec> databases{};
+  };
+  // Runs the command once for each node, by a shell.
+  Result<void> start(const Load& load);
+  // Returns whether the load has begun: each running program has completed an operation, or after
+  // the start limit, any has. Fails if none has by then, or if a program has exited with an error.
+  Result<bool> check();
   // How many operations the programs have completed. Reads only what is new in their files.
   std::uint64_t count_operations();
   // Ends the programs and reads their histories. Errors name the program and the line. A
@@ -39,10 +49,18 @@ class Programs {
     std::string keyspace;
     std::string path;  // of its files, without the ending
     cluster::Child child;
-    std::array<std::streamoff, 2> counted_to{};  // in what it has recorded, and has printed
-    std::uint64_t operations = 0;                // up to there
+    std::map<std::string, std::streamoff> counted_to{};  // by the ending of the file
+    std::uint64_t printed = 0;                           // operations up to there
+    std::uint64_t recorded = 0;
   };
+  Result<std::string> command_for(const Load& load, NodeId node, const std::string& path);
+  tl::unexpected<Error> nothing_recorded(const std::string& when) const;
+
   std::string folder_;
+  Duration start_limit_;
+  std::chrono::steady_clock::time_point started_{};
+  bool has_begun_ = false;
+  std::vector<std::unique_ptr<record::Port>> ports_;
   std::vector<Running> running_;
 };
 

@@ -33,7 +33,6 @@ TEST(RedisInAFile, WhatThePortLacksIsRefusedWithTheWayOut) {
       {"[[load]]\nworkload = \"wallet\"", "'wallet' needs key versions"},
       {"[[load]]\nworkload = \"delete\"", "'delete' needs key versions"},
       {"[[load]]\nlevel = \"any\"", "not support consistency level ANY"},
-      {"[[load]]\ncommand = \"true\"", "connects over gRPC"},
       {own + "mode = \"ap\"\nmerge = \"siblings\"", "cannot return siblings"},
       {"[expect.carts]\nbroken_sessions = \"never\"", "'broken_sessions' needs key versions"}};
   for (const auto& [text, cause] : cases) {

@@ -23,12 +23,16 @@ std::string put(const std::string& value) {
   return R"('{"process":1,"type":"ok","f":"write","value":["k",")" + value + R"("],"start":1,"time":2}')";
 }
 
+Programs::Load load_of(const std::string& command) {
+  return {.command = command, .endpoints = {{NodeId(1), "host:1"}, {NodeId(2), "host:2"}}, .keyspace = "carts"};
+}
+
 class ProgramsTest : public ::testing::Test {
  protected:
   // `command` must end with `done`, which tells the test that it has come so far.
   void start(const std::string& command) {
     const std::string done = "; touch " + folder_.path() + "/{node}.done; sleep 1000";
-    const auto started = programs_.start(command + done, {{NodeId(1), "host:1"}, {NodeId(2), "host:2"}}, "carts");
+    const auto started = programs_.start(load_of(command + done));
     ASSERT_TRUE(started.has_value()) << started.error().detail;
     for (const char* node : {"n1", "n2"}) ASSERT_TRUE(await([&] { return exists(node + std::string(".done")); }));
   }
@@ -113,6 +117,34 @@ TEST_F(ProgramsTest, AreAnErrorIfNoneRecordsAnything) {
   const auto histories = programs_.stop();
   ASSERT_FALSE(histories.has_value());
   EXPECT_THAT(histories.error().detail, HasSubstr("the programs recorded no operations; their output is in "));
+}
+
+TEST_F(ProgramsTest, HaveBegunWhenEachHasAnOperation) {
+  const std::string go = folder_.path() + "/go";
+  start("(until [ {node} = n1 -o -e " + go + " ]; do sleep 0.05; done; echo " + put("tea") + ") & true");
+  ASSERT_TRUE(await([&] { return programs_.count_operations() == 1; }));
+  EXPECT_FALSE(MUST(programs_.check()));
+  std::ofstream(go) << "now";
+  EXPECT_TRUE(await([&] { return programs_.check().value_or(false); }));
+}
+
+TEST_F(ProgramsTest, NeedOneOperationByTheStartLimit) {
+  Programs late(folder_.path(), Duration::zero());
+  MUST(late.start(load_of("sleep 1000")));
+  const auto silent = late.check();
+  ASSERT_FALSE(silent.has_value());
+  EXPECT_THAT(silent.error().detail, HasSubstr("no operations within 0 s"));
+  MUST(late.start(load_of("echo " + put("tea"))));
+  EXPECT_TRUE(await([&] { return late.check().value_or(false); }));
+}
+
+TEST_F(ProgramsTest, AreAnErrorWithTheirStderrIfOneFails) {
+  MUST(programs_.start(load_of(R"([ {node} = n1 ] && exit; seq 9999 >&2; printf 'no \033[2J tea\n' >&2; exit 7)")));
+  ASSERT_TRUE(await([&] { return !programs_.check().has_value(); }));
+  const std::string why = programs_.check().error().detail;
+  EXPECT_THAT(why, HasSubstr("the program for n2 exited with status 7"));
+  EXPECT_THAT(why, ::testing::EndsWith("9999\n  no ?[2J tea"));
+  EXPECT_LT(why.size(), 3000U);
 }
 
 TEST_F(ProgramsTest, EndWithAllThatTheyHaveStarted) {
