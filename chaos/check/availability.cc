@@ -12,19 +12,7 @@ bool is_in_grace(Time time, const Timeline& timeline, Duration grace) {
   return covers(timeline.cut) || std::any_of(timeline.changes.begin(), timeline.changes.end(), covers);
 }
 
-void count_outcome(OutcomeCounts& counts, Outcome outcome) {
-  switch (outcome) {
-    case Outcome::done:
-      ++counts.ok;
-      return;
-    case Outcome::not_done:
-      ++counts.not_done;
-      return;
-    case Outcome::unknown:
-      ++counts.unknown;
-      return;
-  }
-}
+bool is_slow(const Operation& op) { return op.complete > op.invoke + wait_min; }
 
 void count(Tally& tally, bool is_available) {
   ++tally.attempts;
@@ -42,6 +30,21 @@ Duration longest_gap(std::vector<Time> answers, const Timeline& timeline) {
 
 }  // namespace
 
+void OutcomeCounts::add(Outcome outcome) {
+  ++(outcome == Outcome::done ? ok : outcome == Outcome::not_done ? not_done : unknown);
+}
+
+Waits find_waits(std::span<const Operation> operations, std::string_view keyspace, const Timeline& timeline) {
+  Waits waits;
+  for (const Operation& op : operations) {
+    const bool meets_fault = op.invoke < timeline.heal && op.complete > timeline.cut;
+    if (op.keyspace != keyspace || !meets_fault || !is_answered(op) || !is_slow(op)) continue;
+    ++waits.count;
+    waits.longest = std::max(waits.longest, op.complete - op.invoke);
+  }
+  return waits;
+}
+
 SideAvailability availability_of(std::span<const Operation> operations, std::string_view keyspace, Side side,
                                  const Timeline& timeline, const AvailabilityOptions& options) {
   SideAvailability found;
@@ -51,7 +54,7 @@ SideAvailability availability_of(std::span<const Operation> operations, std::str
     if (options.counts && !options.counts(op)) continue;
     const bool is_available = is_answered(op) && op.complete < timeline.heal;
     if (timeline.is_cut_at(op.scheduled)) {
-      count_outcome(found.outcomes, op.outcome);
+      found.outcomes.add(op.outcome);
       if (!is_in_grace(op.scheduled, timeline, options.grace)) {
         count(found.all, is_available);
         count(op.kind == Kind::read ? found.reads : found.writes, is_available);
@@ -92,6 +95,8 @@ std::vector<NodeSeries> node_series(std::span<const Operation> operations, std::
   const auto steps = static_cast<std::size_t>((length + strip_step - Duration(1)) / strip_step);
   std::vector<NodeSeries> series;
   for (NodeId node : timeline.nodes()) series.push_back({node, std::vector<Step>(steps)});
+  const auto roams = [keyspace](const Operation& op) { return op.node == any_node && op.keyspace == keyspace; };
+  if (std::ranges::any_of(operations, roams)) series.push_back({any_node, std::vector<Step>(steps)});
   for (const Operation& op : operations) {
     if (op.keyspace != keyspace || op.scheduled < timeline.start) continue;
     const auto at = static_cast<std::size_t>((op.scheduled - timeline.start) / strip_step);
@@ -101,6 +106,11 @@ std::vector<NodeSeries> node_series(std::span<const Operation> operations, std::
       if (one.node != op.node) continue;
       count(one.steps[at].tally, is_answered(op));
       one.steps[at].stale += is_stale ? 1 : 0;
+      if (!is_slow(op)) continue;
+      one.steps[at].slow += is_answered(op) && !is_stale ? 1 : 0;
+      const Time until = std::clamp(op.complete, timeline.start, timeline.end);
+      const auto last = static_cast<std::size_t>((until - timeline.start) / strip_step);
+      for (std::size_t later = at + 1; later < last; ++later) one.steps[later].is_waiting = true;
     }
   }
   return series;

@@ -27,6 +27,7 @@ struct OutcomeCounts {
   std::uint64_t not_done = 0;
   std::uint64_t unknown = 0;
   std::uint64_t total() const { return ok + not_done + unknown; }
+  void add(Outcome outcome);
 };
 
 struct SideAvailability {
@@ -59,6 +60,15 @@ struct AvailabilityOptions {
 SideAvailability availability_of(std::span<const Operation> operations, std::string_view keyspace, Side side,
                                  const Timeline& timeline, const AvailabilityOptions& options = {});
 
+// The operations that were open during the faults, and were answered after more than `wait_min`.
+// A client that sends one request at a time shows an outage in no other way.
+struct Waits {
+  std::uint64_t count = 0;
+  Duration longest{};
+};
+constexpr Duration wait_min = std::chrono::milliseconds(500);
+Waits find_waits(std::span<const Operation> operations, std::string_view keyspace, const Timeline& timeline);
+
 // Counts the keys that both sides used during the cut, with at least one write.
 std::uint64_t contended_keys(std::span<const Operation> operations, std::string_view keyspace,
                              const Timeline& timeline);
@@ -68,9 +78,11 @@ std::uint64_t contended_keys(std::span<const Operation> operations, std::string_
 struct Step {
   Tally tally;
   std::uint64_t stale = 0;  // answered reads that returned an old value
+  std::uint64_t slow = 0;   // other answers that took more than `wait_min`
+  bool is_waiting = false;  // a slow operation of an earlier step was still open
 };
 struct NodeSeries {
-  NodeId node;
+  NodeId node;  // or any_node, if such operations exist
   std::vector<Step> steps;
 };
 constexpr Duration strip_step = std::chrono::milliseconds(250);

@@ -7,6 +7,7 @@
 
 #include <fmt/core.h>
 
+#include "base/difference.h"
 #include "chaos/check/elements.h"
 #include "chaos/check/objects.h"
 #include "chaos/check/places.h"
@@ -142,8 +143,14 @@ class ElementsCheck {
   }
 
   bool no_order(const Read& a, const Read& b) {
-    return violation({a.op, b.op}, fmt::format("{} and {} returned results that no order of the writes explains",
-                                               describe(*a.op), describe(*b.op)));
+    const auto quoted = [](const Read& read, const Read& other) {
+      constexpr std::size_t bytes_max = 120;
+      const std::string text = from_difference(read.op->value.value_or(Text()), other.op->value.value_or(Text()));
+      return text.size() <= bytes_max ? text : text.substr(0, text.rfind(' ', bytes_max)) + " ...";
+    };
+    return violation({a.op, b.op},
+                     fmt::format("{} and {} returned results that no order of the writes explains: [{}] and [{}]",
+                                 describe(*a.op), describe(*b.op), quoted(a, b), quoted(b, a)));
   }
 
   bool violation(const std::vector<const Operation*>& ops, std::string reason) {

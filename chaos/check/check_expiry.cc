@@ -91,7 +91,7 @@ KeyFinding check_expiry(const ObjectKey& object) {
     const Operation& write = *states.creator(shown.id);
     const bool is_late = write.ttl != Duration::zero() && write.outcome == Outcome::done &&
                          read.invoke > write.complete + write.ttl + late_max + object.standstill;
-    if (is_late)
+    if (is_late && object.expiry == Expiry::prompt)
       return violated(object.key,
                       fmt::format("{} found {} long after its TTL had expired", describe(read), describe(write)),
                       {&write, &read});

@@ -21,6 +21,11 @@ using history::Side;
 using history::Text;
 using history::Value;
 
+// The node of an operation whose client chooses its nodes itself. Such a client is on no side.
+constexpr NodeId any_node{};
+// For sentences such as "n1's read".
+inline std::string sender_of(const Operation& op) { return op.node == any_node ? "a client" : to_string(op.node); }
+
 // One version of a key on its owners.
 struct Held {
   Held(Value held = {}, Text its_version = {}) : value(std::move(held)), version(std::move(its_version)) {}

@@ -84,7 +84,8 @@ void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidenc
                   "the worst read was stale by {}, but the experiment expects at least {}",
                   show(measured.staleness.worst), show(demands.stale_age_min));
   }
-  judgement.violation(demands.lost, measured.lost.lost.size(), "acknowledged writes lost");
+  const std::uint64_t increments = evidence.is_other_store ? measured.counters.lost : 0;
+  judgement.violation(demands.lost, measured.lost.lost.size() + increments, "acknowledged writes lost");
   judgement.fail_if(!measured.staleness.phantoms.empty(), "{} reads returned a value that matches no write",
                     measured.staleness.phantoms.size());
   judgement.fail_if(!measured.foreign.empty(), "{} values in the final state match no write", measured.foreign.size());
@@ -97,8 +98,12 @@ void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidenc
     judgement.violation(demands.sessions, run.reads_back.size(), "violations of monotonic reads" + first);
   }
   // Copies that had too little time to agree are no wrong answer.
-  judgement.too_little_if(demands.raft_assumptions_hold && measured.has_digests && !measured.digests_equal,
-                          "the replicas differ at the end");
+  const bool do_differ = measured.has_digests && !measured.digests_equal;
+  if (evidence.is_other_store) {  // it has promised no time
+    judgement.need(!do_differ, "the replicas differ at the end");
+  } else {
+    judgement.too_little_if(demands.raft_assumptions_hold && do_differ, "the replicas differ at the end");
+  }
   if (evidence.mode == Mode::ap) judge_ap_answers(judgement, run, demands);
 }
 

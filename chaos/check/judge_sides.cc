@@ -77,6 +77,9 @@ void judge_side(Judgement& judgement, Row& run, const Evidence& evidence, Side s
   const std::uint64_t attempts = measured.outcomes.total();
   judgement.need(attempts >= demands.attempts_per_side_min, "only {} attempts on the {} side; the check needs {}",
                  attempts, to_string(side), demands.attempts_per_side_min);
+  const bool must_refuse = demanded.reads == Service::none || demanded.writes == Service::none;
+  judgement.need(attempts > 0 || !must_refuse, "cannot check refusals: no client pinned to the {} side sent a request",
+                 to_string(side));
   for (const bool writes : {false, true}) {
     const Service service = writes ? demanded.writes : demanded.reads;
     const auto is_judged = [&](const Operation& op) {

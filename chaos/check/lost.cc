@@ -16,6 +16,9 @@
 namespace rift::chaos::check {
 namespace {
 
+// Which of the writes that came after the final value are reported.
+enum class Undone : std::uint8_t { last, all };
+
 // The writes of one key of a cp keyspace, and the final state as its last reads.
 class KeyWrites {
  public:
@@ -24,9 +27,10 @@ class KeyWrites {
         states_(operations),
         is_live_(states_.find_live(States::Guess::first)),
         is_replaced_(states_.size(), false),
+        is_kept_(states_.size(), false),
         shown_by_(states_.size(), Time::max()) {}
 
-  void judge(LostReport& report) {
+  void judge(Undone which, LostReport& report) {
     // With a guess, the state that was left or replaced may be another one.
     if (states_.has_guesses()) return;
     note_answers();
@@ -36,7 +40,7 @@ class KeyWrites {
       const StateId made = states_.made(i);
       if (made == Match::none || operations_[i]->outcome != Outcome::done) continue;
       ++report.judged;
-      if (is_lost(made)) report.lost.push_back(operations_[i]->index);
+      if (which == Undone::all ? is_undone(made) : is_lost(made)) report.lost.push_back(operations_[i]->index);
     }
   }
 
@@ -68,8 +72,10 @@ class KeyWrites {
     is_replaced_[left] = true;  // it is there, so it is not lost
     Time by = Time::max();
     StateId id = left;
-    for (std::size_t step = 0; id < Match::nowhere && step < states_.size(); ++step, id = states_.source(id).id)
+    for (std::size_t step = 0; id < Match::nowhere && step < states_.size(); ++step, id = states_.source(id).id) {
       by = std::min(by, id == States::initial ? Time::min() : shown_by_[id]);
+      is_kept_[id] = true;
+    }
     left_by_ = std::max(left_by_, by);
     const Operation* write = states_.creator(left);
     left_revision_ = std::max(left_revision_, write == nullptr       ? 0
@@ -84,12 +90,15 @@ class KeyWrites {
     return !is_replaced_[id] && is_last && (left_by_ < write.invoke || left_revision_ < write.revision);
   }
 
+  bool is_undone(StateId id) const { return !left_.empty() && !is_kept_[id] && left_by_ < states_.creator(id)->invoke; }
+
   static constexpr std::uint64_t no_revision = std::numeric_limits<std::uint64_t>::max();
   std::span<const Operation* const> operations_;
   States states_;
   // By StateId.
   std::vector<bool> is_live_;
   std::vector<bool> is_replaced_;  // by a compare-and-set that took effect
+  std::vector<bool> is_kept_;      // left, or a source of what was left
   std::vector<Time> shown_by_;     // when somebody first knew it
   std::vector<StateId> left_;      // at the end, one for each version
   Time last_start_ = Time::min();  // of all writes that took effect
@@ -97,6 +106,17 @@ class KeyWrites {
   Time left_by_ = Time::min();
   std::uint64_t left_revision_ = 0;
 };
+
+LostReport judge_registers(const ByKey& registers, const FinalState& final_state, Undone which) {
+  LostReport report;
+  for (const auto& [key, ops] : registers) {
+    const std::vector<Operation> last = final_reads(ops, final_state);
+    const std::vector<const Operation*> all = joined(ops, last);
+    KeyWrites(all).judge(which, report);
+  }
+  std::sort(report.lost.begin(), report.lost.end());
+  return report;
+}
 
 const std::vector<Held>& held_of(std::string_view key, const FinalState& final_state) {
   static const std::vector<Held> nothing;
@@ -193,14 +213,12 @@ std::vector<Loss> find_losses(std::span<const Operation> operations, std::string
 
 LostReport find_lost_writes(std::span<const Operation> operations, std::string_view keyspace,
                             const FinalState& final_state) {
-  LostReport report;
-  for (const auto& [key, ops] : by_key(operations, keyspace, Model::reg)) {
-    const std::vector<Operation> last = final_reads(ops, final_state);
-    const std::vector<const Operation*> all = joined(ops, last);
-    KeyWrites(all).judge(report);
-  }
-  std::sort(report.lost.begin(), report.lost.end());
-  return report;
+  return judge_registers(by_key(operations, keyspace, Model::reg), final_state, Undone::last);
+}
+
+LostReport find_undone_writes(std::span<const Operation> operations, std::string_view keyspace,
+                              const FinalState& final_state) {
+  return judge_registers(by_key(operations, keyspace, Model::reg), final_state, Undone::all);
 }
 
 LostReport find_vanished_writes(std::span<const Operation> operations, std::string_view keyspace,

@@ -52,6 +52,12 @@ struct LostReport {
 LostReport find_lost_writes(std::span<const Operation> operations, std::string_view keyspace,
                             const FinalState& final_state);
 
+// Another store, which may roll back many writes of a key: all acknowledged writes that certainly
+// came after the final value. A lower bound, because a later write that survives hides a loss.
+// Reads prove no loss, since they may be stale.
+LostReport find_undone_writes(std::span<const Operation> operations, std::string_view keyspace,
+                              const FinalState& final_state);
+
 // ap: acknowledged writes that no version can have replaced: every owner holds an older one, or
 // nothing. Only the loss of a disk, or of what it had not synced, can excuse this. A key without a
 // version may also have been deleted, and its tombstone purged.

@@ -4,6 +4,16 @@
 #include <unordered_map>
 
 namespace rift::chaos::check {
+namespace {
+
+// A command that was recorded at a port has its name in `error`, and a key if it may write to it.
+// The SDKs' scans and range deletes only start at their key.
+bool is_unknown_write(const Operation* op) {
+  return op->kind == Kind::other && op->outcome != Outcome::not_done &&
+         (!op->value || op->value->view() == op->error.view());
+}
+
+}  // namespace
 
 std::string_view to_string(Model model) {
   switch (model) {
@@ -30,6 +40,7 @@ std::string_view to_string(Model model) {
 }
 
 Model model_of(std::span<const Operation* const> operations) {
+  if (std::ranges::any_of(operations, is_unknown_write)) return Model::none;
   bool has_register = false, has_ttl = false, is_merged = false;
   for (const Operation* op : operations) {
     switch (op->kind) {

@@ -80,12 +80,12 @@ Time end_of_lease(const Operation& op) {
 std::string describe(const Operation& op) {
   if (op.index == final_read_index) return "the final read";
   const std::string_view value = op.kind == Kind::read || !op.value ? std::string_view() : op.value->view();
-  return fmt::format("{}'s {}{}{} ({:.3f} s)", to_string(op.node), to_string(op.kind), value.empty() ? "" : " of ",
-                     value, to_seconds((op.kind == Kind::read ? op.invoke : op.complete).time_since_epoch()));
+  return fmt::format("{}'s {}{}{} ({:.3f} s)", sender_of(op), to_string(op.kind), value.empty() ? "" : " of ", value,
+                     to_seconds((op.kind == Kind::read ? op.invoke : op.complete).time_since_epoch()));
 }
 
 ObjectsReport check_objects(std::span<const Operation> operations, std::string_view keyspace,
-                            const FinalState* final_state) {
+                            const FinalState* final_state, Expiry expiry) {
   ObjectsReport report;
   std::optional<Duration> standstill;
   for (const auto& [key, ops] : by_key(operations, keyspace)) {
@@ -93,7 +93,7 @@ ObjectsReport check_objects(std::span<const Operation> operations, std::string_v
     if (model == Model::reg || model == Model::none) continue;
     ++report.keys;
     report.operations += ops.size();
-    ObjectKey object{.key = std::string(key), .operations = ops, .reads = {}};
+    ObjectKey object{.key = std::string(key), .operations = ops, .reads = {}, .expiry = expiry};
     std::copy_if(ops.begin(), ops.end(), std::back_inserter(object.reads),
                  [](const Operation* op) { return op->kind == Kind::read && op->outcome == Outcome::done; });
     // A lock is gone when its holder lets go, and a key with a time to live by itself.

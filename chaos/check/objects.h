@@ -28,9 +28,12 @@ struct ObjectsReport {
   std::vector<ObjectFinding> findings;  // violations first, then by key
 };
 
+// Whether a key must be gone soon after its time to live.
+enum class Expiry : std::uint8_t { prompt, eventual };
+
 // The final state, if given, counts as a last read of each key.
 ObjectsReport check_objects(std::span<const Operation> operations, std::string_view keyspace,
-                            const FinalState* final_state);
+                            const FinalState* final_state, Expiry expiry = Expiry::prompt);
 
 // The checkers, for the operations of one key.
 struct ObjectKey {
@@ -42,6 +45,7 @@ struct ObjectKey {
   const Operation* opening = nullptr;
   // For how long the keyspace acknowledged no write, in all. Leases do not end meanwhile.
   Duration standstill{};
+  Expiry expiry = Expiry::prompt;
 };
 KeyFinding check_elements(const ObjectKey& object, bool is_list);
 KeyFinding check_counter(const ObjectKey& object);

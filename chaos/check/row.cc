@@ -21,15 +21,22 @@ void judge_adequacy(Judgement& judgement, const Evidence& evidence, const RowFac
   judgement.need(!has_sides || measured.contended_keys >= demands.contended_keys_min,
                  "only {} keys were contended across the sides; the check needs {}", measured.contended_keys,
                  demands.contended_keys_min);
+  judgement.need(measured.coverage.checked > 0 || !evidence.trouble.empty(),
+                 "nothing was checked: no operation that the checkers understand was served");
   judgement.need(evidence.final_state && measured.has_digests, "the final state of the replicas could not be read");
   judgement.need(evidence.mode == Mode::cp || evidence.ledger, "some lost-write logs could not be read at the end");
   judgement.add(Verdict::error, !evidence.trouble.empty(), "{}", evidence.trouble);
 }
 
 void judge_times(Judgement& judgement, const Row& run, const RowFacts& facts, const Demands& demands) {
-  judgement.within(demands.first_success_within, run.measured.majority.first_success,
-                   "time to the first success after the cut");
-  judgement.within(demands.majority_gap_max, run.measured.majority.longest_gap, "longest outage on the majority side");
+  const SideAvailability& majority = run.measured.majority;
+  if (majority.outcomes.total() > 0) {
+    judgement.within(demands.first_success_within, majority.first_success, "time to the first success after the cut");
+    judgement.within(demands.majority_gap_max, majority.longest_gap, "longest outage on the majority side");
+  } else {
+    judgement.need(!demands.first_success_within && !demands.majority_gap_max,
+                   "cannot measure the outage: no client pinned to the majority side sent a request");
+  }
   judgement.within(demands.gap_max, run.gap, "longest outage");
   judgement.within(demands.step_down_within, facts.stepped_down_after, "time for the cut-off leader to step down");
   judgement.within(demands.caught_up_within, facts.caught_up_after, "time for all replicas to catch up after the heal");
@@ -54,7 +61,7 @@ void judge_times(Judgement& judgement, const Row& run, const RowFacts& facts, co
 }
 
 void judge_healed(Judgement& judgement, const SideAvailability& healed, const Demands& demands) {
-  if (healed.all.attempts > 0)
+  if (healed.all.attempts > 0 && demands.answered_within != Duration::max())
     judgement.within(demands.answered_within, healed.first_success, "time to the first success after the heal");
   judgement.need(healed.all.attempts > 0 || demands.healed == Service::any, "no attempts after the heal");
   judgement.too_little_if(
@@ -129,6 +136,8 @@ Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& asked)
   const Demands demands = demands_in_force(asked, evidence, facts);
   Row run;
   run.must_be_linearizable = demands.not_linearizable == Violation::forbidden && demands.raft_assumptions_hold;
+  run.must_keep_writes = demands.lost == Violation::forbidden ||
+                         (!evidence.merge.empty() && !facts.may_have_forgotten && !facts.disk_replaced_by);
   run.id = evidence.id;
   run.keyspace = evidence.keyspace;
   run.mode = evidence.mode;

@@ -55,7 +55,7 @@ struct Demands {
   std::optional<Duration> refused_within{};
   // A side must serve the keys that have an owner on it, and must not serve any other.
   bool owned_keys_only = false;
-  // From the heal to the first operation that any client has done.
+  // From the heal to the first operation that any client has done. Duration::max(): no demand.
   Duration answered_within = std::chrono::milliseconds(2500);
   std::optional<Duration> write_p50_min{};  // during the fault, to show that the links were slow
   // On the majority side: how many times as long the 99th percentile of attempts may take as before
@@ -113,7 +113,6 @@ struct Row {
   std::string id;
   std::string keyspace;
   Mode mode = Mode::cp;
-  bool is_real_redis = false;  // no keyspace of RiftKV; `mode` is then cp, as it has one primary
   // For a level of another store, from its recipe; `keyspace` names the level, and `mode` is cp.
   std::string store;  // its title; empty for RiftKV
   std::string store_version;
@@ -129,6 +128,7 @@ struct Row {
   // The longest time during the fault in which no node answered.
   Duration gap{};
   bool must_be_linearizable = false;      // by the demands that were in force
+  bool must_keep_writes = false;          // the same
   std::vector<std::uint64_t> reads_back;  // cp: see find_reads_that_go_back()
   SessionReport sessions;                 // ap
   LostReport sequentially_lost;           // ap

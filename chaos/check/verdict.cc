@@ -32,17 +32,15 @@ void measure_end(const Evidence& evidence, const FinalState& end, Measured& m) {
     return;
   }
   const bool is_ordered = evidence.mode == Mode::cp || evidence.atomic;
-  if (is_ordered) {
-    LostReport found = find_lost_writes(operations, evidence.keyspace, end);
-    // A real Redis counts as cp, and has a ledger of what its failovers dropped.
-    if (evidence.mode == Mode::cp) {
-      std::set<std::uint64_t> all(m.lost.lost.begin(), m.lost.lost.end());
-      all.insert(found.lost.begin(), found.lost.end());
-      found.lost.assign(all.begin(), all.end());
-    }
-    m.lost = std::move(found);
+  if (evidence.is_other_store) {
+    m.lost = find_undone_writes(operations, evidence.keyspace, end);
+    for (const LostElement& lost : m.elements.lost) m.lost.lost.push_back(lost.added);
+    std::ranges::sort(m.lost.lost);
+  } else if (is_ordered) {
+    m.lost = find_lost_writes(operations, evidence.keyspace, end);
+  } else {
+    m.vanished = find_vanished_writes(operations, evidence.keyspace, end);
   }
-  if (!is_ordered) m.vanished = find_vanished_writes(operations, evidence.keyspace, end);
   if (evidence.mode == Mode::ap) m.zombies = find_zombies(operations, evidence.keyspace, end);
   if (evidence.grace) excuse_zombies(operations, m);
   m.foreign = find_foreign_values(operations, evidence.keyspace, end);
@@ -90,9 +88,15 @@ Measured measure(const Evidence& evidence) {
   m.linearizability = is_ordered && final_state != nullptr
                           ? check_linearizable(operations, evidence.keyspace, *final_state)
                           : check_linearizable(operations, evidence.keyspace);
-  m.objects = check_objects(operations, evidence.keyspace, is_ordered ? final_state : nullptr);
+  m.objects = check_objects(operations, evidence.keyspace, is_ordered ? final_state : nullptr,
+                            evidence.is_other_store ? Expiry::eventual : Expiry::prompt);
   m.majority = availability_of(operations, evidence.keyspace, Side::majority, timeline);
   m.minority = availability_of(operations, evidence.keyspace, Side::minority, timeline);
+  m.roaming = availability_of(operations, evidence.keyspace, Side::none, timeline,
+                              {.counts = [](const Operation& op) { return op.node == any_node; }});
+  m.majority_writes = availability_of(operations, evidence.keyspace, Side::majority, timeline, {.counts = is_write});
+  m.waits = find_waits(operations, evidence.keyspace, timeline);
+  m.coverage = find_coverage(operations, evidence.keyspace);
   m.staleness = evidence.merge.empty() ? find_stale_reads(operations, evidence.keyspace, evidence.newer_by)
                                        : find_incomplete_reads(operations, evidence.keyspace);
   m.has_ledger = evidence.ledger.has_value();

@@ -15,6 +15,7 @@
 
 #include "chaos/check/availability.h"
 #include "chaos/check/convergence.h"
+#include "chaos/check/coverage.h"
 #include "chaos/check/foreign.h"
 #include "chaos/check/lost.h"
 #include "chaos/check/objects.h"
@@ -72,6 +73,10 @@ struct Measured {
   ObjectsReport objects;  // keys that are more than registers
   SideAvailability majority;
   SideAvailability minority;
+  SideAvailability roaming;          // the clients of any_node
+  SideAvailability majority_writes;  // local reads would hide a failover
+  Waits waits;
+  Coverage coverage;
   StalenessReport staleness;
   // If false, `lost` of a cp keyspace, `vanished`, `zombies`, `elements`, `counters` and `foreign`
   // are empty because the final state is unknown.

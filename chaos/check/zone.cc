@@ -53,8 +53,7 @@ std::string seconds_text(std::int64_t nanoseconds) {
 }
 
 std::string who(const Operation& op) {
-  return op.index == final_read_index ? "the final read"
-                                      : fmt::format("{}'s {}", to_string(op.node), to_string(op.kind));
+  return op.index == final_read_index ? "the final read" : fmt::format("{}'s {}", sender_of(op), to_string(op.kind));
 }
 
 std::string_view verb(const Operation& op) { return op.kind == Kind::read ? "returned" : "used"; }

@@ -53,7 +53,7 @@ class Lab::Impl {
                                         .desk = {.situation = situation, .settings = prepared.settings},
                                         .key_prefix = key_prefix_},
                       *store_);
-    watch_.emplace(endpoints, live::NodeWatch::Samples());
+    watch_.emplace(endpoints);
     const Rerun::Options rerun{
         .binary = options_.binary, .out = options_.out, .out_word = options_.quote(options_.out)};
     const Operator::Options options{.remote = remote,

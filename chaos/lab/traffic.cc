@@ -43,15 +43,17 @@ Time Traffic::run_due(const Settings& settings, Time now) {
 
 void Traffic::start(std::size_t keyspace, const Levels& levels, Time now) {
   const topology::KeyspaceSpec& spec = options_.keyspaces[keyspace];
-  const load::Clients shape{
+  load::Clients shape{
       .keyspace = spec.name, .mode = spec.mode, .merge = spec.merge, .level = levels.write, .read_level = levels.read};
   const std::uint64_t nodes = options_.nodes.size();
   const std::vector<load::Workload> workloads = workloads_of(spec);
   const load::Workload workload = workloads[count_ / nodes % workloads.size()];
+  const std::uint64_t of_kind = count_ / nodes / workloads.size() * nodes + count_ % nodes;
+  // Each remainder occurs once among the operations of a cart.
+  shape.next_item = [of_kind](std::uint64_t) { return of_kind % operations_per_cart; };
   load::Action action = load::next_action(workload, shape, clients_[keyspace][count_ % nodes], Time(), false);
   // Replaces the random key of the workload: here the keys take turns, and their window moves on.
   const bool is_register = workload == load::Workload::reg;
-  const std::uint64_t of_kind = count_ / nodes / workloads.size() * nodes + count_ % nodes;
   const std::uint64_t first = is_register ? count_ / key_life_operations * shared_keys : of_kind / operations_per_cart;
   action.record.key = fmt::format("{}{}:{}", options_.key_prefix, is_register ? "value" : to_string(workload),
                                   first + of_kind % shared_keys);

@@ -9,6 +9,7 @@
 #include "admin/members.h"
 #include "base/limits.h"
 #include "base/overloaded.h"
+#include "chaos/experiment/resting_keys.h"
 #include "chaos/live/redis_store.h"
 #include "chaos/load/workload.h"
 
@@ -19,27 +20,12 @@ constexpr auto look_period = std::chrono::milliseconds(100);
 constexpr auto call_limit = std::chrono::seconds(3);
 constexpr auto leader_limit = std::chrono::seconds(20);
 constexpr std::size_t pages_max = 10'000;
-constexpr unsigned resting_max = 40;  // registers whose copies are compared
 
 bool needs_node_faults(const experiment::Experiment& experiment) {
   return std::any_of(experiment.steps.begin(), experiment.steps.end(), [](const experiment::Step& step) {
     return step.action == experiment::Action::clock || step.action == experiment::Action::disk ||
            step.action == experiment::Action::power_loss;
   });
-}
-
-std::vector<std::string> resting_keys(const experiment::Experiment& experiment, const topology::KeyspaceSpec& spec) {
-  std::vector<std::string> keys;
-  for (const experiment::LoadPlan& load : experiment.loads) {
-    const bool has_registers = load.workload == load::Workload::reg || load.workload == load::Workload::cas;
-    const bool runs_here = std::ranges::count(experiment.keyspaces_of(load), &spec) > 0;
-    if (!has_registers || !runs_here || !load.command.empty() || !keys.empty()) continue;
-    for (unsigned i = 0; i < std::min(load.shape.keys, resting_max); ++i) {
-      const std::string key = fmt::format("k{:02}", i);
-      if (load::is_resting(key)) keys.push_back(key);
-    }
-  }
-  return keys;
 }
 
 std::vector<std::string> values_of(const std::map<NodeId, std::string>& endpoints) {
@@ -152,9 +138,14 @@ Result<void> LiveStage::lead_from_first_owners(const std::vector<std::string>& e
 
 void LiveStage::start(std::function<void(Time, const experiment::Statuses&)> watch) {
   on_status_ = std::move(watch);
+  watch_ = std::make_unique<NodeWatch>(endpoints_);
+}
+
+void LiveStage::start_sampling() {
   NodeWatch::Samples samples;
-  for (const topology::KeyspaceSpec& spec : experiment_.keyspaces) samples[spec.name] = resting_keys(experiment_, spec);
-  watch_ = std::make_unique<NodeWatch>(endpoints_, std::move(samples));
+  for (const topology::KeyspaceSpec& spec : experiment_.keyspaces)
+    samples[spec.name] = experiment::resting_keys(experiment_, spec, now());
+  watch_->start_sampling(clock_, std::move(samples));
 }
 
 void LiveStage::run_until(Time time) {

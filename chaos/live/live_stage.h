@@ -52,7 +52,7 @@ class LiveStage final : public experiment::Stage {
   std::optional<topology::Keyspace> keyspace(const std::string& name) override;
   Result<std::vector<InspectedKey>> copy_of(NodeId node, const std::string& keyspace) override;
   Result<std::vector<ConcurrentLoss>> ledger_of(NodeId node, const std::string& keyspace) override;
-  void start_sampling() override { watch_->start_sampling(clock_); }
+  void start_sampling() override;
   std::vector<check::VersionSample> samples(const std::string& keyspace) override { return watch_->samples(keyspace); }
   std::vector<std::string> broken(const std::string&) override { return {}; }
   std::string excuse() override { return cpu_wait_.excuse(); }

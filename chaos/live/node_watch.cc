@@ -18,7 +18,7 @@ void nap(const std::stop_token& stop, std::chrono::steady_clock::time_point unti
 
 }  // namespace
 
-NodeWatch::NodeWatch(const Endpoints& endpoints, Samples keys) : endpoints_(endpoints), keys_(std::move(keys)) {
+NodeWatch::NodeWatch(const Endpoints& endpoints) : endpoints_(endpoints) {
   for (const auto& [node, endpoint] : endpoints_) {
     threads_.emplace_back(
         [this, node = node, endpoint = endpoint](const std::stop_token& stop) { ask(stop, node, endpoint); });
@@ -52,7 +52,8 @@ std::map<NodeId, NodeStatus> NodeWatch::statuses() const {
   return statuses;
 }
 
-void NodeWatch::start_sampling(const RunClock& clock) {
+void NodeWatch::start_sampling(const RunClock& clock, Samples keys) {
+  keys_ = std::move(keys);
   threads_.emplace_back([this, &clock](const std::stop_token& stop) { sample(stop, clock); });
 }
 
@@ -70,7 +71,10 @@ void NodeWatch::sample(const std::stop_token& stop, const RunClock& clock) {
           is_whole = is_whole && view.has_value();
           if (!view) break;
           const bool is_owner = std::find(view->owners.begin(), view->owners.end(), node) != view->owners.end();
-          if (is_owner) taken.versions[key].push_back(history::version_text(view->version));
+          // Two sets of one version may differ.
+          if (is_owner)
+            taken.versions[key].push_back(history::version_text(view->version) + ' ' +
+                                          std::to_string(view->value_hash));
         }
         if (!is_whole || stop.stop_requested()) break;
       }

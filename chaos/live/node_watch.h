@@ -22,14 +22,14 @@ class NodeWatch {
   using Endpoints = std::map<NodeId, std::string>;
   // The keys to compare, by keyspace.
   using Samples = std::map<std::string, std::vector<std::string>>;
-  NodeWatch(const Endpoints& endpoints, Samples keys);
+  explicit NodeWatch(const Endpoints& endpoints);
   ~NodeWatch();
   NodeWatch(const NodeWatch&) = delete;
   NodeWatch& operator=(const NodeWatch&) = delete;
 
   // The nodes that have answered a moment ago.
   std::map<NodeId, NodeStatus> statuses() const;
-  void start_sampling(const RunClock& clock);
+  void start_sampling(const RunClock& clock, Samples keys);  // at most once
   std::vector<check::VersionSample> samples(const std::string& keyspace) const;
 
  private:

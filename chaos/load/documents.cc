@@ -15,6 +15,18 @@ constexpr std::array goods = {"milk",   "tea",    "bread", "apples", "rice",  "e
                               "butter", "cheese", "salt",  "pears",  "beans", "flour", "onions", "soap"};
 constexpr double elements_per_document = 8;
 constexpr int tries_max = 5;
+constexpr std::uint64_t closed_carts_max = 8;
+
+std::uint64_t first_open_document(const Clients& clients, Time time) {
+  const double additions = to_seconds(time.time_since_epoch()) * clients.rate * clients.write_share;
+  return static_cast<std::uint64_t>(additions / elements_per_document);
+}
+
+// "milk", "tea", ..., "milk2", "tea2", ...
+std::string good_of(std::uint64_t item) {
+  const std::uint64_t round = item / goods.size();
+  return goods.at(item % goods.size()) + (round == 0 ? "" : std::to_string(round + 1));
+}
 
 // A client's addition, from the first read to the answer of the write that counts.
 struct Addition {
@@ -40,16 +52,22 @@ struct Addition {
 
 }  // namespace
 
+std::vector<std::string> closed_carts(const Clients& clients, Time time) {
+  std::vector<std::string> keys;
+  for (std::uint64_t open = first_open_document(clients, time); open > 0 && keys.size() < closed_carts_max; --open)
+    keys.push_back(fmt::format("cart:{}", open - 1));
+  return keys;
+}
+
 // A window of open documents moves on with the load, so that none grows for ever.
 Action draw_element(const Clients& clients, Client& client, Time scheduled, bool is_list) {
-  const double additions = to_seconds(scheduled.time_since_epoch()) * clients.rate * clients.write_share;
-  const std::uint64_t number =
-      static_cast<std::uint64_t>(additions / elements_per_document) + client.rng.below(clients.keys);
+  const std::uint64_t number = first_open_document(clients, scheduled) + client.rng.below(clients.keys);
   const std::string key = fmt::format("{}:{}", is_list ? "list" : "cart", number);
-  const std::string_view good = goods.at(client.rng.below(goods.size()));
+  const std::uint64_t any_item = client.rng.below(goods.size());
   const bool is_read = !client.rng.chance(clients.write_share);
   Action action = single(clients, client, request_of(clients, Verb::get, key));
   if (is_read) return action;
+  const std::string good = good_of(clients.next_item && !is_list ? clients.next_item(number) : any_item);
   const std::string element = is_list ? fmt::format("{}.{}", client.id, client.sequence)
                                       : fmt::format("{}.{}.{}", good, client.id, client.sequence);
   action.record.kind = is_list ? history::Kind::append : history::Kind::add;

@@ -50,6 +50,9 @@ Load::Load(const LoadOptions& options, Recorder& recorder, Store& store)
       static_cast<double>(options.client_count() / options.keyspaces.size()) / to_seconds(options.period);
   for (std::size_t keyspace = 0; keyspace < options_.keyspaces.size(); ++keyspace) {
     options_.keyspaces[keyspace].rate = rate;
+    options_.keyspaces[keyspace].next_item = [this, keyspace](std::uint64_t cart) {
+      return items_[{keyspace, cart}]++;
+    };
     // Clients at the same position in different keyspaces get the same random stream.
     Rng streams(options.seed);
     const auto add = [&](NodeId node, bool roams) {

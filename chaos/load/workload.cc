@@ -143,7 +143,7 @@ Action draw_register(const Clients& clients, Client& client, Time scheduled, boo
   const auto seen = client.seen.find(key);
   const bool is_cas = !is_new_key && cas_draw < clients.cas_share && seen != client.seen.end();
   caller::Operation request = request_of(clients, is_cas ? Verb::cas : Verb::put, key);
-  request.value = Bytes(fmt::format("c{},{}", client.id, client.sequence));
+  request.value = Bytes(fmt::format("c{}-{}", client.id, client.sequence));
   if (is_cas) {
     request.condition.kind = seen->second ? Condition::Kind::value : Condition::Kind::absent;
     if (seen->second) request.condition.value = Bytes(seen->second->str());

@@ -69,6 +69,8 @@ struct Clients {
   double rate = 1;  // operations a second of all clients together; carts and stock grow with it
   // They use the protocol of Redis, so they get no versions and no fences.
   bool speak_redis = false;
+  // Numbers the next item of a cart. Different numbers give different names. Empty: at random.
+  std::function<std::uint64_t(std::uint64_t cart)> next_item = nullptr;
 };
 
 struct Client {
@@ -97,6 +99,8 @@ struct Action {
 Action next_action(Workload workload, const Clients& clients, Client& client, Time scheduled, bool is_still);
 // Every fifth register rests after the heal.
 bool is_resting(std::string_view key);
+// The last few carts that get no more items from `time` on.
+std::vector<std::string> closed_carts(const Clients& clients, Time time);
 
 // For the files of this room: a request and its record.
 caller::Operation request_of(const Clients& clients, Verb verb, const std::string& key);

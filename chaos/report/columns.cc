@@ -46,6 +46,11 @@ std::string fitted(std::string_view text, std::size_t columns) {
   return out + "\xE2\x80\xA6" + std::string(columns - used - 1, ' ');
 }
 
+std::string ended_line(std::string line) {
+  line.erase(line.find_last_not_of(' ') + 1);
+  return line + '\n';
+}
+
 std::string wrapped(std::string_view text, std::size_t columns, std::size_t indent) {
   std::string out;
   std::size_t used = 0;

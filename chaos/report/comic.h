@@ -1,5 +1,5 @@
-// The worst losses of a run as comic strips: who wrote what, what struck, who wrote without having
-// seen it, and what is there at the end. Internal to chaos/report.
+// Up to three comic strips about a run: a lost write, a stale read and a refusal. Internal to
+// chaos/report.
 #pragma once
 
 #include <span>
@@ -23,13 +23,12 @@ struct Panel {
 };
 
 struct Comic {
-  std::string keyspace;
+  enum class Topic : std::uint8_t { loss, stale_read, refusal };
+  Topic topic = Topic::loss;
+  std::size_t row = 0;  // of the results
   Headline title;
-  bool is_loss = true;          // false: an old value was read
   std::vector<Panel> panels{};  // two to four
 };
-
-constexpr std::size_t comics_max = 3;
 
 // `costs` has one entry for each row.
 std::vector<Comic> draw_comics(std::span<const check::Row> rows, std::span<const Costs> costs,

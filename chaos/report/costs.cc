@@ -2,10 +2,14 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 
 #include <fmt/core.h>
 
+#include "base/difference.h"
+#include "base/node_list.h"
 #include "chaos/check/elements.h"
+#include "chaos/report/fault_words.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::report {
@@ -13,9 +17,41 @@ namespace {
 
 std::string kept(std::string_view text) { return std::string(shortened(text, kept_bytes_max)); }
 
+std::string excerpt_of(const check::Value& value, const check::Value& other) {
+  return value ? kept(from_difference(*value, other ? other->view() : "")) : "";
+}
+
+bool is_element(const Deed& deed) { return deed.kind == check::Kind::add || deed.kind == check::Kind::append; }
+
+bool is_during(const Deed& deed, const experiment::Struck& fault) {
+  return has_struck(fault) && deed.ended >= fault.begin && (fault.end == Time() || deed.began <= fault.end);
+}
+
+bool separates(const experiment::Struck& cut, NodeId a, NodeId b) {
+  return std::ranges::any_of(cut.effect.links, [&](const check::LinkProof& link) {
+    return (link.from == a && link.to == b) || (link.from == b && link.to == a);
+  });
+}
+
+Cause cause_of(const Loss& loss, std::span<const experiment::Struck> struck) {
+  if (!loss.by) return Cause::unknown;
+  const Deed &by = *loss.by, &over = loss.over ? *loss.over : by;
+  Cause cause = loss.over ? Cause::race : Cause::unknown;
+  for (const experiment::Struck& fault : struck) {
+    if (!is_during(by, fault) && !is_during(over, fault)) continue;
+    if (!is_cut(fault) || by.node == check::any_node || over.node == check::any_node) {
+      cause = Cause::unknown;
+    } else if (loss.over ? separates(fault, by.node, over.node) : holds(fault.minority, by.node)) {
+      return Cause::partition;
+    }
+  }
+  return cause;
+}
+
 class Finder {
  public:
-  Finder(const check::Row& row, const check::History& history) : row_(row), operations_(history.operations) {}
+  Finder(const check::Row& row, const experiment::Outcome& outcome)
+      : row_(row), operations_(outcome.history.operations), struck_(outcome.struck) {}
 
   Costs find() {
     for (const check::LostElement& lost : row_.measured.elements.lost) add_element(lost);
@@ -23,6 +59,10 @@ class Finder {
     add_others(row_.measured.lost.lost);
     add_others(row_.measured.vanished.lost);
     for (const check::StaleRead& stale : row_.measured.staleness.offenders) add_old_read(stale);
+    for (Loss& loss : costs_.elements) loss.cause = cause_of(loss, struck_);
+    for (Loss& loss : costs_.writes) loss.cause = cause_of(loss, struck_);
+    add_toll();
+    add_refusal();
     return std::move(costs_);
   }
 
@@ -70,7 +110,9 @@ class Finder {
                              .over = deed(loss.winner),
                              .winner_version = row.winner.version.str(),
                              .winner_value = row.winner.value ? kept(*row.winner.value) : std::string(),
-                             .is_winner_delete = !row.winner.value});
+                             .is_winner_delete = !row.winner.value,
+                             .excerpt = excerpt_of(row.loser.value, row.winner.value),
+                             .winner_excerpt = excerpt_of(row.winner.value, row.loser.value)});
   }
 
   // Acknowledged writes that are gone, and that no ledger names.
@@ -83,43 +125,97 @@ class Finder {
                                .value_bytes = op->value ? op->value->size() : 0,
                                .is_delete = !op->value,
                                .version = op->version.str(),
-                               .by = deed(index)});
+                               .by = deed(index),
+                               .excerpt = excerpt_of(op->value, {})});
     }
   }
 
   void add_old_read(const check::StaleRead& stale) {
-    const auto read = deed(stale.read), newer = deed(stale.newer);
-    if (read && newer) costs_.old_reads.push_back({find(stale.read)->key.str(), *read, *newer, stale.age});
+    auto read = deed(stale.read), newer = deed(stale.newer);
+    if (!read || !newer) return;
+    const check::Operation &found = *find(stale.read), &missed = *find(stale.newer);
+    read->value = excerpt_of(found.value, missed.value);
+    newer->value = excerpt_of(missed.value, found.value);
+    costs_.old_reads.push_back({found.key.str(), *read, *newer, stale.age});
+  }
+
+  void add_toll() {
+    Toll toll;
+    const auto count = [&toll](const Loss& loss, std::uint64_t& kind) {
+      ++kind;
+      toll.to_partition += loss.cause == Cause::partition ? 1 : 0;
+      toll.to_races += loss.cause == Cause::race ? 1 : 0;
+    };
+    for (const Loss& loss : costs_.elements) count(loss, toll.items);
+    for (const Loss* loss : costs_.values()) count(*loss, toll.values);
+    const check::Measured& m = row_.measured;
+    const bool has_looked =
+        row_.mode == Mode::ap ? m.coverage.checked > 0 : m.lost.judged + m.elements.judged + m.counters.judged > 0;
+    if (toll.total() > 0 || (has_looked && m.knows_losses(row_.mode))) costs_.toll = toll;
+  }
+
+  // Takes the first refused item, or else the first refused value.
+  void add_refusal() {
+    const auto cut = std::ranges::find_if(struck_, is_cut);
+    if (cut == struck_.end()) return;
+    for (const check::Operation& op : operations_) {
+      const bool is_refused = op.outcome == Outcome::not_done && outcome_of(op.code) == Outcome::not_done &&
+                              !check::is_answered(op) && op.code != Code::unsupported && op.code != Code::overloaded &&
+                              op.code != Code::unreachable;
+      const bool is_wanted = op.kind == check::Kind::add || (op.kind == check::Kind::write && !costs_.refusal);
+      if (!is_refused || !is_wanted || op.keyspace != row_.keyspace || !holds(cut->minority, op.node)) continue;
+      const auto write = deed(op.index);
+      if (!write || op.invoke < cut->begin || !is_during(*write, *cut)) continue;
+      costs_.refusal = {.key = op.key.str(),
+                        .write = *write,
+                        .error = op.error.empty() ? std::string(to_string(op.code)) : kept(op.error)};
+      if (op.kind == check::Kind::add) return;
+    }
   }
 
   const check::Row& row_;
   const std::vector<check::Operation>& operations_;
+  std::span<const experiment::Struck> struck_;
   std::set<std::uint64_t> named_;  // operations that `writes` has
   Costs costs_;
 };
 
 }  // namespace
 
-std::vector<const Loss*> Costs::registers() const {
+std::vector<const Loss*> Costs::values() const {
   std::vector<const Loss*> found;
   for (const Loss& loss : writes) {
-    const bool is_single = loss.by && (loss.by->kind == check::Kind::write || loss.by->kind == check::Kind::cas ||
-                                       loss.by->kind == check::Kind::erase);
-    if (is_single && loss.is_acknowledged) found.push_back(&loss);
+    if (loss.by && loss.is_acknowledged && (!is_element(*loss.by) || elements.empty())) found.push_back(&loss);
   }
   return found;
 }
 
-Costs find_costs(const check::Row& row, const check::History& history) { return Finder(row, history).find(); }
+// Items are easiest to follow. The later the other client came, the clearer it is that this was
+// no race.
+const Loss* Costs::example() const {
+  std::vector<const Loss*> all = values();
+  for (const Loss& loss : elements) all.push_back(&loss);
+  std::erase_if(all, [](const Loss* loss) { return !loss->by || loss->is_delete || loss->value.empty(); });
+  const auto rank = [](const Loss* loss) {
+    return std::tuple(loss->cause != Cause::race, loss->cause == Cause::partition, is_element(*loss->by),
+                      loss->over ? loss->over->began - loss->by->ended : Duration::min());
+  };
+  return all.empty() ? nullptr : std::ranges::max(all, {}, rank);
+}
+
+Costs find_costs(const check::Row& row, const experiment::Outcome& outcome) { return Finder(row, outcome).find(); }
 
 std::string name_of(const Loss& loss) {
   if (loss.is_delete) return "a delete";
+  if (!loss.excerpt.empty()) return printable(loss.excerpt, 60);
   // The elements of lists are numbers of two parts.
   const bool has_name = loss.by && loss.by->kind == check::Kind::add;
   return printable(has_name ? check::item_name(loss.value) : std::string_view(loss.value), 60);
 }
 
-std::string client_of(const Deed& deed) { return to_string(deed.node) + "'s client"; }
+std::string client_of(const Deed& deed) {
+  return deed.node == check::any_node ? "a roaming client" : to_string(deed.node) + "'s client";
+}
 
 Headline headline(const Loss& loss) {
   Headline told{.place = printable(thing(loss.key), 60), .thing = name_of(loss), .rest = {}};

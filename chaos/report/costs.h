@@ -25,6 +25,12 @@ struct Deed {
   bool is_absent = false;  // it deleted the key, or found nothing
 };
 
+enum class Cause : std::uint8_t {
+  partition,  // a cut separated the two writers, or the only known writer from the majority
+  race,       // no fault came between the two writers
+  unknown,
+};
+
 // A write, or an element of a set or list.
 struct Loss {
   std::string key;
@@ -39,6 +45,10 @@ struct Loss {
   std::string winner_version{};
   std::string winner_value{};
   bool is_winner_delete = false;
+  // Both values from shortly before their first difference on.
+  std::string excerpt{};
+  std::string winner_excerpt{};
+  Cause cause = Cause::unknown;
 };
 
 struct OldRead {
@@ -48,20 +58,42 @@ struct OldRead {
   Duration age{};
 };
 
+// A write that a node refused while it was cut off.
+struct Refusal {
+  std::string key;
+  Deed write;
+  std::string error;
+};
+
+// The acknowledged writes that were lost, counted once by kind and once by cause. Each missing item
+// is one write, although a ledger has a single row for a cart that lost several.
+struct Toll {
+  std::uint64_t items = 0;
+  std::uint64_t values = 0;
+  std::uint64_t to_partition = 0;
+  std::uint64_t to_races = 0;
+  std::uint64_t total() const { return items + values; }
+  std::uint64_t unexplained() const { return total() - to_partition - to_races; }
+};
+
 struct Costs {
   std::vector<Loss> elements;
   std::vector<Loss> writes;        // as `rift conflicts` names them, and what else is gone
   std::vector<OldRead> old_reads;  // the worst ones
+  std::optional<Refusal> refusal;
+  std::optional<Toll> toll;  // nothing: losses could not be counted
 
-  // Acknowledged writes of single values. Those of sets and others have findings of their own.
-  std::vector<const Loss*> registers() const;
+  // The acknowledged writes that Toll::values counts.
+  std::vector<const Loss*> values() const;
+  // The loss that shows the effect of the faults best, or null.
+  const Loss* example() const;
 };
 
-Costs find_costs(const check::Row& row, const check::History& history);
+Costs find_costs(const check::Row& row, const experiment::Outcome& outcome);
 
 // What people call the thing that was lost: "milk" of the element milk.7.31. Fit for a terminal.
 std::string name_of(const Loss& loss);
-// "n1's client"
+// "n1's client", "a roaming client"
 std::string client_of(const Deed& deed);
 // "cart 7: milk, confirmed to n1's client at 8.2 s, is missing: n4's client had not seen it", in
 // three parts, so that the page can stress the thing. Fit for a terminal.

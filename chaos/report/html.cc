@@ -5,21 +5,19 @@
 
 #include "base/text.h"
 #include "chaos/report/html_parts.h"
-#include "chaos/report/html_style.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::report {
 namespace {
 
 std::string_view motto(const check::Row& row) {
-  if (row.is_real_redis) return "one primary, asynchronous replication";
-  switch (row.mode) {
-    case Mode::cp:
-      return "prefers consistency to availability";
-    case Mode::ap:
-      return "prefers availability; reads may be stale";
-  }
-  return "";
+  if (!row.store.empty()) return row.level_description;
+  if (row.mode == Mode::cp) return "prefers consistency to availability";
+  const std::string& merge = row.measured.merge;
+  if (merge.empty()) return "the last write wins";
+  return merge == "set"       ? "merges sets by union"
+         : merge == "counter" ? "adds up all increments"
+                              : "keeps concurrent writes as siblings";
 }
 
 // Whoever sees a bad verdict wants to know why at once.
@@ -31,13 +29,13 @@ std::string reason_of(const check::Row& row) {
 
 std::string sentences(const Story& story) {
   const Summary summary = summarize(story);
-  std::string out = fmt::format("<h1>{}</h1><div class='pair'>", escaped(summary.opening, 1000));
+  std::string out = "<div class='pair'>";
   for (std::size_t i = 0; i < summary.parts.size(); ++i) {
     const Summary::Part& part = summary.parts[i];
     const check::Row& row = story.results.rows[i];
     out += fmt::format("<section class='card say {}'><h2>{} <small>{} &middot; {}</small>{}</h2><p>{}</p>{}</section>",
-                       to_string(part.mode), mode_label(row), escaped(row.keyspace, 64), motto(row),
-                       chip_html(row.verdict), escaped(capitalized(part.text), 2000), reason_of(row));
+                       to_string(part.mode), escaped(mode_label(row)), escaped(row.keyspace, 64), escaped(motto(row)),
+                       chip_html(row), escaped(capitalized(part.text), 2000), reason_of(row));
   }
   return out + "</div>";
 }
@@ -91,7 +89,7 @@ std::string strips_table(const Story& story) {
   std::string rows;
   for (const Strip& strip : story.strips) {
     for (const check::NodeSeries& series : strip.nodes) {
-      Cells cells{fmt::format("{} <small>{}</small>", to_string(series.node), escaped(strip.keyspace, 64))};
+      Cells cells{fmt::format("{} <small>{}</small>", node_label(series.node), escaped(strip.keyspace, 64))};
       for (std::size_t i = 0; i < spans; ++i) {
         check::Tally sum;
         for (std::size_t at = series.steps.size() * i / spans; at < series.steps.size() * (i + 1) / spans; ++at) {
@@ -106,38 +104,51 @@ std::string strips_table(const Story& story) {
   return details_html("Values", table_html("Share of requests served", heads, rows));
 }
 
-// The text "250 ms" repeats check::strip_step.
 std::string strips(const Story& story) {
-  return "<section class='card'><h2>Availability by node</h2><div class='wide strips' role='group' tabindex='0' "
-         "aria-label='Requests served over time'>" +
-         strips_svg(story) +
-         "</div><p class='key'><span><svg width='14' height='11' aria-hidden='true'><rect width='14' height='11' "
-         "class='ok'/></svg>served</span><span><svg width='14' height='11' aria-hidden='true'><rect width='14' "
-         "height='11' class='no'/></svg>refused or no response</span><span><svg width='14' height='11' "
-         "aria-hidden='true'><rect width='14' height='11' class='old'/></svg>stale read</span><span>one bar: the "
-         "requests to that node in 250 ms (a longer interval in long runs)</span></p>" +
-         strips_table(story) + "</section>";
+  std::string keys;
+  const auto add = [&keys](std::string_view css, std::string_view text) {
+    keys += fmt::format(
+        "<span><svg width='14' height='11' aria-hidden='true'><rect width='14' height='11' class='{}'/></svg>{}</span>",
+        css, text);
+  };
+  add("ok", "served");
+  add("old", "stale read");
+  add("wait", "waiting over " + in_seconds(check::wait_min));
+  add("no", "refused or no response");
+  add("lane", "no requests");
+  if (std::ranges::any_of(story.paces, [](const Pace& pace) { return pace.find(check::Side::none) != nullptr; }))
+    keys += "<span>any: roaming clients, which choose their nodes themselves</span>";
+  return fmt::format(
+      "<section class='card'><h2>Availability by node</h2><div class='on-wide'>{}</div><div "
+      "class='on-narrow'>{}</div><p class='key'>{}</p>{}</section>",
+      strips_svg(story, Screen::wide), strips_svg(story, Screen::narrow), keys, strips_table(story));
+}
+
+std::string store_html(const Story& story) {
+  const auto row = std::ranges::find_if(story.results.rows, [](const check::Row& one) { return !one.store.empty(); });
+  if (row == story.results.rows.end() || row->store_version.empty()) return "";
+  return fmt::format("<p class='more'><b>{}</b> &middot; {}</p>", escaped(row->store_version),
+                     escaped(on_one_line(row->store_settings), settings_bytes_max));
 }
 
 bool has_nodes(const Story& story) { return !story.timeline.majority.empty() || !story.timeline.minority.empty(); }
 
 }  // namespace
 
+std::string overview_html(const Story& story) {
+  const std::string view = has_nodes(story) ? "<div class='view'>" + topology(story) + strips(story) + "</div>" : "";
+  return sentences(story) + store_html(story) + view;
+}
+
+std::string appendix_html(const Story& story) {
+  return verdicts_html(story) + promises_html(story) + objects_html(story) + course_html(story) + faults_html(story) +
+         source_html(story);
+}
+
 std::string html(const Story& story) {
-  std::string page =
-      "<!doctype html><html lang='en'><head><meta charset='utf-8'>"
-      "<meta http-equiv='Content-Security-Policy' content=\"default-src 'none'; style-src 'unsafe-inline'\">"
-      "<meta name='viewport' content='width=device-width,initial-scale=1'><title>RiftKV: ";
-  page += escaped(story.title.empty() ? story.name : story.title, 200) + "</title><style>";
-  page += html_style;
-  page +=
-      fmt::format("</style></head><body><main><p class='top'><span><b>RiftKV</b> &middot; {}</span><span>{}</span></p>",
-                  escaped(story.name, 64), escaped(story.title, 200));
-  page += sentences(story);
-  if (has_nodes(story)) page += "<div class='view'>" + topology(story) + strips(story) + "</div>";
-  page += losses_html(story) + objects_html(story) + promises_html(story) + verdicts_html(story) + course_html(story) +
-          faults_html(story) + source_html(story);
-  return page + "</main></body></html>\n";
+  return page_html(story.store(), story,
+                   "<h1>" + escaped(summarize(story).opening, 1000) + "</h1>" + overview_html(story) +
+                       losses_html(story) + appendix_html(story));
 }
 
 }  // namespace rift::chaos::report

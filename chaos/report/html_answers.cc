@@ -4,7 +4,7 @@
 
 #include <fmt/core.h>
 
-#include "base/text.h"
+#include "chaos/report/figures.h"
 #include "chaos/report/html_parts.h"
 #include "chaos/report/objects.h"
 #include "chaos/report/words.h"
@@ -13,10 +13,6 @@ namespace rift::chaos::report {
 namespace {
 
 constexpr std::size_t reasons_max = 5;  // of each kind of object; the others fold away
-
-std::string keyspace_html(const check::Row& row) {
-  return fmt::format("{} <small>{}</small>", mode_label(row), escaped(row.keyspace, 64));
-}
 
 std::string kind_html(const BrokenKind& kind) {
   std::string first, others;
@@ -28,35 +24,6 @@ std::string kind_html(const BrokenKind& kind) {
   std::string out = fmt::format("<p class='lead'>{}.</p><ul>{}</ul>", escaped(capitalized(kind.text)), first);
   if (!others.empty()) out += details_html("Show the others", "<ul>" + others + "</ul>");
   return out + more_html(rows_max, kind.findings.size());
-}
-
-std::string promise_html(const Promise& promise) {
-  const std::string_view sign = promise.seen == Seen::held     ? "&#10003;"
-                                : promise.seen == Seen::broken ? "&#10007;"
-                                                               : "?";
-  // What was not promised may break.
-  const std::string_view css = promise.seen == Seen::held     ? "good"
-                               : promise.seen == Seen::broken ? (promise.is_made ? "bad" : "note")
-                                                              : "warn";
-  return fmt::format("<span class='{}'>{} {}</span> <small>{}{}{}</small>", css, sign, to_string(promise.seen),
-                     promise.is_made ? "guaranteed" : "not guaranteed", promise.why.empty() ? "" : "; ",
-                     escaped(promise.why));
-}
-
-// `fault_proof` is the minimum over the links: the cut is proven only if each held back traffic.
-std::string proof_cell(const check::Row& row) {
-  if (row.links.empty()) {
-    const bool is_proven =
-        !row.proofs.empty() &&
-        std::all_of(row.proofs.begin(), row.proofs.end(), [](const check::FaultProof& one) { return one.count > 0; });
-    return row.proofs.empty() ? "no fault" : is_proven ? "yes" : "no";
-  }
-  return blocking_links(row) + " links <small>blocked traffic</small>";
-}
-
-std::string stale_cell(const check::Measured& m) {
-  if (m.staleness.stale == 0) return "0";
-  return fmt::format("{} <small>worst {}</small>", grouped(m.staleness.stale), in_seconds(m.staleness.worst));
 }
 
 std::string explanation(const check::Row& row) {
@@ -71,17 +38,6 @@ std::string explanation(const check::Row& row) {
   return out;
 }
 
-std::string verdict_row(const check::Row& row) {
-  const check::Measured& m = row.measured;
-  const auto& first = m.majority.first_success;
-  const std::string cells =
-      row_html({keyspace_html(row), chip_html(row.verdict), yes_no(m.order()), answered(m.majority.all),
-                answered(m.minority.all), first ? in_seconds(*first) : "never", stale_cell(m), lost_count(m, row.mode),
-                agreement(m), proof_cell(row)});
-  const std::string why = explanation(row);
-  return why.empty() ? cells : cells + "<tr><td class='why' colspan='10'>" + why + "</td></tr>";
-}
-
 }  // namespace
 
 std::string objects_html(const Story& story) {
@@ -92,7 +48,7 @@ std::string objects_html(const Story& story) {
     content += fmt::format("<h3>{}</h3>", keyspace_html(row));
     for (const BrokenKind& kind : kinds) content += kind_html(kind);
   }
-  return content.empty() ? "" : section_html("Anomalies in carts, counters, locks and other objects", content);
+  return content.empty() ? "" : folded_html("Anomalies in carts, counters, locks and other objects", content);
 }
 
 std::string promises_html(const Story& story) {
@@ -101,33 +57,34 @@ std::string promises_html(const Story& story) {
   for (const check::Row& row : story.results.rows) heads.push_back(keyspace_html(row));
   std::string rows;
   for (std::size_t i = 0; i < guarantees.size(); ++i) {
+    const bool is_in_recipes = guarantees[i] == Guarantee::linearizable || guarantees[i] == Guarantee::durable;
+    if (story.is_of_other_store() && !is_in_recipes) continue;
     Cells cells{fmt::format("{}<small>{}</small>", name_of(guarantees[i]), meaning_of(guarantees[i]))};
     for (const Promises& promises : story.promises) cells.push_back(promise_html(promises[i]));
     rows += row_html(cells);
   }
-  return section_html("Guarantees and observed behaviour",
-                      "<div class='promises'>" + table_html("Guarantees", heads, rows) + "</div>");
+  return folded_html("Guarantees and observed behaviour",
+                     "<div class='promises'>" + table_html("Guarantees", heads, rows) + "</div>");
 }
 
-// The text "2.5 s" repeats the default of check::AvailabilityOptions::grace.
 std::string verdicts_html(const Story& story) {
-  std::string rows;
-  for (const check::Row& row : story.results.rows) rows += verdict_row(row);
-  const Cells heads{"keyspace",
-                    "verdict",
-                    "linear-<br>izable",
-                    "majority<br>served",
-                    "minority<br>served",
-                    "first success<br>after the fault",
-                    "stale reads",
-                    "acknowledged<br>writes lost",
-                    "replicas converged<br>after the last fault",
-                    "fault<br>took effect"};
-  return section_html(
-      "Verdicts and measurements",
-      table_html("Verdicts", heads, rows) +
-          "<p class='more'>EXPECTED: the keyspace kept its guarantees, and showed anomalies that its settings allow. "
-          "Served: the share of requests served during faults, excluding the first 2.5 s after each change.</p>");
+  Cells heads{story.row_noun()}, verdicts{"verdict"};
+  std::string notes;
+  for (const check::Row& row : story.results.rows) {
+    heads.push_back(keyspace_html(row));
+    verdicts.push_back(chip_html(row));
+    if (const std::string why = explanation(row); !why.empty())
+      notes += fmt::format("<p>{}: {}</p>", keyspace_html(row), why);
+  }
+  std::string rows = row_html(verdicts);
+  for (Figure& figure : figures_of(story)) {
+    const bool is_part = figure.label.starts_with(' ');
+    figure.cells.insert(figure.cells.begin(), is_part ? "&emsp;<small>" + figure.label + "</small>" : figure.label);
+    rows += row_html(figure.cells);
+  }
+  return folded_html("Verdicts and measurements",
+                     fmt::format("{}<p class='more'>{} {}</p>{}", table_html("Verdicts", heads, rows), figures_note,
+                                 story.is_of_other_store() ? lower_bound_note : "", notes));
 }
 
 }  // namespace rift::chaos::report

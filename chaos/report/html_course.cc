@@ -39,6 +39,7 @@ std::string chart_html(const Chart& chart, const Story& story) {
 
 std::string side_name(const Story& story, check::Side side) {
   const auto& nodes = side == check::Side::majority ? story.timeline.majority : story.timeline.minority;
+  if (side == check::Side::none) return "roaming clients";
   if (!story.has_sides()) return "all nodes";
   if (nodes.size() <= 2) return listed(nodes);
   return fmt::format("{} nodes", nodes.size());
@@ -138,24 +139,23 @@ std::string leaders_html(const Story& story) {
   }
   std::vector<std::string> terms;
   for (const check::Row& row : story.results.rows) {
-    if (row.mode == Mode::cp && !row.is_real_redis)
+    if (row.mode == Mode::cp && row.store.empty())
       terms.push_back(
           fmt::format("{} in {}", counted(row.terms_grown, "new term", "new terms"), escaped(row.keyspace, 64)));
   }
-  return fmt::format("<h3>Leaders</h3><p>{}.</p>",
-                     terms.empty() ? "No cp keyspace" : listed(terms) + " since the first fault") +
-         table_html("Leaders", {"from", "keyspace", "leader"}, rows) + more_html(rows_max, story.leaders.size());
+  return "<h3>Leaders</h3>" + (terms.empty() ? "" : "<p>" + listed(terms) + " since the first fault.</p>") +
+         table_html("Leaders", {"from", story.row_noun(), "leader"}, rows) + more_html(rows_max, story.leaders.size());
 }
 
 }  // namespace
 
 std::string course_html(const Story& story) {
-  std::string content;
-  for (std::size_t i = 0; i < std::min(story.paces.size(), story.strips.size()); ++i) content += pace_html(story, i);
-  const std::string costs = staleness_html(story) + hints_html(story);
-  if (!costs.empty()) content += "<div class='charts'>" + costs + "</div>";
-  if (content.empty()) return "";
-  return section_html("Latency, throughput and convergence", content + agreement_html(story) + leaders_html(story));
+  std::string speed;
+  for (std::size_t i = 0; i < std::min(story.paces.size(), story.strips.size()); ++i) speed += pace_html(story, i);
+  if (speed.empty()) return "";
+  const std::string charts = "<div class='charts'>" + staleness_html(story) + hints_html(story) + "</div>";
+  return folded_html("Stale reads, convergence and leaders", charts + agreement_html(story) + leaders_html(story)) +
+         folded_html("Latency and throughput", speed);
 }
 
 }  // namespace rift::chaos::report

@@ -23,8 +23,8 @@ std::string faults_html(const Story& story) {
                             : row_html({moment(one.begin), fmt::format("<code>{}</code>", escaped(one.text)), "SKIPPED",
                                         escaped(one.skipped)});
   }
-  return section_html("Injected faults", table_html("Faults", {"at", "fault", "duration", "measured effect"}, rows) +
-                                             more_html(rows_max, story.struck.size()));
+  return folded_html("Injected faults", table_html("Faults", {"at", "fault", "duration", "measured effect"}, rows) +
+                                            more_html(rows_max, story.struck.size()));
 }
 
 std::string source_html(const Story& story) {
@@ -36,7 +36,7 @@ std::string source_html(const Story& story) {
   if (!story.source.empty())
     content += fmt::format("<p>The file {}.toml:</p><pre tabindex='0'>{}</pre>", escaped(story.name, 64),
                            escaped_lines(story.source, source_bytes_max));
-  return content.empty() ? "" : section_html("The experiment", content);
+  return content.empty() ? "" : folded_html("The experiment", content);
 }
 
 }  // namespace rift::chaos::report

@@ -3,7 +3,6 @@
 
 #include <fmt/core.h>
 
-#include "base/difference.h"
 #include "base/text.h"
 #include "chaos/report/html_parts.h"
 #include "chaos/report/words.h"
@@ -21,7 +20,7 @@ std::string title_html(const Headline& title) {
 std::string panels_html(const Comic& comic, const check::Timeline& timeline) {
   std::string out = "<ol class='comic'>";
   for (const Panel& panel : comic.panels)
-    out += fmt::format("<li>{}<p>{}</p></li>", panel_svg(panel, timeline), escaped(panel.text, 600));
+    out += fmt::format("<li>{}<p>{}</p></li>", panel_svg(panel, timeline), escaped(capitalized(panel.text), 600));
   return out + "</ol>";
 }
 
@@ -33,6 +32,10 @@ std::string deed_html(const std::optional<Deed>& deed) {
   return deed ? fmt::format("{} at {}", client_of(*deed), moment(deed->ended)) : std::string("not known");
 }
 
+std::string cause_html(Cause cause) {
+  return cause == Cause::partition ? "network partition" : cause == Cause::race ? "race" : "not determined";
+}
+
 // The rows of one table, from all keyspaces.
 struct Rows {
   std::string html;
@@ -41,6 +44,9 @@ struct Rows {
   void add(const Cells& cells) {
     if (++all <= rows_max) html += row_html(cells), ++shown;
   }
+  std::string title(std::string_view one, std::string_view more) const {
+    return counted(all, one, more) + (shown < all ? fmt::format(" (the first {})", shown) : "");
+  }
 };
 
 std::string elements_html(const Story& story) {
@@ -48,30 +54,30 @@ std::string elements_html(const Story& story) {
   for (std::size_t i = 0; i < story.costs.size(); ++i) {
     for (const Loss& loss : story.costs[i].elements)
       rows.add({escaped(thing(loss.key), text_max), escaped(story.strips[i].keyspace, 64),
-                value_html(name_of(loss), false), deed_html(loss.by), deed_html(loss.over)});
+                value_html(name_of(loss), false), deed_html(loss.by), deed_html(loss.over), cause_html(loss.cause)});
   }
   if (rows.all == 0) return "";
   return details_html(
-      fmt::format("All {}", counted(rows.all, "missing item", "missing items")),
-      table_html("Missing items", {"where", "keyspace", "item", "acknowledged to", "overwritten by"}, rows.html) +
+      rows.title("lost item", "lost items"),
+      table_html("Missing items", {"where", story.row_noun(), "item", "acknowledged to", "overwritten by", "cause"},
+                 rows.html) +
           more_html(rows.shown, rows.all));
 }
 
 std::string registers_html(const Story& story) {
   Rows rows;
   for (std::size_t i = 0; i < story.costs.size(); ++i) {
-    for (const Loss* loss : story.costs[i].registers())
+    for (const Loss* loss : story.costs[i].values())
       rows.add({escaped(thing(loss->key), text_max), escaped(story.strips[i].keyspace, 64),
-                value_html(from_difference(loss->value, loss->winner_value), loss->is_delete), deed_html(loss->by),
-                loss->winner_version.empty()
-                    ? "not known"
-                    : value_html(from_difference(loss->winner_value, loss->value), loss->is_winner_delete),
-                deed_html(loss->over)});
+                value_html(loss->excerpt, loss->is_delete), deed_html(loss->by),
+                loss->winner_version.empty() ? "not known" : value_html(loss->winner_excerpt, loss->is_winner_delete),
+                deed_html(loss->over), cause_html(loss->cause)});
   }
   if (rows.all == 0) return "";
   return details_html(
-      fmt::format("All {}", counted(rows.all, "lost value", "lost values")),
-      table_html("Lost values", {"key", "keyspace", "lost", "acknowledged to", "kept instead", "written by"},
+      rows.title("lost value", "lost values"),
+      table_html("Lost values",
+                 {"key", story.row_noun(), "lost", "acknowledged to", "kept instead", "written by", "cause"},
                  rows.html) +
           more_html(rows.shown, rows.all));
 }
@@ -83,52 +89,60 @@ std::string old_reads_html(const Story& story) {
     all += story.results.rows[i].measured.staleness.stale;
     for (const OldRead& old : story.costs[i].old_reads)
       rows.add({escaped(thing(old.key), text_max), escaped(story.strips[i].keyspace, 64),
-                value_html(old.read.value, old.read.is_absent),
+                old.read.is_absent ? "<i>nothing</i>" : value_html(old.read.value, false),
                 fmt::format("{} at {}", client_of(old.read), moment(old.read.began)),
                 value_html(old.newer.value, old.newer.is_absent), deed_html(old.newer), in_seconds(old.age)});
   }
   if (rows.all == 0) return "";
   return details_html(
       fmt::format("The worst of {}", counted(all, "stale read", "stale reads")),
-      table_html("Stale reads", {"key", "keyspace", "found", "read by", "newer value", "acknowledged to", "stale by"},
+      table_html("Stale reads",
+                 {"key", story.row_noun(), "found", "read by", "newer value", "acknowledged to", "stale by"},
                  rows.html));
 }
 
 // For a run in which no loss can be told as a comic.
 std::string plain_headline(const Story& story) {
   const auto& rows = story.results.rows;
-  const bool is_known =
-      std::all_of(rows.begin(), rows.end(), [](const check::Row& row) { return row.measured.knows_losses(row.mode); });
+  const auto is_counted = [&story](const check::Row& row) { return story.costs_of(row).toll.has_value(); };
+  const auto is_open = [&](const check::Row& row) {
+    return !is_counted(row) && row.verdict != check::Verdict::skipped;
+  };
+  const bool is_known = std::ranges::any_of(rows, is_counted) && std::ranges::none_of(rows, is_open);
   for (const Costs& costs : story.costs) {
     if (costs.elements.empty()) continue;
     const Loss& first = costs.elements.front();
     return fmt::format("{}: {} was acknowledged, and is missing", escaped(thing(first.key), text_max),
                        escaped(name_of(first), text_max));
   }
-  if (!is_known) return "Lost writes could not be determined";
   const bool is_lost = std::any_of(rows.begin(), rows.end(), [](const check::Row& row) {
     return !row.measured.lost.lost.empty() || !row.measured.vanished.lost.empty() || row.measured.counters.lost > 0;
   });
   if (std::ranges::any_of(rows, [](const check::Row& row) { return !row.measured.zombies.lost.empty(); }))
     return "Deleted keys reappeared";
-  return is_lost ? "Acknowledged writes were lost" : nothing_missing;
+  return is_lost ? "Acknowledged writes were lost" : is_known ? nothing_missing : "Lost writes could not be determined";
 }
 
 }  // namespace
 
 std::string losses_html(const Story& story) {
   if (story.costs.empty()) return "";
-  std::string headline = plain_headline(story), content;
+  const std::string lists = elements_html(story) + registers_html(story);
+  std::string out;
+  if (story.comics.empty() || story.comics.front().topic != Comic::Topic::loss)
+    out = section_html("<small>Data loss</small> " + plain_headline(story), lists);
   for (const Comic& comic : story.comics) {
-    const bool is_headline = content.empty() && comic.is_loss;
-    if (is_headline) headline = title_html(comic.title);
-    if (!is_headline) content += fmt::format("<h3>{}</h3>", title_html(comic.title));
-    content += panels_html(comic, story.timeline);
+    const check::Row& row = story.results.rows[comic.row];
+    const auto add = [&](std::string_view topic, const std::string& details) {
+      out += section_html(fmt::format("<small>{} &middot; {} {}</small> {}", topic, escaped(mode_label(row)),
+                                      escaped(row.keyspace, 64), title_html(comic.title)),
+                          panels_html(comic, story.timeline) + details);
+    };
+    if (comic.topic == Comic::Topic::loss) add("Data loss", lists);
+    if (comic.topic == Comic::Topic::stale_read) add("Stale read", old_reads_html(story));
+    if (comic.topic == Comic::Topic::refusal) add("Refusal", "");
   }
-  content += elements_html(story) + registers_html(story) + old_reads_html(story);
-  if (content.empty() && headline == nothing_missing)
-    content = "<p>Every acknowledged write was either present at the end or replaced by a later write.</p>";
-  return section_html("<small>Data loss</small> " + headline, content);
+  return out;
 }
 
 }  // namespace rift::chaos::report

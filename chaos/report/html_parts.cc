@@ -3,6 +3,8 @@
 #include <fmt/core.h>
 
 #include "base/text.h"
+#include "chaos/report/figures.h"
+#include "chaos/report/html_style.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::report {
@@ -18,7 +20,7 @@ VerdictStyle style_of(check::Verdict verdict) {
     case check::Verdict::pass:
       return {"good", "&#10003;"};
     case check::Verdict::expected:
-      return {"note", "&#10003;"};
+      return {"cost", "!"};
     case check::Verdict::fail:
     case check::Verdict::error:
       return {"bad", "&#10007;"};
@@ -56,9 +58,46 @@ std::string section_html(std::string_view headline, const std::string& content) 
   return fmt::format("<section class='card'><h2>{}</h2>{}</section>", headline, content);
 }
 
-std::string chip_html(check::Verdict verdict) {
+std::string folded_html(std::string_view headline, const std::string& content) {
+  return fmt::format("<details class='card'><summary>{}</summary>{}</details>", headline, content);
+}
+
+std::string chip_html(check::Verdict verdict, std::string_view remark) {
   const VerdictStyle style = style_of(verdict);
-  return fmt::format("<span class='chip {}'>{} {}</span>", style.css, style.sign, to_string(verdict));
+  return fmt::format("<span class='chip {}'>{} {}{}{}</span>", style.css, style.sign, to_string(verdict),
+                     remark.empty() ? "" : " ", remark);
+}
+
+std::string chip_html(const check::Row& row) {
+  return chip_html(row.verdict, row.verdict == check::Verdict::expected ? anomaly_of(row) : "");
+}
+
+std::string keyspace_html(const check::Row& row) {
+  return fmt::format("{} <small>{}</small>", escaped(mode_label(row)), escaped(row.keyspace, 64));
+}
+
+std::string promise_html(const Promise& promise) {
+  const std::string_view sign = promise.seen == Seen::held     ? "&#10003;"
+                                : promise.seen == Seen::broken ? "&#10007;"
+                                                               : "?";
+  // What was not promised may break.
+  const std::string_view css = promise.seen == Seen::held     ? "good"
+                               : promise.seen == Seen::broken ? (promise.is_made ? "bad" : "warn")
+                                                              : "warn";
+  return fmt::format("<span class='{}'>{} {}</span> <small>{}{}{}</small>", css, sign, to_string(promise.seen),
+                     promise.is_made ? "guaranteed" : "not guaranteed", promise.why.empty() ? "" : "; ",
+                     escaped(promise.why));
+}
+
+std::string page_html(std::string_view subject, const Story& story, const std::string& content) {
+  return fmt::format(
+      "<!doctype html><html lang='en'><head><meta charset='utf-8'>"
+      "<meta http-equiv='Content-Security-Policy' content=\"default-src 'none'; style-src 'unsafe-inline'\">"
+      "<meta name='viewport' content='width=device-width,initial-scale=1'><title>{0}: {1}</title>"
+      "<style>{2}</style></head><body>{3}<main>"
+      "<p class='top'><span><b>{0}</b> &middot; {4}</span><span>{1}</span></p>{5}</main></body></html>\n",
+      escaped(subject), escaped(story.title.empty() ? story.name : story.title, 200), html_style, patterns_svg(),
+      escaped(story.name, 64), content);
 }
 
 std::string more_html(std::size_t shown, std::size_t all) {

@@ -16,7 +16,12 @@ constexpr std::string_view html_style = R"css(
 *{box-sizing:border-box}
 body{margin:0;background:var(--paper);color:var(--ink);font:16px/1.5 system-ui,-apple-system,"Segoe UI",Roboto,"Helvetica Neue",Arial,sans-serif}
 main{max-width:1180px;margin:0 auto;padding:22px 28px 40px}
-main>.card{margin-top:14px}
+main>.card,details>.card{margin-top:14px}
+main>details.card{margin-top:8px;padding-block:10px}details.card>summary{font-size:16px;font-weight:600}
+main>h2{font-size:24px;margin:36px 0 10px}main>h2>small{display:block;font-size:15px}
+.patterns{position:absolute;width:0;height:0}.on-narrow{display:none}.wait{fill:url(#lines)}
+.compare td small,.compare tbody th small{display:block}.compare td>span{font-weight:650}.compare thead th{white-space:normal}
+.compare tr>:first-child{position:sticky;left:0;background:var(--card);white-space:normal}
 .top{display:flex;flex-wrap:wrap;justify-content:space-between;gap:0 16px;color:var(--soft);font-size:14px;margin:0 0 6px}
 .top b{color:var(--ink)}
 h1{font-size:30px;line-height:1.2;margin:4px 0 14px;letter-spacing:-.01em;font-weight:650;overflow-wrap:anywhere}
@@ -38,6 +43,7 @@ small{color:var(--soft);font-weight:400}
 .say .reason{margin-top:8px;font-size:15px;color:var(--no-ink)}
 .say .chip{margin-left:auto}
 .chip{display:inline-block;padding:1px 10px;border-radius:99px;font-size:13px;font-weight:650;border:1.5px solid;white-space:nowrap}
+.chip.cost{background:var(--gold);border-color:var(--gold);color:#17202a}
 .good{color:var(--ok-ink)}.bad{color:var(--no-ink)}.note{color:var(--maj-ink)}.warn{color:var(--warn-ink)}
 .view{display:grid;grid-template-columns:minmax(230px,27%) 1fr;gap:14px;margin:14px 0}
 .view svg{display:block;width:100%;height:auto}
@@ -50,12 +56,11 @@ th{text-align:left;white-space:nowrap}tbody th{font-weight:600}
 th,td{padding:7px 14px 7px 0;border-bottom:1px solid var(--line)}
 tr:last-child>*{border-bottom:0}
 td{font-variant-numeric:tabular-nums;white-space:nowrap}
-td.why{white-space:normal;color:var(--soft);font-size:13.5px;padding-top:4px}
 .promises th small{display:block;white-space:normal;min-width:190px}.promises td{white-space:normal;min-width:130px}
 .promises td>span{font-weight:650;white-space:nowrap}.promises td small{display:block}
 details{margin-top:10px;font-size:14.5px}
 summary{cursor:pointer;color:var(--maj-ink)}
-details .wide{max-height:420px;overflow:auto;margin-top:6px}
+details:not(.card)>.wide{max-height:420px;overflow:auto;margin-top:6px}
 .lead{font-weight:600;margin:10px 0 0}.more{color:var(--soft);font-size:14px;margin:8px 0 0}
 .comic{list-style:none;margin:0;padding:0;display:grid;grid-template-columns:repeat(auto-fit,minmax(215px,1fr));gap:12px;counter-reset:panel}
 .comic li{border:1px solid var(--line);border-radius:8px;padding:8px 12px 10px;background:var(--paper)}
@@ -85,10 +90,12 @@ svg .word{text-anchor:middle;font-size:14px;font-weight:600}svg .gone{fill:var(-
 .link{stroke:var(--soft);stroke-width:1.6}.cut{stroke:var(--no);stroke-width:1.4;stroke-dasharray:5 5}
 .crown{fill:var(--gold);stroke:#17202a;stroke-width:.9;stroke-linejoin:round}.crown.past{fill:var(--card);stroke:var(--gold);stroke-width:1.4}
 @media(max-width:820px){.view{grid-template-columns:minmax(0,1fr)}h1{font-size:24px}main{padding:14px}.card{padding:12px 14px}
-.strips svg{min-width:680px}.view section:first-child svg{max-width:340px;margin:0 auto}.key svg{margin:0 5px 0 0!important}}
+.view section:first-child svg{max-width:340px;margin:0 auto}.key svg{margin:0 5px 0 0!important}}
+@media(max-width:600px){.on-wide{display:none}.on-narrow{display:block}main>.card>h2{font-size:18px}
+.comic{gap:8px}.comic li{display:grid;grid-template-columns:44% 1fr;gap:8px;align-items:center;padding:6px}.comic p{font-size:14px}}
 @page{size:A4;margin:14mm}
-@media print{body{font-size:11pt;background:#fff}main{padding:0;max-width:none}h1{font-size:20pt}.comic li,figure,tr,.say{break-inside:avoid}h2,h3{break-after:avoid}
-.wide,pre,details .wide{overflow:visible;max-height:none}td,th{white-space:normal;padding-right:8px;font-size:9pt}pre{white-space:pre-wrap}
+@media print{details.card::details-content{content-visibility:visible}body{font-size:11pt;background:#fff}main{padding:0;max-width:none}h1{font-size:20pt}.comic li,figure,tr,.say{break-inside:avoid}h2,h3{break-after:avoid}
+.wide,pre,details:not(.card)>.wide{overflow:visible;max-height:none}td,th{white-space:normal;padding-right:8px;font-size:9pt}pre{white-space:pre-wrap}
 .charts{grid-template-columns:1fr 1fr}.comic{grid-template-columns:1fr 1fr}}
 )css";
 

@@ -65,6 +65,8 @@ std::vector<BrokenKind> broken_kinds(const check::Measured& measured) {
   }
   std::vector<BrokenKind> kinds;
   for (auto& [model, findings] : by_model) {
+    // Puts cart:9 before cart:10.
+    std::ranges::stable_sort(findings, {}, [](const check::KeyFinding* one) { return one->key.size(); });
     kinds.push_back({.model = model,
                      .text = measured.merge.empty() ? tell(model, findings) : tell_lagging(model, findings.size())});
     kinds.back().findings = std::move(findings);

@@ -59,17 +59,19 @@ Pace measure_pace(std::span<const check::Operation> operations, std::string_view
   const Duration length = std::max(timeline.end - timeline.start, Duration::zero());
   Pace pace{.step = step_of(length), .sides = {}};
   const auto steps = static_cast<std::size_t>((length + pace.step - Duration(1)) / pace.step);
-  for (const auto& [side, nodes] :
-       {std::pair{check::Side::majority, &timeline.majority}, std::pair{check::Side::minority, &timeline.minority}}) {
-    if (!nodes->empty()) pace.sides.push_back({.side = side, .steps = std::vector<PaceStep>(steps), .during = {}});
+  const auto is_on = [&timeline](const check::Operation& op, check::Side side) {
+    return side == check::Side::none ? op.node == check::any_node : timeline.side_of(op.node) == side;
+  };
+  for (const check::Side side : {check::Side::majority, check::Side::minority, check::Side::none}) {
+    if (std::ranges::any_of(operations, [&](const auto& op) { return op.keyspace == keyspace && is_on(op, side); }))
+      pace.sides.push_back({.side = side, .steps = std::vector<PaceStep>(steps), .during = {}});
   }
   std::vector<std::vector<Latencies>> latencies(pace.sides.size(), std::vector<Latencies>(steps));
   for (const check::Operation& op : operations) {
     if (op.keyspace != keyspace || op.scheduled < timeline.start) continue;
     const auto at = static_cast<std::size_t>((op.scheduled - timeline.start) / pace.step);
-    const check::Side side = timeline.side_of(op.node);
     for (std::size_t i = 0; i < pace.sides.size() && at < steps; ++i) {
-      if (pace.sides[i].side != side) continue;
+      if (!is_on(op, pace.sides[i].side)) continue;
       PaceStep& step = pace.sides[i].steps[at];
       ++step.attempts;
       step.stale += std::binary_search(stale_reads.begin(), stale_reads.end(), op.index) ? 1 : 0;

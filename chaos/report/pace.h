@@ -35,7 +35,7 @@ struct SidePace {
 
 struct Pace {
   Duration step{};
-  std::vector<SidePace> sides;  // those that have nodes, the majority first
+  std::vector<SidePace> sides;  // those that have clients: majority, minority, none (roaming)
 
   const SidePace* find(check::Side side) const;
 };

@@ -1,5 +1,6 @@
 #include "chaos/report/promises.h"
 
+#include <algorithm>
 #include <set>
 
 #include <fmt/core.h>
@@ -28,7 +29,7 @@ Promise judge_order(const check::Measured& m) {
   if (m.order() == Linearizable::no)
     return {.seen = Seen::broken, .why = fmt::format("{} of {}", grouped(broken), counted(keys, "key", "keys"))};
   if (m.order() == Linearizable::inconclusive) return {.seen = Seen::not_shown, .why = "could not be decided"};
-  if (keys == 0) return {.seen = Seen::not_shown, .why = "no key was used"};
+  if (m.coverage.checked == 0) return {.seen = Seen::not_shown, .why = "nothing was checked"};
   return {.seen = Seen::held, .why = counted(keys, "key", "keys")};
 }
 
@@ -37,6 +38,15 @@ Promise judge_session(std::uint64_t broken, std::uint64_t judged) {
   return {.seen = broken == 0 ? Seen::held : Seen::broken,
           .why = broken == 0 ? counted(judged, "read", "reads")
                              : fmt::format("{} of {}", grouped(broken), counted(judged, "read", "reads"))};
+}
+
+Promise judge_durability(const check::Measured& m, const Costs& costs) {
+  if (!costs.toll) return {.seen = Seen::not_shown, .why = "not checked"};
+  if (costs.toll->total() > 0)
+    return {.seen = Seen::broken, .why = counted(costs.toll->total(), "write", "writes") + " lost"};
+  if (m.counters.lost > 0)
+    return {.seen = Seen::broken, .why = counted(m.counters.lost, "increment", "increments") + " lost"};
+  return {.seen = Seen::held, .why = "no loss found"};
 }
 
 Promise judge_agreement(const check::Measured& m) {
@@ -58,6 +68,8 @@ std::string_view name_of(Guarantee guarantee) {
       return "Read your writes";
     case Guarantee::eventual:
       return "Eventual consistency";
+    case Guarantee::durable:
+      return "Durable";
   }
   return "";
 }
@@ -72,6 +84,8 @@ std::string_view meaning_of(Guarantee guarantee) {
       return "A client always sees its own earlier writes.";
     case Guarantee::eventual:
       return "All replicas converge after the faults end.";
+    case Guarantee::durable:
+      return "No acknowledged write is lost.";
   }
   return "";
 }
@@ -88,14 +102,20 @@ std::string_view to_string(Seen seen) {
   return "not shown";
 }
 
-Promises judge_promises(const check::Row& row, const experiment::Experiment& experiment) {
+Promises judge_promises(const check::Row& row, const Costs& costs, const experiment::Experiment& experiment) {
   const topology::KeyspaceSpec* spec = experiment.find(row.keyspace);
-  const bool is_ordered = (row.mode == Mode::cp || (spec != nullptr && spec->atomic)) && row.must_be_linearizable;
+  const auto is_made = [&row](std::string_view in_recipe, bool by_rift) {
+    return row.store.empty() ? by_rift : std::ranges::count(row.promises, in_recipe) > 0;
+  };
+  const bool is_ordered =
+      is_made("linearizable", (row.mode == Mode::cp || (spec != nullptr && spec->atomic)) && row.must_be_linearizable);
 
   const Promise order = judge_order(row.measured);
   Promise back{.why = "not checked"}, own = back;
   if (order.seen == Seen::held) {  // it includes both
     back = own = {.seen = Seen::held, .why = "implied by linearizability"};
+  } else if (!row.store.empty() || row.measured.coverage.checked == 0) {
+    back = own = {.why = "not checked"};
   } else if (experiment.protocol == experiment::Protocol::redis) {
     back.why = own.why = "not checked: Redis replies have no versions";
   } else if (row.mode == Mode::cp) {
@@ -105,10 +125,11 @@ Promises judge_promises(const check::Row& row, const experiment::Experiment& exp
     if (spec == nullptr || !spec->wall_clock) back = judge_session(row.sessions.reads_back, row.sessions.judged);
     own = judge_session(row.sessions.unread_writes, row.sessions.judged);
   }
-  Promises promises{order, back, own, judge_agreement(row.measured)};
+  Promises promises{order, back, own, judge_agreement(row.measured), judge_durability(row.measured, costs)};
   promises[0].is_made = is_ordered;
   promises[1].is_made = promises[2].is_made = is_ordered || (row.mode == Mode::ap && experiment.tokens);
-  promises[3].is_made = true;
+  promises[3].is_made = row.store.empty();
+  promises[4].is_made = is_made("durable", row.must_keep_writes);
   return promises;
 }
 

@@ -1,4 +1,4 @@
-// What a keyspace promises about the order of its answers, and what the run has shown of it.
+// What a keyspace promises about its answers, and what the run has shown of it.
 // Internal to chaos/report.
 #pragma once
 
@@ -6,13 +6,13 @@
 #include <string>
 #include <string_view>
 
-#include "chaos/experiment/run.h"
+#include "chaos/report/costs.h"
 
 namespace rift::chaos::report {
 
-enum class Guarantee : std::uint8_t { linearizable, no_reads_back, own_writes, eventual };
+enum class Guarantee : std::uint8_t { linearizable, no_reads_back, own_writes, eventual, durable };
 constexpr std::array guarantees = {Guarantee::linearizable, Guarantee::no_reads_back, Guarantee::own_writes,
-                                   Guarantee::eventual};
+                                   Guarantee::eventual, Guarantee::durable};
 std::string_view name_of(Guarantee guarantee);     // "linearizable"
 std::string_view meaning_of(Guarantee guarantee);  // one sentence
 
@@ -26,6 +26,6 @@ struct Promise {
 };
 using Promises = std::array<Promise, guarantees.size()>;  // in the order of `guarantees`
 
-Promises judge_promises(const check::Row& row, const experiment::Experiment& experiment);
+Promises judge_promises(const check::Row& row, const Costs& costs, const experiment::Experiment& experiment);
 
 }  // namespace rift::chaos::report

@@ -4,6 +4,7 @@
 
 #include "chaos/check/ap_version.h"
 #include "chaos/check/elements.h"
+#include "chaos/report/comparison.h"
 #include "chaos/report/fault_words.h"
 #include "chaos/report/story.h"
 
@@ -25,6 +26,8 @@ Json or_null(const std::optional<Duration>& duration) { return duration ? Json(m
 // Rounds down, so that only a full share is 1.
 double rounded(double ratio) { return std::floor(ratio * 1e4 + 1e-9) / 1e4; }
 
+Json share_json(const check::Tally& tally) { return tally.attempts == 0 ? Json() : Json(rounded(tally.ratio())); }
+
 Json linearizable(check::Linearizable answer) {
   switch (answer) {
     case check::Linearizable::yes:
@@ -37,13 +40,14 @@ Json linearizable(check::Linearizable answer) {
   return nullptr;
 }
 
+Json gap_json(const check::SideAvailability& side) {
+  return side.outcomes.total() == 0 ? Json() : Json(milliseconds(side.longest_gap));
+}
+
 Json side(const check::SideAvailability& side) {
-  return {{"ok", number(side.outcomes.ok)},
-          {"not_done", number(side.outcomes.not_done)},
-          {"unknown", number(side.outcomes.unknown)},
-          {"first_success_ms", or_null(side.first_success)},
-          {"longest_gap_ms", milliseconds(side.longest_gap)},
-          {"late_done", number(side.late_done)}};
+  return {{"ok", number(side.outcomes.ok)},           {"not_done", number(side.outcomes.not_done)},
+          {"unknown", number(side.outcomes.unknown)}, {"first_success_ms", or_null(side.first_success)},
+          {"longest_gap_ms", gap_json(side)},         {"late_done", number(side.late_done)}};
 }
 
 Json links(const std::vector<check::LinkProof>& proofs) {
@@ -79,7 +83,7 @@ Json version_json(std::string_view text) {
 
 void put_deed(Json& out, const std::optional<Deed>& deed) {
   if (!deed) return;
-  out["node"] = to_string(deed->node);
+  if (deed->node != check::any_node) out["node"] = to_string(deed->node);
   out["client"] = number(deed->client);
   out["operation"] = number(deed->index);
 }
@@ -90,6 +94,7 @@ Json loss_json(const Loss& loss) {
   out["deleted"] = loss.is_delete;
   out["acknowledged"] = loss.is_acknowledged;
   out["version"] = version_json(loss.version);
+  if (loss.cause != Cause::unknown) out["cause"] = loss.cause == Cause::partition ? "partition" : "race";
   put_deed(out, loss.by);
   const bool is_confirmed = loss.by && loss.is_acknowledged;
   out["confirmed_ms"] = is_confirmed ? Json(milliseconds(loss.by->ended.time_since_epoch())) : Json();
@@ -128,6 +133,12 @@ Json fault_json(const experiment::Struck& struck) {
 }
 
 void put_costs(Json& row, const Costs& costs) {
+  if (const auto& toll = costs.toll) {
+    row["losses"] = {{"total", number(toll->total())},
+                     {"items", number(toll->items)},
+                     {"to_partition", number(toll->to_partition)},
+                     {"to_races", number(toll->to_races)}};
+  }
   row["lost"] = row["lost_elements"] = Json::array();
   for (const Loss& loss : costs.writes) row["lost"].push_back(loss_json(loss));
   for (const Loss& loss : costs.elements) {
@@ -136,23 +147,48 @@ void put_costs(Json& row, const Costs& costs) {
   }
 }
 
+void put_coverage(Json& row, const check::Coverage& coverage) {
+  const check::OutcomeCounts& all = coverage.outcomes;
+  row["outcomes"] = {{"ok", number(all.ok)}, {"not_done", number(all.not_done)}, {"unknown", number(all.unknown)}};
+  row["not_checked"] = Json::object();
+  for (const auto& [name, count] : coverage.unchecked) row["not_checked"][name] = number(count);
+}
+
+std::string_view mode_json(const check::Row& row) {
+  if (row.store.empty()) return to_string(row.mode);
+  return row.store.starts_with("Redis") ? "redis" : "store";
+}
+
 Json row_json(const check::Row& row) {
   const check::Measured& m = row.measured;
-  Json out = {{"id", row.id},
-              {"keyspace", row.keyspace},
-              {"mode", row.is_real_redis ? "redis" : to_string(row.mode)},
-              {"verdict", to_string(row.verdict)}};
+  Json out = {
+      {"id", row.id}, {"keyspace", row.keyspace}, {"mode", mode_json(row)}, {"verdict", to_string(row.verdict)}};
+  if (!row.store.empty()) {
+    out["store"] = row.store;
+    out["store_version"] = row.store_version;
+    out["store_settings"] = row.store_settings;
+    out["level_description"] = row.level_description;
+    out["promises"] = row.promises;
+  }
   if (!m.merge.empty()) out["merge"] = m.merge;
   out["reasons"] = Json(row.reasons);
-  out["linearizable"] = linearizable(m.order());
+  out["linearizable"] = m.coverage.checked == 0 ? Json() : linearizable(m.order());
+  put_coverage(out, m.coverage);
   out["operations"] = number(m.linearizability.operations + m.objects.operations);
   out["contended_keys"] = number(m.contended_keys);
   out["sides"] = {{"majority", side(m.majority)}, {"minority", side(m.minority)}};
-  out["availability"] = {{"majority", rounded(m.majority.all.ratio())}, {"minority", rounded(m.minority.all.ratio())}};
-  out["stale_reads"] = number(m.staleness.stale);
+  out["availability"] = {{"majority", share_json(m.majority.all)}, {"minority", share_json(m.minority.all)}};
+  if (m.roaming.outcomes.total() > 0) {
+    out["sides"]["roaming"] = side(m.roaming);
+    out["availability"]["roaming"] = share_json(m.roaming.all);
+  }
+  out["write_outage_ms"] = gap_json(m.majority_writes);
+  out["waited"] = number(m.waits.count);
+  if (m.waits.count > 0) out["longest_wait_ms"] = milliseconds(m.waits.longest);
+  out["stale_reads"] = m.staleness.reads == 0 ? Json() : Json(number(m.staleness.stale));
   out["worst_staleness_ms"] = milliseconds(m.staleness.worst);
   out["phantom_reads"] = number(m.staleness.phantoms.size());
-  out["lost_writes"] = m.has_final_state ? Json(number(m.lost.lost.size())) : Json();
+  out["lost_writes"] = m.has_final_state && m.coverage.checked > 0 ? Json(number(m.lost.lost.size())) : Json();
   out["foreign_values"] = m.has_final_state ? Json(number(m.foreign.size())) : Json();
   out["lost_additions"] = m.has_final_state ? Json(number(m.counters.lost)) : Json();
   out["zombies"] = m.has_final_state ? Json(number(m.zombies.lost.size())) : Json();
@@ -168,15 +204,7 @@ Json row_json(const check::Row& row) {
   return out;
 }
 
-}  // namespace
-
-std::string results_json(const check::Results& results) {
-  Story story;
-  story.results = results;
-  return results_json(story);
-}
-
-std::string results_json(const Story& story) {
+Json story_json(const Story& story) {
   const check::Results& results = story.results;
   Json out = {{"schema", "rift.results/1"}};
   if (!story.name.empty()) {
@@ -194,8 +222,35 @@ std::string results_json(const Story& story) {
     out["rows"].push_back(row_json(results.rows[i]));
     if (i < story.costs.size()) put_costs(out["rows"].back(), story.costs[i]);
   }
-  // Keyspace names and reasons may contain any bytes. Replace invalid UTF-8 instead of failing.
-  return out.dump(2, ' ', false, Json::error_handler_t::replace) + '\n';
+  return out;
+}
+
+// Keyspace names and reasons may contain any bytes. Replaces invalid UTF-8 instead of failing.
+std::string dumped(const Json& json) { return json.dump(2, ' ', false, Json::error_handler_t::replace) + '\n'; }
+
+}  // namespace
+
+std::string results_json(const check::Results& results) {
+  Story story;
+  story.results = results;
+  return results_json(story);
+}
+
+std::string results_json(const Story& story) { return dumped(story_json(story)); }
+
+std::string comparison_json(std::span<const Story> stories) {
+  Json out, runs = Json::array(), rows = Json::array();
+  for (const Story& story : stories) {
+    Json one = story_json(story);
+    runs.push_back(
+        {{"store", story.store()}, {"replay", one["replay"]}, {"faults", one.value("faults", Json::array())}});
+    for (Json& row : one["rows"]) rows.push_back(std::move(row));
+    if (out.is_null()) out = std::move(one);
+  }
+  out.erase("faults");
+  out["rows"] = std::move(rows);
+  out["runs"] = std::move(runs);
+  return dumped(out);
 }
 
 }  // namespace rift::chaos::report

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "chaos/report/fault_words.h"
+#include "chaos/report/words.h"
 
 namespace rift::chaos::report {
 namespace {
@@ -32,6 +33,19 @@ bool Story::was_split() const {
   return has_sides() && is_cut_only && std::any_of(struck.begin(), struck.end(), is_cut);
 }
 
+bool Story::is_of_other_store() const {
+  return !results.rows.empty() &&
+         std::ranges::none_of(results.rows, [](const check::Row& row) { return row.store.empty(); });
+}
+
+std::string Story::store() const { return is_of_other_store() ? mode_label(results.rows.front()) : "RiftKV"; }
+
+const Costs& Story::costs_of(const check::Row& row) const {
+  static const Costs unknown{};
+  const auto number = static_cast<std::size_t>(&row - results.rows.data());
+  return number < costs.size() ? costs[number] : unknown;
+}
+
 Story make_story(const experiment::Experiment& experiment, const experiment::Outcome& outcome) {
   Story story;
   story.name = experiment.name;
@@ -48,9 +62,9 @@ Story make_story(const experiment::Experiment& experiment, const experiment::Out
     const auto& stale = row.measured.staleness.indexes;
     story.strips.push_back(
         {row.keyspace, row.mode, check::node_series(operations, row.keyspace, outcome.timeline, stale)});
-    story.costs.push_back(find_costs(row, outcome.history));
+    story.costs.push_back(find_costs(row, outcome));
     story.paces.push_back(measure_pace(operations, row.keyspace, outcome.timeline, stale));
-    story.promises.push_back(judge_promises(row, experiment));
+    story.promises.push_back(judge_promises(row, story.costs.back(), experiment));
   }
   story.comics = draw_comics(story.results.rows, story.costs, story.struck, outcome.history);
   return story;

@@ -35,7 +35,7 @@ struct Story {
   std::vector<Costs> costs;
   std::vector<Pace> paces;
   std::vector<Promises> promises;
-  std::vector<Comic> comics;                // the worst losses
+  std::vector<Comic> comics;
   std::vector<experiment::Leader> leaders;  // ordered by time; may be empty
   std::vector<experiment::Struck> struck;   // the faults, in order
   std::vector<experiment::Moment> moments;  // thinned out: the most hints in each time step
@@ -45,6 +45,12 @@ struct Story {
   // Whether the sides are those of one cut of the network. Else they are the nodes that some fault
   // has hit, and the others.
   bool was_split() const;
+  // Whether all rows are levels of a store other than RiftKV.
+  bool is_of_other_store() const;
+  std::string store() const;  // "RiftKV", "etcd"; fit for a terminal
+  std::string row_noun() const { return is_of_other_store() ? "level" : "keyspace"; }
+  // `row` must be an element of results.rows.
+  const Costs& costs_of(const check::Row& row) const;
 };
 
 Story make_story(const experiment::Experiment& experiment, const experiment::Outcome& outcome);

@@ -28,6 +28,7 @@ std::string name_of(const Story& story, Side side) {
 
 std::string majority_of_cp(const Story& story, const check::SideAvailability& side) {
   const std::string name = name_of(story, Side::majority);
+  if (side.outcomes.total() == 0) return name + " got no requests";
   if (!side.first_success) return name + " served no requests";
   if (*side.first_success < std::chrono::milliseconds(100)) return name + " kept serving requests";
   return fmt::format("{} resumed service after {}", name, in_seconds(*side.first_success));
@@ -50,12 +51,18 @@ std::string minority_of_cp(const Story& story, const check::SideAvailability& si
   if (std::any_of(story.struck.begin(), story.struck.end(), is_death)) return name + " served no requests";
   if (counts.not_done == counts.total())
     return fmt::format("{} refused all {} requests", name, grouped(counts.total()));
+  if (counts.ok == counts.total())
+    return fmt::format("{} eventually served {}", name, counted(counts.ok, "request", "requests"));
   if (counts.not_done == 0) return fmt::format("{} did not respond to {} requests", name, grouped(counts.unknown));
   return fmt::format("{} refused {} requests and did not respond to {}", name, grouped(counts.not_done),
                      grouped(counts.unknown));
 }
 
 std::string sides_of_ap(const Story& story, const check::Measured& m) {
+  for (const Side side : {Side::majority, Side::minority}) {
+    if ((side == Side::majority ? m.majority : m.minority).outcomes.total() == 0)
+      return name_of(story, side) + " got no requests";
+  }
   // The grace period after the cut does not count (chaos/check/availability.h).
   if (m.majority.all.attempts == 0 || m.minority.all.attempts == 0)
     return story.was_split() ? "the network partition was too short to measure availability"
@@ -68,10 +75,25 @@ std::string sides_of_ap(const Story& story, const check::Measured& m) {
                      name_of(story, Side::minority), share(m.minority.all));
 }
 
-// If no fault divided the nodes, or none was left that could serve.
-std::string fates_of_all(const Pace& pace) {
+// Other stores may serve reads and writes very differently, and take long to fail over.
+std::string sides_of_store(const Story& story, const check::Measured& m) {
+  const check::SideAvailability& writes = m.majority_writes;
+  std::string majority = majority_of_cp(story, m.majority);
+  if (writes.outcomes.total() > 0)
+    majority = name_of(story, Side::majority) + " served no writes" +
+               (writes.first_success ? " for " + in_seconds(writes.longest_gap) : "");
+  if (writes.first_success && writes.longest_gap <= check::wait_min)
+    majority = name_of(story, Side::majority) + " kept serving writes";
+  if (m.minority.all.available == 0) return majority + ", " + minority_of_cp(story, m.minority);
+  std::vector<std::string> shares;
+  if (m.minority.reads.attempts > 0) shares.push_back(answered(m.minority.reads) + " of reads");
+  if (m.minority.writes.attempts > 0) shares.push_back(answered(m.minority.writes) + " of writes");
+  return fmt::format("{}, {} served {}", majority, name_of(story, Side::minority), listed(shares));
+}
+
+std::string tell_fates(std::span<const SidePace> sides) {
   Fates all;
-  for (const SidePace& side : pace.sides) {
+  for (const SidePace& side : sides) {
     all.answered += side.during.answered;
     all.refused += side.during.refused;
     all.silent += side.during.silent;
@@ -85,36 +107,53 @@ std::string fates_of_all(const Pace& pace) {
                      grouped(all.total()), listed(rest));
 }
 
+std::vector<std::string> tell_service(const Story& story, const check::Row& row, const Pace& pace) {
+  const check::Measured& m = row.measured;
+  std::vector<std::string> parts;
+  const SidePace* roaming = pace.find(Side::none);
+  if (!story.has_sides()) {
+    if (!pace.sides.empty()) parts.push_back(tell_fates(pace.sides));
+  } else {
+    if (roaming == nullptr || pace.sides.size() > 1)
+      parts.push_back(!row.store.empty() ? sides_of_store(story, m)
+                      : row.mode == Mode::ap
+                          ? sides_of_ap(story, m)
+                          : majority_of_cp(story, m.majority) + ", " + minority_of_cp(story, m.minority));
+    if (roaming != nullptr) parts.push_back("for roaming clients during the faults, " + tell_fates({roaming, 1}));
+  }
+  if (m.waits.count > 0)
+    parts.push_back(fmt::format("{} waited up to {}", counted(m.waits.count, "served request", "served requests"),
+                                in_seconds(m.waits.longest)));
+  return parts;
+}
+
 std::string tell_stale(const check::StalenessReport& staleness) {
   return fmt::format("{} stale (by up to {})", counted(staleness.stale, "read was", "reads were"),
                      in_seconds(staleness.worst));
 }
 
-// The total that the table shows, and how much of it went to registers.
-std::string tell_lost_writes(std::size_t total, std::size_t registers) {
-  const std::string text = counted(total, "acknowledged write was lost", "acknowledged writes were lost");
-  if (registers == 0 || registers == total) return text;
-  return fmt::format("{} ({} to plain values, {} to carts or other objects)", text, grouped(registers),
-                     grouped(total - registers));
+// The figures of the table. Names one thing: people remember the milk, not the number.
+std::string tell_toll(const Toll& toll, const Loss* example) {
+  std::string text = counted(toll.total(), "acknowledged write was lost", "acknowledged writes were lost");
+  std::vector<std::string> causes;
+  const auto add = [&](std::uint64_t count, std::string_view cause) {
+    if (count > 0) causes.push_back(fmt::format("{} {}", grouped(count), cause));
+  };
+  add(toll.to_partition, "to the network partition");
+  add(toll.to_races, "to ordinary races");
+  if (!causes.empty()) {
+    add(toll.unexplained(), "of undetermined cause");
+    text += fmt::format(" ({})", fmt::join(causes, ", "));
+  }
+  if (example == nullptr) return text;
+  return fmt::format("{}{} {} from {}", text, toll.total() == 1 ? ":" : ", such as", name_of(*example),
+                     printable(thing(example->key), 60));
 }
 
-// What clients had been told is stored, and is gone. Names one thing: people remember the milk, not
-// the number.
-std::vector<std::string> tell_lost(const check::Measured& m, const Costs* costs) {
+// What clients had been told is stored, and is gone.
+std::vector<std::string> tell_lost(const check::Measured& m, const Costs& costs) {
   std::vector<std::string> parts;
-  const std::size_t registers = costs == nullptr ? 0 : costs->registers().size();
-  // `registers` also counts writes that vanished without an entry in a ledger.
-  const std::size_t writes = std::max(m.lost.lost.size(), registers);
-  if (writes > 0) parts.push_back(tell_lost_writes(writes, registers));
-  if (const std::size_t count = m.elements.lost.size(); count > 0) {
-    std::string example;
-    if (costs != nullptr && !costs->elements.empty())
-      example = fmt::format("{} {} from {}", count == 1 ? ":" : ", such as", name_of(costs->elements.front()),
-                            printable(thing(costs->elements.front().key), 60));
-    if (writes > registers && count > writes - registers) example += " (one lost write can hold several items)";
-    parts.push_back(
-        fmt::format("{} missing{}", counted(count, "acknowledged item is", "acknowledged items are"), example));
-  }
+  if (costs.toll && costs.toll->total() > 0) parts.push_back(tell_toll(*costs.toll, costs.example()));
   if (m.counters.lost > 0)
     parts.push_back(counted(m.counters.lost, "acknowledged increment is", "acknowledged increments are") +
                     " missing from the counters");
@@ -124,7 +163,7 @@ std::vector<std::string> tell_lost(const check::Measured& m, const Costs* costs)
   return parts;
 }
 
-std::string wrong_answers(const check::Measured& m, const Costs* costs) {
+std::string wrong_answers(const check::Measured& m, const Costs& costs) {
   std::vector<std::string> parts;
   if (m.staleness.stale > 0) parts.push_back(tell_stale(m.staleness));
   for (std::string& lost : tell_lost(m, costs)) parts.push_back(std::move(lost));
@@ -144,14 +183,11 @@ std::string wrong_answers(const check::Measured& m, const Costs* costs) {
   return "linearizability could not be decided";
 }
 
-std::string tell_cp(const Story& story, const check::Measured& m, const Costs* costs, const Pace* pace) {
-  std::string text;
-  if (story.has_sides()) {
-    text = fmt::format("{}, {}; ", majority_of_cp(story, m.majority), minority_of_cp(story, m.minority));
-  } else if (pace != nullptr && !pace->sides.empty()) {
-    text = fates_of_all(*pace) + "; ";
-  }
-  return text + wrong_answers(m, costs) + '.';
+std::string tell_unchecked(const check::Coverage& coverage) {
+  std::vector<std::string> names;
+  names.reserve(coverage.unchecked.size());
+  for (const auto& [name, count] : coverage.unchecked) names.push_back(grouped(count) + ' ' + printable(name));
+  return "not checked: " + listed(names);
 }
 
 std::string tell_agreement(const Story& story, const check::Measured& m) {
@@ -179,13 +215,8 @@ std::string tell_zombies(const check::LostReport& zombies) {
                      counted(zombies.judged, "deleted key", "deleted keys"));
 }
 
-std::string tell_ap(const Story& story, const check::Measured& m, const Costs* costs, const Pace* pace) {
+std::string tell_ap(const Story& story, const check::Measured& m, const Costs& costs) {
   std::vector<std::string> parts;
-  if (story.has_sides()) {
-    parts.push_back(sides_of_ap(story, m));
-  } else if (pace != nullptr && !pace->sides.empty()) {
-    parts.push_back(fates_of_all(*pace));
-  }
   // Unless the keyspace merges, only reads of registers are judged as stale.
   if (m.staleness.stale > 0) parts.push_back(tell_stale(m.staleness));
   if (m.staleness.stale == 0 && m.staleness.reads > 0 && m.objects.findings.empty())
@@ -197,6 +228,21 @@ std::string tell_ap(const Story& story, const check::Measured& m, const Costs* c
   if (m.zombies.judged > 0) lost.push_back(tell_zombies(m.zombies));
   parts.insert(parts.end(), lost.begin(), lost.end());
   parts.push_back(tell_agreement(story, m));
+  return fmt::format("{}", fmt::join(parts, "; "));
+}
+
+std::string tell_row(const Story& story, const check::Row& row, const Pace& pace) {
+  const check::Measured& m = row.measured;
+  if (m.coverage.outcomes.total() == 0) {
+    if (row.verdict != check::Verdict::skipped) return "nothing was checked.";
+    return row.store.empty() ? "no client used it." : "it did not run.";
+  }
+  std::vector<std::string> parts = tell_service(story, row, pace);
+  const Costs& costs = story.costs_of(row);
+  parts.push_back(m.coverage.checked == 0 ? "nothing was checked"
+                  : row.mode == Mode::cp  ? wrong_answers(m, costs)
+                                          : tell_ap(story, m, costs));
+  if (!m.coverage.unchecked.empty()) parts.push_back(tell_unchecked(m.coverage));
   return fmt::format("{}.", fmt::join(parts, "; "));
 }
 
@@ -208,8 +254,10 @@ std::string tell_leader(const Story& story, const experiment::Struck& fault) {
   }
   if (last == nullptr || !holds(fault.minority, last->node) || story.timeline.majority.empty()) return {};
   const std::size_t hit = fault.minority.size();
-  if (!is_cut(fault) || is_one_way(fault)) return fmt::format("; {} was the CP leader", to_string(last->node));
-  return hit == 1 ? ", with the CP leader isolated" : fmt::format(", with the CP leader on the {}-node side", hit);
+  const std::string_view leader = story.is_of_other_store() ? "the leader" : "the CP leader";
+  if (!is_cut(fault) || is_one_way(fault)) return fmt::format("; {} was {}", to_string(last->node), leader);
+  return hit == 1 ? fmt::format(", with {} isolated", leader)
+                  : fmt::format(", with {} on the {}-node side", leader, hit);
 }
 
 std::string tell_opening(const Story& story) {
@@ -235,13 +283,8 @@ Summary summarize(const Story& story) {
   summary.opening = tell_opening(story);
   for (std::size_t i = 0; i < story.results.rows.size(); ++i) {
     const check::Row& row = story.results.rows[i];
-    const Costs* costs = i < story.costs.size() ? &story.costs[i] : nullptr;
-    const Pace* pace = i < story.paces.size() ? &story.paces[i] : nullptr;
-    const bool is_unused = row.verdict == check::Verdict::skipped && !row.measured.has_digests;
-    const auto tell = row.mode == Mode::cp ? tell_cp : tell_ap;
-    const char* unused = row.is_real_redis ? "it did not run." : "no client used it.";
     summary.parts.push_back({fmt::format("{} ({})", mode_label(row), printable(row.keyspace, 64)), row.mode,
-                             is_unused ? unused : tell(story, row.measured, costs, pace)});
+                             tell_row(story, row, i < story.paces.size() ? story.paces[i] : Pace())});
   }
   return summary;
 }

@@ -44,7 +44,10 @@ std::string topology_svg(const Story& story);
 
 // Draws one strip per keyspace on a common time axis. Each node has a row, in which a bar per time
 // step shows the share of answered attempts. The faults stand above.
-std::string strips_svg(const Story& story);
+enum class Screen : std::uint8_t { wide, narrow };
+std::string strips_svg(const Story& story, Screen screen);
+// The fill patterns of the strips, once for each page.
+std::string patterns_svg();
 
 // Draws a crown with its lower left corner at (x, y). `is_past` makes it hollow, for a leader that
 // was replaced during the cut.

@@ -74,7 +74,7 @@ std::string fault(const Panel& panel, const check::Timeline& timeline) {
 std::string panel_svg(const Panel& panel, const check::Timeline& timeline) {
   std::string out = fmt::format("<svg viewBox='0 0 {} {}' aria-hidden='true'>", panel_width, panel_height);
   const auto client = [&] {
-    return node_svg(node_x, panel_middle, panel_node_radius, timeline.side_of(panel.node), to_string(panel.node));
+    return node_svg(node_x, panel_middle, panel_node_radius, timeline.side_of(panel.node), node_label(panel.node));
   };
   switch (panel.picture) {
     case Panel::Picture::write:

@@ -10,9 +10,9 @@ namespace rift::chaos::report {
 namespace {
 
 constexpr double strips_left = 52;
-constexpr double plot_width = 700;
+constexpr double wide_plot = 700;
+constexpr double narrow_plot = 220;
 constexpr double strips_right = 92;
-constexpr double strips_width = strips_left + plot_width + strips_right;
 constexpr double head_height = 12;
 constexpr double title_height = 26;
 constexpr double row_height = 17;
@@ -21,7 +21,7 @@ constexpr double side_gap = 8;    // between the two sides of a strip
 constexpr double strip_gap = 16;  // between strips
 constexpr double axis_height = 34;
 
-constexpr std::size_t bars_max = 350;  // of each node; a long run joins time steps
+constexpr double bar_width_min = 2;  // a long run joins time steps
 constexpr double crown_width = 15;
 constexpr std::size_t edges_max = 6;  // more spans have no edges
 
@@ -30,6 +30,7 @@ constexpr std::size_t edges_max = 6;  // more spans have no edges
 struct Bar {
   int answered = -1;  // -1: there were no attempts
   int stale = 0;      // part of `answered`
+  int waiting = 0;    // another part
   friend bool operator==(const Bar&, const Bar&) = default;
 };
 
@@ -46,25 +47,40 @@ Bar bar_of(std::span<const check::Step> steps) {
     sum.tally.attempts += step.tally.attempts;
     sum.tally.available += step.tally.available;
     sum.stale += step.stale;
+    sum.slow += step.slow;
+    sum.is_waiting |= step.is_waiting;
   }
-  if (sum.tally.attempts == 0) return {};
+  if (sum.tally.attempts == 0) return sum.is_waiting ? Bar{.answered = 8, .waiting = 8} : Bar{};
   const int answered = eighths(sum.tally.available, sum.tally.attempts);
-  return {answered, std::min(eighths(sum.stale, sum.tally.attempts), answered)};
+  const int stale = std::min(eighths(sum.stale, sum.tally.attempts), answered);
+  const int waiting = std::max(eighths(sum.slow, sum.tally.attempts), sum.is_waiting ? 2 : 0);
+  // Requests that will time out must not hide the few that are served meanwhile.
+  const bool shows_waiting = sum.slow > 0 || answered == 8;
+  return {.answered = answered, .stale = stale, .waiting = shows_waiting ? std::min(waiting, answered - stale) : 0};
+}
+
+// If all clients roam, the lanes of the nodes would be empty.
+bool is_drawn(const Strip& strip, const check::NodeSeries& series) {
+  return strip.nodes.back().node != check::any_node || bar_of(series.steps) != Bar();
 }
 
 // The rectangles of one node by class: one path each is far smaller than single shapes.
 struct Paths {
-  std::string ok, old, no;
+  std::string ok, wait, old, no;
 };
 
 class Strips {
  public:
-  explicit Strips(const Story& story)
+  Strips(const Story& story, Screen screen)
       : story_(story),
         timeline_(story.timeline),
-        axis_{.left = strips_left, .width = plot_width, .from = timeline_.start, .to = timeline_.end} {}
+        axis_{.left = strips_left,
+              .width = screen == Screen::wide ? wide_plot : narrow_plot,
+              .from = timeline_.start,
+              .to = timeline_.end} {}
 
   std::string draw() {
+    const double strips_width = strips_left + axis_.width + strips_right;
     const FaultLanes faults = draw_faults(story_, axis_, strips_width);
     const double top = faults.height + head_height;
     double y = top;
@@ -73,14 +89,11 @@ class Strips {
     }
     y -= strip_gap;
     return fmt::format(
-               "<svg viewBox='0 0 {} {:.0f}' role='img' aria-label='For each node and keyspace, the share of requests "
-               "that it served over time, below the faults'><defs><pattern id='hatch' width='5' height='5' "
-               "patternTransform='rotate(45)' patternUnits='userSpaceOnUse'><rect width='5' height='5' "
-               "class='no-back'/><rect width='2' height='5' class='no-line'/></pattern><pattern id='dots' width='4' "
-               "height='4' patternUnits='userSpaceOnUse'><rect width='4' height='4' class='old-back'/><circle cx='2' "
-               "cy='2' r='.9' class='old-dot'/></pattern></defs>",
+               "<svg viewBox='0 0 {} {:.0f}' role='img' aria-label='For each node, the share of requests "
+               "that it served over time, below the faults'>",
                strips_width, y + axis_height) +
-           bands(faults.height, y) + faults.svg + text_ + axis_.draw(y + 4, 14) + "</svg>";
+           bands(faults.height, y) + faults.svg + text_ + axis_.draw(y + 4, static_cast<int>(axis_.width / 50)) +
+           "</svg>";
   }
 
  private:
@@ -97,22 +110,22 @@ class Strips {
             fmt::format("<line x1='{0:.1f}' y1='{1:.1f}' x2='{0:.1f}' y2='{2:.1f}' class='edge'/>", x, from, to + 4);
     }
     if (!spans.empty())
-      text +=
-          fmt::format("<text x='{:.1f}' y='{:.1f}' class='head'>{}</text>", strips_left + plot_width + strips_right / 2,
-                      std::max(from, 10.0), story_.was_split() ? "while split" : "during faults");
+      text += fmt::format("<text x='{:.1f}' y='{:.1f}' class='head'>{}</text>",
+                          strips_left + axis_.width + strips_right / 2, std::max(from, 10.0),
+                          story_.was_split() ? "while split" : "during faults");
     return text;
   }
 
   double strip(const Strip& strip, std::size_t number, double y) {
-    text_ += fmt::format(
-        "<text x='0' y='{:.1f}' class='title'>{} <tspan class='name'>{}</tspan></text>", y + 15,
-        number < story_.results.rows.size() ? mode_label(story_.results.rows[number]) : mode_label(strip.mode),
-        escaped(strip.keyspace, 64));
+    text_ += fmt::format("<text x='0' y='{:.1f}' class='title'>{} <tspan class='name'>{}</tspan></text>", y + 15,
+                         number < story_.results.rows.size() ? escaped(mode_label(story_.results.rows[number]))
+                                                             : escaped(mode_label(strip.mode)),
+                         escaped(strip.keyspace, 64));
     y += title_height;
-    for (check::Side side : {check::Side::majority, check::Side::minority}) {
+    for (check::Side side : {check::Side::majority, check::Side::minority, check::Side::none}) {
       const double from = y;
       for (const check::NodeSeries& series : strip.nodes) {
-        if (timeline_.side_of(series.node) != side) continue;
+        if (timeline_.side_of(series.node) != side || !is_drawn(strip, series)) continue;
         row(series, side, y);
         crowns(strip, series.node, y);
         y += row_pitch;
@@ -125,12 +138,12 @@ class Strips {
   }
 
   void row(const check::NodeSeries& series, check::Side side, double y) {
-    text_ += node_svg(8, y + row_height / 2, 5, side, "");
+    if (side != check::Side::none) text_ += node_svg(8, y + row_height / 2, 5, side, "");
     text_ += fmt::format(
         "<text x='20' y='{:.1f}' class='label'>{}</text><rect x='{}' y='{:.1f}' width='{}' height='{}' class='lane'/>",
-        y + row_height / 2 + 4, to_string(series.node), strips_left, y, plot_width, row_height);
+        y + row_height / 2 + 4, node_label(series.node), strips_left, y, axis_.width, row_height);
     const std::span<const check::Step> steps = series.steps;
-    const std::size_t joined = steps.size() / bars_max + 1;
+    const std::size_t joined = steps.size() / static_cast<std::size_t>(axis_.width / bar_width_min) + 1;
     const auto bar_at = [&](std::size_t at) { return bar_of(steps.subspan(at, std::min(joined, steps.size() - at))); };
     Paths paths;
     for (std::size_t from = 0; from < steps.size();) {
@@ -140,8 +153,8 @@ class Strips {
       draw_bar(paths, bar, from, std::min(to, steps.size()), y);
       from = to;
     }
-    for (const auto& [css, path] :
-         {std::pair{"ok", &paths.ok}, std::pair{"old", &paths.old}, std::pair{"no", &paths.no}}) {
+    for (const auto& [css, path] : {std::pair{"ok", &paths.ok}, std::pair{"wait", &paths.wait},
+                                    std::pair{"old", &paths.old}, std::pair{"no", &paths.no}}) {
       if (!path->empty()) text_ += fmt::format("<path class='{}' d='{}'/>", css, *path);
     }
   }
@@ -159,7 +172,8 @@ class Strips {
       bottom -= height;
       path += fmt::format("M{:.1f} {:.1f}h{:.1f}v{:.1f}h-{:.1f}z", x, bottom, w, height, w);
     };
-    part(bar.answered - bar.stale, paths.ok);
+    part(bar.answered - bar.stale - bar.waiting, paths.ok);
+    part(bar.waiting, paths.wait);
     part(bar.stale, paths.old);
     part(8 - bar.answered, paths.no);
   }
@@ -168,7 +182,7 @@ class Strips {
   void crowns(const Strip& strip, NodeId node, double y) {
     double free_from = 0;
     for (const experiment::Leader& change : story_.leaders) {
-      const double x = std::min(axis_.x(change.at), strips_left + plot_width - crown_width - 1);
+      const double x = std::min(axis_.x(change.at), strips_left + axis_.width - crown_width - 1);
       if (change.keyspace != strip.keyspace || change.node != node || x < free_from) continue;
       free_from = x + crown_width;
       text_ += crown_svg(x + 1, y + row_height - 3, crown_width, false,
@@ -180,9 +194,11 @@ class Strips {
   void ratio(std::size_t number, check::Side side, double from, double to) {
     if (number >= story_.results.rows.size()) return;
     const check::Measured& m = story_.results.rows[number].measured;
-    const check::Tally& tally = side == check::Side::majority ? m.majority.all : m.minority.all;
+    const check::Tally& tally = side == check::Side::majority   ? m.majority.all
+                                : side == check::Side::minority ? m.minority.all
+                                                                : m.roaming.all;
     if (tally.attempts == 0) return;
-    const double x = strips_left + plot_width + 8;
+    const double x = strips_left + axis_.width + 8;
     text_ += fmt::format(
         "<path d='M{:.1f} {:.1f}h4v{:.1f}h-4' class='bracket'/><text x='{:.1f}' y='{:.1f}' class='ratio'>{}</text>", x,
         from, to - from, x + 14, (from + to) / 2 + 6, answered(tally));
@@ -196,6 +212,15 @@ class Strips {
 
 }  // namespace
 
-std::string strips_svg(const Story& story) { return Strips(story).draw(); }
+std::string strips_svg(const Story& story, Screen screen) { return Strips(story, screen).draw(); }
+
+std::string patterns_svg() {
+  return "<svg class='patterns' aria-hidden='true'><defs><pattern id='hatch' width='5' height='5' "
+         "patternTransform='rotate(45)' patternUnits='userSpaceOnUse'><rect width='5' height='5' "
+         "class='no-back'/><rect width='2' height='5' class='no-line'/></pattern><pattern id='dots' width='4' "
+         "height='4' patternUnits='userSpaceOnUse'><rect width='4' height='4' class='old-back'/><circle cx='2' "
+         "cy='2' r='.9' class='old-dot'/></pattern><pattern id='lines' width='4' height='4' "
+         "patternUnits='userSpaceOnUse'><rect width='4' height='2' class='maj'/></pattern></defs></svg>";
+}
 
 }  // namespace rift::chaos::report

@@ -86,23 +86,8 @@ std::string listed(const std::vector<NodeId>& nodes) {
 // the first time at which they are seen to be equal.
 std::string agreement(const check::Measured& measured) {
   if (measured.convergence.took) return in_seconds(*measured.convergence.took);
+  if (!measured.has_digests) return "-";
   return measured.digests_equal ? "at the end" : "never";
-}
-
-std::string yes_no(check::Linearizable answer) {
-  switch (answer) {
-    case check::Linearizable::yes:
-      return "yes";
-    case check::Linearizable::no:
-      return "no";
-    case check::Linearizable::inconclusive:
-      return "undecided";
-  }
-  return "undecided";
-}
-
-std::string lost_count(const check::Measured& measured, Mode mode) {
-  return measured.knows_losses(mode) ? grouped(measured.lost.lost.size()) : "not known";
 }
 
 std::string blocking_links(const check::Row& row) {
@@ -110,7 +95,11 @@ std::string blocking_links(const check::Row& row) {
   return fmt::format("{} of {}", std::ranges::count_if(row.links, has_blocked), row.links.size());
 }
 
-std::string_view mode_label(const check::Row& row) { return row.is_real_redis ? "Redis" : mode_label(row.mode); }
+std::string mode_label(const check::Row& row) {
+  return printable(row.store.empty() ? mode_label(row.mode) : row.store, 64);
+}
+
+std::string node_label(NodeId node) { return node == check::any_node ? "any" : to_string(node); }
 
 std::string_view mode_label(Mode mode) {
   switch (mode) {
@@ -134,6 +123,12 @@ std::string thing(std::string_view key) {
 std::string capitalized(std::string text) {
   const bool is_node = text.size() > 1 && text[0] == 'n' && text[1] >= '0' && text[1] <= '9';
   if (!text.empty() && text[0] >= 'a' && text[0] <= 'z' && !is_node) text[0] = static_cast<char>(text[0] - 'a' + 'A');
+  return text;
+}
+
+std::string on_one_line(std::string text) {
+  std::ranges::replace(text, '\n', ' ');
+  text.erase(text.find_last_not_of(' ') + 1);
   return text;
 }
 

@@ -17,19 +17,21 @@ std::string in_seconds(Duration duration);        // 1.1 s; below 0.1 s: 35 ms
 std::string moment(Time time);
 std::string listed(const std::vector<std::string>& things);  // "a, b and c"
 std::string listed(const std::vector<NodeId>& nodes);        // "n1, n2 and n3"
-// How long after the heal the replicas agreed: "1.1 s", "at the end" or "never".
+// How long after the heal the replicas agreed: "1.1 s", "at the end", "never" or "-".
 std::string agreement(const check::Measured& measured);
-std::string yes_no(check::Linearizable answer);  // yes, no, undecided
-// How many acknowledged writes were lost, or "not known".
-std::string lost_count(const check::Measured& measured, Mode mode);
 // How many of the cut links blocked traffic: "11 of 12".
 std::string blocking_links(const check::Row& row);
-std::string_view mode_label(Mode mode);              // CP, AP
-std::string_view mode_label(const check::Row& row);  // CP, AP, Redis
+std::string_view mode_label(Mode mode);         // CP, AP
+std::string mode_label(const check::Row& row);  // CP, AP, or the store; not escaped
+std::string node_label(NodeId node);            // "n1", "any"
 // What people call a key of chaos/load: "cart:7" is "cart 7".
 std::string thing(std::string_view key);
 // All but the name of a node.
 std::string capitalized(std::string text);
+
+// Replaces line breaks by spaces.
+std::string on_one_line(std::string text);
+constexpr std::size_t settings_bytes_max = 2000;  // of a store
 
 // At most the first `bytes_max` bytes. Never ends inside a UTF-8 character.
 std::string_view shortened(std::string_view text, std::size_t bytes_max);

@@ -4,6 +4,7 @@
 
 #include "base/overloaded.h"
 #include "chaos/experiment/end_state.h"
+#include "chaos/experiment/resting_keys.h"
 #include "chaos/load/workload.h"
 #include "chaos/run/judge.h"
 #include "chaos/run/losses.h"
@@ -76,6 +77,8 @@ Result<void> SimStage::set_up(const experiment::Experiment& experiment) {
     return able;
   });
   keyspaces_ = experiment.keyspaces;
+  for (const topology::KeyspaceSpec& spec : experiment.keyspaces)
+    resting_[spec.name] = experiment::resting_keys(experiment, spec, Time(experiment.fault_ends()));
   TRY(cluster_->found());
   for (const topology::KeyspaceSpec& spec : keyspaces_) {
     TRY(cluster_->create_keyspace(spec));
@@ -314,8 +317,8 @@ void SimStage::sample() {
     std::map<NodeId, std::map<std::string, std::string>> copies;
     for (const NodeId node : cluster_->ids()) {
       for (const InspectedKey& key : cluster_->inspect(node, spec.name).value_or(std::vector<InspectedKey>())) {
-        if (!load::is_resting(key.key)) continue;
-        copies[node][key.key] = history::version_text(key.version);
+        if (!load::is_resting(key.key) && std::ranges::count(resting_[spec.name], key.key) == 0) continue;
+        copies[node][key.key] = history::version_text(key.version) + ' ' + std::to_string(key.value_hash);
         taken.versions[key.key];
       }
     }

@@ -73,7 +73,8 @@ class SimStage final : public experiment::Stage {
   std::unique_ptr<SimLinks> links_;
   std::unique_ptr<sim::Administrator> administrator_;
   std::vector<topology::KeyspaceSpec> keyspaces_;
-  std::uint32_t joined_ = 0;  // nodes that steps have added
+  std::map<std::string, std::vector<std::string>> resting_;  // by keyspace
+  std::uint32_t joined_ = 0;                                 // nodes that steps have added
   Time zero_{};
   std::function<void(Time, const experiment::Statuses&)> watch_;
   std::map<experiment::FaultId, Begun> faults_;

@@ -45,6 +45,7 @@ void expect_no_blame(const Drawn& drawn) {
   // Revisions prove more losses than the search can see.
   for (Operation& op : ops) op.revision = drawn.is_damaged ? 0 : op.revision;
   EXPECT_TRUE(find_lost_writes(ops, "bank", *drawn.end).lost.empty()) << show(drawn);
+  EXPECT_TRUE(find_undone_writes(ops, "bank", *drawn.end).lost.empty()) << show(drawn);
 }
 
 // The operations that are named as the reason must be a violation by themselves.

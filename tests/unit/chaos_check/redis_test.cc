@@ -60,15 +60,37 @@ TEST(LossesWithoutVersions, AreFoundByTheSumOfACounter) {
   EXPECT_TRUE(losses[0].is_acknowledged);
 }
 
-TEST(LossesWithoutVersions, OfAFailoverCountAlthoughALaterWriteHidesThem) {
-  const auto ops = history({write("a", {0, 1}), write("b", {2, 3})});
+std::vector<std::uint64_t> lost_by_store(std::vector<Operation> ops, FinalState end) {
+  ops = history(std::move(ops));
   Evidence evidence;
   evidence.keyspace = "bank";
+  evidence.is_other_store = true;
   evidence.operations = ops;
-  evidence.final_state = FinalState{{"k", {Held("b")}}};
-  EXPECT_TRUE(measure(evidence).lost.lost.empty());
-  evidence.ledger = std::vector<LedgerRow>{{.key = "k", .loser = "a", .winner = {}}};
-  EXPECT_THAT(measure(evidence).lost.lost, ElementsAre(ops[0].index));
+  evidence.final_state = std::move(end);
+  return measure(evidence).lost.lost;
+}
+
+TEST(LossesOfAnotherStore, AreAllWritesAfterTheFinalValueAndAllMissingItems) {
+  EXPECT_THAT(
+      lost_by_store({write("a", {0, 1}), write("b", {2, 3}), cas("b", "c", {4, 5}), unknown(write("d", {6, 7}))},
+                    {{"k", {"a"}}}),
+      ElementsAre(20, 30));
+  EXPECT_THAT(lost_by_store({write("a", {0, 1}), write("b", {2, 3})}, {}), ElementsAre(10, 20));
+  EXPECT_THAT(lost_by_store({add("milk", {0, 1}), add("tea", {2, 3})}, {{"k", {"tea"}}}), ElementsAre(10));
+}
+
+TEST(LossesOfAnotherStore, ExcludeWhatTheFinalValueMayHaveReplaced) {
+  const FinalState end{{"k", {"a"}}};
+  EXPECT_THAT(lost_by_store({write("a", {0, 2}), write("b", {2, 3})}, end), ElementsAre());
+  EXPECT_THAT(lost_by_store({unknown(write("a", {0, 1})), write("b", {2, 3})}, end), ElementsAre());
+  EXPECT_THAT(lost_by_store({write("c", {0, 1}), cas("c", "b", {2, 3}), cas("b", "a", {4, 5}), read("c", {6, 7})}, end),
+              ElementsAre());
+}
+
+TEST(Expiry, OfAnotherStoreMayBeLate) {
+  const auto ops = history({expiring(write("a", {0, 1}), 100), read("a", {9000, 9001})});
+  EXPECT_EQ(check_objects(ops, "bank", nullptr).findings.size(), 1U);
+  EXPECT_EQ(check_objects(ops, "bank", nullptr, Expiry::eventual).findings.size(), 0U);
 }
 
 }  // namespace

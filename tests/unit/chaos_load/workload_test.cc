@@ -227,5 +227,13 @@ TEST(Actions, OfSeveralRequestsKnowWhetherTheyWroteAnything) {
   }
 }
 
+TEST(Carts, HoldNoNameTwice) {
+  std::set<std::string> names;
+  const std::vector<Operation> added = of_kind(play(Workload::cart, Mode::ap), Kind::add);
+  for (const Operation& op : added) names.insert(op.key.str() + op.value->str().substr(0, op.value->view().find('.')));
+  EXPECT_GT(added.size(), 500U);
+  EXPECT_EQ(names.size(), added.size());
+}
+
 }  // namespace
 }  // namespace rift::chaos::load

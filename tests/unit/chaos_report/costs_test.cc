@@ -25,11 +25,11 @@ TEST(Costs, JoinLossesWithTheClientsBehindThem) {
   const Costs& costs = story.costs[1];
   ASSERT_EQ(costs.elements.size(), 1U);
   EXPECT_EQ(headline(costs.elements[0]).text(),
-            "cart 7: milk, acknowledged to n1's client at 8.2 s, is missing: n4's client overwrote it without having "
+            "cart 7: milk, acknowledged to n1's client at 8.2 s, is missing: n5's client overwrote it without having "
             "seen it");
   ASSERT_EQ(costs.writes.size(), 1U);
-  ASSERT_EQ(costs.registers().size(), 1U);
-  EXPECT_EQ(costs.registers()[0]->over->node, NodeId(3));
+  ASSERT_EQ(costs.values().size(), 1U);
+  EXPECT_EQ(costs.values()[0]->over->node, NodeId(3));
 }
 
 TEST(Costs, KeepLossesThatNoClientOfTheRunKnows) {
@@ -39,19 +39,19 @@ TEST(Costs, KeepLossesThatNoClientOfTheRunKnows) {
   const Story story = make_story(example_experiment(), outcome);
   EXPECT_EQ(story.costs[1].writes.size(), 2U);
   EXPECT_TRUE(story.costs[1].writes[1].is_winner_delete);
-  EXPECT_EQ(story.costs[1].registers().size(), 1U);
+  EXPECT_EQ(story.costs[1].values().size(), 1U);
 }
 
-TEST(Comics, ShowTheWorstLossesInTheOrderOfTime) {
+TEST(Comics, ShowALossAndARefusalInTheOrderOfTime) {
   const Story story = example_story();
   ASSERT_EQ(story.comics.size(), 2U);
   EXPECT_THAT(texts_of(story.comics[0]),
               ::testing::ElementsAre(
                   "Starting at 5.0 s, n1 and n4 cannot reach n2, n3 and n5.",
                   "n1's client adds milk to cart 7. The write is acknowledged at 8.2 s.",
-                  "n4's client adds tea at 11.4 s. It had read cart 7 without milk, so its write drops that item.",
-                  "At the end, no replica of cart 7 contains milk. The last read returned bread and tea."));
-  EXPECT_THAT(texts_of(story.comics[1]).back(), HasSubstr("The replicas keep c3,8, and c1,4 is lost."));
+                  "n5's client adds tea at 11.4 s. It had read cart 7 without milk, so its write drops that item.",
+                  "At the end, cart 7 does not contain milk. The last read returned bread and tea."));
+  EXPECT_THAT(story.comics[1].title.text(), HasSubstr("k: v was refused while n"));
 }
 
 TEST(Comics, ShowAnOldReadIfNothingIsLost) {
@@ -62,7 +62,7 @@ TEST(Comics, ShowAnOldReadIfNothingIsLost) {
   m.lost = {};
   m.staleness.offenders = {{.read = milk_index + 4, .newer = milk_index + 2, .age = std::chrono::seconds(3)}};
   const Story story = make_story(example_experiment(), outcome);
-  ASSERT_EQ(story.comics.size(), 1U);
+  ASSERT_EQ(story.comics.size(), 2U);
   EXPECT_EQ(story.comics[0].title.text(),
             "cart 7: a stale value was read 3.0 s after a newer one had been acknowledged");
   EXPECT_THAT(html(story), HasSubstr("No acknowledged write was lost"));
@@ -92,8 +92,9 @@ TEST(Promises, TellWhatHeldAndWhatWasOnlyAllowedToBreak) {
       text += fmt::format("{}{}, ", one.is_made ? "" : "not promised ", to_string(one.seen));
     return text;
   };
-  EXPECT_EQ(seen(story.promises[0]), "held, held, held, held, ");
-  EXPECT_EQ(seen(story.promises[1]), "not promised broken, not promised held, not promised broken, held, ");
+  EXPECT_EQ(seen(story.promises[0]), "held, held, held, held, held, ");
+  EXPECT_EQ(seen(story.promises[1]),
+            "not promised broken, not promised held, not promised broken, held, not promised broken, ");
 }
 
 TEST(Words, RoundsAvailabilityDown) {
@@ -111,6 +112,16 @@ TEST(Words, ALongTextIsCutBetweenTwoCharacters) {
   EXPECT_EQ(escaped(word, 7), word);
   for (const std::size_t most : {4U, 5U, 6U}) EXPECT_EQ(escaped(word, most), "\xD0\xB4\xD0\xB0\xE2\x80\xA6") << most;
   EXPECT_EQ(escaped(word, 3), "\xD0\xB4\xE2\x80\xA6");
+}
+
+TEST(Comics, KeepLongValuesApart) {
+  experiment::Outcome outcome = example_outcome();
+  check::Measured& m = outcome.results.rows[1].measured;
+  m.elements = {};
+  m.losses[0].row.loser.value = std::string(500, 'x') + "old";
+  m.losses[0].row.winner.value = std::string(500, 'x') + "new";
+  EXPECT_THAT(texts_of(make_story(example_experiment(), outcome).comics.at(0)).back(),
+              HasSubstr("keep ...xxxxxxxxnew, and ...xxxxxxxxold is lost."));
 }
 
 }  // namespace

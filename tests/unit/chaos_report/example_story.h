@@ -31,6 +31,7 @@ inline check::History example_history() {
         op.node = node;
         op.kind = rng.chance(0.5) ? check::Kind::read : check::Kind::write;
         op.key = "k";
+        op.value = "v";
         op.scheduled = op.invoke = at_ms(now);
         op.complete = at_ms(now + 2);
         op.outcome = Outcome::done;
@@ -72,7 +73,7 @@ inline std::vector<check::Operation> example_losses() {
     made.outcome = Outcome::done;
     return made;
   };
-  return {op(0, 1, Kind::add, "cart:7", "milk.7.31", 8200), op(1, 4, Kind::add, "cart:7", "tea.9.12", 11400),
+  return {op(0, 1, Kind::add, "cart:7", "milk.7.31", 8200), op(1, 5, Kind::add, "cart:7", "tea.9.12", 11400),
           op(2, 2, Kind::read, "cart:7", "bread.2.5 tea.9.12", 12000), op(3, 1, Kind::write, "k7", "c1,4", 9000),
           op(4, 3, Kind::write, "k7", "c3,8", 10500)};
 }
@@ -84,6 +85,8 @@ inline check::Row example_row(Mode mode) {
   row.keyspace = mode == Mode::cp ? "bank" : "carts";
   check::Measured& m = row.measured;
   m.linearizability.operations = 14000;
+  m.coverage.checked = m.coverage.outcomes.ok = 14000;
+  m.staleness.reads = m.lost.judged = 7000;
   m.contended_keys = 40;
   m.fault_proof = 14;
   m.has_final_state = true;
@@ -105,7 +108,7 @@ inline check::Row example_row(Mode mode) {
                          .unknown = mode == Mode::cp ? 12U : 0U};
   if (mode == Mode::cp) {
     row.verdict = check::Verdict::pass;
-    row.must_be_linearizable = true;
+    row.must_be_linearizable = row.must_keep_writes = true;
     return row;
   }
   row.verdict = check::Verdict::expected;

@@ -16,6 +16,8 @@ class MergedRow : public testing::Test {
     check::Row& row = story_.results.rows.emplace_back();
     row.keyspace = "third";
     row.mode = Mode::ap;
+    row.measured.coverage.checked = row.measured.coverage.outcomes.ok = 1;
+    story_.costs.emplace_back().toll = Toll();
     row.measured.has_final_state = row.measured.has_ledger = true;
   }
   check::Measured& measured() { return story_.results.rows.back().measured; }
@@ -30,9 +32,10 @@ TEST_F(MergedRow, TellsWhatItsSetsKept) {
   measured().objects.findings = {{check::Model::set, check::violated("cart:1", "it lacked milk", {})}};
   EXPECT_THAT(said(),
               HasSubstr("1 cart returned stale results during the run; its sets kept all 1,200 acknowledged items"));
-  EXPECT_THAT(table(story_), HasSubstr("acknowledged items lost           0              1              0\n"));
+  EXPECT_THAT(table(story_), HasSubstr("acknowledged writes lost          0              2              0\n"));
   measured().elements.lost.emplace_back();
-  EXPECT_THAT(said(), AllOf(HasSubstr("1 acknowledged item is missing"), Not(HasSubstr("kept"))));
+  story_.costs.back().toll = Toll{.items = 1};
+  EXPECT_THAT(said(), AllOf(HasSubstr("1 acknowledged write was lost"), Not(HasSubstr("kept"))));
 }
 
 TEST_F(MergedRow, CallsOnlyExactCountersExact) {

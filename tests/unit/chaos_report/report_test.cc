@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "chaos/report/comparison.h"
 #include "example_story.h"
 #include "history/lines.h"
 #include "tests/json_schema.h"
@@ -85,8 +86,8 @@ TEST(Table, StandsSideBySide) {
   const std::string text = table(example_story());
   EXPECT_THAT(text, HasSubstr("verdict                           PASS                  EXPECTED\n"));
   EXPECT_THAT(text, HasSubstr("served, 2-node side               0 %                   99.9 %\n"));
-  EXPECT_THAT(text, HasSubstr("stale reads                       0                     1,456 (worst 19.8 s)\n"));
-  EXPECT_THAT(text, HasSubstr("acknowledged items lost           0                     1\n"));
+  EXPECT_THAT(text, HasSubstr("stale reads                       0                     1,456\n"));
+  EXPECT_THAT(text, HasSubstr("acknowledged writes lost          0                     2\n"));
   EXPECT_THAT(text, Not(HasSubstr("\x1b")));
   EXPECT_THAT(table(example_story(), {.colour = true}), HasSubstr("\x1b[1;32mPASS"));
 }
@@ -168,8 +169,8 @@ TEST(ResultsJson, NamesTheExperimentItsFaultsAndWhatWasLost) {
   EXPECT_EQ(json["rows"][0]["lost"].size(), 0U);
   const auto& milk = json["rows"][1]["lost_elements"][0];
   EXPECT_EQ(milk["name"], "milk");
-  EXPECT_EQ(milk["acknowledged_ms"], "8200");
-  EXPECT_EQ(milk["winner"]["node"], "n4");
+  EXPECT_EQ(milk["confirmed_ms"], "8200");
+  EXPECT_EQ(milk["winner"]["node"], "n5");
   ASSERT_EQ(json["rows"][1]["lost"].size(), 1U);
   const auto& lost = json["rows"][1]["lost"][0];
   EXPECT_EQ(lost["key"], "k7");
@@ -197,7 +198,8 @@ TEST(ResultsJson, SaysNothingOfWhatNobodyCouldLookAt) {
   EXPECT_EQ(rift::test::JsonSchema(schema("results.json")).check(json), "");
   EXPECT_TRUE(json["rows"][1]["lost_writes"].is_null());
   EXPECT_TRUE(json["rows"][1]["foreign_values"].is_null());
-  EXPECT_THAT(table(story, {.colour = false}), HasSubstr("not known"));
+  EXPECT_THAT(table(story, {.colour = false}),
+              HasSubstr("acknowledged writes lost          -                     -\n"));
   EXPECT_THAT(summarize(story).text(), HasSubstr("lost writes could not be determined"));
   EXPECT_THAT(html(story), HasSubstr("Lost writes could not be determined"));
 }
@@ -250,7 +252,7 @@ TEST(Html, IsOneSmallFileThatNeedsNothingElse) {
 
 TEST(Html, NamesWhatWasLostFirst) {
   const std::string page = html(example_story());
-  EXPECT_THAT(page, HasSubstr("cart 7: <em>milk</em>, acknowledged to n1&#39;s client at 8.2 s, is missing: n4&#39;s "
+  EXPECT_THAT(page, HasSubstr("cart 7: <em>milk</em>, acknowledged to n1&#39;s client at 8.2 s, is missing: n5&#39;s "
                               "client overwrote it without having seen it</h2>"));
   std::size_t last = 0;
   for (const char* part :
@@ -300,6 +302,22 @@ TEST(Html, DoesNotGrowWithTheRun) {
         {.added = operations[i].index, .key = "cart:1", .element = "milk.1.1", .overwritten_by = 0});
   }
   EXPECT_LT(html(make_story(example_experiment(), outcome)).size(), 1'000'000U);
+}
+
+TEST(Comparison, TreatsARecipeAsText) {
+  std::vector<Story> stories{example_story(), hostile_story(10'000), broken_off_story()};
+  for (check::Row& row : stories[1].results.rows)
+    row.store = row.store_version = row.store_settings = row.level_description = bad + "|";
+  stories[1].results.replay = "rift";
+  for (const std::string& text : {comparison_html(stories), html(stories[1]), comparison_markdown(stories)}) {
+    for (const char* wrong : {"<script", "\x01", "\xFF"}) EXPECT_THAT(text, Not(HasSubstr(wrong)));
+  }
+  EXPECT_THAT(comparison_markdown(stories), HasSubstr("\\|"));
+  EXPECT_THAT(comparison_table(stories), Not(HasSubstr("\x01")));
+  const auto json = nlohmann::json::parse(comparison_json(stories));
+  EXPECT_EQ(rift::test::JsonSchema(schema("results.json")).check(json), "");
+  EXPECT_EQ(json["rows"].size(), 6U);
+  EXPECT_EQ(json["runs"].size(), 3U);
 }
 
 }  // namespace

@@ -34,31 +34,34 @@ experiment::Struck struck(const fault::Fault& fault, std::int64_t begin, std::in
 }
 
 TEST(Summary, SaysInMeasuredNumbersWhatHappened) {
-  EXPECT_EQ(summarize(example_story()).text(),
-            "For 20.0 s the network was split 3|2, with the CP leader on the 2-node side. CP (bank): the 3-node side "
-            "resumed service after 1.1 s, the 2-node side refused 1,588 requests and did not respond to 12; no "
-            "response violated consistency. AP (carts): both sides served 99.9 % of requests; 1,456 reads were stale "
-            "(by up to 19.8 s); 1 acknowledged write was lost; 1 acknowledged item is missing: milk from cart 7; the "
-            "replicas converged 0.9 s after the heal.");
+  EXPECT_EQ(
+      summarize(example_story()).text(),
+      "For 20.0 s the network was split 3|2, with the CP leader on the 2-node side. CP (bank): the 3-node side "
+      "resumed service after 1.1 s, the 2-node side refused 1,588 requests and did not respond to 12; no "
+      "response violated consistency. AP (carts): both sides served 99.9 % of requests; 1,456 reads were stale "
+      "(by up to 19.8 s); 2 acknowledged writes were lost (2 to the network partition), such as milk from cart 7; the "
+      "replicas converged 0.9 s after the heal.");
 }
 
-TEST(Summary, BreaksDownTheLostWritesOfTheTable) {
-  Story story = example_story();
-  auto& m = story.results.rows[1].measured;
-  m.lost.lost.resize(3);
-  m.elements.lost.resize(5);
-  EXPECT_THAT(table(story), HasSubstr("acknowledged writes lost          0                     3\n"));
+TEST(Summary, CountsRacesApartAndTakesItsExampleFromAcrossTheCut) {
+  experiment::Outcome outcome = example_outcome();
+  // The client that overwrote the milk moves to the milk's side.
+  std::ranges::find(outcome.history.operations, milk_index + 2, &check::Operation::index)->node = NodeId(4);
+  const Story story = make_story(example_experiment(), outcome);
+  EXPECT_THAT(table(story), HasSubstr("acknowledged writes lost          0                     2\n"
+                                      "  to the network partition        0                     1\n"
+                                      "  to ordinary races               0                     1\n"));
   EXPECT_THAT(
       summarize(story).text(),
-      HasSubstr("3 acknowledged writes were lost (1 to plain values, 2 to carts or other objects); 5 acknowledged "
-                "items are missing, such as milk from cart 7 (one lost write can hold several items);"));
+      HasSubstr(
+          "2 acknowledged writes were lost (1 to the network partition, 1 to ordinary races), such as c1,4 from k7;"));
 }
 
 TEST(Summary, HidesNoViolation) {
   Story story = example_story();
   auto& m = story.results.rows[0].measured;
   m.staleness.stale = 2;
-  m.lost.lost = {1};
+  story.costs[0].toll = Toll{.values = 1};
   m.minority.late_done = 7;
   m.majority.first_success.reset();
   EXPECT_THAT(summarize(story).text(),

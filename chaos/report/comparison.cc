@@ -1,0 +1,185 @@
+#include "chaos/report/comparison.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "chaos/report/columns.h"
+#include "chaos/report/figures.h"
+#include "chaos/report/html_parts.h"
+#include "chaos/report/words.h"
+
+namespace rift::chaos::report {
+namespace {
+
+struct Column {
+  std::string_view upper;  // the two lines of its head
+  std::string_view lower;
+  std::size_t width;  // in a terminal
+};
+constexpr std::array<Column, 6> compared = {{{"majority", "served", 9},
+                                             {"write", "outage", 11},
+                                             {"minority", "reads", 9},
+                                             {"minority", "writes", 9},
+                                             {"stale", "reads", 7},
+                                             {"lost", "writes", 7}}};
+constexpr std::array compared_guarantees = {Guarantee::linearizable, Guarantee::durable};
+constexpr std::size_t level_width = 15;
+constexpr std::size_t verdict_width = 13;
+constexpr std::size_t comparison_width = 79;
+
+// In the order of `compared`.
+Cells compared_cells(const Story& story, const check::Row& row) {
+  const check::Measured& m = row.measured;
+  return {answered(m.majority.all),    write_outage_figure(m), answered(m.minority.reads),
+          answered(m.minority.writes), stale_figure(m),        lost_figure(row, story.costs_of(row))};
+}
+
+Cells compared_heads() {
+  Cells heads{"store and level", "verdict"};
+  for (const Column& column : compared) heads.push_back(fmt::format("{} {}", column.upper, column.lower));
+  heads.insert(heads.end(), {"linearizable", "durable"});
+  return heads;
+}
+
+std::string comparison_note() {
+  return fmt::format(
+      "Write outage: the longest time in which the majority side served no write. Minority reads and writes: the share "
+      "served. {} {}",
+      figures_note, lower_bound_note);
+}
+
+std::string level_of(const check::Row& row) {
+  const std::string name = printable(row.keyspace, 64);
+  return row.store.empty() ? fmt::format("{} ({})", name, to_string(row.mode)) : name;
+}
+
+const Promise& promise_of(const Story& story, std::size_t row, Guarantee guarantee) {
+  return story.promises.at(row).at(static_cast<std::size_t>(guarantee));
+}
+
+std::string promise_text(const Promise& promise) {
+  return fmt::format("{} ({})", to_string(promise.seen), promise.is_made ? "guaranteed" : "not guaranteed");
+}
+
+// The sentences about one run, for a terminal.
+std::string run_text(const Story& story) {
+  const Summary summary = summarize(story);
+  std::string text = '\n' + wrapped(story.store() + ": " + summary.opening, comparison_width, 2) + '\n';
+  for (std::size_t i = 0; i < summary.parts.size(); ++i) {
+    const check::Row& row = story.results.rows[i];
+    std::string told = fmt::format("- {}: {}", level_of(row), summary.parts[i].text);
+    for (const Guarantee guarantee : compared_guarantees)
+      told += fmt::format(" {}: {}.", name_of(guarantee), promise_text(promise_of(story, i, guarantee)));
+    for (const std::string& reason : row.reasons) told += fmt::format(" {}.", capitalized(printable(reason)));
+    text += wrapped(told, comparison_width, 2) + '\n';
+  }
+  return text;
+}
+
+std::string compared_rows_html(const Story& story) {
+  std::string rows;
+  for (std::size_t i = 0; i < story.results.rows.size(); ++i) {
+    const check::Row& row = story.results.rows[i];
+    Cells cells = compared_cells(story, row);
+    if (const Loss* loss = story.costs_of(row).example())
+      cells.back() += fmt::format("<small>{}: {}</small>", escaped(thing(loss->key), 24), escaped(name_of(*loss), 24));
+    cells.insert(cells.begin(),
+                 {fmt::format("{}<small>{}</small>", escaped(story.store()), escaped(level_of(row))), chip_html(row)});
+    for (const Guarantee guarantee : compared_guarantees) {
+      const Promise& promise = promise_of(story, i, guarantee);
+      cells.push_back(promise_html({.is_made = promise.is_made, .seen = promise.seen}));
+    }
+    rows += row_html(cells);
+  }
+  return rows;
+}
+
+std::string markdown_text(const std::string& text) {
+  std::string out;
+  for (const char c : printable(on_one_line(text), settings_bytes_max)) {
+    if (std::string_view("\\`*_[]|").find(c) != std::string_view::npos) out += '\\';
+    out += c == '<' ? "&lt;" : c == '&' ? "&amp;" : std::string(1, c);
+  }
+  return out;
+}
+
+std::string markdown_row(const Cells& cells) { return fmt::format("| {} |\n", fmt::join(cells, " | ")); }
+
+std::string settings_markdown(const Story& story) {
+  if (!story.is_of_other_store()) return "";
+  const check::Row& first = story.results.rows.front();
+  std::string text = fmt::format("- **{}** ({}): {}\n", markdown_text(story.store()),
+                                 markdown_text(first.store_version), markdown_text(first.store_settings));
+  for (const check::Row& row : story.results.rows)
+    text += fmt::format("    - {}: {}\n", markdown_text(level_of(row)), markdown_text(row.level_description));
+  return text;
+}
+
+}  // namespace
+
+std::string comparison_table(std::span<const Story> stories, const TableOptions& options) {
+  std::string upper(level_width + verdict_width, ' '),
+      lower = fitted("", level_width) + fitted("verdict", verdict_width);
+  for (const Column& column : compared) {
+    upper += fitted(column.upper, column.width);
+    lower += fitted(column.lower, column.width);
+  }
+  std::string text = ended_line(upper) + ended_line(lower) + std::string(comparison_width, '-') + '\n';
+  for (const Story& story : stories) {
+    text += story.store() + '\n';
+    for (const check::Row& row : story.results.rows) {
+      std::string level = "  " + level_of(row);
+      if (level.size() >= level_width) text += std::exchange(level, "") + '\n';
+      std::string line = fitted(level, level_width) + verdict_cell(row.verdict, verdict_width, options);
+      const Cells cells = compared_cells(story, row);
+      for (std::size_t i = 0; i < cells.size(); ++i) line += fmt::format("{:{}} ", cells[i], compared.at(i).width - 1);
+      text += ended_line(std::move(line));
+    }
+  }
+  for (const Story& story : stories) text += run_text(story);
+  return text;
+}
+
+std::string comparison_html(std::span<const Story> stories) {
+  std::vector<std::string> stores;
+  std::string rows, runs;
+  for (const Story& story : stories) {
+    stores.push_back(story.store());
+    rows += compared_rows_html(story);
+    runs += fmt::format(
+        "<h2>{}<small>{}</small></h2>{}{}", escaped(story.store()), escaped(summarize(story).opening, 1000),
+        overview_html(story),
+        folded_html("Lost writes, stale reads and other details", losses_html(story) + appendix_html(story)));
+  }
+  return page_html(
+      "Comparison", stories.front(),
+      fmt::format("<h1>One experiment on {}</h1><section class='card compare'>{}<p class='more'>{}</p></section>{}",
+                  escaped(listed(stores)), table_html("Comparison", compared_heads(), rows), comparison_note(), runs));
+}
+
+std::string comparison_markdown(std::span<const Story> stories) {
+  const Cells heads = compared_heads();
+  std::string text = markdown_row(heads) + markdown_row(Cells(heads.size(), "---")), settings;
+  std::vector<std::string> commands;
+  for (const Story& story : stories) {
+    for (std::size_t i = 0; i < story.results.rows.size(); ++i) {
+      const check::Row& row = story.results.rows[i];
+      Cells cells = compared_cells(story, row);
+      cells.insert(cells.begin(),
+                   {markdown_text(story.store() + ", " + level_of(row)), std::string(to_string(row.verdict))});
+      for (const Guarantee guarantee : compared_guarantees)
+        cells.push_back(promise_text(promise_of(story, i, guarantee)));
+      text += markdown_row(cells);
+    }
+    settings += settings_markdown(story);
+    std::string command = printable(story.results.replay, 2000);
+    if (std::ranges::count(commands, command) == 0) commands.push_back(std::move(command));
+  }
+  return fmt::format("{}\n{}\n\n{}\n```sh\n{}\n```\n", text, comparison_note(), settings, fmt::join(commands, "\n"));
+}
+
+}  // namespace rift::chaos::report

@@ -1,0 +1,174 @@
+#include "chaos/report/figures.h"
+
+#include <algorithm>
+#include <functional>
+
+#include <fmt/core.h>
+
+#include "base/text.h"
+#include "chaos/report/columns.h"
+#include "chaos/report/fault_words.h"
+#include "chaos/report/words.h"
+
+namespace rift::chaos::report {
+namespace {
+
+using check::Measured;
+using check::Row;
+
+std::string_view colour_of(check::Verdict verdict) {
+  switch (verdict) {
+    case check::Verdict::pass:
+      return "\x1b[1;32m";
+    case check::Verdict::expected:
+      return "\x1b[1;35m";
+    case check::Verdict::fail:
+    case check::Verdict::error:
+      return "\x1b[1;31m";
+    case check::Verdict::not_shown:
+    case check::Verdict::inconclusive:
+      return "\x1b[1;33m";
+    case check::Verdict::skipped:
+      return "\x1b[2m";
+  }
+  return "";
+}
+
+std::string outcomes_figure(const check::OutcomeCounts& counts) {
+  return counts.total() == 0 ? "-" : fmt::format("{}/{}/{}", counts.ok, counts.not_done, counts.unknown);
+}
+
+std::string first_success_figure(const Measured& m) {
+  const check::SideAvailability& side = m.majority.outcomes.total() > 0 ? m.majority : m.roaming;
+  if (side.first_success) return in_seconds(*side.first_success);
+  return side.outcomes.total() == 0 ? "-" : "never";
+}
+
+class Figures {
+ public:
+  explicit Figures(const Story& story) : story_(story) {}
+
+  std::vector<Figure> collect() {
+    add("linearizable", [](const Row& row) { return order_figure(row.measured); });
+    add("done/not done/unknown, whole run",
+        [](const Row& row) { return outcomes_figure(row.measured.coverage.outcomes); });
+    add_if_any("  not checked", [](const Row& row) {
+      std::uint64_t sum = 0;
+      for (const auto& [name, count] : row.measured.coverage.unchecked) sum += count;
+      return grouped(sum);
+    });
+    const bool has_fault = std::ranges::any_of(story_.struck, has_struck);
+    if (has_fault) add_service();
+    add("stale reads", [](const Row& row) { return stale_figure(row.measured); });
+    add_if_any("  stale by up to", [](const Row& row) {
+      return row.measured.staleness.stale == 0 ? "-" : in_seconds(row.measured.staleness.worst);
+    });
+    add_losses();
+    if (has_fault) add("converged after the last fault", [](const Row& row) { return agreement(row.measured); });
+    add_if_any("cut links that blocked traffic",
+               [](const Row& row) { return row.links.empty() ? "-" : blocking_links(row); });
+    return std::move(figures_);
+  }
+
+ private:
+  using Cell = std::function<std::string(const Row&)>;
+
+  void add(std::string label, const Cell& cell) {
+    figures_.push_back({.label = std::move(label), .cells = {}});
+    for (const Row& row : story_.results.rows) figures_.back().cells.push_back(cell(row));
+  }
+
+  void add_if_any(std::string label, const Cell& cell) {
+    add(std::move(label), cell);
+    if (std::ranges::all_of(figures_.back().cells, [](const auto& text) { return text == "-" || text == "0"; }))
+      figures_.pop_back();
+  }
+
+  void add_service() {
+    add_side(side_label("other", story_.timeline.majority), &Measured::majority);
+    add_side(side_label("affected", story_.timeline.minority), &Measured::minority);
+    add_side("roaming clients", &Measured::roaming);
+    add_if_any("served after more than " + in_seconds(check::wait_min), [](const Row& row) {
+      return row.measured.coverage.outcomes.total() == 0 ? "-" : grouped(row.measured.waits.count);
+    });
+    add_if_any("  longest wait", [](const Row& row) {
+      return row.measured.waits.count == 0 ? "-" : in_seconds(row.measured.waits.longest);
+    });
+    add_if_any(story_.was_split() ? "first success after the cut" : "first success after the fault",
+               [](const Row& row) { return first_success_figure(row.measured); });
+    if (story_.is_of_other_store())
+      add_if_any("longest write outage, majority", [](const Row& row) { return write_outage_figure(row.measured); });
+  }
+
+  void add_side(const std::string& name, check::SideAvailability Measured::*side) {
+    const auto has_requests = [side](const Row& row) { return (row.measured.*side).outcomes.total() > 0; };
+    if (std::ranges::none_of(story_.results.rows, has_requests)) return;
+    add("served, " + name, [side](const Row& row) { return answered((row.measured.*side).all); });
+    add("  done/not done/unknown", [side](const Row& row) { return outcomes_figure((row.measured.*side).outcomes); });
+  }
+
+  std::string side_label(std::string_view which, const std::vector<NodeId>& nodes) const {
+    if (!story_.has_sides()) return "all nodes";
+    if (story_.was_split()) return fmt::format("{}-node side", nodes.size());
+    return nodes.size() == 1 ? to_string(nodes.front()) : fmt::format("the {} {} nodes", nodes.size(), which);
+  }
+
+  void add_losses() {
+    add("acknowledged writes lost", [this](const Row& row) { return lost_figure(row, story_.costs_of(row)); });
+    const auto part = [this](auto count) -> Cell {
+      return [this, count](const Row& row) {
+        const std::optional<Toll>& toll = story_.costs_of(row).toll;
+        return toll ? grouped(std::invoke(count, *toll)) : "-";
+      };
+    };
+    add_if_any("  to the network partition", part(&Toll::to_partition));
+    add_if_any("  to ordinary races", part(&Toll::to_races));
+    add_if_any("  cause not determined", part(&Toll::unexplained));
+    add_if_any("acknowledged increments lost", [](const Row& row) {
+      return row.measured.counters.judged == 0 ? "-" : grouped(row.measured.counters.lost);
+    });
+    add_if_any("deleted keys that reappeared", [](const Row& row) {
+      return row.measured.zombies.judged == 0 ? "-" : grouped(row.measured.zombies.lost.size());
+    });
+  }
+
+  const Story& story_;
+  std::vector<Figure> figures_;
+};
+
+}  // namespace
+
+std::vector<Figure> figures_of(const Story& story) { return Figures(story).collect(); }
+
+std::string order_figure(const Measured& m) {
+  if (m.order() == check::Linearizable::no) return "no";
+  if (m.coverage.checked == 0) return "-";
+  return m.order() == check::Linearizable::yes ? "yes" : "undecided";
+}
+
+std::string stale_figure(const Measured& m) { return m.staleness.reads == 0 ? "-" : grouped(m.staleness.stale); }
+
+std::string lost_figure(const Row& row, const Costs& costs) {
+  if (!costs.toll) return "-";
+  // A counter shows that writes were lost, but not which.
+  return costs.toll->total() == 0 && row.measured.counters.lost > 0 ? "some" : grouped(costs.toll->total());
+}
+
+std::string write_outage_figure(const Measured& m) {
+  const check::SideAvailability& writes = m.majority_writes;
+  if (writes.outcomes.total() == 0) return "-";
+  return (writes.first_success ? "" : "all ") + in_seconds(writes.longest_gap);
+}
+
+std::string_view anomaly_of(const Row& row) {
+  const Measured& m = row.measured;
+  if (m.lost.lost.size() + m.vanished.lost.size() + m.elements.lost.size() + m.counters.lost > 0) return "data loss";
+  return m.staleness.stale > 0 ? "stale reads" : "anomalies";
+}
+
+std::string verdict_cell(check::Verdict verdict, std::size_t columns, const TableOptions& options) {
+  const std::string cell = fitted(to_string(verdict), columns);
+  return options.colour ? fmt::format("{}{}\x1b[0m", colour_of(verdict), cell) : cell;
+}
+
+}  // namespace rift::chaos::report

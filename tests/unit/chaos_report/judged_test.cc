@@ -1,0 +1,107 @@
+// From a small history through the checkers to the report: users' programs and other stores.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "chaos/report/comparison.h"
+#include "example_story.h"
+
+namespace rift::chaos::report {
+namespace {
+
+using check::Kind;
+using ::testing::ContainsRegex;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+class JudgedRun : public testing::Test {
+ protected:
+  check::Operation& record(NodeId node, Kind kind, const char* value, std::int64_t at) {
+    check::Operation& op = outcome_.history.operations.emplace_back();
+    op.index = outcome_.history.operations.size();
+    op.keyspace = "shop";
+    op.key = "k";
+    op.node = node;
+    op.kind = kind;
+    op.value = value;
+    op.scheduled = op.invoke = at_ms(at);
+    op.complete = at_ms(at + 1);
+    op.outcome = Outcome::done;
+    return op;
+  }
+
+  Story judged(const char* final_value, const std::string& store = "") {
+    check::Evidence evidence;
+    evidence.keyspace = "shop";
+    evidence.is_other_store = !store.empty();
+    evidence.operations = outcome_.history.operations;
+    evidence.timeline = outcome_.timeline = example_timeline();
+    evidence.final_state = check::FinalState{{"k", {final_value}}};
+    evidence.owners = 1;
+    evidence.digests = {"same"};
+    outcome_.struck = {example_cut()};
+    outcome_.leaders = {{at_ms(0), "shop", NodeId(1)}};
+    outcome_.results.rows = {check::judge(evidence, {}, demands_)};
+    outcome_.results.rows[0].store = store;
+    return make_story(example_experiment(), outcome_);
+  }
+
+  check::Demands demands_{.majority = {},
+                          .minority = {},
+                          .healed = check::Service::any,
+                          .attempts_per_side_min = 0,
+                          .contended_keys_min = 0};
+  experiment::Outcome outcome_;
+};
+
+TEST_F(JudgedRun, GivesRoamingClientsALaneAndShowsTheirWaiting) {
+  record(check::any_node, Kind::write, "a", -100);
+  record(check::any_node, Kind::write, "b", 9000).complete = at_ms(13000);
+  record(check::any_node, Kind::write, "c", 14000);
+  const Story story = judged("c");
+  EXPECT_EQ(story.results.rows[0].verdict, check::Verdict::pass);
+  EXPECT_THAT(summarize(story).text(), HasSubstr("all 2 requests were served; 1 served request waited up to 4.0 s"));
+  for (const char* line : {"whole run +3/0/0\n", "roaming clients +100 %\n", "stale reads +-\n"})
+    EXPECT_THAT(table(story), ContainsRegex(line));
+  EXPECT_THAT(table(story), Not(ContainsRegex("never|node side")));
+  EXPECT_THAT(html(story), AllOf(HasSubstr(">any</text>"), HasSubstr("<path class='wait'")));
+  const Story lossy = judged("a");
+  for (const std::string& text : {html(lossy), table(lossy), results_json(lossy)})
+    EXPECT_THAT(text, Not(HasSubstr("n0")));
+}
+
+TEST_F(JudgedRun, NeitherPassesNorFailsASideWithoutClients) {
+  record(check::any_node, Kind::write, "a", 9000);
+  demands_.minority.writes = check::Service::none;
+  EXPECT_EQ(judged("a").results.rows[0].verdict, check::Verdict::inconclusive);
+  demands_.minority = {};
+  demands_.first_success_within = std::chrono::seconds(1);
+  EXPECT_EQ(judged("a").results.rows[0].verdict, check::Verdict::inconclusive);
+}
+
+TEST_F(JudgedRun, IsInconclusiveIfUnknownCommandsLeaveNothingToCheck) {
+  record(NodeId(2), Kind::other, "APPEND", 9000).error = "APPEND";
+  record(NodeId(2), Kind::read, "a", 9100);
+  const Story story = judged("a");
+  EXPECT_EQ(story.results.rows[0].verdict, check::Verdict::inconclusive);
+  EXPECT_THAT(summarize(story).text(), HasSubstr("nothing was checked; not checked: 1 APPEND and 1 read."));
+  EXPECT_THAT(table(story), AllOf(ContainsRegex("linearizable +-\n"), ContainsRegex("writes lost +-\n")));
+}
+
+TEST_F(JudgedRun, NamesTheLossOfAnotherStoreWithoutRiftsTerms) {
+  record(NodeId(1), Kind::add, "milk.1", 9000);
+  record(NodeId(2), Kind::add, "tea.1", 17011);
+  demands_.objects = check::Violation::ignored;
+  EXPECT_EQ(judged("tea.1", "Mongo").results.rows[0].verdict, check::Verdict::fail);
+  demands_.lost = check::Violation::ignored;
+  const std::vector<Story> stories{judged("tea.1", "Mongo"), example_story()};
+  const std::string page = html(stories[0]);
+  EXPECT_THAT(page, HasSubstr("(1 to the network partition): milk from k"));
+  for (const char* word : {"RiftKV", "CP", "keyspace", "Raft", ">guaranteed", "&#10003; EXPECTED"})
+    EXPECT_EQ((page + table(stories[0])).find(word), std::string::npos) << word;
+  EXPECT_THAT(comparison_markdown(stories),
+              HasSubstr("| Mongo, shop | EXPECTED | 100 % | 12.0 s | - | 100 % | - | 1 | broken (not guaranteed) | "
+                        "broken (not guaranteed) |\n| RiftKV, bank (cp) | PASS |"));
+}
+
+}  // namespace
+}  // namespace rift::chaos::report
