@@ -55,7 +55,7 @@ struct Demands {
   std::optional<Duration> refused_within{};
   // A side must serve the keys that have an owner on it, and must not serve any other.
   bool owned_keys_only = false;
-  // From the heal to the first operation that any client has done. Duration::max(): no demand.
+  // From the heal to the first success of any client. Duration::max(): no demand.
   Duration answered_within = std::chrono::milliseconds(2500);
   std::optional<Duration> write_p50_min{};  // during the fault, to show that the links were slow
   // On the majority side: how many times as long the 99th percentile of attempts may take as before
@@ -119,7 +119,7 @@ struct Row {
   std::string store_settings;
   std::string level_description;
   std::vector<std::string> promises;  // "linearizable", "durable"
-                                      // EXPECTED if something broke that the keyspace does not promise.
+  // EXPECTED if something broke that the keyspace does not promise.
   Verdict verdict = Verdict::error;
   std::vector<std::string> reasons;  // one sentence each
   Measured measured;

@@ -73,8 +73,9 @@ class Load {
   LoadOptions options_;
   Recorder& recorder_;
   Store& store_;
-  std::map<std::pair<std::size_t, std::uint64_t>, std::uint64_t> items_;  // by keyspace and cart
-  std::vector<std::unique_ptr<Worker>> workers_;                          // actions keep references to their clients
+  // How many items were drawn, by keyspace and cart.
+  std::map<std::pair<std::size_t, std::uint64_t>, std::uint64_t> items_;
+  std::vector<std::unique_ptr<Worker>> workers_;  // actions keep references to their clients
   std::priority_queue<Due, std::vector<Due>, std::greater<>> due_;
   std::size_t open_ = 0;
   bool is_still_ = false;
