@@ -84,6 +84,8 @@ rift_module(chaos_live   DIR chaos/live
                          PRIVATE rift_asio rift_hiredis nlohmann_json::nlohmann_json)
 
 rift_module(bench DEPS topology kv client admin cluster chaos_live PRIVATE rift_proto_stubs)
+rift_module(chaos_stores COLD DIR chaos/stores
+                         DEPS caller cluster chaos_experiment chaos_live chaos_report PRIVATE nlohmann_json::nlohmann_json)
 rift_module(chaos_lab    COLD DIR chaos/lab
                          DEPS topology kv caller client history admin cluster chaos_load chaos_check chaos_fault chaos_experiment
                               chaos_live chaos_report rpc server
@@ -92,10 +94,12 @@ rift_module(cli COLD HOT import_export/csv_row import_export/json_pair import_ex
                          common/read_text
                 DEPS env topology kv access caller client transport server admin cluster backup bench history
                      chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_storm chaos_lab
+                     chaos_stores
                 PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json rift_edit)
 
 include(experiments)  # the files of chaos/experiment, inside the program
 include(lab)          # and those of the lab's page
+include(recipes)      # and the recipes for other stores
 target_compile_definitions(rift_cli PRIVATE RIFT_VERSION="${PROJECT_VERSION}")
 add_executable(rift src/cli/rift_main.cc)
 rift_link_optimized_first(rift cli)

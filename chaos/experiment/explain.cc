@@ -197,6 +197,10 @@ std::string explain(const Experiment& experiment) {
   std::string keyspaces;
   for (const auto& spec : experiment.keyspaces) {
     keyspaces += keyspaces.empty() ? "" : ", ";
+    if (experiment.protocol == Protocol::recipe) {
+      keyspaces += "level " + spec.name;
+      continue;
+    }
     keyspaces += spec.name == experiment.redis_keyspace ? spec.name + " (Redis with Sentinel, in a second run)"
                                                         : tell(spec, experiment.nodes);
   }

@@ -14,7 +14,6 @@ namespace {
 
 constexpr std::size_t file_bytes_max = 1 * limits::mebi;
 constexpr double nodes_max = 9;
-constexpr double operations_max = 20e6;  // the history takes about 200 bytes for each
 constexpr Duration length_min = std::chrono::seconds(1);
 constexpr Duration length_max = std::chrono::hours(24);
 

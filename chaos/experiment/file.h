@@ -9,6 +9,8 @@
 
 namespace rift::chaos::experiment {
 
+constexpr double operations_max = 20e6;  // the history takes about 200 bytes for each
+
 // `name` is shown in errors and, without its folder and ending, becomes the name of the experiment.
 // `stores`, if not empty, replaces the file's `store`.
 Result<Experiment> parse_experiment(const std::string& text, const std::string& name,

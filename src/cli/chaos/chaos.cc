@@ -9,7 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/built_in.h"
-#include "chaos/experiment/explain.h"
+#include "chaos/stores/plan.h"
 #include "cli/chaos/chaos_doctor.h"
 #include "cli/chaos/chaos_matrix.h"
 #include "cli/chaos/chaos_run.h"
@@ -54,10 +54,12 @@ Exit show(const Context& context, const std::string& name) {
   return Exit::done;
 }
 
-Exit explain(const Context& context, const std::string& name) {
-  const auto found = experiment::find_experiment(name);
+Exit explain(const Context& context, const std::string& name, const std::vector<std::string>& stores) {
+  const auto found = experiment::find_experiment(name, stores);
   if (!found) return refuse(context, found.error());
-  write_out("{}", experiment::explain(*found));
+  const auto plans = chaos::stores::make_plans(*found);
+  if (!plans) return refuse(context, plans.error());
+  for (const auto& plan : *plans) write_out("{}{}", &plan == &plans->front() ? "" : "\n", chaos::stores::explain(plan));
   return Exit::done;
 }
 
@@ -78,6 +80,12 @@ Exit make_new(const Context& context, const std::string& path, const std::string
   return Exit::done;
 }
 
+void add_stores(CLI::App& verb, std::vector<std::string>& stores) {
+  verb.add_option("--store", stores, "Stores, separated by commas: rift, etcd, mongodb, redis, or the path of a recipe")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+}
+
 void add_run(CLI::App& chaos, Context& context) {
   auto options = std::make_shared<ChaosRunOptions>();
   CLI::App* verb = chaos.add_subcommand("run", "Run an experiment, check its history and write a report");
@@ -86,6 +94,7 @@ void add_run(CLI::App& chaos, Context& context) {
                    "processes: real nodes on this machine; sim: the simulator; both: compare the two")
       ->check(CLI::IsMember({"processes", "sim", "both"}))
       ->capture_default_str();
+  add_stores(*verb, options->stores);
   add_number(*verb, "--seed", options->seed, "Seed of the load and of all random choices")->capture_default_str();
   verb->add_option("--repeat", options->repeat, "Run it with this many seeds")
       ->check(CLI::Range(1, 1000))
@@ -120,13 +129,14 @@ void add_matrix(CLI::App& chaos, Context& context) {
 }
 
 // Adds a verb with one argument that names an experiment.
-void add_reader(CLI::App& chaos, Context& context, const char* name, const char* help,
-                Exit (*read)(const Context&, const std::string&)) {
+CLI::App& add_reader(CLI::App& chaos, Context& context, const char* name, const char* help,
+                     const std::function<Exit(const Context&, const std::string&)>& read) {
   auto text = std::make_shared<std::string>();
   CLI::App* verb = chaos.add_subcommand(name, help);
   verb->add_option("experiment", *text, "A file, or a name from `rift chaos list`")->required();
   verb->callback([&context, text, read] { context.exit = read(context, *text); });
   verb->footer(std::string("Example:  rift chaos ") + name + " last-tea");
+  return *verb;
 }
 
 }  // namespace
@@ -143,7 +153,11 @@ void add_chaos(CLI::App& app, Context& context) {
   add_format(*names, context);
   names->callback([&context] { context.exit = list_experiments(context); });
   add_reader(*chaos, context, "show", "Print the file of an experiment", show);
-  add_reader(*chaos, context, "explain", "Describe an experiment and draw its timeline, without running it", explain);
+  auto stores = std::make_shared<std::vector<std::string>>();
+  CLI::App& describe =
+      add_reader(*chaos, context, "explain", "Describe an experiment and draw its timeline, without running it",
+                 [stores](const Context& given, const std::string& name) { return explain(given, name, *stores); });
+  add_stores(describe, *stores);
 
   auto path = std::make_shared<std::string>();
   auto from = std::make_shared<std::string>(start_of_a_file);
@@ -153,10 +167,11 @@ void add_chaos(CLI::App& app, Context& context) {
   make->footer("Example:  rift chaos new mine.toml");
   make->callback([&context, path, from] { context.exit = make_new(context, *path, *from); });
 
-  CLI::App* examine = chaos->add_subcommand("doctor", "Check which faults can be injected on this machine");
+  CLI::App* examine = chaos->add_subcommand("doctor", "Check which faults and stores are available on this machine");
   examine->footer("Example:  rift chaos doctor");
   add_format(*examine, context);
-  examine->callback([&context] { context.exit = doctor(context); });
+  add_stores(*examine, *stores);
+  examine->callback([&context, stores] { context.exit = doctor(context, *stores); });
   add_matrix(*chaos, context);
 }
 

@@ -12,6 +12,9 @@
 
 #include "chaos/live/live_stage.h"
 #include "chaos/run/sim_stage.h"
+#include "chaos/stores/store_run.h"
+#include "chaos/stores/store_stage.h"
+#include "cli/local/scratch.h"
 
 namespace rift::cli {
 namespace {
@@ -85,9 +88,30 @@ std::vector<Need> needs() {
            : "the nodes store their data in /tmp; free some space and make sure that it is writable"}};
 }
 
+Result<std::string> version_of(const chaos::stores::Recipe& recipe) {
+  const Scratch scratch = TRY(Scratch::make("doctor"));
+  const auto shell = TRY(chaos::stores::Shell::create(recipe, {.dir = scratch.path()}));
+  return chaos::stores::installed_version(recipe, *shell);
+}
+
+Result<std::vector<Need>> examine_stores(const std::vector<std::string>& names) {
+  auto recipes = names.empty() ? chaos::stores::built_in_recipes() : std::vector<chaos::stores::Recipe>();
+  for (const std::string& name : names) {
+    if (name != "rift") recipes.push_back(TRY(chaos::stores::find_recipe(name)));
+  }
+  std::vector<Need> stores;
+  for (const auto& recipe : recipes) {
+    const auto version = version_of(recipe);
+    stores.push_back({recipe.name, version.value_or(""), version ? "" : version.error().detail});
+  }
+  return stores;
+}
+
 }  // namespace
 
-Exit doctor(const Context& context) {
+Exit doctor(const Context& context, const std::vector<std::string>& stores) {
+  const auto examined = examine_stores(stores);
+  if (!examined) return show_error(context.format, examined.error()), Exit::usage;
   const chaos::live::LiveStage live({});
   const chaos::run::SimStage sim(1);
   json faults = json::array();
@@ -101,7 +125,11 @@ Exit doctor(const Context& context) {
     if (is_text)
       write_out("{:<30} {:<10} {:<4} {}\n", fault.name, on_live.empty() ? "yes" : "no", on_sim.empty() ? "yes" : "no",
                 why);
-    faults.push_back({{"fault", fault.name}, {"processes", on_live.empty()}, {"sim", on_sim.empty()}, {"why", why}});
+    faults.push_back({{"fault", fault.name},
+                      {"processes", on_live.empty()},
+                      {"sim", on_sim.empty()},
+                      {"other_stores", chaos::stores::why_not_on_stores(fault.step).empty()},
+                      {"why", why}});
   }
   const std::string no_programs = sim.why_no_programs();
   if (is_text) write_out("{:<30} {:<10} {:<4} {}\n\n", "your own program (command)", "yes", "no", no_programs);
@@ -111,10 +139,23 @@ Exit doctor(const Context& context) {
     if (is_text) write_out("{:<12} {}{}\n", need.name, need.found, need.advice.empty() ? "" : ". " + need.advice);
     machine.push_back({{"need", need.name}, {"found", need.found}, {"advice", need.advice}});
   }
+  json installed = json::array();
+  if (is_text) write_out("\nother stores (network faults, kill, pause, restart)\n");
+  for (const Need& store : *examined) {
+    is_fit &= stores.empty() || store.advice.empty();
+    if (is_text) write_out("{:<12} {}{}\n", store.name, store.found, store.advice);
+    installed.push_back({{"store", store.name},
+                         {"is_installed", store.advice.empty()},
+                         {"version", store.found},
+                         {"advice", store.advice}});
+  }
   if (!is_text) {
-    const json value = {
-        {"schema", "rift.chaos_doctor/1"}, {"faults", faults}, {"machine", machine}, {"is_fit", is_fit}};
-    write_out("{}\n", value.dump());
+    const json value = {{"schema", "rift.chaos_doctor/1"},
+                        {"faults", faults},
+                        {"machine", machine},
+                        {"stores", installed},
+                        {"is_fit", is_fit}};
+    write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
   }
   return is_fit ? Exit::done : Exit::not_done;
 }

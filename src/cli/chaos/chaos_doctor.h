@@ -6,6 +6,7 @@
 
 namespace rift::cli {
 
-Exit doctor(const Context& context);
+// The named stores must be installed. Without names, it only lists the built-in ones.
+Exit doctor(const Context& context, const std::vector<std::string>& stores);
 
 }  // namespace rift::cli

@@ -2,9 +2,10 @@
 
 #include <map>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "chaos/experiment/built_in.h"
+#include "chaos/stores/plan.h"
 #include "cli/chaos/experiment_run.h"
 #include "cli/chaos/verdict_exit.h"
 #include "cli/local/supervise.h"
@@ -59,26 +60,55 @@ void compare(const Verdicts& verdicts, Format format) {
   }
 }
 
+// Runs one seed on all stores. With several, each has its own report beneath the comparison.
+Result<std::vector<chaos::report::Story>> run_plans(const std::vector<chaos::stores::Plan>& plans, ExperimentRun wanted,
+                                                    Format format, Stop& stop) {
+  const std::string out = wanted.out;
+  std::vector<chaos::report::Story> stories;
+  for (const chaos::stores::Plan& plan : plans) {
+    wanted.experiment = plan.experiment;
+    wanted.recipe = plan.recipe;
+    if (plans.size() > 1) wanted.out = out + '/' + plan.name();
+    ExperimentRan ran = TRY(run(wanted, stop));
+    if (plans.size() > 1) {
+      if (!ran.kept.empty()) tell("the cluster's data and the nodes' logs are kept in {}\n", ran.kept);
+    } else if (format == Format::json) {
+      write_out("{}", chaos::report::results_json(ran.story));
+    } else {
+      print(wanted, ran);
+      write_out("\n");
+    }
+    stories.push_back(std::move(ran.story));
+  }
+  if (plans.size() > 1) TRY(report_comparison(stories, out, format));
+  return stories;
+}
+
+std::string store_flag(const std::vector<std::string>& stores) {
+  return stores.empty() ? "" : " --store " + shell_word(fmt::format("{}", fmt::join(stores, ",")));
+}
+
 Result<Exit> run_all(const Context& context, const ChaosRunOptions& options, Stop& stop) {
-  const auto experiment = TRY(chaos::experiment::find_experiment(options.experiment));
+  const auto experiment = TRY(chaos::experiment::find_experiment(options.experiment, options.stores));
+  const auto plans = TRY(chaos::stores::make_plans(experiment));
+  if (options.on != "processes" && (plans.size() > 1 || plans.front().recipe))
+    return rift::fail(Code::invalid, "the simulator runs only RiftKV; use --on processes, or --store rift");
   Verdicts verdicts;
   for (const On on : places(options.on)) {
     for (std::uint64_t i = 0; i < options.repeat; ++i) {
       const std::uint64_t seed = options.seed + i;
-      const ExperimentRun wanted{.experiment = experiment,
-                                 .on = on,
-                                 .seed = seed,
-                                 .replay = replay_line(options.experiment, to_string(on), seed),
-                                 .out = folder_of(options, on, seed),
-                                 .keep = options.keep,
-                                 .shows_progress = context.format == Format::text || is_terminal(2)};
-      const ExperimentRan ran = TRY(run(wanted, stop));
-      for (const auto& row : ran.story.results.rows) verdicts[row.keyspace][on].push_back(row.verdict);
-      if (context.format == Format::json) {
-        write_out("{}", chaos::report::results_json(ran.story));
-      } else {
-        print(wanted, ran);
-        write_out("\n");
+      const ExperimentRun wanted{
+          .experiment = experiment,
+          .on = on,
+          .seed = seed,
+          .replay = replay_line(options.experiment, to_string(on), seed) + store_flag(options.stores),
+          .out = folder_of(options, on, seed),
+          .keep = options.keep,
+          .shows_progress = context.format == Format::text || is_terminal(2)};
+      const auto stories = TRY(run_plans(plans, wanted, context.format, stop));
+      for (std::size_t n = 0; n < plans.size(); ++n) {
+        const std::string store = plans.size() > 1 ? plans[n].name() + ' ' : "";
+        for (const auto& row : stories[n].results.rows) verdicts[store + row.keyspace][on].push_back(row.verdict);
       }
     }
   }

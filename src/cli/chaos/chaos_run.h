@@ -4,14 +4,16 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "cli/commands.h"
 
 namespace rift::cli {
 
 struct ChaosRunOptions {
-  std::string experiment;        // a file, or the name of a built-in experiment
-  std::string on = "processes";  // or "sim", "both"
+  std::string experiment;           // a file, or the name of a built-in experiment
+  std::string on = "processes";     // or "sim", "both"
+  std::vector<std::string> stores;  // empty: those of the experiment
   std::uint64_t seed = 1;
   std::uint64_t repeat = 1;  // runs, with this many seeds from `seed` on
   std::string out = "rift-chaos";

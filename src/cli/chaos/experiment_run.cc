@@ -7,8 +7,10 @@
 
 #include "base/address.h"
 #include "chaos/live/live_stage.h"
+#include "chaos/report/comparison.h"
 #include "chaos/report/story.h"
 #include "chaos/run/sim_stage.h"
+#include "chaos/stores/store_run.h"
 #include "cli/common/progress.h"
 #include "cli/local/scratch.h"
 #include "cli/local/supervise.h"
@@ -76,6 +78,58 @@ void invite_redis_cli(std::uint32_t nodes, chaos::live::LiveStage::Options& opti
   };
 }
 
+// Sets `kept` if the cluster's folder stays.
+Result<experiment::Outcome> run_on_rift(const ExperimentRun& wanted, const experiment::RunOptions& options,
+                                        std::string& kept) {
+  const experiment::Experiment ours = chaos::stores::without_redis_keyspace(wanted.experiment);
+  if (ours.keyspaces.empty()) return experiment::Outcome();
+  const Scratch scratch = TRY(Scratch::make(wanted.scratch));
+  if (wanted.shows_progress) tell("starting {} nodes in {}\n", ours.founders(), scratch.path());
+  // A program may change its working directory.
+  std::error_code error;
+  const std::string programs_dir = std::filesystem::absolute(wanted.out + "/programs", error);
+  chaos::live::LiveStage::Options live{
+      .dir = scratch.path(), .programs_dir = programs_dir, .on_down = [] { StopSignal::request(); }};
+  if (wanted.invites_redis_cli) invite_redis_cli(ours.nodes, live);
+  auto stage = std::make_unique<chaos::live::LiveStage>(std::move(live));
+  auto finished = experiment::run_experiment(ours, *stage, options);
+  stage.reset();  // ends the nodes
+  const bool is_good = finished && chaos::check::exit_code(finished->results) == 0;
+  const bool stays = wanted.keep || (!is_good && !options.is_stopped());
+  if (stays && scratch.remains_unless_empty()) kept = scratch.path();
+  if (!stays) scratch.remove();
+  if (finished || kept.empty()) return finished;
+  return rift::fail(finished.error().code, fmt::format("{}; the nodes' logs are in {}", finished.error().detail, kept));
+}
+
+Result<experiment::Outcome> run_by_recipe(const ExperimentRun& wanted, const experiment::RunOptions& options,
+                                          const chaos::stores::Plan& plan) {
+  const Scratch scratch = TRY(Scratch::make(wanted.scratch));
+  const auto shell = TRY(chaos::stores::Shell::create(
+      *plan.recipe, {.dir = scratch.path(), .keeps_dir = wanted.keep, .is_stopped = options.is_stopped}));
+  if (wanted.shows_progress) ProgressLine().end();
+  if (wanted.shows_progress || wanted.keep)
+    tell("starting {} nodes of {} in {}\n", plan.experiment.founders(), shell_word(plan.name()), scratch.path());
+  return chaos::stores::run_on_store({.plan = plan, .shell = *shell, .logs = wanted.out + "/logs"}, options);
+}
+
+Result<experiment::Outcome> run_on_stage(const ExperimentRun& wanted, experiment::RunOptions options,
+                                         std::string& kept) {
+  if (wanted.recipe) return run_by_recipe(wanted, options, {.experiment = wanted.experiment, .recipe = wanted.recipe});
+  if (wanted.on == On::sim) {
+    chaos::run::SimStage stage(wanted.seed);
+    return experiment::run_experiment(wanted.experiment, stage, options);
+  }
+  experiment::Outcome first = TRY(run_on_rift(wanted, options, kept));
+  if (wanted.experiment.redis_keyspace.empty()) return first;
+  const chaos::stores::Plan redis = TRY(chaos::stores::plan_redis_keyspace(wanted.experiment, first));
+  options.first_index = chaos::stores::index_after(first.history);
+  experiment::Outcome second = TRY(run_by_recipe(wanted, options, redis));
+  return chaos::stores::join_runs(wanted.experiment, std::move(first), std::move(second));
+}
+
+chaos::report::TableOptions table_options() { return {.colour = is_terminal(1) && std::getenv("NO_COLOR") == nullptr}; }
+
 }  // namespace
 
 std::string_view to_string(On on) { return on == On::processes ? "processes" : "sim"; }
@@ -98,31 +152,9 @@ Result<ExperimentRan> run(const ExperimentRun& wanted, Stop& stop) {
   if (wanted.watch) options.progress = wanted.watch;
   if (!wanted.watch && wanted.shows_progress) options.progress = [&progress](const auto& now) { progress.show(now); };
 
-  std::optional<Scratch> scratch;
-  std::unique_ptr<experiment::Stage> stage;
-  if (wanted.on == On::sim) {
-    stage = std::make_unique<chaos::run::SimStage>(wanted.seed);
-  } else {
-    scratch = TRY(Scratch::make(wanted.scratch));
-    if (wanted.shows_progress) tell("starting {} nodes in {}\n", wanted.experiment.founders(), scratch->path());
-    // A program may change its working directory.
-    const std::string programs_dir = std::filesystem::absolute(wanted.out + "/programs", error);
-    chaos::live::LiveStage::Options live{
-        .dir = scratch->path(), .programs_dir = programs_dir, .on_down = [] { StopSignal::request(); }};
-    if (wanted.invites_redis_cli) invite_redis_cli(wanted.experiment.nodes, live);
-    stage = std::make_unique<chaos::live::LiveStage>(std::move(live));
-  }
-  auto finished = experiment::run_experiment(wanted.experiment, *stage, options);
-  if (!wanted.watch && wanted.shows_progress) progress.end();
-  stage.reset();  // ends the nodes
   std::string kept;
-  const bool is_good = finished && chaos::check::exit_code(finished->results) == 0;
-  const bool stays = wanted.keep || (!is_good && stop.number() == 0);
-  if (scratch && stays && scratch->remains_unless_empty()) kept = scratch->path();
-  if (scratch && !stays) scratch->remove();
-  if (!finished && !kept.empty())
-    return rift::fail(finished.error().code,
-                      fmt::format("{}; the nodes' logs are in {}", finished.error().detail, kept));
+  auto finished = run_on_stage(wanted, options, kept);
+  if (!wanted.watch && wanted.shows_progress) progress.end();
   chaos::experiment::Outcome outcome = TRY(std::move(finished));
   outcome.results.replay = wanted.replay;
   ExperimentRan ran{.story = chaos::report::make_story(wanted.experiment, outcome), .kept = std::move(kept)};
@@ -131,10 +163,22 @@ Result<ExperimentRan> run(const ExperimentRun& wanted, Stop& stop) {
   return ran;
 }
 
+Result<void> report_comparison(std::span<const chaos::report::Story> stories, const std::string& out, Format format) {
+  const std::string results = chaos::report::comparison_json(stories);
+  TRY(write_file(out + "/results.json", results));
+  TRY(write_file(out + "/report.html", chaos::report::comparison_html(stories)));
+  TRY(write_file(out + "/comparison.md", chaos::report::comparison_markdown(stories)));
+  if (format == Format::json) {
+    write_out("{}", results);
+  } else {
+    write_out("{}\nreplay   {}\nreport   {}/report.html\n\n", chaos::report::comparison_table(stories, table_options()),
+              as_typed(stories.front().results.replay), out);
+  }
+  return {};
+}
+
 void print(const ExperimentRun& wanted, const ExperimentRan& ran) {
-  const bool colour = is_terminal(1) && std::getenv("NO_COLOR") == nullptr;
-  write_out("{}\n{}\n", chaos::report::table(ran.story, {.colour = colour}),
-            chaos::report::summarize(ran.story).text());
+  write_out("{}\n{}\n", chaos::report::table(ran.story, table_options()), chaos::report::summarize(ran.story).text());
   write_out("\nreplay   {}\n", as_typed(wanted.replay));
   write_out("report   {}/report.html\n", wanted.out);
   if (ran.kept.empty()) return;

@@ -9,6 +9,7 @@
 
 #include "chaos/experiment/run.h"
 #include "chaos/report/story.h"
+#include "chaos/stores/recipe.h"
 #include "cli/common/output.h"
 
 namespace rift::cli {
@@ -28,6 +29,7 @@ class Stop {
 
 struct ExperimentRun {
   chaos::experiment::Experiment experiment;
+  std::optional<chaos::stores::Recipe> recipe{};  // of another store: see chaos::stores::Plan
   On on = On::processes;
   std::uint64_t seed = 1;
   std::string replay{};           // the command that repeats the run
@@ -48,8 +50,12 @@ struct ExperimentRan {
 
 // An error with Code::refused means that a signal stopped the run: `stop` tells which. The files
 // are report.html, results.json, junit.xml, history.jsonl and experiment.toml. The cluster's folder
-// stays unless the verdict is good.
+// stays unless the verdict is good. That of another store stays only with `keep`, because its logs
+// go to logs/ in the report.
 Result<ExperimentRan> run(const ExperimentRun& wanted, Stop& stop);
+
+// Writes report.html, results.json and comparison.md for runs on several stores, and prints them.
+Result<void> report_comparison(std::span<const chaos::report::Story> stories, const std::string& out, Format format);
 
 // Prints the table of verdicts, what it cost in words, and where the report is.
 void print(const ExperimentRun& wanted, const ExperimentRan& ran);

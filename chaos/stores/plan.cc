@@ -1,0 +1,149 @@
+#include "chaos/stores/plan.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/text.h"
+#include "chaos/experiment/explain.h"
+#include "chaos/experiment/file.h"
+#include "chaos/report/words.h"
+#include "chaos/stores/store_stage.h"
+
+namespace rift::chaos::stores {
+namespace {
+
+using experiment::Experiment;
+
+// A store owes what its level promises, and nothing about time.
+void demand_promises(const StoreLevel& level, check::Demands& demands) {
+  const auto rule = [&](const char* promise) {
+    return std::ranges::count(level.promises, promise) > 0 ? check::Violation::forbidden : check::Violation::ignored;
+  };
+  demands.not_linearizable = demands.stale = demands.objects = rule("linearizable");
+  demands.lost = rule("durable");
+  demands.sessions = check::Violation::ignored;
+  demands.answered_within = Duration::max();
+}
+
+void aim_at(const std::string& keyspace, fault::Where& where) {
+  for (auto& group : where.groups) {
+    for (fault::Selector& selector : group) selector.keyspace = selector.role == fault::Role::owner ? keyspace : "";
+  }
+}
+
+// `names` are those of the keyspaces that stand for the first levels.
+Plan plan_levels(Experiment adapted, const Recipe& recipe, const std::vector<std::string>& names) {
+  adapted.protocol = experiment::Protocol::recipe;
+  adapted.retries = adapted.tokens = false;
+  adapted.redis_keyspace.clear();
+  adapted.keyspaces.clear();
+  for (const std::string& name : names)
+    adapted.keyspaces.push_back({.name = name, .mode = Mode::cp, .copies = adapted.founders(), .partitions = 1});
+  adapted.demands = experiment::default_demands(adapted.keyspaces);
+  for (std::size_t i = 0; i < names.size(); ++i) demand_promises(recipe.levels[i], adapted.demands.at(names[i]));
+  for (experiment::LoadPlan& load : adapted.loads) {
+    load.keyspace.clear();
+    load.shape.level = load.shape.read_level = Level::unspecified;
+  }
+  for (experiment::Step& step : adapted.steps) aim_at(names.front(), step.where);
+  return {.experiment = std::move(adapted), .recipe = recipe};
+}
+
+std::vector<std::string> level_names(const std::vector<Recipe>& recipes) {
+  std::vector<std::string> names;
+  for (const Recipe& recipe : recipes) {
+    for (const StoreLevel& level : recipe.levels) names.push_back(level.name);
+  }
+  return names;
+}
+
+Result<Plan> plan_store(const Experiment& experiment, const std::string& store) {
+  if (ascii_lower(store) == "rift") {
+    Plan plan{.experiment = without_redis_keyspace(experiment)};
+    if (plan.experiment.keyspaces.empty())
+      return rift::fail(Code::invalid, "the store 'rift' needs a cp or ap keyspace");
+    return plan;
+  }
+  const Recipe recipe = TRY(find_recipe(store));
+  Plan plan = plan_levels(experiment, recipe, level_names({recipe}));
+  if (plan.experiment.operations() <= experiment::operations_max) return plan;
+  return rift::fail(
+      Code::invalid,
+      fmt::format("the loads generate too many operations for all levels of {}: lower 'rate', 'clients' or 'length'",
+                  store));
+}
+
+}  // namespace
+
+Result<std::vector<Plan>> make_plans(const Experiment& experiment) {
+  if (experiment.stores.empty()) return std::vector{Plan{.experiment = experiment}};
+  std::vector<Plan> plans;
+  std::vector<Recipe> known = built_in_recipes();  // a file may have expectations for more stores
+  for (const std::string& store : experiment.stores) {
+    plans.push_back(TRY(plan_store(experiment, store)));
+    if (plans.back().recipe) known.push_back(*plans.back().recipe);
+    if (std::ranges::count(plans, plans.back().name(), &Plan::name) > 1)
+      return rift::fail(Code::invalid,
+                        fmt::format("two stores are called '{}'; remove or rename one", plans.back().name()));
+  }
+  for (Plan& plan : plans) TRY(experiment::read_level_demands(experiment, level_names(known), plan.experiment.demands));
+  return plans;
+}
+
+std::string explain(const Plan& plan) {
+  if (!plan.recipe) return experiment::explain(plan.experiment);
+  std::string text =
+      fmt::format("{}\nstore      {}\n", experiment::explain(plan.experiment), report::printable(plan.recipe->title));
+  for (const StoreLevel& level : plan.recipe->levels) {
+    text +=
+        fmt::format("level      {}: {}\n           promises: {}{}\n", level.name, report::printable(level.description),
+                    fmt::join(level.promises, ", "), level.promises.empty() ? "none" : "");
+  }
+  for (const experiment::Step& step : plan.experiment.steps) {
+    if (const std::string why = why_not_on_stores(step); !why.empty())
+      text += fmt::format("skipped    {}: {}\n", report::printable(step.text), why);
+  }
+  return text;
+}
+
+Experiment without_redis_keyspace(Experiment experiment) {
+  const std::string name = std::exchange(experiment.redis_keyspace, {});
+  if (name.empty()) return experiment;
+  std::erase_if(experiment.keyspaces, [&](const auto& spec) { return spec.name == name; });
+  std::erase_if(experiment.loads, [&](const auto& load) { return load.keyspace == name; });
+  return experiment;
+}
+
+Result<Plan> plan_redis_keyspace(const Experiment& experiment, const experiment::Outcome& first) {
+  const std::string& name = experiment.redis_keyspace;
+  Experiment part = experiment;
+  std::erase_if(part.loads, [&](const auto& load) { return !load.keyspace.empty() && load.keyspace != name; });
+  for (const experiment::Struck& struck : first.struck) {
+    if (struck.fault) part.steps.at(struck.step).repeated.push_back(*struck.fault);
+  }
+  Plan plan = plan_levels(part, TRY(find_recipe("redis")), {name});
+  TRY(experiment::read_level_demands(experiment, {}, plan.experiment.demands));
+  const auto cp = std::ranges::find(first.results.rows, Mode::cp, &check::Row::mode);
+  for (const experiment::Leader& leader : first.leaders) {
+    if (cp != first.results.rows.end() && leader.keyspace == cp->keyspace && leader.at <= first.timeline.cut)
+      plan.first = leader.node;
+  }
+  return plan;
+}
+
+std::uint64_t index_after(const history::History& history) {
+  return 2 * history.operations.size() + history.faults.size();
+}
+
+experiment::Outcome join_runs(const Experiment& experiment, experiment::Outcome first, experiment::Outcome second) {
+  if (first.results.rows.empty()) return second;
+  const auto position = experiment.find(experiment.redis_keyspace) - experiment.keyspaces.data();
+  first.results.rows.insert(first.results.rows.begin() + position, std::move(second.results.rows.front()));
+  std::ranges::move(second.history.operations, std::back_inserter(first.history.operations));
+  std::ranges::move(second.leaders, std::back_inserter(first.leaders));
+  std::ranges::stable_sort(first.leaders, {}, &experiment::Leader::at);
+  return first;
+}
+
+}  // namespace rift::chaos::stores

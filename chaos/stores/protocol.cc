@@ -1,0 +1,97 @@
+#include "chaos/stores/protocol.h"
+
+#include <nlohmann/json.hpp>
+
+#include "chaos/report/words.h"
+
+namespace rift::chaos::stores {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t value_bytes_max = 64 * 1024;  // the history keeps it
+
+std::int64_t in_ms(Duration duration) { return std::chrono::ceil<std::chrono::milliseconds>(duration).count(); }
+
+Code code_of_failure(const std::string& error) {
+  if (error == "condition") return Code::condition_failed;
+  return error == "unsupported" ? Code::unsupported : Code::refused;
+}
+
+Result<void> read_status(const json& value, NodeState& state) {
+  const auto is_like = [&](const char* key, json::value_t type) {
+    return !value.contains(key) || value.at(key).type() == type;
+  };
+  if (!value.contains("ready") || !is_like("ready", json::value_t::boolean) ||
+      !is_like("leader", json::value_t::boolean) || (value.contains("term") && !value.at("term").is_number_integer()))
+    return rift::fail(Code::invalid, R"(the "value" of a status must be like {"ready":true,"leader":false,"term":1})");
+  state = {.is_ready = value.value("ready", false),
+           .is_leader = value.value("leader", false),
+           .term = static_cast<std::uint64_t>(std::max(value.value("term", std::int64_t{0}), std::int64_t{0}))};
+  return {};
+}
+
+Result<void> read_dump(const json& value, experiment::Dump& dump) {
+  if (!value.is_object() || !std::all_of(value.begin(), value.end(), [](const json& one) { return one.is_string(); }))
+    return rift::fail(Code::invalid, R"(the "value" of a dump must map keys to strings)");
+  value.get_to(dump);
+  return {};
+}
+
+Result<void> read_value(const std::string& f, const json& value, Reply& reply) {
+  if (reply.is_ok() && f == "status") return read_status(value, reply.state);
+  if (reply.is_ok() && f == "dump") return read_dump(value, reply.dump);
+  const bool is_needed = reply.is_ok() && (f == "read" || f == "incr");
+  if (!is_needed && !(reply.has_value && reply.response.code == Code::condition_failed)) return {};
+  const bool is_valid = value.is_string() || (f == "incr" ? value.is_number_integer() : value.is_null());
+  if (!reply.has_value || !is_valid)
+    return rift::fail(Code::invalid, R"("value" must be a string, or null for an absent key)");
+  reply.response.found = !value.is_null();
+  if (reply.response.found) reply.response.value = Bytes(value.is_string() ? value.get<std::string>() : value.dump());
+  if (reply.response.value.size() > value_bytes_max) return rift::fail(Code::invalid, R"("value" exceeds 64 KiB)");
+  return {};
+}
+
+}  // namespace
+
+std::optional<Call> call_for(const caller::Operation& request) {
+  const std::pair<Verb, const char*> names[] = {
+      {Verb::get, "read"},       {Verb::put, "write"}, {Verb::del, "delete"},   {Verb::cas, "cas"},
+      {Verb::increment, "incr"}, {Verb::lock, "lock"}, {Verb::unlock, "unlock"}};
+  for (const auto& [verb, name] : names) {
+    if (verb == request.verb)
+      return Call{.f = name, .timeout = request.deadline, .level = request.keyspace, .request = request};
+  }
+  return std::nullopt;
+}
+
+std::string request_line(std::uint64_t id, const Call& call) {
+  json line{{"id", id}, {"type", "invoke"}, {"f", call.f}, {"timeout_ms", in_ms(call.timeout)}};
+  if (!call.level.empty()) line["level"] = call.level;
+  if (const auto& request = call.request) {
+    line["key"] = request->key.to_string();
+    if (!request->value.empty()) line["value"] = request->value.to_string();
+    if (request->operands && request->operands->ttl > Duration::zero()) line["ttl_ms"] = in_ms(request->operands->ttl);
+    if (request->verb == Verb::increment) line["delta"] = request->operands->delta;
+    if (request->verb == Verb::cas)
+      line["expected"] =
+          request->condition.kind == Condition::Kind::value ? json(request->condition.value.to_string()) : json();
+  }
+  return line.dump(-1, ' ', false, json::error_handler_t::replace) + '\n';
+}
+
+Result<Reply> parse_reply(std::string_view line, const std::function<std::string(std::uint64_t)>& function_of) {
+  json message = json::parse(line, nullptr, false);
+  if (!message.is_object()) return rift::fail(Code::invalid, "it is not a JSON object; logs belong on stderr");
+  if (!message["id"].is_number_unsigned()) return rift::fail(Code::invalid, R"(it lacks the "id" of its request)");
+  Reply reply{.id = message["id"].get<std::uint64_t>(), .has_value = message.contains("value")};
+  const json& type = message["type"];
+  if (type != "ok" && type != "fail" && type != "info")
+    return rift::fail(Code::invalid, R"("type" must be "ok", "fail" or "info")");
+  const std::string error = message["error"].is_string() ? report::printable(message["error"].get<std::string>()) : "";
+  if (type != "ok") reply.response = refuse({}, type == "fail" ? code_of_failure(error) : Code::timeout, error);
+  TRY(read_value(function_of(reply.id), message["value"], reply));
+  return reply;
+}
+
+}  // namespace rift::chaos::stores

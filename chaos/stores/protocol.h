@@ -1,0 +1,39 @@
+// The JSON lines between this program and a store's client (docs/reference/recipes.md). Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "caller/operation.h"
+#include "chaos/experiment/stage.h"
+
+namespace rift::chaos::stores {
+
+struct Call {
+  std::string f;
+  Duration timeout{};
+  std::string level{};
+  std::optional<caller::Operation> request{};  // if it has a key
+};
+// Nothing if the protocol lacks the operation.
+std::optional<Call> call_for(const caller::Operation& request);
+std::string request_line(std::uint64_t id, const Call& call);
+
+struct NodeState {
+  bool is_ready = false;
+  bool is_leader = false;
+  std::uint64_t term = 0;
+};
+
+struct Reply {
+  std::uint64_t id = 0;
+  Response response{};
+  bool has_value = false;  // null counts
+  NodeState state{};       // of `status`
+  experiment::Dump dump{};
+  bool is_ok() const { return response.outcome == Outcome::done; }
+};
+// `function_of` returns the f of the request with this id, or "" if it needs no reply any more.
+Result<Reply> parse_reply(std::string_view line, const std::function<std::string(std::uint64_t)>& function_of);
+
+}  // namespace rift::chaos::stores

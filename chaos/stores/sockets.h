@@ -1,0 +1,28 @@
+// Asks the kernel about TCP sockets (sock_diag) and the processes that hold them (/proc). Needs no
+// privileges. Blocking system calls; any thread.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "chaos/live/link_net.h"
+
+namespace rift::chaos::stores {
+
+using Inode = std::uint64_t;
+
+struct SocketInfo {
+  Inode inode = 0;
+  std::uint16_t port = 0;
+  std::uint16_t peer_port = 0;
+};
+
+// The connected sockets of IPv4 and IPv6.
+Result<std::vector<SocketInfo>> tcp_sockets();
+// The caller's end of a connection; 0 if the caller has closed it.
+Inode calling_socket(const live::IncomingCall& call);
+
+std::vector<int> process_ids();
+std::vector<Inode> sockets_of(int pid);
+
+}  // namespace rift::chaos::stores

@@ -1,0 +1,62 @@
+#include "chaos/stores/traffic_watch.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "chaos/stores/sockets.h"
+
+namespace rift::chaos::stores {
+
+std::optional<NodeId> TrafficWatch::identify(NodeId called, const live::IncomingCall& call) {
+  const Inode socket = calling_socket(call);
+  if (socket == 0) return std::nullopt;
+  auto processes = shell_.processes();
+  // Clients dial most often.
+  std::ranges::partition(processes, [](const auto& process) { return process.second.is_client; });
+  for (const auto& [pid, owner] : processes) {
+    if (std::ranges::count(sockets_of(pid), socket) == 0) continue;
+    if (owner.node == called) return owner.is_client ? NodeId() : called;
+    const Lock lock(mutex_);
+    if (!owner.is_client) proxied_.insert({owner.node, called});
+    return owner.node;
+  }
+  return std::nullopt;
+}
+
+// The other end of a proxied connection belongs to this program. So a connection is direct if its
+// ends belong to two nodes, whether or not the recipe names the port.
+Result<void> TrafficWatch::sample() {
+  const std::vector<SocketInfo> sockets = TRY(tcp_sockets());
+  std::map<Inode, Owner> owners;
+  for (const auto& [pid, owner] : shell_.processes()) {
+    for (const Inode inode : sockets_of(pid)) owners[inode] = owner;
+  }
+  std::map<std::pair<std::uint16_t, std::uint16_t>, Owner> ends;
+  for (const SocketInfo& socket : sockets) {
+    if (owners.contains(socket.inode)) ends[{socket.port, socket.peer_port}] = owners.at(socket.inode);
+  }
+  for (const auto& [ports, owner] : ends) {
+    const auto other = ends.find({ports.second, ports.first});
+    if (other != ends.end() && other->second.node != owner.node && bypass_.empty())
+      bypass_ = fmt::format("{} (port {}) was connected directly to {} (port {})", describe(owner), ports.first,
+                            describe(other->second), ports.second);
+  }
+  ++samples_;
+  return {};
+}
+
+std::string TrafficWatch::doubt(const std::vector<NodeId>& nodes) const {
+  const std::string advice = "; the recipe must dial only advertised ports";
+  if (!bypass_.empty()) return "traffic went around the proxies: " + bypass_ + advice;
+  const Lock lock(mutex_);
+  for (const NodeId node : nodes) {
+    if (nodes.size() > 1 && !proxied_.contains(node))
+      return fmt::format(
+          "traffic may have gone around the proxies: they saw no connection between {} and another node{}",
+          to_string(node), advice);
+  }
+  return {};
+}
+
+}  // namespace rift::chaos::stores
