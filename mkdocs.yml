@@ -53,6 +53,7 @@ nav:
       - The lab: reference/lab.md
       - Experiments: reference/experiments.md
       - Histories: reference/history.md
+      - Recipes: reference/recipes.md
       - Local clusters: reference/control.md
   - Results:
       - Performance: results/performance.md
