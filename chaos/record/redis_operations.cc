@@ -25,6 +25,12 @@ Code code_of(const Reply& reply) {
   return text == watch_failed().text.view() ? Code::condition_failed : Code::invalid;
 }
 
+// Any other error may come from the script itself, after it has written.
+bool is_refusal_of_script(ByteView text) {
+  return text.starts_with("REFUSED nothing was changed") || text.starts_with("UNSUPPORTED EVAL") ||
+         text == watch_failed().text.view();
+}
+
 // The final state holds stored bytes, which differ from the client's for a few strings.
 history::Text stored(const Bytes& value) { return history::recorded_value(redis::encode_value(value)); }
 
@@ -46,10 +52,8 @@ class Translation {
       if (merge == topology::Merge::lww || merge == topology::Merge::counter) translate_string(call->keys);
       if (merge == topology::Merge::set) translate_set();
     }
-    // A script can write, and then fail with any text.
-    const bool is_script = name_.starts_with("eval");
-    if (is_script && code_ == Code::invalid) code_ = Code::timeout;
-    const bool may_have_run = is_script || !took_no_effect(code_) || code_ == Code::ok;
+    if (name_.starts_with("eval") && code_ != Code::ok && !is_refusal_of_script(reply_.text)) code_ = Code::timeout;
+    const bool may_have_run = outcome_of(code_) != Outcome::not_done;
     if (operations_.empty() && call && may_have_run && (call->flags & redis::Command::writes) != 0) {
       for (const Bytes& key : call->keys) add_unchecked(key);
     }

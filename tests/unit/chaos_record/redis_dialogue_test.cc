@@ -61,7 +61,7 @@ TEST(RedisDialogue, TakesTheOutcomeOfQueuedCommandsFromExec) {
 
 TEST(RedisDialogue, NamesOnlyTheKeysThatAnUncheckedCommandMayHaveChanged) {
   EXPECT_THAT(recorded("RENAME a b|STRLEN c|APPEND d x|SET e 1 XX|EVAL s 1 f|EVALSHA s 1 g|INCR h|GET",
-                       "+OK|:0|-REFUSED|+OK|-ERR late|-NOSCRIPT No matching script|-UNSUPPORTED|-ERR"),
+                       "+OK|:0|-REFUSED|+OK|-REFUSED by me|-NOSCRIPT No matching script|-UNSUPPORTED|-ERR"),
               ElementsAre("other bank/a=RENAME done", "other bank/b=RENAME done", "other bank/=STRLEN done",
                           "other bank/=APPEND not_done", "other bank/e=SET done", "other bank/f=EVAL unknown",
                           "other bank/=INCR not_done", "other bank/=GET not_done"));
