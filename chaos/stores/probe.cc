@@ -19,6 +19,7 @@ class Probe {
   Result<std::vector<std::string>> run() {
     for (int round = 0; round < probes_per_verb; ++round) {
       if (!TRY(cluster_.await(writable_limit, [this] { return write(); }))) return failed("writes fail");
+      TRY(look());  // before a spontaneous failover can undo the writes
     }
     if (!TRY(cluster_.await(arrival_limit, [this] { return look(); })) && error_) return failed("dump fails");
     return missing_;

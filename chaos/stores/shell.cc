@@ -165,7 +165,9 @@ Result<Descriptor> Shell::start(const Command& command) {
   cluster::Child child =
       TRY(cluster::Child::start({.command = words, .stderr_path = command.log, .kept_fd = theirs.get()}));
   const int pid = child.pid();
-  ::setpgid(pid, pid);  // the child does the same, but a signal may come first
+  // The shell closes this pipe first. Until then the child may lack its group, and may still hold
+  // the proxies' sockets.
+  child.read_line(command_limit);
   groups_.emplace(pid, Group{.leader = std::move(child), .owner = command.owner, .log = command.log});
   update_janitor();
   return std::move(ours);

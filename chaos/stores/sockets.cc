@@ -53,8 +53,10 @@ Result<std::vector<SocketInfo>> ask_kernel(const inet_diag_req_v2& wanted, std::
       }
       inet_diag_msg one{};
       std::memcpy(&one, body, sizeof one);
-      sockets.push_back(
-          {.inode = one.idiag_inode, .port = ntohs(one.id.idiag_sport), .peer_port = ntohs(one.id.idiag_dport)});
+      const std::size_t word = one.idiag_family == AF_INET ? 0 : 3;
+      sockets.push_back({.inode = one.idiag_inode,
+                         .local = {one.id.idiag_src[word], ntohs(one.id.idiag_sport)},
+                         .peer = {one.id.idiag_dst[word], ntohs(one.id.idiag_dport)}});
     }
   } while ((flags & NLM_F_DUMP) != 0);
   return sockets;

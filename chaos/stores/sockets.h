@@ -11,10 +11,16 @@ namespace rift::chaos::stores {
 
 using Inode = std::uint64_t;
 
+struct SocketEnd {
+  std::uint32_t address = 0;  // of IPv6, the last four bytes
+  std::uint16_t port = 0;
+  friend auto operator<=>(const SocketEnd&, const SocketEnd&) = default;
+};
+
 struct SocketInfo {
   Inode inode = 0;
-  std::uint16_t port = 0;
-  std::uint16_t peer_port = 0;
+  SocketEnd local;
+  SocketEnd peer;
 };
 
 // The connected sockets of IPv4 and IPv6.

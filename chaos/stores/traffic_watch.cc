@@ -32,15 +32,15 @@ Result<void> TrafficWatch::sample() {
   for (const auto& [pid, owner] : shell_.processes()) {
     for (const Inode inode : sockets_of(pid)) owners[inode] = owner;
   }
-  std::map<std::pair<std::uint16_t, std::uint16_t>, Owner> ends;
+  std::map<std::pair<SocketEnd, SocketEnd>, Owner> ends;
   for (const SocketInfo& socket : sockets) {
-    if (owners.contains(socket.inode)) ends[{socket.port, socket.peer_port}] = owners.at(socket.inode);
+    if (owners.contains(socket.inode)) ends[{socket.local, socket.peer}] = owners.at(socket.inode);
   }
-  for (const auto& [ports, owner] : ends) {
-    const auto other = ends.find({ports.second, ports.first});
+  for (const auto& [pair, owner] : ends) {
+    const auto other = ends.find({pair.second, pair.first});
     if (other != ends.end() && other->second.node != owner.node && bypass_.empty())
-      bypass_ = fmt::format("{} (port {}) was connected directly to {} (port {})", describe(owner), ports.first,
-                            describe(other->second), ports.second);
+      bypass_ = fmt::format("{} (port {}) was connected directly to {} (port {})", describe(owner), pair.first.port,
+                            describe(other->second), pair.second.port);
   }
   ++samples_;
   return {};
