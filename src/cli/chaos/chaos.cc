@@ -47,7 +47,7 @@ Exit list_experiments(const Context& context) {
   return Exit::done;
 }
 
-Exit show(const Context& context, const std::string& name) {
+Exit show_experiment(const Context& context, const std::string& name) {
   const auto found = experiment::find_experiment(name);
   if (!found) return refuse(context, found.error());
   write_out("{}", found->source);
@@ -152,7 +152,7 @@ void add_chaos(CLI::App& app, Context& context) {
   names->footer("Example:  rift chaos list");
   add_format(*names, context);
   names->callback([&context] { context.exit = list_experiments(context); });
-  add_reader(*chaos, context, "show", "Print the file of an experiment", show);
+  add_reader(*chaos, context, "show", "Print the file of an experiment", show_experiment);
   auto stores = std::make_shared<std::vector<std::string>>();
   CLI::App& describe =
       add_reader(*chaos, context, "explain", "Describe an experiment and draw its timeline, without running it",
