@@ -95,7 +95,9 @@ TEST(MergedValue, IsStaleIfItLacksAConfirmedWrite) {
 TEST(MergedSiblings, AreNoRegister) {
   ApRun run{history({write("a", {0, 1}), write("b", {0, 1}, 2), read("a b", {2, 3})}), "siblings"};
   run.operations[2].has_seen = true;
-  EXPECT_EQ(run.ending_with({"a b"}).verdict, Verdict::pass);
+  const Row row = run.ending_with({"a b"});
+  EXPECT_EQ(row.verdict, Verdict::inconclusive);
+  EXPECT_EQ(row.measured.coverage.unchecked.at("read"), 1U);
 }
 
 ApRun deleted_key() {
