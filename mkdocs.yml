@@ -28,6 +28,7 @@ nav:
       - Clients: guides/clients.md
       - Redis clients: guides/redis.md
       - Testing your program: guides/test-your-program.md
+      - Comparing other stores: guides/other-stores.md
       - Running a cluster: guides/operate.md
       - Sizing: guides/sizing.md
       - Upgrading: guides/upgrade.md

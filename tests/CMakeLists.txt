@@ -62,6 +62,6 @@ set_tests_properties(unit.nodiscard PROPERTIES PASS_REGULAR_EXPRESSION "ignoring
 
 rift_entry(unit.tidy BUSY COMMAND "${RIFT_PYTHON}" "${CMAKE_SOURCE_DIR}/scripts/tidy")
 
-foreach(kind contract sim integration compat clients redis operate docs fuzz nightly)
+foreach(kind contract sim integration compat clients redis operate stores docs fuzz nightly)
   add_subdirectory(${kind})
 endforeach()

@@ -66,7 +66,8 @@ def serve(client: object, had_no_effect: Callable[[Exception], bool] = lambda er
             print(f"cannot reply to {message}: {error!r}", file=sys.stderr, flush=True)
             os._exit(1)
         with output:
-            print(line, flush=True)
+            sys.stdout.write(line + "\n")
+            sys.stdout.flush()
 
     pool = ThreadPoolExecutor(THREADS_MAX)
     for line in sys.stdin:
