@@ -145,7 +145,8 @@ class ElementsCheck {
   bool no_order(const Read& a, const Read& b) {
     const auto quoted = [](const Read& read, const Read& other) {
       constexpr std::size_t bytes_max = 120;
-      const std::string text = from_difference(read.op->value.value_or(Text()), other.op->value.value_or(Text()));
+      std::string text = read.op->value.value_or(Text()).str();
+      if (text.size() > bytes_max) text = from_difference(text, other.op->value.value_or(Text()));
       return text.size() <= bytes_max ? text : text.substr(0, text.rfind(' ', bytes_max)) + " ...";
     };
     return violation({a.op, b.op},

@@ -28,6 +28,22 @@ void judge_adequacy(Judgement& judgement, const Evidence& evidence, const RowFac
   judgement.add(Verdict::error, !evidence.trouble.empty(), "{}", evidence.trouble);
 }
 
+// Another store has no demands on its service. If it hardly serves even without a fault, the
+// figures describe its recipe or this machine.
+void judge_baseline(Judgement& judgement, const Evidence& evidence, const RowFacts& facts, const Tally& healed) {
+  Tally calm;
+  for (const Operation& op : evidence.operations) {
+    const bool is_calm = op.scheduled + facts.timeout < evidence.timeline.cut;
+    if (op.keyspace != evidence.keyspace || !is_calm || op.code == Code::unsupported) continue;
+    ++calm.attempts;
+    calm.available += is_answered(op) ? 1 : 0;
+  }
+  judgement.need(2 * calm.available >= calm.attempts,
+                 "only {} of {} requests were served before the first fault; check the recipe, or lower the load",
+                 calm.available, calm.attempts);
+  judgement.need(healed.attempts == 0 || healed.available > 0, "no request was served after the heal");
+}
+
 void judge_times(Judgement& judgement, const Row& run, const RowFacts& facts, const Demands& demands) {
   const SideAvailability& majority = run.measured.majority;
   if (majority.outcomes.total() > 0) {
@@ -162,8 +178,11 @@ Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& asked)
     judge_sides(judgement, run, evidence, facts, demands);
     judge_times(judgement, run, facts, demands);
     judge_healed(judgement, healed, demands);
+    if (evidence.is_other_store) judge_baseline(judgement, evidence, facts, healed.all);
   }
   judgement.conclude(run, has_broken(run, demands) ? Verdict::expected : Verdict::pass);
+  const bool hides_excuse = !evidence.excuse.empty() && std::ranges::count(run.reasons, evidence.excuse) == 0;
+  if (evidence.is_other_store && hides_excuse) run.reasons.push_back(evidence.excuse);
   choose_witness(run);
   return run;
 }

@@ -59,8 +59,7 @@ class Artist {
          .label = item},
         {.picture = Picture::read,
          .at = write.ended,
-         .text = fmt::format("The request is refused ({}). The client knows that nothing was stored.",
-                             printable(refusal.error, 160)),
+         .text = fmt::format("Nothing is stored, and the client gets an error: \"{}\"", printable(refusal.error, 160)),
          .node = write.node,
          .label = "refused"}};
     add_fault(panels, write.began, write.ended);
@@ -171,8 +170,8 @@ class Artist {
          .label = old.newer.is_absent ? "delete" : value},
         {.picture = Picture::read,
          .at = old.read.began,
-         .text =
-             fmt::format("{} later, {} reads {} and gets {}.", in_seconds(old.age), client_of(old.read), key, found),
+         .text = fmt::format("At {}, {} reads {} and still gets {}.", moment(old.read.began), client_of(old.read), key,
+                             found),
          .node = old.read.node,
          .label = found}};
     add_fault(panels, old.newer.began, old.read.ended);

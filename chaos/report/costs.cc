@@ -154,18 +154,19 @@ class Finder {
     if (toll.total() > 0 || (has_looked && m.knows_losses(row_.mode))) costs_.toll = toll;
   }
 
-  // Takes the first refused item, or else the first refused value.
+  // Takes the last refused item, or else the last refused value: by then the node knows the reason.
   void add_refusal() {
     const auto cut = std::ranges::find_if(struck_, is_cut);
     if (cut == struck_.end()) return;
-    for (const check::Operation& op : operations_) {
+    for (auto next = operations_.rbegin(); next != operations_.rend(); ++next) {
+      const check::Operation& op = *next;
       const bool is_refused = op.outcome == Outcome::not_done && outcome_of(op.code) == Outcome::not_done &&
                               !check::is_answered(op) && op.code != Code::unsupported && op.code != Code::overloaded &&
                               op.code != Code::unreachable;
       const bool is_wanted = op.kind == check::Kind::add || (op.kind == check::Kind::write && !costs_.refusal);
       if (!is_refused || !is_wanted || op.keyspace != row_.keyspace || !holds(cut->minority, op.node)) continue;
       const auto write = deed(op.index);
-      if (!write || op.invoke < cut->begin || !is_during(*write, *cut)) continue;
+      if (!write || op.invoke < cut->begin || (cut->end != Time() && op.complete > cut->end)) continue;
       costs_.refusal = {.key = op.key.str(),
                         .write = *write,
                         .error = op.error.empty() ? std::string(to_string(op.code)) : kept(op.error)};

@@ -20,11 +20,12 @@ std::string_view motto(const check::Row& row) {
                               : "keeps concurrent writes as siblings";
 }
 
-// Whoever sees a bad verdict wants to know why at once.
+// The cause of a bad verdict, or a caveat of a good one.
 std::string reason_of(const check::Row& row) {
+  if (row.reasons.empty()) return "";
   const bool is_good = row.verdict == check::Verdict::pass || row.verdict == check::Verdict::expected;
-  return is_good || row.reasons.empty() ? ""
-                                        : fmt::format("<p class='reason'>{}</p>", escaped(row.reasons.front(), 300));
+  const std::string reason = escaped(row.reasons.front(), 300);
+  return is_good ? "<p><small>" + reason + "</small></p>" : "<p class='reason'>" + reason + "</p>";
 }
 
 std::string sentences(const Story& story) {

@@ -86,7 +86,7 @@ std::string old_reads_html(const Story& story) {
   Rows rows;
   std::uint64_t all = 0;
   for (std::size_t i = 0; i < story.costs.size() && i < story.results.rows.size(); ++i) {
-    all += story.results.rows[i].measured.staleness.stale;
+    if (!story.costs[i].old_reads.empty()) all += story.results.rows[i].measured.staleness.stale;
     for (const OldRead& old : story.costs[i].old_reads)
       rows.add({escaped(thing(old.key), text_max), escaped(story.strips[i].keyspace, 64),
                 old.read.is_absent ? "<i>nothing</i>" : value_html(old.read.value, false),

@@ -24,7 +24,7 @@ main>h2{font-size:24px;margin:36px 0 10px}main>h2>small{display:block;font-size:
 .compare tr>:first-child{position:sticky;left:0;background:var(--card);white-space:normal}
 .top{display:flex;flex-wrap:wrap;justify-content:space-between;gap:0 16px;color:var(--soft);font-size:14px;margin:0 0 6px}
 .top b{color:var(--ink)}
-h1{font-size:30px;line-height:1.2;margin:4px 0 14px;letter-spacing:-.01em;font-weight:650;overflow-wrap:anywhere}
+h1{font-size:26px;line-height:1.2;margin:4px 0 14px;letter-spacing:-.01em;font-weight:650;overflow-wrap:anywhere}
 h2{font-size:15px;margin:0 0 8px;font-weight:650;overflow-wrap:anywhere}
 main>.card>h2{font-size:21px;line-height:1.3;margin-bottom:12px}
 main>.card>h2>small{display:block;font-size:14px;font-weight:400;color:var(--soft)}

@@ -84,7 +84,10 @@ std::string sides_of_store(const Story& story, const check::Measured& m) {
                (writes.first_success ? " for " + in_seconds(writes.longest_gap) : "");
   if (writes.first_success && writes.longest_gap <= check::wait_min)
     majority = name_of(story, Side::majority) + " kept serving writes";
-  if (m.minority.all.available == 0) return majority + ", " + minority_of_cp(story, m.minority);
+  if (m.minority.outcomes.total() == 0) return majority;
+  if (m.minority.all.available == 0)
+    return fmt::format("{}, {} served {} of {} requests", majority, name_of(story, Side::minority),
+                       grouped(m.minority.late_done), grouped(m.minority.outcomes.total()));
   std::vector<std::string> shares;
   if (m.minority.reads.attempts > 0) shares.push_back(answered(m.minority.reads) + " of reads");
   if (m.minority.writes.attempts > 0) shares.push_back(answered(m.minority.writes) + " of writes");

@@ -87,6 +87,13 @@ TEST_F(JudgedRun, IsInconclusiveIfUnknownCommandsLeaveNothingToCheck) {
   EXPECT_THAT(table(story), AllOf(ContainsRegex("linearizable +-\n"), ContainsRegex("writes lost +-\n")));
 }
 
+TEST_F(JudgedRun, IsInconclusiveIfAnotherStoreHardlyServedBeforeTheFault) {
+  record(NodeId(2), Kind::write, "a", 100);
+  EXPECT_EQ(judged("a", "Mongo").results.rows[0].verdict, check::Verdict::pass);
+  for (const char* value : {"b", "c"}) record(NodeId(2), Kind::write, value, 200).outcome = Outcome::unknown;
+  EXPECT_EQ(judged("a", "Mongo").results.rows[0].verdict, check::Verdict::inconclusive);
+}
+
 TEST_F(JudgedRun, NamesTheLossOfAnotherStoreWithoutRiftsTerms) {
   record(NodeId(1), Kind::add, "milk.1", 9000);
   record(NodeId(2), Kind::add, "tea.1", 17011);
