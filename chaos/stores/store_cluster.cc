@@ -15,7 +15,8 @@ namespace {
 using std::chrono::steady_clock;
 
 constexpr Duration look_period = std::chrono::milliseconds(200);
-constexpr std::uint64_t looks_per_cpu_sample = 5;
+constexpr int pause_per_sample = 20;  // times its duration
+constexpr Duration sample_pause_max = std::chrono::seconds(2);
 constexpr Duration start_limit = std::chrono::seconds(120);
 constexpr Duration stop_limit = std::chrono::seconds(20);  // MongoDB drains for 15 s
 constexpr Duration status_timeout = std::chrono::seconds(1);
@@ -162,10 +163,20 @@ Result<void> StoreCluster::look() {
   next_look_ = steady_clock::now() + look_period;
   TRY(options_.shell.check_not_stopped());
   for (auto& [id, node] : nodes_) TRY(tend(id, node));
-  if (++looks_ % looks_per_cpu_sample == 0) {
-    for (const auto& [pid, owner] : options_.shell.processes()) cpu_wait_.observe({pid});
+  return sample();
+}
+
+// With thousands of sockets, reading /proc would hold up the load.
+Result<void> StoreCluster::sample() {
+  const Instant begin = steady_clock::now();
+  if (begin < next_sample_) return {};
+  for (const auto& [pid, owner] : options_.shell.processes()) {
+    if (!owner.is_client) cpu_wait_.observe({pid});
   }
-  return traffic_.sample();
+  TRY(traffic_.sample());
+  const Instant end = steady_clock::now();
+  next_sample_ = end + std::min<Duration>((end - begin) * pause_per_sample, sample_pause_max);
+  return {};
 }
 
 Result<void> StoreCluster::serve(Duration limit) {

@@ -66,6 +66,7 @@ class StoreCluster {
   Result<void> await_ready();
   Result<void> tend(NodeId id, Node& node);
   Result<void> look();
+  Result<void> sample();
   std::string log_of(Owner owner) const;
 
   const Options options_;
@@ -75,7 +76,7 @@ class StoreCluster {
   live::CpuWait cpu_wait_;
   std::map<NodeId, Node> nodes_;
   Instant next_look_{};
-  std::uint64_t looks_ = 0;
+  Instant next_sample_{};
   Result<void> health_;
 };
 

@@ -56,7 +56,6 @@ void judge_calm_losses(check::Row& row, const experiment::Outcome& outcome, cons
   const bool is_excused = !excuse.empty() && until < outcome.timeline.end;
   add_finding(row, is_excused ? Verdict::inconclusive : Verdict::fail,
               fmt::format("acknowledged writes lost while the cluster was healthy: {}", count));
-  if (is_excused) row.reasons.push_back(excuse);
 }
 
 void judge_traffic(check::Row& row, const check::Demands& demands, StoreStage& stage) {
@@ -86,9 +85,12 @@ experiment::Outcome run_installed(const StoreRun& run, const experiment::RunOpti
       {.recipe = *run.plan.recipe, .shell = run.shell, .logs = run.logs, .first = run.plan.first, .levels = levels});
   auto outcome = experiment::run_experiment(wanted, stage, options);
   if (!outcome) return unjudged(wanted, Verdict::error, outcome.error().detail);
+  const std::string excuse = stage.excuse();
   for (check::Row& row : outcome->results.rows) {
     if (const std::string& why = stage.why_unsettled(row.keyspace); !why.empty()) row.reasons.push_back(why);
-    judge_calm_losses(row, *outcome, stage.excuse());
+    judge_calm_losses(row, *outcome, excuse);
+    // People compare the figures, even if no expectation depends on them.
+    if (!excuse.empty() && std::ranges::count(row.reasons, excuse) == 0) row.reasons.push_back(excuse);
     judge_traffic(row, wanted.demands.at(row.keyspace), stage);
   }
   return std::move(*outcome);

@@ -4,24 +4,36 @@
 
 #include <fmt/core.h>
 
-#include "chaos/stores/sockets.h"
-
 namespace rift::chaos::stores {
+namespace {
 
-std::optional<NodeId> TrafficWatch::identify(NodeId called, const live::IncomingCall& call) {
-  const Inode socket = calling_socket(call);
+constexpr std::size_t scanned_max = 100'000;
+
+}  // namespace
+
+std::optional<Owner> TrafficWatch::owner_of(Inode socket) {
   if (socket == 0) return std::nullopt;
-  auto processes = shell_.processes();
-  // Clients dial most often.
-  std::ranges::partition(processes, [](const auto& process) { return process.second.is_client; });
-  for (const auto& [pid, owner] : processes) {
-    if (std::ranges::count(sockets_of(pid), socket) == 0) continue;
-    if (owner.node == called) return owner.is_client ? NodeId() : called;
-    const Lock lock(mutex_);
-    if (!owner.is_client) proxied_.insert({owner.node, called});
-    return owner.node;
+  if (scanned_.contains(socket)) return scanned_.at(socket);
+  if (scanned_.size() > scanned_max) scanned_.clear();
+  for (const bool is_new_process : {false, true}) {
+    if (is_new_process) processes_ = shell_.processes();
+    for (auto process = processes_.begin(); process != processes_.end(); ++process) {
+      for (const Inode inode : sockets_of(process->first)) scanned_[inode] = process->second;
+      if (!scanned_.contains(socket)) continue;
+      std::rotate(processes_.begin(), process, process + 1);
+      return scanned_.at(socket);
+    }
   }
   return std::nullopt;
+}
+
+std::optional<NodeId> TrafficWatch::identify(NodeId called, const live::IncomingCall& call) {
+  const std::optional<Owner> owner = owner_of(calling_socket(call));
+  if (!owner) return std::nullopt;
+  if (owner->node == called) return owner->is_client ? NodeId() : called;
+  const Lock lock(mutex_);
+  if (!owner->is_client) proxied_.insert({owner->node, called});
+  return owner->node;
 }
 
 // The other end of a proxied connection belongs to this program. So a connection is direct if its

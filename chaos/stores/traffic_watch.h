@@ -8,9 +8,11 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <unordered_map>
 
 #include "chaos/live/link_net.h"
 #include "chaos/stores/shell.h"
+#include "chaos/stores/sockets.h"
 
 namespace rift::chaos::stores {
 
@@ -27,7 +29,13 @@ class TrafficWatch {
   std::string doubt(const std::vector<NodeId>& nodes) const;
 
  private:
+  std::optional<Owner> owner_of(Inode socket);
+
   const Shell& shell_;
+  // Of the proxies' thread. One scan of a process serves all its connections that wait in a
+  // backlog, so a storm of reconnects does not slow the proxies down ever more.
+  std::unordered_map<Inode, Owner> scanned_;
+  std::vector<std::pair<int, Owner>> processes_;  // the latest caller first
   std::uint64_t samples_ = 0;
   std::string bypass_;  // the first one
   mutable Mutex mutex_;

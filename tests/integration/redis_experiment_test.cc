@@ -1,5 +1,5 @@
 // Experiments with `protocol = "redis"`, on real processes. Nothing here depends on the speed of
-// the machine. The first test needs Redis, which scripts/setup installs.
+// the machine. The first test needs Redis and redis-py, which scripts/setup installs.
 #include <filesystem>
 
 #include <gmock/gmock.h>
@@ -16,7 +16,7 @@ using test::Folder;
 using test::Program;
 using ::testing::HasSubstr;
 
-// Redis works in the folder of its logs.
+// Redis works in the directory of its node.
 std::size_t count_processes_in(const std::string& folder) {
   std::size_t count = 0;
   std::error_code gone;
@@ -49,7 +49,7 @@ TEST(RedisExperiment, ASplitGivesALockTwoHoldersOnRedisAndNeverOnCp) {
   EXPECT_THAT(redis.at("broken_objects").dump(), HasSubstr("two clients held the lock concurrently"));
   ASSERT_FALSE(redis.at("lost").empty());
   for (const json& lost : redis.at("lost")) EXPECT_EQ(lost.at("acknowledged"), true) << lost;
-  EXPECT_THAT(test::read_text(out + "/report.html"), HasSubstr("Redis <small>redis"));
+  EXPECT_THAT(test::read_text(out + "/report.html"), HasSubstr("Redis with Sentinel <small>redis"));
   EXPECT_EQ(count_processes_in(folder.path()), 0U);
 }
 
@@ -63,7 +63,7 @@ keyspace = [{name = "bank"}, {name = "sets", mode = "ap", merge = "set"},
             {name = "sums", mode = "ap", merge = "counter"}, {name = "redis", mode = "redis"}]
 load = [{workload = "cas", level = "majority"}, {workload = "cart"}, {workload = "counter"}]
 )";
-  const Finished run = Program(folder, {"PATH=" + folder.path()})
+  const Finished run = Program(folder, {"PATH=" + folder.path(), "RIFT_STORES=" + folder.path()})
                            .run({"chaos", "run", path, "--out", folder.path() + "/out", "-o", "json"});
   ASSERT_EQ(run.exit, 0) << run.out << run.err;
   const json rows = json::parse(run.out).at("rows");
@@ -72,7 +72,7 @@ load = [{workload = "cas", level = "majority"}, {workload = "cart"}, {workload =
     EXPECT_EQ(rows.at(i).at("reasons"), json::array());
   }
   EXPECT_EQ(rows.at(3).at("verdict"), "SKIPPED");
-  EXPECT_THAT(rows.at(3).at("reasons").dump(), HasSubstr("Redis is not installed"));
+  EXPECT_THAT(rows.at(3).at("reasons").dump(), HasSubstr("Redis with Sentinel is not installed"));
 }
 
 TEST(RedisExperiment, TheSimulatorNamesTheWayOut) {

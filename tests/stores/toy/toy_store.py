@@ -1,0 +1,84 @@
+"""A store for test_stage.py, and its client. $FLAW selects a misbehaviour.
+
+n1 has the data. The other nodes dial it and listen to its heartbeat, and never talk to each other.
+"""
+
+import contextlib
+import json
+import os
+import socket
+import socketserver
+import subprocess
+import sys
+import threading
+import time
+from pathlib import Path
+from typing import Any
+
+from rift_client import Request, ports, serve
+
+FLAW = os.environ["FLAW"]
+LEADS = os.environ["NODE"] == "1"
+DATA: dict[str, str] = {}
+CONNECTED = threading.Event()
+
+
+class Handler(socketserver.StreamRequestHandler):
+    def handle(self) -> None:
+        with contextlib.suppress(OSError, ValueError):
+            change = json.loads(self.rfile.readline())
+            while change == "follow":
+                self.wfile.write(b".")
+                time.sleep(0.05)
+            DATA.update(change)
+            self.wfile.write(json.dumps(DATA if LEADS else CONNECTED.is_set() or FLAW == "silent").encode())
+
+
+def follow() -> None:
+    while True:
+        with contextlib.suppress(OSError, ValueError):
+            port = int(Path("../n1/port").read_text()) if FLAW == "bypass" else ports("ALL_toy")[0]
+            with socket.create_connection(("127.0.0.1", port)) as leader:
+                leader.sendall(b'"follow"\n')
+                while leader.recv(100):
+                    CONNECTED.set()
+        time.sleep(0.05)
+
+
+def node() -> None:
+    print("started", flush=True)
+    if FLAW == "daemon":
+        subprocess.Popen(["sleep", "600"], start_new_session=True)
+        sys.exit("now in the background")
+    Path("port").write_text(os.environ["LISTEN_toy"])
+    if not LEADS and FLAW != "silent":
+        threading.Thread(target=follow).start()
+    socketserver.TCPServer.allow_reuse_address = True
+    socketserver.TCPServer.request_queue_size = 128
+    socketserver.ThreadingTCPServer(("127.0.0.1", ports("LISTEN_toy")[0]), Handler).serve_forever()
+
+
+def call(variable: str, change: dict[str, str]) -> Any:
+    with socket.create_connection(("127.0.0.1", ports(variable)[0]), timeout=5) as server:
+        server.sendall(json.dumps(change).encode() + b"\n")
+        return json.load(server.makefile())
+
+
+class Client:
+    def status(self, request: Request) -> dict[str, bool]:
+        return {"ready": call("ADVERTISE_toy", {}) is not False, "leader": LEADS}
+
+    def dump(self, request: Request) -> Any:
+        return call("ALL_toy", {})
+
+    def read(self, request: Request) -> Any:
+        if FLAW == "chatty":
+            os.write(1, b"\x1b[31mreading\n")
+        return self.dump(request).get(request.key)
+
+    def write(self, request: Request) -> None:
+        if FLAW != "liar" and (FLAW != "late liar" or request.key.startswith("probe:")):
+            call("ALL_toy", {request.key: request.value})
+
+
+node() if sys.argv[1] == "node" else serve(Client())
