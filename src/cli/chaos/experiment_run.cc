@@ -99,7 +99,9 @@ Result<experiment::Outcome> run_on_rift(const ExperimentRun& wanted, const exper
   if (stays && scratch.remains_unless_empty()) kept = scratch.path();
   if (!stays) scratch.remove();
   if (finished || kept.empty()) return finished;
-  return rift::fail(finished.error().code, fmt::format("{}; the nodes' logs are in {}", finished.error().detail, kept));
+  const std::string& why = finished.error().detail;  // may end with a program's stderr
+  const char* separator = why.find('\n') == std::string::npos ? "; " : "\n";
+  return rift::fail(finished.error().code, fmt::format("{}{}the nodes' logs are in {}", why, separator, kept));
 }
 
 Result<experiment::Outcome> run_by_recipe(const ExperimentRun& wanted, const experiment::RunOptions& options,
