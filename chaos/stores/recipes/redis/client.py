@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
+import threading
+import time
 from typing import Any
 
 from redis import BusyLoadingError, ReadOnlyError, Redis
 from redis.backoff import NoBackoff
 from redis.retry import Retry
-from redis.sentinel import MasterNotFoundError, Sentinel
+from redis.sentinel import MasterNotFoundError, Sentinel, SentinelConnectionPool
 from rift_client import Mismatch, Request, ports, serve
 
 SERVICE = "rift"
@@ -30,10 +33,31 @@ def options(timeout_ms: int) -> dict[str, Any]:
     return {"socket_timeout": timeout_ms / 1000, "retry": Retry(NoBackoff(), 0), "decode_responses": True}
 
 
+class Discovery:
+    """Concurrent connections share one search, so that a failover does not flood the Sentinels."""
+
+    def __init__(self) -> None:
+        self.sentinels = Sentinel([("127.0.0.1", port) for port in SENTINELS], sentinel_kwargs=options(DISCOVERY_TIMEOUT_MS))
+        self.lock = threading.Lock()
+        self.address: tuple[str, int] | None = None
+        self.finished = 0.0
+
+    def discover_master(self, service: str) -> tuple[str, int]:
+        asked = time.monotonic()
+        with self.lock:
+            if self.finished < asked:
+                self.address = None
+                with contextlib.suppress(MasterNotFoundError):
+                    self.address = self.sentinels.discover_master(service)
+                self.finished = time.monotonic()
+            if self.address is None:
+                raise MasterNotFoundError("no reachable Sentinel knows a live primary")
+            return self.address
+
+
 @functools.lru_cache
 def primary(timeout_ms: int) -> Any:
-    sentinels = Sentinel([("127.0.0.1", port) for port in SENTINELS], sentinel_kwargs=options(DISCOVERY_TIMEOUT_MS))
-    return sentinels.master_for(SERVICE, **options(timeout_ms))
+    return Redis(connection_pool=SentinelConnectionPool(SERVICE, Discovery(), **options(timeout_ms)))
 
 
 @functools.lru_cache
