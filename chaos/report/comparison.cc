@@ -157,7 +157,8 @@ std::string comparison_html(std::span<const Story> stories) {
   }
   return page_html(
       "Comparison", stories.front(),
-      fmt::format("<h1>One experiment on {}</h1><section class='card compare'>{}<p class='more'>{}</p></section>{}",
+      fmt::format("<h1>One experiment on {}</h1><p class='more on-narrow'>Scroll the table sideways.</p><section "
+                  "class='card compare'>{}<p class='more'>{}</p></section>{}",
                   escaped(listed(stores)), table_html("Comparison", compared_heads(), rows), comparison_note(), runs));
 }
 

@@ -85,9 +85,9 @@ class Figures {
   }
 
   void add_service() {
-    add_side(side_label("other", story_.timeline.majority), &Measured::majority);
-    add_side(side_label("affected", story_.timeline.minority), &Measured::minority);
-    add_side("roaming clients", &Measured::roaming);
+    add_side(side_label("other", story_.timeline.majority), &Measured::majority, check::Side::majority);
+    add_side(side_label("affected", story_.timeline.minority), &Measured::minority, check::Side::minority);
+    add_side("roaming clients", &Measured::roaming, check::Side::none);
     add_if_any("served after more than " + in_seconds(check::wait_min), [](const Row& row) {
       return row.measured.coverage.outcomes.total() == 0 ? "-" : grouped(row.measured.waits.count);
     });
@@ -100,11 +100,16 @@ class Figures {
       add_if_any("longest write outage, majority", [](const Row& row) { return write_outage_figure(row.measured); });
   }
 
-  void add_side(const std::string& name, check::SideAvailability Measured::*side) {
+  void add_side(const std::string& name, check::SideAvailability Measured::*side, check::Side which) {
     const auto has_requests = [side](const Row& row) { return (row.measured.*side).outcomes.total() > 0; };
     if (std::ranges::none_of(story_.results.rows, has_requests)) return;
     add("served, " + name, [side](const Row& row) { return answered((row.measured.*side).all); });
     add("  done/not done/unknown", [side](const Row& row) { return outcomes_figure((row.measured.*side).outcomes); });
+    add_if_any("  served only after the fault", [this, which](const Row& row) {
+      const auto number = static_cast<std::size_t>(&row - story_.results.rows.data());
+      const SidePace* pace = number < story_.paces.size() ? story_.paces[number].find(which) : nullptr;
+      return pace == nullptr ? "-" : grouped(pace->during.late);
+    });
   }
 
   std::string side_label(std::string_view which, const std::vector<NodeId>& nodes) const {

@@ -39,9 +39,10 @@ Duration step_of(Duration length) {
   return step;
 }
 
-void count_fate(Fates& fates, const check::Operation& op) {
+void count_fate(Fates& fates, const check::Operation& op, Time heal) {
   if (check::is_answered(op)) {
     ++fates.answered;
+    fates.late += op.complete >= heal ? 1 : 0;
   } else {
     ++(op.outcome == Outcome::not_done ? fates.refused : fates.silent);
   }
@@ -75,7 +76,7 @@ Pace measure_pace(std::span<const check::Operation> operations, std::string_view
       PaceStep& step = pace.sides[i].steps[at];
       ++step.attempts;
       step.stale += std::binary_search(stale_reads.begin(), stale_reads.end(), op.index) ? 1 : 0;
-      if (timeline.is_cut_at(op.scheduled)) count_fate(pace.sides[i].during, op);
+      if (timeline.is_cut_at(op.scheduled)) count_fate(pace.sides[i].during, op, timeline.heal);
       if (!check::is_answered(op)) continue;
       ++step.answered;
       latencies[i][at].add(op.complete - op.invoke);

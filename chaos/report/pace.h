@@ -24,6 +24,7 @@ struct Fates {
   std::uint64_t answered = 0;
   std::uint64_t refused = 0;
   std::uint64_t silent = 0;  // nobody knows what became of them
+  std::uint64_t late = 0;    // of the answered ones: only after the faults
   std::uint64_t total() const { return answered + refused + silent; }
 };
 

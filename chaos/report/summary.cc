@@ -100,9 +100,11 @@ std::string tell_fates(std::span<const SidePace> sides) {
     all.answered += side.during.answered;
     all.refused += side.during.refused;
     all.silent += side.during.silent;
+    all.late += side.during.late;
   }
   if (all.total() == 0) return "no requests were sent in that time";
-  if (all.answered == all.total()) return fmt::format("all {} requests were served", grouped(all.total()));
+  const std::string late = all.late == 0 ? "" : fmt::format(" ({} only afterwards)", grouped(all.late));
+  if (all.answered == all.total()) return fmt::format("all {} requests were served{}", grouped(all.total()), late);
   std::vector<std::string> rest;
   if (all.refused > 0) rest.push_back(grouped(all.refused) + (all.refused == 1 ? " was refused" : " were refused"));
   if (all.silent > 0) rest.push_back(grouped(all.silent) + " got no response");

@@ -69,6 +69,11 @@ TEST_F(JudgedRun, GivesRoamingClientsALaneAndShowsTheirWaiting) {
     EXPECT_THAT(text, Not(HasSubstr("n0")));
 }
 
+TEST_F(JudgedRun, ExplainsWhyADoneRequestWasNotServedDuringTheFault) {
+  record(NodeId(1), Kind::write, "a", 9000).complete = at_ms(26000);
+  EXPECT_THAT(table(judged("a")), ContainsRegex(" 0 %\n.* 1/0/0\n  served only after the fault +1\n"));
+}
+
 TEST_F(JudgedRun, NeitherPassesNorFailsASideWithoutClients) {
   record(check::any_node, Kind::write, "a", 9000);
   demands_.minority.writes = check::Service::none;
