@@ -80,13 +80,16 @@ Result<experiment::Effect> LinkFaults::end(experiment::FaultId id) {
   if (!active.cut.empty()) return experiment::Effect{.links = TRY(heal(active))};
   if (std::holds_alternative<fault::Reset>(active.fault))
     return experiment::Effect{.proofs = {{.what = "connections reset", .count = active.resets}}};
-  std::uint64_t slowed = 0;
-  for (const auto& [link, now] : counters(active.fault))
-    slowed += now.pieces_slowed - active.before.at(link).pieces_slowed;
+  const bool is_limit = std::holds_alternative<fault::Limit>(active.fault);
+  const auto count = [is_limit](const LinkCounters& link) {
+    return is_limit ? link.bytes_forward + link.bytes_back : link.pieces_slowed;
+  };
+  check::FaultProof proof{.what = is_limit ? "bytes on limited links" : "delayed messages"};
+  for (const auto& [link, now] : counters(active.fault)) proof.count += count(now) - count(active.before.at(link));
   TRY(set_quality(network_, active.fault, false));
   // That has also cleared what other faults have set on the same links.
   for (const auto& [other_id, other] : active_) TRY(set_quality(network_, other.fault, true));
-  return experiment::Effect{.proofs = {{.what = "delayed messages", .count = slowed}}};
+  return experiment::Effect{.proofs = {proof}};
 }
 
 }  // namespace rift::chaos::live

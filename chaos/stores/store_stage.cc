@@ -37,7 +37,7 @@ std::string why_not_on_stores(const experiment::Step& step) {
 Result<void> StoreStage::set_up(const experiment::Experiment& experiment) {
   for (std::uint32_t n = 1; n <= experiment.founders(); ++n) members_.emplace_back(n);
   std::vector<NodeId> nodes = members_;
-  std::ranges::rotate(nodes, std::ranges::find(nodes, options_.first));
+  std::rotate(nodes.begin(), std::ranges::find(nodes, options_.first), nodes.end());
   cluster_ = TRY(StoreCluster::up(
       {.recipe = options_.recipe, .shell = options_.shell, .clock = clock_, .nodes = nodes, .logs = options_.logs}));
   link_faults_.emplace(cluster_->network(), live::LinkFaults::Traffic::unknown);

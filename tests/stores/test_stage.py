@@ -69,6 +69,7 @@ def test_every_fault_is_proven_although_only_followers_dial(stage: Stage) -> Non
                 {at = "2s", for = "2s", cut = "leader(bank) > rest"},
                 {at = "5s", for = "2s", cut = "n3 / rest"},
                 {at = "7s", for = "1s", pause = "n3"},
+                {at = "9s", for = "3s", limit = "n1 / rest", to = "1mbit"},
                 {at = "9s", for = "2s", kill = "n3"},
                 {at = "8s", for = "5s", restart = "n2"}]""")
     assert results["rows"][0]["verdict"] == "PASS", results["rows"][0]["reasons"]
