@@ -16,7 +16,7 @@ import pytest
 from runs import PATIENCE, RECIPES, TOP, Run, eventually, processes_of, running
 
 HERE = Path(__file__).resolve().parent
-CARTS = 'nodes = 3\nlength = "{}s"\n[[load]]\nworkload = "cart"\nclients = 1\nrate = 10\n'
+CARTS = 'nodes = 3\nlength = "{}s"\n[[load]]\nworkload = "cart"\nclients = 1\nrate = 3\ntimeout = "5s"\n'
 each_store = pytest.mark.parametrize("store", ["etcd", "redis", "mongodb"])
 each_seed = pytest.mark.parametrize("seed", range(1, 6), ids="seed{}".format)
 

@@ -33,6 +33,12 @@ def had_no_effect(error: Exception) -> bool:
     return isinstance(error, ServerSelectionTimeoutError)  # the driver found no primary to send to
 
 
+def connect(level: str) -> Any:
+    """Each level has its own pool, so that blocked majority writes do not delay those at w:1."""
+    client: Any = MongoClient(MEMBERS, replicaSet="rift", retryWrites=False, retryReads=False, connect=False)
+    return client.rift.get_collection(level, **LEVELS[level])
+
+
 def deadline(request: Request) -> Any:
     return timeout(request.timeout_ms / 1000)
 
@@ -49,8 +55,7 @@ def live(**fields: str) -> dict[str, Any]:
 class Client:
     def __init__(self) -> None:
         self.own: Any = MongoClient("127.0.0.1", ports("ADVERTISE_mongo")[0], directConnection=True)
-        self.replica_set: Any = MongoClient(MEMBERS, replicaSet="rift", retryWrites=False, retryReads=False, connect=False)
-        self.levels = {name: self.replica_set.rift.get_collection(name, **concerns) for name, concerns in LEVELS.items()}
+        self.levels = {level: connect(level) for level in LEVELS}
         self.has_connected = False
 
     def setup(self, request: Request) -> None:
@@ -61,14 +66,15 @@ class Client:
                 self.own.admin.command("replSetInitiate", {"_id": "rift", "members": members})
             if "primary" not in hello:
                 self.own.admin.command("replSetStepUp")  # saves the first election timeout
-            for name in LEVELS:
-                self.replica_set.rift.command("create", name)
+            for keys in self.levels.values():
+                keys.database.command("create", keys.name)
 
     def status(self, request: Request) -> dict[str, Any]:
         with deadline(request):
             status = self.own.admin.command("replSetGetStatus")
             if not self.has_connected:  # discover the primary before the load begins
-                self.replica_set.admin.command("ping")
+                for keys in self.levels.values():
+                    keys.database.command("ping")
                 self.has_connected = True
         state = status["myState"]
         follows = state == SECONDARY and bool(status["syncSourceHost"])
