@@ -17,6 +17,11 @@ void judge_adequacy(Judgement& judgement, const Evidence& evidence, const RowFac
   }
   for (const FaultProof& proof : facts.proofs)
     judgement.need(proof.count > 0, "a fault had no measurable effect ({}: 0)", proof.what);
+  const auto meets_cut = [&](const Operation& op) {
+    return op.keyspace == evidence.keyspace && op.complete >= evidence.timeline.cut;
+  };
+  judgement.need(evidence.links.empty() || std::ranges::any_of(evidence.operations, meets_cut),
+                 "the load ended before the first fault");
   const bool has_sides = !evidence.timeline.majority.empty() && !evidence.timeline.minority.empty();
   judgement.need(!has_sides || measured.contended_keys >= demands.contended_keys_min,
                  "only {} keys were contended across the sides; the check needs {}", measured.contended_keys,
@@ -41,7 +46,8 @@ void judge_baseline(Judgement& judgement, const Evidence& evidence, const RowFac
   judgement.need(2 * calm.available >= calm.attempts,
                  "only {} of {} requests were served before the first fault; check the recipe, or lower the load",
                  calm.available, calm.attempts);
-  judgement.need(healed.attempts == 0 || healed.available > 0, "no request was served after the heal");
+  judgement.need(healed.attempts == 0 || healed.available > 0,
+                 "no request was served after the heal; raise 'length' to give the store more time");
 }
 
 void judge_times(Judgement& judgement, const Row& run, const RowFacts& facts, const Demands& demands) {

@@ -21,6 +21,27 @@ void excuse_zombies(std::span<const Operation> operations, Measured& m) {
   std::erase_if(m.vanished.lost, [&](std::uint64_t index) { return excused.contains(index); });
 }
 
+// A counter that was reset has neither an order nor a sum that a checker can tell.
+void uncover_reset_counters(const Evidence& evidence, Measured& m) {
+  std::set<std::string_view> undecided;
+  for (const ObjectFinding& object : m.objects.findings) {
+    if (object.finding.answer == Linearizable::inconclusive) undecided.insert(object.finding.key);
+  }
+  if (undecided.empty()) return;
+  const auto resets = [](const Operation* op) {
+    return is_write(*op) && op->outcome != Outcome::not_done &&
+           (op->kind != Kind::increment || op->ttl != Duration::zero());
+  };
+  for (const auto& [key, ops] : by_key(evidence.operations, evidence.keyspace, Model::counter)) {
+    if (!undecided.contains(key) || std::ranges::none_of(ops, resets)) continue;
+    for (const Operation* op : ops) {
+      if (op->kind == Kind::other) continue;
+      m.coverage.checked -= is_answered(*op) ? 1 : 0;
+      ++m.coverage.unchecked[std::string(to_string(op->kind))];
+    }
+  }
+}
+
 void measure_end(const Evidence& evidence, const FinalState& end, Measured& m) {
   const auto& operations = evidence.operations;
   m.elements = find_lost_elements(operations, evidence.keyspace, end);
@@ -97,6 +118,7 @@ Measured measure(const Evidence& evidence) {
   m.majority_writes = availability_of(operations, evidence.keyspace, Side::majority, timeline, {.counts = is_write});
   m.waits = find_waits(operations, evidence.keyspace, timeline);
   m.coverage = find_coverage(operations, evidence.keyspace);
+  uncover_reset_counters(evidence, m);
   m.staleness = evidence.merge.empty() ? find_stale_reads(operations, evidence.keyspace, evidence.newer_by)
                                        : find_incomplete_reads(operations, evidence.keyspace);
   m.has_ledger = evidence.ledger.has_value();

@@ -59,7 +59,7 @@ std::string wrapped(std::string_view text, std::size_t columns, std::size_t inde
     const std::size_t end = std::min(text.find(' '), text.size());
     std::string_view word = text.substr(0, end);
     text.remove_prefix(std::min(end + 1, text.size()));
-    const bool is_first = used == 0 || used == indent;
+    const bool is_first = out.empty();
     if (!is_first && used + 1 + width_of(word) > columns) {
       break_line();
     } else if (!is_first) {

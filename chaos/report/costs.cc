@@ -191,15 +191,16 @@ std::vector<const Loss*> Costs::values() const {
   return found;
 }
 
-// Items are easiest to follow. The later the other client came, the clearer it is that this was
-// no race.
+// Items are easiest to follow. The writes should be clearly apart, and early, so that both precede
+// the heal.
 const Loss* Costs::example() const {
   std::vector<const Loss*> all = values();
   for (const Loss& loss : elements) all.push_back(&loss);
   std::erase_if(all, [](const Loss* loss) { return !loss->by || loss->is_delete || loss->value.empty(); });
   const auto rank = [](const Loss* loss) {
     return std::tuple(loss->cause != Cause::race, loss->cause == Cause::partition, is_element(*loss->by),
-                      loss->over ? loss->over->began - loss->by->ended : Duration::min());
+                      loss->over && loss->over->began - loss->by->ended > std::chrono::milliseconds(500),
+                      -loss->by->ended.time_since_epoch());
   };
   return all.empty() ? nullptr : std::ranges::max(all, {}, rank);
 }

@@ -156,7 +156,7 @@ void put_coverage(Json& row, const check::Coverage& coverage) {
 
 std::string_view mode_json(const check::Row& row) {
   if (row.store.empty()) return to_string(row.mode);
-  return row.store.starts_with("Redis") ? "redis" : "store";
+  return row.store.find("Redis") != std::string::npos ? "redis" : "store";
 }
 
 Json row_json(const check::Row& row) {

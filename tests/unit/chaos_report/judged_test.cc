@@ -37,6 +37,7 @@ class JudgedRun : public testing::Test {
     evidence.timeline = outcome_.timeline = example_timeline();
     evidence.final_state = check::FinalState{{"k", {final_value}}};
     evidence.owners = 1;
+    evidence.links = example_cut().effect.links;
     evidence.digests = {"same"};
     outcome_.struck = {example_cut()};
     outcome_.leaders = {{at_ms(0), "shop", NodeId(1)}};
@@ -93,10 +94,22 @@ TEST_F(JudgedRun, IsInconclusiveIfUnknownCommandsLeaveNothingToCheck) {
 }
 
 TEST_F(JudgedRun, IsInconclusiveIfAnotherStoreHardlyServedBeforeTheFault) {
-  record(NodeId(2), Kind::write, "a", 100);
+  record(NodeId(2), Kind::write, "a", 9000);
   EXPECT_EQ(judged("a", "Mongo").results.rows[0].verdict, check::Verdict::pass);
   for (const char* value : {"b", "c"}) record(NodeId(2), Kind::write, value, 200).outcome = Outcome::unknown;
   EXPECT_EQ(judged("a", "Mongo").results.rows[0].verdict, check::Verdict::inconclusive);
+}
+
+TEST_F(JudgedRun, IsInconclusiveIfTheLoadEndedBeforeTheCut) {
+  record(NodeId(2), Kind::write, "a", 100);
+  EXPECT_THAT(table(judged("a", "etcd")),
+              AllOf(HasSubstr("INCONCLUSIVE"), HasSubstr("etcd shop: the load ended before")));
+}
+
+TEST_F(JudgedRun, DoesNotCountACounterThatWasResetAsChecked) {
+  record(NodeId(2), Kind::increment, "", 9000).amount = 1;
+  record(NodeId(2), Kind::write, "0", 9100);
+  EXPECT_THAT(summarize(judged("0")).text(), HasSubstr("nothing was checked; not checked: 1 incr and 1 write."));
 }
 
 TEST_F(JudgedRun, NamesTheLossOfAnotherStoreWithoutRiftsTerms) {
