@@ -109,7 +109,7 @@ def test_nothing_outlives_ctrl_c(tmp_path: Path, store: str) -> None:
         eventually(lambda: any("(stopped)" in status for status in processes_of(scratch)))
         os.killpg(rift.pid, signal.SIGINT)
         rift.communicate(timeout=PATIENCE)
-        assert rift.returncode > 0
+        assert rift.returncode == -signal.SIGINT
 
 
 def test_the_example_of_the_guide_has_stale_reads(tmp_path: Path) -> None:

@@ -57,19 +57,25 @@ def outcome(client: object, message: dict[str, Any], had_no_effect: Callable[[Ex
 
 def serve(client: object, had_no_effect: Callable[[Exception], bool] = lambda error: False) -> NoReturn:
     """Serves stdin until it ends. An exception is an unknown outcome, unless `had_no_effect`."""
-    output = threading.Lock()
+    output, free_threads = threading.Lock(), threading.Semaphore(THREADS_MAX)
 
-    def reply(message: dict[str, Any]) -> None:
+    def reply(message: dict[str, Any], fields: dict[str, Any]) -> None:
+        with output:
+            sys.stdout.write(json.dumps({"id": message["id"], **fields}) + "\n")
+            sys.stdout.flush()
+
+    def work(message: dict[str, Any]) -> None:
         try:
-            line = json.dumps({"id": message["id"], **outcome(client, message, had_no_effect)})
+            reply(message, outcome(client, message, had_no_effect))
         except Exception as error:  # a bug in the client, which the pool would hide
             print(f"cannot reply to {message}: {error!r}", file=sys.stderr, flush=True)
             os._exit(1)
-        with output:
-            sys.stdout.write(line + "\n")
-            sys.stdout.flush()
+        free_threads.release()
 
     pool = ThreadPoolExecutor(THREADS_MAX)
-    for line in sys.stdin:
-        pool.submit(reply, json.loads(line))
+    for message in map(json.loads, sys.stdin):
+        if free_threads.acquire(blocking=False):
+            pool.submit(work, message)
+        else:
+            reply(message, {"type": "fail", "error": "the client has too many requests in flight"})
     os._exit(0)  # sys.exit would wait for blocked requests
