@@ -2,6 +2,7 @@
 
 #include <signal.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -29,8 +30,9 @@ constexpr std::array history_endings = {sdk_ending, redis_ending, grpc_ending, p
 // shell has started. All that the command starts inherits descriptor 3, so the child's output
 // closes when the last of them has ended.
 constexpr std::string_view script =
-    R"sh(export RIFT_HISTORY={} RIFT_HISTORY_NODE={} RIFT_ENDPOINTS={} PYTHONUNBUFFERED=1
-(while kill -0 $$; do sleep 1; done; kill -KILL 0) >/dev/null 2>&1 &
+    R"sh(export RIFT_HISTORY={} RIFT_HISTORY_NODE={} RIFT_ENDPOINTS={} RIFT_PROGRAM=$PPID-$$ PYTHONUNBUFFERED=1
+(trap '' TERM; while kill -0 $$; do sleep 1; done; mark=$RIFT_PROGRAM; unset RIFT_PROGRAM
+kill -KILL $(grep -lzx "RIFT_PROGRAM=$mark" /proc/[0-9]*/environ | cut -d/ -f3) 0) >/dev/null 2>&1 &
 ({}
 ) 3>&1 >{})sh";
 
@@ -52,6 +54,22 @@ std::optional<int> exit_status_of(const cluster::Child& child) {
   if (::waitid(P_PID, static_cast<id_t>(child.pid()), &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid == 0)
     return std::nullopt;
   return info.si_code == CLD_EXITED ? info.si_status : 128 + info.si_status;
+}
+
+// Signals the shell's process group, and the descendants that have left it, as `timeout` does. They
+// are recognized by a variable that they have inherited.
+void signal_all(const cluster::Child& shell, int number) {
+  ::kill(-shell.pid(), number);
+  const std::string mark = fmt::format("RIFT_PROGRAM={}-{}", ::getpid(), shell.pid());
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry("/proc", error), end; !error && entry != end; entry.increment(error)) {
+    const auto pid = static_cast<pid_t>(std::strtol(entry->path().filename().c_str(), nullptr, 10));
+    if (pid <= 0 || ::getpgid(pid) == shell.pid()) continue;
+    std::ifstream variables(entry->path() / "environ");
+    for (std::string variable; std::getline(variables, variable, '\0');) {
+      if (variable == mark) ::kill(pid, number);
+    }
+  }
 }
 
 // Names the program's files, and quotes the end of its stderr without control characters.
@@ -102,7 +120,7 @@ void drop_what_was_printed(std::vector<history::History>& recorded, const std::v
 }  // namespace
 
 Programs::~Programs() {
-  for (Running& one : running_) ::kill(-one.child.pid(), SIGKILL);
+  for (Running& one : running_) signal_all(one.child, SIGKILL);
 }
 
 // Fills in the placeholders, and opens the ports that they need.
@@ -110,9 +128,10 @@ Result<std::string> Programs::command_for(const Load& load, NodeId node, const s
   std::string words = load.command;
   const auto has = [&words](const char* placeholder) { return words.find(placeholder) != std::string::npos; };
   if (has("{redis}") || has("{redis_port}")) {
-    ports_.push_back(TRY(record::open_redis_port({node, load.redis.at(node), path + redis_ending}, load.databases)));
     const auto named = std::ranges::find(load.databases, load.keyspace, &topology::KeyspaceSpec::name);
     const auto database = named == load.databases.end() ? 0 : named - load.databases.begin();
+    ports_.push_back(TRY(record::open_redis_port(
+        {node, load.redis.at(node), path + redis_ending, static_cast<std::size_t>(database)}, load.databases)));
     replace_all(words, "{redis}", fmt::format("redis://127.0.0.1:{}/{}", ports_.back()->number(), database));
     replace_all(words, "{redis_port}", std::to_string(ports_.back()->number()));
   }
@@ -191,14 +210,14 @@ std::uint64_t Programs::count_operations() {
 }
 
 Result<std::vector<history::History>> Programs::stop() {
-  for (Running& one : running_) ::kill(-one.child.pid(), SIGTERM);
+  for (Running& one : running_) signal_all(one.child, SIGTERM);
   std::vector<history::History> histories;
   std::vector<history::History> printed;
   const auto deadline = std::chrono::steady_clock::now() + stop_limit;
   const auto time_left = [deadline] { return std::max<Duration>(deadline - std::chrono::steady_clock::now(), {}); };
   for (Running& one : running_) {
     (void)one.child.read_line(time_left());  // waits for the end of the output
-    ::kill(-one.child.pid(), SIGKILL);       // what the program has left behind
+    signal_all(one.child, SIGKILL);          // what the program has left behind
   }
   for (const auto& port : ports_) TRY(port->close());
   for (const Running& one : running_) {

@@ -18,6 +18,7 @@ class Port {
     NodeId node;
     std::string target;  // the node's IP address and port
     std::string history_path;
+    std::size_t url_database = 0;  // Redis: the database in the URL that the program gets
   };
   virtual ~Port() = default;
   virtual std::uint16_t number() const = 0;  // on 127.0.0.1

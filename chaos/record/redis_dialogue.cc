@@ -57,6 +57,7 @@ void RedisDialogue::end(Time now) {
   const Sent first = pending_.front();
   const std::uint64_t before = reported_;
   while (!pending_.empty()) complete(no_reply(), now);
+  if (reported_ == 0 && expected_database_) state_.database = *expected_database_;
   // The library got no further than its handshake. For the program, a request has failed.
   if (reported_ == before && is_housekeeping(ascii_lower(first.words[0])) && !redis::is_word(first.words[0], "quit"))
     report(first, no_reply(), now);
@@ -122,6 +123,7 @@ void RedisDialogue::follow_settings(const std::string& name, const redis::Words&
     const auto number = redis::to_count(words[1]);
     if (!number || *number > topology::redis_db_max) return;
     state_.database = *number;
+    expected_database_.reset();
     state_.user = "default";
   }
   if (name == "rift.level" && words.size() == 2) {

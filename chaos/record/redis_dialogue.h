@@ -21,6 +21,9 @@ class RedisDialogue {
   RedisDialogue(std::span<const topology::KeyspaceSpec> databases, Sink sink)
       : databases_(databases), sink_(std::move(sink)) {}
 
+  // A handshake that fails before its SELECT counts as a failed request to this database.
+  void expect_database(std::size_t number) { expected_database_ = number; }
+
   // Call these before passing the bytes on. After an error, drop the bytes and the connection.
   Result<void> from_client(ByteView bytes, Time now);
   Result<void> from_server(ByteView bytes, Time now);
@@ -56,6 +59,7 @@ class RedisDialogue {
   std::size_t pending_bytes_ = 0;
   std::size_t confirmations_ = 0;  // of the first pending command, if it (un)subscribes
   std::uint64_t reported_ = 0;
+  std::optional<std::size_t> expected_database_;  // until the first SELECT
   State state_;
 };
 

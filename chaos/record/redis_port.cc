@@ -143,6 +143,7 @@ class RedisPort final : public Port {
       writer.invoked(op);
       writer.completed(op);
     });
+    dialogue.expect_database(options_.url_database);
     const auto relay = std::make_shared<Relay>(std::move(socket), target_, std::move(dialogue));
     relays_.push_back(relay);
     relay->read_commands();

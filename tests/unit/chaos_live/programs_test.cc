@@ -148,13 +148,16 @@ TEST_F(ProgramsTest, AreAnErrorWithTheirStderrIfOneFails) {
 }
 
 TEST_F(ProgramsTest, EndWithAllThatTheyHaveStarted) {
-  start("sleep 1000 & echo $! > " + folder_.path() + "/{node}.pid; echo " + put("tea"));
+  // That of n2 leaves its process group.
+  start("$([ {node} = n1 ] || echo setsid) sleep 1000 & echo $! > " + folder_.path() + "/{node}.pid; echo " +
+        put("tea"));
   ASSERT_TRUE(programs_.stop().has_value());
   for (const char* node : {"n1.pid", "n2.pid"}) {
     const std::string stat = "/proc/" + std::to_string(std::stoi(folder_.read(node))) + "/stat";
     // Gone, or a zombie that nobody has waited for.
     EXPECT_TRUE(await([&] {
-      const std::string text{std::istreambuf_iterator<char>(std::ifstream(stat).rdbuf()), {}};
+      std::string text;
+      std::getline(std::ifstream(stat), text);
       return text.empty() || text.find(") Z ") != std::string::npos;
     }));
   }

@@ -13,7 +13,7 @@ using ::testing::ElementsAre;
 
 // Both arguments are lines, separated by '|'. The client pipelines all its commands, the replies
 // arrive byte by byte, and then the connection closes.
-std::vector<std::string> recorded(std::string_view commands, std::string_view replies) {
+std::vector<std::string> recorded(std::string_view commands, std::string_view replies, std::size_t url_database = 0) {
   std::vector<topology::KeyspaceSpec> databases{{.name = "bank"}, {.name = "carts"}, {.name = "sets"}};
   databases.back().merge = topology::Merge::set;
   std::vector<std::string> lines;
@@ -23,6 +23,7 @@ std::vector<std::string> recorded(std::string_view commands, std::string_view re
     if (op.level != Level::unspecified) lines.back() += fmt::format(" at {}", to_string(op.level));
     if (op.ttl != Duration::zero()) lines.back() += fmt::format(" for {:.1f}", to_seconds(op.ttl));
   });
+  dialogue.expect_database(url_database);
   for (const std::string_view line : split_list(commands, '|'))
     MUST(dialogue.from_client(std::string(line) + "\r\n", {}));
   for (const std::string_view line : split_list(replies, '|')) {
@@ -37,6 +38,11 @@ TEST(RedisDialogue, PairsPipelinedCommandsWithTheirReplies) {
       recorded("HELLO 3|SET a 1 PX 500|MGET a b|INCR n|SETNX a 2|DEL a", "%1|+modules|*0|+OK|*2|$1|1|_|:7|:0|:1"),
       ElementsAre("write bank/a=1 done for 0.5", "read bank/a=1 done", "read bank/b=nil done", "incr bank/n=7 done",
                   "cas bank/a=2 not_done", "delete bank/a=nil done"));
+}
+
+TEST(RedisDialogue, ChargesAFailedHandshakeToTheDatabaseOfTheUrl) {
+  EXPECT_THAT(recorded("PING|HELLO 3", "+PONG", 1), ElementsAre(::testing::StartsWith("other carts/")));
+  EXPECT_THAT(recorded("PING|SET a 1", "+PONG", 1), ElementsAre("write bank/a=1 unknown"));
 }
 
 TEST(RedisDialogue, CallsAWriteNotDoneOnlyIfThatIsCertain) {
