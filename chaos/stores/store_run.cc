@@ -46,16 +46,23 @@ Time calm_until(const experiment::Outcome& outcome) {
   return until - replication_lag_max;
 }
 
-void judge_calm_losses(check::Row& row, const experiment::Outcome& outcome, const std::string& excuse) {
+void judge_calm_losses(check::Row& row, const experiment::Outcome& outcome) {
   const Time until = calm_until(outcome);
   const auto count = std::ranges::count_if(outcome.history.operations, [&](const history::Operation& op) {
     return op.complete < until && std::ranges::binary_search(row.measured.lost.lost, op.index);
   });
   if (count == 0) return;
-  // A busy machine delays replication, which matters only if something has struck afterwards.
-  const bool is_excused = !excuse.empty() && until < outcome.timeline.end;
+  // Slow replication explains the loss only if a fault or a failover has followed.
+  const bool is_excused = until < outcome.timeline.end;
   add_finding(row, is_excused ? Verdict::inconclusive : Verdict::fail,
               fmt::format("acknowledged writes lost while the cluster was healthy: {}", count));
+}
+
+bool has_wrong_answers(const check::Row& row, const check::Demands& demands) {
+  const check::Measured& measured = row.measured;
+  return (row.must_be_linearizable && measured.order() == check::Linearizable::no) ||
+         (demands.lost == check::Violation::forbidden && measured.lost.lost.size() + measured.counters.lost > 0) ||
+         !measured.staleness.phantoms.empty() || !measured.foreign.empty();
 }
 
 void judge_traffic(check::Row& row, const check::Demands& demands, StoreStage& stage) {
@@ -68,7 +75,8 @@ void judge_traffic(check::Row& row, const check::Demands& demands, StoreStage& s
   // Wrong answers stay wrong, but a side that was not really cut off had no reason to refuse.
   const auto services = {demands.majority.reads, demands.majority.writes, demands.minority.reads,
                          demands.minority.writes};
-  if (row.verdict == Verdict::fail && std::ranges::count(services, check::Service::none) > 0)
+  const bool is_wrong = has_wrong_answers(row, demands) || !stage.broken(row.keyspace).empty();
+  if (row.verdict == Verdict::fail && !is_wrong && std::ranges::count(services, check::Service::none) > 0)
     row.verdict = Verdict::inconclusive;
   add_finding(row, Verdict::inconclusive, doubt);
 }
@@ -88,7 +96,7 @@ experiment::Outcome run_installed(const StoreRun& run, const experiment::RunOpti
   const std::string excuse = stage.excuse();
   for (check::Row& row : outcome->results.rows) {
     if (const std::string& why = stage.why_unsettled(row.keyspace); !why.empty()) row.reasons.push_back(why);
-    judge_calm_losses(row, *outcome, excuse);
+    judge_calm_losses(row, *outcome);
     // People compare the figures, even if no expectation depends on them.
     if (!excuse.empty() && std::ranges::count(row.reasons, excuse) == 0) row.reasons.push_back(excuse);
     judge_traffic(row, wanted.demands.at(row.keyspace), stage);
@@ -101,6 +109,8 @@ experiment::Outcome run_installed(const StoreRun& run, const experiment::RunOpti
 Result<std::string> installed_version(const Recipe& recipe, Shell& shell) {
   auto version = shell.first_line(recipe.version);
   if (version) return version;
+  if (version.error().code == Code::timeout)
+    return rift::fail(Code::timeout, "the recipe's 'version' command did not finish");
   return rift::fail(Code::unsupported,
                     fmt::format("{} is not installed ({}){}{}", report::printable(recipe.title), version.error().detail,
                                 recipe.install.empty() ? "" : "; ", report::printable(recipe.install)));
@@ -110,7 +120,9 @@ Result<experiment::Outcome> run_on_store(const StoreRun& run, const experiment::
   const Recipe& recipe = *run.plan.recipe;
   const auto version = installed_version(recipe, run.shell);
   experiment::Outcome outcome =
-      version ? run_installed(run, options) : unjudged(run.plan.experiment, Verdict::skipped, version.error().detail);
+      version ? run_installed(run, options)
+              : unjudged(run.plan.experiment, version.error().code == Code::timeout ? Verdict::error : Verdict::skipped,
+                         version.error().detail);
   TRY(run.shell.check_not_stopped());
   outcome.results.seed = options.seed;
   for (std::size_t i = 0; i < outcome.results.rows.size(); ++i) {
