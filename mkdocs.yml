@@ -27,6 +27,8 @@ nav:
       - Installing: guides/install.md
       - Clients: guides/clients.md
       - Redis clients: guides/redis.md
+      - Testing your program: guides/test-your-program.md
+      - Comparing other stores: guides/other-stores.md
       - Running a cluster: guides/operate.md
       - Sizing: guides/sizing.md
       - Upgrading: guides/upgrade.md
@@ -52,6 +54,7 @@ nav:
       - The lab: reference/lab.md
       - Experiments: reference/experiments.md
       - Histories: reference/history.md
+      - Recipes: reference/recipes.md
       - Local clusters: reference/control.md
   - Results:
       - Performance: results/performance.md

@@ -21,6 +21,27 @@ void excuse_zombies(std::span<const Operation> operations, Measured& m) {
   std::erase_if(m.vanished.lost, [&](std::uint64_t index) { return excused.contains(index); });
 }
 
+// A counter that was reset has neither an order nor a sum that a checker can tell.
+void uncover_reset_counters(const Evidence& evidence, Measured& m) {
+  std::set<std::string_view> undecided;
+  for (const ObjectFinding& object : m.objects.findings) {
+    if (object.finding.answer == Linearizable::inconclusive) undecided.insert(object.finding.key);
+  }
+  if (undecided.empty()) return;
+  const auto resets = [](const Operation* op) {
+    return is_write(*op) && op->outcome != Outcome::not_done &&
+           (op->kind != Kind::increment || op->ttl != Duration::zero());
+  };
+  for (const auto& [key, ops] : by_key(evidence.operations, evidence.keyspace, Model::counter)) {
+    if (!undecided.contains(key) || std::ranges::none_of(ops, resets)) continue;
+    for (const Operation* op : ops) {
+      if (op->kind == Kind::other) continue;
+      m.coverage.checked -= is_answered(*op) ? 1 : 0;
+      ++m.coverage.unchecked[std::string(to_string(op->kind))];
+    }
+  }
+}
+
 void measure_end(const Evidence& evidence, const FinalState& end, Measured& m) {
   const auto& operations = evidence.operations;
   m.elements = find_lost_elements(operations, evidence.keyspace, end);
@@ -32,17 +53,15 @@ void measure_end(const Evidence& evidence, const FinalState& end, Measured& m) {
     return;
   }
   const bool is_ordered = evidence.mode == Mode::cp || evidence.atomic;
-  if (is_ordered) {
-    LostReport found = find_lost_writes(operations, evidence.keyspace, end);
-    // A real Redis counts as cp, and has a ledger of what its failovers dropped.
-    if (evidence.mode == Mode::cp) {
-      std::set<std::uint64_t> all(m.lost.lost.begin(), m.lost.lost.end());
-      all.insert(found.lost.begin(), found.lost.end());
-      found.lost.assign(all.begin(), all.end());
-    }
-    m.lost = std::move(found);
+  if (evidence.is_other_store) {
+    m.lost = find_undone_writes(operations, evidence.keyspace, end);
+    for (const LostElement& lost : m.elements.lost) m.lost.lost.push_back(lost.added);
+    std::ranges::sort(m.lost.lost);
+  } else if (is_ordered) {
+    m.lost = find_lost_writes(operations, evidence.keyspace, end);
+  } else {
+    m.vanished = find_vanished_writes(operations, evidence.keyspace, end);
   }
-  if (!is_ordered) m.vanished = find_vanished_writes(operations, evidence.keyspace, end);
   if (evidence.mode == Mode::ap) m.zombies = find_zombies(operations, evidence.keyspace, end);
   if (evidence.grace) excuse_zombies(operations, m);
   m.foreign = find_foreign_values(operations, evidence.keyspace, end);
@@ -90,9 +109,16 @@ Measured measure(const Evidence& evidence) {
   m.linearizability = is_ordered && final_state != nullptr
                           ? check_linearizable(operations, evidence.keyspace, *final_state)
                           : check_linearizable(operations, evidence.keyspace);
-  m.objects = check_objects(operations, evidence.keyspace, is_ordered ? final_state : nullptr);
+  m.objects = check_objects(operations, evidence.keyspace, is_ordered ? final_state : nullptr,
+                            evidence.is_other_store ? Expiry::eventual : Expiry::prompt);
   m.majority = availability_of(operations, evidence.keyspace, Side::majority, timeline);
   m.minority = availability_of(operations, evidence.keyspace, Side::minority, timeline);
+  m.roaming = availability_of(operations, evidence.keyspace, Side::none, timeline,
+                              {.counts = [](const Operation& op) { return op.node == any_node; }});
+  m.majority_writes = availability_of(operations, evidence.keyspace, Side::majority, timeline, {.counts = is_write});
+  m.waits = find_waits(operations, evidence.keyspace, timeline);
+  m.coverage = find_coverage(operations, evidence.keyspace);
+  uncover_reset_counters(evidence, m);
   m.staleness = evidence.merge.empty() ? find_stale_reads(operations, evidence.keyspace, evidence.newer_by)
                                        : find_incomplete_reads(operations, evidence.keyspace);
   m.has_ledger = evidence.ledger.has_value();

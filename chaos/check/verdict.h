@@ -15,6 +15,7 @@
 
 #include "chaos/check/availability.h"
 #include "chaos/check/convergence.h"
+#include "chaos/check/coverage.h"
 #include "chaos/check/foreign.h"
 #include "chaos/check/lost.h"
 #include "chaos/check/objects.h"
@@ -32,6 +33,8 @@ struct Evidence {
   std::string id = "T1";
   std::string keyspace;
   Mode mode = Mode::cp;
+  // Not RiftKV: there are no versions and no ledger. `mode` is then cp.
+  bool is_other_store = false;
   // ap: each key is a linearizable register, as in a cp keyspace.
   bool atomic = false;
   std::string merge;   // ap: "siblings", "set" or "counter"; empty: the last writer wins
@@ -70,6 +73,10 @@ struct Measured {
   ObjectsReport objects;  // keys that are more than registers
   SideAvailability majority;
   SideAvailability minority;
+  SideAvailability roaming;          // the clients of any_node
+  SideAvailability majority_writes;  // local reads would hide a failover
+  Waits waits;
+  Coverage coverage;
   StalenessReport staleness;
   // If false, `lost` of a cp keyspace, `vanished`, `zombies`, `elements`, `counters` and `foreign`
   // are empty because the final state is unknown.

@@ -50,6 +50,9 @@ Load::Load(const LoadOptions& options, Recorder& recorder, Store& store)
       static_cast<double>(options.client_count() / options.keyspaces.size()) / to_seconds(options.period);
   for (std::size_t keyspace = 0; keyspace < options_.keyspaces.size(); ++keyspace) {
     options_.keyspaces[keyspace].rate = rate;
+    options_.keyspaces[keyspace].next_item = [this, keyspace](std::uint64_t cart) {
+      return items_[{keyspace, cart}]++;
+    };
     // Clients at the same position in different keyspaces get the same random stream.
     Rng streams(options.seed);
     const auto add = [&](NodeId node, bool roams) {
@@ -115,6 +118,9 @@ void Load::send(Worker& worker, Recorder::Ticket ticket, std::shared_ptr<Action>
       action->request = std::move(*next);
       return send(worker, ticket, action);
     }
+    // Without versions, the reply to a delete does not show whether the key existed.
+    if (action->request.verb == Verb::del && options_.keyspaces[worker.keyspace].speak_redis)
+      action->record.has_seen = false;
     // Further refusals would count against the availability of the keyspace.
     worker.has_given_up |= response.code == Code::unsupported && options_.keyspaces[worker.keyspace].speak_redis;
     recorder_.end(ticket, action->record, now);

@@ -73,6 +73,8 @@ class Load {
   LoadOptions options_;
   Recorder& recorder_;
   Store& store_;
+  // How many items were drawn, by keyspace and cart.
+  std::map<std::pair<std::size_t, std::uint64_t>, std::uint64_t> items_;
   std::vector<std::unique_ptr<Worker>> workers_;  // actions keep references to their clients
   std::priority_queue<Due, std::vector<Due>, std::greater<>> due_;
   std::size_t open_ = 0;

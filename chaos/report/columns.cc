@@ -46,6 +46,11 @@ std::string fitted(std::string_view text, std::size_t columns) {
   return out + "\xE2\x80\xA6" + std::string(columns - used - 1, ' ');
 }
 
+std::string ended_line(std::string line) {
+  line.erase(line.find_last_not_of(' ') + 1);
+  return line + '\n';
+}
+
 std::string wrapped(std::string_view text, std::size_t columns, std::size_t indent) {
   std::string out;
   std::size_t used = 0;
@@ -54,7 +59,7 @@ std::string wrapped(std::string_view text, std::size_t columns, std::size_t inde
     const std::size_t end = std::min(text.find(' '), text.size());
     std::string_view word = text.substr(0, end);
     text.remove_prefix(std::min(end + 1, text.size()));
-    const bool is_first = used == 0 || used == indent;
+    const bool is_first = out.empty();
     if (!is_first && used + 1 + width_of(word) > columns) {
       break_line();
     } else if (!is_first) {
