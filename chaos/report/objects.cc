@@ -26,9 +26,9 @@ std::string tell(Model model, const Findings& findings) {
   };
   switch (model) {
     case Model::set:
-      return say("cart", "carts", "did not match the items that clients had added");
+      return say("cart", "carts", "had reads with missing or unexpected items");
     case Model::list:
-      return say("list", "lists", "did not match the elements that clients had appended");
+      return say("list", "lists", "had reads with missing, unexpected or reordered elements");
     case Model::counter:
       return say("counter", "counters", "returned wrong counts");
     case Model::stock:

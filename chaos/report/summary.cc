@@ -53,8 +53,9 @@ std::string minority_of_cp(const Story& story, const check::SideAvailability& si
     return fmt::format("{} refused all {} requests", name, grouped(counts.total()));
   if (counts.ok == counts.total())
     return fmt::format("{} eventually served {}", name, counted(counts.ok, "request", "requests"));
-  if (counts.not_done == 0) return fmt::format("{} did not respond to {} requests", name, grouped(counts.unknown));
-  return fmt::format("{} refused {} requests and did not respond to {}", name, grouped(counts.not_done),
+  if (counts.not_done == 0) return fmt::format("{} did not respond to {}", name, counted(counts.unknown, "request"));
+  if (counts.unknown == 0) return fmt::format("{} refused {}", name, counted(counts.not_done, "request"));
+  return fmt::format("{} refused {} and did not respond to {}", name, counted(counts.not_done, "request"),
                      grouped(counts.unknown));
 }
 
@@ -273,6 +274,9 @@ std::string tell_opening(const Story& story) {
   const std::size_t skipped = story.struck.size() - done.size();
   const std::string left_out =
       skipped == 0 ? "" : fmt::format(" The run skipped {}.", counted(skipped, "step", "steps"));
+  const auto is_skipped = [](const check::Row& row) { return row.verdict == check::Verdict::skipped; };
+  if (story.struck.empty() && story.is_of_other_store() && std::ranges::all_of(story.results.rows, is_skipped))
+    return "The experiment did not run.";
   if (done.empty() && story.has_steps && skipped == 0) return "The run was aborted before the first fault.";
   if (done.empty())
     return fmt::format("The cluster ran for {} without faults.{}",

@@ -26,12 +26,13 @@ constexpr OtherName command_aliases[] = {
 
 // Names from other tools. They are only suggested, because the commands differ or destroy data.
 constexpr OtherName related_commands[] = {
-    {"user", "auth"},       {"users", "auth"},    {"role", "auth"},       {"node", "status"},   {"node", "members"},
-    {"nodes", "status"},    {"nodes", "members"}, {"endpoint", "status"}, {"info", "status"},   {"health", "doctor"},
-    {"snapshot", "backup"}, {"save", "create"},   {"keys", "scan"},       {"ls", "scan"},       {"list", "scan"},
-    {"mset", "mput"},       {"start", "up"},      {"start", "serve"},     {"stop", "down"},     {"status", "show"},
-    {"add", "create"},      {"create", "add"},    {"rm", "del"},          {"rm", "drop"},       {"rm", "remove"},
-    {"remove", "drop"},     {"remove", "rm"},     {"delete", "drop"},     {"delete", "remove"}, {"delete", "rm"}};
+    {"user", "auth"},       {"users", "auth"},      {"role", "auth"},       {"node", "status"},   {"node", "members"},
+    {"nodes", "status"},    {"nodes", "members"},   {"endpoint", "status"}, {"info", "status"},   {"health", "doctor"},
+    {"snapshot", "backup"}, {"save", "create"},     {"keys", "scan"},       {"ls", "scan"},       {"list", "scan"},
+    {"mset", "mput"},       {"start", "up"},        {"start", "serve"},     {"stop", "down"},     {"status", "show"},
+    {"add", "create"},      {"create", "add"},      {"rm", "del"},          {"rm", "drop"},       {"rm", "remove"},
+    {"remove", "drop"},     {"remove", "rm"},       {"delete", "drop"},     {"delete", "remove"}, {"delete", "rm"},
+    {"ring", "status"},     {"repair", "converge"}, {"lease", "lock"}};
 
 std::vector<const CLI::App*> commands_below(const CLI::App& parent) {
   return parent.get_subcommands([](const CLI::App*) { return true; });
