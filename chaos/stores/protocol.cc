@@ -9,7 +9,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::size_t value_bytes_max = 64 * 1024;  // the history keeps it
+constexpr std::size_t value_bytes_max = std::size_t{64} * 1024;  // the history keeps it
 
 std::int64_t in_ms(Duration duration) { return std::chrono::ceil<std::chrono::milliseconds>(duration).count(); }
 

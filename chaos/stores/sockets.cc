@@ -19,7 +19,7 @@
 namespace rift::chaos::stores {
 namespace {
 
-constexpr std::size_t diag_reply_bytes_max = 32 * 1024;  // the kernel's limit
+constexpr std::size_t diag_reply_bytes_max = std::size_t{32} * 1024;  // the kernel's limit
 
 // With NLM_F_DUMP, returns all sockets in the wanted states; otherwise the one with the wanted id.
 Result<std::vector<SocketInfo>> ask_kernel(const inet_diag_req_v2& wanted, std::uint16_t flags) {

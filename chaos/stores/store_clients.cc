@@ -13,9 +13,9 @@
 namespace rift::chaos::stores {
 namespace {
 
-constexpr std::size_t reply_bytes_max = 64 * limits::mebi;  // a dump is one line
-constexpr std::size_t unsent_bytes_max = 4 * limits::mebi;
-constexpr std::size_t receive_bytes = 64 * 1024;
+constexpr std::size_t reply_bytes_max = std::size_t{64} * limits::mebi;  // a dump is one line
+constexpr std::size_t unsent_bytes_max = std::size_t{4} * limits::mebi;
+constexpr std::size_t receive_bytes = std::size_t{64} * 1024;
 // Lets the client report the timeout, since it may know that nothing was sent.
 constexpr Duration reply_grace = std::chrono::milliseconds(250);
 
