@@ -11,8 +11,9 @@ namespace {
 
 using experiment::Table;
 
-constexpr std::size_t recipe_bytes_max = std::size_t{64} * 1024;  // a command must fit into one argument
-constexpr std::size_t entries_max = 8;                            // of each list
+/// A command of the recipe must fit into one argument.
+constexpr std::size_t recipe_bytes_max = std::size_t{64} * 1024;
+constexpr std::size_t entries_max = 8;  // of each list
 constexpr std::size_t name_bytes_max = 32;
 
 bool is_name(const std::string& text, std::string_view marks) {

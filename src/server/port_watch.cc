@@ -82,7 +82,7 @@ std::string PortWatch::dial_all() {
     std::string trouble = dial(port);
     if (!trouble.empty()) trouble = dial(port);
     if (trouble.empty()) continue;
-    trouble = port.name + " is not responding: " + trouble;
+    trouble.insert(0, port.name + " is not responding: ");
     if (port.was_reached) return trouble;
     if (!std::exchange(port.is_logged, true))
       LOG_WARN(options_.log, "server.port_not_watched",

@@ -75,7 +75,7 @@ Result<void> join_machine(const SetupOptions& options) {
   const Machine machine = TRY(prepare_machine(options.machine, invitation.node));
   const RunningNode node = TRY(set_up_node(machine, invitation.node, invitation.identity));
   const std::string& address = node.address;
-  const auto joined = become_member(machine, invitation, address, options);
+  auto joined = become_member(machine, invitation, address, options);
   // After any other error, the cluster may already count on this node.
   const bool is_refused = !joined && (joined.error().code == Code::invalid || joined.error().code == Code::denied);
   if (is_refused && stop_unused_node(machine, node)) {

@@ -7,8 +7,11 @@
 #include "cli/common/output.h"
 
 namespace rift::cli {
+namespace {
 
 using json = nlohmann::ordered_json;
+
+}  // namespace
 
 std::string moment_text(WallTime at) {
   const auto ms = at.time_since_epoch().count();

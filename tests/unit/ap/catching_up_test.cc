@@ -36,7 +36,7 @@ struct Forgetful : testing::Test {
     ASSERT_TRUE(c.restart(NodeId(n)));
     forgets.clear();
   }
-  void hold(std::vector<NodeId> from) {
+  void hold(const std::vector<NodeId>& from) {
     c.set_filter([from](NodeId sender, const Outgoing& message) {
       return is<wire::HintOffer>(message) && std::find(from.begin(), from.end(), sender) != from.end();
     });

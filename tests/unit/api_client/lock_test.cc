@@ -82,13 +82,13 @@ TEST_F(UnrenewedLock, MayBeReleasedOrDestroyedWhenItIsLost) {
     std::unique_ptr<HeldLock> lock;
     std::promise<void> is_held;
     std::promise<Outcome> released;
-    auto taken =
-        HeldLock::take(*client, "bank", "job", {.holder = "me", .lease = milliseconds(900), .on_lost = [&](Response) {
-                                                  is_held.get_future().wait();
-                                                  const Outcome outcome = lock->release().outcome;
-                                                  if (destroys) lock.reset();
-                                                  released.set_value(outcome);
-                                                }});
+    auto taken = HeldLock::take(*client, "bank", "job",
+                                {.holder = "me", .lease = milliseconds(900), .on_lost = [&](const Response&) {
+                                   is_held.get_future().wait();
+                                   const Outcome outcome = lock->release().outcome;
+                                   if (destroys) lock.reset();
+                                   released.set_value(outcome);
+                                 }});
     ASSERT_NE(taken.lock, nullptr);
     lock = std::move(taken.lock);
     is_held.set_value();
@@ -102,10 +102,10 @@ TEST_F(UnrenewedLock, IsNotReportedLostOnceACallbackHasDestroyedIt) {
   std::atomic<bool> is_destroyed = false;
   std::atomic<bool> is_reported_late = false;
   std::shared_ptr<void> kept(nullptr, [&](void*) { has_ended.set_value(); });
-  auto taken =
-      HeldLock::take(*client, "bank", "job", {.holder = "me", .lease = seconds(2), .on_lost = [&, kept](Response) {
-                                                is_reported_late = is_destroyed.load();
-                                              }});
+  auto taken = HeldLock::take(*client, "bank", "job",
+                              {.holder = "me", .lease = seconds(2), .on_lost = [&, kept](const Response&) {
+                                 is_reported_late = is_destroyed.load();
+                               }});
   kept.reset();
   ASSERT_NE(taken.lock, nullptr);
   while (locks_ < 2) std::this_thread::yield();  // until a renewal is under way
@@ -159,7 +159,7 @@ class DoubtfulLock : public testing::Test {
 
 TEST_F(DoubtfulLock, IsUnlockedWhenItsKeepAliveHasNoAnswer) {
   std::promise<void> lost;
-  const auto lock = take([&](Response) { lost.set_value(); });
+  const auto lock = take([&](const Response&) { lost.set_value(); });
   ASSERT_EQ(lost.get_future().wait_for(seconds(20)), std::future_status::ready);
   const Answer released = lock->release();
   EXPECT_EQ(released.outcome, Outcome::done) << "it stood: " << released.why;
@@ -172,7 +172,7 @@ TEST_F(DoubtfulLock, IsUnlockedByWhoeverReleasesItInOnLost) {
   std::unique_ptr<HeldLock> lock;
   std::promise<void> is_held;
   std::promise<Outcome> released;
-  lock = take([&](Response) {
+  lock = take([&](const Response&) {
     is_held.get_future().wait();
     const Outcome outcome = lock->release().outcome;
     lock.reset();

@@ -80,7 +80,7 @@ TEST(Api, PipeNamesTheClusterOfTheNode) {
     const auto& metadata = context.GetServerInitialMetadata();
     const auto said = metadata.find(rpc::pipe_accepted_key);
     EXPECT_NE(said, metadata.end());
-    const std::string cluster_id = said == metadata.end() ? "" : std::string(said->second.data(), said->second.size());
+    std::string cluster_id = said == metadata.end() ? "" : std::string(said->second.data(), said->second.size());
     stream->WritesDone();
     EXPECT_TRUE(stream->Finish().ok());
     return cluster_id;

@@ -98,8 +98,10 @@ TEST(RedisDialogue, CountsAnUnansweredHandshakeOnce) {
 TEST(ReplyReader, RefusesMalformedAndUnboundedReplies) {
   std::string deep;
   for (int i = 0; i < 1000; ++i) deep += "*1\r\n";
+  std::string endless_line;
+  endless_line.resize(9'000'000, '+');
   for (const std::string& bytes :
-       std::vector<std::string>{"?1\r\n", "$-2\r\n", "*99999999999\r\n", ":x\r\n", deep, std::string(9'000'000, '+')}) {
+       std::vector<std::string>{"?1\r\n", "$-2\r\n", "*99999999999\r\n", ":x\r\n", deep, endless_line}) {
     ReplyReader reader;
     reader.add(bytes);
     EXPECT_FALSE(reader.next().has_value()) << bytes.substr(0, 20);

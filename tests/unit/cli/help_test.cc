@@ -1,4 +1,5 @@
 // What the program prints about itself.
+#include <fmt/core.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -67,7 +68,7 @@ TEST(Help, GivesEachVerbAnExampleOfItself) {
            {"cluster", {"up", "down", "ls", "rm", "status", "kill", "restart", "init"}}}) {
     for (const std::string& verb : its_verbs) {
       const std::string help = run_rift({group, verb, "--help"}).out;
-      EXPECT_NE(help.find("Example:  rift " + group + " " + verb), std::string::npos) << help;
+      EXPECT_NE(help.find(fmt::format("Example:  rift {} {}", group, verb)), std::string::npos) << help;
     }
   }
 }

@@ -20,6 +20,7 @@ struct Ran {
 inline int exit_of_rift(std::vector<std::string> words) {
   words.insert(words.begin(), "rift");
   std::vector<char*> argv;
+  argv.reserve(words.size());
   for (std::string& word : words) argv.push_back(word.data());
   argv.push_back(nullptr);
   return run(static_cast<int>(words.size()), argv.data());
