@@ -11,8 +11,11 @@
 #include "cli/local/supervise.h"
 
 namespace rift::cli {
+namespace {
 
 using json = nlohmann::ordered_json;
+
+}  // namespace
 
 Result<admin::Survey> survey_for(const UpkeepOptions& options) {
   const auto endpoints = TRY(endpoints_of(options.target));
