@@ -11,12 +11,23 @@
  * `cells` has the first letters of the marks of each second, the newest second last.
  * @typedef {{node: string, cells: string[], totals: Totals}} Row
  */
-/** @typedef {{keyspace: string, mode: "cp" | "ap", merge: string, read: string, write: string, rows: Row[], totals: Totals}} Lane */
+/**
+ * @typedef {object} Lane
+ * @property {string} keyspace
+ * @property {"cp" | "ap"} mode
+ * @property {string} merge
+ * @property {string} read
+ * @property {string} write
+ * @property {Row[]} rows
+ * @property {Totals} totals
+ * @property {string} service what its clients get, in a sentence
+ */
 /**
  * @typedef {object} Scene
  * @property {number} second since the lab began
  * @property {number} counted_since the second at which the totals began
- * @property {string} headline
+ * @property {string} title the state of the cluster, in a few words
+ * @property {string} busy says that this machine is too busy; empty if it is not
  * @property {string} error
  * @property {Node[]} nodes with their roles in the first lane's keyspace
  * @property {string[][]} sides
@@ -29,6 +40,8 @@
  * @property {string} wrong
  * @property {number} steps
  * @property {{name: string, at: number, length: number}} playing
+ * @property {{name: string, measured: string[]}} finished the lesson that has run to its end; no name: none
+ * @property {Simulated} [sim] absent on real processes
  * @property {{running: boolean, at: number, length: number, report: boolean, error: string}} rerun
  */
 /**
@@ -37,5 +50,51 @@
  */
 /** @typedef {{name: string, title: string, question: string, choices: string[], right: number, answer: string}} Lesson */
 /** @typedef {{node: string, holds: string, written: string, hints: string, wins: boolean}} Copy */
+
+/**
+ * The simulator's part of a scene. All times are whole microseconds since the scenario began.
+ * @typedef {object} Simulated
+ * @property {number} now
+ * @property {number} end how far the scenario has been played, or has actions
+ * @property {number} target where a seek is going; above `now`: call "advance" again
+ * @property {string} notice for example, why time has stopped; often empty
+ * @property {boolean} is_over time cannot go on
+ * @property {object} link what "open" takes to show this moment again
+ * @property {number} seed
+ * @property {string} lesson with which the scenario began; empty: none
+ * @property {string} digest of the history and all messages so far
+ * @property {{at: number, words: string}[]} actions also those after `now`
+ * @property {{words: string, link: object}[]} branches that were left, the newest last
+ * @property {Message[]} messages in flight, and the last ones before; ordered by `ends`
+ * @property {Trail[]} trails of the followed write, one for each keyspace
+ */
+/**
+ * @typedef {object} Message
+ * @property {number} id
+ * @property {string} from
+ * @property {string} to
+ * @property {number} sent
+ * @property {number} ends when it arrives, or is dropped
+ * @property {boolean} dropped at a cut, or because its receiver is down
+ * @property {"vote" | "append" | "copy" | "ack" | "hint" | "repair" | "request" | "heartbeat"} kind
+ * @property {"cp" | "ap" | ""} mode
+ * @property {string} label a word or two
+ * @property {string} words a sentence
+ */
+/**
+ * In a step, `from` and `to` are nodes or "client". They are equal for what a node does by itself.
+ * @typedef {{keyspace: string, mode: "cp" | "ap", steps: Message[]}} Trail
+ */
+/**
+ * One replica of a node. `log` has the last entries (cp), `hints` the first ones (ap).
+ * @typedef {{keyspace: string, mode: "cp" | "ap", role: string, term: number, commit: number, last: number,
+ *            log: {index: number, term: number, words: string}[], hint_count: number,
+ *            hints: {owner: string, key: string}[]}} Replica
+ */
+/** @typedef {{name: string, needs: string, merges: string[]}} UseCase */
+/**
+ * @typedef {{points: number, points_max: number, experiment: string, cases: {name: string, points: number,
+ *            points_max: number, findings: {met: boolean, words: string}[], advice: string}[]}} Score
+ */
 
 export {};
