@@ -1,0 +1,14 @@
+// The lab's course: built-in experiments that each ask a question.
+#pragma once
+
+#include <vector>
+
+#include "chaos/experiment/experiment.h"
+
+namespace rift::chaos::lab {
+
+// In teaching order: a lesson uses only the terms that it or an earlier one has explained. Each has
+// five nodes and the keyspaces bank (cp) and carts (ap).
+std::vector<experiment::Experiment> course_lessons();
+
+}  // namespace rift::chaos::lab
