@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import test from "node:test";
-import { inspect, newFolder, openPage, shell, shows, startLab } from "./lab.js";
+import { inspect, keyOn, newFolder, openPage, press, shell, shows, startLab } from "./lab.js";
 
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -20,11 +20,6 @@ async function drawAround(page, nodes) {
   await page.mouse.up();
 }
 
-/**
- * @param {Page} page
- * @param {string} name
- */
-const press = (page, name) => page.getByRole("button", { name, exact: true }).click();
 /** @param {Page} page */
 const commandsOf = async (page) => (await page.locator("#commands").textContent()) ?? "";
 
@@ -32,21 +27,24 @@ test("a split by dragging, its reasons, its losses, and the same run again", asy
   const lab = await startLab(t);
   const { page, close } = await openPage(t, lab.url);
   assert.doesNotMatch(page.url(), /token/);
+  await shows(page, "#engine", /real processes/);
+  assert.ok(await page.locator("#time").isHidden());
   await inspect(page, "calm-1366");
   await drawAround(page, ["n1", "n2"]);
-  await shows(page, "#headline", /^n1 and n2 are cut off\. bank refuses .* carts serves all clients/, 3000);
-  await shows(page, "#headline", /bank refuses the clients of n1 and n2 .* carts serves all clients.*, but \d+ reads were stale/);
-  assert.equal(await page.locator("#state").textContent(), "n1 and n2 are cut off.");
+  await shows(page, "#title", /^n1 and n2 are cut off/);
+  await shows(page, "#service-bank", /refuses the clients of n1 and n2/i);
+  await shows(page, "#service-carts", /serves all clients.*, but \d+ reads were stale/i);
   assert.match(await commandsOf(page), /^rift net cut n1,n2 \/ n3,n4,n5 --dir /);
 
   await shows(page, "#row-carts-n2", /stale/);
   await page.locator("#row-carts-n2").click();
   await shows(page, "#explanation", /asked n2 to read .* in carts, and got a stale value: n[345] had acknowledged.*1 of 5 replicas responded/s);
   await shows(page, "#row-bank-n1", /\d{3} refused/);
-  const strip = await page.locator(".lane svg").first().boundingBox();
-  await page.locator(".lane svg").first().click({ position: { x: (strip?.width ?? 0) * 0.975, y: 8 } });
+  const strip = await page.locator(".strip").first().boundingBox();
+  await page.locator(".strip").first().click({ position: { x: (strip?.width ?? 0) * 0.975, y: 8 } });
   await shows(page, "#explanation", /asked n1 .* in bank, and was refused.*2 of 5 replicas can be reached from n1.*needs 3/s);
 
+  await page.locator("#key summary").click();
   for (const [node, value] of [["n1", "<b>milk</b>"], ["n4", "tea"]]) {
     await page.locator("#key-node").selectOption(node);
     await page.locator("#key-value").fill(value);
@@ -61,7 +59,10 @@ test("a split by dragging, its reasons, its losses, and the same run again", asy
   await inspect(page, "split-1366");
 
   await press(page, "Heal everything");
-  await shows(page, "#headline", /^All replicas converged .* bank refused .* had no stale reads or lost writes\. carts served all clients.*, but .* items are lost/);
+  await shows(page, "#title", /^All replicas converged/);
+  await shows(page, "#service-bank", /refused .* had no stale reads or lost writes/i);
+  await shows(page, "#service-carts", /served all clients.*, but .* items are lost/i);
+  for (const id of ["losses", "recording"]) await page.locator(`#${id} summary`).click();
   await shows(page, "#lost tr", /^lab\/cart:\d+([a-z]+)n\d acknowledged \1 in lab\/cart:\d+\. A client of n\d, who had not seen it/);
   await shows(page, "#lamp", /none wrong/);
   await press(page, "Save as an experiment");
@@ -80,7 +81,7 @@ test("a split by dragging, its reasons, its losses, and the same run again", asy
   assert.doesNotMatch(readFileSync(`${lab.cwd}/rift-lab/run/results.json`, "utf8"), /"(FAIL|ERROR)"/);
   await page.bringToFront();
   await press(page, "Replay it here");
-  await shows(page, "#headline", /^n1 and n2 are cut off/);
+  await shows(page, "#title", /^n1 and n2 are cut off/);
   await close();
   await lab.stop();
   assert.ok(!existsSync(lab.dir), "the throw-away cluster is gone");
@@ -89,24 +90,16 @@ test("a split by dragging, its reasons, its losses, and the same run again", asy
 test("every fault by keyboard alone, with the command that does the same", async (t) => {
   const lab = await startLab(t);
   const { page, close } = await openPage(t, lab.url, { reducedMotion: "reduce" });
-  /** @param {string} selector */
-  async function tabTo(selector) {
-    for (let i = 0; !(await page.locator(selector).evaluate((it) => it === document.activeElement)); i++) {
-      assert.ok(i < 200, `Tab never reaches ${selector}`);
-      await page.keyboard.press("Tab");
-    }
-  }
-  await tabTo("#link-n1-n3");
   for (const state of ["cut from n1", "cut", "healthy"]) {
-    await page.keyboard.press("Enter");
+    await keyOn(page, "#link-n1-n3");
     await page.getByRole("button", { name: `Link between n1 and n3: ${state}`, exact: true }).waitFor();
   }
-  await tabTo("#node-n4");
-  await page.keyboard.press("Space");
+  await keyOn(page, "#node-n4", "Space");
+  await shows(page, "#replicas", /commit index \d.*pending hint/);
+  await keyOn(page, "#more summary");
   for (const [id, words] of [["kill", "n4 is down"], ["pause", "n4 is paused"], ["isolate", "n4 cannot reach n1"],
                              ["clock", "the clock of n4 is 60.0 s ahead"], ["delay", "messages between n2 and n4 take 0.2 s longer"]]) {
-    await tabTo(`#${id}`);
-    await page.keyboard.press("Enter");
+    await keyOn(page, `#${id}`);
     await shows(page, "#troubles", new RegExp(words));
     await shows(page, "#commands", /n4(?!.*0(ms|s) --dir)|n4.* (\+60s|200ms)/);
     const begin = await commandsOf(page);
@@ -114,24 +107,21 @@ test("every fault by keyboard alone, with the command that does the same", async
     await shows(page, "#troubles", /^$/);
     shell(begin, lab.cwd);
     await shows(page, "#troubles", new RegExp(words));
-    await tabTo("#troubles button");
-    await page.keyboard.press("Enter");
+    await keyOn(page, "#troubles button");
     await shows(page, "#troubles", /^$/);
   }
-  await shows(page, "#headline", /^All replicas converged/);
+  await shows(page, "#title", /^All replicas converged/);
   await page.keyboard.press("k");
-  await shows(page, "#headline", /^n\d is down/);
+  await shows(page, "#title", /^n\d is down/);
   await page.keyboard.press("h");
-  await shows(page, "#headline", /^All replicas converged/);
+  await shows(page, "#title", /^All replicas converged/);
 
-  await tabTo("[aria-label='writes of carts']");
-  await page.keyboard.press("End");
+  await keyOn(page, "[aria-label='writes of carts']", "End");
   await shows(page, "#commands", /--level all --dir /);
-  await tabTo("#faster");
-  await page.keyboard.press("Enter");
+  await keyOn(page, "#faster");
   await shows(page, "#rate", /^200 /);
   await page.keyboard.press("s");
-  await shows(page, "#headline", /carts (refuses|does not respond to) all clients/);
+  await shows(page, "#service-carts", /(refuses|does not respond to) all clients/i);
   await shows(page, "#lamp", /none wrong/);
   await close();
 });
@@ -141,16 +131,17 @@ test("a teacher's own lesson: choose, cut, compare", async (t) => {
   writeFileSync(file, `title = "Mine <i>"\nquestion = "Who answers n3?"\nchoices = ["bank", "carts"]\nanswer = "carts, from its own copy."
     length = "9s"\n[[step]]\nat = "1s"\nfor = "4s"\ncut = "n3 / rest"\n`);
   const { page, close } = await openPage(t, (await startLab(t, ["lab", file])).url);
+  await press(page, "Course");
   await shows(page, "#question", /Who answers n3/);
   const titles = await page.locator("#lesson-name option").allTextContents();
   assert.equal(titles[0], "1. Mine <i>");
   assert.ok(titles.length >= 9, "the built-in lessons follow");
   await page.locator("#choices").getByRole("button", { name: "bank" }).click();
-  await shows(page, "#headline", /^n3 is cut off/);
+  await shows(page, "#title", /^n3 is cut off/);
   await shows(page, "#outcome", /You chose “bank”. The answer is: carts, from its own copy\.Measured: .*bank (refused|left)/);
   await inspect(page, "lesson-1366");
   await press(page, "Next lesson");
-  await shows(page, "#question", /n1 and n2 will be cut off/);
+  await shows(page, "#lesson-name :checked", /^2\. /);
   await close();
 });
 
@@ -165,7 +156,7 @@ test("a cluster that the lab has joined keeps its keys, and gets its network bac
   const { page, close } = await openPage(t, lab.url);
   await shows(page, "#lamp", /\d{3} responses from bank checked, none wrong/);
   await press(page, "Split n1 off");
-  await shows(page, "#headline", /^n1 is cut off/);
+  await shows(page, "#title", /^n1 is cut off/);
   shell(`rift net delay 'n2>n3' 5ms ${at}`, cwd);
   await shows(page, "#troubles", /from n2 to n3/);
   await close();

@@ -45,7 +45,7 @@ test("the server refuses what is too large, too slow or not its own, and goes on
     ["/settings", { keyspace: "bank", read: "any" }], ["/why", { keyspace: "bank", node: "n1", second: -5 }],
     ["/copies", { keyspace: "none", key: "k" }], ["/key", { keyspace: "bank", key: "k", node: "n7", level: "one" }],
     ["/key", { keyspace: "bank", key: "lab/cart:1", node: "n1", level: "one", value: "of a stranger" }],
-    ["/play", { name: "C1" }], ["/down", {}],
+    ["/play", { name: "C1" }], ["/down", {}], ["/node", { node: "n9" }], ["/score", { choices: 7 }], ["/advance", { by: 1 }],
   ]) assert.match(await post(String(path), JSON.stringify(body)), /\{"failed":"Not done: /, `${path} ${JSON.stringify(body)}`);
 
   const [unfinished, withoutBody] = await Promise.all([ask("GET / HTTP/1.1\r\n"), post("/heal", "{", 2)]);

@@ -1,25 +1,13 @@
 // Sends actions to the lab, and shows the commands that do the same.
+import { refresh } from "./clock.js";
 import { byId, setText } from "./dom.js";
+import { post } from "./engine.js";
 
 /**
- * Never throws: a failure comes back as `failed`, a sentence.
+ * What a call returns: its result, or a refusal in a sentence.
  * @template T
- * @param {string} path
- * @param {object} body
- * @returns {Promise<(T & {failed?: undefined}) | {failed: string}>}
+ * @typedef {(T & {failed?: undefined}) | {failed: string}} Answer
  */
-export async function post(path, body = {}) {
-  try {
-    const answer = await fetch(path, {
-      method: "POST",
-      headers: { "Content-Type": "application/json" },
-      body: JSON.stringify(body),
-    });
-    return answer.ok ? await answer.json() : { failed: await answer.text() };
-  } catch {
-    return { failed: "Unknown: the lab does not respond. Is `rift lab` still running?" };
-  }
-}
 
 /**
  * @param {string} text
@@ -27,7 +15,7 @@ export async function post(path, body = {}) {
  * @param {boolean} isRefusal
  */
 export function tell(text, commands = [], isRefusal = false) {
-  byId("did").hidden = false;
+  byId("did").hidden = text === "";
   setText(byId("did-text"), text);
   byId("did-text").classList.toggle("refusal", isRefusal);
   setText(byId("commands"), commands.join("\n"));
@@ -41,15 +29,16 @@ export function tell(text, commands = [], isRefusal = false) {
  * @param {object} body
  * @param {string} text stands above the commands
  */
-export async function act(path, body = {}, text = "Equivalent command:") {
-  /** @type {Awaited<ReturnType<typeof post<{commands: string[]}>>>} */
+export async function act(path, body = {}, text = "") {
+  /** @type {Answer<{commands?: string[]}>} */
   const answer = await post(path, body);
   if (answer.failed !== undefined) {
     tell(answer.failed, [], true);
     byId("did").scrollIntoView({ block: "nearest" });
     return false;
   }
-  if (answer.commands.length > 0) tell(text, answer.commands);
+  tell(text || (answer.commands?.length ? "Equivalent command:" : ""), answer.commands);
+  refresh();
   return true;
 }
 

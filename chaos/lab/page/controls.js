@@ -1,11 +1,13 @@
 // The buttons and keys: faults, load, and saving what was done.
 import { act, splitOff, strike, tell } from "./api.js";
-import { button, byId, fill, find, grouped, html, options, selectOf, set, setText } from "./dom.js";
+import { run } from "./clock.js";
+import { button, byId, download, fill, find, grouped, html, options, selectOf, set, setText } from "./dom.js";
+import { post } from "./engine.js";
 
 /** @typedef {import("./types.js").Scene} Scene */
 
 const rates = [0, 10, 50, 100, 200, 500, 1000];
-const shortcuts = new Map([["s", "split"], ["h", "heal"], ["k", "kill-leader"]]);
+const shortcuts = new Map([["s", "split"], ["h", "heal"], ["k", "kill-leader"], ["p", "run"], ["n", "step"]]);
 
 /** @type {Scene} */
 let scene;
@@ -27,14 +29,21 @@ async function save() {
     setText(byId("rerun-state"), `Saved: ${byId("commands").textContent}`);
 }
 
+async function downloadExperiment() {
+  /** @type {import("./api.js").Answer<{text: string}>} */
+  const answer = await post("experiment", {});
+  if (answer.failed !== undefined) tell(answer.failed, [], true);
+  else download("by-hand.toml", answer.text);
+}
+
 /** @param {Scene} first */
 export function setUpControls(first) {
   const names = first.nodes.map((node) => node.name);
   const few = names.slice(0, Math.max(1, Math.floor((names.length - 1) / 2)));
   const node = selectOf("node");
-  node.append(...options(names));
-  selectOf("other").append(...options([...names.slice(1), names[0]]));
-  byId("group").append(...names.map((name) => html("label", {}, html("input", { type: "checkbox", value: name }), name)));
+  node.replaceChildren(...options(names));
+  selectOf("other").replaceChildren(...options([...names.slice(1), names[0]]));
+  byId("group").replaceChildren(...names.map((name) => html("label", {}, html("input", { type: "checkbox", value: name }), name)));
   setText(byId("split"), `Split ${few.join(", ")} off`);
   byId("kill-leader").hidden = first.lanes[0].mode !== "cp";
   /** @type {Record<string, () => unknown>} */
@@ -42,17 +51,15 @@ export function setUpControls(first) {
     split: () => splitOff(few),
     heal: () => act("heal"),
     "kill-leader": () => strike("kill", "leader"),
-    "start-again": () => act("start-again"),
-    kill: () => strike("kill", node.value),
-    pause: () => strike("pause", node.value),
-    restart: () => strike("restart", node.value),
-    isolate: () => splitOff([node.value]),
+    "start-again": async () => (await act("start-again")) && run(1),
+    "load-on": async () => (await act("settings", { rate: 100 })) && run(1),
     clock: () => strike("clock", node.value, selectOf("clock-by").value),
     delay: () => strike("delay", `${node.value} / ${selectOf("other").value}`, selectOf("delay-by").value),
     "split-group": splitChosen,
     slower: () => setRate(rates.filter((rate) => rate < scene.rate).pop()),
     faster: () => setRate(rates.find((rate) => rate > scene.rate)),
     save,
+    download: downloadExperiment,
     replay: () => act("play", { name: "" }),
     rerun: () => act("run-again", {}),
   };
@@ -61,7 +68,7 @@ export function setUpControls(first) {
     const isTyping = event.target instanceof HTMLSelectElement || (event.target instanceof HTMLInputElement && event.target.type === "text");
     const isPlain = !event.ctrlKey && !event.metaKey && !event.altKey && !event.repeat;
     const id = shortcuts.get(event.key);
-    if (id && isPlain && !isTyping && find("shortcuts", HTMLInputElement).checked) actions[id]();
+    if (id && isPlain && !isTyping && find("shortcuts", HTMLInputElement).checked) byId(id).click();
   };
 }
 
@@ -71,7 +78,7 @@ function makeTrouble({ id, words }) {
     byId("heal").focus(); // this button is about to go
     return act("heal", { troubles: [id] });
   });
-  return html("li", {}, words, set(heal, { "aria-label": `Heal: ${words}` }));
+  return html("li", {}, words, set(heal, { class: "plain", "aria-label": `Heal: ${words}` }));
 }
 
 function showRerun() {
@@ -81,7 +88,7 @@ function showRerun() {
   else if (!progress.hidden) setText(byId("rerun-state"), error || "The run has finished.");
   progress.hidden = !running;
   set(progress, { value: at, max: length || 1 });
-  byId("report").hidden = !report;
+  set(byId("report"), { href: "report" }).hidden = !report;
 }
 
 /** @param {Scene} next */
@@ -92,5 +99,6 @@ export function showControls(next) {
   fill(byId("troubles"), scene.troubles, () => scene.troubles.map(makeTrouble));
   setText(byId("rate"), `${grouped(scene.rate)} operations per second in each keyspace`);
   setText(byId("steps"), `Recorded so far: ${scene.steps} ${scene.steps === 1 ? "fault" : "faults"}`);
-  showRerun();
+  byId("load-on").hidden = scene.rate > 0 || scene.playing.name !== "";
+  if (!scene.sim) showRerun();
 }

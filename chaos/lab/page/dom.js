@@ -17,6 +17,9 @@ export function find(id, type) {
 export const byId = (id) => find(id, HTMLElement);
 /** @param {string} id */
 export const selectOf = (id) => find(id, HTMLSelectElement);
+/** @param {string} id */
+export const inputOf = (id) => find(id, HTMLInputElement);
+export const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
 /**
  * Changes only what differs, so that screen readers and selections are left alone.
@@ -80,19 +83,34 @@ export const levelOptions = () => ["one", "majority", "all"].map((name) => new O
 export const tableRow = (cells) => html("tr", {}, ...cells.map((cell) => html("td", {}, cell)));
 /** @param {number} count */
 export const grouped = (count) => count.toLocaleString("en-US");
+/** @type {(count: number, one: string, many: string) => string} */
+export const counted = (count, one, many) => `${grouped(count)} ${count === 1 ? one : many}`;
+/** @type {(microseconds: number, digits: number) => string} */
+export const inSeconds = (microseconds, digits) => `${(microseconds / 1e6).toFixed(digits)} s`;
+/** @type {(tag: "h2" | "h3", of: {mode: string, keyspace: string}, ...more: Node[]) => Element} */
+export const keyspaceTitle = (tag, { mode, keyspace }, ...more) => html(tag, {}, `${mode.toUpperCase()} `, html("small", {}, keyspace, ...more));
+
+/**
+ * @param {string} name of the file
+ * @param {string} text
+ */
+export function download(name, text) {
+  html("a", { download: name, href: `data:application/octet-stream,${encodeURIComponent(text)}` }).click();
+}
 
 /** @type {WeakMap<Element, string>} */
 const shown = new WeakMap();
 
 /**
- * Replaces the children only if `data` has changed, so that the focus stays.
+ * Replaces the children only if `data` has changed, so that the focus stays. Says whether it has.
  * @param {Element} parent
  * @param {unknown} data
  * @param {() => (Node | string)[]} children
  */
 export function fill(parent, data, children) {
   const text = JSON.stringify(data);
-  if (shown.get(parent) === text) return;
+  if (shown.get(parent) === text) return false;
   shown.set(parent, text);
   parent.replaceChildren(...children());
+  return true;
 }

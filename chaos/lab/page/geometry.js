@@ -2,7 +2,8 @@
 
 /** @typedef {{x: number, y: number}} Point */
 
-export const centre = { x: 230, y: 172 };
+export const centre = { x: 260, y: 195 };
+const radius = { x: 146, y: 122 };
 
 /**
  * Puts the nodes on a ring. The nodes of a side stand together, and the sides stand apart.
@@ -10,18 +11,31 @@ export const centre = { x: 230, y: 172 };
  * @returns {Map<string, Point>}
  */
 export function placesOf(sides) {
-  const gap = sides.length > 1 ? 1.1 : 0; // in places for a node
+  const gap = sides.length > 1 ? 1.8 / sides.length : 0; // in places for a node
   const step = (2 * Math.PI) / (sides.flat().length + gap * sides.length);
   const places = new Map();
   let angle = -Math.PI / 2;
   for (const side of sides) {
     for (const node of side) {
-      places.set(node, { x: centre.x + 168 * Math.cos(angle), y: centre.y + 122 * Math.sin(angle) });
+      places.set(node, { x: centre.x + radius.x * Math.cos(angle), y: centre.y + radius.y * Math.sin(angle) });
       angle += step;
     }
     angle += gap * step;
   }
   return places;
+}
+
+/**
+ * The centre of a node's label, relative to the node. The whole label lies beyond the ring's
+ * tangent, where no link runs.
+ * @param {Point} node
+ * @param {{width: number, height: number}} label
+ */
+export function labelOffset(node, { width, height }) {
+  const angle = Math.atan2((node.y - centre.y) / radius.y ** 2, (node.x - centre.x) / radius.x ** 2);
+  const [x, y] = [Math.cos(angle), Math.sin(angle)];
+  const distance = 31 + (Math.abs(x) * width + Math.abs(y) * height) / 2;
+  return { x: x * distance, y: y * distance };
 }
 
 /**

@@ -1,12 +1,14 @@
 // Writes and reads one key by hand, and shows each copy of it.
-import { post, tell } from "./api.js";
+import { tell } from "./api.js";
+import { refresh } from "./clock.js";
 import { byId, find, levelOptions, options, selectOf, setText, tableRow } from "./dom.js";
+import { post } from "./engine.js";
 
 const keyName = find("key-name", HTMLInputElement);
 const place = () => ({ keyspace: selectOf("key-space").value, key: keyName.value });
 
 async function showCopies() {
-  /** @type {Awaited<ReturnType<typeof post<{copies: import("./types.js").Copy[], merges: boolean}>>>} */
+  /** @type {import("./api.js").Answer<{copies: import("./types.js").Copy[], merges: boolean}>} */
   const answer = await post("copies", place());
   byId("copies").hidden = answer.failed !== undefined;
   if (answer.failed !== undefined) return setText(byId("key-told"), answer.failed);
@@ -17,11 +19,12 @@ async function showCopies() {
 
 /** @param {string} [value] nothing: read the key */
 async function ask(value) {
-  /** @type {Awaited<ReturnType<typeof post<{told: string, commands: string[]}>>>} */
+  /** @type {import("./api.js").Answer<{told: string, commands: string[]}>} */
   const answer = await post("key", { ...place(), node: selectOf("key-node").value, level: selectOf("key-level").value, value });
   if (answer.failed !== undefined) return setText(byId("key-told"), answer.failed);
   setText(byId("key-told"), answer.told);
-  tell("Equivalent command:", answer.commands);
+  if (answer.commands.length > 0) tell("Equivalent command:", answer.commands);
+  refresh();
   await showCopies();
 }
 
@@ -32,6 +35,7 @@ async function ask(value) {
 export async function showKey(keyspace, key) {
   selectOf("key-space").value = keyspace;
   keyName.value = key;
+  find("key", HTMLDetailsElement).open = true;
   setText(byId("key-told"), "");
   await showCopies();
   byId("look").focus();
@@ -40,9 +44,9 @@ export async function showKey(keyspace, key) {
 
 /** @param {import("./types.js").Scene} scene */
 export function setUpKeys(scene) {
-  selectOf("key-space").append(...options(scene.lanes.map((lane) => lane.keyspace).reverse()));
-  selectOf("key-node").append(...options(scene.nodes.map((node) => node.name)));
-  selectOf("key-level").append(...levelOptions());
+  selectOf("key-space").replaceChildren(...options(scene.lanes.map((lane) => lane.keyspace).reverse()));
+  selectOf("key-node").replaceChildren(...options(scene.nodes.map((node) => node.name)));
+  selectOf("key-level").replaceChildren(...levelOptions());
   byId("write").onclick = () => ask(find("key-value", HTMLInputElement).value);
   byId("read").onclick = () => ask();
   byId("look").onclick = showCopies;

@@ -1,31 +1,23 @@
-// One lane for each keyspace, and in it one row for each node: what its clients were told.
+// One card for each keyspace, and in it one row for each node: what its clients were told.
 import { act } from "./api.js";
-import { byId, fill, grouped, html, levelOptions, set, setText, svg } from "./dom.js";
+import { byId, fill, grouped, html, keyspaceTitle, levelOptions, set, setText } from "./dom.js";
+import { sideOf } from "./symbols.js";
 import { askWhy } from "./why.js";
 
 /** @typedef {import("./types.js").Scene} Scene */
 /** @typedef {import("./types.js").Mark} Mark */
 
 const seconds = 60;
-const cellWidth = 10;
-/**
- * `shape` begins at the top left of a cell, which is 20 high. `hiddenBy` has first letters of marks.
- * @type {{mark: Mark, hiddenBy: string, short: string, words: string, shape: string}[]}
- */
-const marks = [
-  { mark: "answered", hiddenBy: "rusdw", short: "", words: "served", shape: "m1,1h8v18h-8z" },
-  { mark: "waited", hiddenBy: "rus", short: "slow", words: "served slowly", shape: "m1,1h8l-8,18h8z" },
-  { mark: "down", hiddenBy: "rusw", short: "while down", words: "node is down", shape: "m4,8h2v4h-2z" },
-  { mark: "refused", hiddenBy: "", short: "refused", words: "refused", shape: "m2,2h6v16h-6z" },
-  { mark: "unknown", hiddenBy: "r", short: "unknown", words: "outcome unknown", shape: "m1,8h8v4h-8z" },
-  { mark: "stale", hiddenBy: "", short: "stale", words: "stale (outdated) read", shape: "m1,11h8v8h-8z" },
-  { mark: "lost", hiddenBy: "", short: "lost", words: "acknowledged, then lost", shape: "m5,0l5,6l-5,6l-5,-6z" },
-];
+/** The report's four marks, the worst first, with the first letters of what each one stands for. */
+const marks = Object.entries({ refused: /[rud]/, stale: /[sl]/, slow: /w/, served: /a/ });
+/** @type {[Mark, string][]} */
+const costs = [["lost", "lost"], ["refused", "refused"], ["down", "missed"], ["stale", "stale"], ["unknown", "unknown"], ["waited", "slow"]];
+
 /** @param {import("./types.js").Lane} lane */
 function promiseOf({ mode, merge, read, write }) {
-  if (mode === "cp") return read === "one" ? "CP, but reads at ONE may be stale" : "CP: consistent, may refuse";
-  const kind = merge === "lww" ? "AP" : `AP (merge: ${merge})`;
-  return read === "one" && write === "one" ? `${kind}: always available` : `${kind}, but these levels need other nodes`;
+  if (mode === "cp") return read === "one" ? "reads at ONE may be stale" : "stays consistent, may refuse";
+  const promise = read === "one" && write === "one" ? "stays available, may be stale" : "these levels need other nodes";
+  return merge === "lww" ? promise : `merge: ${merge} · ${promise}`;
 }
 
 /** @type {(() => void)[]} */
@@ -34,9 +26,20 @@ const painters = [];
 let scene;
 
 /** @param {import("./types.js").Totals} totals */
-function summaryOf(totals) {
-  const costs = marks.filter(({ mark, short }) => short !== "" && totals[mark] > 0);
-  return costs.map(({ mark, short }) => `${grouped(totals[mark])} ${short}`).join(", ") || "no problems";
+const costsOf = (totals) => costs.filter(([mark]) => totals[mark] > 0).map(([mark, word]) => `${grouped(totals[mark])} ${word}`);
+
+/**
+ * One bar for each run of seconds with the same mark.
+ * @param {string[]} cells
+ */
+function barsOf(cells) {
+  const looks = cells.map((cell) => marks.find(([, letters]) => letters.test(cell))?.[0] ?? "");
+  const starts = [...looks.keys()].filter((i) => looks[i] !== looks[i - 1]);
+  return starts.map((start, i) => {
+    const bar = html("i", { class: `mark ${looks[start]}` });
+    bar.style.flexGrow = String((starts[i + 1] ?? seconds) - start);
+    return bar;
+  });
 }
 
 /**
@@ -46,8 +49,8 @@ function summaryOf(totals) {
 function makeRow(lane, index) {
   const { keyspace } = scene.lanes[lane];
   const { node } = scene.lanes[lane].rows[index];
-  const paths = marks.map(({ mark }) => svg("path", { class: `mark ${mark}` }));
-  const strip = svg("svg", { viewBox: `0 0 ${seconds * cellWidth} 20`, preserveAspectRatio: "none", "aria-hidden": "true" }, ...paths);
+  const name = html("span", { "aria-hidden": "true" }, node);
+  const strip = html("div", { class: "strip" });
   strip.onclick = (event) => {
     const box = strip.getBoundingClientRect();
     const cell = Math.floor(((event.clientX - box.left) / box.width) * seconds);
@@ -57,13 +60,14 @@ function makeRow(lane, index) {
   summary.onclick = () => askWhy({ keyspace, node });
   painters.push(() => {
     const { cells, totals } = scene.lanes[lane].rows[index];
-    marks.forEach(({ mark, shape, hiddenBy }, i) => {
-      const isShown = (/** @type {string} */ cell) => cell.includes(mark[0]) && ![...hiddenBy].some((it) => cell.includes(it));
-      set(paths[i], { d: cells.map((cell, at) => (isShown(cell) ? `M${at * cellWidth},0${shape}` : "")).join("") });
-    });
-    setText(set(summary, { "aria-label": `${keyspace} at ${node}: ${summaryOf(totals)}. Why?` }), summaryOf(totals));
+    const counts = costsOf(totals);
+    const all = counts.join(", ") || "no problems";
+    set(name, { class: `name ${sideOf(scene, node)}` });
+    fill(strip, cells, () => barsOf(cells));
+    set(summary, { class: counts.length > 0 ? "costly" : "", title: all, "aria-label": `${keyspace} at ${node}: ${all}. Why?` });
+    setText(summary, counts[0] ?? all);
   });
-  return [html("span", { "aria-hidden": "true" }, node), strip, summary];
+  return [name, strip, summary];
 }
 
 /**
@@ -78,7 +82,7 @@ function makeLevel(lane, verb) {
     const needs = { one: "one replica", majority: "more than half of the replicas", all: "every replica" }[level];
     const isTooWeak = scene.lanes[lane].mode === "cp" && verb === "write" && level === "one";
     act("settings", { keyspace, [verb]: level }, isTooWeak ? `A write to ${keyspace} still needs a majority: CP has no weaker write.`
-                                                           : `Each ${verb} of ${keyspace} now needs ${needs}, as in:`);
+                                                           : `Each ${verb} of ${keyspace} now needs ${needs}.`);
   };
   let known = "";
   painters.push(() => {
@@ -99,18 +103,22 @@ function makeBand({ from, to, words }) {
 function makeAxis() {
   const axis = html("div", { class: "axis", "aria-hidden": "true" });
   painters.push(() => fill(axis, [scene.bands, scene.bands.length > 0 && scene.second],
-                           () => [html("span", {}, "60 s ago"), ...scene.bands.map(makeBand), html("span", {}, "now")]));
+                           () => (scene.bands.length > 0 ? scene.bands.map(makeBand) : ["60 s ago", html("span", {}, "now")])));
   return axis;
 }
 
 /** @param {number} lane */
 function makeLane(lane) {
-  const { keyspace, rows } = scene.lanes[lane];
+  const { keyspace, mode, rows } = scene.lanes[lane];
   const promise = html("span");
-  painters.push(() => setText(promise, promiseOf(scene.lanes[lane])));
-  const title = html("h3", {}, `${keyspace} `, promise);
-  return html("div", { class: "lane" }, html("div", { class: "row" }, title, makeLevel(lane, "read"), makeLevel(lane, "write")),
-              ...rows.flatMap((_, index) => makeRow(lane, index)), makeAxis());
+  const service = html("p", { id: `service-${keyspace}` });
+  painters.push(() => {
+    setText(promise, ` · ${promiseOf(scene.lanes[lane])}`);
+    setText(service, scene.lanes[lane].service);
+  });
+  return html("div", { class: `card lane ${mode}` },
+    html("div", { class: "row head" }, keyspaceTitle("h2", { mode, keyspace }, promise), makeLevel(lane, "read"), makeLevel(lane, "write")),
+    service, html("div", { class: "strips" }, ...rows.flatMap((_, index) => makeRow(lane, index)), makeAxis()));
 }
 
 function showLamp() {
@@ -119,20 +127,21 @@ function showLamp() {
   const hasOld = scene.lanes.some((lane) => lane.mode === "cp" && lane.totals.stale > 0);
   const aside = hasOld ? " The stale values come from reads at ONE, which allows them." : "";
   lamp.hidden = names === "";
-  set(lamp, scene.wrong ? { class: "wrong", role: "alert" } : {});
+  set(lamp, scene.wrong ? { class: "wrong", role: "alert" } : { class: "", role: "paragraph" });
   setText(lamp, scene.wrong ? `✗ A CP response violated consistency. ${scene.wrong}`
                             : `✓ ${grouped(scene.checked)} responses from ${names} checked, none wrong.${aside}`);
+}
+
+/** @param {Scene} first */
+export function setUpLanes(first) {
+  scene = first;
+  painters.length = 0;
+  byId("lanes").replaceChildren(...scene.lanes.map((_, lane) => makeLane(lane)));
 }
 
 /** @param {Scene} next */
 export function showLanes(next) {
   scene = next;
-  if (painters.length === 0) {
-    byId("lanes").append(...scene.lanes.map((_, lane) => makeLane(lane)));
-    byId("legend").append(...marks.map(({ mark, words, shape }) => html("li", {},
-      svg("svg", { viewBox: "0 0 10 20", preserveAspectRatio: "none", "aria-hidden": "true" },
-          svg("path", { class: `mark ${mark}`, d: `M0,0${shape}` })), words)));
-  }
   for (const painter of painters) painter();
   showLamp();
 }

@@ -1,66 +1,105 @@
-// Predict, then see: a choice starts the lesson, and its end shows the answer beside what happened.
+// The course. A prediction starts a lesson, whose end marks the answer beside what was measured.
 import { act } from "./api.js";
-import { button, byId, find, html, selectOf, set, setText } from "./dom.js";
+import { pause, run } from "./clock.js";
+import { button, byId, fill, html, selectOf, set, setText } from "./dom.js";
+import { post } from "./engine.js";
+import { setUpExam } from "./exam.js";
+import { showView } from "./views.js";
 
-/** @type {import("./types.js").Lesson[]} */
+/** @typedef {import("./types.js").Lesson} Lesson */
+/** @typedef {import("./types.js").Scene} Scene */
+
+const select = selectOf("lesson-name");
+/** @type {Lesson[]} */
 let lessons = [];
-/** @type {{lesson: import("./types.js").Lesson, choice: number, hasBegun: boolean} | undefined} */
-let started;
-const progress = find("lesson-progress", HTMLProgressElement);
+let examQuestion = "";
+/** @type {{choice: number, hasBegun: boolean} | undefined} */
+let attempt;
+/** @type {Scene | undefined} */
+let scene;
 
 /**
- * @param {import("./types.js").Lesson} lesson
+ * @param {Lesson} lesson
  * @param {number} choice
  */
 async function begin(lesson, choice) {
-  started = undefined;
+  attempt = undefined;
   if (!(await act("play", { name: lesson.name }))) return;
-  started = { lesson, choice, hasBegun: false };
-  [...byId("choices").children].forEach((one, i) => set(one, { "aria-pressed": String(i === choice) }));
-  byId("outcome").replaceChildren(html("p", {}, "Watch the responses of each node."));
-  byId("headline").scrollIntoView({ block: "nearest" });
+  attempt = { choice, hasBegun: false };
+  run(Math.max(1, Number(selectOf("speed").value)));
 }
 
-function offer() {
-  const lesson = lessons[selectOf("lesson-name").selectedIndex];
-  started = undefined;
-  setText(byId("question"), lesson.question || lesson.title);
+/**
+ * @param {Lesson} lesson
+ * @param {string[]} measured
+ */
+function outcomeOf({ choices, right, answer }, measured) {
+  const mistake = attempt ? `You chose “${choices[attempt.choice]}”. ` : "";
+  const verdict = attempt?.choice === right ? "Right. " : `${mistake}The answer is: `;
+  return [answer ? html("p", {}, html("strong", {}, verdict), answer) : "",
+          html("p", { class: "measured" }, html("strong", {}, "Measured: "), measured.join(" "))];
+}
+
+function paint() {
+  const lesson = lessons.at(select.selectedIndex);
+  if (!scene || !lesson) return;
+  const { playing, finished } = scene;
+  const isFinished = finished.name === lesson.name;
+  const isPlaying = playing.name === lesson.name && !isFinished;
+  if (attempt && isPlaying) attempt.hasBegun = true;
+  set(byId("lesson-progress"), { value: playing.at, max: playing.length || 1 }).hidden = !isPlaying;
+  byId("next-lesson").classList.toggle("strong", isFinished);
+  [...byId("choices").children].forEach((choice, i) => {
+    const isChosen = i === attempt?.choice;
+    set(choice, { "aria-pressed": String(isChosen), class: !isFinished ? "" : i === lesson.right ? "right" : isChosen ? "mistaken" : "" });
+  });
+  const advice = isPlaying ? "Watch the cluster, and what the clients of each node get."
+    : attempt?.hasBegun ? "The lesson was interrupted. Choose again." : "Make a prediction. The cluster then tries it out.";
+  fill(byId("outcome"), isFinished ? [finished, attempt] : advice,
+       () => (isFinished ? outcomeOf(lesson, finished.measured) : [html("p", { class: "quiet" }, advice)]));
+}
+
+/** @param {number} index the exam follows the last lesson */
+function offer(index) {
+  const lesson = lessons.at(index);
+  select.selectedIndex = index;
+  attempt = undefined;
+  byId("lesson").hidden = byId("next-lesson").hidden = !lesson;
+  byId("exam").hidden = Boolean(lesson);
+  setText(byId("question"), lesson ? lesson.question || lesson.title : examQuestion);
+  if (!lesson) return;
   const choices = lesson.choices.length > 0 ? lesson.choices : ["Play it"];
   byId("choices").replaceChildren(...choices.map((choice, i) => button(choice, () => begin(lesson, i))));
-  byId("outcome").replaceChildren();
+  paint();
 }
 
-function offerNext() {
-  const select = selectOf("lesson-name");
-  select.selectedIndex = (select.selectedIndex + 1) % lessons.length;
-  offer();
-  select.focus();
-}
-
-/** @param {import("./types.js").Scene} scene */
-export function showLesson({ playing, headline }) {
-  progress.hidden = playing.name === "";
-  set(progress, { value: playing.at, max: playing.length || 1 });
-  if (!started) return;
-  started.hasBegun ||= playing.name === started.lesson.name;
-  if (playing.name === started.lesson.name || !started.hasBegun) return;
-  const { lesson, choice } = started;
-  started = undefined;
-  if (playing.at < playing.length) return byId("outcome").replaceChildren(html("p", {}, "The lesson was interrupted. Choose again."));
-  const verdict = choice === lesson.right ? "Right. " : `You chose “${lesson.choices[choice]}”. The answer is: `;
-  byId("outcome").replaceChildren(
-    lesson.answer ? html("p", {}, html("strong", {}, verdict), lesson.answer) : "",
-    html("p", { class: "quiet" }, `Measured: ${headline}`),
-    button("Next lesson", offerNext),
-  );
-  byId("outcome").scrollIntoView({ block: "nearest" });
+/**
+ * @param {Scene} next
+ * @param {boolean} hasJumped
+ */
+export function showLesson(next, hasJumped) {
+  const linked = lessons.findIndex((it) => it.name === next.sim?.lesson);
+  if (hasJumped && linked >= 0 && next.sim?.lesson !== scene?.sim?.lesson) {
+    offer(linked);
+    showView("course");
+  }
+  // The evidence would scroll out of the lanes while the student reads the answer.
+  if (next.finished.name !== "" && scene?.finished.name === "") pause();
+  scene = next;
+  paint();
 }
 
 export async function setUpLessons() {
-  lessons = await (await fetch("lessons")).json();
-  byId("lesson").hidden = lessons.length === 0;
-  byId("no-lessons").hidden = lessons.length > 0;
-  selectOf("lesson-name").append(...lessons.map((lesson, i) => new Option(`${i + 1}. ${lesson.title}`)));
-  selectOf("lesson-name").onchange = offer;
-  if (lessons.length > 0) offer();
+  /** @type {import("./api.js").Answer<{lessons: Lesson[]}>} */
+  const answer = await post("lessons", {});
+  lessons = answer.failed === undefined ? answer.lessons : [];
+  examQuestion = await setUpExam();
+  const titles = [...lessons.map((it) => it.title), "Choose for yourself"];
+  select.append(...titles.map((title, i) => new Option(`${i + 1}. ${title}`)));
+  select.onchange = () => offer(select.selectedIndex);
+  byId("next-lesson").onclick = () => {
+    offer(select.selectedIndex + 1);
+    select.focus();
+  };
+  offer(0);
 }

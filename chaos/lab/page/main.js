@@ -1,31 +1,55 @@
-// Follows the lab's event stream, and gives each scene to the parts of the page.
+// Gets scenes from the event stream or the simulator, and gives each one to the parts of the page.
+import { setUpClock } from "./clock.js";
 import { setUpControls, showControls } from "./controls.js";
 import { byId, setText } from "./dom.js";
+import { engine } from "./engine.js";
+import { showFlights } from "./flights.js";
+import { showFollow } from "./follow.js";
 import { setUpKeys } from "./keys.js";
-import { showLanes } from "./lanes.js";
+import { setUpLanes, showLanes } from "./lanes.js";
 import { setUpLessons, showLesson } from "./lessons.js";
-import { showMap } from "./map.js";
+import { setUpLink, showLink } from "./link.js";
+import { setUpMap, showMap } from "./map.js";
+import { showMessages } from "./messages.js";
+import { showNode } from "./node.js";
+import { setUpTime, showTime } from "./timeline.js";
+import { showView } from "./views.js";
 import { showWhy } from "./why.js";
 
-let isSetUp = false;
+const engineWords = {
+  processes: "real processes on this machine",
+  sim: "the real code in the native simulator",
+  wasm: "the real code, simulated in your browser (WebAssembly)",
+};
 
-/** @param {import("./types.js").Scene} scene */
-function show(scene) {
-  if (!isSetUp) {
-    isSetUp = true;
-    setUpControls(scene);
-    setUpKeys(scene);
-    setUpLessons();
+let builtFor = ""; // the nodes and keyspaces, which a lesson or a link can change
+
+/**
+ * @param {import("./types.js").Scene} scene
+ * @param {boolean} hasJumped by a seek or a link
+ */
+function show(scene, hasJumped = false) {
+  const { sim } = scene;
+  if (sim) showTime(sim);
+  if (sim && sim.target > sim.now && !sim.is_over) return;
+  if (builtFor === "" && sim?.trails.length) showView("follow");
+  const cluster = JSON.stringify([scene.nodes.map((it) => it.name), scene.lanes.map((it) => [it.keyspace, it.mode])]);
+  if (builtFor !== cluster) {
+    builtFor = cluster;
+    for (const setUp of [setUpControls, setUpKeys, setUpMap, setUpLanes]) setUp(scene);
+    document.body.classList.add("ready");
   }
-  setText(byId("headline"), scene.headline);
-  setText(byId("error"), scene.error);
-  for (const part of [showControls, showMap, showLanes, showWhy, showLesson]) part(scene);
+  for (const id of /** @type {const} */ (["title", "error", "busy"])) setText(byId(id), scene[id]);
+  for (const part of [showControls, showMap, showLanes, showWhy, showMessages, showFollow, showNode]) part(scene);
+  showLesson(scene, hasJumped);
+  if (!sim) return;
+  showFlights(sim, hasJumped);
+  showLink(sim);
 }
 
 function listen() {
   const events = new EventSource("events");
   events.addEventListener("scene", (event) => show(JSON.parse(event.data)));
-  events.addEventListener("state", (event) => setText(byId("state"), event.data));
   events.onerror = () => setText(byId("error"), events.readyState === EventSource.CLOSED
     ? "The lab refused the connection. Close other lab tabs, or open the URL that `rift lab` printed."
     : "The lab does not respond, so this page is out of date. Is `rift lab` still running?");
@@ -33,8 +57,20 @@ function listen() {
 }
 
 // A browser has only six connections to one host, so a hidden tab gives its stream up.
-let stream = document.hidden ? undefined : listen();
-document.addEventListener("visibilitychange", () => {
-  stream?.close();
-  stream = document.hidden ? undefined : listen();
+function listenWhileVisible() {
+  let stream = document.hidden ? undefined : listen();
+  document.addEventListener("visibilitychange", () => {
+    stream?.close();
+    stream = document.hidden ? undefined : listen();
+  });
+}
+
+engine.then(async (name) => {
+  document.body.classList.toggle("on-simulator", name !== "processes");
+  setText(byId("engine"), `· ${engineWords[name]}`);
+  await setUpLessons();
+  if (name === "processes") return listenWhileVisible();
+  setUpClock(show);
+  setUpTime();
+  setUpLink();
 });

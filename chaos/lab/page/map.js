@@ -1,21 +1,19 @@
 // The map of nodes and links. Its elements stay while their looks change, so that the focus stays.
 import { act, splitOff, strike, tell } from "./api.js";
-import { fill, find, selectOf, set, setText, svg } from "./dom.js";
-import { between, centre, isInside, pathOf, placesOf } from "./geometry.js";
+import { byId, counted, fill, find, reducedMotion, set, setText, svg } from "./dom.js";
+import { between, centre, isInside, labelOffset, pathOf, placesOf } from "./geometry.js";
+import { openNode } from "./node.js";
+import { circle, crown, makeLegend, sideOf, square } from "./symbols.js";
 
 /** @typedef {import("./types.js").Scene} Scene */
 /** @typedef {import("./geometry.js").Point} Point */
 
-const circle = "M-22,0a22,22 0 1,0 44,0a22,22 0 1,0 -44,0";
-const hexagon = "M27,0L13.5,23.4H-13.5L-27,0L-13.5,-23.4H13.5Z";
-const diamond = "M28,0L0,28L-28,0L0,-28Z";
-const roleWords = new Map([["pre_candidate", "candidate"], ["candidate", "candidate"], ["follower", "follower"]]);
+const letter = { width: 6.6, height: 14 };
 const dragLengthMin = 8;
 const lassoPointsMax = 2000;
 
 const map = find("map", SVGSVGElement);
-const sidesLayer = svg("g", { "aria-hidden": "true" });
-const lasso = svg("path", { class: "lasso" });
+const lasso = find("lasso", SVGPathElement);
 /** @type {Map<string, Point>} */
 const places = new Map();
 /** @type {(() => void)[]} */
@@ -28,9 +26,7 @@ let isDrag = false;
 let isMoving = false;
 
 /** @param {string} node */
-const placeOf = (node) => places.get(node) ?? centre;
-/** @param {string[]} side */
-const isMajority = (side) => 2 * side.length > scene.nodes.length;
+export const placeOf = (node) => places.get(node) ?? centre;
 
 /**
  * @param {string} from
@@ -86,7 +82,7 @@ function makeLink(a, b) {
     const middle = between(from, to, 0.5);
     const degrees = (Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI;
     setText(set(sign, { transform: `translate(${middle.x} ${middle.y}) rotate(${degrees})` }),
-            forth && back ? "×" : forth ? "←" : back ? "→" : "");
+            forth && back ? "" : forth ? "←" : back ? "→" : "");
   });
   return link;
 }
@@ -96,50 +92,37 @@ function notesOf(node) {
   const kinds = scene.troubles.filter((it) => it.nodes.includes(node.name)).map((it) => it.kind);
   if (kinds.includes("kill")) return ["down"];
   if (kinds.includes("pause")) return ["paused"];
-  const role = node.role === "leader" ? `leads ${scene.lanes[0].keyspace}` : roleWords.get(node.role) ?? node.role;
-  const more = [kinds.includes("clock") ? "clock skew" : "", node.hints > 0 ? `${node.hints} pending hints` : ""];
-  return [role + (node.term > 0 ? `, term ${node.term}` : ""), more.filter(Boolean).join(", ")];
+  return [node.term > 0 ? `term ${node.term}` : "", node.hints > 0 ? counted(node.hints, "hint", "hints") : "",
+          kinds.includes("clock") ? "clock skew" : ""].filter(Boolean);
 }
 
 /** @param {number} index */
 function makeNode(index) {
   const name = scene.nodes[index].name;
   const shape = svg("path");
-  const notes = [svg("text", { class: "note" }), svg("text", { class: "note" })];
-  const group = svg("g", { id: `node-${name}` }, shape, svg("circle", { r: 31 }), svg("text", { y: 5 }, name));
-  const place = svg("g", {}, group, svg("g", { "aria-hidden": "true" }, ...notes));
+  const label = svg("g", { class: "note", "aria-hidden": "true" });
+  const group = svg("g", { id: `node-${name}`, "aria-expanded": "false" }, svg("circle", { r: 28 }), shape, svg("text", { y: 5 }, name),
+                    svg("path", { class: "crown", d: crown, transform: "translate(0 -19) scale(.6)" }));
+  const place = svg("g", {}, pressable(group, () => openNode(name)), label);
   painters.push(() => {
-    const node = scene.nodes[index];
-    const words = notesOf(node);
-    const isStopped = words[0] === "down" || words[0] === "paused";
-    const isApart = !scene.sides.some((side) => side.includes(name) && isMajority(side));
+    const role = scene.nodes[index].role.replace("pre_", "");
+    const notes = notesOf(scene.nodes[index]);
+    const side = sideOf(scene, name);
     const { x, y } = placeOf(name);
     set(place, { transform: `translate(${x} ${y})` });
-    set(group, {
-      class: `node ${isStopped ? "stopped" : isApart ? "apart" : ""}`,
-      "aria-pressed": String(selectOf("node").value === name),
-      "aria-label": [name, ...words, isApart ? "cut off" : ""].filter(Boolean).join(", "),
-    });
-    set(shape, { d: node.role === "leader" ? hexagon : node.role.endsWith("candidate") ? diamond : circle });
-    notes.forEach((note, i) => setText(set(note, { y: y < centre.y ? -33 - 12 * i : 42 + 12 * i }), words[i] ?? ""));
-  });
-  pressable(group, () => {
-    selectOf("node").value = selectOf("key-node").value = name;
-    tell(`${name} is selected. Kill, pause or restart it under “More controls”, or query it under “Read and write one key”.`);
-    paint();
+    set(group, { class: `node ${role}`, "aria-label": [name, role, ...notes, side === "minority" ? "cut off" : ""].filter(Boolean).join(", ") });
+    set(shape, { class: notes[0] === "down" || notes[0] === "paused" ? "stopped" : side, d: side === "majority" ? circle : square });
+    const size = { width: letter.width * Math.max(0, ...notes.map((it) => it.length)), height: letter.height * notes.length };
+    const offset = labelOffset({ x, y }, size);
+    set(label, { transform: `translate(${offset.x} ${offset.y - size.height / 2})` });
+    fill(label, notes, () => notes.map((note, i) => svg("text", { y: letter.height * (i + 0.8) }, note)));
   });
   return place;
 }
 
-function paintSides() {
-  const sides = scene.sides.length > 1 ? scene.sides : [];
-  const paths = sides.map((side) => pathOf(side.map(placeOf)));
-  fill(sidesLayer, paths, () => sides.map((side, i) => svg("path", { class: isMajority(side) ? "side large" : "side", d: paths[i] })));
-}
-
 // Moves the nodes a step towards their places, and asks for another frame until they are there.
 function paint() {
-  const jumps = matchMedia("(prefers-reduced-motion: reduce)").matches || document.hidden;
+  const jumps = reducedMotion.matches || document.hidden;
   let isThere = true;
   for (const [node, wanted] of placesOf(scene.sides)) {
     const now = places.get(node) ?? wanted;
@@ -147,13 +130,13 @@ function paint() {
     places.set(node, isNear ? wanted : between(now, wanted, 0.2));
     isThere &&= isNear;
   }
-  paintSides();
   for (const painter of painters) painter();
   if (isThere || isMoving) return;
   isMoving = true;
   requestAnimationFrame(() => {
     isMoving = false;
     paint();
+    map.dispatchEvent(new Event("nodesmove"));
   });
 }
 
@@ -186,13 +169,20 @@ function endDrag(event) {
 map.addEventListener("pointerup", endDrag);
 map.addEventListener("pointercancel", endDrag);
 
+/** @param {Scene} first */
+export function setUpMap(first) {
+  scene = first;
+  painters.length = 0;
+  places.clear();
+  openNode("");
+  const names = scene.nodes.map((node) => node.name);
+  const links = names.flatMap((a, i) => names.slice(i + 1).map((b) => makeLink(a, b)));
+  find("graph", SVGGElement).replaceChildren(...links, ...names.map((_, i) => makeNode(i)));
+  byId("node-legend").replaceChildren(...makeLegend());
+}
+
 /** @param {Scene} next */
 export function showMap(next) {
   scene = next;
-  if (painters.length === 0) {
-    const names = scene.nodes.map((node) => node.name);
-    const links = names.flatMap((a, i) => names.slice(i + 1).map((b) => makeLink(a, b)));
-    map.append(sidesLayer, ...links, ...names.map((_, i) => makeNode(i)), lasso);
-  }
   paint();
 }

@@ -1,6 +1,6 @@
 // Explains one request, and lists the lost items.
-import { post } from "./api.js";
-import { button, byId, fill, grouped, html, setText, tableRow } from "./dom.js";
+import { button, byId, fill, grouped, html, set, setText, tableRow } from "./dom.js";
+import { post } from "./engine.js";
 import { showKey } from "./keys.js";
 
 /** @typedef {import("./types.js").Why} Why */
@@ -8,11 +8,12 @@ import { showKey } from "./keys.js";
 const introduction = [
   html("p", {}, "When the network between its replicas fails, a store must choose: refuse some clients, " +
                 "or serve all of them and let the replicas diverge."),
-  html("p", {}, "Clients read and write values, and add items to shopping carts. Split the cluster, wait ten seconds, " +
-                "and heal it. Or take a lesson under “Predict, then see”."),
+  html("p", {}, "Both keyspaces get the same requests. Split the cluster, wait ten seconds, and heal it. " +
+                "Click a bar to see why a client got its response."),
 ];
 
 let countedSince = -1;
+let lastSecond = 0;
 let lastAsked = { which: "", turn: 0 };
 let hasExplained = false; // since the counts began again
 
@@ -20,14 +21,14 @@ let hasExplained = false; // since the counts began again
 function drawingOf(why) {
   const votes = why.owners.map((node) => {
     const yes = why.answering.includes(node);
-    return html("span", { class: yes ? "vote yes" : "vote", role: "img", "aria-label": `${node}: ${yes ? "yes" : "no"}` }, `${node}\n${yes ? "✓" : "✗"}`);
+    return html("span", { class: yes ? "vote yes" : "vote", role: "img", "aria-label": `${node}: ${yes ? "yes" : "no"}` }, `${node} ${yes ? "✓" : "✗"}`);
   });
   return html("div", { class: "row" }, ...votes, html("span", {}, why.arithmetic));
 }
 
 /** @param {{keyspace: string, node: string, second?: number, turn?: number}} which */
 async function explain(which) {
-  /** @type {Awaited<ReturnType<typeof post<Why>>>} */
+  /** @type {import("./api.js").Answer<Why>} */
   const why = await post("why", which);
   if (why.failed !== undefined) return byId("explanation").replaceChildren(html("p", {}, why.failed));
   byId("explanation").replaceChildren(
@@ -35,7 +36,7 @@ async function explain(which) {
     why.owners.length > 0 ? drawingOf(why) : "",
     html("p", {}, why.moral),
     why.reason ? html("p", { class: "quiet" }, `Error message: ${why.reason}`) : "",
-    button(`Show the replicas of ${why.key}`, () => showKey(why.keyspace, why.key)),
+    set(button(`Show the replicas of ${why.key}`, () => showKey(why.keyspace, why.key)), { class: "plain" }),
   );
 }
 
@@ -57,11 +58,12 @@ export async function askWhy(which) {
  */
 export function showWhy(scene) {
   const rows = scene.lanes.flatMap(({ keyspace, rows }) => rows.map((row) => ({ keyspace, ...row })));
-  if (countedSince !== scene.counted_since) {
+  if (countedSince !== scene.counted_since || scene.second < lastSecond) {
     countedSince = scene.counted_since;
     hasExplained = false;
     byId("explanation").replaceChildren(...introduction);
   }
+  lastSecond = scene.second;
   // Three seconds in a row: that is more than the pause of an election.
   for (const letter of "rsw") {
     const row = rows.find(({ cells }) => cells.slice(-3).every((cell) => cell.includes(letter)));

@@ -1,0 +1,39 @@
+// Follow one write: its steps in each keyspace, side by side, as a diagram and as sentences.
+import { act } from "./api.js";
+import { pause, run } from "./clock.js";
+import { byId, download, fill, html, inputOf, keyspaceTitle, options, selectOf } from "./dom.js";
+import { diagramFileOf, diagramOf } from "./sequence.js";
+
+/** @typedef {import("./types.js").Trail} Trail */
+
+/** @param {Trail} trail */
+function makeTrail(trail) {
+  const pane = (/** @type {string} */ name) => ({ class: "scrolls", tabindex: 0, "aria-label": `${name} of ${trail.keyspace}` });
+  return html("div", { class: `card trail ${trail.mode}` }, keyspaceTitle("h2", trail),
+              html("div", { ...pane("Diagram"), role: "group" }), html("ol", pane("Steps")));
+}
+
+/** @param {import("./types.js").Scene} scene */
+export function showFollow({ sim, nodes, lanes }) {
+  if (!sim) return;
+  const names = nodes.map((node) => node.name);
+  const trails = lanes.map(({ keyspace, mode }) => {
+    const steps = sim.trails.find((it) => it.keyspace === keyspace)?.steps ?? [];
+    return { keyspace, mode, steps: steps.filter((step) => step.ends <= sim.now) };
+  });
+  fill(byId("follow-node"), names, () => options(names));
+  fill(byId("trails"), trails.map((it) => [it.keyspace, it.mode]), () => trails.map(makeTrail));
+  trails.forEach((trail, i) => {
+    const [, diagram, list] = byId("trails").children[i].children;
+    if (!fill(diagram, [trail, names], () => [diagramOf(trail, names)])) return;
+    list.replaceChildren(...trail.steps.map(({ kind, dropped, words }) => html("li", { "data-kind": kind, class: dropped ? "dropped" : "" }, words)));
+    for (const pane of [diagram, list]) pane.scrollTop = pane.scrollHeight;
+  });
+  byId("save-diagram").hidden = sim.trails.length === 0;
+  byId("save-diagram").onclick = () => download("one-write.svg", diagramFileOf(trails, names));
+}
+
+byId("send").onclick = async () => {
+  pause();
+  if (await act("follow", { node: selectOf("follow-node").value, value: inputOf("follow-value").value })) run(0.001);
+};

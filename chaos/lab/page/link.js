@@ -1,0 +1,84 @@
+// Keeps the scenario in the URL's fragment, as JSON in base64url, which mail and chat leave intact.
+// A fragment is outside input: this file bounds and decodes it, and the engine validates it.
+import { tell } from "./api.js";
+import { isRunning, openScenario, pause, run } from "./clock.js";
+import { byId, setText } from "./dom.js";
+
+const fragmentLengthMax = 20_000; // 15,000 bytes of JSON
+
+/** @type {object} */
+let current = {};
+let writtenActions = "[]";
+
+/** @param {unknown} link */
+function encode(link) {
+  const bytes = new TextEncoder().encode(JSON.stringify(link));
+  return btoa(String.fromCharCode(...bytes)).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+}
+
+/**
+ * Returns undefined unless the fragment holds JSON of an allowed size.
+ * @param {string} fragment
+ * @returns {unknown}
+ */
+function decode(fragment) {
+  if (fragment.length > fragmentLengthMax) return undefined;
+  try {
+    const bytes = Uint8Array.from(atob(fragment.replaceAll("-", "+").replaceAll("_", "/")), (it) => it.charCodeAt(0));
+    const link = JSON.parse(new TextDecoder().decode(bytes));
+    return encode(link).length <= fragmentLengthMax ? link : undefined; // 1e20 grows when written
+  } catch {
+    return undefined;
+  }
+}
+
+function openFragment() {
+  if (location.hash === "") return run();
+  const link = decode(location.hash.slice(1));
+  if (link !== undefined) return openScenario(link);
+  setText(byId("bad-link"), "This link cannot be opened. It is incomplete, damaged or too long.");
+  pause();
+}
+
+/** Returns the URL of the present moment. */
+function writeFragment() {
+  const url = new URL(`#${encode(current)}`, location.href).href;
+  if (url === location.href) return url;
+  setText(byId("share"), "Copy link");
+  try {
+    history.replaceState(null, "", url);
+  } catch {
+    // Safari limits how often a page may do this. The next write catches up.
+  }
+  return url;
+}
+
+async function share() {
+  const url = writeFragment();
+  try {
+    await navigator.clipboard.writeText(url);
+    setText(byId("share"), "Copied");
+  } catch {
+    tell("The browser refused to copy. The link is in the address bar.", [], true);
+  }
+}
+
+/**
+ * While time runs, only an action changes the URL: each change enters the browser's history.
+ * @param {import("./types.js").Simulated} sim
+ */
+export function showLink(sim) {
+  current = sim.link;
+  const actions = JSON.stringify(sim.actions);
+  if (!isRunning || actions !== writtenActions) writeFragment();
+  if (isRunning) setText(byId("bad-link"), "");
+  writtenActions = actions;
+}
+
+/** Opens the scenario of the URL, paused at its moment, or else starts a new one. */
+export function setUpLink() {
+  byId("share").onclick = share;
+  byId("share").onblur = () => setText(byId("share"), "Copy link");
+  addEventListener("hashchange", openFragment);
+  openFragment();
+}

@@ -1,0 +1,79 @@
+// Makes docs/lab.gif, the README's animation, and docs/lab.png. The script controls the browser's
+// clock, so the result does not depend on the speed of the machine.
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import test from "node:test";
+import { fragmentOf, goTo, openPage, press, settled, shows, startLab } from "./lab.js";
+
+const require = createRequire(import.meta.url); // neither package has types
+const [{ GIFEncoder, applyPalette, quantize }, { PNG }] = ["gifenc", "pngjs"].map(require);
+const docs = new URL("../../docs/", import.meta.url);
+const transparentIndex = 255;
+
+/**
+ * Each frame holds only the pixels that have changed.
+ * @param {{png: Buffer, delay: number}[]} frames
+ * @param {Buffer} sample a screenshot with all colours
+ */
+function gifOf(frames, sample) {
+  const pixelsOf = (/** @type {Buffer} */ png) => new Uint8Array(PNG.sync.read(png).data);
+  const { width, height } = PNG.sync.read(sample);
+  const palette = quantize(pixelsOf(sample), transparentIndex);
+  const gif = GIFEncoder();
+  let previous = new Uint32Array();
+  for (const { png, delay } of frames) {
+    const pixels = pixelsOf(png);
+    const colours = new Uint32Array(pixels.buffer);
+    /** @type {Uint8Array} */
+    const indexes = applyPalette(pixels, palette);
+    const changes = indexes.map((index, i) => (colours[i] === previous[i] ? transparentIndex : index));
+    gif.writeFrame(changes, width, height, { palette: previous.length ? null : palette, delay, transparent: true, transparentIndex, dispose: 1 });
+    previous = colours;
+  }
+  gif.finish();
+  return gif.bytes();
+}
+
+test("a split, an election message by message, and the heal", async (t) => {
+  const lab = await startLab(t, ["lab", "--on", "sim"]);
+  const { page, close } = await openPage(t, lab.url + fragmentOf({ seed: 7 }));
+  await page.clock.install({ time: 0 });
+  await page.clock.pauseAt(60_000);
+  /** @type {Parameters<typeof gifOf>[0]} */
+  const frames = [];
+  /** Records frames that are `ticks` tenths of a second apart, and rests on the last. */
+  async function film({ count = 1, ticks = 1, restMs = 0 }) {
+    for (let i = 1; i <= count; i++) {
+      for (let tick = 0; tick < ticks; tick++) await settled(page).then(() => page.clock.runFor(100));
+      await settled(page);
+      frames.push({ png: await page.screenshot({ caret: "initial" }), delay: 100 * ticks + (i === count ? restMs : 0) });
+    }
+  }
+  await goTo(page, 29);
+  await film({ restMs: 1000 });
+  await press(page, "Split n1, n2 off");
+  await shows(page, "#title", /cut off/);
+  await film({ count: 4, restMs: 500 });
+  for (let i = 0; i < 5; i++) {
+    await press(page, "Next message");
+    await film({ count: 5, restMs: 700 });
+  }
+  await page.locator("#speed").selectOption("10");
+  await press(page, "Play");
+  await film({ count: 7, ticks: 3 });
+  await press(page, "Next message");
+  await film({ ticks: 20 });
+  const still = frames[frames.length - 1].png;
+  await press(page, "Heal everything");
+  await shows(page, "#troubles", /^$/);
+  await page.locator("#speed").selectOption("3");
+  await press(page, "Play");
+  await film({ count: 8, ticks: 2 });
+  await film({ ticks: 12, restMs: 2000 });
+  await close();
+  const gif = gifOf(frames, still);
+  assert.ok(gif.length < 1e6, `the animation has ${gif.length} bytes`);
+  writeFileSync(new URL("lab.gif", docs), gif);
+  writeFileSync(new URL("lab.png", docs), still);
+});

@@ -1,0 +1,265 @@
+// The page on the simulator.
+//   node sim.test.js          on `rift lab --on sim`
+//   node sim.test.js FOLDER   on the static page in FOLDER, with no rift process
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import test from "node:test";
+import { fragmentOf, goTo, inspect, keyOn, openPage, press, serve, settled, shows, startLab, stepUntil } from "./lab.js";
+
+/** @typedef {import("playwright-core").Page} Page */
+
+const folder = process.argv[2];
+const start = fragmentOf({ seed: 7 }); // a link opens paused, so no test depends on the wall clock
+
+/** @param {import("./lab.js").Test} t */
+const urlOf = async (t) => (folder ? serve(t, folder) : (await startLab(t, ["lab", "--on", "sim"])).url);
+
+/** @param {Page} page */
+async function stateOf(page) {
+  await settled(page);
+  const texts = await page.locator("#title, #now, #digest, #lanes, #graph, #actions, #trails, #caption").allTextContents();
+  return { texts, leaders: await page.locator(".node.leader").allTextContents() };
+}
+
+/**
+ * @param {Page} page
+ * @param {string} name of a button
+ */
+async function downloadBy(page, name) {
+  const [download] = await Promise.all([page.waitForEvent("download"), press(page, name)]);
+  return readFileSync(await download.path(), "utf8");
+}
+
+/**
+ * @param {Page} page
+ * @param {string} name
+ */
+async function inspectSizes(page, name) {
+  for (const [width, height] of [[390, 844], [1920, 1080], [1366, 768]]) {
+    await page.setViewportSize({ width, height });
+    await page.emulateMedia({ colorScheme: width === 1920 ? "dark" : "light" });
+    await page.evaluate(() => scrollTo(0, 0));
+    await inspect(page, `sim-${name}-${width}`);
+  }
+}
+
+/** Runs in the page. Returns the labels of the map that touch a link, a node or another label. */
+function touchingLabels() {
+  const labels = [...document.querySelectorAll(".note")];
+  const boxes = [...document.querySelectorAll(".node circle, .wire")].flatMap((shape) => {
+    if (!(shape instanceof SVGGeometryElement)) return [];
+    const points = Array.from({ length: 50 }, (_, i) => shape.getPointAtLength((i / 50) * shape.getTotalLength()));
+    return points.map((point) => DOMRect.fromRect(point.matrixTransform(shape.getScreenCTM() ?? undefined)));
+  });
+  return labels.filter((label) => {
+    const a = label.getBoundingClientRect();
+    const others = labels.filter((it) => it !== label).map((it) => it.getBoundingClientRect());
+    return [...boxes, ...others].some((b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom);
+  }).map((label) => label.textContent);
+}
+
+test("cut, step through the election, heal, go back, branch, and send the link", async (t) => {
+  const url = await urlOf(t);
+  const { page, close } = await openPage(t, url + start, { permissions: ["clipboard-read", "clipboard-write"] });
+  await shows(page, "#engine", folder ? /WebAssembly/ : /native simulator/);
+  await goTo(page, 8);
+  const leader = await page.locator(".node.leader").textContent();
+  await page.locator(".node.leader").click();
+  await shows(page, "#replicas", /leader in term \d+ · commit index \d+.*committed.*0 pending hints/);
+  await press(page, "Cut off");
+  await shows(page, "#title", new RegExp(`^${leader} is cut off`));
+  await press(page, "Close");
+  const captions = await stepUntil(page, /n\d/, `.node.leader:not(#node-${leader})`);
+  assert.ok(captions.filter((it) => /vote/.test(it)).length >= 4, captions.join("\n"));
+  await shows(page, ".flight.held", /./);
+  await inspectSizes(page, "election");
+  await stepUntil(page, /./, "#caption.dropped");
+  await page.locator(".flight.held.dead").waitFor();
+
+  await goTo(page, 20);
+  await shows(page, "#service-bank", new RegExp(`refuses the clients of ${leader}`, "i"));
+  await shows(page, "#service-carts", /serves all clients.* stale/i);
+  await page.locator(`#node-${leader}`).click();
+  await shows(page, "#replicas", /[1-9]\d* pending hints.*owner/);
+  await inspectSizes(page, "node");
+  await press(page, "Heal everything");
+  await shows(page, "#troubles", /^$/);
+  await goTo(page, 29);
+  await shows(page, "#title", /converged/);
+  await shows(page, "#lamp", /none wrong/);
+  const healed = await stateOf(page);
+
+  const line = (await page.locator("#moment").boundingBox()) ?? assert.fail();
+  await page.mouse.move(line.x + 0.96 * line.width, line.y + line.height / 2);
+  await page.mouse.down();
+  await page.mouse.move(line.x + 0.15 * line.width, line.y + line.height / 2, { steps: 10 });
+  await page.mouse.up();
+  await settled(page);
+  await shows(page, "#title", /all connected/);
+  await press(page, "Kill the leader");
+  await shows(page, "#forks-title", /^1 branch$/);
+  await page.locator("#forks-title").click();
+  await inspect(page, "sim-branches-1366");
+  await page.locator("#branches button").click();
+  await settled(page);
+  await goTo(page, 29);
+  assert.deepEqual(await stateOf(page), healed);
+
+  await press(page, "Copy link");
+  await shows(page, "#share", /Copied/);
+  const link = new URL(await page.evaluate(() => navigator.clipboard.readText()));
+  const second = await openPage(t, url + link.hash, {}, /converged/);
+  assert.deepEqual(await stateOf(second.page), healed);
+  await shows(second.page, "#run", /Play/);
+  await second.close();
+  await page.locator("#recording summary").click();
+  assert.match(await downloadBy(page, "Download as an experiment"), new RegExp(`cut = "${leader} / `));
+  await close();
+});
+
+test("a write is followed into a cut, and its hint to the owner", async (t) => {
+  const url = await urlOf(t);
+  const { page, close } = await openPage(t, url + start);
+  await press(page, "Split n1, n2 off");
+  await shows(page, "#title", /cut off/);
+  await goTo(page, 4);
+  await press(page, "Follow one write");
+  await page.locator("#follow-node").selectOption("n4");
+  await page.locator("#follow-value").fill("<b>tea</b>");
+  await press(page, "Send and follow");
+  await shows(page, ".trail.cp li", /commit/);
+  await goTo(page, 10);
+  await shows(page, ".trail.ap li", /hint/);
+  await press(page, "Heal everything");
+  await shows(page, "#troubles", /^$/);
+  await stepUntil(page, /n1/, "#caption[data-kind=hint]:not(.dropped)");
+  await inspectSizes(page, "follow");
+  await goTo(page, 20);
+  const file = await downloadBy(page, "Save the diagram");
+  const text = await page.evaluate((it) => new DOMParser().parseFromString(it, "image/svg+xml").querySelector("svg")?.textContent, file);
+  for (const sentence of await page.locator(".trail li").allTextContents()) assert.ok(text?.includes(sentence), sentence);
+
+  const followed = await stateOf(page);
+  await page.reload();
+  await page.locator(".trail.ap li").first().waitFor();
+  assert.deepEqual(await stateOf(page), followed);
+  await page.locator("#key summary").click();
+  await press(page, "Show the replicas");
+  await shows(page, "#copy-rows tr", /^n1“<b>tea<\/b>”.*all agree/);
+  assert.equal(await page.locator("main b").count(), 0);
+  await close();
+});
+
+test("a bad link is refused in words, and the page goes on", async (t) => {
+  const { page, close } = await openPage(t, `${await urlOf(t)}#%%%`);
+  await shows(page, "#bad-link", /cannot be opened/);
+  await inspect(page, "sim-bad-link-1366");
+  await press(page, "Split n1, n2 off");
+  await shows(page, "#title", /cut off/);
+  await goTo(page, 1);
+  const good = new URL(page.url()).hash;
+  const json = Buffer.from(good.slice(1), "base64url").toString();
+  const markup = "<img src=x onerror=console.error(1)>";
+  const texts = ["null", "[]", '{"seed":-1}', `{"seed":"${markup}"}`, `{"seed":1,"lesson":"${markup}"}`, "[".repeat(7000) + "]".repeat(7000),
+                 `[${Array(2500).fill("1e20")}]`, json.replace("n1", markup), json.replace("1000000", "1e18")];
+  for (const bad of [markup, good.slice(0, -9), "A".repeat(100_000), ...texts.map((it) => Buffer.from(it).toString("base64url"))]) {
+    await page.evaluate((it) => (location.hash = it), start);
+    await shows(page, "#bad-link", /^$/);
+    await shows(page, "#title", /all connected/);
+    await page.evaluate((it) => (location.hash = it), bad);
+    await shows(page, "#bad-link", /cannot be opened/).catch(() => assert.fail(`accepted: ${Buffer.from(bad, "base64url")}`));
+    await settled(page);
+    assert.equal(await page.locator("img").count(), 0);
+  }
+  await page.evaluate((it) => (location.hash = it), good);
+  await shows(page, "#title", /cut off/);
+  await close();
+});
+
+test("by keyboard alone and with reduced motion; a paused page schedules nothing", async (t) => {
+  const { page, close } = await openPage(t, await urlOf(t), { reducedMotion: "reduce" });
+  await page.evaluate(() => void (window.requestAnimationFrame = () => (console.error("the page animates"), 0)));
+  await keyOn(page, "#show-heartbeats", "Space");
+  await shows(page, "#messages [data-kind=heartbeat]", /./);
+  await page.keyboard.press("Space");
+  await keyOn(page, "#run");
+  await shows(page, "#run", /Play/);
+  await keyOn(page, "#moment", "Home");
+  await shows(page, "#now", /^0\.0000 s/);
+  await page.keyboard.press("ArrowRight");
+  await shows(page, "#now", /^1\.0000 s/);
+  await keyOn(page, "#kill-leader");
+  await shows(page, "#title", /is down/);
+  await keyOn(page, "#split");
+  await shows(page, "#title", /cut off/);
+  await keyOn(page, "#node-n3");
+  await shows(page, "#inside-title:focus", /n3/);
+  await page.keyboard.press("Escape");
+  await shows(page, ".node:focus", /n3/);
+  await keyOn(page, "#step");
+  await stepUntil(page, /vote/);
+  await page.locator(".flight.held").waitFor();
+  await keyOn(page, "#view-follow");
+  await keyOn(page, "#heal");
+  await keyOn(page, "#send");
+  await shows(page, ".trail.ap li", /./);
+  await page.keyboard.press("p");
+  await shows(page, "#run", /Play/);
+  await page.evaluate("void (window.setTimeout = () => console.error('a paused page has a timer'))");
+  await stepUntil(page, /./);
+  await close();
+});
+
+test("each lesson asks first, and shows its outcome on the first screen; the last one scores", async (t) => {
+  const { page, close } = await openPage(t, (await urlOf(t)) + start, { reducedMotion: "reduce" });
+  await press(page, "Course");
+  await page.locator("#speed").selectOption("10");
+  for (let number = 1; await page.locator("#lesson").isVisible(); number++) {
+    assert.equal(await page.locator(".right, .measured").count(), 0);
+    await page.locator("#choices button").first().click();
+    await shows(page, "#outcome", /^(Right\.|You chose).*Measured: .*\d/);
+    await shows(page, "#run", /Play/);
+    assert.equal(await page.locator("#choices .right").count(), 1);
+    const fold = (await page.locator("#time").boundingBox()) ?? assert.fail();
+    for (const selector of ["#title", "#question", "#map", "#outcome"]) {
+      const box = (await page.locator(selector).boundingBox()) ?? assert.fail();
+      assert.ok(box.y >= 0 && box.y + box.height <= fold.y, `${selector} of lesson ${number} is not on the first screen`);
+    }
+    if (number === 3) {
+      await inspectSizes(page, "lesson");
+      await page.reload();
+      await shows(page, "#outcome:visible", /^The answer is/);
+      await page.locator("#speed").selectOption("10");
+    }
+    await press(page, "Next lesson");
+  }
+  assert.equal(await page.locator(".case").count(), 5);
+  await press(page, "Split the network and score");
+  await shows(page, "#points", /^\d+ of \d+ points/);
+  await shows(page, ".case[aria-label=carts] .bad", /✗/);
+  const carts = page.locator(".case[aria-label=carts] select");
+  for (const [i, value] of ["ap", "one", "one", "set"].entries()) await carts.nth(i).selectOption(value);
+  await press(page, "Split the network and score");
+  await shows(page, ".case[aria-label=carts] .chip.good", /\d/);
+  assert.match(await downloadBy(page, "Download this experiment"), /merge = "set"/);
+  await inspectSizes(page, "exam");
+  await close();
+});
+
+test("labels touch nothing, from 3 to 9 nodes", async (t) => {
+  const { page, close } = await openPage(t, (await urlOf(t)) + start, { reducedMotion: "reduce" });
+  for (let nodes = 3; nodes <= 9; nodes++) {
+    await page.evaluate((it) => (location.hash = it), fragmentOf({ seed: 7, nodes }));
+    await shows(page, "#title", new RegExp(`^${nodes} nodes`));
+    assert.deepEqual(await page.evaluate(touchingLabels), [], `${nodes} nodes`);
+    await page.keyboard.press("s");
+    await shows(page, "#title", /cut off/);
+    await goTo(page, 8);
+    for (const width of [390, 1366]) {
+      await page.setViewportSize({ width, height: 768 });
+      assert.deepEqual(await page.evaluate(touchingLabels), [], `${nodes} nodes, split, at ${width} pixels`);
+    }
+  }
+  await inspect(page, "sim-nine-1366");
+  await close();
+});
