@@ -92,7 +92,7 @@ TEST(Lessons, TheirAnswersAreWhatHappens) {
           << one.name << ", " << row.keyspace << ": " << ::testing::PrintToString(row.reasons);
     }
   }
-  EXPECT_GE(lessons, 8U);
+  EXPECT_GE(lessons, 14U);
 }
 
 TEST(MatrixRow, TheSameSeedGivesTheSameTrace) {
