@@ -1,0 +1,205 @@
+#include "chaos/lab/course/measures.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/percentile.h"
+#include "base/text.h"
+#include "chaos/check/availability.h"
+#include "chaos/lab/scene.h"
+#include "chaos/report/words.h"
+
+namespace rift::chaos::lab {
+namespace {
+
+constexpr std::size_t lesson_samples_max = 30'000;  // enough for a lesson at rate_max
+
+}  // namespace
+
+Measures::Reading Measures::reading_of(const Scene& scene) {
+  Reading reading{.at = scene.now, .leader = scene.leader("bank")};
+  if (reading.leader) reading.term = scene.replica("bank", *reading.leader)->term;
+  for (const NodeId node : scene.desk.situation.nodes) {
+    const ReplicaStatus* replica = scene.replica("carts", node);
+    if (replica == nullptr) continue;
+    reading.hints += replica->hints;
+    for (const auto& [name, count] : replica->counters) reading.counters[name][node] = count;
+  }
+  return reading;
+}
+
+void Measures::note(const history::Operation& ended, const Scene& scene) {
+  if (scene.desk.situation.is_whole() || samples_.size() == lesson_samples_max) return;
+  if (!fault_seen_) fault_seen_ = ended.complete;
+  if (ended.invoke < *fault_seen_) return;
+  samples_.push_back({.keyspace = ended.keyspace,
+                      .node = ended.node,
+                      .is_write = history::is_write(ended),
+                      .is_served = history::is_answered(ended),
+                      .begin = ended.invoke,
+                      .end = ended.complete});
+}
+
+void Measures::look(const Scene& scene) {
+  const Situation& situation = scene.desk.situation;
+  if (!situation.is_whole()) {
+    during_ = std::exchange(latest_, reading_of(scene));
+  } else if (!fault_seen_ && scene.statuses.size() == situation.nodes.size()) {
+    before_ = reading_of(scene);
+  }
+}
+
+// Each public function returns one sentence.
+class Measures::Wording {
+ public:
+  enum class Of : std::uint8_t { requests, reads, writes };
+
+  Wording(const Measures& measures, const Scene& scene) : measures_(measures), scene_(scene) {}
+
+  // Names the nodes that served less than half apart from the others.
+  std::string service(const std::string& keyspace, Of kind = Of::requests) const {
+    std::map<NodeId, check::Tally> by_node;
+    for (const Sample& sample : samples(keyspace, kind)) {
+      ++by_node[sample.node].attempts;
+      by_node[sample.node].available += sample.is_served ? 1 : 0;
+    }
+    std::map<bool, std::pair<fault::Nodes, check::Tally>> groups;
+    for (const auto& [node, tally] : by_node) {
+      auto& [nodes, sum] = groups[tally.ratio() >= 0.5];
+      nodes.push_back(node);
+      sum.attempts += tally.attempts;
+      sum.available += tally.available;
+    }
+    const char* noun = kind == Of::requests ? " requests" : kind == Of::reads ? " reads" : " writes";
+    if (groups.empty()) return fmt::format("{} got no{} during the fault.", keyspace, noun);
+    std::vector<std::string> parts;
+    for (const auto& [is_served, group] : groups) {
+      const auto& [nodes, sum] = group;
+      parts.push_back(fmt::format("{} of {}{} {}", grouped(sum.available), grouped(sum.attempts),
+                                  parts.empty() ? noun : "",
+                                  groups.size() == 1 ? "during the fault" : "at " + report::listed(nodes)));
+    }
+    return fmt::format("{} served {}.", keyspace, fmt::join(parts, ", and "));
+  }
+
+  std::string stale(const std::string& keyspace, std::optional<NodeId> node = {}) const {
+    const Totals totals = node ? scene_.lanes.totals({keyspace, *node}) : scene_.totals(keyspace);
+    return fmt::format("{} had {}{}.", keyspace, counted(totals[Mark::stale], "stale read"),
+                       node ? " at " + to_string(*node) : "");
+  }
+
+  std::string lost(const std::string& keyspace) const {
+    fault::Nodes losers = scene_.desk.situation.nodes;
+    std::erase_if(losers, [&](NodeId node) { return scene_.lanes.totals({keyspace, node})[Mark::lost] == 0; });
+    return fmt::format("{} lost {}{}{}.", keyspace, counted(scene_.totals(keyspace)[Mark::lost], "acknowledged item"),
+                       losers.empty() ? "" : ", added at " + report::listed(losers),
+                       scene_.are_losses_known ? "" : " (not all carts are checked yet)");
+  }
+
+  std::string latency(const std::string& keyspace, NodeId node) const {
+    std::vector<Duration> times;
+    for (const Sample& sample : samples(keyspace, Of::reads)) {
+      if (sample.is_served && sample.node == node) times.push_back(sample.end - sample.begin);
+    }
+    if (times.empty()) return fmt::format("{} served no read at {}.", keyspace, to_string(node));
+    return fmt::format("The median read of {} at {} took {:.1f} ms.", keyspace, to_string(node),
+                       to_seconds(percentile(times, 0.5)) * 1000);
+  }
+
+  std::string pauses() const {
+    return fmt::format("The longest time without service was {} in bank, and {} in carts.",
+                       report::in_seconds(longest_pause("bank")), report::in_seconds(longest_pause("carts")));
+  }
+
+  std::string election() const {
+    const auto led = [](const Reading& it) {
+      return it.leader ? fmt::format("{} led in term {}", to_string(*it.leader), it.term.value()) : "no node led";
+    };
+    return fmt::format("Before the fault, {}; then {}.", led(measures_.before_), led(measures_.during_));
+  }
+
+  std::string copies() const {
+    std::vector<std::string> keys;
+    for (const auto& [node, count] : counter(measures_.before_, "keys")) keys.push_back(grouped(count));
+    if (keys.empty()) return "Not all nodes reported their keys before the fault.";
+    return fmt::format("Before the fault, the replicas of carts held {} keys.", report::listed(keys));
+  }
+
+  std::string hints() const {
+    const Reading now = reading_of(scene_);
+    return fmt::format("The nodes stored {} and delivered {}.", counted(growth("hints_made", now), "hint"),
+                       grouped(growth("hints_delivered", now)));
+  }
+
+  std::string repairs() const {
+    const Reading& during = measures_.during_;
+    return fmt::format("Before the heal, reads sent {}, while {} still waited.",
+                       counted(growth("repairs_sent", during), "repair"), counted(during.hints, "hint"));
+  }
+
+  std::string agreement() const {
+    if (!scene_.agreed_after) return "The replicas have not caught up yet.";
+    return fmt::format("All replicas had caught up {} after the heal.", report::in_seconds(*scene_.agreed_after));
+  }
+
+ private:
+  std::vector<Sample> samples(const std::string& keyspace, Of kind) const {
+    std::vector<Sample> found;
+    std::ranges::copy_if(measures_.samples_, std::back_inserter(found), [&](const Sample& sample) {
+      const bool is_of_kind = kind == Of::requests || sample.is_write == (kind == Of::writes);
+      return is_of_kind && sample.keyspace == keyspace && sample.end <= measures_.during_.at;
+    });
+    return found;
+  }
+
+  Duration longest_pause(const std::string& keyspace) const {
+    Duration longest{};
+    Time last = *measures_.fault_seen_;
+    for (const Sample& sample : samples(keyspace, Of::requests)) {
+      if (sample.is_served) longest = std::max(longest, sample.end - std::exchange(last, sample.end));
+    }
+    return std::max(longest, measures_.during_.at - last);
+  }
+
+  static std::map<NodeId, std::uint64_t> counter(const Reading& reading, const std::string& name) {
+    const auto found = reading.counters.find(name);
+    return found != reading.counters.end() ? found->second : std::map<NodeId, std::uint64_t>();
+  }
+
+  // Since the fault began, summed over the nodes. A restarted node counts from zero again.
+  std::uint64_t growth(const std::string& name, const Reading& to) const {
+    auto earlier = counter(measures_.before_, name);
+    std::uint64_t sum = 0;
+    for (const auto& [node, count] : counter(to, name)) sum += count >= earlier[node] ? count - earlier[node] : count;
+    return sum;
+  }
+
+  const Measures& measures_;
+  const Scene& scene_;
+};
+
+std::vector<std::string> Measures::sentences(const std::string& lesson, const Scene& scene) const {
+  if (!fault_seen_) return {};
+  using Of = Wording::Of;
+  const Wording say(*this, scene);
+  const NodeId n5(5);
+  if (lesson == "lesson-replicas")
+    return {say.copies(), say.service("bank", Of::reads), say.service("carts", Of::reads)};
+  if (lesson == "lesson-4-leader") return {say.election(), say.pauses()};
+  if (lesson == "lesson-1-sides" || lesson == "lesson-5-no-majority")
+    return {say.service("bank"), say.service("carts")};
+  if (lesson == "lesson-2-old-reads") return {say.stale("bank", n5), say.stale("carts", n5)};
+  if (lesson == "lesson-overlap") return {say.service("carts", Of::writes), say.stale("carts", n5)};
+  if (lesson == "lesson-6-majority") return {say.service("carts"), say.stale("carts")};
+  if (lesson == "lesson-7-all") return {say.service("carts", Of::writes), say.service("carts", Of::reads)};
+  if (lesson == "lesson-hints") return {say.hints(), say.agreement()};
+  if (lesson == "lesson-repair") return {say.repairs(), say.stale("carts")};
+  if (lesson == "lesson-3-milk") return {say.lost("carts"), say.lost("bank")};
+  if (lesson == "lesson-siblings") return {say.service("carts", Of::writes), say.lost("carts"), say.stale("carts")};
+  if (lesson == "lesson-9-clock") return {say.service("carts", Of::writes), say.service("bank", Of::writes)};
+  if (lesson == "lesson-8-slow") return {say.latency("bank", n5), say.latency("carts", n5), say.stale("carts", n5)};
+  return {};
+}
+
+}  // namespace rift::chaos::lab

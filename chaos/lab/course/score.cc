@@ -1,0 +1,124 @@
+#include "chaos/lab/course/score.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "base/text.h"
+#include "chaos/experiment/file.h"
+#include "chaos/experiment/run.h"
+#include "chaos/lab/course/use_cases.h"
+#include "chaos/run/sim_stage.h"
+
+namespace rift::chaos::lab {
+namespace {
+namespace scoring {
+
+using nlohmann::json;
+
+constexpr std::size_t body_bytes_max = 4096;
+constexpr std::uint64_t seed = 1;
+
+constexpr std::string_view file_head = R"(title = "Five use cases during a network partition"
+length = "5.5s"
+
+[[step]]
+at = "0.5s"
+for = "4s"
+cut = "n1, n2 / rest"
+)";
+
+// Null if `object` is no object, or lacks the field.
+const json& field_of(const json& object, const char* name) {
+  static const json absent;
+  return object.contains(name) ? object[name] : absent;
+}
+
+// Only words from a fixed list reach the experiment file.
+Result<std::string> chosen(const json& choice, const char* field, const std::vector<std::string>& allowed) {
+  const json& value = field_of(choice, field);
+  const std::string word = value.is_string() ? ascii_lower(value.get<std::string>()) : "";
+  if (std::ranges::count(allowed, word) > 0) return word;
+  return fail(Code::invalid, fmt::format("'{}' of {} must be one of: {}", field, choice["name"].get<std::string>(),
+                                         fmt::join(allowed, ", ")));
+}
+
+Result<std::string> tables_of(const UseCase& use_case, const json& choice) {
+  const std::string mode = TRY(chosen(choice, "mode", {"cp", "ap"}));
+  std::string text = fmt::format("\n[[keyspace]]\nname = \"{}\"\nmode = \"{}\"\n", use_case.keyspace, mode);
+  for (const char* field : {"read", "write"}) {
+    const std::string level = TRY(chosen(choice, field, {"one", "majority", "all"}));
+    text += fmt::format("{} = \"{}\"\n", field, level);
+  }
+  if (mode == "ap" && choice.contains("merge")) {
+    const std::string merge = TRY(chosen(choice, "merge", use_case.merges));
+    text += fmt::format("merge = \"{}\"\n", merge);
+  }
+  return text + fmt::format("\n[[load]]\nkeyspace = \"{}\"\nworkload = \"{}\"\nclients = 1\nrate = {}\n",
+                            use_case.keyspace, use_case.workload, use_case.rate);
+}
+
+Result<std::string> file_of(const std::string& body) {
+  if (body.size() > body_bytes_max)
+    return fail(Code::invalid, fmt::format("the choices are longer than {} bytes", body_bytes_max));
+  const json request = json::parse(body, nullptr, /*allow_exceptions=*/false);
+  const json& choices = field_of(request, "choices");
+  if (!choices.is_array() || choices.size() != all_use_cases().size())
+    return fail(Code::invalid, "'choices' must list one choice for each use case");
+  std::string text(file_head);
+  for (const UseCase& use_case : all_use_cases()) {
+    const auto choice = std::find_if(choices.begin(), choices.end(),
+                                     [&](const json& it) { return field_of(it, "name") == json(use_case.name); });
+    if (choice == choices.end()) return fail(Code::invalid, "there is no choice for " + use_case.name);
+    text += TRY(tables_of(use_case, *choice));
+  }
+  return text;
+}
+
+Result<json> score_of(const UseCase& use_case, const experiment::Outcome& outcome) {
+  const check::Row& row = *std::ranges::find(outcome.results.rows, use_case.keyspace, &check::Row::keyspace);
+  if (row.verdict == check::Verdict::error)
+    return fail(Code::not_ready, fmt::format("cannot score {}: {}", use_case.name, fmt::join(row.reasons, "; ")));
+  json findings = json::array();
+  int points = 0;
+  for (const UseCase::Need judge : use_case.needs) {
+    const UseCase::Finding finding = judge(row, outcome.history);
+    findings.push_back({{"met", finding.is_met}, {"words", finding.words}});
+    points += finding.is_met ? 1 : 0;
+  }
+  return json{{"name", use_case.name},
+              {"points", points},
+              {"points_max", use_case.needs.size()},
+              {"findings", findings},
+              {"advice", use_case.advice}};
+}
+
+}  // namespace scoring
+}  // namespace
+
+std::string use_cases_json() {
+  nlohmann::json answer;
+  answer["question"] =
+      "n1 and n2 will be cut off from the other three nodes. Choose a mode and consistency levels for each kind of "
+      "data. Each need that your choice meets earns a point.";
+  for (const UseCase& use_case : all_use_cases())
+    answer["cases"].push_back({{"name", use_case.name}, {"needs", use_case.needs_text}, {"merges", use_case.merges}});
+  return answer.dump();
+}
+
+Result<std::string> score_json(const std::string& body) {
+  const std::string text = TRY(scoring::file_of(body));
+  const experiment::Experiment file = TRY(experiment::parse_experiment(text, "use-cases"));
+  run::SimStage stage(scoring::seed);
+  const experiment::Outcome outcome = TRY(experiment::run_experiment(file, stage, {.seed = scoring::seed}));
+  nlohmann::json score = {{"experiment", text}};
+  for (const UseCase& use_case : all_use_cases()) {
+    const nlohmann::json scored = TRY(scoring::score_of(use_case, outcome));
+    for (const char* sum : {"points", "points_max"}) score[sum] = score.value(sum, 0) + scored.value(sum, 0);
+    score["cases"].push_back(scored);
+  }
+  return score.dump();
+}
+
+}  // namespace rift::chaos::lab
