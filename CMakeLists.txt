@@ -87,14 +87,17 @@ rift_module(bench DEPS topology kv client admin cluster chaos_live PRIVATE rift_
 rift_module(chaos_stores COLD DIR chaos/stores
                          DEPS caller cluster chaos_experiment chaos_live chaos_report PRIVATE nlohmann_json::nlohmann_json)
 rift_module(chaos_lab    COLD DIR chaos/lab
-                         DEPS topology kv caller client history admin cluster chaos_load chaos_check chaos_fault chaos_experiment
-                              chaos_live chaos_report rpc server
+                         DEPS topology raft kv wire cp ap caller history chaos_load chaos_check chaos_fault chaos_experiment
+                              chaos_sim chaos_run chaos_report
+                         PRIVATE nlohmann_json::nlohmann_json)
+rift_module(chaos_lab_host COLD DIR chaos/lab_host
+                         DEPS client admin cluster rpc server chaos_load chaos_experiment chaos_live chaos_lab
                          PRIVATE nlohmann_json::nlohmann_json)
 rift_module(cli COLD HOT import_export/csv_row import_export/json_pair import_export/pair_file import_export/pair_table
                          common/read_text
                 DEPS env topology kv access caller client transport server admin cluster backup bench history
-                     chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_storm chaos_lab
-                     chaos_stores
+                     chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_storm
+                     chaos_lab_host chaos_stores
                 PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json rift_edit)
 
 include(experiments)  # the files of chaos/experiment, inside the program

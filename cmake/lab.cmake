@@ -1,6 +1,6 @@
 # Puts the files of chaos/lab/page into the program, as C++ text.
 file(GLOB page_files CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/chaos/lab/page/*")
-set(text "#include \"chaos/lab/page.h\"\n\nnamespace rift::chaos::lab {\n\n")
+set(text "#include \"chaos/lab_host/page.h\"\n\nnamespace rift::chaos::lab {\n\n")
 string(APPEND text "const std::map<std::string_view, std::string_view>& page_files() {\n")
 string(APPEND text "  static const std::map<std::string_view, std::string_view> all = {\n")
 foreach(file IN LISTS page_files)
@@ -13,4 +13,4 @@ string(APPEND text "  };\n  return all;\n}\n\n}  // namespace rift::chaos::lab\n
 # Not file(CONFIGURE): it would replace the at signs of the type annotations.
 file(WRITE "${CMAKE_BINARY_DIR}/lab_page.cc.new" "${text}")
 file(COPY_FILE "${CMAKE_BINARY_DIR}/lab_page.cc.new" "${CMAKE_BINARY_DIR}/lab_page.cc" ONLY_IF_DIFFERENT)
-target_sources(rift_chaos_lab PRIVATE "${CMAKE_BINARY_DIR}/lab_page.cc")
+target_sources(rift_chaos_lab_host PRIVATE "${CMAKE_BINARY_DIR}/lab_page.cc")

@@ -20,10 +20,11 @@ rift_module(kit DIR tests/kit DEPS env topology kv replica wire)
 # One program for each module, from tests/unit/MODULE. The tests of a module share its *_support.cc.
 get_property(modules GLOBAL PROPERTY RIFT_MODULES)
 set(with_kit kv replica cp ap node caller)
-set(with_threads reactor engine transport rpc api client server admin cluster chaos_live chaos_lab chaos_stores)
+set(with_threads reactor engine transport rpc api client server admin cluster chaos_live chaos_lab_host chaos_stores)
 set(with_real_timeouts base redis backup bench cli)
 set(libraries_of_wire rift_proto_internal)  # the oracle for what wire encodes by hand
 set(libraries_of_node rift_proto_internal)
+set(libraries_of_chaos_lab nlohmann_json::nlohmann_json)
 set(libraries_of_rpc rift_proto_stubs)
 foreach(module IN LISTS modules)
   if(NOT EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/unit/${module}")

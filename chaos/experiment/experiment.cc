@@ -61,7 +61,11 @@ std::uint32_t Experiment::joining() const {
 }
 
 double Experiment::operations() const {
-  double sum = 0;
+  auto sum = static_cast<double>(requests.size());
+  for (std::size_t i = 0; i < traffic.size(); ++i) {
+    const Duration end = i + 1 < traffic.size() ? traffic[i + 1].at : length;
+    sum += static_cast<double>(keyspaces.size()) * traffic[i].settings.rate * to_seconds(end - traffic[i].at);
+  }
   for (const LoadPlan& load : loads) {
     const std::size_t clients = (load.clients * nodes + load.roaming) * keyspaces_of(load).size();
     const Duration runs = std::min(load.lasts.value_or(length), length - load.at);

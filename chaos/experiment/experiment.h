@@ -10,7 +10,7 @@
 
 #include "chaos/check/row.h"
 #include "chaos/fault/where.h"
-#include "chaos/load/workload.h"
+#include "chaos/load/traffic.h"
 #include "topology/catalog.h"
 
 namespace rift::chaos::experiment {
@@ -28,6 +28,12 @@ struct LoadPlan {
   load::Clients shape;            // levels, keys, shares, timeout
   Duration at{};                  // when it begins
   std::optional<Duration> lasts;  // nothing: until the end
+};
+
+// The lab's load has these settings from `at` on.
+struct TrafficPhase {
+  Duration at{};
+  load::TrafficSettings settings;
 };
 
 enum class Action : std::uint8_t {
@@ -97,9 +103,12 @@ struct Experiment {
   std::string redis_keyspace;
   // Simulator: the wall clocks differ by at most this, in either direction.
   Duration clocks_apart = std::chrono::milliseconds(20);
-  bool retries = false;  // clients repeat what is safe to repeat, until the timeout
-  bool tokens = false;   // ap: clients pass on the versions that they have seen
+  bool retries = false;    // clients repeat what is safe to repeat, until the timeout
+  bool tokens = false;     // ap: clients pass on the versions that they have seen
+  std::uint64_t seed = 1;  // unless the command line names one
   std::vector<LoadPlan> loads;
+  std::vector<TrafficPhase> traffic;  // by time
+  std::multimap<Duration, load::SingleRequest> requests;
   std::vector<Step> steps;  // by time
   Duration length = std::chrono::seconds(20);
   Duration calm = std::chrono::seconds(10);       // after the last fault
@@ -108,6 +117,7 @@ struct Experiment {
   // The keyspaces in which the load runs.
   std::vector<const topology::KeyspaceSpec*> keyspaces_of(const LoadPlan& load) const;
   const topology::KeyspaceSpec* find(const std::string& keyspace) const;
+  bool has_traffic() const { return !traffic.empty() || !requests.empty(); }
   std::uint32_t founders() const { return nodes + spares; }
   // How many nodes the steps add. They get the numbers after those of the founders.
   std::uint32_t joining() const;

@@ -210,6 +210,12 @@ std::string explain(const Experiment& experiment) {
                   experiment.spares == 0 ? "" : fmt::format(" and {} without clients", experiment.spares), keyspaces));
   if (experiment.protocol == Protocol::redis) text += labelled("protocol   ", "all clients use the Redis protocol");
   for (const LoadPlan& load : experiment.loads) text += labelled("clients    ", tell(load, experiment));
+  if (!experiment.traffic.empty())
+    text += labelled("clients    ",
+                     fmt::format("those of the lab, at first with {:g} operations per second in each keyspace",
+                                 experiment.traffic.front().settings.rate));
+  if (!experiment.requests.empty())
+    text += labelled("requests   ", fmt::format("{} at fixed times", experiment.requests.size()));
   text += '\n';
   Duration last = -Duration(1);
   std::size_t shown = 0;

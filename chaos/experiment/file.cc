@@ -304,6 +304,9 @@ Result<void> check_whole(Table& table, const Experiment& experiment) {
   }
   if (std::ranges::any_of(experiment.loads, [&](const LoadPlan& load) { return load.at >= experiment.length; }))
     return table.wrong("a load begins after the end of the run: lower its 'at', or raise 'length'");
+  if ((!experiment.traffic.empty() && experiment.traffic.back().at >= experiment.length) ||
+      experiment.requests.lower_bound(experiment.length) != experiment.requests.end())
+    return table.wrong("a [[traffic]] or [[request]] is after the end of the run: lower its 'at', or raise 'length'");
   if (experiment.operations() <= operations_max) return {};
   return table.wrong(
       fmt::format("the loads generate {:.0f} million operations, but a run can check at most {:.0f} million: lower "
@@ -315,6 +318,7 @@ Result<void> read_all(Table& table, Experiment& experiment) {
   TRY(table.text("title", experiment.title));
   TRY(read_lesson(table, experiment.lesson));
   TRY(read_stores(table, experiment.stores));
+  TRY(table.number("seed", experiment.seed, 0, UINT32_MAX));
   TRY(table.number("nodes", experiment.nodes, 1, nodes_max));
   TRY(table.number("spares", experiment.spares, 0, nodes_max - experiment.nodes));
   TRY(table.duration("clocks_apart", experiment.clocks_apart));
@@ -327,7 +331,8 @@ Result<void> read_all(Table& table, Experiment& experiment) {
                      [&](Table& part) { return read_keyspace(part, experiment.nodes, experiment); }));
   add_defaults(experiment);
   TRY(for_each_table(table, "load", [&](Table& part) { return read_load(part, experiment); }));
-  if (experiment.loads.empty()) add_default_loads(experiment);
+  TRY(read_traffic(table, experiment));
+  if (experiment.loads.empty() && !experiment.has_traffic()) add_default_loads(experiment);
   TRY(check_merges_are_used(table, experiment));
   const std::uint32_t all_nodes = experiment.founders() + joining_nodes(table);
   TRY(for_each_table(table, "step", [&](Table& part) { return read_step(part, all_nodes, experiment); }));

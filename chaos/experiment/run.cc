@@ -8,6 +8,7 @@
 #include "chaos/experiment/end_state.h"
 #include "chaos/experiment/group_watch.h"
 #include "chaos/experiment/strikes.h"
+#include "chaos/experiment/traffic_player.h"
 #include "chaos/load/load.h"
 #include "history/ranges.h"
 #include "history/record.h"
@@ -103,7 +104,8 @@ class Runner {
   }
 
   Result<void> make_loads() {
-    std::uint64_t first_client = 1;
+    traffic_.emplace(experiment_, recorder_, stage_.store());
+    std::uint64_t first_client = experiment_.has_traffic() ? load::traffic_clients : 1;
     for (const LoadPlan& plan : experiment_.loads) {
       if (!plan.command.empty() && stage_.why_no_programs().empty()) {
         TRY(stage_.start_programs(plan));
@@ -141,13 +143,9 @@ class Runner {
   }
 
   Time now() const { return stage_.now(); }
-  std::size_t open_count() const {
-    std::size_t open = 0;
-    for (const auto& load : loads_) open += load->open_count();
-    return open;
-  }
+  std::size_t open_count() const { return recorder_.open_count(); }
   bool is_due_later() const {
-    return now() < Time(experiment_.length) || strikes_->next_due() ||
+    return now() < Time(experiment_.length) || strikes_->next_due() || traffic_->next_due() ||
            std::any_of(loads_.begin(), loads_.end(), [](const auto& load) { return load->next_due().has_value(); });
   }
 
@@ -160,6 +158,8 @@ class Runner {
       const Time awake = now();
       strikes_->run_due();
       longest_stall_ = std::max(longest_stall_, now() - awake);
+      if (traffic_->next_due()) last_attempt = now();
+      traffic_->run_due(now());
       for (const auto& load : loads_) {
         if (load->next_due()) last_attempt = now();
         load->run_due(now());
@@ -192,6 +192,7 @@ class Runner {
   Time next_wake() const {
     Time wake = now() + progress_period;
     if (!is_still_) wake = std::min(wake, std::max(Time(experiment_.fault_ends()), now()));
+    if (const auto due = traffic_->next_due()) wake = std::min(wake, *due);
     if (const auto due = strikes_->next_due()) wake = std::min(wake, *due);
     for (const auto& load : loads_) {
       if (const auto due = load->next_due()) wake = std::min(wake, *due);
@@ -405,6 +406,7 @@ class Runner {
   Rng rng_;
   Strikes::Groups groups_;
   std::vector<std::unique_ptr<load::Load>> loads_;
+  std::optional<TrafficPlayer> traffic_;
   Strikes* strikes_ = nullptr;  // set while the load runs and afterwards
   Duration timeout_ = std::chrono::seconds(1);
   Duration longest_stall_{};

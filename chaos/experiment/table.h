@@ -111,6 +111,8 @@ Result<void> for_each_table(Table& table, const std::string& key, Read read) {
 
 // Defined in file_expect.cc.
 Result<void> read_demands(Table& table, Mode mode, check::Demands& demands);
+// Defined in file_traffic.cc. `table` is the whole file.
+Result<void> read_traffic(Table& table, Experiment& experiment);
 // Defined in file_step.cc. Adds one step, or each repetition of it. `nodes` is how many there will
 // be.
 Result<void> read_step(Table& table, std::uint32_t nodes, Experiment& experiment);

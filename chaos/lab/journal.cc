@@ -5,20 +5,25 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "chaos/lab/body.h"
 #include "topology/durability.h"
 
 namespace rift::chaos::lab {
 namespace {
 
 constexpr std::size_t steps_max = 1000;  // of an experiment file
-constexpr std::size_t changes_max = 100;
+constexpr std::size_t changes_max = 3 * steps_max;
 constexpr Duration calm_before = std::chrono::seconds(5);
 constexpr Duration calm_after = std::chrono::seconds(10);
 constexpr Duration restart_time = std::chrono::seconds(3);
 constexpr Duration step_time_min = std::chrono::milliseconds(100);
-constexpr double client_rate_min = 0.1;  // of an experiment file
 
-std::string seconds(Duration duration) { return fmt::format("\"{:.1f}s\"", to_seconds(duration)); }
+std::string seconds(Duration duration) {
+  std::string number = fmt::format("{:.6f}", to_seconds(duration));
+  number.erase(number.find_last_not_of('0') + 1);
+  if (number.ends_with('.')) number.pop_back();
+  return '"' + number + "s\"";
+}
 std::string name_of(Level level) { return ascii_lower(to_string(level)); }
 
 std::string keyspace_text(const topology::KeyspaceSpec& spec) {
@@ -69,8 +74,10 @@ void Journal::note_restart(NodeId node, Time now) {
   add({.trouble = {"", fault::Restart{{node}}}, .begin = now, .end = now + restart_time});
 }
 
+bool Journal::is_full() const { return steps_.size() == steps_max; }
+
 void Journal::add(Step step) {
-  if (steps_.size() == steps_max) steps_.pop_front();
+  if (is_full()) steps_.pop_front();
   steps_.push_back(std::move(step));
 }
 
@@ -87,56 +94,57 @@ Journal Journal::without_long_calms(Time now) const {
     cut += step.begin - calm_ends;
     busy_until = std::max(busy_until, step.end.value_or(now));
     step.begin -= cut;
-    step.end = step.end.value_or(now) - cut;
+    step.end = std::max(step.end.value_or(now) - cut, step.begin + step_time_min);
   }
   for (; change != shorter.changes_.end(); ++change) change->at -= cut;
   return shorter;
 }
 
 std::string Journal::as_experiment(const std::vector<topology::KeyspaceSpec>& keyspaces, Time now) const {
-  return without_long_calms(now).text(keyspaces, now);
+  const Time first = steps_.empty() ? now : steps_.front().begin;
+  return without_long_calms(now).text(keyspaces, first - calm_before, first);
 }
 
-std::string Journal::text(const std::vector<topology::KeyspaceSpec>& keyspaces, Time now) const {
-  const Time zero = (steps_.empty() ? now : steps_.front().begin) - calm_before;
-  Time last = zero + calm_before;
+std::string Journal::as_exact_experiment(const std::vector<topology::KeyspaceSpec>& keyspaces, Time now) const {
+  Journal ended = *this;
+  for (Step& step : ended.steps_) step.end = step.end.value_or(now + step_time_min);
+  return ended.text(keyspaces, Time(), now);
+}
+
+// All steps must have ended. The experiment goes on beyond them and beyond `last`.
+std::string Journal::text(const std::vector<topology::KeyspaceSpec>& keyspaces, Time zero, Time last) const {
   std::string steps;
   for (const Step& step : steps_) {
     const fault::Fault& fault = step.trouble.fault;
-    const Duration lasts = std::max(step.end.value_or(now) - step.begin, step_time_min);
-    last = std::max(last, step.begin + lasts);
-    steps += fmt::format("\n[[step]]\nat = {}\nfor = {}\n{} = \"{}\"\n{}", seconds(step.begin - zero), seconds(lasts),
-                         fault::name_of(fault), where_of(fault), details_of(fault));
+    last = std::max(last, *step.end);
+    steps += fmt::format("\n[[step]]\nat = {}\nfor = {}\n{} = \"{}\"\n{}", seconds(step.begin - zero),
+                         seconds(*step.end - step.begin), fault::name_of(fault), where_of(fault), details_of(fault));
   }
   std::string text = fmt::format("title = \"Recorded in the lab\"\nnodes = {}\nlength = {}\n", nodes_,
                                  seconds(last + calm_after - zero));
   for (const topology::KeyspaceSpec& keyspace : keyspaces) text += keyspace_text(keyspace);
-  return text + loads_text(keyspaces, zero, last + calm_after) + steps;
+  return text + steps + loads_text(zero, last + calm_after - step_time_min);
 }
 
-// Each change of the settings begins new loads, with one client for each node.
-std::string Journal::loads_text(const std::vector<topology::KeyspaceSpec>& keyspaces, Time zero, Time end) const {
+std::string Journal::loads_text(Time zero, Time end) const {
   std::string text;
-  for (std::size_t i = 0; i < changes_.size(); ++i) {
-    const Time from = i == 0 ? zero : std::max(changes_[i].at, zero);
-    const Time to = i + 1 < changes_.size() ? std::min(changes_[i + 1].at, end) : end;
+  Settings before;
+  for (std::size_t i = 0; i < changes_.size() && changes_[i].at < end; ++i) {
+    if (i + 1 < changes_.size() && changes_[i + 1].at <= zero) continue;
     const Settings& settings = changes_[i].settings;
-    if (to - from < step_time_min) continue;
-    const std::string span =
-        from == zero && to == end ? "" : fmt::format("at = {}\nfor = {}\n", seconds(from - zero), seconds(to - from));
-    for (const auto& [keyspace, levels] : settings.levels) {
-      const auto spec = std::ranges::find(keyspaces, keyspace, &topology::KeyspaceSpec::name);
-      if (spec == keyspaces.end()) continue;
-      const std::vector<load::Workload> workloads = workloads_of(*spec);
-      // A file without loads would get the default ones, so a stopped load becomes a very slow one.
-      const double rate = std::max(settings.rate / static_cast<double>(workloads.size() * nodes_), client_rate_min);
-      for (const load::Workload workload : workloads) {
-        text += fmt::format(
-            "\n[[load]]\nworkload = \"{}\"\nkeyspace = \"{}\"\nclients = 1\nkeys = 8\nrate = {:g}\nlevel = "
-            "\"{}\"\nread_level = \"{}\"\n{}",
-            to_string(workload), keyspace, rate, name_of(levels.write), name_of(levels.read), span);
-      }
-    }
+    text +=
+        fmt::format("\n[[traffic]]\nat = {}\nrate = {}\nshared_carts = {}\n",
+                    seconds(text.empty() ? Duration() : changes_[i].at - zero), settings.rate, settings.shares_carts);
+    if (std::exchange(before, settings).levels == settings.levels) continue;
+    for (const auto& [keyspace, levels] : settings.levels)
+      text += fmt::format("levels.\"{}\" = {{read = \"{}\", write = \"{}\"}}\n", keyspace, name_of(levels.read),
+                          name_of(levels.write));
+  }
+  for (const auto& [at, request] : requests_) {
+    text += fmt::format("\n[[request]]\nat = {}\nkeyspace = \"{}\"\nnode = \"{}\"\nlevel = \"{}\"\nkey = {}\n",
+                        seconds(at - zero), request.keyspace, to_string(request.node), name_of(request.level),
+                        json_string(request.key));
+    if (request.value) text += fmt::format("value = {}\n", json_string(*request.value));
   }
   return text;
 }

@@ -1,5 +1,5 @@
 // Remembers what was done to the cluster and its load, and writes it as an experiment file. Keeps
-// only the newest entries. Has no clock. Used by Operator.
+// only the newest entries. Has no clock. Single-threaded.
 #pragma once
 
 #include <deque>
@@ -16,11 +16,15 @@ class Journal {
   void note(const Situation& situation, Time now);
   void note(const Settings& settings, Time now);
   void note_restart(NodeId node, Time now);
+  void note(const load::SingleRequest& request, Time now) { requests_.emplace_back(now, request); }
+  bool is_full() const;  // the next fault would replace the oldest
   void clear() { steps_.clear(); }
   std::size_t steps() const { return steps_.size(); }
 
   // The first fault comes after a few calm seconds. What still lasts ends as it would `now`.
   std::string as_experiment(const std::vector<topology::KeyspaceSpec>& keyspaces, Time now) const;
+  // Keeps every time to the microsecond, so that the simulator gives the same history up to `now`.
+  std::string as_exact_experiment(const std::vector<topology::KeyspaceSpec>& keyspaces, Time now) const;
 
  private:
   struct Step {
@@ -34,12 +38,13 @@ class Journal {
   };
   void add(Step step);
   Journal without_long_calms(Time now) const;
-  std::string text(const std::vector<topology::KeyspaceSpec>& keyspaces, Time now) const;
-  std::string loads_text(const std::vector<topology::KeyspaceSpec>& keyspaces, Time zero, Time end) const;
+  std::string text(const std::vector<topology::KeyspaceSpec>& keyspaces, Time zero, Time last) const;
+  std::string loads_text(Time zero, Time end) const;
 
   std::size_t nodes_ = 0;
   std::deque<Step> steps_;
   std::deque<Change> changes_;
+  std::vector<std::pair<Time, load::SingleRequest>> requests_;
 };
 
 }  // namespace rift::chaos::lab

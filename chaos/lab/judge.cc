@@ -7,6 +7,7 @@
 
 #include "chaos/check/elements.h"
 #include "chaos/check/objects.h"
+#include "chaos/load/traffic.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -140,7 +141,7 @@ std::size_t Judge::forget() {
   std::erase_if(keys_, [&](const auto& entry) {
     const auto& [place, key] = entry;
     if (key.open > 0 || !key.is_checked || (!key.is_audited() && dropped == excess)) return false;
-    const bool is_over = counts_.at(place.first) - key.last_count > key_life_operations;
+    const bool is_over = counts_.at(place.first) - key.last_count > load::key_life_operations;
     if (is_over && !key.is_audited()) ++dropped;
     return is_over;
   });

@@ -16,9 +16,6 @@
 
 namespace rift::chaos::lab {
 
-// A key is never used again once this many operations of its keyspace have gone to others.
-constexpr std::uint64_t key_life_operations = 2000;
-
 using Place = std::pair<std::string, std::string>;  // keyspace and key
 
 // Orders two versions of one key, in either mode. That of an absent key is the oldest.

@@ -12,21 +12,46 @@ constexpr Duration audit_timeout = std::chrono::seconds(1);
 // A cart is audited once nobody has used it for this long, so that audits do not repair the copies
 // that clients are about to read.
 constexpr Duration cart_quiet = std::chrono::milliseconds(500);
+// Until this long after the heal, a slow response may be due to the fault.
+constexpr Duration aftermath = std::chrono::seconds(5);
 
 }  // namespace
 
 Observer::Observer(Options options, load::Store& store)
-    : store_(store),
-      map_(std::move(options.map)),
-      scene_{.keyspaces = options.keyspaces, .desk = options.desk},
-      traffic_({.nodes = options.desk.situation.nodes,
-                .keyspaces = options.keyspaces,
-                .key_prefix = options.key_prefix,
-                .on_end = [this](const Ended& ended) { on_end(ended); }},
-               store, judge_) {}
+    : options_(std::move(options)),
+      audit_store_(options_.audit_store != nullptr ? *options_.audit_store : store),
+      scene_{.keyspaces = options_.keyspaces, .desk = options_.desk},
+      traffic_({.nodes = options_.desk.situation.nodes,
+                .keyspaces = options_.keyspaces,
+                .key_prefix = options_.key_prefix,
+                .on_begin = [this](const auto& asked, const auto& keyspace) { return on_begin(asked, keyspace); }},
+               store) {
+  set_load(Time());
+}
+
+Time Observer::run_due(Time now) {
+  traffic_.run_due(now);
+  return next_due();
+}
+
+void Observer::set_load(Time now) {
+  Settings settings = scene_.desk.settings;
+  settings.rate *= scene_.load_share;
+  traffic_.set(std::move(settings), now);
+}
+
+load::ActionDone Observer::on_begin(const history::Operation& asked, const topology::KeyspaceSpec& keyspace) {
+  history::Operation& judged = judge_.begin(asked, keyspace.mode, keyspace.merge);
+  return [this, &judged](const history::Operation& op, const caller::Operation& request, const Response& response) {
+    const std::uint64_t index = judged.index;
+    judged = op;
+    judged.index = judged.process = index;
+    on_end({.op = judged, .request = request, .response = response, .missed = judge_.end(judged, response.version)});
+  };
+}
 
 void Observer::on_end(const Ended& ended) {
-  const topology::Keyspace& keyspace = *map_->find(ended.op.keyspace.str());
+  const topology::Keyspace& keyspace = *options_.map->find(ended.op.keyspace.str());
   // A request that began before the heal may end after it, for the earlier reason.
   const bool is_older = scene_.healed && ended.op.invoke < *scene_.healed;
   const Situation& situation = is_older ? before_heal_ : scene_.desk.situation;
@@ -35,9 +60,22 @@ void Observer::on_end(const Ended& ended) {
         ended,
         {.mode = keyspace.mode, .owners = topology::place(keyspace, ended.op.key).owners, .situation = situation});
   });
+  measures_.note(ended.op, scene_);
+  const bool is_calm =
+      scene_.bands.empty() || ended.op.invoke - aftermath > scene_.bands.back().to.value_or(Time::max());
+  if (is_calm) backoff_.note(ended.op.complete - ended.op.invoke > slow_answer);
+  if (options_.on_end) options_.on_end(ended.op);
+}
+
+void Observer::finish_lesson() {
+  scene_.finished = scene_.desk.playing;
+  scene_.measured = measures_.sentences(scene_.finished, scene_);
+  if (!scene_.measured.empty()) return;
+  for (const auto& keyspace : scene_.keyspaces) scene_.measured.push_back(service_in_words(scene_, keyspace));
 }
 
 void Observer::take(Desk desk, Time now) {
+  if (!scene_.desk.playing.empty() && desk.playing.empty() && desk.played >= desk.length) finish_lesson();
   const Desk before = std::exchange(scene_.desk, std::move(desk));
   const Situation& situation = scene_.desk.situation;
   const bool is_fresh = scene_.desk.fresh_starts != before.fresh_starts;
@@ -52,7 +90,12 @@ void Observer::take(Desk desk, Time now) {
     if (!scene_.bands.empty() && !scene_.bands.back().to) scene_.bands.back().to = now;
     if (!situation.is_whole()) scene_.bands.push_back({.from = now, .to = {}, .words = in_words(situation)});
   }
-  if (is_fresh) begin_counting();
+  set_load(now);
+  if (!is_fresh) return;
+  begin_counting();
+  measures_ = Measures();
+  scene_.finished.clear();
+  scene_.measured.clear();
 }
 
 void Observer::begin_counting() {
@@ -86,6 +129,9 @@ void Observer::look(std::map<NodeId, NodeStatus> statuses, Time now) {
   scene_.are_losses_known = scene_.healed && !scene_.has_dropped_carts && judge_.is_audited_until(*scene_.healed);
   scene_.checked = judge_.checked();
   scene_.wrong = judge_.wrong();
+  measures_.look(scene_);
+  if (options_.backs_off) scene_.load_share = backoff_.look(now);
+  set_load(now);
 }
 
 // A read of an ap cart asks all owners: an item is lost only if the winning version lacks it.
@@ -95,18 +141,18 @@ void Observer::audit_carts() {
                                  .level = audit.mode == Mode::ap ? Level::all : Level::majority,
                                  .key = Bytes(audit.place.second),
                                  .deadline = audit_timeout};
-    store_.submit({.node = scene_.desk.situation.nodes.front(), .request = read},
-                  [this, audit](const Response& response, Time) {
-                    const bool is_read = response.outcome == Outcome::done && !response.receipt.degraded;
-                    const std::string cart = history::value_in(response).value_or("").str();
-                    for (const LostItem& lost : judge_.end_audit(audit, is_read ? std::optional(cart) : std::nullopt)) {
-                      // It may belong to an earlier fault.
-                      if (lost.added.complete < scene_.counted_since) continue;
-                      scene_.lanes.add({audit.place.first, lost.added.node}, lost.added.complete, Mark::lost,
-                                       [&] { return explain(lost); });
-                      if (scene_.lost.size() < listed_losses_max) scene_.lost.push_back(lost);
-                    }
-                  });
+    audit_store_.submit(
+        {.node = scene_.desk.situation.nodes.front(), .request = read}, [this, audit](const Response& response, Time) {
+          const bool is_read = response.outcome == Outcome::done && !response.receipt.degraded;
+          const std::string cart = history::value_in(response).value_or("").str();
+          for (const LostItem& lost : judge_.end_audit(audit, is_read ? std::optional(cart) : std::nullopt)) {
+            // It may belong to an earlier fault.
+            if (lost.added.complete < scene_.counted_since) continue;
+            scene_.lanes.add({audit.place.first, lost.added.node}, lost.added.complete, Mark::lost,
+                             [&] { return explain(lost); });
+            if (scene_.lost.size() < listed_losses_max) scene_.lost.push_back(lost);
+          }
+        });
   }
 }
 

@@ -2,6 +2,8 @@
 // blocks, and has no clock. Single-threaded: `store` must answer on the same thread.
 #pragma once
 
+#include "chaos/lab/backoff.h"
+#include "chaos/lab/course/measures.h"
 #include "chaos/lab/scene.h"
 
 namespace rift::chaos::lab {
@@ -13,28 +15,37 @@ class Observer {
     std::shared_ptr<const topology::Catalog> map;
     Desk desk;
     std::string key_prefix;
+    bool backs_off = false;  // on a busy machine
+    // Takes the reads that look for lost items; null: the store of the load.
+    load::Store* audit_store = nullptr;
+    std::function<void(const history::Operation&)> on_end = nullptr;
   };
   // This object must outlive all answers of `store`.
   Observer(Options options, load::Store& store);
 
   // Starts the operations that are due. Returns when the next one is.
-  Time run_due(Time now) { return traffic_.run_due(scene_.desk.settings, now); }
+  Time run_due(Time now);
+  Time next_due() const { return traffic_.next_due(); }
   void take(Desk desk, Time now);
   // Call it a few times a second.
   void look(std::map<NodeId, NodeStatus> statuses, Time now);
   const Scene& scene() const { return scene_; }
 
  private:
+  load::ActionDone on_begin(const history::Operation& asked, const topology::KeyspaceSpec& keyspace);
   void on_end(const Ended& ended);
+  void set_load(Time now);
+  void finish_lesson();
   void begin_counting();
   void audit_carts();
 
-  load::Store& store_;
-  std::shared_ptr<const topology::Catalog> map_;
+  Options options_;
+  load::Store& audit_store_;
   Scene scene_;
   Judge judge_;
-  Traffic traffic_;
-
+  load::Traffic traffic_;
+  Measures measures_;
+  Backoff backoff_;
   Situation before_heal_;
 };
 

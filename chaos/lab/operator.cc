@@ -11,7 +11,7 @@ namespace rift::chaos::lab {
 
 using experiment::Action;
 
-Operator::Operator(Options options) : options_(std::move(options)), rerun_(options_.rerun) {
+Operator::Operator(Options options) : options_(std::move(options)) {
   desk_.situation = options_.situation;
   set(options_.settings, Time());
 }
@@ -20,7 +20,6 @@ void Operator::tick(Time now) {
   const auto seen = look(now);
   if (!seen) desk_.error = "The cluster does not respond: " + seen.error().detail;
   if (std::exchange(is_blind_, !seen) && seen) desk_.error.clear();
-  desk_.rerun = rerun_.state(now);
   if (!play_) return;
   const auto played = go_on(*play_, now);
   if (!played) desk_.error = "The experiment was aborted: " + played.error().detail;
@@ -36,8 +35,9 @@ void Operator::end_play(Time now) {
 }
 
 Result<void> Operator::look(Time now) {
-  desk_.situation = TRY(options_.remote.look());
+  desk_.situation = TRY(options_.injector.look());
   journal_.note(desk_.situation, now);
+  set(desk_.settings, now);
   desk_.steps_done = journal_.steps();
   std::erase_if(own_troubles_,
                 [&](const auto& id) { return std::ranges::count(desk_.situation.troubles, id, &Trouble::id) == 0; });
@@ -67,9 +67,10 @@ Result<Commands> Operator::strike(const experiment::Step& step, Time now) {
   TRY(look(now));
   const Situation before = desk_.situation;
   Commands commands;
+  Rng random(static_cast<std::uint64_t>(now.time_since_epoch().count()));
   const auto struck = [&]() -> Result<void> {
-    for (const fault::Fault& fault : TRY(experiment::faults_of(step, facts(), random_))) {
-      std::ranges::copy(TRY(options_.remote.begin(fault)), std::back_inserter(commands));
+    for (const fault::Fault& fault : TRY(experiment::faults_of(step, facts(), random))) {
+      std::ranges::copy(TRY(options_.injector.begin(fault)), std::back_inserter(commands));
       if (step.action != Action::restart) continue;
       for (const NodeId node : fault::nodes_of(fault)) {
         if (!holds(before.stopped(), node)) journal_.note_restart(node, now);
@@ -95,7 +96,7 @@ Result<Commands> Operator::heal(const std::vector<std::string>& troubles, Time n
   std::optional<Error> failure;
   for (const Trouble& trouble : desk_.situation.troubles) {
     if (std::ranges::count(troubles, trouble.id) == 0) continue;
-    const auto ended = options_.remote.end(trouble);
+    const auto ended = options_.injector.end(trouble);
     if (ended) std::ranges::copy(*ended, std::back_inserter(commands));
     if (!ended)
       failure = {ended.error().code,
@@ -111,7 +112,7 @@ Result<Commands> Operator::heal_all(Time now) {
   desk_.error.clear();
   TRY(look(now));
   Commands commands;
-  if (!desk_.situation.cut_links().empty()) commands = TRY(options_.remote.end({.id = "", .fault = fault::Cut{}}));
+  if (!desk_.situation.cut_links().empty()) commands = TRY(options_.injector.end({.id = "", .fault = fault::Cut{}}));
   std::vector<std::string> all;
   for (const Trouble& trouble : desk_.situation.troubles) all.push_back(trouble.id);
   std::ranges::copy(TRY(heal(all, now)), std::back_inserter(commands));
@@ -131,8 +132,10 @@ Result<Commands> Operator::clean_up(Time now) {
   return heal(std::vector(own_troubles_), now);
 }
 
+// Clients share carts only during a fault, so that every loss on the page is due to one.
 void Operator::set(Settings settings, Time now) {
   desk_.settings = std::move(settings);
+  desk_.settings.shares_carts = !desk_.situation.is_whole();
   journal_.note(desk_.settings, now);
 }
 
@@ -174,9 +177,6 @@ Result<void> Operator::go_on(Play& play, Time now) {
   }
   return {};
 }
-
-Result<Commands> Operator::save(Time now) { return rerun_.save(journal_text(now)); }
-Result<Commands> Operator::run_again(Time now) { return rerun_.start(journal_text(now), now); }
 
 std::string why_not_playable(const experiment::Experiment& experiment, std::size_t nodes,
                              const std::vector<topology::KeyspaceSpec>& keyspaces) {

@@ -1,20 +1,25 @@
-// Does what people and lessons ask of the cluster, keeps the journal, and runs a saved experiment
-// again. Its calls block while the supervisor starts a node, so it has a thread of its own, and the
-// load goes on meanwhile. Used by that thread only.
+// Does what people and lessons ask of the cluster, and keeps the journal. Single-threaded. On real
+// processes, its calls block while the supervisor starts a node.
 #pragma once
 
 #include <map>
 #include <optional>
 
-#include "base/rng.h"
+#include "chaos/lab/injector.h"
 #include "chaos/lab/journal.h"
-#include "chaos/lab/remote.h"
-#include "chaos/lab/rerun.h"
 
 namespace rift::chaos::lab {
 
 // What the operator tells the rest of the lab.
 struct Desk {
+  // The run of a saved experiment on a cluster of its own.
+  struct Rerun {
+    bool is_running = false;
+    Duration elapsed{};
+    Duration length{};
+    bool has_report = false;
+    std::string error{};
+  };
   Situation situation{};
   Settings settings{};
   std::uint64_t fresh_starts = 0;  // when it grows, the counts begin again
@@ -23,18 +28,17 @@ struct Desk {
   Duration played{};
   Duration length{};
   std::string error{};  // why the cluster is not seen, or why the last experiment broke off
-  Rerun::State rerun{};
+  Rerun rerun{};
 };
 
 class Operator {
  public:
   struct Options {
-    Remote remote;
+    Injector& injector;
     Situation situation;  // at the start
     std::vector<topology::KeyspaceSpec> keyspaces;
     std::shared_ptr<const topology::Catalog> map;
     Settings settings;
-    Rerun::Options rerun;
   };
   explicit Operator(Options options);
 
@@ -50,8 +54,6 @@ class Operator {
   Result<Commands> heal_all(Time now);
   Result<Commands> start_again(Time now);  // also forgets the counts, the journal and the settings
   Result<Commands> play(experiment::Experiment experiment, Time now);
-  Result<Commands> save(Time now);
-  Result<Commands> run_again(Time now);
   void set(Settings settings, Time now);
   // Ends the faults that the lab has made, and no others.
   Result<Commands> clean_up(Time now);
@@ -74,8 +76,6 @@ class Operator {
   Options options_;
   Desk desk_;
   Journal journal_;
-  Rerun rerun_;
-  Rng random_{1};
   std::optional<Play> play_;
   std::vector<std::string> own_troubles_;  // that last, and were begun here, in that order
   std::map<std::string, NodeId> leaders_;

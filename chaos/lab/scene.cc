@@ -50,8 +50,12 @@ std::string service_now(const Scene& scene, const std::string& keyspace) {
     failures.push_back(fmt::format("{} {} ({} so far)", verb, whom, grouped(totals[mark])));
   }
   const std::string costs = costs_of(totals);
-  if (failures.empty())
-    return keyspace + " serves " + everybody(totals) + (costs.empty() ? "" : ", but " + costs) + ".";
+  if (failures.empty()) {
+    const std::uint64_t failed = totals[Mark::refused] + totals[Mark::unknown];
+    return fmt::format("{} serves {}{}{}.", keyspace, everybody(totals),
+                       failed > 0 ? " again, after " + counted(failed, "unserved request", "unserved requests") : "",
+                       costs.empty() ? "" : ", but " + costs);
+  }
   return fmt::format("{} {}{}.", keyspace, report::listed(failures), costs.empty() ? "" : ", and " + costs);
 }
 
@@ -91,6 +95,14 @@ std::optional<NodeId> Scene::leader(const std::string& keyspace) const {
   return leads;
 }
 
+std::map<std::string, NodeId> Scene::leaders() const {
+  std::map<std::string, NodeId> all;
+  for (const auto& keyspace : keyspaces) {
+    if (const auto node = leader(keyspace.name)) all[keyspace.name] = *node;
+  }
+  return all;
+}
+
 Totals Scene::totals(const std::string& keyspace) const {
   Totals sum;
   for (const NodeId node : desk.situation.nodes) {
@@ -119,17 +131,20 @@ std::string state_in_words(const Scene& scene) {
   return fmt::format("All replicas converged {} after the heal.", report::in_seconds(*scene.agreed_after));
 }
 
-std::string headline(const Scene& scene) {
-  std::string text = state_in_words(scene);
+std::string service_in_words(const Scene& scene, const topology::KeyspaceSpec& keyspace) {
   const bool is_over = scene.desk.situation.is_whole() && scene.healed;
-  if (!is_over && scene.desk.settings.rate <= 0) return text + " The load is off; increase it to see requests.";
-  for (const topology::KeyspaceSpec& keyspace : scene.keyspaces)
-    text += " " + (is_over ? service_since(scene, keyspace) : service_now(scene, keyspace.name));
-  const auto has_lost = [&](const auto& keyspace) { return scene.totals(keyspace.name)[Mark::lost] > 0; };
-  if (scene.desk.situation.is_whole() && !is_over && std::ranges::any_of(scene.keyspaces, has_lost))
-    text += " Even without a fault, two clients can change one cart concurrently.";
-  return scene.has_dropped_carts ? text + " More items may be lost: the fault lasted too long to track every cart."
-                                 : text;
+  if (!is_over && scene.desk.settings.rate <= 0) return "The load is off.";
+  const std::string text = is_over ? service_since(scene, keyspace) : service_now(scene, keyspace.name);
+  const bool may_lack_losses = scene.has_dropped_carts && keyspace.mode == Mode::ap;
+  return text + (may_lack_losses ? " More items may be lost: the fault lasted too long to track every cart." : "");
+}
+
+std::string busy_in_words(const Scene& scene) {
+  if (scene.load_share == 1) return {};
+  return fmt::format(
+      "This machine is too busy, so requests can be slow or time out without a fault. The lab has lowered its load to "
+      "{:.0f} operations per second.",
+      scene.desk.settings.rate * scene.load_share);
 }
 
 }  // namespace rift::chaos::lab

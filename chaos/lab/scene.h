@@ -34,12 +34,17 @@ struct Scene {
   bool are_losses_known = false;   // all carts from before the heal were audited
   bool has_dropped_carts = false;  // without their audit
 
+  std::string finished{};               // the lesson that has run to its end; empty: none
+  std::vector<std::string> measured{};  // in that lesson
+  double load_share = 1;                // below 1: the machine is busy, and the load has backed off
+
   std::uint64_t checked = 0;  // answers of cp keyspaces
   std::string wrong{};        // the first that was wrong; empty: none
 
   // The replica of the keyspace's first partition on this node; null if it is not known.
   const ReplicaStatus* replica(const std::string& keyspace, NodeId node) const;
   std::optional<NodeId> leader(const std::string& keyspace) const;
+  std::map<std::string, NodeId> leaders() const;  // by keyspace
   Totals totals(const std::string& keyspace) const;
   // Nothing is wrong, every node hears the others, and none owes or lacks writes.
   bool do_copies_agree() const;
@@ -47,8 +52,9 @@ struct Scene {
 
 // What has happened to the cluster. It changes seldom, so screen readers read it out.
 std::string state_in_words(const Scene& scene);
-// The same, with what it costs each keyspace.
-std::string headline(const Scene& scene);
+// What that costs the clients of a keyspace.
+std::string service_in_words(const Scene& scene, const topology::KeyspaceSpec& keyspace);
+std::string busy_in_words(const Scene& scene);  // empty if the machine keeps up
 
 std::string to_json(const Scene& scene);
 std::string to_json(const Why& why);

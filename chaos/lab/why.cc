@@ -14,8 +14,6 @@ namespace {
 using history::Kind;
 using history::Operation;
 
-constexpr Duration slow_answer = std::chrono::milliseconds(250);
-
 std::string deed_of(const Operation& op) {
   if (op.kind == Kind::add) return fmt::format("add {} to {}", check::item_name(*op.value), op.key.view());
   if (op.kind == Kind::increment) return fmt::format("add {} to {}", op.amount, op.key.view());

@@ -1,15 +1,25 @@
 // Explains one answer to somebody who does not know the store. Pure functions.
 #pragma once
 
+#include "caller/operation.h"
+#include "chaos/lab/judge.h"
 #include "chaos/lab/situation.h"
-#include "chaos/lab/traffic.h"
 
 namespace rift::chaos::lab {
+
+// An operation that has ended, with its last request and the answer to it.
+struct Ended {
+  const history::Operation& op;
+  const caller::Operation& request;
+  const Response& response;
+  const history::Operation* missed = nullptr;  // set for a stale read: the newer write
+};
 
 // What became of a request, from the best to the worst. down: its node did not run. waited: it was
 // answered slowly.
 enum class Mark : std::uint8_t { answered, down, waited, stale, unknown, refused, lost };
 constexpr std::size_t mark_count = 7;
+constexpr Duration slow_answer = std::chrono::milliseconds(250);
 Mark mark_of(const Ended& ended, const Situation& situation);
 
 struct Why {

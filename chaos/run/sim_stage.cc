@@ -69,6 +69,7 @@ Result<void> SimStage::set_up(const experiment::Experiment& experiment) {
   // Prevents leadership transfers that the experiment does not ask for.
   shape.cp.spread_after = std::chrono::hours(1);
   shape.wall_offset_max = std::chrono::duration_cast<std::chrono::milliseconds>(experiment.clocks_apart);
+  shape.check_invariants = shape.disk.keeps_lineage = is_checked_;
   cluster_ = std::make_unique<sim::Cluster>(world_, shape);
   links_ = std::make_unique<SimLinks>(*cluster_);
   administrator_ = std::make_unique<sim::Administrator>(*cluster_, [this] {
@@ -86,7 +87,9 @@ Result<void> SimStage::set_up(const experiment::Experiment& experiment) {
     if (!cluster_->wait(has_leader, settle_limit)) return fail(Code::timeout, spec.name + " elected no leader");
   }
   store_ = std::make_unique<SimStore>(
-      *cluster_, SimStore::Options{.retry = experiment.retries, .deduplicate = true, .tokens = experiment.tokens},
+      *cluster_,
+      SimStore::Options{
+          .retry = experiment.retries, .deduplicate = true, .tokens = experiment.tokens, .keeps_answers = is_checked_},
       world_.now());
   observer_ = std::make_unique<Observer>(world_, *cluster_, Observer::Options{.every = observe_every});
   return {};
@@ -215,13 +218,13 @@ bool SimStage::have_members_changed() {
   });
 }
 
-Result<void> SimStage::begin(experiment::FaultId id, const fault::Fault& fault, Duration lasts) {
+Result<void> SimStage::begin(experiment::FaultId id, const fault::Fault& fault, Duration) {
   faults_.emplace(id, Begun{.fault = fault});
-  strike(id, lasts);
+  strike(id);
   return {};
 }
 
-void SimStage::strike(experiment::FaultId id, Duration lasts) {
+void SimStage::strike(experiment::FaultId id) {
   Begun& begun = faults_.at(id);
   const auto each = [&](const fault::Nodes& nodes, auto act) {
     for (const NodeId node : nodes) act(node), ++begun.done;
@@ -242,7 +245,10 @@ void SimStage::strike(experiment::FaultId id, Duration lasts) {
             each(f.nodes, [&](NodeId node) { crash(node, sim::SimDisk::Crash::power_loss); });
           },
           [&](const fault::Pause& f) {
-            each(f.nodes, [&](NodeId node) { cluster_->node(node).pause(lasts), paused_.insert(node); });
+            each(f.nodes, [&](NodeId node) {
+              if (cluster_->node(node).is_up()) cluster_->node(node).executor().suspend();
+              paused_.insert(node);
+            });
           },
           [&](const fault::Restart& f) { restart_cleanly(begun, f.nodes, 0); },
           [&](const fault::StepClock& f) {
@@ -280,7 +286,10 @@ Result<experiment::Effect> SimStage::end(experiment::FaultId id) {
           [&](const fault::Kill& f) { start_again(f.nodes), proven("killed nodes", begun.done); },
           [&](const fault::PowerLoss& f) { start_again(f.nodes), proven("power losses", begun.done); },
           [&](const fault::Pause& f) {
-            for (const NodeId node : f.nodes) paused_.erase(node);
+            for (const NodeId node : f.nodes) {
+              paused_.erase(node);
+              if (cluster_->node(node).is_up()) cluster_->node(node).executor().resume();
+            }
             proven("paused nodes", begun.done);
           },
           [&](const fault::Restart&) { proven("clean restarts", begun.done); },

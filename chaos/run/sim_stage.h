@@ -49,6 +49,9 @@ class SimStage final : public experiment::Stage {
   Result<std::vector<Recorded>> stop_programs() override { return std::vector<Recorded>(); }
 
   sim::World& world() { return world_; }
+  sim::Cluster& cluster() { return *cluster_; }
+  // Call this before set_up(), for a long run that never calls broken(). The history is the same.
+  void skip_internal_checks() { is_checked_ = false; }
 
  private:
   struct Begun {
@@ -58,7 +61,7 @@ class SimStage final : public experiment::Stage {
   };
   void look();
   void sample();
-  void strike(experiment::FaultId id, Duration lasts);
+  void strike(experiment::FaultId id);
   void crash(NodeId node, sim::SimDisk::Crash kind);
   void restart_cleanly(Begun& begun, const fault::Nodes& nodes, std::size_t next);
   void trouble_disk(const fault::Disk& disk, bool begins);
@@ -75,6 +78,7 @@ class SimStage final : public experiment::Stage {
   std::vector<topology::KeyspaceSpec> keyspaces_;
   std::map<std::string, std::vector<std::string>> resting_;  // by keyspace
   std::uint32_t joined_ = 0;                                 // nodes that steps have added
+  bool is_checked_ = true;
   Time zero_{};
   std::function<void(Time, const experiment::Statuses&)> watch_;
   std::map<experiment::FaultId, Begun> faults_;

@@ -78,7 +78,7 @@ void SimStore::note(const load::Ask& ask, const Response& response, Time invoke)
   const caller::Operation& asked = ask.request;
   if (options_.tokens && takes_token(asked.verb))
     sessions_[{ask.client, asked.keyspace}].note(PartitionId(), asked.key, response.version);
-  if (!is_on_one_key(asked.verb)) return;
+  if (!options_.keeps_answers || !is_on_one_key(asked.verb)) return;
   const Level level = asked.level == Level::unspecified ? response.receipt.asked : asked.level;
   Answered answer{.keyspace = asked.keyspace,
                   .key = asked.key.to_string(),

@@ -39,6 +39,7 @@ class SimStore final : public load::Store {
     bool deduplicate = true;  // cp writes carry op ids, which make them safe to repeat
     // Each client passes on the version that it has seen of a key, whichever node it uses.
     bool tokens = false;
+    bool keeps_answers = true;
   };
   // The times passed to `done` count from `start`, as in a history. Those in answers() are World's.
   SimStore(sim::Cluster& cluster, const Options& options, Time start)

@@ -33,7 +33,7 @@ void Cluster::make_node(NodeId id) {
                                                                 .cp = options_.cp,
                                                                 .ap = options_.ap,
                                                                 .shards = options_.shards,
-                                                                .check_invariants = true}));
+                                                                .check_invariants = options_.check_invariants}));
 }
 
 SimNode& Cluster::add_node(NodeId id) {

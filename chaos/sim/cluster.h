@@ -26,6 +26,7 @@ class Cluster {
     double clock_rate_error_max = 0.001;
     std::chrono::milliseconds wall_offset_max{20};
     ap::Tuning ap{};
+    bool check_invariants = true;
   };
   Cluster(World& world, const Options& options);
   Cluster(const Cluster&) = delete;

@@ -86,7 +86,7 @@ Result<std::vector<env::KeyValue>> SimDisk::scan(env::Table table, const env::Ra
 }
 
 Result<void> SimDisk::apply(const env::WriteBatch& batch) {
-  lineage_.note_written(options_.node, batch, live_.of(env::Table::state_ap));
+  if (options_.keeps_lineage) lineage_.note_written(options_.node, batch, live_.of(env::Table::state_ap));
   // The node is dead and will not see the result.
   if (fuse_ != nullptr && !fuse_->step()) return {};
   has_refused_ = refuses_ && !batch.empty();
@@ -99,7 +99,7 @@ Result<void> SimDisk::apply(const env::WriteBatch& batch) {
 
 void SimDisk::make_durable(const env::WriteBatch& batch) {
   durable_.apply(batch);
-  lineage_.note_durable(batch);
+  if (options_.keeps_lineage) lineage_.note_durable(batch);
 }
 
 void SimDisk::sync(Task done) {

@@ -26,6 +26,7 @@ class SimDisk final : public env::Engine {
     Duration sync_min = std::chrono::microseconds(80);
     Duration sync_max = std::chrono::milliseconds(2);
     NodeId node{};  // the node that owns the disk, for the lineage
+    bool keeps_lineage = true;
   };
   // `fuse`, if given, can end the node before any apply() or sync().
   SimDisk(World& world, Options options, Fuse* fuse = nullptr) : world_(world), options_(options), fuse_(fuse) {}

@@ -22,8 +22,13 @@ void SimExecutor::post(Task task) {
   schedule();
 }
 
+void SimExecutor::resume() {
+  is_suspended_ = false;
+  schedule();
+}
+
 void SimExecutor::schedule() {
-  if (scheduled_ || queue_.empty()) return;
+  if (is_suspended_ || scheduled_ || queue_.empty()) return;
   scheduled_ = true;
   world_.at(std::max(world_.now(), busy_until_), [this, alive = alive_] {
     if (*alive) run_one();
@@ -32,7 +37,7 @@ void SimExecutor::schedule() {
 
 void SimExecutor::run_one() {
   scheduled_ = false;
-  if (world_.now() < busy_until_) {  // the node was paused meanwhile
+  if (is_suspended_ || world_.now() < busy_until_) {  // the node was paused meanwhile
     schedule();
     return;
   }

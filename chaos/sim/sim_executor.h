@@ -44,6 +44,9 @@ class SimExecutor final : public env::Executor, public env::Clock {
 
   // Like SIGSTOP: nothing runs before `until`, and new tasks wait in the queue.
   void pause(Time until) { busy_until_ = std::max(busy_until_, until); }
+  // The same, for a pause whose end is not known yet.
+  void suspend() { is_suspended_ = true; }
+  void resume();
   void step_wall(std::chrono::milliseconds by) { set_wall_offset(options_.wall_offset + by); }
   void set_wall_offset(std::chrono::milliseconds offset) {
     options_.wall_offset = offset;
@@ -63,6 +66,7 @@ class SimExecutor final : public env::Executor, public env::Clock {
   Time busy_until_{};
   Time wall_stepped_{};
   bool scheduled_ = false;
+  bool is_suspended_ = false;
   bool is_running_ = false;
   std::uint64_t tasks_ = 0;
   Duration extra_{};

@@ -166,6 +166,7 @@ bool SimNetwork::send(NodeId from, NodeId peer, env::Lane lane, Bytes frame) {
   if (is_cut(from, connection.to)) {
     ++held_[{from, connection.to}];
     connection.queued_bytes += frame.size();
+    if (tap_) tap_(from, connection.to, frame, std::nullopt);
     return true;
   }
   if (world_.random().chance(options_.drop)) {
@@ -173,6 +174,7 @@ bool SimNetwork::send(NodeId from, NodeId peer, env::Lane lane, Bytes frame) {
     return true;
   }
   const Time arrival = arrival_of_next(connection, frame.size());
+  if (tap_) tap_(from, connection.to, frame, arrival - world_.now());
   send_copy(connection, id, arrival, frame);
   if (world_.random().chance(options_.repeat)) {
     ++garbled_;

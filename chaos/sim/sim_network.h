@@ -72,6 +72,9 @@ class SimNetwork {
   // The watcher sees every frame just before the receiver does. Pass an empty one to stop.
   using Watcher = std::function<void(NodeId from, NodeId to, const Bytes& frame)>;
   void watch(Watcher watcher) { watcher_ = std::move(watcher); }
+  // The tap sees every frame when it is sent, with the time that it will take; nothing at a cut.
+  using Tap = std::function<void(NodeId from, NodeId to, const Bytes& frame, std::optional<Duration> takes)>;
+  void tap(Tap tap) { tap_ = std::move(tap); }
   bool is_cut(NodeId from, NodeId to) const { return cuts_.contains({from, to}); }
   // How often a cut link held a frame or a connection attempt: proof that the cut had an effect.
   std::uint64_t held(NodeId from, NodeId to) const;
@@ -136,6 +139,7 @@ class SimNetwork {
   std::map<std::pair<NodeId, NodeId>, std::uint64_t> slowed_;
   std::uint64_t garbled_ = 0;
   Watcher watcher_;
+  Tap tap_;
   std::uint64_t next_connection_ = 1;
   std::uint64_t next_dial_ = 1;
   std::uint64_t next_frame_ = 1;

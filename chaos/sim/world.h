@@ -28,6 +28,7 @@ class World {
   void after(Duration delay, Task task) { at(now_ + delay, std::move(task)); }
   // Runs all events up to and including `end`, then sets the time to `end`.
   void run_until(Time end);
+  Time next_event() const { return heap_.empty() ? Time::max() : heap_.begin()->first.first; }
   void run_for(Duration duration) { run_until(now_ + duration); }
 
   // Receives a text for each notable event, for a person who replays a seed. It is not part of the

@@ -20,7 +20,7 @@ Result<Duration> parse_duration(const std::string& text) {
   if (error != std::errc() || found == units.end() || !(number >= 0 && number * found->second <= nanoseconds_max)) {
     return fail(Code::invalid, fmt::format("'{}' is not a duration; use a value such as 50ms, 1.5s, 2m or 1h", text));
   }
-  return Duration(static_cast<Duration::rep>(number * found->second));
+  return Duration(std::llround(number * found->second));
 }
 
 Result<Duration> parse_lifetime(const std::string& text) {

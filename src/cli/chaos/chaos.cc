@@ -95,7 +95,8 @@ void add_run(CLI::App& chaos, Context& context) {
       ->check(CLI::IsMember({"processes", "sim", "both"}))
       ->capture_default_str();
   add_stores(*verb, options->stores);
-  add_number(*verb, "--seed", options->seed, "Seed of the load and of all random choices")->capture_default_str();
+  CLI::Option* seed =
+      add_number(*verb, "--seed", options->seed, "Seed of all random choices (default: that of the file, or 1)");
   verb->add_option("--repeat", options->repeat, "Run it with this many seeds")
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
@@ -108,7 +109,10 @@ void add_run(CLI::App& chaos, Context& context) {
       "Example:  rift chaos run last-tea --on sim   |   rift chaos run mine.toml --repeat 5\n"
       "In the simulator, the same file and seed give the same run.");
   add_format(*verb, context);
-  verb->callback([&context, options] { context.exit = chaos_run(context, *options); });
+  verb->callback([&context, options, seed] {
+    options->has_seed = seed->count() > 0;
+    context.exit = chaos_run(context, *options);
+  });
 }
 
 void add_matrix(CLI::App& chaos, Context& context) {

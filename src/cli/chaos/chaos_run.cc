@@ -96,7 +96,7 @@ Result<Exit> run_all(const Context& context, const ChaosRunOptions& options, Sto
   Verdicts verdicts;
   for (const On on : places(options.on)) {
     for (std::uint64_t i = 0; i < options.repeat; ++i) {
-      const std::uint64_t seed = options.seed + i;
+      const std::uint64_t seed = (options.has_seed ? options.seed : experiment.seed) + i;
       const ExperimentRun wanted{
           .experiment = experiment,
           .on = on,

@@ -15,6 +15,7 @@ struct ChaosRunOptions {
   std::string on = "processes";     // or "sim", "both"
   std::vector<std::string> stores;  // empty: those of the experiment
   std::uint64_t seed = 1;
+  bool has_seed = false;     // false: the file names it
   std::uint64_t repeat = 1;  // runs, with this many seeds from `seed` on
   std::string out = "rift-chaos";
   bool keep = false;

@@ -2,13 +2,15 @@
 #include "cli/local/lab.h"
 
 #include <filesystem>
+#include <thread>
 
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
 
 #include "admin/bootstrap.h"
 #include "chaos/experiment/built_in.h"
-#include "chaos/lab/lab.h"
+#include "chaos/lab_host/lab.h"
+#include "chaos/lab_host/sim_site.h"
 #include "chaos/live/local_cluster.h"
 #include "cli/chaos/experiment_run.h"
 #include "cli/common/empty_word.h"
@@ -28,18 +30,30 @@ Result<void> found(const cluster::Plan& plan) {
   return {};
 }
 
+void announce_lab(const Context& context, const std::string& url, const std::string& dir) {
+  if (context.format == Format::json) {
+    write_out("{{\"schema\":\"rift.lab_up/1\",\"url\":{},\"dir\":{}}}\n", json_text(url), json_text(dir));
+  } else {
+    write_out("{}\n", url);
+    tell("Open this address in a browser. Ctrl-C stops the lab.\n");
+  }
+  std::fflush(stdout);
+}
+
+Result<void> show_simulated(const Context& context, const chaos::lab::LabOptions& options, const LabChoice& choice) {
+  if (choice.cluster)
+    return rift::fail(Code::invalid, "--on sim cannot use a running cluster; remove --name and --dir");
+  const auto site = TRY(chaos::lab::open_sim_site({.nodes = choice.nodes, .file = options.file}, choice.port));
+  announce_lab(context, site.url(), "");
+  for (Stop stop; !stop.is_asked();) std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  return {};
+}
+
 Result<void> show(const Context& context, chaos::lab::LabOptions options, const ClusterChoice& cluster) {
   options.dir = cluster.folder();
   options.flag = cluster.flag();
   const auto lab = TRY(chaos::lab::Lab::open(std::move(options)));
-  if (context.format == Format::json) {
-    write_out("{{\"schema\":\"rift.lab_up/1\",\"url\":{},\"dir\":{}}}\n", json_text(lab->url()),
-              json_text(cluster.folder()));
-  } else {
-    write_out("{}\n", lab->url());
-    tell("Open this address in a browser. Ctrl-C stops the lab.\n");
-  }
-  std::fflush(stdout);
+  announce_lab(context, lab->url(), cluster.folder());
   Stop stop;
   lab->run([&stop] { return stop.is_asked(); });
   return {};
@@ -71,6 +85,7 @@ Result<void> lab(const Context& context, const LabChoice& choice) {
                                  .port = choice.port,
                                  .quote = shell_word};
   if (!choice.file.empty()) options.file = TRY(chaos::experiment::find_experiment(choice.file));
+  if (choice.on == "sim") return show_simulated(context, options, choice);
   if (choice.cluster) return show(context, options, *choice.cluster);
   return show_own_cluster(context, options, options.file ? options.file->founders() : choice.nodes);
 }
@@ -89,9 +104,13 @@ void add_lab(CLI::App& app, Context& context) {
   const auto choice = std::make_shared<LabChoice>();
   const auto cluster = std::make_shared<ClusterChoice>();
   CLI::App* verb = app.add_subcommand("lab", "Inject faults from a browser and watch how cp and ap respond");
-  verb->footer("Starts a temporary cluster and prints the URL to open.\nExample:  rift lab");
+  verb->footer("Starts a temporary cluster and prints the URL to open.\nExample:  rift lab   |   rift lab --on sim");
   CLI::Option* file = verb->add_option(
       "file", choice->file, "Experiment file that defines the nodes, the keyspaces and the lab's first guided lesson");
+  verb->add_option("--on", choice->on,
+                   "processes: real nodes; sim: the simulator, which shows messages and can pause and rewind")
+      ->check(CLI::IsMember({"processes", "sim"}))
+      ->capture_default_str();
   // RIFT_CLUSTER does not count: nobody should put load on a cluster without naming it.
   CLI::Option* name = verb->add_option("--name", cluster->name, "Use the running local cluster with this name");
   CLI::Option* dir = verb->add_option("--dir", cluster->dir, "Use the running local cluster in this directory");

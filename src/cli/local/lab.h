@@ -1,5 +1,5 @@
-// Runs the lab (chaos/lab) for `rift lab`, `rift demo` and `rift cluster up --lab`, until a stop
-// signal. Main thread only. Call StopSignal::block() before the first thread starts.
+// Runs the lab (chaos/lab_host) for `rift lab`, `rift demo` and `rift cluster up --lab`, until a
+// stop signal. Main thread only. Call StopSignal::block() before the first thread starts.
 #pragma once
 
 #include <optional>
@@ -14,6 +14,7 @@ struct LabChoice {
   std::uint32_t nodes = 5;                 // of a throw-away cluster without a file
   std::string out = "rift-lab";
   std::uint16_t port = 0;
+  std::string on = "processes";  // or "sim"
 };
 Exit run_lab(const Context& context, const LabChoice& choice);
 

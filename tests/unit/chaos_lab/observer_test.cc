@@ -14,6 +14,12 @@ using namespace std::chrono_literals;
 using testing::HasSubstr;
 using testing::Not;
 
+std::string headline(const Scene& scene) {
+  std::string text = state_in_words(scene);
+  for (const auto& keyspace : scene.keyspaces) text += " " + service_in_words(scene, keyspace);
+  return text;
+}
+
 // While `is_split`, n1 is alone: bank refuses it, and carts gives it a copy of its own.
 class TwoSides final : public load::Store {
  public:
@@ -30,7 +36,7 @@ class TwoSides final : public load::Store {
                                  : void(held.version.hlc = ++writes_);
     }
     held.receipt.served_by = ask.node;
-    done(held, now + 1ms);
+    done(held, now + latency);
   }
   void split() {
     is_split = true;
@@ -44,6 +50,7 @@ class TwoSides final : public load::Store {
   }
 
   Time now{};
+  Duration latency = 1ms;
   bool is_split = false;
   bool is_bank_careless = false;
 
@@ -61,7 +68,11 @@ class LabObserver : public testing::Test {
     auto map = MUST(topology::found({}, members));
     const auto keyspaces = MUST(experiment::parse_experiment("nodes = 3", "twins")).keyspaces;
     for (const auto& spec : keyspaces) map = MUST(topology::create_keyspace(map, spec));
-    return {.keyspaces = keyspaces, .map = std::make_shared<topology::Catalog>(map), .desk = desk, .key_prefix = ""};
+    return {.keyspaces = keyspaces,
+            .map = std::make_shared<topology::Catalog>(map),
+            .desk = desk,
+            .key_prefix = "",
+            .backs_off = true};
   }
   void pass(Duration time) {
     std::map<NodeId, NodeStatus> statuses;
@@ -73,11 +84,13 @@ class LabObserver : public testing::Test {
   }
   void split() {
     store.split();
+    desk.settings.shares_carts = true;
     desk.situation.troubles = {{"cut-1", fault::Cut{{{n1}, {n2, n3}}}}};
     observer.take(desk, store.now);
   }
   void heal() {
     store.heal();
+    desk.settings.shares_carts = false;
     desk.situation.troubles.clear();
     observer.take(desk, store.now);
   }
@@ -145,16 +158,35 @@ TEST_F(LabObserver, KeysAreNotForgottenWhileTheLoadRests) {
   EXPECT_EQ(scene().wrong, "");
 }
 
+TEST_F(LabObserver, SlowResponsesWithoutAFaultLowerTheLoadForAWhile) {
+  split();
+  store.latency = 300ms;
+  pass(5s);
+  EXPECT_EQ(busy_in_words(scene()), "") << "the fault may be the cause";
+  heal();
+  pass(15s);
+  EXPECT_THAT(busy_in_words(scene()), HasSubstr("This machine is too busy"));
+  const std::uint64_t before = scene().checked;
+  pass(2s);
+  EXPECT_EQ(scene().checked - before, 25U);
+  store.latency = 1ms;
+  pass(35s);
+  EXPECT_EQ(busy_in_words(scene()), "");
+}
+
 TEST(LabJudge, ItsMemoryDoesNotGrowWithTheTime) {
   TwoSides store;
   Judge judge;
-  Traffic traffic({.nodes = {n1, n2},
-                   .keyspaces = {{.name = "carts", .mode = Mode::ap}},
-                   .key_prefix = "",
-                   .on_end = [](const Ended&) {}},
-                  store, judge);
+  const auto on_begin = [&judge](const history::Operation& asked, const auto&) {
+    return [&judge, judged = &judge.begin(asked, Mode::ap)](const auto& op, const auto&...) {
+      judge.end(*judged = op, {});
+    };
+  };
+  load::Traffic traffic({.nodes = {n1, n2}, .keyspaces = {{.name = "carts", .mode = Mode::ap}}, .on_begin = on_begin},
+                        store);
+  traffic.set({.levels = {{"carts", {}}}}, Time());
   for (; store.now < Time(1h); store.now += 100ms) {
-    traffic.run_due({.rate = 100, .levels = {{"carts", {}}}}, store.now);
+    traffic.run_due(store.now);
     for (const Judge::Audit& audit : judge.due_audits(store.now, 100)) judge.end_audit(audit, "");
     judge.forget();
     ASSERT_LT(judge.keys(), 150U);

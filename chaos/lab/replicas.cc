@@ -1,0 +1,95 @@
+#include "chaos/lab/replicas.h"
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include "base/node_list.h"
+#include "base/text.h"
+#include "chaos/report/words.h"
+
+namespace rift::chaos::lab {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t values_shown_max = 32;
+
+Version version_of(const Copy& copy) { return copy.view ? copy.view->version : Version{}; }
+
+json to_json(const Copy& copy, const Copy& newest, const topology::Keyspace& keyspace) {
+  json row = {
+      {"node", to_string(copy.node)}, {"holds", "does not respond"}, {"written", ""}, {"hints", ""}, {"wins", false}};
+  if (!copy.view) return row;
+  const KeyView& view = *copy.view;
+  row["holds"] = !view.found || view.deleted ? "nothing"
+                 : copy.value                ? *copy.value
+                                             : "a value that it cannot serve at the moment";
+  if (!view.found) return row;
+  row["written"] = keyspace.mode == Mode::cp ? "revision " + std::to_string(view.version.modify_revision.value())
+                                             : "through " + to_string(view.version.dot_node);
+  std::vector<NodeId> owed = view.hinted;
+  std::ranges::copy_if(view.dirty, std::back_inserter(owed), [&](NodeId node) { return !holds(view.hinted, node); });
+  std::sort(owed.begin(), owed.end());
+  row["hints"] = names_of(owed);
+  row["wins"] = !is_older(version_of(copy), version_of(newest));
+  // Merged values may differ under the same version.
+  if (keyspace.merge != topology::Merge::lww && copy.value != newest.value) row["wins"] = false;
+  return row;
+}
+
+}  // namespace
+
+std::string quoted_values(const Response& read) {
+  std::vector<std::string> values;
+  for (const Bytes& value : read.collection ? read.collection->values : std::vector{read.value}) {
+    if (values.size() == values_shown_max) {
+      values.push_back(grouped(read.collection->values.size() - values_shown_max) + " more");
+      break;
+    }
+    values.push_back("“" + report::printable(value.view()) + "”");
+  }
+  return report::listed(values);
+}
+
+std::string response_in_words(const load::SingleRequest& request, const Response& response) {
+  if (response.outcome != Outcome::done)
+    return (response.outcome == Outcome::unknown ? "Unknown: " : "Not done: ") + report::printable(response.why);
+  if (request.value) return "Done: acknowledged by " + report::listed(response.receipt.acknowledged_by) + ".";
+  return fmt::format("{} returned: {}", to_string(request.node),
+                     response.found ? quoted_values(response) : "there is no such key.");
+}
+
+std::string copies_json(const std::vector<Copy>& all, const topology::Keyspace& keyspace) {
+  json rows = json::array();
+  for (const Copy& copy : all)
+    rows.push_back(to_json(copy, *std::ranges::max_element(all, is_older, version_of), keyspace));
+  return json{{"copies", rows}, {"merges", keyspace.merge != topology::Merge::lww}}.dump(
+      -1, ' ', false, json::error_handler_t::replace);
+}
+
+std::string replicas_json(const Scene& scene, NodeId node, const ReadRows& read_rows) {
+  json replicas = json::array();
+  for (const topology::KeyspaceSpec& keyspace : scene.keyspaces) {
+    const ReplicaStatus* replica = scene.replica(keyspace.name, node);
+    if (replica == nullptr) continue;
+    const ReplicaRows rows = read_rows ? read_rows(*replica) : ReplicaRows();
+    json log = json::array();
+    for (const auto& [index, term, words] : rows.log)
+      log.push_back({{"index", index.value()}, {"term", term.value()}, {"words", words}});
+    json hints = json::array();
+    for (const auto& [owner, key] : rows.hints)
+      hints.push_back({{"owner", to_string(owner)}, {"key", report::printable(key)}});
+    replicas.push_back({{"keyspace", keyspace.name},
+                        {"mode", to_string(keyspace.mode)},
+                        {"role", replica->role},
+                        {"term", replica->term.value()},
+                        {"commit", replica->commit.value()},
+                        {"last", replica->last.value()},
+                        {"log", log},
+                        {"hint_count", replica->hints},
+                        {"hints", hints}});
+  }
+  return json{{"replicas", replicas}}.dump(-1, ' ', false, json::error_handler_t::replace);
+}
+
+}  // namespace rift::chaos::lab

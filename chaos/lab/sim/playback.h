@@ -1,0 +1,45 @@
+// Moves a simulation along a scenario, and records new actions in it. A simulation runs only
+// forward, so going back starts a new one and repeats the actions. Single-threaded.
+#pragma once
+
+#include "chaos/lab/sim/scenario.h"
+#include "chaos/lab/sim/simulation.h"
+
+namespace rift::chaos::lab {
+
+class Playback {
+ public:
+  // The link's moment becomes the target.
+  static Result<Playback> open(Simulation::Options options, Link link);
+
+  // Before the target is reached, this ignores `by` and runs a short part of the way.
+  void advance(Duration by);
+  void step(Shown shown);
+  Result<void> seek(Time target);
+  // Drops the actions after now, unless this one has no effect.
+  Result<std::string> act(const std::string& call, const Body& body);
+
+  Simulation& simulation() const { return *simulation_; }
+  const Scenario& scenario() const { return scenario_; }
+  Time now() const { return simulation_->now(); }
+  Time target() const { return std::max(target_, now()); }
+  Time end() const;  // how far it has been played, or has actions
+  bool is_over() const;
+  std::string notice() const;
+  Link link() const;
+
+ private:
+  void run_until(Time time);
+
+  Simulation::Options options_;
+  Scenario scenario_;
+  std::unique_ptr<Simulation> simulation_;
+  std::size_t done_ = 0;  // actions
+  Time target_{};
+  std::string expected_;  // the digest at the target; empty: not known
+  Time played_{};
+  std::string warning_;    // about the link
+  bool is_quiet_ = false;  // the last step has found no message
+};
+
+}  // namespace rift::chaos::lab

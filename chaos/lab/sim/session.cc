@@ -1,0 +1,133 @@
+#include "chaos/lab/sim/session.h"
+
+#include <fmt/format.h>
+
+#include "chaos/experiment/file.h"
+#include "chaos/lab/course/lessons.h"
+#include "chaos/lab/sim/playback_json.h"
+
+namespace rift::chaos::lab {
+namespace {
+
+constexpr std::size_t branches_max = 8;
+constexpr Duration advance_max = std::chrono::seconds(2);
+
+}  // namespace
+
+class Session::Impl {
+ public:
+  explicit Impl(Options options) : options_(std::move(options)), lessons_(course_lessons()) {
+    if (!options_.file) return;
+    std::erase_if(lessons_, [this](const auto& lesson) { return lesson.name == options_.file->name; });
+    lessons_.insert(lessons_.begin(), *options_.file);
+  }
+
+  Result<std::string> call(const std::string& name, const std::string& text) {
+    const Body body = TRY(Body::parse(text));
+    if (const auto answer = answer_course(name, body, lessons_)) return *answer;
+    if (!playback_ && name != "open") TRY(open({.scenario = fresh()}));
+    if (name == "advance" || name == "step" || name == "seek" || name == "open") return move_in_time(name, body);
+    if (const auto answer = playback_->simulation().inspect(name, body)) return *answer;
+    if (name == "start-again" || name == "play") {
+      Link link{.scenario = {.seed = playback_->scenario().seed, .nodes = playback_->scenario().nodes}};
+      if (name == "play") link.scenario.lesson = TRY(body.text("name"));
+      TRY(open(link));
+      return done_json({});
+    }
+    const Link before = whole();
+    const Time now = playback_->now();
+    auto acted = playback_->act(name, body);
+    if (now < before.at && playback_->now() != now) keep_branch(before);
+    return acted;
+  }
+
+ private:
+  Scenario fresh() const {
+    return {.seed = options_.file ? static_cast<std::uint32_t>(options_.file->seed) : 1, .nodes = options_.nodes};
+  }
+  Link whole() const { return {.scenario = playback_->scenario(), .at = playback_->end()}; }
+
+  Result<std::string> move_in_time(const std::string& name, const Body& body) {
+    const Shown shown{.load = body.flag("load"), .heartbeats = body.flag("heartbeats")};
+    Duration by{};
+    if (name == "advance") by = std::min(TRY(time_in(body, "by")).time_since_epoch(), advance_max);
+    if (name == "seek") {
+      const Time target = TRY(time_in(body, "to"));
+      TRY(playback_->seek(target));
+    }
+    if (name == "open") {
+      if (const auto opened = open_link(body); !opened)
+        return fail(Code::invalid, "this link is not valid: " + opened.error().detail);
+    }
+    name == "step" ? playback_->step(shown) : playback_->advance(by);
+    return to_json(*playback_, shown, branches_);
+  }
+
+  Result<void> open_link(const Body& body) {
+    const Body fields = TRY(body.object("link"));
+    return open(TRY(read_link(fields, fresh())));
+  }
+
+  Result<Simulation::Options> options_for(const Scenario& scenario) const {
+    Simulation::Options wanted;
+    wanted.seed = scenario.seed;
+    wanted.plays_file = !scenario.lesson.empty();
+    if (wanted.plays_file) {
+      const auto lesson = std::ranges::find(lessons_, scenario.lesson, &experiment::Experiment::name);
+      if (lesson == lessons_.end()) return fail(Code::invalid, "there is no such lesson");
+      wanted.file = *lesson;
+    } else if (options_.file) {
+      wanted.file = *options_.file;
+      wanted.settings = settings_at(wanted.file, {});
+      return wanted;
+    } else {
+      wanted.file = TRY(experiment::parse_experiment(fmt::format("nodes = {}", scenario.nodes), "the lab"));
+    }
+    wanted.settings = load::default_traffic(wanted.file.keyspaces);
+    return wanted;
+  }
+
+  Result<void> open(const Link& link) {
+    Simulation::Options wanted = TRY(options_for(link.scenario));
+    Playback opened = TRY(Playback::open(std::move(wanted), link));
+    if (playback_ && !playback_->scenario().actions.empty()) keep_branch(whole());
+    forget_branch(link);
+    playback_ = std::move(opened);
+    return {};
+  }
+
+  void forget_branch(const Link& link) {
+    const std::string same = to_json(Link{.scenario = link.scenario});
+    std::erase_if(branches_, [&](const Link& it) { return to_json(Link{.scenario = it.scenario}) == same; });
+  }
+
+  void keep_branch(const Link& link) {
+    forget_branch(link);
+    if (branches_.size() == branches_max) branches_.erase(branches_.begin());
+    branches_.push_back(link);
+  }
+
+  Options options_;
+  std::vector<experiment::Experiment> lessons_;
+  std::optional<Playback> playback_;
+  std::vector<Link> branches_;  // scenarios that were left
+};
+
+Result<void> Session::Options::validate() const {
+  if (!file) return {};
+  std::string why = why_not_playable(*file, file->founders(), file->keyspaces);
+  for (const experiment::Step& step : file->steps) {
+    if (why.empty()) why = run::SimStage(0).why_not(step);
+  }
+  return why.empty() ? Result<void>() : fail(Code::invalid, file->name + " cannot run in the lab: " + why);
+}
+
+Session::Session(const Options& options) : impl_(std::make_unique<Impl>(options)) {}
+Session::~Session() = default;
+
+std::string Session::call(const std::string& name, const std::string& body) {
+  const auto answer = impl_->call(name, body);
+  return answer ? *answer : failure_json(answer.error());
+}
+
+}  // namespace rift::chaos::lab

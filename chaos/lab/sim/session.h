@@ -1,0 +1,33 @@
+// The simulated lab of one browser tab. The same code runs in WebAssembly and in `rift lab --on
+// sim`. It has no clock, thread or I/O: time passes only when the page calls for it.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/result.h"
+#include "chaos/experiment/experiment.h"
+
+namespace rift::chaos::lab {
+
+class Session {
+ public:
+  struct Options {
+    std::uint32_t nodes = 5;
+    // Gives the cluster and the load, and becomes the first lesson. Without it: bank and carts.
+    std::optional<experiment::Experiment> file{};
+    Result<void> validate() const;
+  };
+  explicit Session(const Options& options);
+  ~Session();
+
+  // Takes and returns JSON (page/types.js). Accepts any bytes; a refusal is {"failed": "..."}.
+  std::string call(const std::string& name, const std::string& body);
+
+ private:
+  class Impl;
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace rift::chaos::lab

@@ -1,0 +1,233 @@
+#include "chaos/lab/sim/simulation.h"
+
+#include <fmt/format.h>
+
+#include "base/hash.h"
+#include "base/node_list.h"
+#include "chaos/experiment/file.h"
+#include "history/lines.h"
+
+namespace rift::chaos::lab {
+namespace {
+
+constexpr Duration look_period = std::chrono::milliseconds(250);
+constexpr std::size_t recent_operations_max = 5000;
+// Longer than the timeout of a request.
+constexpr Duration time_to_quiet = std::chrono::milliseconds(1200);
+
+std::vector<topology::KeyspaceSpec> cp_first(std::vector<topology::KeyspaceSpec> keyspaces) {
+  std::stable_partition(keyspaces.begin(), keyspaces.end(), [](const auto& it) { return it.mode == Mode::cp; });
+  return keyspaces;
+}
+
+}  // namespace
+
+// The cluster is made from the file that the journal writes, so `rift chaos run` makes the same.
+Result<std::unique_ptr<Simulation>> Simulation::create(const Options& options) {
+  Situation whole;
+  for (std::uint32_t n = 1; n <= options.file.founders(); ++n) whole.nodes.push_back(NodeId(n));
+  Journal journal;
+  journal.note(whole, Time());
+  const auto saved = TRY(
+      experiment::parse_experiment(journal.as_exact_experiment(cp_first(options.file.keyspaces), Time()), "the lab"));
+  auto stage = std::make_unique<run::SimStage>(options.seed);
+  stage->skip_internal_checks();
+  TRY(stage->set_up(saved));
+  stage->zero_clock();
+  std::unique_ptr<Simulation> made(new Simulation(options, std::move(stage), std::move(journal)));
+  if (options.plays_file) TRY(made->operator_.play(options.file, Time()));
+  made->look();
+  return made;
+}
+
+Simulation::Simulation(const Options& options, std::unique_ptr<run::SimStage> stage, Journal journal)
+    : seed_(options.seed),
+      stage_(std::move(stage)),
+      map_(std::make_shared<topology::Catalog>(*stage_->cluster().catalog())),
+      journal_(std::move(journal)),
+      injector_(*stage_, journal_, [this] { next_instant(); }),
+      disks_(stage_->cluster(), *map_),
+      wiretap_(*map_),
+      operator_({.injector = injector_,
+                 .situation = injector_.situation(),
+                 .keyspaces = cp_first(options.file.keyspaces),
+                 .map = map_,
+                 .settings = options.settings}),
+      observer_({.keyspaces = cp_first(options.file.keyspaces),
+                 .map = map_,
+                 .desk = operator_.desk(),
+                 .key_prefix = load::traffic_key_prefix,
+                 .audit_store = &disks_,
+                 .on_end = [this](const history::Operation& op) { note(op); }},
+                stage_->store()) {
+  journal_.note(operator_.desk().settings, Time());
+  stage_->cluster().network().tap([this](NodeId from, NodeId to, const Bytes& frame, std::optional<Duration> takes) {
+    wiretap_.note({from, to}, frame, now(), takes);
+  });
+}
+
+void Simulation::run_until(Time time) {
+  while (now() < time) {
+    pass(std::min(time, next_look_));
+    if (now() >= next_look_) look();
+  }
+}
+
+Time Simulation::next_event() const {
+  const Duration idle = stage_->world().next_event() - stage_->world().now();
+  const Time next = std::min(now() + std::min(idle, next_look_ - now()), observer_.next_due());
+  return std::max<Time>(std::chrono::ceil<Instant>(next), now() + Instant(1));
+}
+
+// Operations that are due at `until` start later: as in an experiment, faults come first.
+void Simulation::pass(Time until) {
+  while (now() < until) {
+    const Time due = std::min(until, observer_.run_due(now()));
+    const bool is_following = !std::ranges::all_of(wiretap_.trails, &Trail::is_answered);
+    stage_->run_until(is_following ? std::min(due, next_event()) : due);
+    if (!is_following) continue;
+    for (Trail& trail : wiretap_.trails) {
+      if (trail.awaits_commit()) trail.note_status(stage_->cluster().status(trail.coordinator()), now());
+    }
+  }
+}
+
+void Simulation::next_instant() {
+  wiretap_.drop_in_flight(injector_.situation(), now());
+  pass(now() + Instant(1));
+}
+
+std::map<NodeId, NodeStatus> Simulation::statuses() const {
+  std::map<NodeId, NodeStatus> all;
+  for (const NodeId node : injector_.situation().nodes) {
+    if (!holds(injector_.situation().stopped(), node)) all[node] = stage_->cluster().status(node);
+  }
+  return all;
+}
+
+void Simulation::look() {
+  next_look_ += look_period;
+  observer_.look(statuses(), now());
+  for (Trail& trail : wiretap_.trails) trail.note_copies(disks_.copies(trail.keyspace(), trail.request().key), now());
+  operator_.set_leaders(observer_.scene().leaders());
+  operator_.tick(now());
+  take_desk();
+}
+
+void Simulation::take_desk() {
+  const Desk& before = observer_.scene().desk;
+  const Desk& desk = operator_.desk();
+  if (desk.settings != before.settings || desk.situation != before.situation) next_instant();
+  journal_.note(desk.settings, now());
+  observer_.take(desk, now());
+}
+
+// The judge looks four times a second. In slow motion, roles must change at the very moment.
+Scene Simulation::scene() const {
+  Scene current = observer_.scene();
+  current.now = now();
+  current.statuses = statuses();
+  return current;
+}
+
+void Simulation::note(const history::Operation& op) {
+  ++operations_;
+  history_hash_ =
+      xxh3_64(fmt::format("{} {} {} {} {} {}", history_hash_, op.complete.time_since_epoch().count(), op.key.view(),
+                          op.value ? op.value->view() : "", op.version.view(), to_string(op.code)));
+  if (recent_.size() == recent_operations_max) recent_.pop_front();
+  recent_.push_back(op);
+}
+
+std::string Simulation::digest() const { return fmt::format("{:016x}", history_hash_ ^ stage_->world().trace_hash()); }
+
+Result<std::string> Simulation::act(const std::string& call, const Body& body) {
+  operator_.set_leaders(scene().leaders());
+  auto done = carry_out(call, body);
+  take_desk();
+  if (done) next_instant();
+  return done;
+}
+
+Result<std::string> Simulation::carry_out(const std::string& call, const Body& body) {
+  if (call == "key") return use_key(body);
+  if (call == "follow") return follow(body);
+  return done_json(TRY(operate(operator_, call, body, now())));
+}
+
+void Simulation::send(const load::SingleRequest& request, const std::function<void(const Response&)>& done) {
+  next_instant();
+  journal_.note(request, now());
+  load::Action action = load::action_of(request);
+  action.record.scheduled = action.record.invoke = now();
+  load::perform(std::move(action), stage_->store(),
+                [this, done](const auto& op, const auto&, const Response& response) {
+                  note(op);
+                  done(response);
+                });
+}
+
+Result<std::string> Simulation::use_key(const Body& body) {
+  const load::SingleRequest request = TRY(read_single(body, injector_.situation().nodes, load::traffic_key_prefix));
+  if (!operator_.desk().settings.levels.contains(request.keyspace))
+    return fail(Code::unknown_keyspace, "there is no such keyspace");
+  std::string told;
+  send(request, [&](const Response& response) { told = response_in_words(request, response); });
+  while (told.empty()) run_until(next_event());
+  return done_json({}, told);
+}
+
+Result<std::string> Simulation::follow(const Body& body) {
+  const NodeId node = TRY(body.node("node", injector_.situation().nodes));
+  Settings quiet = operator_.desk().settings;
+  quiet.rate = 0;
+  operator_.set(quiet, now());
+  take_desk();
+  run_until(now() + time_to_quiet);
+  ASSERT(std::ranges::all_of(wiretap_.trails, &Trail::is_answered));
+  wiretap_.trails.clear();
+  for (const topology::KeyspaceSpec& keyspace : observer_.scene().keyspaces) {
+    const load::SingleRequest request{.keyspace = keyspace.name,
+                                      .key = "my-cart",
+                                      .node = node,
+                                      .level = quiet.levels.at(keyspace.name).write,
+                                      .value = body.text("value").value_or("milk")};
+    const std::size_t number = wiretap_.trails.size();
+    wiretap_.trails.emplace_back(*map_->find(keyspace.name), request, now());
+    send(request, [this, number](const Response& response) { wiretap_.trails[number].note_response(response, now()); });
+  }
+  return done_json({});
+}
+
+std::optional<Result<std::string>> Simulation::inspect(const std::string& call, const Body& body) {
+  if (call == "why") return answer_why(observer_.scene(), body);
+  if (call == "copies") return show_copies(body);
+  if (call == "node") return show_node(body);
+  std::string text;
+  if (call == "experiment") {
+    text = fmt::format("# `rift chaos run FILE --on sim` repeats the lab's history.\nseed = {}\n{}", seed_,
+                       journal_.as_exact_experiment(observer_.scene().keyspaces, now()));
+  } else if (call == "history") {
+    history::HistoryWriter writer([&text](std::string_view line) { text += line; });
+    for (const history::Operation& op : recent_) writer.completed(op);
+  } else {
+    return std::nullopt;
+  }
+  return Result<std::string>("{\"text\":" + json_string(text) + "}");
+}
+
+Result<std::string> Simulation::show_copies(const Body& body) {
+  const topology::Keyspace* keyspace = map_->find(TRY(body.text("keyspace")));
+  const std::string key = TRY(body.text("key"));
+  if (keyspace == nullptr) return fail(Code::unknown_keyspace, "there is no such keyspace");
+  if (key.empty()) return fail(Code::invalid, "a key is required");
+  return copies_json(disks_.copies(*keyspace, key), *keyspace);
+}
+
+Result<std::string> Simulation::show_node(const Body& body) {
+  const NodeId node = TRY(body.node("node", injector_.situation().nodes));
+  return replicas_json(
+      scene(), node, [&](const ReplicaStatus& replica) { return disks_.rows(node, replica).value_or(ReplicaRows()); });
+}
+
+}  // namespace rift::chaos::lab

@@ -1,0 +1,70 @@
+// The lab on one simulated cluster, from time 0 onward. Its history depends only on the options and
+// on the actions and their times, not on how time is advanced or on what people look at. Its time
+// is always a whole microsecond. Single-threaded.
+#pragma once
+
+#include "chaos/lab/calls.h"
+#include "chaos/lab/observer.h"
+#include "chaos/lab/sim/disk_reader.h"
+#include "chaos/lab/sim/sim_injector.h"
+#include "chaos/lab/sim/wiretap.h"
+
+namespace rift::chaos::lab {
+
+using Instant = std::chrono::microseconds;
+
+class Simulation {
+ public:
+  struct Options {
+    std::uint32_t seed = 1;
+    experiment::Experiment file;  // gives the nodes and the keyspaces
+    Settings settings;
+    bool plays_file = false;  // as a lesson
+  };
+  static Result<std::unique_ptr<Simulation>> create(const Options& options);
+
+  Time now() const { return stage_->now(); }
+  // May end a few instants later, if a lesson injects a fault just then.
+  void run_until(Time time);
+  Time next_event() const;  // nothing is sent before
+  // Carries out "strike", "heal", "settings", "key" or "follow". Time passes unless it had no effect.
+  Result<std::string> act(const std::string& call, const Body& body);
+  // Answers "why", "copies", "node", "experiment" and "history". Returns nothing for other calls.
+  std::optional<Result<std::string>> inspect(const std::string& call, const Body& body);
+
+  Scene scene() const;
+  const Wiretap& wiretap() const { return wiretap_; }
+  std::uint64_t operations() const { return operations_; }
+  std::string digest() const;  // of all operations and messages so far
+
+ private:
+  Simulation(const Options& options, std::unique_ptr<run::SimStage> stage, Journal journal);
+  void pass(Time until);
+  void next_instant();
+  void look();
+  void take_desk();
+  std::map<NodeId, NodeStatus> statuses() const;
+  void note(const history::Operation& op);
+  void send(const load::SingleRequest& request, const std::function<void(const Response&)>& done);
+  Result<std::string> carry_out(const std::string& call, const Body& body);
+  Result<std::string> use_key(const Body& body);
+  Result<std::string> follow(const Body& body);
+  Result<std::string> show_copies(const Body& body);
+  Result<std::string> show_node(const Body& body);
+
+  std::uint32_t seed_;
+  std::unique_ptr<run::SimStage> stage_;
+  std::shared_ptr<const topology::Catalog> map_;
+  Journal journal_;  // with the exact times, which that of the operator lacks
+  SimInjector injector_;
+  DiskReader disks_;
+  Wiretap wiretap_;
+  Operator operator_;
+  Observer observer_;
+  Time next_look_{};
+  std::deque<history::Operation> recent_;  // in the order of their completion
+  std::uint64_t operations_ = 0;
+  std::uint64_t history_hash_ = 0;
+};
+
+}  // namespace rift::chaos::lab

@@ -1,0 +1,167 @@
+#include "chaos/lab/sim/trail.h"
+
+#include <fmt/format.h>
+
+#include "base/node_list.h"
+#include "base/text.h"
+#include "chaos/report/words.h"
+#include "wire/records.h"
+
+namespace rift::chaos::lab {
+namespace {
+
+constexpr std::size_t trail_steps_max = 100;
+// The ids of messages stay below this.
+constexpr std::uint64_t first_step_id = std::uint64_t{1} << 40;
+
+bool writes_key(const raft::Entry& entry, const std::string& key) {
+  const auto commands = wire::decode_commands(entry.payload);
+  return commands && std::ranges::any_of(*commands, [&](const wire::Command& it) { return it.key.view() == key; });
+}
+
+}  // namespace
+
+Trail::Trail(const topology::Keyspace& keyspace, load::SingleRequest request, Time now)
+    : keyspace_(keyspace), request_(std::move(request)) {
+  tell({NodeId(), request_.node},
+       {.kind = "request",
+        .label = "put",
+        .words = fmt::format("A client asks {} to set {} to “{}”, at level {}.", to_string(request_.node), request_.key,
+                             report::printable(*request_.value), to_string(request_.level))},
+       now);
+}
+
+void Trail::tell(fault::Link link, Gist gist, Time now) {
+  const std::uint64_t id = first_step_id + keyspace_.id.value() * trail_steps_max + steps_.size();
+  add({.id = id, .link = link, .sent = now, .ends = now, .keyspace = &keyspace_, .gist = std::move(gist)});
+}
+
+// A node may try again and again at a cut. The first attempt tells the story.
+void Trail::add(const Message& message) {
+  const bool is_repeated = message.is_dropped && std::ranges::any_of(steps_, [&](const auto& step) {
+                             return step.second.is_dropped && step.second.link == message.link &&
+                                    step.second.gist.label == message.gist.label;
+                           });
+  if (!is_repeated && steps_.size() < trail_steps_max) steps_.emplace(message.ends, message);
+}
+
+bool Trail::expect_reply(const Message& message, std::uint64_t token) {
+  if (!message.is_dropped && awaited_.size() < trail_steps_max)
+    awaited_.insert({{message.link.to, message.link.from}, token});
+  return true;
+}
+
+bool Trail::is_reply(const Message& message, std::uint64_t token) { return awaited_.erase({message.link, token}) > 0; }
+
+bool Trail::claims(const wire::CpMessage& content, const Message& message) {
+  const auto* of_raft = std::get_if<raft::Message>(&content);
+  if (message.keyspace != &keyspace_ || of_raft == nullptr) return false;
+  if (const auto* ack = std::get_if<raft::AppendAck>(of_raft))
+    return ack->accepted && ack->match >= index_ && is_reply(message, 0);
+  const auto* append = std::get_if<raft::Append>(of_raft);
+  if (append == nullptr) return false;
+  for (const raft::Entry& entry : append->entries) {
+    const bool is_new = coordinator_ == NodeId() && !is_answered_ && entry.index > append->commit;
+    if (is_new && writes_key(entry, request_.key)) {
+      coordinator_ = message.link.from;
+      index_ = entry.index;
+      term_ = entry.term;
+      tell({coordinator_, coordinator_},
+           {.kind = "append",
+            .label = "log entry",
+            .words = fmt::format("The leader {} appends the write to its log, as entry {}.", to_string(coordinator_),
+                                 index_.value())},
+           message.sent);
+    }
+    if (entry.index == index_ && entry.term == term_) return expect_reply(message, 0);
+  }
+  return false;
+}
+
+bool Trail::claims(const wire::ApMessage& content, const Message& message) {
+  if (message.keyspace != &keyspace_) return false;
+  const auto has_key = [this](const auto& item) { return item.key.view() == request_.key; };
+  if (const auto* ack = std::get_if<wire::StoreAck>(&content)) return is_reply(message, ack->token);
+  if (const auto* want = std::get_if<wire::HintWant>(&content)) return is_reply(message, want->token);
+  if (const auto* pulled = std::get_if<wire::PullReply>(&content)) return std::ranges::any_of(pulled->copies, has_key);
+  if (const auto* offer = std::get_if<wire::HintOffer>(&content))
+    return std::ranges::any_of(offer->items, has_key) && expect_reply(message, offer->token);
+  const auto* store = std::get_if<wire::Store>(&content);
+  if (store == nullptr || !has_key(*store)) return false;
+  if (store->reason == wire::StoreReason::write && !is_answered_) note_coordinator(message.link.from, message.sent);
+  return expect_reply(message, store->token);
+}
+
+bool Trail::claims(const wire::NodeMessage& content, const Message& message) {
+  if (is_answered_) return false;
+  if (const auto* reply = std::get_if<wire::ForwardReply>(&content))
+    return is_reply(message, reply->response.id.value());
+  const auto* forward = std::get_if<wire::Forward>(&content);
+  return forward != nullptr && forward->request.keyspace == keyspace_.name &&
+         forward->request.key.view() == request_.key && expect_reply(message, forward->request.id.value());
+}
+
+void Trail::note_coordinator(NodeId node, Time now) {
+  if (coordinator_ != NodeId()) return;
+  coordinator_ = node;
+  tell({node, node},
+       {.kind = "copy",
+        .label = "store",
+        .words = to_string(node) + " needs no leader: it gives the write a timestamp and stores it."},
+       now);
+}
+
+void Trail::note_status(const NodeStatus& status, Time now) {
+  const NodeId node = coordinator_;
+  const topology::Partition& partition = topology::place(keyspace_, request_.key);
+  is_committed_ = std::ranges::any_of(status.replicas, [&](const ReplicaStatus& it) {
+    return it.partition == partition.id && it.term == term_ && it.commit >= index_;
+  });
+  if (!is_committed_) return;
+  tell(
+      {node, node},
+      {.kind = "ack",
+       .label = "commit",
+       .words = fmt::format("A majority ({} of {} replicas) has entry {} on disk, so {} commits it.",
+                            partition.owners.size() / 2 + 1, partition.owners.size(), index_.value(), to_string(node))},
+      now);
+}
+
+void Trail::note_copies(const std::vector<Copy>& copies, Time now) {
+  const auto own = std::ranges::find(copies, coordinator_, &Copy::node);
+  if (own == copies.end() || !own->view) return;
+  fault::Nodes hinted = own->view->hinted;
+  std::sort(hinted.begin(), hinted.end());
+  const fault::Nodes before = std::exchange(hinted_, hinted);
+  const std::string name = to_string(coordinator_);
+  if (hinted.size() > before.size()) {
+    tell({coordinator_, coordinator_},
+         {.kind = "hint",
+          .label = "keep hint",
+          .words = fmt::format("{} cannot get the write to {}, so it keeps a hint to deliver it later.", name,
+                               report::listed(hinted))},
+         now);
+  } else if (hinted.empty() && !before.empty()) {
+    tell({coordinator_, coordinator_},
+         {.kind = "hint",
+          .label = "delete hint",
+          .words = fmt::format("Every replica has the write or a newer one, so {} has deleted its hints.", name)},
+         now);
+  }
+}
+
+void Trail::note_response(const Response& response, Time now) {
+  const bool is_done = response.outcome == Outcome::done;
+  if (is_done && keyspace_.mode == Mode::ap) note_coordinator(response.version.dot_node, now);
+  is_answered_ = true;
+  tell({request_.node, NodeId()},
+       {.kind = "ack",
+        .label = is_done                                ? "done"
+                 : response.outcome == Outcome::unknown ? "unknown"
+                                                        : "refused",
+        .words = fmt::format("The client has its outcome after {:.1f} ms. {}",
+                             to_milliseconds(now - steps_.begin()->first), response_in_words(request_, response))},
+       now);
+}
+
+}  // namespace rift::chaos::lab

@@ -1,0 +1,52 @@
+// The way of one write through a keyspace, step by step. It picks the messages that belong to the
+// write, and adds what nodes do between them. Used by Wiretap and Simulation.
+#pragma once
+
+#include <set>
+
+#include "chaos/lab/replicas.h"
+#include "chaos/lab/sim/message.h"
+
+namespace rift::chaos::lab {
+
+class Trail {
+ public:
+  Trail(const topology::Keyspace& keyspace, load::SingleRequest request, Time now);
+
+  const topology::Keyspace& keyspace() const { return keyspace_; }
+  const load::SingleRequest& request() const { return request_; }
+  NodeId coordinator() const { return coordinator_; }
+  bool awaits_commit() const { return index_ != LogIndex() && !is_committed_; }
+  bool is_answered() const { return is_answered_; }
+  std::multimap<Time, Message>& steps() { return steps_; }  // by their ends
+  const std::multimap<Time, Message>& steps() const { return steps_; }
+
+  // Each returns whether the message carries the write or answers one that did.
+  bool claims(const wire::CpMessage& content, const Message& message);
+  bool claims(const wire::ApMessage& content, const Message& message);
+  bool claims(const wire::NodeMessage& content, const Message& message);
+  void add(const Message& message);
+
+  void note_status(const NodeStatus& status, Time now);  // of the coordinator
+  void note_copies(const std::vector<Copy>& copies, Time now);
+  void note_response(const Response& response, Time now);
+
+ private:
+  void tell(fault::Link link, Gist gist, Time now);
+  void note_coordinator(NodeId node, Time now);
+  bool expect_reply(const Message& message, std::uint64_t token);
+  bool is_reply(const Message& message, std::uint64_t token);
+
+  const topology::Keyspace& keyspace_;
+  load::SingleRequest request_;
+  std::multimap<Time, Message> steps_;
+  std::set<std::pair<fault::Link, std::uint64_t>> awaited_;  // replies, with their tokens
+  NodeId coordinator_;                                       // or the leader; 0: not known yet
+  LogIndex index_;                                           // cp: of the write's entry
+  Term term_;
+  fault::Nodes hinted_;  // ap: the replicas for which the coordinator keeps a hint
+  bool is_committed_ = false;
+  bool is_answered_ = false;
+};
+
+}  // namespace rift::chaos::lab

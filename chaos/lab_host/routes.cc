@@ -1,0 +1,99 @@
+#include "chaos/lab_host/routes.h"
+
+#include <charconv>
+#include <fstream>
+
+#include <fmt/format.h>
+
+#include "base/text.h"
+#include "chaos/experiment/file.h"
+#include "chaos/lab/replicas.h"
+
+namespace rift::chaos::lab {
+namespace {
+
+constexpr std::size_t streams_max = web_threads / 2;  // each holds a thread
+
+Result<std::string> did(const Result<Commands>& commands) { return done_json(TRY(commands)); }
+
+// Requests at the levels that the call "settings" has set.
+Commands commands_for(const Body& body, const std::string& flag) {
+  Commands commands;
+  for (const auto& [field, words] : {std::pair("read", "get KEY"), std::pair("write", "put KEY VALUE")}) {
+    if (body.text("keyspace") && body.text(field))
+      commands.push_back(
+          fmt::format("rift {} --ks {} --level {}{}", words, *body.text("keyspace"), *body.text(field), flag));
+  }
+  return commands;
+}
+
+}  // namespace
+
+std::optional<WebAnswer> Routes::get(const WebRequest& request) {
+  if (request.path == "/events") return stream(request);
+  if (std::ifstream report(request.path == "/report" ? options_.report_path : ""); report) {
+    return WebAnswer{
+        .type = "text/html; charset=utf-8",
+        .body = std::string(std::istreambuf_iterator<char>(report), {}),
+        .headers = {{"Content-Security-Policy",
+                     "sandbox allow-downloads; default-src 'none'; style-src 'unsafe-inline'; img-src data:"}}};
+  }
+  return std::nullopt;
+}
+
+WebAnswer Routes::stream(const WebRequest& request) {
+  const bool is_one_too_many = ++streams_ > streams_max;
+  const std::shared_ptr<void> place(nullptr, [this](void*) { --streams_; });
+  if (is_one_too_many)
+    return {.status = 503, .body = fmt::format("at most {} browser tabs can be connected to the lab\n", streams_max)};
+  Feed::Cursor cursor;
+  const std::string last = request.header("last-event-id");
+  if (std::uint64_t id = 0; std::from_chars(last.data(), last.data() + last.size(), id).ec == std::errc())
+    cursor.event = id;
+  return {.type = "text/event-stream", .body = "retry: 1000\n\n", .more = [this, place, cursor]() mutable {
+            return options_.feed.next(cursor);
+          }};
+}
+
+Result<std::string> Routes::post(const std::string& call, const Body& body) {
+  if (const auto answer = answer_course(call, body, options_.lessons)) return *answer;
+  if (call == "key") return use_key(body);
+  if (call == "copies") return options_.keys.copies(body.text("keyspace").value_or(""), body.text("key").value_or(""));
+  if (call == "play") return play(TRY(body.text("name")));
+  if (call == "why") return options_.with_scene([body](const Scene& scene) { return answer_why(scene, body); });
+  if (call == "node") {
+    const NodeId node = TRY(body.node("node", options_.nodes));
+    return options_.with_scene([node](const Scene& scene) { return replicas_json(scene, node); });
+  }
+  return options_.with_operator(
+      [call, body, flag = options_.flag](Operator& it, Rerun& rerun, Time now) -> Result<std::string> {
+        if (call == "experiment") return "{\"text\":" + json_string(it.journal_text(now)) + "}";
+        if (call == "start-again") return did(it.start_again(now));
+        if (call == "save") return did(rerun.save(it.journal_text(now)));
+        if (call == "run-again") return did(rerun.start(it.journal_text(now), now));
+        const Commands commands = TRY(operate(it, call, body, now));
+        return done_json(call == "settings" ? commands_for(body, flag) : commands);
+      });
+}
+
+// Without a name, it plays what was done by hand.
+Result<std::string> Routes::play(const std::string& name) {
+  const auto lesson = std::ranges::find(options_.lessons, name, &experiment::Experiment::name);
+  if (!name.empty() && lesson == options_.lessons.end()) return fail(Code::invalid, "there is no such lesson");
+  const auto chosen = name.empty() ? std::nullopt : std::optional(*lesson);
+  return options_.with_operator([chosen](Operator& it, Rerun&, Time now) -> Result<std::string> {
+    return did(it.play(chosen ? *chosen : TRY(experiment::parse_experiment(it.journal_text(now), "by-hand")), now));
+  });
+}
+
+Result<std::string> Routes::use_key(const Body& body) const {
+  const load::SingleRequest wish = TRY(read_single(body, options_.nodes, options_.key_prefix));
+  const Answer answer = TRY(options_.keys.ask(wish));
+  const std::string command =
+      fmt::format("rift {} --ks {} --via {} --level {}{} -- {}{}", wish.value ? "put" : "get",
+                  options_.quote(wish.keyspace), to_string(wish.node), ascii_lower(to_string(wish.level)),
+                  options_.flag, options_.quote(wish.key), wish.value ? " " + options_.quote(*wish.value) : "");
+  return done_json({command}, response_in_words(wish, answer));
+}
+
+}  // namespace rift::chaos::lab

@@ -1,0 +1,43 @@
+#include "chaos/lab_host/sim_site.h"
+
+#include <list>
+
+#include "base/mutex.h"
+
+namespace rift::chaos::lab {
+namespace {
+
+constexpr std::size_t tabs_max = 8;
+
+class Tabs {
+ public:
+  explicit Tabs(Session::Options options) : options_(std::move(options)) {}
+
+  // A new tab replaces the one that has been idle for longest.
+  std::string call(const std::string& tab, const std::string& name, const Body& body) {
+    const Lock lock(mutex_);
+    auto found = std::ranges::find_if(sessions_, [&](const auto& entry) { return entry.first == tab; });
+    if (found == sessions_.end()) found = sessions_.emplace(found, tab, options_);
+    sessions_.splice(sessions_.begin(), sessions_, found);
+    if (sessions_.size() > tabs_max) sessions_.pop_back();
+    return found->second.call(name, body.dump());
+  }
+
+ private:
+  const Session::Options options_;
+  Mutex mutex_;  // the web server has many threads, and the simulator needs one at a time
+  std::list<std::pair<std::string, Session>> sessions_ GUARDED_BY(mutex_);  // last used first
+};
+
+}  // namespace
+
+Result<Site> open_sim_site(const Session::Options& options, std::uint16_t port) {
+  TRY(options.validate());
+  const auto call = [tabs = std::make_shared<Tabs>(options)](const std::string& name, const Body& body,
+                                                             const WebRequest& request) {
+    return tabs->call(request.header("x-lab-tab"), name, body);
+  };
+  return Site::open({.port = port, .engine = "sim", .call = call});
+}
+
+}  // namespace rift::chaos::lab

@@ -1,0 +1,29 @@
+// The web site of a lab, on either engine: the token, the files of the page, and its JSON calls.
+#pragma once
+
+#include "chaos/lab/body.h"
+#include "chaos/lab_host/web.h"
+
+namespace rift::chaos::lab {
+
+std::string random_hex(int words);  // of 32 bits
+
+class Site {
+ public:
+  // Both functions are called on many threads.
+  struct Options {
+    std::uint16_t port = 0;
+    std::string engine;  // "processes" or "sim"
+    std::function<Result<std::string>(const std::string& call, const Body&, const WebRequest&)> call;
+    // Sees each GET first. If it returns nothing, the request is for a file of the page.
+    std::function<std::optional<WebAnswer>(const WebRequest&)> get = nullptr;
+  };
+  static Result<Site> open(const Options& options);
+  const std::string& url() const { return url_; }  // with the token
+
+ private:
+  std::unique_ptr<Web> web_;
+  std::string url_;
+};
+
+}  // namespace rift::chaos::lab

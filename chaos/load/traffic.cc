@@ -1,0 +1,112 @@
+#include "chaos/load/traffic.h"
+
+#include <fmt/core.h>
+
+#include "history/record.h"
+
+namespace rift::chaos::load {
+namespace {
+
+constexpr std::uint32_t shared_keys = 8;
+constexpr std::uint64_t operations_per_cart = 16;
+// If this process has stood still, the operations of that time are left out.
+constexpr Duration lag_max = std::chrono::milliseconds(100);
+
+std::vector<Workload> workloads_of(const topology::KeyspaceSpec& keyspace) {
+  if (const auto only = workload_of(keyspace.merge)) return {*only};
+  return {Workload::reg, Workload::cart};
+}
+
+}  // namespace
+
+TrafficSettings default_traffic(const std::vector<topology::KeyspaceSpec>& keyspaces) {
+  TrafficSettings settings;
+  for (const topology::KeyspaceSpec& keyspace : keyspaces) {
+    Levels& levels = settings.levels[keyspace.name];
+    if (keyspace.read != Level::unspecified) levels.read = keyspace.read;
+    if (keyspace.write != Level::unspecified) levels.write = keyspace.write;
+  }
+  return settings;
+}
+
+Action action_of(const SingleRequest& request) {
+  const Clients shape{.keyspace = request.keyspace, .level = request.level};
+  caller::Operation operation = request_of(shape, request.value ? Verb::put : Verb::get, request.key);
+  if (request.value) operation.value = Bytes(*request.value);
+  const Client client{.id = traffic_clients / 2 + request.node.value(), .node = request.node, .rng = Rng(0)};
+  return single(shape, client, std::move(operation));
+}
+
+void perform(Action action, Store& store, ActionDone done) {
+  action.request.key = Bytes(action.record.key.view());
+  const Ask ask{.client = action.record.client, .node = action.record.node, .request = action.request};
+  store.submit(ask, [&store, open = std::make_shared<Action>(std::move(action)), done = std::move(done)](
+                        const Response& response, Time now) {
+    if (!open->next) {
+      history::note_answer(open->record, response);
+    } else if (auto next = open->next(response, open->record)) {
+      open->request = std::move(*next);
+      return perform(std::move(*open), store, done);
+    }
+    open->record.complete = now;
+    done(open->record, open->request, response);
+  });
+}
+
+Traffic::Traffic(Options options, Store& store) : options_(std::move(options)), store_(store) {
+  for (std::size_t keyspace = 0; keyspace < options_.keyspaces.size(); ++keyspace) {
+    auto& clients = clients_.emplace_back();
+    for (const NodeId node : options_.nodes)
+      clients.push_back({.id = node.value(), .node = node, .rng = Rng(node.value())});
+  }
+}
+
+Duration Traffic::period() const {
+  return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(1 / settings_.rate));
+}
+
+void Traffic::set(TrafficSettings settings, Time now) {
+  const bool has_new_rate = settings.rate != settings_.rate;
+  settings_ = std::move(settings);
+  if (has_new_rate) next_due_ = settings_.rate > 0 ? now + period() : Time::max();
+}
+
+void Traffic::run_due(Time now) {
+  for (next_due_ = std::max(next_due_, now - lag_max); next_due_ <= now; next_due_ += period(), ++count_) {
+    for (std::size_t i = 0; i < options_.keyspaces.size(); ++i) start(i, now);
+  }
+}
+
+void Traffic::start(std::size_t keyspace, Time now) {
+  const topology::KeyspaceSpec& spec = options_.keyspaces[keyspace];
+  const Levels& levels = settings_.levels.at(spec.name);
+  Clients shape{
+      .keyspace = spec.name, .mode = spec.mode, .merge = spec.merge, .level = levels.write, .read_level = levels.read};
+  const std::uint64_t nodes = options_.nodes.size();
+  const std::vector<Workload> workloads = workloads_of(spec);
+  const Workload workload = workloads[count_ / nodes % workloads.size()];
+  const std::uint64_t of_kind = count_ / nodes / workloads.size() * nodes + count_ % nodes;
+  // Each remainder occurs once among the operations of a cart.
+  shape.next_item = [of_kind](std::uint64_t) { return of_kind % operations_per_cart; };
+
+  // Replaces the random key of the workload: here the keys take turns, and their window moves on.
+  const bool is_register = workload == Workload::reg;
+  const std::uint64_t first = is_register ? count_ / key_life_operations * shared_keys : of_kind / operations_per_cart;
+  const std::uint64_t number = first + of_kind % shared_keys;
+  const std::pair place(
+      keyspace, fmt::format("{}{}:{}", options_.key_prefix, is_register ? "value" : to_string(workload), number));
+  const bool is_private = workload == Workload::cart && !settings_.shares_carts;
+  if (open_[place]++ > 0 && is_private) shape.write_share = 0;
+
+  Action action =
+      next_action(workload, shape, clients_[keyspace][(is_private ? number : count_) % nodes], Time(), false);
+  action.record.key = place.second;
+  action.record.scheduled = action.record.invoke = now;
+  const ActionDone done = options_.on_begin(action.record, spec);
+  perform(std::move(action), store_, [this, place, done](const auto&... ended) {
+    if (--open_[place] == 0) open_.erase(place);
+    done(ended...);
+  });
+}
+
+}  // namespace rift::chaos::load
