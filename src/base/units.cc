@@ -1,18 +1,19 @@
 #include "base/units.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <map>
 
 #include <fmt/core.h>
+
+#include "base/parse_double.h"
 
 namespace rift {
 
 Result<Duration> parse_duration(const std::string& text) {
   double number = 0;
   if (text.empty()) return fail(Code::invalid, "the duration is empty: is a variable not set?");
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  const auto [end, error] = parse_double(text, number);
   const std::string unit(end, text.data() + text.size());
   static const std::map<std::string, double> units = {{"us", 1e3}, {"ms", 1e6}, {"s", 1e9}, {"m", 60e9}, {"h", 3600e9}};
   const auto found = units.find(unit);
@@ -31,7 +32,7 @@ Result<Duration> parse_lifetime(const std::string& text) {
 
 Result<std::uint64_t> parse_rate(const std::string& text) {
   double number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  const auto [end, error] = parse_double(text, number);
   const std::string unit(end, text.data() + text.size());
   const bool is_known = unit == "mbit" || unit == "kbit" || (unit.empty() && number == 0);
   if (error != std::errc() || !is_known || !(number >= 0 && number <= 1e6))

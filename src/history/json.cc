@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include "base/parse_double.h"
 #include "base/utf8.h"
 
 namespace rift::history {
@@ -222,7 +223,7 @@ std::optional<std::int64_t> JsonScanner::integer() {
   if (end != text_.data() + text_.size() && (*end == '.' || *end == 'e' || *end == 'E')) {
     // Some programs write 1000 as 1000.0 or 1e3. From 2^53 on, they may have rounded it.
     double number = 0;
-    const auto parsed = std::from_chars(begin, text_.data() + text_.size(), number);
+    const auto parsed = parse_double(text_.substr(at_), number);
     if (parsed.ec != std::errc{} || number != std::trunc(number) || std::abs(number) >= 0x1p53) return std::nullopt;
     at_ += static_cast<std::size_t>(parsed.ptr - begin);
     return static_cast<std::int64_t>(number);
