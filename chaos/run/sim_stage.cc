@@ -69,6 +69,11 @@ Result<void> SimStage::set_up(const experiment::Experiment& experiment) {
   // Prevents leadership transfers that the experiment does not ask for.
   shape.cp.spread_after = std::chrono::hours(1);
   shape.wall_offset_max = std::chrono::duration_cast<std::chrono::milliseconds>(experiment.clocks_apart);
+  // The lab keeps the disks of an hour in the memory of a page, and its files must run the same.
+  if (!experiment.traffic.empty()) {
+    shape.cp.compaction.entries_max = 2000;
+    shape.cp.history.revisions_max = 200;
+  }
   shape.check_invariants = shape.disk.keeps_lineage = is_checked_;
   cluster_ = std::make_unique<sim::Cluster>(world_, shape);
   links_ = std::make_unique<SimLinks>(*cluster_);

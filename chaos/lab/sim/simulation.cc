@@ -28,6 +28,7 @@ Result<std::unique_ptr<Simulation>> Simulation::create(const Options& options) {
   for (std::uint32_t n = 1; n <= options.file.founders(); ++n) whole.nodes.push_back(NodeId(n));
   Journal journal;
   journal.note(whole, Time());
+  journal.note(options.settings, Time());
   const auto saved = TRY(
       experiment::parse_experiment(journal.as_exact_experiment(cp_first(options.file.keyspaces), Time()), "the lab"));
   auto stage = std::make_unique<run::SimStage>(options.seed);

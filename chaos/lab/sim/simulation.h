@@ -27,7 +27,7 @@ class Simulation {
   // May end a few instants later, if a lesson injects a fault just then.
   void run_until(Time time);
   Time next_event() const;  // nothing is sent before
-  // Carries out "strike", "heal", "settings", "key" or "follow". Time passes unless it had no effect.
+  // Carries out "strike", "heal", "settings", "key" or "follow". Time passes if it has an effect.
   Result<std::string> act(const std::string& call, const Body& body);
   // Answers "why", "copies", "node", "experiment" and "history". Returns nothing for other calls.
   std::optional<Result<std::string>> inspect(const std::string& call, const Body& body);

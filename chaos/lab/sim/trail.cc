@@ -27,7 +27,7 @@ Trail::Trail(const topology::Keyspace& keyspace, load::SingleRequest request, Ti
        {.kind = "request",
         .label = "put",
         .words = fmt::format("A client asks {} to set {} to “{}”, at level {}.", to_string(request_.node), request_.key,
-                             report::printable(*request_.value), to_string(request_.level))},
+                             report::printable(*request_.value), ascii_upper(to_string(request_.level)))},
        now);
 }
 
