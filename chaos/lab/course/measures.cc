@@ -108,7 +108,7 @@ class Measures::Wording {
   }
 
   std::string pauses() const {
-    return fmt::format("The longest time without service was {} in bank, and {} in carts.",
+    return fmt::format("The longest gap between served requests was {} in bank, and {} in carts.",
                        report::in_seconds(longest_pause("bank")), report::in_seconds(longest_pause("carts")));
   }
 
