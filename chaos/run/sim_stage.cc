@@ -73,8 +73,9 @@ Result<void> SimStage::set_up(const experiment::Experiment& experiment) {
   if (!experiment.traffic.empty()) {
     shape.cp.compaction.entries_max = 2000;
     shape.cp.history.revisions_max = 200;
+    shape.disk.keeps_tombstones = false;
   }
-  shape.check_invariants = shape.disk.keeps_lineage = is_checked_;
+  shape.check_invariants = shape.disk.keeps_lineage = shape.disk.can_lose_power = is_checked_;
   cluster_ = std::make_unique<sim::Cluster>(world_, shape);
   links_ = std::make_unique<SimLinks>(*cluster_);
   administrator_ = std::make_unique<sim::Administrator>(*cluster_, [this] {

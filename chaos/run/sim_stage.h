@@ -50,7 +50,7 @@ class SimStage final : public experiment::Stage {
 
   sim::World& world() { return world_; }
   sim::Cluster& cluster() { return *cluster_; }
-  // Call this before set_up(), for a long run that never calls broken(). The history is the same.
+  // For a long run without broken() and power losses; call it first. The history is the same.
   void skip_internal_checks() { is_checked_ = false; }
 
  private:

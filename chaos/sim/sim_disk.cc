@@ -43,6 +43,7 @@ void SimDisk::crash(Crash kind) {
   waiting_.clear();
   running_.clear();
   if (kind == Crash::kill) return;
+  ASSERT(options_.can_lose_power);
   const std::size_t kept = world_.random().below(unsynced_.size() + 1);
   for (std::size_t i = 0; i < kept; ++i) make_durable(unsynced_[i]);
   batches_durable_ += kept;
@@ -92,13 +93,13 @@ Result<void> SimDisk::apply(const env::WriteBatch& batch) {
   has_refused_ = refuses_ && !batch.empty();
   if (has_refused_) return fail(Code::overloaded, "the disk has no space for the write-ahead log");
   live_.apply(batch);
-  tombstones_.note(batch);
+  if (options_.keeps_tombstones) tombstones_.note(batch);
   unsynced_.push_back(batch);
   return {};
 }
 
 void SimDisk::make_durable(const env::WriteBatch& batch) {
-  durable_.apply(batch);
+  if (options_.can_lose_power) durable_.apply(batch);
   if (options_.keeps_lineage) lineage_.note_durable(batch);
 }
 

@@ -26,7 +26,10 @@ class SimDisk final : public env::Engine {
     Duration sync_min = std::chrono::microseconds(80);
     Duration sync_max = std::chrono::milliseconds(2);
     NodeId node{};  // the node that owns the disk, for the lineage
+    // Long runs save memory without these.
     bool keeps_lineage = true;
+    bool keeps_tombstones = true;
+    bool can_lose_power = true;
   };
   // `fuse`, if given, can end the node before any apply() or sync().
   SimDisk(World& world, Options options, Fuse* fuse = nullptr) : world_(world), options_(options), fuse_(fuse) {}
