@@ -21,6 +21,7 @@ markdown_extensions:
 
 nav:
   - Index: README.md
+  - The lab in your browser: lab/index.md
   - Tutorial: tutorial.md
   - Choosing CP or AP: cp-or-ap.md
   - Guides:
@@ -59,6 +60,7 @@ nav:
   - Results:
       - Performance: results/performance.md
       - Faults: results/faults.md
+      - Other stores: results/stores.md
   - Design:
       - Architecture: architecture.md
       - cp: design/cp.md

@@ -1,5 +1,5 @@
 # Puts the experiment files of chaos/experiment/files into the program, as C++ text.
-file(GLOB experiments CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/chaos/experiment/files/*.toml")
+file(GLOB experiments CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/chaos/experiment/files/*.toml")
 list(SORT experiments COMPARE NATURAL)
 set(text "#include \"chaos/experiment/built_in.h\"\n\nnamespace rift::chaos::experiment {\n\n")
 string(APPEND text "const std::vector<BuiltIn>& built_ins() {\n  static const std::vector<BuiltIn> all = {\n")

@@ -1,5 +1,5 @@
 // Carries the page's calls to whatever runs the cluster: `rift lab` over HTTP, or a worker with
-// the simulator as WebAssembly. chaos/lab/wasm/bundle.js puts the latter into the page.
+// the simulator as WebAssembly. chaos/lab/wasm/bundle.mjs puts the latter into the page.
 
 /** @typedef {(name: string, body: string) => Promise<any>} Call */
 
