@@ -40,8 +40,7 @@ test("a split by dragging, its reasons, its losses, and the same run again", asy
   await page.locator("#row-carts-n2").click();
   await shows(page, "#explanation", /asked n2 to read .* in carts, and got a stale value: n[345] had acknowledged.*1 of 5 replicas responded/s);
   await shows(page, "#row-bank-n1", /\d{3} refused/);
-  const strip = await page.locator(".strip").first().boundingBox();
-  await page.locator(".strip").first().click({ position: { x: (strip?.width ?? 0) * 0.975, y: 8 } });
+  await page.locator(".strip").first().locator(".refused").last().click();
   await shows(page, "#explanation", /asked n1 .* in bank, and was refused.*2 of 5 replicas can be reached from n1.*needs 3/s);
 
   await page.locator("#key summary").click();

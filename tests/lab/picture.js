@@ -4,10 +4,10 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import test from "node:test";
+import { PNG } from "pngjs";
 import { fragmentOf, goTo, openPage, press, settled, shows, startLab } from "./lab.js";
 
-const require = createRequire(import.meta.url); // neither package has types
-const [{ GIFEncoder, applyPalette, quantize }, { PNG }] = ["gifenc", "pngjs"].map(require);
+const { GIFEncoder, applyPalette, quantize } = createRequire(import.meta.url)("gifenc");
 const docs = new URL("../../docs/", import.meta.url);
 const transparentIndex = 255;
 
@@ -50,18 +50,23 @@ test("a split, an election message by message, and the heal", async (t) => {
       frames.push({ png: await page.screenshot({ caret: "initial" }), delay: 100 * ticks + (i === count ? restMs : 0) });
     }
   }
-  await goTo(page, 29);
+  await goTo(page, 6);
   await film({ restMs: 1000 });
-  await press(page, "Split n1, n2 off");
+  await page.locator("#show-more").click();
+  for (const node of [".node.leader", ".node:not(.leader)"])
+    await page.locator(`#group [value=${await page.locator(node).last().textContent()}]`).check();
+  await press(page, "Split");
+  await page.evaluate(() => scrollTo(0, 0));
+  await page.mouse.move(0, 0);
   await shows(page, "#title", /cut off/);
   await film({ count: 4, restMs: 500 });
-  for (let i = 0; i < 5; i++) {
+  for (let i = 0; i < 6; i++) {
     await press(page, "Next message");
     await film({ count: 5, restMs: 700 });
   }
   await page.locator("#speed").selectOption("10");
   await press(page, "Play");
-  await film({ count: 7, ticks: 3 });
+  await film({ count: 7, ticks: 2 });
   await press(page, "Next message");
   await film({ ticks: 20 });
   const still = frames[frames.length - 1].png;

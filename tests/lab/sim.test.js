@@ -63,6 +63,7 @@ test("cut, step through the election, heal, go back, branch, and send the link",
   const { page, close } = await openPage(t, url + start, { permissions: ["clipboard-read", "clipboard-write"] });
   await shows(page, "#engine", folder ? /WebAssembly/ : /native simulator/);
   await goTo(page, 8);
+  assert.equal(await page.evaluate(() => scrollY), 0, "the time line scrolls the page");
   const leader = await page.locator(".node.leader").textContent();
   await page.locator(".node.leader").click();
   await shows(page, "#replicas", /leader in term \d+ · commit index \d+.*committed.*0 pending hints/);
@@ -82,7 +83,7 @@ test("cut, step through the election, heal, go back, branch, and send the link",
   await page.locator(`#node-${leader}`).click();
   await shows(page, "#replicas", /[1-9]\d* pending hints.*owner/);
   await inspectSizes(page, "node");
-  await press(page, "Heal everything");
+  await page.locator("#troubles button").click();
   await shows(page, "#troubles", /^$/);
   await goTo(page, 29);
   await shows(page, "#title", /converged/);
@@ -132,7 +133,7 @@ test("a write is followed into a cut, and its hint to the owner", async (t) => {
   await shows(page, ".trail.ap li", /hint/);
   await press(page, "Heal everything");
   await shows(page, "#troubles", /^$/);
-  await stepUntil(page, /n1/, "#caption[data-kind=hint]:not(.dropped)");
+  await stepUntil(page, /n4 delivers its hint: n[12]/, ".trail.ap li");
   await inspectSizes(page, "follow");
   await goTo(page, 20);
   const file = await downloadBy(page, "Save the diagram");
@@ -161,7 +162,7 @@ test("a bad link is refused in words, and the page goes on", async (t) => {
   const json = Buffer.from(good.slice(1), "base64url").toString();
   const markup = "<img src=x onerror=console.error(1)>";
   const texts = ["null", "[]", '{"seed":-1}', `{"seed":"${markup}"}`, `{"seed":1,"lesson":"${markup}"}`, "[".repeat(7000) + "]".repeat(7000),
-                 `[${Array(2500).fill("1e20")}]`, json.replace("n1", markup), json.replace("1000000", "1e18")];
+                 `[${Array(2500).fill("1e20")}]`, json.replace("1000000", "1e18")];
   for (const bad of [markup, good.slice(0, -9), "A".repeat(100_000), ...texts.map((it) => Buffer.from(it).toString("base64url"))]) {
     await page.evaluate((it) => (location.hash = it), start);
     await shows(page, "#bad-link", /^$/);
@@ -171,7 +172,14 @@ test("a bad link is refused in words, and the page goes on", async (t) => {
     await settled(page);
     assert.equal(await page.locator("img").count(), 0);
   }
+  // The engine finds these only when it replays the link.
+  for (const [node, notice] of /** @type {const} */ ([[markup, /<img.* failed/], ["n3", /differs/]])) {
+    await page.evaluate((it) => (location.hash = it), fragmentOf(JSON.parse(json.replace("n1", node))));
+    await shows(page, "#notice", notice);
+    assert.equal(await page.locator("img").count(), 0);
+  }
   await page.evaluate((it) => (location.hash = it), good);
+  await shows(page, "#notice", /^$/);
   await shows(page, "#title", /cut off/);
   await close();
 });

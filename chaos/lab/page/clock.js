@@ -90,7 +90,7 @@ export const seek = (to) => pauseWith({ name: "seek", body: { to } });
 /** @param {unknown} link */
 export const openScenario = (link) => pauseWith({ name: "open", body: { link } });
 
-/** @param {NonNullable<typeof show>} showScene */
+/** @param {(scene: Scene, hasJumped: boolean) => void} showScene */
 export function setUpClock(showScene) {
   show = showScene;
   byId("show-heartbeats").onchange = byId("show-load").onchange = refresh;

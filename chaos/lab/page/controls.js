@@ -24,6 +24,12 @@ function splitChosen() {
   else tell("Select some of the nodes, but not all.", [], true);
 }
 
+function showMore() {
+  find("more", HTMLDetailsElement).open = true;
+  byId("node").focus();
+  byId("folded").scrollIntoView({ block: "nearest" });
+}
+
 async function save() {
   if (await act("save", {}, "Saved. This command reruns the experiment and writes a report:"))
     setText(byId("rerun-state"), `Saved: ${byId("commands").textContent}`);
@@ -44,7 +50,7 @@ export function setUpControls(first) {
   node.replaceChildren(...options(names));
   selectOf("other").replaceChildren(...options([...names.slice(1), names[0]]));
   byId("group").replaceChildren(...names.map((name) => html("label", {}, html("input", { type: "checkbox", value: name }), name)));
-  setText(byId("split"), `Split ${few.join(", ")} off`);
+  setText(byId("split"), `Split ${few.length > 2 ? `${few[0]}–${few.at(-1)}` : few.join(", ")} off`);
   byId("kill-leader").hidden = first.lanes[0].mode !== "cp";
   /** @type {Record<string, () => unknown>} */
   const actions = {
@@ -58,6 +64,7 @@ export function setUpControls(first) {
     "split-group": splitChosen,
     slower: () => setRate(rates.filter((rate) => rate < scene.rate).pop()),
     faster: () => setRate(rates.find((rate) => rate > scene.rate)),
+    "show-more": showMore,
     save,
     download: downloadExperiment,
     replay: () => act("play", { name: "" }),

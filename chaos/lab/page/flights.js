@@ -2,7 +2,7 @@
 // true position at a speed that the eye can follow. When time stands still, the two coincide.
 import { isRunning, tickMs } from "./clock.js";
 import { find, reducedMotion, set, svg } from "./dom.js";
-import { between } from "./geometry.js";
+import { between, pathOf } from "./geometry.js";
 import { placeOf } from "./map.js";
 
 /** @typedef {import("./types.js").Message} Message */
@@ -15,6 +15,7 @@ import { placeOf } from "./map.js";
 
 const travelMs = 450;
 const waitMsMax = 3 * travelMs;
+const replyMicrosecondsMax = 20_000;
 const frameMs = 30;
 const flightsMax = 30;
 const labelledMax = 8;
@@ -22,6 +23,7 @@ const nodeClearance = 32;
 const labelClearance = 62;
 
 const layer = find("flights", SVGGElement);
+const route = find("route", SVGPathElement); // the way that the held message has come
 /** @type {Map<number, Flight>} */
 const flights = new Map();
 let lastNow = 0;
@@ -43,7 +45,8 @@ function makeFlight(message) {
   const element = svg("g", {}, svg("circle", { r: message.kind === "heartbeat" ? 4 : 6 }), svg("path", { d: "M-6,-6L6,6M-6,6L6,-6" }), label);
   layer.append(element);
   const causes = [...flights.values()].filter(({ message: it }) =>
-    it.to === message.from && it.mode === message.mode && it.ends <= message.sent && !it.dropped);
+    it.to === message.from && it.mode === message.mode && !it.dropped &&
+    it.ends <= message.sent && message.sent <= it.ends + replyMicrosecondsMax);
   const waitMs = Math.min(waitMsMax, Math.max(0, ...causes.map((it) => it.waitMs + (1 - it.drawn) * travelMs)));
   return { message, element, drawn: 0, goal: 0, pace: 0, waitMs };
 }
@@ -62,10 +65,11 @@ function draw({ message, element, drawn, waitMs }, labels) {
   const end = message.dropped ? 0.5 : Math.max(0.5, 1 - (isHeld ? labelClearance : nodeClearance) / length);
   const share = start + (end - start) * Math.min(1, drawn);
   const { x, y } = between(from, to, share);
+  if (isHeld) set(route, { class: message.mode, d: pathOf([from, { x, y }]) });
   const hasRoom = Math.min(share, 1 - share) * length > labelClearance &&
                   labels.every((it) => Math.abs(it.x - x) > 80 || Math.abs(it.y - y) > 20);
   const isDead = message.dropped && drawn >= 1;
-  const isLabelled = isHeld || (hasRoom && !isDead && message.kind !== "heartbeat" && flights.size <= labelledMax);
+  const isLabelled = heldId !== undefined ? isHeld : (hasRoom && !isDead && message.kind !== "heartbeat" && flights.size <= labelledMax);
   if (isLabelled) labels.push({ x, y });
   const states = [message.mode, isDead && "dead", isLabelled && "labelled", isHeld && "held", waitMs > 0 && "waiting"];
   set(element, { class: `flight ${states.filter(Boolean).join(" ")}`, transform: `translate(${x.toFixed(1)} ${y.toFixed(1)})` });
@@ -113,9 +117,11 @@ export function showFlights(sim, hasJumped) {
   const isStill = hasJumped || sim.now < lastNow || reducedMotion.matches;
   const listed = new Map(sim.messages.map((it) => [it.id, it]));
   for (const [id, { message }] of flights) {
-    if (isStill || (!listed.has(id) && message.ends > sim.now)) remove(id);
+    const isPast = !isRunning && message.ends <= lastNow && lastNow < sim.now;
+    if (isStill || isPast || (!listed.has(id) && message.ends > sim.now)) remove(id);
   }
   heldId = heldMessage(sim)?.id;
+  route.removeAttribute("d");
   for (const [id, message] of listed) {
     const isDue = id === heldId || (message.ends > (isStill ? sim.now : lastNow) && flights.size < flightsMax);
     const isOnLink = message.from !== message.to && message.from !== "client" && message.to !== "client";

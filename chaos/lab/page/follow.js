@@ -25,7 +25,7 @@ export function showFollow({ sim, nodes, lanes }) {
   fill(byId("trails"), trails.map((it) => [it.keyspace, it.mode]), () => trails.map(makeTrail));
   trails.forEach((trail, i) => {
     const [, diagram, list] = byId("trails").children[i].children;
-    if (!fill(diagram, [trail, names], () => [diagramOf(trail, names)])) return;
+    if (!fill(diagram, [trail, names], () => diagramOf(trail, names))) return;
     list.replaceChildren(...trail.steps.map(({ kind, dropped, words }) => html("li", { "data-kind": kind, class: dropped ? "dropped" : "" }, words)));
     for (const pane of [diagram, list]) pane.scrollTop = pane.scrollHeight;
   });

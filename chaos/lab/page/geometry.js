@@ -2,8 +2,8 @@
 
 /** @typedef {{x: number, y: number}} Point */
 
-export const centre = { x: 260, y: 195 };
-const radius = { x: 146, y: 122 };
+export const centre = { x: 260, y: 218 };
+const radius = { x: 160, y: 150 };
 
 /**
  * Puts the nodes on a ring. The nodes of a side stand together, and the sides stand apart.
@@ -34,7 +34,7 @@ export function placesOf(sides) {
 export function labelOffset(node, { width, height }) {
   const angle = Math.atan2((node.y - centre.y) / radius.y ** 2, (node.x - centre.x) / radius.x ** 2);
   const [x, y] = [Math.cos(angle), Math.sin(angle)];
-  const distance = 31 + (Math.abs(x) * width + Math.abs(y) * height) / 2;
+  const distance = 33 + (Math.abs(x) * width + Math.abs(y) * height) / 2;
   return { x: x * distance, y: y * distance };
 }
 

@@ -7,7 +7,9 @@ import { askWhy } from "./why.js";
 /** @typedef {import("./types.js").Scene} Scene */
 /** @typedef {import("./types.js").Mark} Mark */
 
-const seconds = 60;
+const secondsMin = 30;
+const secondsMax = 60;
+const lettersPerStrip = 58;
 /** The report's four marks, the worst first, with the first letters of what each one stands for. */
 const marks = Object.entries({ refused: /[rud]/, stale: /[sl]/, slow: /w/, served: /a/ });
 /** @type {[Mark, string][]} */
@@ -25,6 +27,12 @@ const painters = [];
 /** @type {Scene} */
 let scene;
 
+/** The seconds that a strip covers. It fills from the left, and scrolls after a minute. */
+function span() {
+  const first = Math.max(0, scene.second + 1 - secondsMax);
+  return { first, seconds: Math.max(secondsMin, scene.second + 1 - first) };
+}
+
 /** @param {import("./types.js").Totals} totals */
 const costsOf = (totals) => costs.filter(([mark]) => totals[mark] > 0).map(([mark, word]) => `${grouped(totals[mark])} ${word}`);
 
@@ -33,7 +41,8 @@ const costsOf = (totals) => costs.filter(([mark]) => totals[mark] > 0).map(([mar
  * @param {string[]} cells
  */
 function barsOf(cells) {
-  const looks = cells.map((cell) => marks.find(([, letters]) => letters.test(cell))?.[0] ?? "");
+  const { first, seconds } = span();
+  const looks = [...cells.slice(first - scene.second - 1), ""].map((cell) => marks.find(([, letters]) => letters.test(cell))?.[0] ?? "");
   const starts = [...looks.keys()].filter((i) => looks[i] !== looks[i - 1]);
   return starts.map((start, i) => {
     const bar = html("i", { class: `mark ${looks[start]}` });
@@ -53,8 +62,9 @@ function makeRow(lane, index) {
   const strip = html("div", { class: "strip" });
   strip.onclick = (event) => {
     const box = strip.getBoundingClientRect();
+    const { first, seconds } = span();
     const cell = Math.floor(((event.clientX - box.left) / box.width) * seconds);
-    askWhy({ keyspace, node, second: scene.second - (seconds - 1) + cell });
+    askWhy({ keyspace, node, second: first + cell });
   };
   const summary = html("button", { id: `row-${keyspace}-${node}` });
   summary.onclick = () => askWhy({ keyspace, node });
@@ -63,7 +73,7 @@ function makeRow(lane, index) {
     const counts = costsOf(totals);
     const all = counts.join(", ") || "no problems";
     set(name, { class: `name ${sideOf(scene, node)}` });
-    fill(strip, cells, () => barsOf(cells));
+    fill(strip, [cells, Math.min(scene.second, secondsMax)], () => barsOf(cells));
     set(summary, { class: counts.length > 0 ? "costly" : "", title: all, "aria-label": `${keyspace} at ${node}: ${all}. Why?` });
     setText(summary, counts[0] ?? all);
   });
@@ -93,17 +103,22 @@ function makeLevel(lane, verb) {
 
 /** @param {Scene["bands"][number]} band */
 function makeBand({ from, to, words }) {
-  const first = Math.max(0, from - (scene.second - seconds + 1));
-  const band = html("span", { class: "band", title: words }, words);
-  band.style.left = `${(100 * first) / seconds}%`;
-  band.style.right = `${(100 * (scene.second - to)) / seconds}%`;
+  const { first, seconds } = span();
+  const [left, right] = [Math.max(0, from - first) / seconds, (to + 1 - first) / seconds];
+  const fitting = [words, "fault"].find((it) => it.length <= (right - left) * lettersPerStrip);
+  const band = html("span", { class: "band", title: words }, fitting ?? "");
+  band.style.left = `${100 * left}%`;
+  band.style.right = `${100 * (1 - right)}%`;
   return band;
 }
 
 function makeAxis() {
   const axis = html("div", { class: "axis", "aria-hidden": "true" });
-  painters.push(() => fill(axis, [scene.bands, scene.bands.length > 0 && scene.second],
-                           () => (scene.bands.length > 0 ? scene.bands.map(makeBand) : ["60 s ago", html("span", {}, "now")])));
+  painters.push(() => {
+    const { first, seconds } = span();
+    fill(axis, [scene.bands, first, seconds],
+         () => (scene.bands.length > 0 ? scene.bands.map(makeBand) : [`${first} s`, html("span", {}, `${first + seconds} s`)]));
+  });
   return axis;
 }
 

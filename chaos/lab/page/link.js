@@ -5,6 +5,7 @@ import { isRunning, openScenario, pause, run } from "./clock.js";
 import { byId, setText } from "./dom.js";
 
 const fragmentLengthMax = 20_000; // 15,000 bytes of JSON
+const depthMax = 5; // link, actions, action, its fields, a list in them
 
 /** @type {object} */
 let current = {};
@@ -16,6 +17,10 @@ function encode(link) {
   return btoa(String.fromCharCode(...bytes)).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 }
 
+/** @type {(value: unknown, depth: number) => boolean} */
+const isShallow = (value, depth) =>
+  !(value instanceof Object) || (depth > 0 && Object.values(value).every((it) => isShallow(it, depth - 1)));
+
 /**
  * Returns undefined unless the fragment holds JSON of an allowed size.
  * @param {string} fragment
@@ -26,15 +31,18 @@ function decode(fragment) {
   try {
     const bytes = Uint8Array.from(atob(fragment.replaceAll("-", "+").replaceAll("_", "/")), (it) => it.charCodeAt(0));
     const link = JSON.parse(new TextDecoder().decode(bytes));
-    return encode(link).length <= fragmentLengthMax ? link : undefined; // 1e20 grows when written
+    // A number such as 1e20 grows when it is written again.
+    return isShallow(link, depthMax) && encode(link).length <= fragmentLengthMax ? link : undefined;
   } catch {
     return undefined;
   }
 }
 
-function openFragment() {
-  if (location.hash === "") return run();
-  const link = decode(location.hash.slice(1));
+/** @param {string} url */
+function openFragment(url) {
+  const { hash } = new URL(url);
+  if (hash === "") return run();
+  const link = decode(hash.slice(1));
   if (link !== undefined) return openScenario(link);
   setText(byId("bad-link"), "This link cannot be opened. It is incomplete, damaged or too long.");
   pause();
@@ -79,6 +87,6 @@ export function showLink(sim) {
 export function setUpLink() {
   byId("share").onclick = share;
   byId("share").onblur = () => setText(byId("share"), "Copy link");
-  addEventListener("hashchange", openFragment);
-  openFragment();
+  addEventListener("hashchange", (event) => openFragment(event.newURL));
+  openFragment(location.href);
 }

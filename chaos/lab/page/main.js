@@ -1,4 +1,5 @@
 // Gets scenes from the event stream or the simulator, and gives each one to the parts of the page.
+import { tell } from "./api.js";
 import { setUpClock } from "./clock.js";
 import { setUpControls, showControls } from "./controls.js";
 import { byId, setText } from "./dom.js";
@@ -19,7 +20,7 @@ import { showWhy } from "./why.js";
 const engineWords = {
   processes: "real processes on this machine",
   sim: "the real code in the native simulator",
-  wasm: "the real code, simulated in your browser (WebAssembly)",
+  wasm: "the real code, simulated in WebAssembly",
 };
 
 let builtFor = ""; // the nodes and keyspaces, which a lesson or a link can change
@@ -41,6 +42,7 @@ function show(scene, hasJumped = false) {
   }
   for (const id of /** @type {const} */ (["title", "error", "busy"])) setText(byId(id), scene[id]);
   for (const part of [showControls, showMap, showLanes, showWhy, showMessages, showFollow, showNode]) part(scene);
+  if (hasJumped) tell("");
   showLesson(scene, hasJumped);
   if (!sim) return;
   showFlights(sim, hasJumped);

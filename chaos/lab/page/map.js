@@ -92,8 +92,8 @@ function notesOf(node) {
   const kinds = scene.troubles.filter((it) => it.nodes.includes(node.name)).map((it) => it.kind);
   if (kinds.includes("kill")) return ["down"];
   if (kinds.includes("pause")) return ["paused"];
-  return [node.term > 0 ? `term ${node.term}` : "", node.hints > 0 ? counted(node.hints, "hint", "hints") : "",
-          kinds.includes("clock") ? "clock skew" : ""].filter(Boolean);
+  const term = node.term > 0 ? `term ${node.term}` : "";
+  return [kinds.includes("clock") ? "clock skew" : term, node.hints > 0 ? counted(node.hints, "hint", "hints") : ""].filter(Boolean);
 }
 
 /** @param {number} index */

@@ -5,12 +5,18 @@ import { svg } from "./dom.js";
 
 const width = 380;
 const rowHeight = 21;
-const headHeight = 38;
+const namesHeight = 18;
 const letterWidth = 7;
 const colours = { cp: "#0072b2", ap: "#e69f00", dropped: "#d55e00" };
 
 /** @param {number} row */
-const yOf = (row) => headHeight + row * rowHeight;
+const yOf = (row) => namesHeight + (row + 1) * rowHeight;
+/** @type {(actor: string, nodes: string[]) => number} */
+const xOf = (actor, nodes) => 38 + ((nodes.indexOf(actor) + 1) * (width - 52)) / nodes.length;
+
+/** @param {string[]} nodes */
+const namesOf = (nodes) => svg("g", { fill: "currentColor", "text-anchor": "middle", "font-weight": 700, "font-size": 12 },
+                               ...["client", ...nodes].map((actor) => svg("text", { x: xOf(actor, nodes), y: 12 }, actor)));
 
 /**
  * @param {import("./types.js").Message} step
@@ -20,10 +26,11 @@ function arrowOf({ dropped, label }, { from, to, y, colour }) {
   const way = Math.sign(to - from);
   const tip = dropped ? to - 14 * way : to;
   const head = dropped ? "m-4,-4l8,8m0,-8l-8,8" : `m${-6 * way},-3.5L${tip},${y}l${-6 * way},3.5`;
-  const shape = way === 0 ? svg("circle", { cx: from, cy: y, r: 4, fill: colour })
+  const shape = way === 0 ? svg("circle", { cx: from, cy: y - 4, r: 4, fill: colour })
     : svg("path", { d: `M${from},${y}H${tip}${head}`, fill: "none", stroke: dropped ? colours.dropped : colour, "stroke-width": 1.6 });
   const side = way || (from > width / 2 ? -1 : 1);
-  return [shape, svg("text", { x: from + 7 * side, y: way === 0 ? y + 4 : y - 5, "text-anchor": side > 0 ? "start" : "end" }, label)];
+  return [shape, svg("text", { x: from + 7 * side, y: way === 0 ? y : y - 5, "font-weight": way === 0 ? 700 : 400,
+                               "text-anchor": side > 0 ? "start" : "end" }, label)];
 }
 
 /**
@@ -31,26 +38,25 @@ function arrowOf({ dropped, label }, { from, to, y, colour }) {
  * @param {string[]} nodes
  */
 function drawingOf({ mode, steps }, nodes) {
-  const actors = ["client", ...nodes];
-  const xOf = (/** @type {string} */ actor) => 38 + (actors.indexOf(actor) * (width - 52)) / nodes.length;
   return svg("g", { fill: "currentColor", "font-size": 11 },
-    ...actors.flatMap((actor) => [
-      svg("text", { x: xOf(actor), y: 12, "text-anchor": "middle", "font-weight": 700, "font-size": 12 }, actor),
-      svg("path", { d: `M${xOf(actor)},18V${yOf(steps.length) - 10}`, stroke: "currentColor", opacity: 0.18 }),
-    ]),
+    ...["client", ...nodes].map((actor) =>
+      svg("path", { d: `M${xOf(actor, nodes)},${namesHeight}V${yOf(steps.length) - 10}`, stroke: "currentColor", opacity: 0.18 })),
     ...steps.flatMap((step, row) => [
       svg("text", { x: 16, y: yOf(row) + 4, "text-anchor": "end" }, String(row + 1)),
-      ...arrowOf(step, { from: xOf(step.from), to: xOf(step.to), y: yOf(row), colour: colours[mode] }),
+      ...arrowOf(step, { from: xOf(step.from, nodes), to: xOf(step.to, nodes), y: yOf(row), colour: colours[mode] }),
     ]));
 }
 
 /**
+ * Two pictures, so that the names can stay in view while the arrows scroll.
  * @param {Trail} trail
  * @param {string[]} nodes
  */
 export function diagramOf(trail, nodes) {
   const label = `Sequence diagram of the write to ${trail.keyspace}`;
-  return svg("svg", { viewBox: `0 0 ${width} ${yOf(trail.steps.length) - 8}`, role: "img", "aria-label": label }, drawingOf(trail, nodes));
+  const viewBox = `0 ${namesHeight} ${width} ${(trail.steps.length + 0.5) * rowHeight}`;
+  return [svg("svg", { viewBox: `0 0 ${width} ${namesHeight}`, "aria-hidden": "true" }, namesOf(nodes)),
+          svg("svg", { viewBox, role: "img", "aria-label": label }, drawingOf(trail, nodes))];
 }
 
 /**
@@ -65,7 +71,7 @@ export function diagramFileOf(trails, nodes) {
     height = top + yOf(trail.steps.length);
     return svg("g", { transform: `translate(16 ${top})` },
       svg("text", { y: -16, "font-size": 16, "font-weight": 700 }, `${trail.mode.toUpperCase()}: one write to ${trail.keyspace}`),
-      drawingOf(trail, nodes),
+      namesOf(nodes), drawingOf(trail, nodes),
       ...trail.steps.map(({ words }, row) => svg("text", { x: width + 16, y: yOf(row) + 4, "font-size": 12 }, words)));
   });
   const letters = Math.max(0, ...trails.flatMap((trail) => trail.steps.map((step) => step.words.length)));

@@ -12,7 +12,7 @@ let isHeld = false;
 /** @param {import("./types.js").Simulated} sim */
 function showLine({ now, end, target, actions }) {
   if (isHeld) return;
-  const length = Math.max(1, Math.ceil(Math.max(end, target) / lengthUnit)) * lengthUnit;
+  const length = (1 + Math.floor(end / lengthUnit)) * lengthUnit;
   const shown = Math.max(now, target);
   set(moment, { max: length, "aria-valuetext": inSeconds(shown, isRunning ? 0 : 3) }).valueAsNumber = shown;
   byId("ticks").style.backgroundSize = `${(100 * now) / length}%, ${(100 * end) / length}%`;
@@ -30,7 +30,7 @@ function showBranches({ branches }) {
   forks.hidden = branches.length === 0;
   setText(byId("forks-title"), counted(branches.length, "branch", "branches"));
   fill(byId("branches"), branches, () => [
-    html("p", { class: "quiet" }, "You went back and acted differently. Return to:"),
+    html("p", { class: "quiet" }, "Return to a scenario that you left:"),
     ...branches.map(({ words, link }) => button(words, () => {
       forks.open = false;
       byId("run").focus();

@@ -66,7 +66,7 @@ export function showWhy(scene) {
   lastSecond = scene.second;
   // Three seconds in a row: that is more than the pause of an election.
   for (const letter of "rsw") {
-    const row = rows.find(({ cells }) => cells.slice(-3).every((cell) => cell.includes(letter)));
+    const row = rows.find(({ cells }) => cells.slice(-4, -1).every((cell) => cell.includes(letter)));
     if (!row || hasExplained || scene.second < countedSince + 3) continue;
     hasExplained = true;
     explain({ keyspace: row.keyspace, node: row.node });
