@@ -203,7 +203,9 @@ bool SimNetwork::make_room(Connection& connection, env::Lane lane, std::size_t b
 // Frames arrive in the order in which they were sent, unless reordering is on.
 Time SimNetwork::arrival_of_next(Connection& connection, std::size_t bytes) {
   const bool reordered = world_.random().chance(options_.reorder);
-  const Time arrival = world_.now() + delay() + slowness(connection, bytes);
+  // Both draw random numbers. In one expression, their order would depend on the compiler.
+  const Duration added = slowness(connection, bytes);
+  const Time arrival = world_.now() + delay() + added;
   if (reordered) {
     ++garbled_;
     MARK(&world_.recorder(), "sim.frame_reordered");

@@ -76,20 +76,27 @@ Result<void> Playback::seek(Time target) {
   return {};
 }
 
+void Playback::extend(Link whole) {
+  ASSERT(whole.scenario.actions.size() >= done_);
+  scenario_ = std::move(whole.scenario);
+  played_ = whole.at;
+  target_ = now();
+}
+
 Result<std::string> Playback::act(const std::string& call, const Body& body) {
   if (is_over()) return fail(Code::overloaded, "this scenario has reached its limit; go back, or start again");
   if (now() < target_) return fail(Code::not_ready, "the lab is still replaying; wait until it has finished");
-  Link longer{.scenario = scenario_, .at = Time(scenario_length_max), .digest = simulation_->digest()};
-  auto& actions = longer.scenario.actions;
+  Scenario longer = scenario_;
+  auto& actions = longer.actions;
   actions.erase(actions.begin() + static_cast<std::ptrdiff_t>(done_), actions.end());
   actions.push_back({.at = now(), .call = call, .body = body});
-  if (to_json(longer).size() > link_bytes_max)
+  if (!fits_into_link(longer))
     return fail(
         Code::overloaded,
         fmt::format("the scenario would not fit into a link of {} bytes; go back, or start again", link_bytes_max));
   auto acted = simulation_->act(call, body);
   if (now() == actions.back().at) return acted;
-  scenario_ = std::move(longer.scenario);
+  scenario_ = std::move(longer);
   ++done_;
   played_ = now();
   is_quiet_ = false;

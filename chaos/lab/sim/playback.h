@@ -16,6 +16,8 @@ class Playback {
   void advance(Duration by);
   void step(Shown shown);
   Result<void> seek(Time target);
+  // Takes a scenario that is the same up to now, and was played until `whole.at`.
+  void extend(Link whole);
   // Drops the actions after now, unless this one has no effect.
   Result<std::string> act(const std::string& call, const Body& body);
 

@@ -30,8 +30,6 @@ Result<Time> time_in(const Body& body, const char* name) {
 }
 
 Result<Link> read_link(const Body& body, const Scenario& defaults) {
-  if (body.dump().size() > link_bytes_max)
-    return fail(Code::invalid, fmt::format("it has more than {} bytes", link_bytes_max));
   Link link{.scenario = defaults};
   Scenario& scenario = link.scenario;
   if (body.has("seed")) scenario.seed = static_cast<std::uint32_t>(TRY(body.number("seed", 0, UINT32_MAX)));
@@ -44,7 +42,13 @@ Result<Link> read_link(const Body& body, const Scenario& defaults) {
   for (const Body& action : actions) scenario.actions.push_back(TRY(read_link_action(action)));
   if (!std::ranges::is_sorted(scenario.actions, {}, &Scenario::Action::at))
     return fail(Code::invalid, "its actions are not ordered by time");
+  if (!fits_into_link(scenario)) return fail(Code::invalid, fmt::format("it needs more than {} bytes", link_bytes_max));
   return link;
+}
+
+bool fits_into_link(const Scenario& scenario) {
+  const Link longest{.scenario = scenario, .at = Time(scenario_length_max), .digest = std::string(16, '0')};
+  return to_json(longest).size() <= link_bytes_max;
 }
 
 std::string to_json(const Link& link) {

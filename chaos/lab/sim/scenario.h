@@ -31,6 +31,7 @@ struct Link {
 
 // What the link leaves out is taken from `defaults`.
 Result<Link> read_link(const Body& body, const Scenario& defaults);
+bool fits_into_link(const Scenario& scenario);
 std::string to_json(const Link& link);
 std::string in_words(const Scenario::Action& action);
 

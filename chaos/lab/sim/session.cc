@@ -1,5 +1,7 @@
 #include "chaos/lab/sim/session.h"
 
+#include <sstream>
+
 #include <fmt/format.h>
 
 #include "chaos/experiment/file.h"
@@ -39,6 +41,25 @@ class Session::Impl {
     auto acted = playback_->act(name, body);
     if (now < before.at && playback_->now() != now) keep_branch(before);
     return acted;
+  }
+
+  // One link on each line, the current one last.
+  std::string save_scenarios() const {
+    std::string lines;
+    for (const Link& branch : branches_) lines += to_json(branch) + '\n';
+    return lines + to_json(whole());
+  }
+
+  Result<void> load_scenarios(const std::string& saved) {
+    branches_.clear();
+    std::istringstream lines(saved);
+    for (std::string line; std::getline(lines, line);) {
+      const Body body = TRY(Body::parse(line));
+      branches_.push_back(TRY(read_link(body, {})));
+    }
+    playback_->extend(branches_.back());
+    branches_.pop_back();
+    return {};
   }
 
  private:
@@ -124,6 +145,13 @@ Result<void> Session::Options::validate() const {
 
 Session::Session(const Options& options) : impl_(std::make_unique<Impl>(options)) {}
 Session::~Session() = default;
+
+std::string Session::save_scenarios() const { return impl_->save_scenarios(); }
+
+void Session::load_scenarios(const std::string& saved) {
+  const Result<void> loaded = impl_->load_scenarios(saved);
+  ASSERT(loaded.has_value());
+}
 
 std::string Session::call(const std::string& name, const std::string& body) {
   const auto answer = impl_->call(name, body);

@@ -25,6 +25,11 @@ class Session {
   // Takes and returns JSON (page/types.js). Accepts any bytes; a refusal is {"failed": "..."}.
   std::string call(const std::string& name, const std::string& body);
 
+  // The browser goes back quickly by restoring an earlier copy of this object's memory. These carry
+  // the scenario and the branches over to that copy, whose time must be on the same branch.
+  std::string save_scenarios() const;
+  void load_scenarios(const std::string& saved);
+
  private:
   class Impl;
   std::unique_ptr<Impl> impl_;
