@@ -347,6 +347,8 @@ Result<void> read_all(Table& table, Experiment& experiment) {
   for (const Step& step : experiment.steps)
     last = std::max(last,
                     step.at + step.lasts.value_or(step.action == Action::heal ? Duration() : std::chrono::seconds(10)));
+  for (const TrafficPhase& phase : experiment.traffic) last = std::max(last, phase.at);
+  for (const auto& [at, request] : experiment.requests) last = std::max(last, at);
   experiment.length = last + experiment.calm;
   TRY(table.duration("length", experiment.length));
   if (experiment.length < length_min || experiment.length > length_max)

@@ -60,6 +60,8 @@ Result<void> read_request(Table& table, Experiment& experiment) {
     if (to_string(NodeId(n)) == node) request.node = NodeId(n);
   }
   if (request.node == NodeId()) return table.wrong(fmt::format("'node' must be one of n1 to n{}", experiment.nodes));
+  if (request.value && request.key.starts_with(load::traffic_key_prefix))
+    return table.wrong("keys that start with lab/ belong to [[traffic]]; write another key");
   if (request.key.empty()) return table.wrong("'key' must not be empty");
   if (experiment.find(request.keyspace) == nullptr)
     return table.wrong(fmt::format("there is no keyspace '{}'", request.keyspace));

@@ -14,6 +14,8 @@ namespace {
 using nlohmann::json;
 
 constexpr Duration fault_amount_max = std::chrono::hours(24);
+// Messages in flight stay late after the heal, and hold up those behind them.
+constexpr Duration link_delay_max = std::chrono::seconds(5);
 
 std::string body_of(const json& value) { return value.dump(-1, ' ', false, json::error_handler_t::replace); }
 
@@ -40,6 +42,7 @@ Result<experiment::Step> step_of(const Body& body, std::size_t nodes) {
   const Duration amount = std::chrono::abs(parsed->steps.front().by);
   if (body.has("by") && (amount < std::chrono::milliseconds(1) || amount > fault_amount_max))
     return fail(Code::invalid, "'by' must be between 1ms and 24h");
+  if (action == "delay" && amount > link_delay_max) return fail(Code::invalid, "a delay must be at most 5s");
   return parsed->steps.front();
 }
 

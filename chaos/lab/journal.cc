@@ -16,6 +16,8 @@ constexpr std::size_t changes_max = 3 * steps_max;
 constexpr Duration calm_before = std::chrono::seconds(5);
 constexpr Duration calm_after = std::chrono::seconds(10);
 constexpr Duration restart_time = std::chrono::seconds(3);
+// A fault that has only just begun goes on for this long, so that the run can prove its effect.
+constexpr Duration proof_time = std::chrono::seconds(2);
 constexpr Duration step_time_min = std::chrono::milliseconds(100);
 
 std::string seconds(Duration duration) {
@@ -107,7 +109,7 @@ std::string Journal::as_experiment(const std::vector<topology::KeyspaceSpec>& ke
 
 std::string Journal::as_exact_experiment(const std::vector<topology::KeyspaceSpec>& keyspaces, Time now) const {
   Journal ended = *this;
-  for (Step& step : ended.steps_) step.end = step.end.value_or(now + step_time_min);
+  for (Step& step : ended.steps_) step.end = step.end.value_or(now + proof_time);
   return ended.text(keyspaces, Time(), now);
 }
 

@@ -182,6 +182,7 @@ std::string why_not_playable(const experiment::Experiment& experiment, std::size
                              const std::vector<topology::KeyspaceSpec>& keyspaces) {
   if (experiment.protocol == experiment::Protocol::redis)
     return "the lab's clients do not support the Redis protocol; use `rift chaos run`";
+  if (!experiment.requests.empty()) return "the lab does not play [[request]]; remove it, or use `rift chaos run`";
   if (!experiment.stores.empty()) return "the lab does not support 'store'; use `rift chaos run`";
   if (experiment.founders() != nodes)
     return fmt::format("the experiment needs {} nodes, but this cluster has {}", experiment.founders(), nodes);

@@ -1,8 +1,8 @@
-// The event stream of the page (server-sent events): the newest scene, and the changes of state
-// with their ids. A reader that falls behind skips scenes, so it costs no memory. Any thread.
+// The event stream of the page (server-sent events): the newest scene. A reader that falls behind
+// skips scenes, so it costs no memory. Any thread.
 #pragma once
 
-#include <deque>
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -12,14 +12,9 @@ namespace rift::chaos::lab {
 
 class Feed {
  public:
-  // What one reader has got so far.
-  struct Cursor {
-    std::uint64_t scene = 0;
-    std::optional<std::uint64_t> event{};  // nothing: begin with the newest
-  };
+  using Cursor = std::uint64_t;  // the last scene that a reader has got; at first 0
 
-  // Both are one line. `state` becomes an event if it has changed.
-  void publish(std::string scene, const std::string& state);
+  void publish(std::string scene);  // one line
   // Waits for something new, and returns it as text for the stream. Nothing after close().
   std::optional<std::string> next(Cursor& cursor);
   void close();
@@ -29,8 +24,6 @@ class Feed {
   CondVar changed_;
   std::string scene_ GUARDED_BY(mutex_);
   std::uint64_t scenes_ GUARDED_BY(mutex_) = 0;
-  std::deque<std::string> events_ GUARDED_BY(mutex_);  // the last ones
-  std::uint64_t last_event_ GUARDED_BY(mutex_) = 0;
   bool is_closed_ GUARDED_BY(mutex_) = false;
 };
 

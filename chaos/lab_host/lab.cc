@@ -128,7 +128,7 @@ class Lab::Impl {
   void show() {
     observer_->look(watch_->statuses(), clock_.now());
     const Scene& scene = observer_->scene();
-    feed_.publish(to_json(scene), state_in_words(scene));
+    feed_.publish(to_json(scene));
     const std::map<std::string, NodeId> leaders = scene.leaders();
     if (std::exchange(leaders_, leaders) != leaders)
       operator_mail_.post([this, leaders] { operator_->set_leaders(leaders); });

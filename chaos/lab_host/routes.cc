@@ -1,6 +1,5 @@
 #include "chaos/lab_host/routes.h"
 
-#include <charconv>
 #include <fstream>
 
 #include <fmt/format.h>
@@ -46,10 +45,7 @@ WebAnswer Routes::stream(const WebRequest& request) {
   const std::shared_ptr<void> place(nullptr, [this](void*) { --streams_; });
   if (is_one_too_many)
     return {.status = 503, .body = fmt::format("at most {} browser tabs can be connected to the lab\n", streams_max)};
-  Feed::Cursor cursor;
-  const std::string last = request.header("last-event-id");
-  if (std::uint64_t id = 0; std::from_chars(last.data(), last.data() + last.size(), id).ec == std::errc())
-    cursor.event = id;
+  Feed::Cursor cursor = 0;
   return {.type = "text/event-stream", .body = "retry: 1000\n\n", .more = [this, place, cursor]() mutable {
             return options_.feed.next(cursor);
           }};

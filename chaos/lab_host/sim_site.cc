@@ -8,18 +8,25 @@ namespace rift::chaos::lab {
 namespace {
 
 constexpr std::size_t tabs_max = 8;
+constexpr std::size_t ended_tabs_max = 256;
 
 class Tabs {
  public:
   explicit Tabs(Session::Options options) : options_(std::move(options)) {}
 
   // A new tab replaces the one that has been idle for longest.
-  std::string call(const std::string& tab, const std::string& name, const Body& body) {
+  Result<std::string> call(const std::string& tab, const std::string& name, const Body& body) {
     const Lock lock(mutex_);
+    if (std::ranges::count(ended_, tab) > 0)
+      return fail(Code::overloaded, "the lab runs at most 8 tabs, and has ended this one; reload the page");
     auto found = std::ranges::find_if(sessions_, [&](const auto& entry) { return entry.first == tab; });
     if (found == sessions_.end()) found = sessions_.emplace(found, tab, options_);
     sessions_.splice(sessions_.begin(), sessions_, found);
-    if (sessions_.size() > tabs_max) sessions_.pop_back();
+    if (sessions_.size() > tabs_max) {
+      ended_.push_front(sessions_.back().first);
+      sessions_.pop_back();
+    }
+    if (ended_.size() > ended_tabs_max) ended_.pop_back();
     return found->second.call(name, body.dump());
   }
 
@@ -27,6 +34,7 @@ class Tabs {
   const Session::Options options_;
   Mutex mutex_;  // the web server has many threads, and the simulator needs one at a time
   std::list<std::pair<std::string, Session>> sessions_ GUARDED_BY(mutex_);  // last used first
+  std::list<std::string> ended_ GUARDED_BY(mutex_);
 };
 
 }  // namespace

@@ -120,12 +120,11 @@ void SimStage::look() {
 }
 
 std::vector<NodeId> SimStage::members() {
-  std::vector<NodeId> members;
-  const auto map = cluster_->catalog();
-  for (const NodeId node : cluster_->ids()) {
-    if (map && map->members.contains(node)) members.push_back(node);
+  if (const auto map = cluster_->catalog()) {
+    members_ = cluster_->ids();
+    std::erase_if(members_, [&](NodeId node) { return !map->members.contains(node); });
   }
-  return members;
+  return members_;
 }
 
 std::vector<NodeId> SimStage::running() {

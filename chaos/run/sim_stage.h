@@ -82,6 +82,7 @@ class SimStage final : public experiment::Stage {
   Time zero_{};
   std::function<void(Time, const experiment::Statuses&)> watch_;
   std::map<experiment::FaultId, Begun> faults_;
+  std::vector<NodeId> members_;  // as last seen; while all nodes are down, none has the map
   std::set<NodeId> paused_;
   std::map<std::string, std::vector<check::VersionSample>> samples_;
 };

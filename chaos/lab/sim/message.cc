@@ -98,7 +98,7 @@ class Narration {
     return {of_load, "ack", "ack", say("{0} tells {1} that it has stored the copy.")};
   }
   Gist operator()(const wire::Versions& m) const {
-    return {of_load, "request", "version?", say("{0} asks which version of {2} {1} has.", key_words(m.key))};
+    return {of_load, "request", "version?", say("{0} asks {1} for its version of {2}.", key_words(m.key))};
   }
   Gist operator()(const wire::VersionsReply&) const {
     return {of_load, "ack", "version", say("{0} tells {1} its version.")};
@@ -110,7 +110,7 @@ class Narration {
     return {of_load, "copy", "value", say("{0} sends its value to {1}.")};
   }
   Gist operator()(const wire::HintOffer& m) const {
-    return {notable, "hint", "hint offer", say("{0} offers {1} {2}.", counted(m.items.size(), "hint", "hints"))};
+    return {notable, "hint", "hint offer", say("{0} offers {2} to {1}.", counted(m.items.size(), "hint", "hints"))};
   }
   Gist operator()(const wire::HintWant& m) const {
     if (m.wanted.empty())
@@ -126,9 +126,9 @@ class Narration {
     return {.label = "checksums", .words = say("{0} sends its checksums to {1}.")};
   }
   Gist operator()(const wire::PullReply& m) const {
-    return {
-        m.copies.empty() ? Layer::heartbeat : notable, "repair", "repair",
-        say("Their checksums differed, so {0} sends {1} {2} (anti-entropy).", counted(m.copies.size(), "key", "keys"))};
+    return {m.copies.empty() ? Layer::heartbeat : notable, "repair", "repair",
+            say("Their checksums differed, so {0} sends {2} to {1} (anti-entropy).",
+                counted(m.copies.size(), "key", "keys"))};
   }
 
   Gist operator()(const wire::Forward& m) const {

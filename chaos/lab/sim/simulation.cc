@@ -168,8 +168,14 @@ void Simulation::send(const load::SingleRequest& request, const std::function<vo
                 });
 }
 
+Result<void> Simulation::check_is_up(NodeId node) const {
+  if (stage_->cluster().node(node).is_up()) return {};
+  return fail(Code::invalid, to_string(node) + " is down; restart it, or choose another node");
+}
+
 Result<std::string> Simulation::use_key(const Body& body) {
   const load::SingleRequest request = TRY(read_single(body, injector_.situation().nodes, load::traffic_key_prefix));
+  TRY(check_is_up(request.node));
   if (!operator_.desk().settings.levels.contains(request.keyspace))
     return fail(Code::unknown_keyspace, "there is no such keyspace");
   std::string told;
@@ -180,6 +186,12 @@ Result<std::string> Simulation::use_key(const Body& body) {
 
 Result<std::string> Simulation::follow(const Body& body) {
   const NodeId node = TRY(body.node("node", injector_.situation().nodes));
+  TRY(check_is_up(node));
+  std::vector<topology::KeyspaceSpec> keyspaces = observer_.scene().keyspaces;
+  std::erase_if(keyspaces, [](const auto& it) {
+    return it.merge == topology::Merge::set || it.merge == topology::Merge::counter;
+  });
+  if (keyspaces.empty()) return fail(Code::invalid, "the lab follows a put, which sets and counters do not accept");
   Settings quiet = operator_.desk().settings;
   quiet.rate = 0;
   operator_.set(quiet, now());
@@ -187,7 +199,7 @@ Result<std::string> Simulation::follow(const Body& body) {
   run_until(now() + time_to_quiet);
   ASSERT(std::ranges::all_of(wiretap_.trails, &Trail::is_answered));
   wiretap_.trails.clear();
-  for (const topology::KeyspaceSpec& keyspace : observer_.scene().keyspaces) {
+  for (const topology::KeyspaceSpec& keyspace : keyspaces) {
     const load::SingleRequest request{.keyspace = keyspace.name,
                                       .key = "my-cart",
                                       .node = node,

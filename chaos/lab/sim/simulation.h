@@ -47,6 +47,7 @@ class Simulation {
   void note(const history::Operation& op);
   void send(const load::SingleRequest& request, const std::function<void(const Response&)>& done);
   Result<std::string> carry_out(const std::string& call, const Body& body);
+  Result<void> check_is_up(NodeId node) const;
   Result<std::string> use_key(const Body& body);
   Result<std::string> follow(const Body& body);
   Result<std::string> show_copies(const Body& body);

@@ -42,7 +42,10 @@ void Trail::add(const Message& message) {
                              return step.second.is_dropped && step.second.link == message.link &&
                                     step.second.gist.label == message.gist.label;
                            });
-  if (!is_repeated && steps_.size() < trail_steps_max) steps_.emplace(message.ends, message);
+  if (is_repeated || steps_.size() == trail_steps_max) return;
+  Gist& gist = steps_.emplace(message.ends, message)->second.gist;
+  if (gist.kind == "repair" && holds(hinted_, message.link.to))
+    gist.words += " This repair does not wait for the hint.";
 }
 
 bool Trail::expect_reply(const Message& message, std::uint64_t token) {
@@ -80,16 +83,21 @@ bool Trail::claims(const wire::CpMessage& content, const Message& message) {
 
 bool Trail::claims(const wire::ApMessage& content, const Message& message) {
   if (message.keyspace != &keyspace_) return false;
-  const auto has_key = [this](const auto& item) { return item.key.view() == request_.key; };
+  const auto is_ours = [this](const Bytes& key, const causal::Stamp& stamp) {
+    return key.view() == request_.key && stamp.hlc.bits() == hlc_;
+  };
+  const auto is_copy = [&](const auto& it) { return is_ours(it.key, it.envelope.stamp); };
+  const auto is_offered = [&](const wire::HintOffer::Item& it) { return is_ours(it.key, it.stamp); };
   if (const auto* ack = std::get_if<wire::StoreAck>(&content)) return is_reply(message, ack->token);
   if (const auto* want = std::get_if<wire::HintWant>(&content)) return is_reply(message, want->token);
-  if (const auto* pulled = std::get_if<wire::PullReply>(&content)) return std::ranges::any_of(pulled->copies, has_key);
+  if (const auto* pulled = std::get_if<wire::PullReply>(&content)) return std::ranges::any_of(pulled->copies, is_copy);
   if (const auto* offer = std::get_if<wire::HintOffer>(&content))
-    return std::ranges::any_of(offer->items, has_key) && expect_reply(message, offer->token);
+    return std::ranges::any_of(offer->items, is_offered) && expect_reply(message, offer->token);
   const auto* store = std::get_if<wire::Store>(&content);
-  if (store == nullptr || !has_key(*store)) return false;
-  if (store->reason == wire::StoreReason::write && !is_answered_) note_coordinator(message.link.from, message.sent);
-  return expect_reply(message, store->token);
+  if (store == nullptr || store->key.view() != request_.key) return false;
+  if (store->reason == wire::StoreReason::write && !is_answered_)
+    note_coordinator(message.link.from, store->envelope.stamp.hlc.bits(), message.sent);
+  return is_copy(*store) && expect_reply(message, store->token);
 }
 
 bool Trail::claims(const wire::NodeMessage& content, const Message& message) {
@@ -101,9 +109,10 @@ bool Trail::claims(const wire::NodeMessage& content, const Message& message) {
          forward->request.key.view() == request_.key && expect_reply(message, forward->request.id.value());
 }
 
-void Trail::note_coordinator(NodeId node, Time now) {
+void Trail::note_coordinator(NodeId node, std::uint64_t hlc, Time now) {
   if (coordinator_ != NodeId()) return;
   coordinator_ = node;
+  hlc_ = hlc;
   tell({node, node},
        {.kind = "copy",
         .label = "store",
@@ -134,7 +143,7 @@ void Trail::note_copies(const std::vector<Copy>& copies, Time now) {
   std::sort(hinted.begin(), hinted.end());
   const fault::Nodes before = std::exchange(hinted_, hinted);
   const std::string name = to_string(coordinator_);
-  if (hinted.size() > before.size()) {
+  if (hinted.size() > before.size() && own->view->version.hlc == hlc_) {
     tell({coordinator_, coordinator_},
          {.kind = "hint",
           .label = "keep hint",
@@ -152,7 +161,7 @@ void Trail::note_copies(const std::vector<Copy>& copies, Time now) {
 
 void Trail::note_response(const Response& response, Time now) {
   const bool is_done = response.outcome == Outcome::done;
-  if (is_done && keyspace_.mode == Mode::ap) note_coordinator(response.version.dot_node, now);
+  if (is_done && keyspace_.mode == Mode::ap) note_coordinator(response.version.dot_node, response.version.hlc, now);
   is_answered_ = true;
   tell({request_.node, NodeId()},
        {.kind = "ack",

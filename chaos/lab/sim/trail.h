@@ -33,7 +33,7 @@ class Trail {
 
  private:
   void tell(fault::Link link, Gist gist, Time now);
-  void note_coordinator(NodeId node, Time now);
+  void note_coordinator(NodeId node, std::uint64_t hlc, Time now);
   bool expect_reply(const Message& message, std::uint64_t token);
   bool is_reply(const Message& message, std::uint64_t token);
 
@@ -44,7 +44,8 @@ class Trail {
   NodeId coordinator_;                                       // or the leader; 0: not known yet
   LogIndex index_;                                           // cp: of the write's entry
   Term term_;
-  fault::Nodes hinted_;  // ap: the replicas for which the coordinator keeps a hint
+  std::uint64_t hlc_ = 0;  // ap: the timestamp of the write
+  fault::Nodes hinted_;    // ap: the replicas for which the coordinator keeps a hint
   bool is_committed_ = false;
   bool is_answered_ = false;
 };

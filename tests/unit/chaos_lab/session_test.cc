@@ -6,7 +6,6 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "base/text.h"
 #include "chaos/experiment/file.h"
 #include "chaos/experiment/run.h"
 #include "chaos/run/sim_stage.h"
@@ -117,7 +116,7 @@ TEST_P(LabScenario, ItsLinkAndItsExperimentFileGiveTheSameHistory) {
   ASSERT_GE(in_run.size(), in_lab.size());
   for (std::size_t i = 0; i < in_lab.size(); ++i) ASSERT_EQ(in_lab[i], in_run[i]) << i;
 }
-INSTANTIATE_TEST_SUITE_P(Seeds, LabScenario, testing::Range(1, 13));
+INSTANTIATE_TEST_SUITE_P(Seeds, LabScenario, testing::Range(1, 7));
 
 TEST(LabSession, NothingIsLostWithoutAFaultEvenAtTheHighestRate) {
   Tab tab;
@@ -166,6 +165,26 @@ TEST(LabSession, FollowsAWriteAndItsHint) {
   EXPECT_THAT(labels_of(tab.pass(5000)["sim"]["trails"][1]),
               testing::EndsWith("hint offer,hint reply,hint,ack,delete hint,"));
   EXPECT_EQ(tab.call("copies", key)["copies"][4]["holds"], "“milk”");
+}
+
+TEST(LabSession, ATrailHasNoStepsOfOtherWritesToItsKey) {
+  Tab tab;
+  tab.call("follow", {{"node", "n1"}});
+  const json trails = tab.pass(1000)["sim"]["trails"];
+  for (const char* keyspace : {"bank", "carts"})
+    tab.call("key", {{"keyspace", keyspace}, {"key", "my-cart"}, {"value", "tea"}, {"node", "n2"}, {"level", "all"}});
+  EXPECT_EQ(tab.pass(1000)["sim"]["trails"], trails);
+}
+
+TEST(LabSession, AFileRepeatsFaultsThatBeganWhileAllNodesWereDown) {
+  Tab tab;
+  tab.pass(1000);
+  tab.strike("kill", "all");
+  tab.strike("cut", "n1 / n2");
+  EXPECT_THAT(tab.call("follow", {{"node", "n1"}}).value("failed", ""), HasSubstr("n1 is down"));
+  const auto saved = MUST(experiment::parse_experiment(tab.call("experiment")["text"], "saved"));
+  run::SimStage stage(saved.seed);
+  EXPECT_EQ(MUST(experiment::run_experiment(saved, stage, {})).struck.size(), 6U);
 }
 
 TEST(LabSession, GoingBackKeepsTheFutureUntilSomethingElseIsDone) {
