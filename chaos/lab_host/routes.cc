@@ -29,7 +29,7 @@ Commands commands_for(const Body& body, const std::string& flag) {
 }  // namespace
 
 std::optional<WebAnswer> Routes::get(const WebRequest& request) {
-  if (request.path == "/events") return stream(request);
+  if (request.path == "/events") return stream();
   if (std::ifstream report(request.path == "/report" ? options_.report_path : ""); report) {
     return WebAnswer{
         .type = "text/html; charset=utf-8",
@@ -40,7 +40,7 @@ std::optional<WebAnswer> Routes::get(const WebRequest& request) {
   return std::nullopt;
 }
 
-WebAnswer Routes::stream(const WebRequest& request) {
+WebAnswer Routes::stream() {
   const bool is_one_too_many = ++streams_ > streams_max;
   const std::shared_ptr<void> place(nullptr, [this](void*) { --streams_; });
   if (is_one_too_many)

@@ -35,7 +35,7 @@ class Routes {
   Result<std::string> post(const std::string& call, const Body& body);
 
  private:
-  WebAnswer stream(const WebRequest& request);
+  WebAnswer stream();
   Result<std::string> play(const std::string& name);
   Result<std::string> use_key(const Body& body) const;
 
