@@ -151,6 +151,28 @@ test("a write is followed into a cut, and its hint to the owner", async (t) => {
   await close();
 });
 
+test("a visitor who never steps sees messages, a followed write to its end, and the load again", async (t) => {
+  const { page, close } = await openPage(t, (await urlOf(t)) + start);
+  await shows(page, "#caption", /paused/);
+  await goTo(page, 1);
+  await shows(page, "#messages [data-kind]", /./);
+  await press(page, "Split n1, n2 off");
+  await page.locator("#show-load:not(:checked)").waitFor();
+  await press(page, "Follow one write");
+  await press(page, "Send and follow");
+  await shows(page, ".trail.ap li", /keeps a hint/);
+  await press(page, "Heal everything");
+  await shows(page, ".trail.ap li", /Every replica has the write/);
+  await shows(page, "#caption.said", /./);
+  await press(page, "Explore");
+  await page.locator("#load-on").waitFor({ state: "hidden" });
+  await press(page, "Split n1, n2 off");
+  await page.locator("#node-n5").click();
+  await page.locator("#kill").click();
+  await page.locator("#node-n4 .minority").waitFor();
+  await close();
+});
+
 test("a bad link is refused in words, and the page goes on", async (t) => {
   const { page, close } = await openPage(t, `${await urlOf(t)}#%%%`);
   await shows(page, "#bad-link", /cannot be opened/);

@@ -9,6 +9,9 @@ import { post } from "./engine.js";
 export const tickMs = 100;
 const tickMsMax = 200; // a machine that falls behind slows the simulation down
 const callsMax = 8;
+export const autoSpeed = 0; // the value of the option "auto"
+const speedMin = 0.001;
+const slowdownMicroseconds = 400_000;
 
 /** @type {Call[]} */
 const calls = [];
@@ -18,7 +21,19 @@ let isReplaying = false;
 let isCalling = false;
 let lastTick = 0;
 let timer = 0;
+let followingSpeed = 1;
 export let isRunning = false;
+
+/**
+ * The speed "auto": slow motion around each step of the followed write, real time far from any.
+ * @param {import("./types.js").Simulated} sim
+ */
+function followingSpeedOf({ trails, now }) {
+  const distances = trails.flatMap((it) => it.steps).flatMap((it) => [it.sent, it.ends]).map((at) => Math.abs(at - now));
+  return Math.max(speedMin, Math.min(slowdownMicroseconds, ...distances) / slowdownMicroseconds);
+}
+
+export const currentSpeed = () => Number(selectOf("speed").value) || followingSpeed;
 
 /** @param {Call} call */
 async function perform({ name, body }) {
@@ -36,6 +51,7 @@ async function perform({ name, body }) {
   const hasJumped = isReplaying || name === "seek" || name === "open";
   isReplaying = scene.sim.target > scene.sim.now && !scene.sim.is_over;
   isRunning &&= !scene.sim.is_over;
+  followingSpeed = followingSpeedOf(scene.sim);
   show?.(scene, hasJumped);
 }
 
@@ -63,7 +79,7 @@ function enqueue(call) {
 function tick() {
   const elapsedMs = Math.min(tickMsMax, performance.now() - lastTick);
   lastTick = performance.now();
-  enqueue({ name: "advance", body: { by: Math.round(1000 * elapsedMs * Number(selectOf("speed").value)) } });
+  enqueue({ name: "advance", body: { by: Math.round(1000 * elapsedMs * currentSpeed()) } });
 }
 
 /** Fetches the scene without moving time. */
@@ -71,7 +87,7 @@ export const refresh = () => enqueue({ name: "advance", body: { by: 0 } });
 
 /** @param {number} [speed] one that the page offers */
 export function run(speed) {
-  if (speed) selectOf("speed").value = String(speed);
+  if (speed !== undefined) selectOf("speed").value = String(speed);
   isRunning = true;
   lastTick = performance.now();
   refresh();

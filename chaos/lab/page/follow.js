@@ -1,10 +1,12 @@
 // Follow one write: its steps in each keyspace, side by side, as a diagram and as sentences.
 import { act } from "./api.js";
-import { pause, run } from "./clock.js";
+import { autoSpeed, pause, run } from "./clock.js";
 import { byId, download, fill, html, inputOf, keyspaceTitle, options, selectOf } from "./dom.js";
 import { diagramFileOf, diagramOf } from "./sequence.js";
 
 /** @typedef {import("./types.js").Trail} Trail */
+
+let shouldResumeLoad = false;
 
 /** @param {Trail} trail */
 function makeTrail(trail) {
@@ -14,8 +16,10 @@ function makeTrail(trail) {
 }
 
 /** @param {import("./types.js").Scene} scene */
-export function showFollow({ sim, nodes, lanes }) {
+export function showFollow({ sim, nodes, lanes, rate }) {
   if (!sim) return;
+  // In the past, resuming the load would start a branch.
+  shouldResumeLoad = rate === 0 && sim.trails.length > 0 && sim.now >= sim.end;
   const names = nodes.map((node) => node.name);
   const trails = lanes.map(({ keyspace, mode }) => {
     const steps = sim.trails.find((it) => it.keyspace === keyspace)?.steps ?? [];
@@ -35,5 +39,9 @@ export function showFollow({ sim, nodes, lanes }) {
 
 byId("send").onclick = async () => {
   pause();
-  if (await act("follow", { node: selectOf("follow-node").value, value: inputOf("follow-value").value })) run(0.001);
+  if (await act("follow", { node: selectOf("follow-node").value, value: inputOf("follow-value").value })) run(autoSpeed);
 };
+
+byId("view-explore").addEventListener("click", () => {
+  if (shouldResumeLoad) byId("load-on").click();
+});

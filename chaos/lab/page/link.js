@@ -66,6 +66,8 @@ async function share() {
   try {
     await navigator.clipboard.writeText(url);
     setText(byId("share"), "Copied");
+    if (location.protocol === "file:")
+      tell("This link names a file on your device. Others add the part from # onward to the address of their own copy.");
   } catch {
     tell("The browser refused to copy. The link is in the address bar.", [], true);
   }

@@ -110,7 +110,7 @@ function makeNode(index) {
     const side = sideOf(scene, name);
     const { x, y } = placeOf(name);
     set(place, { transform: `translate(${x} ${y})` });
-    set(group, { class: `node ${role}`, "aria-label": [name, role, ...notes, side === "minority" ? "cut off" : ""].filter(Boolean).join(", ") });
+    set(group, { class: `node ${role}`, "aria-label": [name, role, ...notes, side === "minority" ? "in a minority" : ""].filter(Boolean).join(", ") });
     set(shape, { class: notes[0] === "down" || notes[0] === "paused" ? "stopped" : side, d: side === "majority" ? circle : square });
     const size = { width: letter.width * Math.max(0, ...notes.map((it) => it.length)), height: letter.height * notes.length };
     const offset = labelOffset({ x, y }, size);

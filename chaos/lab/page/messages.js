@@ -1,20 +1,50 @@
 // Says in sentences what the messages do: the latest ones in a list, a stepped one under the map.
-import { byId, fill, html, inSeconds, set, setText } from "./dom.js";
+import { currentSpeed, isRunning, refresh } from "./clock.js";
+import { byId, fill, html, inSeconds, inputOf, reducedMotion, set, setText } from "./dom.js";
 import { heldMessage } from "./flights.js";
 
 const listedMax = 12;
 const instruction = "Draw a loop around nodes to split them off. Click a link to cut it, or a node to look inside.";
+const pausedInstruction = "Time is paused. Press Play or “Next message” to go on.";
+const readingMs = 2000;
+
+const loadBox = inputOf("show-load");
+let isLoadDecided = false;
+let listedAt = -Infinity;
+loadBox.checked = !reducedMotion.matches;
+loadBox.onclick = () => void (isLoadDecided = true);
 
 /** @param {import("./types.js").Message} message */
 const makeEntry = ({ mode, kind, dropped, ends, words }) =>
   html("li", { class: dropped ? "dropped" : mode, "data-kind": kind }, html("small", {}, inSeconds(ends, 4)), html("span", {}, words));
 
+/**
+ * A calm cluster shows the messages of its load. After an action they would bury votes and hints.
+ * @param {import("./types.js").Simulated} sim
+ */
+function hideLoadAtFirstAction({ actions, lesson }) {
+  if (isLoadDecided || (actions.length === 0 && lesson === "")) return;
+  isLoadDecided = true;
+  loadBox.checked = false;
+  refresh();
+}
+
+/** @param {import("./types.js").Simulated} sim */
+function captionedMessage(sim) {
+  if (!isRunning || document.body.dataset.view !== "follow") return heldMessage(sim);
+  return sim.trails.flatMap((it) => it.steps).filter((it) => it.ends <= sim.now).sort((a, b) => a.ends - b.ends).pop();
+}
+
 /** @param {import("./types.js").Scene} scene */
 export function showMessages({ sim }) {
-  const held = sim && heldMessage(sim);
-  setText(set(byId("caption"), { class: held ? `said ${held.dropped ? "dropped" : held.mode}` : "", "data-kind": held?.kind ?? "" }),
-          held?.words ?? instruction);
+  const said = sim && captionedMessage(sim);
+  setText(set(byId("caption"), { class: said ? `said ${said.dropped ? "dropped" : said.mode}` : "", "data-kind": said?.kind ?? "" }),
+          said?.words ?? (sim && !isRunning && !sim.is_over ? pausedInstruction : instruction));
   if (!sim) return;
+  hideLoadAtFirstAction(sim);
+  const isTooFastToRead = isRunning && loadBox.checked && currentSpeed() >= 0.1;
+  if (isTooFastToRead && performance.now() < listedAt + readingMs) return;
+  listedAt = performance.now();
   const ended = sim.messages.filter((it) => it.ends <= sim.now).slice(-listedMax).reverse();
   fill(byId("messages"), ended, () => (ended.length > 0 ? ended.map(makeEntry)
     : [html("li", { class: "quiet" }, "Votes, hints and repairs appear here. Kill the leader to see an election.")]));

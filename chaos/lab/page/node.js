@@ -60,7 +60,7 @@ export function openNode(node) {
   selectOf("node").value = selectOf("key-node").value = node;
   setText(byId("inside-title"), `Inside ${node}`);
   byId("inside-title").focus();
-  showNode();
+  showNode().then(() => byId("inside").scrollIntoView({ block: "nearest" }));
 }
 
 for (const action of ["kill", "pause", "restart"]) byId(action).onclick = () => strike(action, opened);

@@ -10,7 +10,7 @@ export function makeLegend() {
   return [
     ["majority", "majority", circle], ["minority", "minority", square], ["down", "stopped", circle],
     ["leader", "crown", crown], ["candidate", "ring", circle], ["cut", "gap", "M-26,0H26"],
-    ["CP message", "dot cp", dot], ["AP message", "dot ap", dot],
+    ["CP message", "dot cp", dot], ["AP message", "dot ap", dot], ["other", "dot", dot],
   ].map(([words, look, d]) => html("li", d === dot ? { class: "simulated" } : {},
     svg("svg", { viewBox: "-26 -26 52 52", "aria-hidden": "true" }, svg("path", { class: look, d })), words));
 }
@@ -19,6 +19,8 @@ export function makeLegend() {
  * @param {import("./types.js").Scene} scene
  * @param {string} node
  */
-export function sideOf({ sides, nodes }, node) {
-  return sides.some((side) => side.includes(node) && 2 * side.length > nodes.length) ? "majority" : "minority";
+export function sideOf({ sides, nodes, troubles }, node) {
+  const stopped = troubles.filter((it) => it.kind === "kill" || it.kind === "pause").flatMap((it) => it.nodes);
+  const running = sides.find((side) => side.includes(node))?.filter((it) => !stopped.includes(it)) ?? [];
+  return 2 * running.length > nodes.length ? "majority" : "minority";
 }

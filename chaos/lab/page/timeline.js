@@ -1,5 +1,5 @@
 // The time controls: play, step, the time line with its actions, and the branches that were left.
-import { isRunning, openScenario, pause, run, seek, step } from "./clock.js";
+import { currentSpeed, isRunning, openScenario, pause, run, seek, step } from "./clock.js";
 import { button, byId, counted, fill, find, html, inSeconds, inputOf, set, setText } from "./dom.js";
 
 const second = 1e6;
@@ -42,7 +42,7 @@ function showBranches({ branches }) {
 /** @param {import("./types.js").Simulated} sim */
 export function showTime(sim) {
   setText(set(byId("run"), { class: isRunning ? "" : "strong" }), isRunning ? "Pause" : "Play");
-  const digits = isRunning && Number(find("speed", HTMLSelectElement).value) >= 1 ? 1 : 4;
+  const digits = isRunning && currentSpeed() >= 1 ? 1 : 4;
   setText(byId("now"), sim.target > sim.now ? `replay ${Math.floor((100 * sim.now) / sim.target)} %` : inSeconds(sim.now, digits));
   setText(byId("notice"), sim.notice);
   setText(byId("digest"), `Seed ${sim.seed}, digest of the history ${sim.digest}.`);
