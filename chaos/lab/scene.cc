@@ -47,7 +47,7 @@ std::string service_now(const Scene& scene, const std::string& keyspace) {
     if (nodes.empty()) continue;
     const std::string whom =
         nodes == scene.desk.situation.nodes ? "all clients" : "the clients of " + report::listed(nodes);
-    failures.push_back(fmt::format("{} {} ({} so far)", verb, whom, grouped(totals[mark])));
+    failures.push_back(fmt::format("{} {} ({})", verb, whom, counted(totals[mark], "request")));
   }
   const std::string costs = costs_of(totals);
   if (failures.empty()) {
@@ -142,7 +142,7 @@ std::string service_in_words(const Scene& scene, const topology::KeyspaceSpec& k
 std::string busy_in_words(const Scene& scene) {
   if (scene.load_share == 1) return {};
   return fmt::format(
-      "This machine is too busy, so requests can be slow or time out without a fault. The lab has lowered its load to "
+      "This machine is too busy, so timeouts and elections can occur without a fault. The lab has lowered its load to "
       "{:.0f} operations per second.",
       scene.desk.settings.rate * scene.load_share);
 }

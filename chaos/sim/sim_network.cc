@@ -157,10 +157,11 @@ void SimNetwork::answer(env::ConnectionId id, bool accepted) {
 
 bool SimNetwork::send(NodeId from, NodeId peer, env::Lane lane, Bytes frame) {
   const auto current = current_.find(Key(from, peer, lane));
-  if (current == current_.end() || frame.size() > limits::frame_bytes_max) return false;
+  const bool is_up = current != current_.end() && connections_.at(current->second).up;
+  if (!is_up && tap_) tap_(from, peer, frame, std::nullopt);
+  if (!is_up || frame.size() > limits::frame_bytes_max) return false;
   const env::ConnectionId id = current->second;
   Connection& connection = connections_.at(id);
-  if (!connection.up) return false;
   if (!make_room(connection, lane, frame.size())) return false;
   // The heal will reset the connection, so the frame never arrives.
   if (is_cut(from, connection.to)) {

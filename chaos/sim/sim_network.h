@@ -72,7 +72,8 @@ class SimNetwork {
   // The watcher sees every frame just before the receiver does. Pass an empty one to stop.
   using Watcher = std::function<void(NodeId from, NodeId to, const Bytes& frame)>;
   void watch(Watcher watcher) { watcher_ = std::move(watcher); }
-  // The tap sees every frame when it is sent, with the time that it will take; nothing at a cut.
+  // The tap sees every frame when it is sent, with the time that it will take; nothing at a cut,
+  // or without a connection.
   using Tap = std::function<void(NodeId from, NodeId to, const Bytes& frame, std::optional<Duration> takes)>;
   void tap(Tap tap) { tap_ = std::move(tap); }
   bool is_cut(NodeId from, NodeId to) const { return cuts_.contains({from, to}); }

@@ -12,6 +12,8 @@ namespace {
 
 std::string key_words(ByteView key) { return report::printable(key, 40); }
 
+std::string_view verb_words(Verb verb) { return verb == Verb::cas ? "conditional put" : name_of(verb); }
+
 // Visits a message. In the sentences, {0} is the sender and {1} the receiver.
 class Narration {
  public:
@@ -133,7 +135,7 @@ class Narration {
 
   Gist operator()(const wire::Forward& m) const {
     return {of_load, "request", "forward",
-            say("{0} cannot serve the {2} of {3} itself, and forwards it to {1}.", name_of(m.request.verb),
+            say("{0} cannot serve the {2} of {3} itself, and forwards it to {1}.", verb_words(m.request.verb),
                 key_words(m.request.key))};
   }
   Gist operator()(const wire::ForwardReply&) const {
@@ -174,7 +176,7 @@ std::string in_words(const raft::Entry& entry) {
   if (entry.kind == raft::EntryKind::config) return "membership change";
   const auto commands = wire::decode_commands(entry.payload);
   if (!commands || commands->empty() || is_internal(commands->front().verb)) return "maintenance";
-  return fmt::format("{} {}{}", name_of(commands->front().verb), key_words(commands->front().key),
+  return fmt::format("{} {}{}", verb_words(commands->front().verb), key_words(commands->front().key),
                      commands->size() > 1 ? fmt::format(" and {} more", commands->size() - 1) : "");
 }
 

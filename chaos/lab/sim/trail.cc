@@ -163,13 +163,16 @@ void Trail::note_response(const Response& response, Time now) {
   const bool is_done = response.outcome == Outcome::done;
   if (is_done && keyspace_.mode == Mode::ap) note_coordinator(response.version.dot_node, response.version.hlc, now);
   is_answered_ = true;
+  const std::string outcome = response.code == Code::no_leader && response.outcome == Outcome::not_done
+                                  ? to_string(request_.node) + " refuses the write, because it cannot reach a leader."
+                                  : response_in_words(request_, response);
   tell({request_.node, NodeId()},
        {.kind = "ack",
         .label = is_done                                ? "done"
                  : response.outcome == Outcome::unknown ? "unknown"
                                                         : "refused",
         .words = fmt::format("The client has its outcome after {:.1f} ms. {}",
-                             to_milliseconds(now - steps_.begin()->first), response_in_words(request_, response))},
+                             to_milliseconds(now - steps_.begin()->first), outcome)},
        now);
 }
 

@@ -18,7 +18,7 @@ class Wiretap {
  public:
   explicit Wiretap(const topology::Catalog& map);
 
-  // Without `takes`, the frame meets a cut.
+  // Without `takes`, the frame never arrives.
   void note(fault::Link link, const Bytes& frame, Time now, std::optional<Duration> takes);
   // Marks the messages in flight that a new cut or kill stops.
   void drop_in_flight(const Situation& situation, Time now);

@@ -113,7 +113,7 @@ TEST_F(LabObserver, ASplitShowsWhatEachKeyspaceGivesUp) {
   pass(2s);
   split();
   pass(9s);
-  EXPECT_THAT(headline(scene()), testing::MatchesRegex("n1 is cut off. bank refuses the clients of n1 .300 so far.. "
+  EXPECT_THAT(headline(scene()), testing::MatchesRegex("n1 is cut off. bank refuses the clients of n1 .300 requests.. "
                                                        "carts serves all clients, but [0-9]+ reads were stale."));
   const Why& refused = *scene().lanes.example({"bank", n1}, 5);
   EXPECT_THAT(refused.arithmetic, testing::MatchesRegex("1 of 3 replicas can be reached from n1. .* needs 2."));
@@ -248,8 +248,8 @@ TEST(LabWords, RefusalsAndSilenceAreToldApartNodeByNode) {
     scene.lanes.add({"carts", node}, Time(5s), mark,
                     [mark = mark] { return Why{.sentence = mark == Mark::stale ? "old" : "other"}; });
   EXPECT_EQ(headline(scene),
-            "n1 is down. carts refuses the clients of n1 (1 so far) and does not respond to the clients of n2 (1 so "
-            "far), and 1 read was stale.");
+            "n1 is down. carts refuses the clients of n1 (1 request) and does not respond to the clients of n2 (1 "
+            "request), and 1 read was stale.");
   EXPECT_EQ(scene.lanes.example({"carts", n1}, 5, 1)->sentence, "old") << "a refusal hides no other mark";
 }
 
