@@ -13,7 +13,7 @@
 namespace rift::chaos::lab {
 namespace {
 
-constexpr std::size_t lesson_samples_max = 30'000;  // enough for a lesson at rate_max
+constexpr std::size_t lesson_samples_max = 30'000;  // enough for a lesson at any rate
 
 }  // namespace
 
@@ -120,10 +120,13 @@ class Measures::Wording {
   }
 
   std::string copies() const {
-    std::vector<std::string> keys;
-    for (const auto& [node, count] : counter(measures_.before_, "keys")) keys.push_back(grouped(count));
+    std::vector<std::uint64_t> keys;
+    for (const auto& [node, count] : counter(measures_.before_, "keys")) keys.push_back(count);
     if (keys.empty()) return "Not all nodes reported their keys before the fault.";
-    return fmt::format("Before the fault, the replicas of carts held {} keys.", report::listed(keys));
+    const auto [least, most] = std::ranges::minmax(keys);
+    return fmt::format("Each of the {} replicas of carts held {}{} keys.{}", keys.size(),
+                       least < most ? grouped(least) + " to " : "", grouped(most),
+                       scene_.bands.empty() ? "" : " The fault: " + scene_.bands.back().words + ".");
   }
 
   std::string hints() const {

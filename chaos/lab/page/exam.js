@@ -33,7 +33,7 @@ function makeCase({ name, needs, merges }) {
 const resultOf = ({ points, points_max, findings, advice }) => [
   html("span", { class: `chip ${points === points_max ? "good" : "bad"}` }, `${points} of ${points_max}`),
   html("div", {}, ...findings.map(({ met, words }) => html("p", { class: met ? "good" : "bad" }, `${met ? "✓" : "✗"} ${words}`)),
-       html("p", {}, advice)),
+       html("details", {}, html("summary", {}, "A solution"), html("p", {}, advice))),
 ];
 
 /** @param {ReturnType<typeof makeCase>[]} cases */

@@ -33,7 +33,8 @@ std::map<std::string, Support> supports() {
   return {
       {"lesson-replicas",
        {"all of it",
-        {"held (" + many + " ){4}and " + many, "bank" + except("reads at n."), "carts" + except("reads at n.")}}},
+        {"Each of the 5 replicas of carts held " + many + ".* n. is down", "bank" + except("reads at n."),
+         "carts" + except("reads at n.")}}},
       {"lesson-4-leader",
        {"a pause of about a second",
         {"in term [12]; then n. led in term [3-9]", "was (0.[3-9]|1..) s in bank, and .. ms in carts"}}},
