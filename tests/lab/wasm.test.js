@@ -87,6 +87,44 @@ test("the browser and the native simulator agree", async (t) => {
   });
 });
 
+test("going back from a checkpoint gives the scene of a replay from the seed", async (t) => {
+  const { url } = await startLab(t, ["lab", "--on", "sim"]);
+  const posts = [await connect(t, file.href), await connect(t, url)];
+  /** @type {Post} */
+  const postBoth = (name, body = {}) => Promise.all(posts.map((post) => post(name, body)));
+  /** Returns the second that the browser's first slice of the replay has reached. */
+  const seek = async (/** @type {number} */ second) => {
+    const [wasm, native] = await Promise.all(posts.map(async (post) => {
+      let scene = await post("seek", { to: second * 1e6, load: true });
+      const first = scene.sim.now / 1e6;
+      while (scene.sim.now < scene.sim.target) scene = await post("advance", { by: 0, load: true });
+      return { first, scene };
+    }));
+    assert.deepEqual(wasm.scene, native.scene);
+    return wasm.first;
+  };
+
+  await seek(20);
+  await postBoth("strike", faults[0]);
+  await seek(45);
+  await postBoth("heal");
+  await seek(160); // far enough for checkpoints to be dropped
+  await postBoth("open", { link: { seed: "refused" } });
+  assert.ok((await seek(150)) > 130);
+  await seek(40);
+  await postBoth("strike", faults[1]); // a new branch
+  await seek(80);
+  assert.ok((await seek(65)) > 45);
+  await seek(15);
+  await seek(50);
+  await postBoth("open", { link: { seed: 2 } });
+  await seek(25);
+  assert.equal(await seek(15), 15);
+  await postBoth("strike", faults[0]); // at the very moment of a checkpoint
+  await seek(20);
+  await seek(16);
+});
+
 test("bad input is refused, and leaves the simulator running", async (t) => {
   const post = await connect(t, file.href);
   const links = [{ seed: "x" }, { nodes: 2 ** 32 + 5 }, { at: 1e300 }, { lesson: "ü".repeat(1e6) }, { actions: [[[[[[]]]]]] }];

@@ -9,7 +9,7 @@ import { goTo, openPage, serve } from "./lab.js";
 
 const folder = "../../build/site/lab";
 const minutes = Number(process.argv[2]);
-const tabMbMax = 500;
+const tabMbMax = 800;
 
 test("the cost of the lab in a browser", async (t) => {
   const html = readFileSync(`${folder}/index.html`);
@@ -49,9 +49,12 @@ test("the cost of the lab in a browser", async (t) => {
     await page.locator("#speed").selectOption("10");
   }
 
-  const [began, replayed] = [performance.now(), Math.min(300, 60 * minutes - 10)];
-  await goTo(page, replayed);
-  console.log(`going back to ${replayed} s: ${((1000 * replayed) / (performance.now() - began)).toFixed(0)} times real speed`);
+  console.log(`the tab's peak: ${peakMb} MB`);
+  for (const second of [Math.floor(await now()) - 10, 30 * minutes]) {
+    const began = performance.now();
+    await goTo(page, second);
+    console.log(`going back to ${second} s: ${Math.round(performance.now() - began)} ms`);
+  }
   assert.ok(peakMb <= tabMbMax, `the tab has grown to ${peakMb} MB`);
   await close();
 });

@@ -30,7 +30,8 @@ add_executable(simulator wasm_main.cc "${PROJECT_BINARY_DIR}/fmt.cc")
 set_target_properties(simulator PROPERTIES SUFFIX .mjs)
 target_link_options(simulator PRIVATE -O1 -fwasm-exceptions --no-entry
   -sENVIRONMENT=worker -sFILESYSTEM=0 -sDYNAMIC_EXECUTION=0
-  -sEXPORTED_FUNCTIONS=_lab_call,_malloc,_free -sEXPORTED_RUNTIME_METHODS=stringToNewUTF8,UTF8ToString
+  -sEXPORTED_FUNCTIONS=_lab_call,_lab_save_scenarios,_lab_load_scenarios,_malloc,_free,_sbrk
+  -sEXPORTED_RUNTIME_METHODS=HEAPU8,stringToNewUTF8,UTF8ToString
   -sSTACK_SIZE=2MB -sALLOW_MEMORY_GROWTH -sMAXIMUM_MEMORY=512MB -sABORTING_MALLOC)
 
 file(CONFIGURE OUTPUT empty.cc CONTENT "")
@@ -55,5 +56,5 @@ include("${top}/cmake/experiments.cmake")
 
 file(GLOB_RECURSE page CONFIGURE_DEPENDS "${top}/chaos/lab/page/*")
 add_custom_command(OUTPUT lab.html COMMAND node "${CMAKE_CURRENT_SOURCE_DIR}/bundle.mjs"
-                   DEPENDS simulator bundle.mjs worker.js ${page} VERBATIM)
+                   DEPENDS simulator bundle.mjs checkpoints.js worker.js ${page} VERBATIM)
 add_custom_target(lab ALL DEPENDS lab.html)

@@ -1,6 +1,7 @@
 // Runs the simulator in a worker, and answers the calls of page/engine.js in order.
 import create from "simulator.mjs";
 import packed from "simulator.wasm.gz";
+import { Checkpoints } from "./checkpoints.js";
 
 /** @typedef {import("simulator.mjs").Simulator} Simulator */
 
@@ -12,6 +13,8 @@ const code = new Response(unpacked).arrayBuffer().then((bytes) => WebAssembly.co
 
 /** @type {Simulator | undefined} */
 let simulator;
+/** @type {Checkpoints | undefined} */
+let checkpoints;
 let firstComplaint = "";
 let failed = "";
 
@@ -50,9 +53,14 @@ async function answer(module, { name, body }) {
   if (failed && !beginnings.includes(name)) return JSON.stringify({ failed });
   try {
     simulator ??= await start(module);
-    return call(simulator, [name, body]);
+    if (name === "seek") checkpoints?.rewind(JSON.parse(body).to);
+    const text = call(simulator, [name, body]);
+    const { sim, failed: refusal } = JSON.parse(text);
+    if (!checkpoints || (beginnings.includes(name) && !refusal)) checkpoints = new Checkpoints(simulator);
+    if (sim) checkpoints.reach(sim.now);
+    return text;
   } catch (error) {
-    simulator = undefined;
+    simulator = checkpoints = undefined;
     failed = explain(firstComplaint || String(error));
     return JSON.stringify({ failed });
   }
