@@ -55,6 +55,6 @@ endforeach()
 include("${top}/cmake/experiments.cmake")
 
 file(GLOB_RECURSE page CONFIGURE_DEPENDS "${top}/chaos/lab/page/*")
-add_custom_command(OUTPUT lab.html COMMAND node "${CMAKE_CURRENT_SOURCE_DIR}/bundle.mjs"
-                   DEPENDS simulator bundle.mjs checkpoints.js worker.js ${page} VERBATIM)
+add_custom_command(OUTPUT lab.html COMMAND node "${CMAKE_CURRENT_SOURCE_DIR}/bundle.mjs" "${RIFT_HEADERS}/.."
+                   DEPENDS simulator bundle.mjs notices.mjs checkpoints.js worker.js ${page} VERBATIM)
 add_custom_target(lab ALL DEPENDS lab.html)

@@ -1,10 +1,12 @@
 // Joins the page, the worker and the simulator into lab.html, which needs no other file.
-// The build runs it in the folder that has simulator.mjs and simulator.wasm.
+// The build runs it in the folder that has simulator.mjs and simulator.wasm. Its argument is the
+// conda environment.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
+import { noticesOf } from "./notices.mjs";
 
 /** @param {string} name relative to the page */
 const pathOf = (name) => fileURLToPath(new URL(`../page/${name}`, import.meta.url));
@@ -52,4 +54,4 @@ const page = readFileSync(pathOf("index.html"), "utf8")
   .replace(/<script type="module" src="(.*?)"><\/script>/g, (_, name) => inline("script", bundle(name, "--format=esm")));
 const rules = Object.entries(policy).map((rule) => rule.flat().join(" "));
 const meta = `<meta http-equiv="Content-Security-Policy" content="${rules.join("; ")}">`;
-writeFileSync("lab.html", page.replace("<title>", `${meta}\n  <title>`));
+writeFileSync("lab.html", page.replace("<title>", `${meta}\n  <title>`) + noticesOf(process.argv[2]));
