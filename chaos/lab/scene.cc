@@ -45,9 +45,11 @@ std::string service_now(const Scene& scene, const std::string& keyspace) {
        {std::pair(Mark::refused, "refuses"), std::pair(Mark::unknown, "does not respond to")}) {
     const fault::Nodes nodes = marked(scene, keyspace, mark);
     if (nodes.empty()) continue;
+    std::uint64_t requests = 0;
+    for (const NodeId node : nodes) requests += scene.lanes.totals({keyspace, node})[mark];
     const std::string whom =
         nodes == scene.desk.situation.nodes ? "all clients" : "the clients of " + report::listed(nodes);
-    failures.push_back(fmt::format("{} {} ({})", verb, whom, counted(totals[mark], "request")));
+    failures.push_back(fmt::format("{} {} ({})", verb, whom, counted(requests, "request")));
   }
   const std::string costs = costs_of(totals);
   if (failures.empty()) {
