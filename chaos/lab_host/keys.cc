@@ -50,6 +50,7 @@ Result<std::string> Keys::copies(const std::string& keyspace, const std::string&
     if (endpoints_.contains(node)) asked[node] = std::async(std::launch::async, look_at, node);
   }
   std::vector<Copy> all;
+  all.reserve(asked.size());
   for (auto& [node, copy] : asked) all.push_back(copy.get());
   return copies_json(all, *found);
 }
