@@ -49,9 +49,8 @@ class Stage {
   virtual void run_until(Time time) = 0;
   virtual load::Store& store() = 0;
 
-  // Begins a fault, or does it if it is instant. end() ends it, after about `lasts`, and tells what
-  // it has done.
-  virtual Result<void> begin(FaultId id, const fault::Fault& fault, Duration lasts) = 0;
+  // Begins a fault, or does it if it is instant. end() ends it, and tells what it has done.
+  virtual Result<void> begin(FaultId id, const fault::Fault& fault) = 0;
   virtual Result<Effect> end(FaultId id) = 0;
 
   virtual std::vector<NodeId> members() = 0;  // the nodes that belong to the cluster now

@@ -124,8 +124,7 @@ void Strikes::begin(std::size_t number) {
   if (!faults) return note_trouble(faults.error());
   for (fault::Fault& fault : *faults) {
     const FaultId id = next_id_++;
-    const Duration lasts = std::max(experiment_.end_of(step) - now.time_since_epoch(), Duration());
-    if (const auto begun = stage_.begin(id, fault, lasts); !begun) return note_trouble(begun.error());
+    if (const auto begun = stage_.begin(id, fault); !begun) return note_trouble(begun.error());
     Struck& struck =
         struck_.emplace_back(Struck{.text = fault::describe(fault), .fault = fault, .begin = stage_.now()});
     struck.step = number;
@@ -271,7 +270,7 @@ void Strikes::move_to_majority(NodeId node) {
       std::erase_if(changed.groups, [](const fault::Nodes& group) { return group.empty(); });
       // The new cut begins before the old one ends, so that nothing passes in between.
       const FaultId next = next_id_++;
-      const auto begun = stage_.begin(next, changed, Duration());
+      const auto begun = stage_.begin(next, changed);
       const auto ended = stage_.end(id);
       if (!begun || !ended) return note_trouble(begun ? ended.error() : begun.error());
       moved.emplace_back(next, Active{.struck = active.struck, .fault = changed});

@@ -77,7 +77,7 @@ Result<Commands> operate(Operator& it, const std::string& call, const Body& body
 std::optional<Result<std::string>> answer_course(const std::string& call, const Body& body,
                                                  const std::vector<experiment::Experiment>& lessons) {
   if (call == "use-cases") return Result<std::string>(use_cases_json());
-  if (call == "score") return score_json(body.dump());
+  if (call == "score") return score_json(body);
   if (call != "lessons") return std::nullopt;
   json list = json::array();
   for (const auto& lesson : lessons) list.push_back(lesson_json(lesson));

@@ -200,7 +200,7 @@ Result<void> LiveStage::each(Begun& begun, const fault::Nodes& nodes, const std:
   return {};
 }
 
-Result<void> LiveStage::begin(experiment::FaultId id, const fault::Fault& fault, Duration) {
+Result<void> LiveStage::begin(experiment::FaultId id, const fault::Fault& fault) {
   TRY(link_faults_->begin(id, fault));
   return strike(faults_.emplace(id, Begun{.fault = fault}).first->second);
 }

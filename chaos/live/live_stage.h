@@ -45,7 +45,7 @@ class LiveStage final : public experiment::Stage {
   Time now() const override { return clock_.now(); }
   void run_until(Time time) override;
   load::Store& store() override { return *store_; }
-  Result<void> begin(experiment::FaultId id, const fault::Fault& fault, Duration lasts) override;
+  Result<void> begin(experiment::FaultId id, const fault::Fault& fault) override;
   Result<experiment::Effect> end(experiment::FaultId id) override;
   std::vector<NodeId> members() override;
   std::vector<NodeId> running() override;

@@ -45,7 +45,7 @@ Action action_of(const SingleRequest& request);
 
 // Gets the complete record, the last request of the action and the response to it.
 using ActionDone = std::function<void(const history::Operation&, const caller::Operation&, const Response&)>;
-// Sends the requests of the action, one after the other.
+// Sends the requests of the action, one after the other. All go to the key of its record.
 void perform(Action action, Store& store, ActionDone done);
 
 class Traffic {

@@ -223,7 +223,7 @@ bool SimStage::have_members_changed() {
   });
 }
 
-Result<void> SimStage::begin(experiment::FaultId id, const fault::Fault& fault, Duration) {
+Result<void> SimStage::begin(experiment::FaultId id, const fault::Fault& fault) {
   faults_.emplace(id, Begun{.fault = fault});
   strike(id);
   return {};

@@ -33,7 +33,7 @@ class SimStage final : public experiment::Stage {
   Time now() const override { return Time(world_.now() - zero_); }
   void run_until(Time time) override { world_.run_until(zero_ + time.time_since_epoch()); }
   load::Store& store() override { return *store_; }
-  Result<void> begin(experiment::FaultId id, const fault::Fault& fault, Duration lasts) override;
+  Result<void> begin(experiment::FaultId id, const fault::Fault& fault) override;
   Result<experiment::Effect> end(experiment::FaultId id) override;
   std::vector<NodeId> members() override;
   std::vector<NodeId> running() override;

@@ -11,7 +11,7 @@ namespace {
 
 using experiment::Table;
 
-/// A command of the recipe must fit into one argument.
+// A command of the recipe must fit into one argument.
 constexpr std::size_t recipe_bytes_max = std::size_t{64} * 1024;
 constexpr std::size_t entries_max = 8;  // of each list
 constexpr std::size_t name_bytes_max = 32;

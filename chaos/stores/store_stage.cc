@@ -106,7 +106,7 @@ Result<void> StoreStage::apply_node_faults() {
   return {};
 }
 
-Result<void> StoreStage::begin(experiment::FaultId id, const fault::Fault& fault, Duration) {
+Result<void> StoreStage::begin(experiment::FaultId id, const fault::Fault& fault) {
   active_.emplace(id, Active{.fault = fault});
   TRY(link_faults_->begin(id, fault));
   continue_restarts();

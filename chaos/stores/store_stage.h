@@ -32,7 +32,7 @@ class StoreStage final : public experiment::Stage {
   Time now() const override { return clock_.now(); }
   void run_until(Time time) override;
   load::Store& store() override { return cluster_->clients(); }
-  Result<void> begin(experiment::FaultId id, const fault::Fault& fault, Duration lasts) override;
+  Result<void> begin(experiment::FaultId id, const fault::Fault& fault) override;
   Result<experiment::Effect> end(experiment::FaultId id) override;
   std::vector<NodeId> members() override { return members_; }
   std::vector<NodeId> running() override;

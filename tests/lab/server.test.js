@@ -1,9 +1,10 @@
 // The bounds of the lab's web server, seen from its port.
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import test from "node:test";
-import { startLab } from "./lab.js";
+import { shell, startLab } from "./lab.js";
 
 test("the server refuses what is too large, too slow or not its own, and goes on", { timeout: 120_000 }, async (t) => {
   const url = new URL((await startLab(t, ["lab", "--nodes", "3"])).url);
@@ -63,4 +64,27 @@ test("the server refuses what is too large, too slow or not its own, and goes on
   await Promise.all(streams.map((stream) => once(stream, "readable"))); // and nobody reads them
   assert.match(await ask(`GET /events HTTP/1.1\r\n${own}\r\n`), /^HTTP\/1.1 503/);
   assert.match(await post("/strike", '{"action":"pause","where":"n2"}'), /rift cluster pause n2/);
+});
+
+test("a tab's experiment gives its history in `rift chaos run`, and a ninth tab ends the first", async (t) => {
+  const { url, cwd } = await startLab(t, ["lab", "--on", "sim"]);
+  const { origin } = new URL(url);
+  const cookie = (await fetch(url, { redirect: "manual" })).headers.get("set-cookie")?.split(";")[0] ?? "";
+  const post = async (name = "", body = {}, tab = 0) => {
+    const headers = { cookie, origin, "Content-Type": "application/json", "X-Lab-Tab": String(tab) };
+    return (await fetch(`${origin}/${name}`, { method: "POST", headers, body: JSON.stringify(body) })).json();
+  };
+  const completions = (text = "") => text.trim().split("\n").map((line) => JSON.parse(line))
+    .filter((it) => it.type !== "invoke" && it.process !== "nemesis").map((it) => ({ ...it, index: 0, process: 0, side: "" }));
+  await post("open", { link: { seed: 7, at: 1e6 } });
+  await post("strike", { action: "cut", where: "leader / rest" });
+  await post("advance", { by: 2e6 });
+  writeFileSync(`${cwd}/saved.toml`, (await post("experiment")).text);
+  shell("rift chaos run saved.toml --on sim --out run", cwd);
+  const seen = completions((await post("history")).text);
+  assert.ok(seen.length > 500);
+  assert.deepEqual(completions(readFileSync(`${cwd}/run/history.jsonl`, "utf8")).slice(0, seen.length), seen);
+
+  for (let tab = 1; tab <= 8; tab++) assert.equal((await post("advance", { by: 0 }, tab)).sim.now, 0);
+  assert.match((await post("advance", { by: 0 })).failed, /at most 8 tabs/);
 });

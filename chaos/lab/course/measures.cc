@@ -50,7 +50,7 @@ void Measures::look(const Scene& scene) {
   }
 }
 
-// Each public function returns one sentence.
+// Each public function puts one measurement into words.
 class Measures::Wording {
  public:
   enum class Of : std::uint8_t { requests, reads, writes };
@@ -104,7 +104,7 @@ class Measures::Wording {
     }
     if (times.empty()) return fmt::format("{} served no read at {}.", keyspace, to_string(node));
     return fmt::format("The median read of {} at {} took {:.1f} ms.", keyspace, to_string(node),
-                       to_seconds(percentile(times, 0.5)) * 1000);
+                       to_milliseconds(percentile(times, 0.5)));
   }
 
   std::string pauses() const {

@@ -17,7 +17,6 @@ namespace scoring {
 
 using nlohmann::json;
 
-constexpr std::size_t body_bytes_max = 4096;
 constexpr std::uint64_t seed = 1;
 
 constexpr std::string_view file_head = R"(title = "Five use cases during a network partition"
@@ -29,29 +28,22 @@ for = "4s"
 cut = "n1, n2 / rest"
 )";
 
-// Null if `object` is no object, or lacks the field.
-const json& field_of(const json& object, const char* name) {
-  static const json absent;
-  return object.contains(name) ? object[name] : absent;
-}
-
 // Only words from a fixed list reach the experiment file.
-Result<std::string> chosen(const json& choice, const char* field, const std::vector<std::string>& allowed) {
-  const json& value = field_of(choice, field);
-  const std::string word = value.is_string() ? ascii_lower(value.get<std::string>()) : "";
+Result<std::string> chosen(const Body& choice, const char* field, const std::vector<std::string>& allowed) {
+  std::string word = ascii_lower(choice.text(field).value_or(""));
   if (std::ranges::count(allowed, word) > 0) return word;
-  return fail(Code::invalid, fmt::format("'{}' of {} must be one of: {}", field, choice["name"].get<std::string>(),
-                                         fmt::join(allowed, ", ")));
+  return fail(Code::invalid,
+              fmt::format("'{}' of {} must be one of: {}", field, *choice.text("name"), fmt::join(allowed, ", ")));
 }
 
-Result<std::string> tables_of(const UseCase& use_case, const json& choice) {
+Result<std::string> tables_of(const UseCase& use_case, const Body& choice) {
   const std::string mode = TRY(chosen(choice, "mode", {"cp", "ap"}));
   std::string text = fmt::format("\n[[keyspace]]\nname = \"{}\"\nmode = \"{}\"\n", use_case.keyspace, mode);
   for (const char* field : {"read", "write"}) {
     const std::string level = TRY(chosen(choice, field, {"one", "majority", "all"}));
     text += fmt::format("{} = \"{}\"\n", field, level);
   }
-  if (mode == "ap" && choice.contains("merge")) {
+  if (mode == "ap" && choice.has("merge")) {
     const std::string merge = TRY(chosen(choice, "merge", use_case.merges));
     text += fmt::format("merge = \"{}\"\n", merge);
   }
@@ -59,17 +51,14 @@ Result<std::string> tables_of(const UseCase& use_case, const json& choice) {
                             use_case.keyspace, use_case.workload, use_case.rate);
 }
 
-Result<std::string> file_of(const std::string& body) {
-  if (body.size() > body_bytes_max)
-    return fail(Code::invalid, fmt::format("the choices are longer than {} bytes", body_bytes_max));
-  const json request = json::parse(body, nullptr, /*allow_exceptions=*/false);
-  const json& choices = field_of(request, "choices");
-  if (!choices.is_array() || choices.size() != all_use_cases().size())
+Result<std::string> file_of(const Body& body) {
+  const std::vector<Body> choices = TRY(body.objects("choices"));
+  if (choices.size() != all_use_cases().size())
     return fail(Code::invalid, "'choices' must list one choice for each use case");
   std::string text(file_head);
   for (const UseCase& use_case : all_use_cases()) {
-    const auto choice = std::find_if(choices.begin(), choices.end(),
-                                     [&](const json& it) { return field_of(it, "name") == json(use_case.name); });
+    const auto choice =
+        std::ranges::find(choices, use_case.name, [](const Body& it) { return it.text("name").value_or(""); });
     if (choice == choices.end()) return fail(Code::invalid, "there is no choice for " + use_case.name);
     text += TRY(tables_of(use_case, *choice));
   }
@@ -107,7 +96,7 @@ std::string use_cases_json() {
   return answer.dump();
 }
 
-Result<std::string> score_json(const std::string& body) {
+Result<std::string> score_json(const Body& body) {
   const std::string text = TRY(scoring::file_of(body));
   const experiment::Experiment file = TRY(experiment::parse_experiment(text, "use-cases"));
   run::SimStage stage(scoring::seed);

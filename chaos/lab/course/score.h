@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "base/result.h"
+#include "chaos/lab/body.h"
 
 namespace rift::chaos::lab {
 
@@ -14,6 +14,6 @@ std::string use_cases_json();
 // `body` is outside input: {choices: [{name, mode, read, write, merge}]}, one for each use case.
 // `merge` is optional, and ignored in cp. Returns a Score, which depends only on the choices.
 // Blocks while it simulates a cluster of its own; any thread may call it.
-Result<std::string> score_json(const std::string& body);
+Result<std::string> score_json(const Body& body);
 
 }  // namespace rift::chaos::lab

@@ -69,7 +69,7 @@ Finding reads_are_quick(const check::Row& row, const history::History& history) 
   }
   if (times.empty()) return {false, "No read was served."};
   const Duration median = percentile(times, 0.5);
-  return {median <= quick_read_max, fmt::format("The median read took {:.1f} ms.", to_seconds(median) * 1000)};
+  return {median <= quick_read_max, fmt::format("The median read took {:.1f} ms.", to_milliseconds(median))};
 }
 
 }  // namespace need

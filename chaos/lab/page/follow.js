@@ -23,7 +23,7 @@ export function showFollow({ sim, nodes, lanes, rate }) {
   const names = nodes.map((node) => node.name);
   const trails = lanes.map(({ keyspace, mode }) => {
     const steps = sim.trails.find((it) => it.keyspace === keyspace)?.steps ?? [];
-    return { keyspace, mode, steps: steps.filter((step) => step.ends <= sim.now) };
+    return { keyspace, mode, steps };
   });
   fill(byId("follow-node"), names, () => options(names));
   fill(byId("trails"), trails.map((it) => [it.keyspace, it.mode]), () => trails.map(makeTrail));

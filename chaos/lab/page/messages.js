@@ -32,7 +32,7 @@ function hideLoadAtFirstAction({ actions, lesson }) {
 /** @param {import("./types.js").Simulated} sim */
 function captionedMessage(sim) {
   if (!isRunning || document.body.dataset.view !== "follow") return heldMessage(sim);
-  return sim.trails.flatMap((it) => it.steps).filter((it) => it.ends <= sim.now).sort((a, b) => a.ends - b.ends).pop();
+  return sim.trails.flatMap((it) => it.steps).sort((a, b) => a.ends - b.ends).pop();
 }
 
 /** @param {import("./types.js").Scene} scene */

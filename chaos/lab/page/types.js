@@ -1,4 +1,4 @@
-// What the lab sends (scene_json.cc, routes.cc). This file has only types.
+// What the lab sends (scene_json.cc, calls.cc, sim/playback_json.cc). This file has only types.
 
 /** @typedef {"answered" | "down" | "waited" | "stale" | "unknown" | "refused" | "lost"} Mark */
 /** @typedef {Record<Mark, number>} Totals */
@@ -40,7 +40,7 @@
  * @property {string} wrong
  * @property {number} steps
  * @property {{name: string, at: number, length: number}} playing
- * @property {{name: string, measured: string[]}} finished the lesson that has run to its end; no name: none
+ * @property {{name: string, measured: string[]}} finished the completed lesson; no name: none
  * @property {Simulated} [sim] absent on real processes
  * @property {{running: boolean, at: number, length: number, report: boolean, error: string}} rerun
  */
@@ -75,7 +75,7 @@
  * @property {string} to
  * @property {number} sent
  * @property {number} ends when it arrives, or is dropped
- * @property {boolean} dropped at a cut, or because its receiver is down
+ * @property {boolean} dropped at a cut, or for lack of a connection
  * @property {"vote" | "append" | "copy" | "ack" | "hint" | "repair" | "request" | "heartbeat"} kind
  * @property {"cp" | "ap" | ""} mode
  * @property {string} label a word or two
@@ -87,14 +87,15 @@
  */
 /**
  * One replica of a node. `log` has the last entries (cp), `hints` the first ones (ap).
- * @typedef {{keyspace: string, mode: "cp" | "ap", role: string, term: number, commit: number, last: number,
- *            log: {index: number, term: number, words: string}[], hint_count: number,
- *            hints: {owner: string, key: string}[]}} Replica
+ * @typedef {{keyspace: string, mode: "cp" | "ap", role: string, term: number, commit: number,
+ *            last: number, log: {index: number, term: number, words: string}[],
+ *            hint_count: number, hints: {owner: string, key: string}[]}} Replica
  */
 /** @typedef {{name: string, needs: string, merges: string[]}} UseCase */
 /**
- * @typedef {{points: number, points_max: number, experiment: string, cases: {name: string, points: number,
- *            points_max: number, findings: {met: boolean, words: string}[], advice: string}[]}} Score
+ * @typedef {{points: number, points_max: number, experiment: string,
+ *            cases: {name: string, points: number, points_max: number,
+ *                    findings: {met: boolean, words: string}[], advice: string}[]}} Score
  */
 
 export {};

@@ -22,8 +22,8 @@ struct Gist {
 };
 
 struct Message {
-  std::uint64_t id = 0;
-  fault::Link link{};  // NodeId() is the client
+  std::uint64_t id = 0;  // 0: a step of a trail that is on no link between nodes
+  fault::Link link{};    // NodeId() is the client
   Time sent{};
   Time ends{};  // when it arrives, or is dropped
   bool is_dropped = false;

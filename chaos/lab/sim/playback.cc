@@ -7,7 +7,7 @@
 namespace rift::chaos::lab {
 namespace {
 
-// The simulated disks are in memory, so these limits and that of the length bound it.
+// Bounds the memory of the simulated disks at high rates.
 constexpr std::uint64_t scenario_operations_max = 750'000;
 constexpr Duration replay_slice = std::chrono::seconds(3);
 constexpr Duration step_length_max = std::chrono::seconds(10);

@@ -13,6 +13,7 @@ namespace {
 
 Result<Scenario::Action> read_link_action(const Body& body) {
   const Time at = TRY(time_in(body, "at"));
+  if (at >= Time(scenario_length_max)) return fail(Code::invalid, "it has an action after the limit of one hour");
   for (const char* call : {"strike", "heal", "settings", "key", "follow"}) {
     if (!body.has(call)) continue;
     const Body fields = TRY(body.object(call));

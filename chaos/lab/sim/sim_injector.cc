@@ -59,7 +59,7 @@ Result<void> SimInjector::add(const fault::Fault& fault) {
   if (journal_.is_full()) return fail(Code::overloaded, "a scenario has at most 1,000 faults; start again");
   const experiment::FaultId id = journal_.steps() + 1;
   next_instant_();
-  TRY(stage_.begin(id, fault, {}));
+  TRY(stage_.begin(id, fault));
   situation_.troubles.push_back({std::to_string(id), fault});
   journal_.note(situation_, stage_.now());
   return {};

@@ -11,8 +11,6 @@ namespace rift::chaos::lab {
 namespace {
 
 constexpr std::size_t trail_steps_max = 100;
-// The ids of messages stay below this.
-constexpr std::uint64_t first_step_id = std::uint64_t{1} << 40;
 
 bool writes_key(const raft::Entry& entry, const std::string& key) {
   const auto commands = wire::decode_commands(entry.payload);
@@ -32,8 +30,7 @@ Trail::Trail(const topology::Keyspace& keyspace, load::SingleRequest request, Ti
 }
 
 void Trail::tell(fault::Link link, Gist gist, Time now) {
-  const std::uint64_t id = first_step_id + keyspace_.id.value() * trail_steps_max + steps_.size();
-  add({.id = id, .link = link, .sent = now, .ends = now, .keyspace = &keyspace_, .gist = std::move(gist)});
+  add({.link = link, .sent = now, .ends = now, .keyspace = &keyspace_, .gist = std::move(gist)});
 }
 
 // A node may try again and again at a cut. The first attempt tells the story.

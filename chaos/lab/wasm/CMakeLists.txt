@@ -12,21 +12,13 @@ include("${top}/cmake/join.cmake")
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 include_directories("${top}/src" "${top}")
-add_compile_definitions(XXH_INLINE_ALL)
+add_compile_definitions(XXH_INLINE_ALL FMT_HEADER_ONLY)
 # -idirafter: that folder also has headers for Linux, which must not hide Emscripten's.
 add_compile_options(-Os -fwasm-exceptions "-idirafter${RIFT_HEADERS}" "-ffile-prefix-map=${top}/=")
 # size_t has 32 bits here, and the code converts small 64-bit numbers to it.
 add_compile_options(-Wno-c++11-narrowing)
 
-# The library part of fmt. With FMT_HEADER_ONLY, every unit would compile it again.
-file(CONFIGURE OUTPUT fmt.cc CONTENT [[
-#include <fmt/format-inl.h>
-namespace fmt::detail {
-template char decimal_point_impl(locale_ref);
-template thousands_sep_result<char> thousands_sep_impl(locale_ref);
-}
-]])
-add_executable(simulator wasm_main.cc "${PROJECT_BINARY_DIR}/fmt.cc")
+add_executable(simulator wasm_main.cc)
 set_target_properties(simulator PROPERTIES SUFFIX .mjs)
 target_link_options(simulator PRIVATE -O1 -fwasm-exceptions --no-entry
   -sENVIRONMENT=worker -sFILESYSTEM=0 -sDYNAMIC_EXECUTION=0

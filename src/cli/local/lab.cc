@@ -2,7 +2,6 @@
 #include "cli/local/lab.h"
 
 #include <filesystem>
-#include <thread>
 
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
@@ -45,7 +44,7 @@ Result<void> show_simulated(const Context& context, const chaos::lab::LabOptions
     return rift::fail(Code::invalid, "--on sim cannot use a running cluster; remove --name and --dir");
   const auto site = TRY(chaos::lab::open_sim_site({.nodes = choice.nodes, .file = options.file}, choice.port));
   announce_lab(context, site.url(), "");
-  for (Stop stop; !stop.is_asked();) std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  StopSignal::wait();
   return {};
 }
 

@@ -19,7 +19,6 @@ class MemoryStage final : public Stage {
   struct Begun {
     FaultId id;
     fault::Fault fault;
-    Duration lasts;
     Time at;
     std::optional<Time> ended{};
   };
@@ -62,9 +61,9 @@ class MemoryStage final : public Stage {
   }
   load::Store& store() override { return memory; }
 
-  Result<void> begin(FaultId id, const fault::Fault& fault, Duration lasts) override {
+  Result<void> begin(FaultId id, const fault::Fault& fault) override {
     if (!fault_error.empty()) return rift::fail(Code::io, fault_error);
-    begun.push_back({.id = id, .fault = fault, .lasts = lasts, .at = now_});
+    begun.push_back({.id = id, .fault = fault, .at = now_});
     return {};
   }
   Result<Effect> end(FaultId id) override {

@@ -77,7 +77,6 @@ TEST(Run, BeginsAndEndsStepsAtTheirTimes) {
                               stage);
   ASSERT_THAT(stage.begun, SizeIs(2));
   EXPECT_EQ(stage.begun[0].at, Time(seconds(2)));
-  EXPECT_EQ(stage.begun[0].lasts, milliseconds(2500));
   EXPECT_EQ(stage.begun[0].ended, Time(milliseconds(4500)));
   EXPECT_EQ(stage.begun[1].at, Time(seconds(6)));
   EXPECT_EQ(stage.begun[1].ended, Time(seconds(7)));

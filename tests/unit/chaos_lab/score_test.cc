@@ -35,7 +35,8 @@ json advised(const std::string& merge_of_carts) {
   return choices;
 }
 
-Result<std::string> submit(const json& choices) { return score_json(json{{"choices", choices}}.dump()); }
+Result<std::string> score_text(const std::string& text) { return score_json(TRY(Body::parse(text))); }
+Result<std::string> submit(const json& choices) { return score_text(json{{"choices", choices}}.dump()); }
 
 std::vector<int> points_of(const json& choices) {
   const json score = json::parse(MUST(submit(choices)));
@@ -72,7 +73,7 @@ TEST(LabScore, RefusesMalformedBodies) {
        std::vector<std::string>{"", "{", "null", "[]", "{}", "\"\xff\"", "1e999", R"({"choices": 5})",
                                 R"({"choices": []})", R"({"choices": [1, null, "stock", [], {}]})",
                                 R"({"choices": [1, 2, 3, 4, {"name": )" + nested + "}]}", std::string(100'000, '[')}) {
-    const auto score = score_json(body);
+    const auto score = score_text(body);
     ASSERT_FALSE(score.has_value()) << body;
     EXPECT_EQ(score.error().code, Code::invalid);
   }

@@ -208,10 +208,11 @@ TEST(LabSession, GoingBackKeepsTheFutureUntilSomethingElseIsDone) {
 TEST(LabSession, RefusesBadLinksAndKeepsItsScenario) {
   Tab tab;
   const json before = tab.pass(100);
-  for (const char* link : {"7", R"({"seed":-1})", R"({"seed":1e30})", R"({"nodes":1000})", R"({"lesson":"../x"})",
-                           R"({"at":1e12})", R"({"actions":{}})", R"({"actions":[1]})",
-                           R"({"actions":[{"at":1,"open":{}}]})", R"({"actions":[{"heal":{}}]})",
-                           R"({"actions":[{"at":2,"heal":{}},{"at":1,"heal":{}}]})", R"({"x":[[[[[[[[1]]]]]]]]})"})
+  for (const char* link :
+       {"7", R"({"seed":-1})", R"({"seed":1e30})", R"({"nodes":1000})", R"({"lesson":"../x"})", R"({"at":1e12})",
+        R"({"actions":{}})", R"({"actions":[1]})", R"({"actions":[{"at":3602000000,"heal":{}}]})",
+        R"({"actions":[{"at":1,"open":{}}]})", R"({"actions":[{"heal":{}}]})",
+        R"({"actions":[{"at":2,"heal":{}},{"at":1,"heal":{}}]})", R"({"x":[[[[[[[[1]]]]]]]]})"})
     EXPECT_TRUE(tab.call("open", {{"link", json::parse(link)}}).contains("failed")) << link;
   EXPECT_TRUE(tab.call("open", {{"link", {{"digest", std::string(20'000, 'x')}}}}).contains("failed"));
   EXPECT_EQ(tab.pass(0), before);
@@ -221,6 +222,22 @@ TEST(LabSession, RefusesBadLinksAndKeepsItsScenario) {
   EXPECT_THAT(notice(R"({"at":9,"digest":"\""})"), HasSubstr("differs from what the link's author saw"));
   EXPECT_THAT(notice(R"({"at":9,"actions":[{"at":1,"strike":{"action":"clock","where":"n1","by":"999999h"}}]})"),
               HasSubstr("between 1ms and 24h"));
+}
+
+TEST(LabSession, BoundsDelaysFaultsAndBranches) {
+  Tab tab;
+  const auto delay = [&](const char* by) {
+    return tab.call("strike", {{"action", "delay"}, {"where", "n1 / n2 / n3 / n4 / n5"}, {"by", by}})
+        .value("failed", "");
+  };
+  EXPECT_THAT(delay("6s"), HasSubstr("at most 5s"));
+  for (int i = 0; i < 100; ++i) ASSERT_EQ(delay("1s"), "") << "ten links each";
+  EXPECT_THAT(delay("1s"), HasSubstr("at most 1,000 faults"));
+  for (int rate = 1; rate <= 10; ++rate) {
+    tab.call("start-again");
+    tab.call("settings", {{"rate", rate}});
+  }
+  EXPECT_EQ(tab.pass(0)["sim"]["branches"].size(), 8U);
 }
 
 TEST(LabSession, EveryScenarioFitsIntoALink) {
