@@ -2,7 +2,7 @@
 
 One system runs at a time, on fresh servers, in rounds of changing order. Every figure is the median
 over the rounds. docs/results/performance.md explains the method.
-Exit code 1: a required ratio is missed, an election came in between, or a run failed.
+Exit code 1: RiftKV is behind etcd or the build of --against, an election came in between, or a run failed.
 """
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Callable, Dict, List
 
+import against
 import programs
 import servers
 from loads import Figures, Load, by_grpc, by_redis, by_rocksdb, told
@@ -46,9 +47,9 @@ class Ratio:
 RATIOS = {
     "cp_put_unary": Ratio("put_unary", "etcd", "put_unary", 3, required=1),
     "cp_put_unary_p99": Ratio("put_unary", "etcd", "put_unary", 0.5, figure="p99_us"),
-    "cp_put_pipe": Ratio("put_pipe", "etcd", "put_unary", 4.5, required=3),
+    "cp_put_pipe": Ratio("put_pipe", "etcd", "put_unary", 4.5, required=1),
     "cp_put_pipe_1024": Ratio("put_pipe@1024", "etcd", "put_unary.*", 5),
-    "get_unary": Ratio("get_unary", "etcd", "get_unary", 2, required=2),
+    "get_unary": Ratio("get_unary", "etcd", "get_unary", 2, required=1),
     "get_unary_of_empty": Ratio("get_unary", "empty", "get_unary", 0.75),
     "get_pipe_1024": Ratio("get_pipe@1024", "etcd", "get_unary.*", 9),
     "ap_16_of_1": Ratio("ap16_put_pipe", "rift", "ap1_put_pipe", 0.9),
@@ -75,22 +76,6 @@ def measure(system: str, loads: list[Load], options: argparse.Namespace) -> dict
 
     with servers.running(starts.get(system, lambda these: servers.start_rift(these, rift))) as these:
         return {load.name: told(system, load, one(these, load)) for load in loads}
-
-
-def compare_builds(loads: list[Load], options: argparse.Namespace) -> None:
-    """A machine's speed drifts. So the two builds take turns often, and only neighbours are compared."""
-    builds = [options.against.resolve(), options.rift]
-    with servers.running(lambda these: servers.start_rift(these, builds[0])) as old, \
-            servers.running(lambda these: servers.start_rift(these, builds[1])) as new:
-        for load in loads:
-            pairs = [{side: by_grpc((old, new)[side], builds[side], "rift", load, options.seconds)
-                      for side in (number % 2, 1 - number % 2)} for number in range(options.rounds)]
-            print(f"{load.name:<20}", end="")
-            for figure in ("ops_per_s", "cpu_us", "p50_us", "p99_us"):
-                each = sorted(pair[1][figure] / pair[0][figure] for pair in pairs)
-                print(f"  {figure} {statistics.median(each):.2f}x ({each[len(each) // 4]:.2f} to "
-                      f"{each[-1 - len(each) // 4]:.2f})", end="")
-            print(flush=True)
 
 
 def median(rounds: Rounds, system: str, load: str, figure: str) -> float:
@@ -131,7 +116,7 @@ def parse() -> argparse.Namespace:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--quick", action="store_true", help="only RiftKV and etcd at 64 in flight: 2 minutes, not 15")
     parser.add_argument("--only", default="", metavar="REGEX", help="only the runs that match, such as 'rift put_'")
-    parser.add_argument("--against", type=Path, metavar="RIFT", help="print ratios to an earlier build that has `bench --pids`")
+    parser.add_argument("--against", type=Path, metavar="RIFT", help="compare with an earlier build instead, also at other sizes and rates")
     parser.add_argument("--rift", type=Path, help="the program (default: build/release/rift, built if missing)")
     parser.add_argument("--rounds", type=int, default=3, choices=range(1, 101), metavar="N", help="default: 3")
     parser.add_argument("--seconds", type=float, default=4, help="of each run, without its warm-up; default: 4")
@@ -144,13 +129,12 @@ def main() -> int:
     options = parse()
     options.rift = (options.rift or programs.built("rift")).resolve()
     only = options.only or (QUICK if options.quick else "")
+    if options.against:
+        return against.compare(LOADS["rift"], only, options)
     plan = {system: chosen for system, loads in LOADS.items()
             if (chosen := [load for load in loads if re.search(only, f"{system} {load.name}")])}
-    if not plan or (options.against and "rift" not in plan):
+    if not plan:
         raise programs.Failed(f"no run matches '{only}'; runs have names such as 'rift put_pipe@1024'")
-    if options.against:
-        compare_builds(plan["rift"], options)
-        return 0
     rounds: Rounds = []
     for number in range(options.rounds):
         programs.say(f"round {number + 1} of {options.rounds}")

@@ -28,6 +28,7 @@ class Load:
     value_size: int = 100
     keys: int = 10_000
     suffix: str = ""  # tells keyspaces of the same mode and size apart
+    has_keys: bool = False  # gets need not write them first
 
     @property
     def name(self) -> str:
@@ -60,6 +61,8 @@ def by_grpc(servers: Servers, rift: Path, target: str, load: Load, seconds: floa
              "level": "one" if load.mode == "ap" else "majority", "in-flight": load.in_flight, "clients": load.clients,
              "value-size": load.value_size, "keys": load.keys, "duration": f"{round(seconds * 1000)}ms",
              "warmup": f"{round(seconds * 250)}ms", "pids": ",".join(str(process.pid) for process in servers.processes)}
+    if load.has_keys:
+        at.append("--no-preload")
     figures: Figures = json.loads(run(rift, "bench", "-o", "json", *at, *(f"--{k}={v}" for k, v in flags.items())))
     servers.check_alive()
     if int(figures["errors"]["not_done"]) + int(figures["errors"]["unknown"]) > 0:

@@ -46,6 +46,11 @@ def floors(rift: Path) -> Path:
     return beside if beside.exists() else built("floors", "benchmarks")
 
 
+def repair_load(rift: Path) -> Path:
+    beside = rift.parent / "benchmarks/repair_load"
+    return beside if beside.exists() else built("repair_load", "benchmarks")
+
+
 def etcd() -> Path:
     """The one in PATH, else one built from its Go module, else Debian's."""
     if installed := shutil.which("etcd"):

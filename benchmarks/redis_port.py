@@ -74,13 +74,15 @@ class Port(NamedTuple):
 
     def benchmark(self, case: Case, count: int, keys: int) -> Figures:
         """redis-benchmark fails at the first reply that is an error."""
-        before = self.servers.cpu_seconds() + children_cpu_seconds()
+        servers_before, client_before = self.servers.cpu_seconds(), children_cpu_seconds()
         out = run("redis-benchmark", "-p", port_of(self.address), "--dbnum", self.db, "-t", case.verb, "-c", CLIENTS,
                   "-P", case.depth, "-n", count, "-d", VALUE_BYTES, "-r", 1 if case.is_hot else keys, "--csv")
         row = next(csv.DictReader(out.splitlines()))
+        servers_cpu_us = 1e6 * (self.servers.cpu_seconds() - servers_before) / count
         return {"ops_per_s": float(row["rps"]), "p50_us": 1000 * float(row["p50_latency_ms"]),
                 "p99_us": 1000 * float(row["p99_latency_ms"]),
-                "cpu_us": 1e6 * (self.servers.cpu_seconds() + children_cpu_seconds() - before) / count}
+                "servers_cpu_us": servers_cpu_us,
+                "cpu_us": servers_cpu_us + 1e6 * (children_cpu_seconds() - client_before) / count}
 
     def measure(self, case: Case, options: argparse.Namespace) -> Figures:
         """redis-benchmark takes a count, not a time: the warm-up finds it."""

@@ -217,8 +217,7 @@ def main() -> int:
     parser.add_argument("-o", dest="output", type=Path, help="write all figures as JSON")
     options = parser.parse_args()
     options.rift = (options.rift or programs.built("rift")).resolve()
-    beside = options.rift.parent / "benchmarks/repair_load"
-    options.load = beside if beside.exists() else programs.built("repair_load", "benchmarks")
+    options.load = programs.repair_load(options.rift)
     result: Figures = {name: measure(options) for name, measure in PARTS.items() if name in (options.only or PARTS)}
     if options.output:
         options.output.parent.mkdir(parents=True, exist_ok=True)

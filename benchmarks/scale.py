@@ -44,6 +44,10 @@ def measure_point(rift: Path, series: str, point: int, seconds: float) -> Figure
     clusters: dict[str, dict[str, Any]] = {"nodes": {"nodes": point}, "shards": {"nodes": 1, "shards": point}}
     with servers.running(functools.partial(servers.start_rift, rift=rift, **clusters.get(series, {}))) as nodes:
         found: Figures = {}
+        if series == "keys":
+            by_grpc(nodes, rift, "rift", replace(load, verb="get"), 0.1)
+            nodes.await_compactions()
+            load = replace(load, has_keys=True)
         # The gets come first, because they write every key before they begin.
         for verb in ("get", "put"):
             if load.partitions > PARTITIONS_MAX:

@@ -118,6 +118,16 @@ class Servers:
                 used[(thread / "comm").read_text().strip()] += int((thread / "schedstat").read_text().split()[0])
         return used
 
+    def await_compactions(self) -> None:
+        """Returns once RocksDB's threads have been idle for two seconds."""
+        def used() -> int:
+            return sum(time for index in range(len(self.processes))
+                       for thread, time in self.thread_nanoseconds(index).items() if thread.startswith("rocksdb"))
+        before = None
+        while (now := used()) != before:
+            before = now
+            time.sleep(2)
+
     def memory_mb(self) -> float:
         """The resident memory of the largest process."""
         pages = max(int(Path(f"/proc/{process.pid}/statm").read_text().split()[1]) for process in self.processes)

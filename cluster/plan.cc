@@ -11,6 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/limits.h"
+#include "base/memory.h"
 #include "cluster/ownership.h"
 #include "cluster/ports.h"
 
@@ -118,6 +119,7 @@ std::string config_text(const Plan& plan, const NodePlan& node, const NodeSettin
       fmt::format("[node]\nid = {}\ndata = {}\nlisten = {}\npeer_listen = {}\nhttp = {}\nlog_level = {}\n",
                   node.node.value(), json_string(node_folder(plan, node.node) + "/data"), json_string(node.listen),
                   json_string(node.peer_listen), json_string(node.http), json_string(settings.log_level));
+  text += fmt::format("memory = \"{}MiB\"\n", default_cache_memory(usable_memory(), plan.nodes.size()) / limits::mebi);
   if (!node.redis.empty()) text += fmt::format("redis_listen = {}\n", json_string(node.redis));
   if (settings.has_faults) text += fmt::format("faults = {}\n", json_string(faults_path(plan, node.node)));
   if (node.dial.empty()) return text;

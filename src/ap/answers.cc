@@ -30,7 +30,7 @@ std::optional<wire::StoreResult> Answers::obstacle(const wire::Store& store, con
   return std::nullopt;
 }
 
-Result<bool> Answers::on_store(NodeId from, const wire::Store& store, Turn& turn) {
+Result<bool> Answers::on_store(const wire::Store& store, Turn& turn) {
   if (!is_valid_key(store.key) || !fits(store.envelope, core_.placement.keyspace().merge)) {
     ++core_.counters.messages_dropped;
     return false;
@@ -43,7 +43,8 @@ Result<bool> Answers::on_store(NodeId from, const wire::Store& store, Turn& turn
     ack.winner = slot.stamp();
     // Even a refusal names the stored stamp. No other node may see that before a clock ceiling at
     // or above it is on disk.
-    answer(from, !core_.synced(store.key), ack, turn);
+    acks_.push_back(ack);
+    acks_wait_ = acks_wait_ || !core_.synced(store.key);
     return false;
   }
   const bool stored = TRY(core_.take(turn, store.key, slot, store.envelope));
@@ -60,8 +61,16 @@ Result<bool> Answers::on_store(NodeId from, const wire::Store& store, Turn& turn
   ack.winner = std::max(slot.stamp(), store.envelope.stamp);
   const bool frees_a_hint = store.reason == wire::StoreReason::hint || store.reason == wire::StoreReason::sync;
   // A copy that was already here may wait too: the batch that holds it may not be on disk yet.
-  answer(from, !core_.synced(store.key) && (frees_a_hint || core_.placement.durable()), ack, turn);
+  acks_wait_ = acks_wait_ || (!core_.synced(store.key) && (frees_a_hint || core_.placement.durable()));
+  acks_.push_back(ack);
   return stored;
+}
+
+void Answers::send_acks(NodeId to, Turn& turn) {
+  if (acks_.empty()) return;
+  answer(to, std::exchange(acks_wait_, false),
+         acks_.size() == 1 ? wire::ApMessage(acks_.front()) : wire::StoreAcks{.acks = acks_}, turn);
+  acks_.clear();
 }
 
 Result<void> Answers::on_versions(NodeId from, const wire::Versions& versions, Turn& turn) {

@@ -18,7 +18,9 @@ class Answers {
 
   // Returns true if the copy was stored here. The caller must then call
   // HintBook::hint_other_owners().
-  Result<bool> on_store(NodeId from, const wire::Store& store, Turn& turn);
+  Result<bool> on_store(const wire::Store& store, Turn& turn);
+  // Acknowledges in one message what on_store() has taken since the last call.
+  void send_acks(NodeId to, Turn& turn);
   Result<void> on_versions(NodeId from, const wire::Versions& versions, Turn& turn);
   Result<void> on_fetch(NodeId from, const wire::Fetch& fetch, Turn& turn);
   Result<void> on_offer(NodeId from, const wire::HintOffer& offer, Turn& turn);
@@ -31,6 +33,8 @@ class Answers {
   void answer(NodeId to, bool wait_for_disk, const wire::ApMessage& message, Turn& turn);
 
   Core& core_;
+  std::vector<wire::StoreAck> acks_;
+  bool acks_wait_ = false;  // for the disk
 };
 
 }  // namespace rift::ap

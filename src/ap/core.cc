@@ -53,13 +53,20 @@ Result<bool> Core::merge_state(Turn& turn, ByteView key, Slot& slot, const causa
     const causal::Envelope loser{.stamp = {.hlc = entry.write.hlc, .dot = dot},
                                  .payload = is_counter ? Bytes(std::to_string(entry.delta)) : entry.value};
     const causal::Envelope winner{.stamp = merged.envelope.stamp, .payload = {}};
-    TRY(options.ledger->keep(turn, moment_of_loss(entry.write.hlc, turn.now()),
-                             {.partition = options.partition, .key = key, .winner = winner, .loser = loser}));
+    TRY(keep_loss(turn, key, winner, loser));
   }
   if (merged.envelope == *slot.held) return false;
   records.store(turn, slot, merged.envelope);
   note_written(key);
   return true;
+}
+
+Result<void> Core::keep_loss(Turn& turn, ByteView key, const causal::Envelope& winner,
+                             const causal::Envelope& loser) const {
+  return turn.serially([this, key = std::string(key), winner, loser](Turn& serial) {
+    return options.ledger->keep(serial, moment_of_loss(loser.stamp.hlc, serial.now()),
+                                {.partition = options.partition, .key = key, .winner = winner, .loser = loser});
+  });
 }
 
 bool Core::on_damage(const Error& error, Turn& turn) {

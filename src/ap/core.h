@@ -111,12 +111,12 @@ struct Core {
       // Also if nothing was stored: the sender of the loser deletes its copy after the reply, so
       // the reply must wait until the ledger's row is durable.
       rounds.wrote(hash);
-      const Ledger::Loss loss{.partition = options.partition, .key = key, .winner = *slot.held, .loser = *merged.lost};
-      TRY(options.ledger->keep(turn, moment_of_loss(merged.lost->stamp.hlc, turn.now()), loss));
+      TRY(keep_loss(turn, key, *slot.held, *merged.lost));
     }
     return merged.stored;
   }
   Result<bool> merge_state(Turn& turn, ByteView key, Slot& slot, const causal::Envelope& envelope);
+  Result<void> keep_loss(Turn& turn, ByteView key, const causal::Envelope& winner, const causal::Envelope& loser) const;
   // A record is damaged or has vanished. Returns whether other owners can supply it.
   bool on_damage(const Error& error, Turn& turn);
   // This copy may lack writes that it has acknowledged, or hold deleted values. It still stores and

@@ -12,6 +12,7 @@
 #include "base/limits.h"
 #include "causal/clock.h"
 #include "kv/answer_room.h"
+#include "replica/guarded.h"
 
 namespace rift::ap {
 
@@ -54,16 +55,18 @@ struct Options {
   std::string name;          // "carts/0", for status, refusals and logs
   Generation generation{1};  // part of the keys on disk; always 1 in an ap keyspace
   // Shared by all ap replicas of the node, and never null. They outlive the replica.
-  causal::Stamper* stamper = nullptr;
-  HandoffThrottle* handoff = nullptr;
-  HandoffThrottle* repair = nullptr;  // for comparisons, moves and purges
-  HandoffThrottle* scrub = nullptr;
-  Ledger* ledger = nullptr;
-  HintTargets* hint_targets = nullptr;
-  Hedging* hedging = nullptr;
+  Guarded<causal::Stamper> stamper{};
+  Guarded<HandoffThrottle> handoff{};
+  Guarded<HandoffThrottle> repair{};  // for comparisons, moves and purges
+  Guarded<HandoffThrottle> scrub{};
+  Ledger* ledger = nullptr;             // only within Turn::serially()
+  HintTargets* hint_targets = nullptr;  // only while the replica is created
+  Guarded<Hedging> hedging{};
   AnswerRoom* waiting_reads = nullptr;  // bounds the values that waiting reads hold
   // The members whose release knows nothing of ap_repair_messages.h; null: none.
   const std::set<NodeId>* older_members = nullptr;
+  // The members that are known to understand wire::Stores; null: none.
+  const std::set<NodeId>* batching_members = nullptr;
   bool check_invariants = false;  // after every verb
   // The node was not stopped cleanly: writes that were still in the pending table have left no
   // hints. Also set it with `recovering`: that disk may have lost hints, too.

@@ -40,7 +40,9 @@ void Placement::follow_map(const topology::ViewPtr& view) {
     return;
   }
   const Found found = find(*view->catalog, id_);
-  const auto holders = found.partition != nullptr ? topology::holders_of(*found.partition) : std::vector<NodeId>();
+  std::vector<NodeId> holders;
+  if (found.partition != nullptr)
+    holders = found.partition->is_move_queued ? found.partition->owners : topology::holders_of(*found.partition);
   // An owner whose partition has moved away becomes a fallback replica, and hands its records over.
   // Without a move it was given up for lost, and nobody takes them.
   was_owner_ = was_owner_ || owner_;
@@ -51,6 +53,7 @@ void Placement::follow_map(const topology::ViewPtr& view) {
   view_ = view;
   keyspace_ = found.keyspace;
   partition_ = found.partition;
+  next_owners_ = partition_->is_move_queued ? std::vector<NodeId>() : partition_->next_owners;
   if (!owners_ || *owners_ != holders) owners_ = std::make_shared<const std::vector<NodeId>>(holders);
   other_speakers_.clear();
   for (const auto& [node, member] : view->catalog->members) {

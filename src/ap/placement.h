@@ -47,8 +47,8 @@ class Placement {
   // Rises when a move begins or ends.
   std::uint32_t number() const { return partition_->placement; }
   std::size_t full_copies() const;  // topology::full_copies_of()
-  bool is_moving() const { return !partition_->next_owners.empty(); }
-  const std::vector<NodeId>& next_owners() const { return partition_->next_owners; }
+  bool is_moving() const { return !next_owners_.empty(); }
+  const std::vector<NodeId>& next_owners() const { return next_owners_; }
   bool joins(NodeId node) const;  // it is a next owner only
   std::size_t count_present(const auto& is_counted) const { return count(partition_->owners, is_counted); }
   // During a move, a level above ONE needs its share of the next owners too.
@@ -98,6 +98,7 @@ class Placement {
   topology::ViewPtr view_;
   const topology::Keyspace* keyspace_ = nullptr;    // inside view_'s catalog
   const topology::Partition* partition_ = nullptr;  // likewise
+  std::vector<NodeId> next_owners_;                 // empty while the move is queued
   Owners owners_;
   std::vector<NodeId> other_speakers_;
   bool owner_ = false;

@@ -66,9 +66,12 @@ std::optional<Response> refuse_token(const Request& request, const causal::Stamp
 // The messages that a fallback replica takes: copies for the owners, questions about what it
 // holds, and replies. A coordinator with another map may take it for an owner, and wait for it.
 bool is_for_fallbacks(const wire::ApMessage& message) {
-  const auto* store = std::get_if<wire::Store>(&message);
-  if (store != nullptr) return store->reason != wire::StoreReason::hint && store->reason != wire::StoreReason::sync;
-  if (std::holds_alternative<wire::SumsQuery>(message)) return true;
+  const auto is_copy = [](const wire::Store& store) {
+    return store.reason != wire::StoreReason::hint && store.reason != wire::StoreReason::sync;
+  };
+  if (const auto* store = std::get_if<wire::Store>(&message)) return is_copy(*store);
+  if (const auto* batch = std::get_if<wire::Stores>(&message)) return std::ranges::all_of(batch->stores, is_copy);
+  if (std::holds_alternative<wire::SumsQuery>(message) || std::holds_alternative<wire::StoreAcks>(message)) return true;
   return std::holds_alternative<wire::StoreAck>(message) || std::holds_alternative<wire::HintWant>(message) ||
          std::holds_alternative<wire::Versions>(message) || std::holds_alternative<wire::VersionsReply>(message) ||
          std::holds_alternative<wire::Fetch>(message) || std::holds_alternative<wire::FetchReply>(message);
@@ -76,6 +79,7 @@ bool is_for_fallbacks(const wire::ApMessage& message) {
 
 // A coordinator sends these for a client that waits.
 bool is_for_client(const wire::ApMessage& message) {
+  if (std::holds_alternative<wire::Stores>(message)) return true;
   const auto* store = std::get_if<wire::Store>(&message);
   return store != nullptr ? store->reason == wire::StoreReason::write : std::holds_alternative<wire::Versions>(message);
 }
@@ -97,9 +101,8 @@ ApReplica::ApReplica(const Options& options)
 
 Result<std::unique_ptr<ApReplica>> ApReplica::create(const Options& options, const topology::ViewPtr& view,
                                                      Turn& turn) {
-  ASSERT(options.stamper != nullptr && options.handoff != nullptr && options.ledger != nullptr &&
-         options.hint_targets != nullptr && options.hedging != nullptr && options.waiting_reads != nullptr);
-  ASSERT(options.repair != nullptr && options.scrub != nullptr);
+  ASSERT(options.stamper && options.handoff && options.repair && options.scrub && options.hedging);
+  ASSERT(options.ledger != nullptr && options.hint_targets != nullptr && options.waiting_reads != nullptr);
   auto replica = std::unique_ptr<ApReplica>(new ApReplica(options));
   replica->core_.placement.observe(view, turn.now());
   if (!replica->core_.placement.serves()) return fail(Code::wrong_node, "this node is not a replica of the partition");
@@ -152,6 +155,7 @@ void ApReplica::hint_everything(Turn& turn) {
 
 void ApReplica::submit(std::span<Request> requests, Turn& turn) {
   core_.options.repair->note_client(turn.now().steady);
+  core_.records.prefetch(turn, requests);
   Result<void> result;
   // An error stops the replica. The node then answers all requests that are still open.
   for (const Request& request : requests) {
@@ -167,7 +171,7 @@ Result<void> ApReplica::submit_one(const Request& request, Turn& turn) {
   }
   auto refused = refuse_as_fallback(request);
   if (!refused) refused = refuse_any(request);
-  if (!refused) refused = refuse_token(request, *core_.options.stamper);
+  if (!refused) refused = refuse_token(request, *core_.options.stamper.lock());
   if (refused) {
     turn.reply(std::move(*refused));
     return {};
@@ -175,6 +179,8 @@ Result<void> ApReplica::submit_one(const Request& request, Turn& turn) {
   switch (request.verb) {
     case Verb::get:
     case Verb::multi_get:
+      // A question that overtook the copy of an earlier write would cause a needless repair.
+      if (!core_.synced(request.key)) writes_.flush_copies(turn);
       return reads_.submit(request, turn);
     case Verb::put:
     case Verb::del:
@@ -253,7 +259,14 @@ Result<void> ApReplica::handle(NodeId from, const wire::ApMessage& message, std:
   if (!core_.placement.owner() && !is_for_fallbacks(message)) return drop();
   if (is_for_client(message)) core_.options.repair->note_client(turn.now().steady);
   return std::visit(overloaded{
-                        [&](const wire::Store& store) { return on_store(from, store, turn); },
+                        [&](const wire::Store& store) {
+                          return on_stores(from, {&store, 1}, turn);
+                        },
+                        [&](const wire::Stores& batch) { return on_stores(from, batch.stores, turn); },
+                        [&](const wire::StoreAcks& batch) -> Result<void> {
+                          for (const wire::StoreAck& ack : batch.acks) TRY(on_ack(from, ack, turn));
+                          return {};
+                        },
                         [&](const wire::StoreAck& ack) { return on_ack(from, ack, turn); },
                         [&](const wire::Versions& versions) { return answers_.on_versions(from, versions, turn); },
                         [&](const wire::VersionsReply& reply) {
@@ -303,12 +316,16 @@ Result<void> ApReplica::on_versions_answer(NodeId from, const wire::VersionsRepl
   return reads_.on_versions(from, reply, turn);
 }
 
-Result<void> ApReplica::on_store(NodeId from, const wire::Store& store, Turn& turn) {
-  const bool stored = TRY(answers_.on_store(from, store, turn));
-  if (!stored) return {};
-  // A coordinator that repairs after a read may not have the copy on its own disk yet.
-  const HintBook::Source source{.node = from, .may_lose_it = store.reason == wire::StoreReason::repair};
-  return hints_.hint_other_owners(turn, source, store.key, store.envelope.stamp);
+Result<void> ApReplica::on_stores(NodeId from, std::span<const wire::Store> stores, Turn& turn) {
+  core_.records.prefetch(turn, stores);
+  for (const wire::Store& store : stores) {
+    if (!TRY(answers_.on_store(store, turn))) continue;
+    // A coordinator that repairs after a read may not have the copy on its own disk yet.
+    const HintBook::Source source{.node = from, .may_lose_it = store.reason == wire::StoreReason::repair};
+    TRY(hints_.hint_other_owners(turn, source, store.key, store.envelope.stamp));
+  }
+  answers_.send_acks(from, turn);
+  return {};
 }
 
 // The call id tells whether the acknowledgement belongs to a write, a read's repair, or a hint
@@ -422,11 +439,15 @@ void ApReplica::finish(Result<void> result, Turn& turn) {
               to_string(result.error().code), *stopped_);
     // The loop drops what this Turn wrote, perhaps a clock ceiling and changes of the ledger.
     core_.options.stamper->ceiling_dropped();
-    core_.options.ledger->rows_dropped();
+    (void)turn.serially([ledger = core_.options.ledger](Turn&) {
+      ledger->rows_dropped();
+      return Result<void>();
+    });
     turn.fail(*stopped_);
     return;
   }
   if (std::exchange(core_.has_new_damage, false)) resync_.recover(turn);
+  writes_.flush_copies(turn);
   resync_.tell_done(turn);
   save_low_water(turn, false);
   mark_round(turn);

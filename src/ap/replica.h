@@ -37,7 +37,6 @@ class ApReplica final : public Replica {
   void observe(const topology::ViewPtr& view, Turn& turn) override;
   void cancel(std::span<const RequestId> requests, Turn& turn) override;
   ReplicaStatus status() const override;
-  bool shares_state() const override { return true; }  // the hybrid clock, the ledger and more
 
   // Call before a clean stop. Adds a hint for every missing acknowledgement and writes the
   // low-water stamp. The node may set its clean-stop mark in a later Turn, once status().pending is
@@ -62,7 +61,7 @@ class ApReplica final : public Replica {
   // Refuses a request that this node, which is not an owner, may not take as a fallback replica.
   std::optional<Response> refuse_as_fallback(const Request& request) const;
   std::optional<Response> refuse_any(const Request& request) const;
-  Result<void> on_store(NodeId from, const wire::Store& store, Turn& turn);
+  Result<void> on_stores(NodeId from, std::span<const wire::Store> stores, Turn& turn);
   Result<void> on_durable(const Mark& mark, Turn& turn);
   Result<void> on_ack(NodeId from, const wire::StoreAck& ack, Turn& turn);
   causal::Hlc since_low_water() const;

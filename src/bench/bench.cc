@@ -86,7 +86,9 @@ Result<BenchResult> run_bench(const BenchOptions& options, const ShowPhase& show
 }
 
 Result<BenchResult> run_bench(const BenchOptions& options, const ShowPhase& show, const BenchSteps& steps) {
-  LoadPlan plan{.options = &options, .fill = options.verb == Verb::get, .value = value_of(options.value_size)};
+  LoadPlan plan{.options = &options,
+                .fill = options.verb == Verb::get && !options.has_keys,
+                .value = value_of(options.value_size)};
   const auto load = [&](const ClusterState& state) {
     const auto shown = show([&, begin = steady_now()] { return how_far(plan, steady_now() - begin); });
     return steps.run_load(plan, state.leader);

@@ -35,6 +35,7 @@ struct BenchOptions {
   std::uint32_t in_flight = 64;      // operations, over all clients
   std::uint32_t value_size = 100;
   std::uint32_t keys = 10'000;
+  bool has_keys = false;  // gets need not write them first
   Duration duration = std::chrono::seconds(10);
   Duration warmup = std::chrono::seconds(1);
   std::vector<int> server_pids{};  // processes of this machine whose CPU time is measured

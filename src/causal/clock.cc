@@ -65,7 +65,7 @@ Stamper::Issued Stamper::issue(WallTime wall, Hlc above) {
   issued.covered = issued.stamp.hlc <= durable_;
   if (later(issued.stamp.hlc, ceiling_margin) > reserved_) {
     reserved_ = later(issued.stamp.hlc, ceiling_ahead);
-    issued.raise_ceiling = reserved_;
+    issued.raise_ceiling = highest_ = reserved_;
   }
   ASSERT(issued.stamp.hlc <= reserved_);
   return issued;

@@ -2,7 +2,7 @@
 // replicas of a node. The stamps of a node rise, also after a restart or a step of the wall clock.
 // A restart continues above the ceiling on disk, so no stamp may leave the node before a ceiling at
 // or above it is there: see Issued::covered. Stamps that are Issued::beyond_drift are exempt from
-// both rules. No I/O: the caller writes the ceiling with its own batch. Used on the shard's thread.
+// both rules. No I/O: the caller writes the ceiling with its own batch. Not thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -90,6 +90,8 @@ class Stamper {
   // because the clock also follows peers. All later stamps are above it, wherever the wall clock
   // stands.
   void keep_above(Hlc kept) { clock_.keep_above(kept); }
+  // The last Issued::raise_ceiling, which is also the highest.
+  Hlc ceiling() const { return highest_; }
   void ceiling_durable(Hlc ceiling);
   // A batch that may have held a ceiling was dropped: the next stamp asks for the ceiling again.
   void ceiling_dropped() { reserved_ = durable_; }
@@ -113,6 +115,7 @@ class Stamper {
   std::uint64_t incarnation_;
   std::uint64_t sequence_;
   HybridClock clock_;
+  Hlc highest_;
   Hlc reserved_;  // written into a batch
   Hlc durable_;   // on disk
   // By hash of the key: the sequence number with which its current life began. 0: it began with the

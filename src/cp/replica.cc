@@ -157,6 +157,10 @@ void CpReplica::tick(Turn& turn) {
   });
 }
 
+void CpReplica::resume(Turn& turn) {
+  run(turn, [](Round&) { return Result<void>(); });
+}
+
 void CpReplica::observe(const topology::ViewPtr& view, Turn& turn) {
   run(turn, [&](Round& round) -> Result<void> {
     core_.view = view;

@@ -40,6 +40,7 @@ class CpReplica final : public Replica {
   void submit(std::span<Request> requests, Turn& turn) override;
   void receive(NodeId from, env::Lane lane, const Bytes& message, Turn& turn) override;
   void durable(const Mark& mark, Turn& turn) override;
+  void resume(Turn& turn) override;
   void tick(Turn& turn) override;
   void observe(const topology::ViewPtr& view, Turn& turn) override;
   void cancel(std::span<const RequestId> requests, Turn& turn) override;

@@ -5,23 +5,17 @@
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <chrono>
 #include <filesystem>
-#include <numeric>
 
-#include "engine/disk_faults.h"
+#include "base/coding.h"
+#include "engine/database.h"
 #include "engine/disk_thread.h"
-#include "engine/failure.h"
-#include "engine/hooks.h"
 #include "engine/inspect.h"
 #include "engine/open.h"
 #include "engine/reclaimer.h"
-#include "engine/room.h"
-#include "engine/salvage.h"
 #include "engine/settings.h"
-#include "engine/store_directory.h"
 #include "engine/sync_record.h"
 
 namespace rift::engine {
@@ -35,157 +29,15 @@ constexpr const char* sync_record_name = "witness";
 constexpr std::uint64_t disk_look_bytes = limits::mebi;
 constexpr std::uint64_t start_bytes_max = limits::mebi;
 // After a larger batch, the buffer is freed.
-constexpr std::size_t scratch_bytes_max = 8 * limits::mebi;
+constexpr std::size_t scratch_bytes_max = 32 * limits::mebi;
 
 rocksdb::Slice slice(ByteView view) { return {view.data(), view.size()}; }
 
-// The open database. Snapshots share its ownership.
-struct Database {
-  Database(const Options& options, std::unique_ptr<StoreDirectory> taken)
-      : directory(std::move(taken)),
-        faults(options.faults ? std::make_unique<DiskFaults>(*options.faults, directory->inside()) : nullptr),
-        room(directory->inside(), options, faults.get()),
-        failure(options.log, *directory, faults.get(), options.on_fatal),
-        salvage(options, *directory),
-        hooks({.directory = *directory,
-               .room = room,
-               .failure = failure,
-               .salvage = salvage,
-               .log = options.log,
-               .faults = faults.get()}) {}
-  ~Database() {
-    if (!db) return;
-    hooks.end();
-    for (auto* handle : handles) db->DestroyColumnFamilyHandle(handle);
-    db->Close().PermitUncheckedError();
-  }
-  Database(const Database&) = delete;
-  Database& operator=(const Database&) = delete;
-
-  rocksdb::ColumnFamilyHandle* family(env::Table table) const { return handles[1 + static_cast<std::size_t>(table)]; }
-
-  Result<std::optional<Bytes>> get(const rocksdb::ReadOptions& read, env::Table table, ByteView key) const {
-    std::string value;
-    const auto status = db->Get(read, family(table), slice(key), &value);
-    if (status.IsNotFound()) return std::optional<Bytes>();
-    if (!status.ok()) return tl::unexpected(error(status, "cannot read a record of table ", table));
-    return std::optional<Bytes>(Bytes(std::move(value)));
-  }
-
-  Result<std::vector<env::KeyValue>> scan(rocksdb::ReadOptions read, env::Table table, const env::Range& range,
-                                          std::size_t keys_max, std::size_t bytes_max) const {
-    if (keys_max == 0 || (!range.last.empty() && range.last <= range.first)) return std::vector<env::KeyValue>();
-    const rocksdb::Slice upper(range.last);
-    if (!range.last.empty()) read.iterate_upper_bound = &upper;
-    const std::unique_ptr<rocksdb::Iterator> it(db->NewIterator(read, family(table)));
-    it->Seek(range.first);
-    return take(*it, table, keys_max, bytes_max);
-  }
-  // Reads from where the iterator stands, and leaves it at the first record that was not taken.
-  Result<std::vector<env::KeyValue>> take(rocksdb::Iterator& it, env::Table table, std::size_t keys_max,
-                                          std::size_t bytes_max) const {
-    std::vector<env::KeyValue> out;
-    std::size_t bytes = 0;
-    for (; it.Valid() && out.size() < keys_max && bytes <= bytes_max; it.Next()) {
-      bytes += it.key().size() + it.value().size();
-      out.push_back(env::KeyValue{.key = it.key().ToString(), .value = Bytes(it.value().ToString())});
-    }
-    if (!it.status().ok()) return tl::unexpected(error(it.status(), "cannot scan table ", table));
-    return out;
-  }
-  Error error(const rocksdb::Status& status, const std::string& what, env::Table table) const {
-    if (status.IsCorruption()) salvage.note(table_name(table), status.ToString());
-    const Error converted = to_error(status, what + table_name(table));
-    return {converted.code, directory->readable(converted.detail)};
-  }
-
-  // Keep the order: each member is destroyed before those that it uses.
-  std::unique_ptr<StoreDirectory> directory;
-  std::unique_ptr<DiskFaults> faults;  // null, except in experiments
-  Room room;
-  Failure failure;
-  mutable Salvage salvage;  // reads report damage to it
-  Hooks hooks;
-  std::unique_ptr<rocksdb::WalFilter> replay_filter;  // RocksDB keeps a pointer to it
-  std::unique_ptr<rocksdb::DB> db;
-  // The default family, then the tables by number.
-  std::vector<rocksdb::ColumnFamilyHandle*> handles;
-};
-
-// Reads a large range piece by piece with one iterator. A new one would look into every level of
-// the store for each piece, which takes long on a busy disk, and could not read ahead.
-class Cursor {
- public:
-  // Whether the piece begins where the last one ended.
-  bool continues(env::Table table, const env::Range& range) const {
-    return iterator_ && table == table_ && range.last == last_ && taken_ < taken_max && range.first > taken_to_ &&
-           (!iterator_->Valid() || slice(range.first).compare(iterator_->key()) <= 0);
-  }
-  void begin(const Database& database, rocksdb::ReadOptions read, env::Table table, const env::Range& range) {
-    table_ = table;
-    last_ = range.last;
-    upper_ = last_;
-    read.iterate_upper_bound = last_.empty() ? nullptr : &upper_;
-    read.readahead_size = limits::mebi;
-    iterator_.reset(database.db->NewIterator(read, database.family(table)));
-    iterator_->Seek(range.first);
-    taken_to_ = range.first;
-    taken_ = 0;
-  }
-  void end() { iterator_.reset(); }
-  Result<std::vector<env::KeyValue>> take(const Database& database, std::size_t keys_max, std::size_t bytes_max) {
-    auto piece = TRY(database.take(*iterator_, table_, keys_max, bytes_max));
-    for (const env::KeyValue& record : piece) taken_ += record.key.size() + record.value.size();
-    if (!piece.empty()) taken_to_ = piece.back().key;
-    return piece;
-  }
-
- private:
-  // An iterator keeps the files that it reads from being deleted. Renew it after this many bytes.
-  static constexpr std::size_t taken_max = 64 * limits::mebi;
-
-  std::unique_ptr<rocksdb::Iterator> iterator_;
-  env::Table table_{};
-  std::string last_;
-  rocksdb::Slice upper_;   // of last_; the iterator keeps a pointer to it
-  std::string taken_to_;   // the last key that was taken, or where the iterator began
-  std::size_t taken_ = 0;  // bytes, by this iterator
-};
-
-class PinnedView final : public env::Snapshot {
- public:
-  explicit PinnedView(std::shared_ptr<const Database> database) : database_(std::move(database)) {
-    read_.snapshot = database_->db->GetSnapshot();
-  }
-  ~PinnedView() override {
-    cursor_.end();
-    database_->db->ReleaseSnapshot(read_.snapshot);
-  }
-  Result<std::optional<Bytes>> get(env::Table table, ByteView key) override {
-    return database_->get(read_, table, key);
-  }
-  Result<std::vector<env::KeyValue>> scan(env::Table table, const env::Range& range, std::size_t keys_max,
-                                          std::size_t bytes_max) override {
-    if (keys_max == 0 || (!range.last.empty() && range.last <= range.first)) return std::vector<env::KeyValue>();
-    if (!cursor_.continues(table, range)) cursor_.begin(*database_, read_, table, range);
-    return cursor_.take(*database_, keys_max, bytes_max);
-  }
-  // `range` must have an end: here, RocksDB takes an empty `last` for the first key.
-  std::uint64_t about_bytes(env::Table table, const env::Range& range) override {
-    rocksdb::SizeApproximationOptions roughly;
-    roughly.include_memtables = true;
-    roughly.files_size_error_margin = 0.1;
-    const rocksdb::Range wanted(range.first, range.last);
-    std::uint64_t bytes = 0;
-    const auto status = database_->db->GetApproximateSizes(roughly, database_->family(table), &wanted, 1, &bytes);
-    return status.ok() ? bytes : 0;
-  }
-
- private:
-  std::shared_ptr<const Database> database_;
-  rocksdb::ReadOptions read_;
-  Cursor cursor_;
-};
+std::string journal_key(std::uint64_t batch) {
+  std::string key;
+  put_u64(key, batch);
+  return key;
+}
 
 bool has_tables(const std::string& path) {
   std::error_code error;
@@ -248,6 +100,7 @@ Result<void> open_database(const Options& options, Database& database, std::uint
     families.emplace_back(table_name(table), family_options(options, table, cache));
     families.back().options.disable_auto_compactions = database.salvage.due() == table;
   }
+  families.emplace_back(journal_name, journal_options(options));
   const auto opened = open_rocksdb({db_options, options.path, families}, database.handles, database.db);
   if (!opened.ok()) return tl::unexpected(to_error(opened, "store " + options.path + " cannot be opened"));
   rocksdb::DB* const raw = database.db.get();
@@ -262,22 +115,59 @@ Result<void> open_database(const Options& options, Database& database, std::uint
                                       "); restore the directory from a backup, or start the node with an empty one and "
                                       "rebuild it with `rift members replace`");
   }
+  if (const auto replayed = database.replay_journal(); !replayed) {
+    return fail(replayed.error().code,
+                "store " + options.path + ": cannot replay the journal: " + replayed.error().detail +
+                    "; restore the directory from a backup, or start the node with an empty one and rebuild it with "
+                    "`rift members replace`");
+  }
   return {};
+}
+
+// Filling a batch cannot fail, because it only takes memory.
+void filled(const rocksdb::Status& status) { ASSERT(status.ok()); }
+
+void fill_rows(const env::WriteBatch& rows, const Database& database, rocksdb::WriteBatch& batch) {
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    const auto entry = rows.at(i);
+    auto* family = database.family(entry.table);
+    switch (entry.kind) {
+      case env::WriteBatch::Kind::put:
+        filled(batch.Put(family, slice(entry.key), slice(entry.value)));
+        break;
+      case env::WriteBatch::Kind::erase:
+        filled(batch.Delete(family, slice(entry.key)));
+        break;
+      case env::WriteBatch::Kind::erase_range:
+        // RocksDB rejects a range that ends before it begins. Here such a range is empty.
+        if (entry.key < entry.value) filled(batch.DeleteRange(family, slice(entry.key), slice(entry.value)));
+        break;
+    }
+  }
+}
+
+void fill_batch(const Marker& marker, const Journal::Plan& plan, const Database& database, rocksdb::WriteBatch& batch) {
+  filled(batch.Put(database.handles[0], marker_key, encode(marker)));
+  fill_rows(plan.moved, database, batch);
+  fill_rows(plan.direct, database, batch);
+  if (!plan.record.empty()) filled(batch.Put(database.journal_family(), journal_key(marker.number), plan.record));
+  if (plan.obsolete_before > 0)
+    filled(batch.DeleteRange(database.journal_family(), journal_key(0), journal_key(plan.obsolete_before)));
 }
 
 // Writes batch `number`, which tells the node what the store has lost.
 Result<void> write_losses(const std::vector<Options::DataLossRecord>& records, std::uint64_t number,
-                          const Database& database) {
+                          Database& database) {
+  env::WriteBatch rows;
+  for (const auto& record : records) rows.put(record.table, record.key, record.value);
   rocksdb::WriteBatch batch;
-  rocksdb::Status status =
-      batch.Put(database.handles[0], marker_key, encode(Marker{.number = number, .durable = number - 1}));
-  for (const auto& record : records) {
-    if (status.ok()) status = batch.Put(database.family(record.table), slice(record.key), slice(record.value));
-  }
+  fill_batch({.number = number, .durable = number - 1}, database.journal.plan(rows, {.number = number, .drains = true}),
+             database, batch);
   rocksdb::WriteOptions synced;
   synced.sync = true;
-  if (status.ok()) status = database.db->Write(synced, &batch);
+  const auto status = database.db->Write(synced, &batch);
   if (!status.ok()) return tl::unexpected(to_error(status, "cannot record that the store has lost writes"));
+  database.journal.commit(rows);
   return {};
 }
 
@@ -305,7 +195,8 @@ class RocksEngine::Impl {
        const DurableMark& durable)
       : database_(std::move(database)),
         applied_(durable.batch),
-        reclaimer_(*database_->db, database_->handles, options.log, [this] { return database_->hooks.is_suspended(); }),
+        reclaimer_(*database_->db, database_->handles, database_->room, options.log,
+                   [this] { return database_->hooks.is_suspended(); }),
         disk_(DiskThread::Options{.sync_log = [db = database_->db.get()]() -> Result<void> {
                                     const auto status = db->SyncWAL();
                                     if (!status.ok())
@@ -322,7 +213,10 @@ class RocksEngine::Impl {
     database_->hooks.attach(&disk_);
     look_at_disk();
   }
-  ~Impl() { database_->hooks.attach(nullptr); }
+  ~Impl() {
+    drain();
+    database_->hooks.attach(nullptr);
+  }
   Impl(const Impl&) = delete;
   Impl& operator=(const Impl&) = delete;
 
@@ -351,7 +245,7 @@ class RocksEngine::Impl {
   }
 
   Database& database() { return *database_; }
-  std::unique_ptr<env::Snapshot> pin() { return std::make_unique<PinnedView>(database_); }
+  std::unique_ptr<env::Snapshot> pin() { return pin_view(database_); }
 
   Result<void> apply(const env::WriteBatch& batch) {
     if (database_->failure.failed()) return fail(Code::io, "the store is unusable after an earlier failure");
@@ -365,24 +259,9 @@ class RocksEngine::Impl {
       reclaimer_.note(batch);  // a flush may be enough to free space
       return refuse();
     }
-    const std::uint64_t number = applied_.load(std::memory_order_relaxed) + 1;
-    fill(batch, number);
-    rocksdb::WriteOptions unsynced;
-    // On a full disk a stall may never end, and it would block the shard's thread.
-    unsynced.no_slowdown = space_.is_full();
-    const auto status = database_->db->Write(unsynced, &scratch_);
-    // RocksDB would stall, or a flush has just failed. Nothing was written.
-    if (status.IsIncomplete() || (status.IsNoSpace() && database_->hooks.is_suspended())) return refuse();
-    if (!status.ok()) {
-      Error error = to_error(status, "a write to the store failed");
-      database_->failure.report(error);
-      return tl::unexpected(std::move(error));
-    }
-    applied_.store(number, std::memory_order_release);
+    // On a full disk, deletes must reach the tables, or they would free nothing.
+    TRY(write(batch, plan(batch, space_.is_full())));
     batch_bytes_.fetch_add(batch.bytes(), std::memory_order_relaxed);
-    bytes_since_look_ += batch.bytes();
-    bytes_left_ -= std::min<std::uint64_t>(bytes_left_, batch.bytes());
-    if (space_.is_full()) reclaimer_.note(batch);
     batches_.fetch_add(1, std::memory_order_relaxed);
     return {};
   }
@@ -394,7 +273,10 @@ class RocksEngine::Impl {
 
   env::Pressure pressure() {
     look_at_disk();
-    if (space_.is_full()) return env::Pressure::disk_full;
+    if (space_.is_full()) {
+      drain();
+      return env::Pressure::disk_full;
+    }
     return database_->hooks.is_stalled(*database_->db) ? env::Pressure::stalled : env::Pressure::none;
   }
 
@@ -410,52 +292,47 @@ class RocksEngine::Impl {
   }
 
  private:
-  void fill(const env::WriteBatch& batch, std::uint64_t number) {
+  std::uint64_t next_number() const { return applied_.load(std::memory_order_relaxed) + 1; }
+
+  const Journal::Plan& plan(const env::WriteBatch& batch, bool drains) {
+    const std::uint64_t spare = bytes_left_ - std::min<std::uint64_t>(bytes_left_, batch.bytes());
+    return database_->journal.plan(batch, {.number = next_number(), .drains = drains, .spare_bytes_max = spare});
+  }
+
+  Result<void> write(const env::WriteBatch& batch, const Journal::Plan& planned) {
     if (scratch_.GetDataSize() > scratch_bytes_max) scratch_ = rocksdb::WriteBatch();
     scratch_.Clear();
-    // This cannot fail, because it only fills memory.
-    auto check = [](const rocksdb::Status& status) { ASSERT(status.ok()); };
-    check(
-        scratch_.Put(database_->handles[0], marker_key, encode(Marker{.number = number, .durable = disk_.durable()})));
-    order_operations(batch);
-    for (std::size_t at = 0; at < order_.size(); ++at) {
-      const auto entry = batch.at(order_[at]);
-      if (at + 1 < order_.size() && is_replaced(entry, batch.at(order_[at + 1]))) continue;
-      auto* family = database_->family(entry.table);
-      switch (entry.kind) {
-        case env::WriteBatch::Kind::put:
-          check(scratch_.Put(family, slice(entry.key), slice(entry.value)));
-          break;
-        case env::WriteBatch::Kind::erase:
-          check(scratch_.Delete(family, slice(entry.key)));
-          break;
-        case env::WriteBatch::Kind::erase_range:
-          // RocksDB rejects a range that ends before it begins. Here such a range is empty.
-          if (entry.key < entry.value) check(scratch_.DeleteRange(family, slice(entry.key), slice(entry.value)));
-          break;
-      }
+    fill_batch({.number = next_number(), .durable = disk_.durable()}, planned, *database_, scratch_);
+    rocksdb::WriteOptions unsynced;
+    // On a full disk a stall may never end, and it would block the shard's thread.
+    unsynced.no_slowdown = space_.is_full() || batch.empty();
+    const auto status = database_->db->Write(unsynced, &scratch_);
+    // RocksDB would stall, or a flush has just failed. Nothing was written.
+    if (status.IsIncomplete() || (status.IsNoSpace() && database_->hooks.is_suspended())) return refuse();
+    if (!status.ok()) {
+      Error error = to_error(status, "a write to the store failed");
+      database_->failure.report(error);
+      return tl::unexpected(std::move(error));
     }
+    applied_.store(next_number(), std::memory_order_release);
+    bytes_since_look_ += planned.bytes();
+    bytes_left_ -= std::min<std::uint64_t>(bytes_left_, planned.bytes());
+    if (space_.is_full()) {
+      reclaimer_.note(planned.moved);
+      reclaimer_.note(planned.direct);
+    }
+    database_->journal.commit(batch);
+    return {};
   }
 
-  // Sorts the operations by key, because a memtable inserts adjacent keys faster. A batch with
-  // ranges keeps its order.
-  void order_operations(const env::WriteBatch& batch) {
-    order_.resize(batch.size());
-    std::iota(order_.begin(), order_.end(), std::size_t{0});
-    for (std::size_t i = 0; i < batch.size(); ++i) {
-      if (batch.at(i).kind == env::WriteBatch::Kind::erase_range) return;
+  // Moves the waiting rows into the tables, as far as the disk takes them.
+  void drain() {
+    const env::WriteBatch nothing;
+    while (!database_->journal.is_empty() && !database_->failure.failed() && !database_->hooks.is_suspended()) {
+      look_at_disk();
+      const Journal::Plan& planned = plan(nothing, /*drains=*/true);
+      if (bytes_left_ == 0 || planned.empty() || !write(nothing, planned)) return;
     }
-    std::stable_sort(order_.begin(), order_.end(), [&](std::size_t a, std::size_t b) {
-      const auto x = batch.at(a);
-      const auto y = batch.at(b);
-      return x.table != y.table ? x.table < y.table : x.key < y.key;
-    });
-  }
-
-  // A batch is atomic, so only the last change of a key is visible.
-  static bool is_replaced(const env::WriteBatch::Entry& entry, const env::WriteBatch::Entry& next) {
-    constexpr auto range = env::WriteBatch::Kind::erase_range;
-    return entry.kind != range && next.kind != range && entry.table == next.table && entry.key == next.key;
   }
 
   // Updates the free space at intervals, and earlier if much is written. `coming` is the size of
@@ -488,7 +365,6 @@ class RocksEngine::Impl {
 
   std::shared_ptr<Database> database_;
   rocksdb::WriteBatch scratch_;         // the current batch in RocksDB's form
-  std::vector<std::size_t> order_;      // the order in which fill() writes the current batch
   std::atomic<std::uint64_t> applied_;  // written by the shard's thread, read by the disk thread
   std::atomic<std::uint64_t> batches_{0};
   std::atomic<std::uint64_t> batch_bytes_{0};
@@ -519,12 +395,16 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::create(const Options& asked) {
 }
 
 Result<std::optional<Bytes>> RocksEngine::get(env::Table table, ByteView key) {
-  return impl_->database().get(rocksdb::ReadOptions(), table, key);
+  return impl_->database().get(table, key);
+}
+
+std::vector<env::Fetched> RocksEngine::get_many(env::Table table, std::vector<std::string> keys) {
+  return impl_->database().get_many(table, std::move(keys));
 }
 
 Result<std::vector<env::KeyValue>> RocksEngine::scan(env::Table table, const env::Range& range, std::size_t keys_max,
                                                      std::size_t bytes_max) {
-  return impl_->database().scan(rocksdb::ReadOptions(), table, range, keys_max, bytes_max);
+  return impl_->database().scan(table, range, keys_max, bytes_max);
 }
 
 Result<void> RocksEngine::apply(const env::WriteBatch& batch) { return impl_->apply(batch); }

@@ -62,7 +62,8 @@ struct Options {
   };
   std::optional<SalvageOptions> salvage = std::nullopt;
 
-  // create() reduces the next four on a small disk (fit_to_disk).
+  // create() reduces the next five on a small disk (fit_to_disk).
+  std::size_t journal_bytes = 8 * limits::mebi;  // between two checkpoints (journal.h)
   std::size_t log_memtable_bytes = 128 * limits::mebi;
   std::size_t memtable_bytes = 32 * limits::mebi;  // of each other table
   std::size_t wal_bytes_max = 512 * limits::mebi;  // bounds what a start must replay
@@ -96,6 +97,7 @@ class RocksEngine final : public env::Engine {
   ~RocksEngine() override;
 
   Result<std::optional<Bytes>> get(env::Table table, ByteView key) override;
+  std::vector<env::Fetched> get_many(env::Table table, std::vector<std::string> keys) override;
   Result<std::vector<env::KeyValue>> scan(env::Table table, const env::Range& range, std::size_t keys_max,
                                           std::size_t bytes_max) override;
   Result<void> apply(const env::WriteBatch& batch) override;

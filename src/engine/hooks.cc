@@ -196,6 +196,11 @@ class Hooks::Listener final : public rocksdb::EventListener {
     const Lock lock(outputs_mutex_);
     compaction_outputs_.insert(info.file_path);
   }
+  void OnBlobFileCreationStarted(const rocksdb::BlobFileCreationBriefInfo& info) override {
+    if (info.reason != rocksdb::BlobFileCreationReason::kCompaction) return;
+    const Lock lock(outputs_mutex_);
+    compaction_outputs_.insert(info.file_path);
+  }
   void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo&) override { tables_changed(*db); }
   void OnCompactionCompleted(rocksdb::DB* db, const rocksdb::CompactionJobInfo& info) override {
     if (info.status.ok()) is_shortage_logged_ = false;

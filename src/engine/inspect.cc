@@ -90,7 +90,7 @@ Result<std::vector<std::string>> known_families(const Options& options) {
     return tl::unexpected(error);
   }
   for (const auto& name : found) {
-    bool known = name == rocksdb::kDefaultColumnFamilyName;
+    bool known = name == rocksdb::kDefaultColumnFamilyName || name == journal_name;
     for (std::size_t i = 0; i < env::table_count; ++i) known = known || name == table_name(static_cast<env::Table>(i));
     if (!known) {
       return fail(Code::corruption, fmt::format("store {} has a table '{}' that this version does not know; start the "

@@ -6,12 +6,15 @@
 #include <algorithm>
 #include <chrono>
 
+#include "engine/blobs.h"
+
 namespace rift::engine {
 namespace {
 
 // Wait this long, so that one merge serves many deletes.
 constexpr auto gathering_time = std::chrono::milliseconds(500);
 constexpr auto retry_time = std::chrono::seconds(10);  // after a merge that found no space
+constexpr auto blob_check_interval = std::chrono::seconds(10);
 
 bool is_empty(const auto& spans) {
   return std::none_of(spans.begin(), spans.end(), [](const auto& span) { return span.has_value(); });
@@ -19,9 +22,14 @@ bool is_empty(const auto& spans) {
 
 }  // namespace
 
-Reclaimer::Reclaimer(rocksdb::DB& db, std::vector<rocksdb::ColumnFamilyHandle*> handles, Log& log,
+Reclaimer::Reclaimer(rocksdb::DB& db, std::vector<rocksdb::ColumnFamilyHandle*> handles, const Room& room, Log& log,
                      std::function<bool()> is_suspended)
-    : db_(db), handles_(std::move(handles)), log_(log), is_suspended_(std::move(is_suspended)), pause_(gathering_time) {
+    : db_(db),
+      handles_(std::move(handles)),
+      room_(room),
+      log_(log),
+      is_suspended_(std::move(is_suspended)),
+      pause_(gathering_time) {
   thread_ = std::thread([this] { run(); });
 }
 
@@ -76,17 +84,62 @@ void Reclaimer::widen(env::Table table, ByteView first, ByteView last) {
 
 void Reclaimer::run() {
   pthread_setname_np(pthread_self(), "rift-reclaim");
-  while (auto spans = next()) {
-    const bool is_done = merge(*spans);
-    if (!is_done) retry(*spans);
-    pause_ = is_done ? std::chrono::milliseconds(gathering_time) : retry_time;
+  while (await_work()) {
+    if (auto spans = next()) {
+      const bool is_done = merge(*spans);
+      if (!is_done) retry(*spans);
+      pause_ = is_done ? std::chrono::milliseconds(gathering_time) : retry_time;
+    }
+    collect_blobs();
   }
 }
 
-// Waits for work. Returns nothing when the thread is to stop.
+// Returns false when the thread is to stop.
+bool Reclaimer::await_work() {
+  const Lock lock(mutex_);
+  if (!has_work_ && !stopping_) wake_.wait_for(mutex_, blob_check_interval);
+  is_merge_cancelled_ = stopping_;
+  return !stopping_;
+}
+
+void Reclaimer::collect_blobs() {
+  for (auto* family : handles_) {
+    std::uint64_t files = 0;
+    db_.GetIntProperty(family, rocksdb::DB::Properties::kNumBlobFiles, &files);
+    while (files > 0 && !is_suspended_() && collect_blobs(family)) --files;
+  }
+}
+
+// Copies the live values out of the oldest files. Returns false if that is not due, or has failed.
+bool Reclaimer::collect_blobs(rocksdb::ColumnFamilyHandle* family) {
+  rocksdb::ColumnFamilyMetaData stored;
+  db_.GetColumnFamilyMetaData(family, &stored);
+  std::ranges::sort(stored.blob_files, {}, &rocksdb::BlobMetaData::blob_file_number);
+  std::vector<BlobFile> files;
+  files.reserve(stored.blob_files.size());
+  for (const auto& file : stored.blob_files)
+    files.push_back(
+        {.live_bytes = file.total_blob_bytes - file.garbage_blob_bytes, .garbage_bytes = file.garbage_blob_bytes});
+  const std::uint64_t free = room_.free();
+  const std::size_t count = blob_files_to_collect(files, {.table_bytes = stored.size,
+                                                          .free_bytes = free - std::min(free, room_.flush_reserve()),
+                                                          .is_disk_full = free < room_.reserve()});
+  if (count == 0) return false;
+  rocksdb::CompactRangeOptions options;
+  options.canceled = &is_merge_cancelled_;
+  options.allow_write_stall = true;
+  options.exclusive_manual_compaction = false;
+  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+  options.blob_garbage_collection_policy = rocksdb::BlobGarbageCollectionPolicy::kForce;
+  options.blob_garbage_collection_age_cutoff =
+      std::min(1.0, (static_cast<double>(count) + 0.5) / static_cast<double>(files.size()));
+  return db_.CompactRange(options, family, nullptr, nullptr).ok();
+}
+
+// Returns the ranges to merge next, if there are any.
 std::optional<Reclaimer::Spans> Reclaimer::next() {
   const Lock lock(mutex_);
-  while (!has_work_ && !stopping_) wake_.wait(mutex_);
+  if (!has_work_) return std::nullopt;
   const auto begin = std::chrono::steady_clock::now() + pause_;
   for (auto now = std::chrono::steady_clock::now(); now < begin && !stopping_; now = std::chrono::steady_clock::now())
     wake_.wait_for(mutex_, begin - now);
@@ -114,13 +167,15 @@ bool Reclaimer::merge(Spans& spans) {
   flush.allow_write_stall = true;
   // Flush all families: a log file can be deleted only when none of them needs it.
   auto failed = db_.Flush(flush, handles_);
+  rocksdb::CompactRangeOptions options;
+  options.canceled = &is_merge_cancelled_;
+  options.allow_write_stall = true;
+  // The journal has few live records, or none.
+  if (failed.ok()) db_.CompactRange(options, handles_.back(), nullptr, nullptr).PermitUncheckedError();
   for (std::size_t table = 0; failed.ok() && table < spans.size(); ++table) {
     if (!spans[table]) continue;
     const rocksdb::Slice first(spans[table]->first);
     const rocksdb::Slice last(spans[table]->last);
-    rocksdb::CompactRangeOptions options;
-    options.canceled = &is_merge_cancelled_;
-    options.allow_write_stall = true;
     const auto merged = db_.CompactRange(options, handles_[table + 1], &first, last.empty() ? nullptr : &last);
     if (merged.ok()) {
       spans[table].reset();

@@ -1,6 +1,7 @@
 // Frees the space of keys that were deleted while the disk was full. A delete frees nothing
 // before its table is merged, and RocksDB merges tables to speed up reads, not because the disk
 // is full. Merges on a thread of its own; all functions are called from the shard's thread.
+// It also collects the garbage of blob files (blobs.h), whether the disk is full or not.
 #pragma once
 
 #include <array>
@@ -15,6 +16,7 @@
 
 #include "base/log.h"
 #include "base/mutex.h"
+#include "engine/room.h"
 #include "env/storage.h"
 
 namespace rocksdb {
@@ -26,9 +28,9 @@ namespace rift::engine {
 
 class Reclaimer {
  public:
-  // `handles` are the default family, then the tables by number. While `is_suspended` returns
-  // true, RocksDB itself waits for space, and the reclaimer does nothing.
-  Reclaimer(rocksdb::DB& db, std::vector<rocksdb::ColumnFamilyHandle*> handles, Log& log,
+  // `handles` are those of Database. While `is_suspended` returns true, RocksDB itself waits for
+  // space, and the reclaimer does nothing.
+  Reclaimer(rocksdb::DB& db, std::vector<rocksdb::ColumnFamilyHandle*> handles, const Room& room, Log& log,
             std::function<bool()> is_suspended);
   // Cancels a running merge.
   ~Reclaimer();
@@ -54,10 +56,14 @@ class Reclaimer {
   void run();
   std::optional<Spans> next();
   bool merge(Spans& spans);
+  bool await_work();
+  void collect_blobs();
+  bool collect_blobs(rocksdb::ColumnFamilyHandle* family);
   void retry(const Spans& spans);
 
   rocksdb::DB& db_;
   const std::vector<rocksdb::ColumnFamilyHandle*> handles_;
+  const Room& room_;
   Log& log_;
   const std::function<bool()> is_suspended_;
   std::chrono::milliseconds pause_;  // before the next merge; used by the reclaimer's thread only

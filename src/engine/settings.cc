@@ -3,11 +3,18 @@
 #include <rocksdb/cache.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/options.h>
+#include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 
 #include "base/coding.h"
+#include "engine/blobs.h"
 
 namespace rift::engine {
+namespace {
+
+constexpr std::uint64_t blob_bytes_min = 32 * limits::kibi;
+
+}  // namespace
 
 std::string encode(const Marker& marker) {
   std::string out;
@@ -54,6 +61,7 @@ rocksdb::DBOptions database_options(const Options& options) {
   db.bytes_per_sync = limits::mebi;
   // The sync record needs a new hash of the manifest after each change.
   db.max_manifest_file_size = 4 * limits::mebi;
+  db.allow_concurrent_memtable_write = false;  // one thread writes, and insert hints need that
   db.dump_malloc_stats = false;
   db.stats_dump_period_sec = 0;
   // Flush all families together, so that the marker in the tables holds for every table: the log
@@ -84,6 +92,12 @@ rocksdb::ColumnFamilyOptions default_family_options() {
   return family;
 }
 
+rocksdb::ColumnFamilyOptions journal_options(const Options& options) {
+  rocksdb::ColumnFamilyOptions family = default_family_options();
+  family.write_buffer_size = options.memtable_bytes;
+  return family;
+}
+
 rocksdb::ColumnFamilyOptions family_options(const Options& options, env::Table table,
                                             const std::shared_ptr<void>& cache) {
   const bool is_state = table == env::Table::state_cp || table == env::Table::state_ap;
@@ -101,6 +115,18 @@ rocksdb::ColumnFamilyOptions family_options(const Options& options, env::Table t
   family.soft_pending_compaction_bytes_limit = std::uint64_t{256} * 1024 * limits::mebi;
   family.hard_pending_compaction_bytes_limit = std::uint64_t{512} * 1024 * limits::mebi;
   family.compression = is_state ? rocksdb::kLZ4Compression : rocksdb::kNoCompression;
+  if (is_state) {
+    // A checkpoint inserts sorted rows. With a hint, each search begins at the previous row.
+    family.memtable_insert_with_hint_prefix_extractor.reset(rocksdb::NewCappedPrefixTransform(key_prefix_bytes));
+    family.memtable_whole_key_filtering = true;
+    family.memtable_prefix_bloom_size_ratio = 0.01;
+  }
+  family.enable_blob_files = is_state || table == env::Table::log;  // see blobs.h
+  family.table_properties_collector_factories.push_back(make_blob_counter());
+  family.min_blob_size = blob_bytes_min;
+  family.blob_file_size = options.memtable_bytes;
+  family.blob_compression_type = family.compression;
+  family.blob_cache = std::static_pointer_cast<rocksdb::Cache>(cache);
   rocksdb::BlockBasedTableOptions blocks;
   blocks.block_cache = std::static_pointer_cast<rocksdb::Cache>(cache);
   blocks.format_version = 5;

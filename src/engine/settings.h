@@ -28,9 +28,13 @@ inline constexpr const char* marker_key = "batch";
 std::string encode(const Marker& marker);
 std::optional<Marker> decode_marker(ByteView bytes);
 
+inline constexpr const char* journal_name = "journal";
+// Keys of the states begin with partition, generation and the kind of record.
+constexpr std::size_t key_prefix_bytes = 9;
 const char* table_name(env::Table table);
 rocksdb::DBOptions database_options(const Options& options);
-// Column families are ordered: default, then the tables by number.
+// Column families are ordered: default, the tables by number, journal.
+rocksdb::ColumnFamilyOptions journal_options(const Options& options);
 rocksdb::ColumnFamilyOptions default_family_options();
 // `cache` is a std::shared_ptr<rocksdb::Cache>, shared by all tables.
 rocksdb::ColumnFamilyOptions family_options(const Options& options, env::Table table,

@@ -34,16 +34,6 @@ void WriteBatch::append(WriteBatch later) {
   bytes_ += later.bytes_;
 }
 
-WriteBatch::Entry WriteBatch::at(std::size_t i) const {
-  ASSERT(i < operations_.size());
-  const Operation& operation = operations_[i];
-  return Entry{.table = operation.table,
-               .kind = operation.kind,
-               .key = ByteView(keys_).substr(operation.key_offset, operation.key_size),
-               .value = operation.value.view(),
-               .is_tombstone = operation.is_tombstone};
-}
-
 void WriteBatch::truncate(Mark mark) {
   ASSERT(mark.operations <= operations_.size());
   while (operations_.size() > mark.operations) {
@@ -58,6 +48,14 @@ void WriteBatch::clear() {
   keys_.clear();
   operations_.clear();
   bytes_ = 0;
+}
+
+std::vector<Fetched> Reader::get_many(Table table, std::vector<std::string> keys) {
+  std::vector<Fetched> fetched;
+  for (std::string& key : keys) {
+    if (auto value = get(table, key)) fetched.push_back({.key = std::move(key), .value = std::move(*value)});
+  }
+  return fetched;
 }
 
 }  // namespace rift::env

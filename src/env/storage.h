@@ -1,7 +1,7 @@
 // The durable storage of a node. apply() makes a batch visible at once; sync() makes everything
 // applied so far durable. After a crash, a prefix of the applied batches survives. Called from
 // the shard's thread; before that one starts, from the thread that creates the node. While that
-// thread waits for other shards, they may all call get(), scan() and pin() at once. Implemented by
+// thread waits for other shards, they may all read and pin() at once. Implemented by
 // engine (RocksDB) and chaos/sim (SimDisk); tests/contract runs one suite against both.
 //
 // An error of apply() or sync() ends the process, and nothing is retried. The only exception is
@@ -9,11 +9,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/result.h"
 #include "base/task.h"
@@ -55,7 +57,15 @@ class WriteBatch {
   std::size_t size() const { return operations_.size(); }
   bool empty() const { return operations_.empty(); }
   std::size_t bytes() const { return bytes_; }
-  Entry at(std::size_t i) const;
+  Entry at(std::size_t i) const {
+    ASSERT(i < operations_.size());
+    const Operation& operation = operations_[i];
+    return Entry{.table = operation.table,
+                 .kind = operation.kind,
+                 .key = ByteView(keys_.data() + operation.key_offset, operation.key_size),
+                 .value = operation.value.view(),
+                 .is_tombstone = operation.is_tombstone};
+  }
   const Bytes& value_at(std::size_t i) const { return operations_[i].value; }
   Mark mark() const { return Mark{operations_.size()}; }
   void truncate(Mark mark);
@@ -89,6 +99,12 @@ struct Range {
   std::string last;
 };
 
+struct Fetched {
+  std::string key;
+  std::optional<Bytes> value;  // nothing: the key is absent
+};
+using ListKeys = std::function<std::vector<std::string>()>;
+
 class Reader {
  public:
   virtual ~Reader() = default;
@@ -98,6 +114,11 @@ class Reader {
   // `bytes_max`.
   virtual Result<std::vector<KeyValue>> scan(Table table, const Range& range, std::size_t keys_max,
                                              std::size_t bytes_max) = 0;
+  // Reads several keys at a lower cost than get(). It may leave out any of them, and does so with
+  // unreadable records, and once the values are large.
+  virtual std::vector<Fetched> get_many(Table table, std::vector<std::string> keys);
+  // Announces keys that the caller will get() next. A cache may fetch its misses together.
+  virtual void prefetch(Table, const ListKeys&) {}
 };
 
 // The store as it was at one moment. Turn::pin() allows one at a time on a node, and its holder

@@ -158,6 +158,7 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   void on_moved_member(env::ConnectionId connection, NodeId from, const topology::Catalog& report);
   void clear_finished_evictions();
   void finish_moves();
+  topology::Catalog pace_moves(topology::Catalog changed) const;
   void listen_to_members_of(topology::Catalog catalog, Done<void> done);
   void finish_joins();
   void fail_late_joins();

@@ -20,6 +20,14 @@ void Raft::hurry(NodeId peer) {
   }
 }
 
+void Raft::rest_standbys(Time since) {
+  auto* leader = std::get_if<Leader>(&state_);
+  if (leader == nullptr) return;
+  for (auto& [node, progress] : leader->peers) {
+    if (since >= progress.rests_until() && since != Time::min()) let_rest(progress, since);
+  }
+}
+
 bool Raft::is_standby(NodeId node, const Progress& progress) const {
   const auto follows = [this](NodeId peer, const Progress& its) {
     return its.state() == Progress::State::replicate && config()->is_voter(peer);

@@ -17,6 +17,7 @@ struct Job {
   Protocol protocol = Protocol::resp2;
   Level level = Level::unspecified;
   Time deadline{};
+  std::uint64_t session = 0;
   std::function<void(std::string reply)> done{};
 
   // Of all invocations together; see add().

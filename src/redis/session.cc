@@ -209,6 +209,7 @@ Result<Invocation> Session::to_invocation(const std::string& name, const Words& 
 Result<bool> Session::begin_job(Job job) {
   job.protocol = settings_.protocol;
   job.level = settings_.level;
+  job.session = static_cast<std::uint64_t>(id_);
   job.deadline = shared_.store.now().steady + command_budget;
   Slot slot{.weight = (job.reads ? weight_of_a_read : 1) + job.bytes / bytes_per_weight, .writes = job.writes};
   // A script may take long. So other clients get their turn before this one's next command.

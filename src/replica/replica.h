@@ -1,5 +1,5 @@
 // A replica of one partition, of either mode. It is a deterministic object: the shard loop (node)
-// calls its six verbs, and it writes everything that it wants done into a Turn. It holds no
+// calls its verbs, and it writes everything that it wants done into a Turn. It holds no
 // clock, thread, lock or I/O. One thread uses it at a time, but not the same in each round.
 #pragma once
 
@@ -31,11 +31,10 @@ class Replica {
   // The client has gone: stop working for these requests, whose ids ascend. They need no reply. A
   // write that has begun goes on.
   virtual void cancel(std::span<const RequestId> requests, Turn& turn) = 0;
+  // The commit gate has opened, and the replica was among GateNews::waiters.
+  virtual void resume(Turn&) {}
 
   virtual ReplicaStatus status() const = 0;
-  // True if it uses objects or records together with other replicas. All such replicas of a node
-  // run one after the other.
-  virtual bool shares_state() const { return false; }
 };
 
 }  // namespace rift

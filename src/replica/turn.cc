@@ -31,6 +31,9 @@ void TurnOutput::append(TurnOutput later) {
   move_to_end(later.wakes, wakes);
   move_to_end(later.failures, failures);
   move_to_end(later.notes, notes);
+  gate.proposed += later.gate.proposed;
+  gate.committed = std::max(gate.committed, later.gate.committed);
+  move_to_end(later.gate.waiters, gate.waiters);
   must_store = must_store || later.must_store;
 }
 
@@ -45,6 +48,7 @@ void TurnOutput::clear_immediate() {
   wakes.clear();
   failures.clear();
   notes.clear();
+  gate = {};
 }
 
 void TurnOutput::clear_effects() {
@@ -98,6 +102,12 @@ bool Turn::end() {
 }
 
 void Turn::wake_at(Time at) { output_.wakes.emplace_back(partition_, at); }
+
+Result<void> Turn::serially(SerialWork work) {
+  if (inputs_.postponed == nullptr) return work(*this);
+  inputs_.postponed->emplace_back(partition_, std::move(work));
+  return {};
+}
 
 void Turn::send(NodeId to, env::Lane lane, Bytes message) {
   output_.send_now.push_back(Outgoing{.partition = partition_, .to = to, .lane = lane, .message = std::move(message)});

@@ -7,6 +7,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -56,6 +57,22 @@ struct Note {
   std::string_view what;  // a literal
 };
 
+// Between the cp leaders of a node and its commit gate (node/loop/commit_gate.h).
+constexpr Duration commit_gate_patience = std::chrono::milliseconds(10);
+struct GateState {
+  bool is_closed = false;
+  Time last_wave = Time::min();
+};
+struct GateNews {
+  std::size_t proposed = 0;            // writes
+  Time committed = Time::min();        // when the newest of the committed writes were proposed
+  std::vector<PartitionId> waiters{};  // want Replica::resume() when the gate opens
+};
+
+class Turn;
+// Work on records that all replicas of the node share.
+using SerialWork = std::function<Result<void>(Turn&)>;
+
 // What the shard loop carries out after the round.
 struct TurnOutput {
   env::WriteBatch batch;
@@ -67,6 +84,7 @@ struct TurnOutput {
   std::vector<std::pair<PartitionId, Time>> wakes;
   std::vector<std::pair<PartitionId, std::string>> failures;
   std::vector<Note> notes;
+  GateNews gate;
   bool must_store = false;  // the batch holds writes that store_later() does not cover
 
   void append(TurnOutput later);
@@ -101,6 +119,9 @@ class Turn {
     Recorder* recorder = nullptr;  // for MARK: tests check that rare branches were reached
     TransferSlots* places = nullptr;
     bool takes_notes = false;  // some client has asked for the steps of its request
+    GateState gate{};
+    // Set if other shards run meanwhile. It collects the work of serially().
+    std::vector<std::pair<PartitionId, SerialWork>>* postponed = nullptr;
   };
   Turn(Inputs inputs, TurnOutput& output);
 
@@ -119,9 +140,15 @@ class Turn {
   // Asks for a tick at `at`, or as soon after as possible. Only the earliest time is kept: after
   // its tick, the replica must ask again for later ones.
   void wake_at(Time at);
+  const GateState& gate() const { return inputs_.gate; }
+  GateNews& gate_news() { return output_.gate; }
+  // Runs `work` while no other shard runs: now, or after the replicas of this round. Either way its
+  // writes join this round's batch. A later error stops the replica, but drops no writes.
+  Result<void> serially(SerialWork work);
 
   // Reads see the writes of this Turn, and earlier ones that are not stored yet.
   Result<std::optional<Bytes>> get(env::Table table, ByteView key);
+  void prefetch(env::Table table, const env::ListKeys& keys) { inputs_.reader.prefetch(table, keys); }
   // Stops after the pair that exceeds `bytes_max`. So the result is empty only if the range is.
   Result<std::vector<env::KeyValue>> scan(env::Table table, const env::Range& range, std::size_t keys_max,
                                           std::size_t bytes_max);

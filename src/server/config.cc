@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/address.h"
+#include "base/memory.h"
 #include "base/nearest.h"
 #include "base/text.h"
 #include "base/text_file.h"
@@ -178,7 +179,8 @@ Result<Duration> parse_period(const std::string& key, const std::string& text) {
 }
 
 // Returns the bytes per second of "16MiB", "500 kB/s" or "100mbit". A bare number counts bytes.
-Result<std::uint64_t> parse_repair_rate(const std::string& text) {
+// Returns 0 unless `text` is a number with a known unit.
+double bytes_in(std::string_view text) {
   static const std::map<std::string, double> units = {{"", 1},       {"b", 1},        {"kb", 1e3},     {"mb", 1e6},
                                                       {"gb", 1e9},   {"kib", 0x1p10}, {"mib", 0x1p20}, {"gib", 0x1p30},
                                                       {"kbit", 125}, {"mbit", 125e3}, {"gbit", 125e6}};
@@ -186,9 +188,20 @@ Result<std::uint64_t> parse_repair_rate(const std::string& text) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   std::string name = ascii_lower(std::string(end, text.data() + text.size()));
   if (name.starts_with(' ')) name.erase(0, 1);
-  if (name.ends_with("/s")) name.resize(name.size() - 2);
   const auto unit = units.find(name);
-  const double rate = error == std::errc() && unit != units.end() ? number * unit->second : 0;
+  return error == std::errc() && unit != units.end() ? number * unit->second : 0;
+}
+
+Result<std::uint64_t> parse_memory(const std::string& text) {
+  if (ascii_lower(text) == "auto") return 0;
+  const double bytes = bytes_in(text);
+  if (bytes >= cache_memory_min && bytes <= 0x1p40) return static_cast<std::uint64_t>(bytes);
+  return fail(Code::invalid,
+              fmt::format("node.memory is '{}'; use auto, or a size from 16MiB to 1024GiB, such as 2GiB", text));
+}
+
+Result<std::uint64_t> parse_repair_rate(const std::string& text) {
+  const double rate = bytes_in(ascii_lower(text).ends_with("/s") ? text.substr(0, text.size() - 2) : text);
   if (rate >= repair_rate_min && rate <= repair_rate_max) return static_cast<std::uint64_t>(rate);
   return fail(
       Code::invalid,
@@ -237,6 +250,8 @@ Result<Config> interpret(const Settings& settings, const std::string& path) {
       config.log_path = value;
     } else if (key == "node.faults") {
       config.faults = value;
+    } else if (key == "node.memory") {
+      config.memory = TRY(parse_memory(value));
     } else if (key == "node.shards") {
       config.shards = TRY(parse_shards(value));
     } else if (key == "node.compare_every") {
@@ -292,6 +307,12 @@ Result<Config> interpret(const Settings& settings, const std::string& path) {
 }  // namespace
 
 // The other half of the cores is for clients, peers, syncs and RocksDB.
+// A block holds a record in less than half the memory, so blocks get the larger part.
+CacheSizes caches_of(const Config& config, std::uint64_t usable) {
+  const std::uint64_t bytes = config.memory != 0 ? config.memory : default_cache_memory(usable);
+  return {.records = bytes / 3, .blocks = bytes - bytes / 3};
+}
+
 std::size_t shards_of(const Config& config, std::size_t cores) {
   return config.shards != 0 ? config.shards : std::clamp<std::size_t>(cores / 2, 1, default_shards_max);
 }

@@ -26,8 +26,9 @@ struct Config {
   std::string redis_listen;                 // for Redis clients; empty: off
   std::string log_path;                     // empty: stderr
   LogLevel log_level = LogLevel::info;
-  std::string faults;      // the fault board of an experiment (env/fault_board.h); empty: none
-  std::size_t shards = 0;  // threads that run replicas; 0: chosen by the number of cores
+  std::string faults;        // the fault board of an experiment (env/fault_board.h); empty: none
+  std::uint64_t memory = 0;  // for caches; 0: chosen by the machine
+  std::size_t shards = 0;    // threads that run replicas; 0: chosen by the number of cores
   // The address that clients are told. If empty, it is `listen`. A wildcard, as in 0.0.0.0:9001,
   // sets only the port: the host is that of `listen`. If `listen` itself has a wildcard, the node
   // chooses an address of its machine as the host (advertise.h).
@@ -56,6 +57,13 @@ struct ConfigSource {
   std::vector<std::string> overrides;              // such as "node.listen=127.0.0.1:7001"
   std::map<std::string, std::string> environment;  // such as RIFT_NODE_LISTEN=...
 };
+
+// How `node.memory` is divided. `usable`: see usable_memory().
+struct CacheSizes {
+  std::size_t records = 0;
+  std::size_t blocks = 0;
+};
+CacheSizes caches_of(const Config& config, std::uint64_t usable);
 
 // The number of shards on a machine with this many cores.
 std::size_t shards_of(const Config& config, std::size_t cores);

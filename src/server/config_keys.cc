@@ -43,6 +43,9 @@ std::span<const ConfigKey> described_keys() {
       {"node.slow_after", R"("1s")", true, "Requests that take at least this long are logged, at most one per second."},
       {"node.shards", R"("auto")", true,
        "The number of threads that run replicas, from 1 to 64. auto uses half of the cores, up to 8."},
+      {"node.memory", R"("auto")", true,
+       "The memory for caches, such as 2GiB. auto uses up to a quarter of the machine's memory, or of the cgroup's "
+       "limit."},
       {"node.compare_every", R"("10s")", true,
        "For ap keyspaces: the interval between anti-entropy rounds, for each partition and peer replica."},
       {"node.purge_after", R"("1m")", true,

@@ -15,6 +15,7 @@
 
 #include "api/api.h"
 #include "base/address.h"
+#include "base/memory.h"
 #include "engine/engine.h"
 #include "node/data_loss.h"
 #include "node/node.h"
@@ -114,6 +115,7 @@ Result<void> make_store(const Start& start, Process& process) {
       .data_loss =
           engine::Options::DataLossRecord{.table = env::Table::meta, .key = node::data_loss_key(), .value = Bytes("1")},
       .salvage = std::move(salvage),
+      .block_cache_bytes = caches_of(start.config, usable_memory()).blocks,
       .open_files_max = rpc::share_open_files(rpc::open_files_limit()).store,
       .faults = process.faults.get()}));
   return {};
@@ -175,7 +177,11 @@ Result<void> make_node(const Config& config, Process& process) {
                                                         .per_address_max = config.client_connections}));
   // When the store fails, memory and disk differ. So `fatal` ends the process at once.
   process.node = TRY(node::Node::create(
-      {.self = config.node, .dial = config.dial, .ap = config.ap, .slow_after = config.slow_after},
+      {.self = config.node,
+       .dial = config.dial,
+       .cache_bytes_max = caches_of(config, usable_memory()).records,
+       .ap = config.ap,
+       .slow_after = config.slow_after},
       node::Env{.clock = clock_of(process),
                 .executor = process.reactor->executor(),
                 .storage = *process.engine,

@@ -62,6 +62,8 @@ struct Partition {
   std::uint32_t placement = 0;
   // ap: the number of owners without those that were lost since; 0: Keyspace::copies.
   std::uint32_t full_copies = 0;
+  // ap: the move waits for others to end. Until then, replicas disregard `next_owners`.
+  bool is_move_queued = false;
   friend bool operator==(const Partition&, const Partition&) = default;
 };
 

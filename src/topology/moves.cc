@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -160,6 +161,39 @@ void abort_moves(Keyspace& keyspace) {
     move_to(keyspace, partition, partition.owners);
   }
   if (copies != 0) keyspace.copies = static_cast<std::uint32_t>(copies);
+}
+
+Catalog pace_moves(const Catalog& before, Catalog changed, const std::function<bool(NodeId)>& is_ready) {
+  std::set<PartitionId> begun;
+  for (const auto& [name, keyspace] : before.keyspaces) {
+    for (const Partition& partition : keyspace.partitions) {
+      if (!partition.next_owners.empty() && !partition.is_move_queued) begun.insert(partition.id);
+    }
+  }
+  std::size_t moving = 0;
+  std::vector<Partition*> queue;
+  for (auto& [name, keyspace] : changed.keyspaces) {
+    for (Partition& partition : keyspace.partitions) {
+      if (partition.next_owners.empty()) {
+        partition.is_move_queued = false;
+      } else if (begun.contains(partition.id)) {
+        ++moving;
+      } else {
+        queue.push_back(&partition);
+      }
+    }
+  }
+  const bool may_queue = std::ranges::all_of(changed.members, [&](const auto& member) {
+    return member.second.state == MemberState::lost || is_ready(member.first);
+  });
+  const std::size_t moving_max = std::max(concurrent_moves_min, changed.members.size() / 2);
+  for (Partition* partition : queue) {
+    const bool waits = may_queue && moving++ >= moving_max;
+    if (!std::exchange(partition->is_move_queued, waits) || waits) continue;
+    ++partition->placement;
+    changed.epoch = std::max(changed.epoch, MapEpoch(before.epoch.value() + 1));
+  }
+  return changed;
 }
 
 Catalog finish_moves(const Catalog& catalog, const std::vector<Arrival>& arrivals) {

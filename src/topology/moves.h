@@ -4,6 +4,7 @@
 // makes them the owners. Pure; node writes the results into `_system`.
 #pragma once
 
+#include <functional>
 #include <vector>
 
 #include "topology/catalog.h"
@@ -35,6 +36,14 @@ enum class Spread : std::uint8_t { as_it_is, even };
 Result<void> place_copies(const Catalog& catalog, Keyspace& keyspace, std::uint32_t copies, Spread spread);
 // The partitions that are moving keep their owners. Those that have moved stay where they are.
 void abort_moves(Keyspace& keyspace);
+
+// A moving partition has more replicas to write and to ask, so only a few move at a time. Queues
+// the moves that `changed` has added to `before` beyond that number, and begins queued ones.
+//
+// `is_ready` tells whether a member is reachable and knows of queued moves. Unless all are, every
+// move begins: one that is stuck must not hold up the others.
+constexpr std::size_t concurrent_moves_min = 4;
+Catalog pace_moves(const Catalog& before, Catalog changed, const std::function<bool(NodeId)>& is_ready);
 
 // Reports that every next owner of the partition has the data.
 struct Arrival {

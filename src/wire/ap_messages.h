@@ -56,6 +56,23 @@ void fields(auto& io, Is<StoreAck> auto& m) {
   io.scalar(4, m.placement);
 }
 
+constexpr std::size_t stores_max = 256;
+
+// Several copies of clients' writes, and their acknowledgements. Since protocol version 6.
+struct Stores {
+  static constexpr unsigned kind = 54;
+  std::vector<Store> stores;
+  friend bool operator==(const Stores&, const Stores&) = default;
+};
+void fields(auto& io, Is<Stores> auto& m) { io.messages(1, m.stores, stores_max); }
+
+struct StoreAcks {
+  static constexpr unsigned kind = 55;
+  std::vector<StoreAck> acks;
+  friend bool operator==(const StoreAcks&, const StoreAcks&) = default;
+};
+void fields(auto& io, Is<StoreAcks> auto& m) { io.messages(1, m.acks, stores_max); }
+
 // Asks which version of a key the receiver holds.
 struct Versions {
   static constexpr unsigned kind = 34;
@@ -203,8 +220,9 @@ void fields(auto& io, Is<ResyncDone> auto& m) {
   io.fixed(2, m.horizon);
 }
 
-using ApMessage = std::variant<Store, StoreAck, Versions, VersionsReply, Fetch, FetchReply, HintOffer, HintWant, Resync,
-                               ResyncAck, ResyncDone, SumsQuery, SumsReply, Pull, PullReply, Probe, ProbeReply>;
+using ApMessage =
+    std::variant<Store, StoreAck, Versions, VersionsReply, Fetch, FetchReply, HintOffer, HintWant, Resync, ResyncAck,
+                 ResyncDone, SumsQuery, SumsReply, Pull, PullReply, Probe, ProbeReply, Stores, StoreAcks>;
 Bytes encode_message(const ApMessage& message);
 
 }  // namespace rift::wire

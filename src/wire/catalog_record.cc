@@ -45,6 +45,7 @@ void fields(auto& io, Is<topology::Partition> auto& m) {
   io.packed(8, m.next_owners);
   io.scalar(9, m.placement);
   io.scalar(10, m.full_copies);
+  io.scalar(11, m.is_move_queued);
 }
 
 void fields(auto& io, Is<topology::Keyspace> auto& m) {

@@ -169,11 +169,10 @@ class Writer {
   }
   void tag(unsigned number, WireType type) { varint((number << 3) | static_cast<unsigned>(type)); }
   void varint(std::uint64_t value) {
-    while (value >= 0x80) {
-      *out_++ = static_cast<char>((value & 0x7fU) | 0x80U);
-      value >>= 7;
-    }
-    *out_++ = static_cast<char>(value);
+    char* out = out_;  // unlike the member, this can stay in a register
+    for (; value >= 0x80; value >>= 7) *out++ = static_cast<char>((value & 0x7fU) | 0x80U);
+    *out = static_cast<char>(value);
+    out_ = out + 1;
   }
 
   char* out_;

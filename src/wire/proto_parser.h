@@ -198,7 +198,9 @@ class Parser {
     if (type != type_) stop("wrong wire type");
     return why_ == nullptr;
   }
-  bool once(unsigned number, WireType type) {
+  // fields() offers every field for each one that is read, so the comparison must be inlined.
+  bool once(unsigned number, WireType type) { return number == number_ && take_once(number, type); }
+  bool take_once(unsigned number, WireType type) {
     if (!take(number, type)) return false;
     const std::uint64_t bit = std::uint64_t{1} << (number & 63U);
     if ((seen_ & bit) != 0) stop("field repeated");
@@ -206,6 +208,10 @@ class Parser {
     return why_ == nullptr;
   }
   std::uint64_t varint() {
+    const bool is_short = at_ < data_.size() && static_cast<std::uint8_t>(data_[at_]) < 0x80;
+    return is_short ? static_cast<std::uint8_t>(data_[at_++]) : long_varint();
+  }
+  std::uint64_t long_varint() {
     std::uint64_t value = 0;
     for (unsigned shift = 0; shift < 64; shift += 7) {
       if (at_ == data_.size()) break;

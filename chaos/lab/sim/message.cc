@@ -90,6 +90,12 @@ class Narration {
       return {notable, "repair", "read repair", say("{0} has found that {1} lacks the newest {2}, and sends it.", key)};
     return {notable, "hint", "hint", say("{0} delivers its hint: {1} gets the write of {2} that it missed.", key)};
   }
+  Gist operator()(const wire::Stores& m) const {
+    return {of_load, "copy", "copy", say("{0} sends copies of {2} writes to {1}.", m.stores.size())};
+  }
+  Gist operator()(const wire::StoreAcks& m) const {
+    return {of_load, "ack", "ack", say("{0} answers {2} copies from {1}.", m.acks.size())};
+  }
   Gist operator()(const wire::StoreAck& m) const {
     if (m.result == wire::StoreResult::clock_skew)
       return {of_load, "ack", "refusal", say("{0} refuses the copy from {1}: its timestamp is in the future.")};

@@ -85,6 +85,9 @@ bool Trail::claims(const wire::ApMessage& content, const Message& message) {
   };
   const auto is_copy = [&](const auto& it) { return is_ours(it.key, it.envelope.stamp); };
   const auto is_offered = [&](const wire::HintOffer::Item& it) { return is_ours(it.key, it.stamp); };
+  const auto is_claimed = [&](const auto& part) { return claims(wire::ApMessage(part), message); };
+  if (const auto* batch = std::get_if<wire::Stores>(&content)) return std::ranges::any_of(batch->stores, is_claimed);
+  if (const auto* batch = std::get_if<wire::StoreAcks>(&content)) return std::ranges::any_of(batch->acks, is_claimed);
   if (const auto* ack = std::get_if<wire::StoreAck>(&content)) return is_reply(message, ack->token);
   if (const auto* want = std::get_if<wire::HintWant>(&content)) return is_reply(message, want->token);
   if (const auto* pulled = std::get_if<wire::PullReply>(&content)) return std::ranges::any_of(pulled->copies, is_copy);

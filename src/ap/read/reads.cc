@@ -120,6 +120,8 @@ Result<void> Reads::read_key(const Request& request, Part part, Turn& turn) {
   if (has_seen) entry->second.seen = {};
   if (is_write(request.verb)) entry->second.write = request;
   follow_disk(call_id, entry->second);
+  entry->second.asked_first = whom_to_ask_first(entry->second);
+  if (!entry->second.asked_first.empty()) core_.deadlines.add(turn.now().steady + QuickOwners::patience, call_id);
   ask_versions(call_id, entry->second, turn);
   core_.options.hedging->note_read();
   ask_again_later(call_id, entry->second, turn);
@@ -198,6 +200,7 @@ void Reads::ask_versions(std::uint64_t call_id, Pending& read, Turn& turn) {
   for (const Answer& answer : read.answers) {
     const bool wanted = !answer.answered || answer.stamp < read.seen || awaits_value(read, answer);
     if (!wanted || answer.node == core_.self() || !core_.placement.reaches(answer.node)) continue;
+    if (!read.asked_first.empty() && !holds(read.asked_first, answer.node)) continue;
     waits ? turn.send_when_durable(answer.node, env::Lane::data, message)
           : turn.send(answer.node, env::Lane::data, message);
   }
@@ -323,6 +326,7 @@ Result<void> Reads::advance(Entry entry, Turn& turn) {
       if (refuse_if_hopeless(read, turn)) end(entry);
       return {};
     }
+    note_race(read);
     read.winner = newest_of(read);
     if (read.winner < read.seen) {
       refuse_token(read, turn);
@@ -441,6 +445,8 @@ Result<void> Reads::on_versions(NodeId from, const wire::VersionsReply& reply, T
     if (read.phase == Phase::fetch) fetch(entry->first, read, turn);
     answer->repair_sent = false;  // advance() sends it again
   }
+  const bool agrees = answer->stamp == answer_of(read, core_.self())->stamp && answer->digest == read.best_digest;
+  if (!agrees || reply.catching_up) ask_the_rest(entry->first, read, turn);
   return advance(entry, turn);
 }
 
@@ -539,7 +545,8 @@ Result<void> Reads::on_deadline(std::uint64_t call_id, Turn& turn) {
     end(entry);
     return {};
   }
-  if (now < read.retry_at) {  // advance() has asked for this look, to hedge
+  ask_the_rest(call_id, read, turn);
+  if (now < read.retry_at) {  // this look is only to hedge
     hedge(call_id, read, turn);
     return {};
   }

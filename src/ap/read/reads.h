@@ -7,6 +7,9 @@
 // gets the value marked as degraded, with the level that holds it. An atomic keyspace refuses,
 // because its keys are linearizable.
 //
+// A read first asks only as many owners as it needs (quick_owners.h). It asks the others too if
+// those are slow, or if their answers do not settle it.
+//
 // Merged states have no order. The read fetches each one that differs from what it has, and returns
 // and writes back their merge.
 //
@@ -28,6 +31,7 @@
 #include "ap/core.h"
 #include "ap/hints/hint_book.h"
 #include "ap/read/joint_reads.h"
+#include "ap/read/quick_owners.h"
 #include "ap/read/staleness.h"
 #include "wire/ap_messages.h"
 
@@ -112,6 +116,7 @@ class Reads {
     bool hedged = false;                   // a second owner was asked
     Time retry_at{};                       // when silent owners are asked again
     std::uint64_t questions = 0;           // how often the versions were asked
+    std::vector<NodeId> asked_first{};     // only these were asked so far; empty: all
     bool repaired = false;
     std::uint64_t best_digest = 0;
     causal::Hlc purged_to{};  // an owner that lacks the key has purged its versions up to here
@@ -167,6 +172,9 @@ class Reads {
   std::size_t holders(const Pending& read) const;
   void ask_again_later(std::uint64_t call_id, Pending& read, Turn& turn);
   void ask_versions(std::uint64_t call_id, Pending& read, Turn& turn);
+  std::vector<NodeId> whom_to_ask_first(const Pending& read);
+  void ask_the_rest(std::uint64_t call_id, Pending& read, Turn& turn);
+  void note_race(const Pending& read);
   Entry find_by_question(std::uint64_t token);
   // Whether a message with the value is under way to or from this node, or was lost.
   bool awaits_value(const Pending& read, const Answer& answer) const;
@@ -194,6 +202,7 @@ class Reads {
   std::map<std::uint64_t, Pending> pending_;
   DiskWaits own_disk_;
   JointReads joints_;
+  QuickOwners quick_;
   std::vector<Request> gathered_;
 };
 

@@ -11,6 +11,7 @@
 #include "ap/storage/recent_writes.h"
 #include "causal/version.h"
 #include "replica/turn.h"
+#include "wire/keys.h"
 
 namespace rift::ap {
 
@@ -40,6 +41,17 @@ class Records {
         sums_(partition, generation) {}
 
   Result<Slot> load(Turn& turn, ByteView key);
+  // Announces that load() will follow for the key of each of `operations`.
+  void prefetch(Turn& turn, const auto& operations) const {
+    if (operations.size() < 2) return;
+    turn.prefetch(env::Table::state_ap, [&] {
+      std::vector<std::string> keys;
+      keys.reserve(operations.size());
+      for (const auto& operation : operations)
+        keys.push_back(wire::ap_data_key(partition_, generation_, operation.key));
+      return keys;
+    });
+  }
   struct Page {
     std::vector<env::KeyValue> rows;
     std::string end;  // the page covers the range up to here

@@ -102,12 +102,13 @@ Result<std::string> Ledger::end_of_oldest(Turn& turn, WallTime too_old, std::uin
 Result<void> Ledger::keep(Turn& turn, const Moment& now, const Loss& loss) {
   const LossId id{xxh3_64(loss.key) ^ loss.partition.value(), loss.loser.stamp.dot};
   if (recent_.contains(id)) return {};
-  if (!is_counted_) TRY(count_some(turn));
+  // Write the row even if older ones are unreadable: the merge may be in the batch for good.
+  Result<void> tidied = is_counted_ ? Result<void>() : count_some(turn);
   env::KeyValue row{.key = wire::ledger_key(now.latest, loss.partition, loss.key, loss.loser.stamp.dot),
                     .value = wire::encode(wire::LedgerRecord{
                         .key = Bytes(loss.key), .winner = loss.winner, .loser = loss.loser, .seen_by = self_})};
   MARK(turn.recorder(), "ap.loss_kept");
-  if (is_counted_) TRY(make_room(turn, now.earliest, size_of(row)));
+  if (is_counted_) tidied = make_room(turn, now.earliest, size_of(row));
   // A row sorts before the counted ones if a clock that was ahead has dated those.
   if (is_counted_ || row.key < counted_to_) {
     bytes_ += size_of(row);
@@ -115,7 +116,7 @@ Result<void> Ledger::keep(Turn& turn, const Moment& now, const Loss& loss) {
   }
   turn.put(env::Table::ledger, row.key, std::move(row.value));
   remember(id);
-  return {};
+  return tidied;
 }
 
 void Ledger::rows_dropped() {

@@ -101,7 +101,11 @@ std::optional<Response> Writes::refuse_update(const Request& request, const Resu
 causal::Stamper::Issued Writes::issue(causal::Hlc above, Turn& turn) {
   const auto issued = core_.options.stamper->issue(core_.placement.time(turn.now()), above);
   if (issued.raise_ceiling) {
-    turn.put(env::Table::meta, wire::node_meta_key("hlc_ceiling"), wire::encode_u64(issued.raise_ceiling->bits()));
+    // Another shard may raise it further in this round. The batch must end with the highest one.
+    (void)turn.serially([stamper = core_.options.stamper](Turn& serial) {
+      serial.put(env::Table::meta, wire::node_meta_key("hlc_ceiling"), wire::encode_u64(stamper->ceiling().bits()));
+      return Result<void>();
+    });
     core_.ceiling_in_round = issued.raise_ceiling;
   }
   return issued;
@@ -120,15 +124,18 @@ causal::Stamper::Issued Writes::update_here(Update& update, Slot& slot, causal::
 Result<causal::Stamper::Issued> Writes::write_here(const Request& request, Slot& slot, causal::Hlc above,
                                                    causal::Envelope& envelope, Turn& turn) {
   const WallTime time = core_.placement.time(turn.now());
-  auto issued = issue(above, turn);
+  // One lock for both: a life that another shard renewed in between would begin after the write.
+  auto [issued, life] = [&] {
+    const auto stamper = core_.options.stamper.lock();
+    return std::pair{issue(above, turn), stamper->key_life(xxh3_64(request.key))};
+  }();
   const bool by_wall = core_.placement.keyspace().wall_clock;
   if (by_wall) issued.stamp.hlc = causal::Hlc::from_wall(turn.now().wall);
   envelope.kind = request.verb == Verb::del ? causal::Kind::tombstone : causal::Kind::value;
   // Chooses the key's life so that the write does not claim to have seen versions that this node
   // has discarded. A fallback replica discards everything that it has delivered.
-  issued.stamp.dot.incarnation = core_.placement.owner()
-                                     ? core_.options.stamper->key_life(xxh3_64(request.key))
-                                     : causal::life_without_copy(issued.stamp.dot, slot.stamp().dot);
+  issued.stamp.dot.incarnation =
+      core_.placement.owner() ? life : causal::life_without_copy(issued.stamp.dot, slot.stamp().dot);
   envelope.stamp = issued.stamp;
   if (request.verb == Verb::put) envelope.payload = request.value;
   if (request.operands && request.operands->ttl > Duration::zero()) {
@@ -242,14 +249,15 @@ void Writes::send_copies(std::uint64_t call_id, const Pending& pending, const ca
   // The key held a stamp from beyond the drift bound, so this one is beyond it too. Owners accept
   // such a stamp as a repair, but not as a client's write.
   const auto reason = issued.beyond_drift ? wire::StoreReason::repair : wire::StoreReason::write;
-  wire::Store store{.token = call_id, .reason = reason, .key = pending.key, .envelope = envelope};
-  const Bytes to_owner = wire::encode_message(store);
-  store.reason = wire::StoreReason::stand_in;
   for (const NodeId node : pending.quorum.nodes()) {
     if (node == core_.self() || !core_.placement.reaches(node)) continue;
-    const Bytes message = core_.placement.owns(node) ? to_owner : wire::encode_message(store);
+    wire::Store store{.token = call_id,
+                      .reason = core_.placement.owns(node) ? reason : wire::StoreReason::stand_in,
+                      .key = pending.key,
+                      .envelope = envelope};
     // No other node may see a stamp before a clock ceiling at or above it is on disk.
-    issued.covered ? turn.send(node, env::Lane::data, message) : turn.send_when_durable(node, env::Lane::data, message);
+    issued.covered ? copies_.add(node, std::move(store), turn)
+                   : turn.send_when_durable(node, env::Lane::data, wire::encode_message(store));
   }
 }
 

@@ -9,6 +9,7 @@
 #include <map>
 
 #include "ap/hints/hint_book.h"
+#include "ap/write/copy_batches.h"
 #include "ap/write/quorum.h"
 #include "ap/write/update.h"
 #include "wire/ap_messages.h"
@@ -17,7 +18,7 @@ namespace rift::ap {
 
 class Writes {
  public:
-  Writes(Core& core, HintBook& hints) : core_(core), hints_(hints) {}
+  Writes(Core& core, HintBook& hints) : core_(core), hints_(hints), copies_(core.options) {}
 
   // Returns the reason to refuse the write before it begins, if there is one. submit() checks it
   // itself; WriteQueries also does, before it asks the owners.
@@ -25,6 +26,8 @@ class Writes {
   // Stamps the write above the version stored here, above `newest_reported`, which an owner is
   // known to hold, and above what the client has seen.
   Result<void> submit(const Request& request, const causal::Stamp& newest_reported, Turn& turn);
+  // Call before each call of the replica returns.
+  void flush_copies(Turn& turn) { copies_.flush(turn); }
   bool waits(std::uint64_t call_id) const { return pending_.contains(call_id); }
   Result<void> on_ack(NodeId from, const wire::StoreAck& ack, Turn& turn);
   // Call when more of Core::rounds are durable.
@@ -107,6 +110,7 @@ class Writes {
 
   Core& core_;
   HintBook& hints_;
+  CopyBatches copies_;
   // By call id. These rise, so the oldest write comes first; low_water() relies on that.
   std::map<std::uint64_t, Pending> pending_;
   std::size_t bytes_ = 0;

@@ -191,6 +191,7 @@ void add_bench(CLI::App& app, Context& context) {
       ->capture_default_str();
   verb->add_option("--value-size", bench_options.value_size, "Value size in bytes")->capture_default_str();
   verb->add_option("--keys", bench_options.keys, "Number of distinct keys")->capture_default_str();
+  verb->add_flag("--no-preload", bench_options.has_keys, "For gets: do not write the keys first; an earlier run has");
   verb->add_option("--duration", flags->duration, "Duration of the measurement")->capture_default_str();
   verb->add_option("--warmup", flags->warmup, "Warm-up time before the measurement")->capture_default_str();
   verb->add_option("--pids", bench_options.server_pids,

@@ -1,6 +1,7 @@
 #include "cp/apply/applier.h"
 
 #include "cp/apply/replay.h"
+#include "cp/storage/prefetch.h"
 #include "wire/keys.h"
 
 namespace rift::cp {
@@ -27,6 +28,7 @@ Result<std::span<const Applied>> Applier::apply(const raft::Entry& entry, Turn& 
     ++malformed_;
     return std::span<const Applied>();
   }
+  prefetch_values(state_.space(), *commands, turn);
   for (const wire::Command& command : *commands) results_.push_back(TRY(apply_command(command, turn)));
   state_.end_entry(turn);
   return std::span<const Applied>(results_);

@@ -6,6 +6,8 @@
 
 #include "cp/write/proposals.h"
 
+#include "cp/storage/prefetch.h"
+
 namespace rift::cp {
 namespace {
 
@@ -235,6 +237,7 @@ Result<void> Reads::serve(Turn& turn) {
   Result<void> done;
   for (ReadBatch& batch : batches) {
     const ReadPath path = batch.is_local ? ReadPath::local : ReadPath::read_index;
+    if (served_bytes_ < read_bytes_per_round_max) prefetch_values(core_.space, batch.reads, turn);
     auto read = batch.reads.begin();
     while (done && read != batch.reads.end() && served_bytes_ < read_bytes_per_round_max) {
       done = answer(*read, path, turn);

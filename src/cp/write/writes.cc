@@ -11,6 +11,8 @@ namespace rift::cp {
 namespace {
 
 constexpr std::size_t waiting_writes_max = limits::shard_inbox_requests_max;
+// A batch of this size is worth its own frames and syncs, so it passes the commit gate.
+constexpr std::size_t ungated_bytes_min = 32 * limits::kibi;
 
 std::vector<RequestId> ids_of(const std::vector<Request>& requests) {
   std::vector<RequestId> ids;
@@ -44,9 +46,8 @@ Result<void> Writes::submit(std::vector<Request> writes, Round& round) {
   writes = admit(std::move(writes), round.turn);
   std::size_t bytes = queue_.bytes();
   for (const Request& request : writes) bytes += footprint(request);
-  // Writes keep their order. Those that fill an entry do not wait for a commit: waiting only serves
-  // to make entries larger.
-  const bool must_wait = queue_.size() > 0 || (is_commit_busy() && bytes < limits::entry_bytes_soft);
+  follow_commits(round.turn);
+  const bool must_wait = queue_.size() > 0 || must_gather(bytes, round.turn);  // keeps the order
   if (!writes.empty() && must_wait) {
     hold_or_refuse(std::move(writes), round);
   } else if (!writes.empty()) {
@@ -55,8 +56,22 @@ Result<void> Writes::submit(std::vector<Request> writes, Round& round) {
   return {};
 }
 
-bool Writes::is_commit_busy() const {
-  return core_.raft.last_index() - core_.raft.commit() >= core_.options.uncommitted_entries_max;
+// Whether writes of this size wait for more. Waiting only serves to make batches larger.
+bool Writes::must_gather(std::size_t bytes, Turn& turn) const {
+  if (bytes >= limits::entry_bytes_soft) return false;
+  if (core_.raft.last_index() - core_.raft.commit() >= core_.options.uncommitted_entries_max) return true;
+  if (!turn.gate().is_closed || is_slow_ || bytes >= ungated_bytes_min) return false;
+  turn.gate_news().waiters.push_back(core_.options.partition);
+  return true;
+}
+
+void Writes::follow_commits(Turn& turn) {
+  const auto is_late = [&] { return turn.now().steady - uncommitted_.front().second >= commit_gate_patience; };
+  for (; !uncommitted_.empty() && uncommitted_.front().first <= core_.raft.commit(); uncommitted_.pop_front()) {
+    turn.gate_news().committed = std::max(turn.gate_news().committed, uncommitted_.front().second);
+    is_slow_ = is_late();
+  }
+  is_slow_ = is_slow_ || (!uncommitted_.empty() && is_late());
 }
 
 void Writes::hold_or_refuse(std::vector<Request> writes, Round& round) {
@@ -71,8 +86,9 @@ void Writes::hold_or_refuse(std::vector<Request> writes, Round& round) {
 }
 
 Result<bool> Writes::release_queued(Round& round) {
+  follow_commits(round.turn);
   if (queue_.size() == 0 || !core_.raft.is_leader() || core_.raft.is_transferring()) return false;
-  if (is_commit_busy() && queue_.bytes() < limits::entry_bytes_soft) return false;
+  if (must_gather(queue_.bytes(), round.turn)) return false;
   // Check again: voters and disks may have failed while they were queued.
   auto writes = admit(queue_.take(round.context.now), round.turn);
   if (writes.empty()) return false;
@@ -81,6 +97,7 @@ Result<bool> Writes::release_queued(Round& round) {
 }
 
 void Writes::lose_leadership(Turn& turn) {
+  uncommitted_.clear();
   const bool other_leads = core_.raft.leader() != NodeId(0) && !core_.raft.is_leader();
   refuse_queued(other_leads ? Code::not_leader : Code::no_leader,
                 other_leads ? core_.why_not_leader() : core_.why_no_leader(turn.now().steady), turn);
@@ -142,6 +159,7 @@ Result<void> Writes::propose(std::vector<Request> writes, Round& round) {
   for (const PackedEntry& entry : packed) {
     entries.push_back(raft::Proposal{.payload = entry.payload, .log_time = core_.log_clock.at(round.context.now)});
   }
+  core_.raft.rest_standbys(round.turn.gate().last_wave);
   const auto proposed = core_.propose(entries, round);
   if (!proposed) {
     const Error& error = proposed.error();
@@ -149,6 +167,8 @@ Result<void> Writes::propose(std::vector<Request> writes, Round& round) {
     if (!took_no_effect(error.code)) return fail(error.code, error.detail);
     return {};
   }
+  uncommitted_.emplace_back(core_.raft.last_index(), round.context.now);
+  if (!is_slow_) round.turn.gate_news().proposed += ids.size();
   if (needs_all) core_.raft.hurry();
   LogIndex index = proposed->first;
   for (PackedEntry& entry : packed) {

@@ -52,7 +52,8 @@ class Writes {
   // writes.cc
   std::vector<Request> admit(std::vector<Request> writes, Turn& turn);
   std::optional<NodeId> needed_voter_without_room() const;
-  bool is_commit_busy() const;
+  bool must_gather(std::size_t bytes, Turn& turn) const;
+  void follow_commits(Turn& turn);
   void hold_or_refuse(std::vector<Request> writes, Round& round);
   Result<void> propose(std::vector<Request> writes, Round& round);
   void refuse_all(const std::vector<RequestId>& ids, Code code, const std::string& why, const std::string& hint,
@@ -65,6 +66,9 @@ class Writes {
   Core& core_;
   Proposals proposals_;
   WriteQueue queue_;
+  // For each uncommitted proposal: its last entry, and when it was made.
+  std::deque<std::pair<LogIndex, Time>> uncommitted_;
+  bool is_slow_ = false;  // commits take too long for the node's commit gate
   std::deque<AckWait> ack_waits_;
   Time next_ack_deadline_ = Time::max();  // no later than the earliest deadline in ack_waits_
   std::vector<raft::PeerStatus> peers_;   // as of begin_answers() or the last release_ack_waits()

@@ -197,6 +197,7 @@ void Node::try_change(std::shared_ptr<CatalogAttempt> attempt) {
     return;
   }
   auto changed = readable_by_all(attempt->change(*map_.catalog()));
+  if (changed) changed = pace_moves(std::move(*changed));
   if (!changed || changed->epoch == map_.catalog()->epoch) return confirm(std::move(attempt), std::move(changed));
   Request request;
   request.keyspace = topology::system_keyspace_name;

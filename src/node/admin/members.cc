@@ -208,17 +208,31 @@ void Node::clear_finished_evictions() {
 void Node::finish_moves() {
   if (!map_.catalog() || stopping_ || under_way_.finishes_moves) return;
   std::vector<topology::Arrival> arrivals;
+  bool has_queue = false;
   for (const auto& [name, keyspace] : map_.catalog()->keyspaces) {
     for (const topology::Partition& partition : keyspace.partitions) {
+      has_queue = has_queue || partition.is_move_queued;
       if (partition.next_owners.empty() || !loop_.runs(partition.id)) continue;
       if (const auto found = arrival(partition, *loop_.replica(partition.id))) arrivals.push_back(*found);
     }
   }
-  if (arrivals.empty()) return;
+  // Every change of the map paces the moves. If a member has failed, no other change may come.
+  const bool is_queue_due = has_queue && loop_.runs(topology::system_partition) &&
+                            loop_.replica(topology::system_partition)->status().leader == options_.self &&
+                            pace_moves(*map_.catalog()).epoch != map_.catalog()->epoch;
+  if (arrivals.empty() && !is_queue_due) return;
   MARK(env_.recorder, "node.finishes_moves");
   under_way_.finishes_moves = true;
   change_catalog([arrivals](const topology::Catalog& catalog) { return topology::finish_moves(catalog, arrivals); },
                  [this](const Result<topology::Catalog>&) { under_way_.finishes_moves = false; });
+}
+
+topology::Catalog Node::pace_moves(topology::Catalog changed) const {
+  const std::set<NodeId> upgraded = peers_.with_batches();
+  const auto unreached = liveness_.unreached();
+  return topology::pace_moves(*map_.catalog(), std::move(changed), [&](NodeId node) {
+    return node == options_.self || (upgraded.contains(node) && std::ranges::count(unreached, node) == 0);
+  });
 }
 
 }  // namespace rift::node

@@ -17,12 +17,15 @@ class ThroughBatch final : public env::Reader {
                                           std::size_t bytes_max) override {
     return turn_.scan(table, range, keys_max, bytes_max);
   }
+  void prefetch(env::Table table, const env::ListKeys& keys) override { turn_.prefetch(table, keys); }
 
  private:
   Turn turn_;  // only reads
 };
 
-Turn::Inputs with(const Turn::Inputs& inputs, env::Reader& reader, Rng& random) {
+using Postponed = std::vector<std::pair<PartitionId, SerialWork>>;
+
+Turn::Inputs with(const Turn::Inputs& inputs, env::Reader& reader, Rng& random, Postponed* postponed = nullptr) {
   return {.now = inputs.now,
           .reader = reader,
           .pressure = inputs.pressure,
@@ -31,7 +34,9 @@ Turn::Inputs with(const Turn::Inputs& inputs, env::Reader& reader, Rng& random) 
           .log = inputs.log,
           .recorder = inputs.recorder,
           .places = inputs.places,
-          .takes_notes = inputs.takes_notes};
+          .takes_notes = inputs.takes_notes,
+          .gate = inputs.gate,
+          .postponed = postponed};
 }
 
 // What one shard uses during the round.
@@ -40,9 +45,10 @@ struct Shard {
       : random(seed),
         cache(round.cache),
         store(with(round.inputs, cache, random), round.output),
-        turn(with(round.inputs, store, random), output) {}
+        turn(with(round.inputs, store, random, &postponed), output) {}
 
   Rng random;
+  Postponed postponed;
   RecordCache::Visitor cache;
   ThroughBatch store;
   TurnOutput output;
@@ -51,29 +57,32 @@ struct Shard {
 
 }  // namespace
 
-bool ParallelRound::run(std::span<ReplicaWork> works) {
-  const auto shares_state = [](const ReplicaWork& work) { return work.replica->shares_state(); };
-  // The first item has all replicas that share state, or else one replica, as each other item has.
-  const auto first = static_cast<std::size_t>(std::max<std::ptrdiff_t>(1, std::ranges::count_if(works, shares_state)));
-  if (works.size() <= first) return false;
-  std::stable_partition(works.begin(), works.end(), shares_state);
-
+void ParallelRound::run(std::span<ReplicaWork> works) {
   const std::uint64_t seed = inputs.random.next();
   std::vector<std::unique_ptr<Shard>> used(shards.count());
-  const std::size_t items = works.size() - first + 1;
+  const std::size_t items = works.size();
   shards.run(items, [&](env::Shards::Share share) {
     auto& shard = used[share.shard];
     if (!shard) shard = std::make_unique<Shard>(*this, seed + share.shard);
-    for (ReplicaWork& work : share.item == 0 ? works.first(first) : works.subspan(first + share.item - 1, 1))
-      work.run(shard->turn, {.output = shard->output, .pending = pending, .shards = std::min(items, shards.count())});
+    works[share.item].run(shard->turn,
+                          {.output = shard->output, .pending = pending, .shards = std::min(items, shards.count())});
   });
   std::erase(used, nullptr);
   if (used.size() > 1) MARK(inputs.recorder, "node.round_on_several_shards");
+  std::vector<RecordCache::Visitor*> visitors;
   for (const auto& shard : used) {
-    cache.learn_from(shard->cache);
+    visitors.push_back(&shard->cache);
     output.append(std::move(shard->output));
   }
-  return true;
+  cache.learn_from(visitors);
+  Turn turn(inputs, output);
+  for (const auto& shard : used) {
+    for (const auto& [partition, work] : shard->postponed) {
+      turn.begin(partition);
+      if (const auto done = work(turn); !done) output.failures.emplace_back(partition, done.error().detail);
+      turn.end();
+    }
+  }
 }
 
 }  // namespace rift::node

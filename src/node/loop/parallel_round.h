@@ -3,8 +3,8 @@
 // loop. So the store still gets one batch for each round, and the order that a Turn promises holds
 // as it does with one shard.
 //
-// Replicas of cp never read each other's records. Replicas that share state run one after the other
-// on one shard. Used by ShardLoop only.
+// Replicas never read each other's records. They reach what they share through Guarded and
+// Turn::serially(). Used by ShardLoop only.
 #pragma once
 
 #include <span>
@@ -22,9 +22,8 @@ struct ParallelRound {
   RecordCache& cache;
   const PendingBatch& pending;
 
-  // Runs all of `works`, which name different replicas, and may reorder them. Returns false, and
-  // runs nothing, if no two of them can run side by side.
-  bool run(std::span<ReplicaWork> works);
+  // Runs all of `works`, which name different replicas.
+  void run(std::span<ReplicaWork> works);
 };
 
 }  // namespace rift::node

@@ -72,6 +72,7 @@ void ReplicaWork::run(Turn& turn, const Bounds& bounds) {
   }
   if (!cancels.empty()) replica->cancel(cancels, turn);
   requests_left = submit_chunks(requests, *replica, bounds, turn).size();
+  if (resumes) replica->resume(turn);
   if (is_due) replica->tick(turn);
   turn.end();
   has_written = output.batch.size() > operations;

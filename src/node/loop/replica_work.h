@@ -18,6 +18,7 @@ struct ReplicaWork {
   std::vector<RequestId> cancels;
   std::vector<Request> requests;
   bool is_due = false;  // for a tick
+  bool resumes = false;
 
   // Set by run().
   std::size_t requests_left = 0;     // the last ones; they wait for the next round

@@ -164,6 +164,12 @@ void ShardLoop::mark_due(Time now) {
     hosted.due = true;
     activate(*partition, hosted);
   }
+  for (const PartitionId partition : gate_.take_waiters(now)) {
+    const auto it = hosted_.find(partition);
+    if (it == hosted_.end()) continue;
+    it->second.resumes = true;
+    activate(partition, it->second);
+  }
   while (auto task = timers_.take_task(now)) (*task)();
 }
 
@@ -187,7 +193,8 @@ void ShardLoop::round() {
                             .log = env_.log,
                             .recorder = env_.recorder,
                             .places = &transfer_slots_,
-                            .takes_notes = events_.takes_notes()};
+                            .takes_notes = events_.takes_notes(),
+                            .gate = gate_.state(begun.steady)};
   Turn turn(inputs, output_);
   ++counters_.rounds;
   for (const Job& job : jobs) {
@@ -198,6 +205,8 @@ void ShardLoop::round() {
   if (auto works = take_works(std::move(active)); !run_on_shards(works, inputs)) {
     for (ReplicaWork& work : works) run_here(work, turn);
   }
+  gate_.update(std::exchange(output_.gate, {}), now.steady);
+  if (gate_.due() <= now.steady) schedule_round();
   stop_failed_replicas();
   carry_out();
   events_.on_flush();
@@ -274,7 +283,8 @@ ReplicaWork ShardLoop::take_work(PartitionId partition, Hosted& hosted) {
                    .messages = hosted.messages.take(),
                    .cancels = std::exchange(hosted.cancels, {}),
                    .requests = hosted.requests.take(),
-                   .is_due = std::exchange(hosted.due, false)};
+                   .is_due = std::exchange(hosted.due, false),
+                   .resumes = std::exchange(hosted.resumes, false)};
   if (!hosted.messages.empty() || !hosted.requests.empty()) activate(partition, hosted);
   counters_.requests += work.requests.size();
   counters_.messages += work.messages.size();
@@ -285,12 +295,13 @@ ReplicaWork ShardLoop::take_work(PartitionId partition, Hosted& hosted) {
 // Returns false if the replicas have to run here. That is so on a disk that is full or nearly so:
 // each replica must see what the others have added, or the batch may never fit.
 bool ShardLoop::run_on_shards(std::span<ReplicaWork> works, const Turn::Inputs& inputs) {
+  if (works.size() < 2) return false;
   if (env_.shards == nullptr || env_.shards->count() == 1 || inputs.pressure == env::Pressure::disk_full) return false;
   const std::uint64_t wanted = inputs.space.reserve_bytes + env_.shards->count() * free_bytes_per_shard_min;
   if (inputs.space != env::Space{} && inputs.space.free_bytes < wanted) return false;
   ParallelRound round{
       .shards = *env_.shards, .inputs = inputs, .output = output_, .cache = cache_, .pending = pending_};
-  if (!round.run(works)) return false;
+  round.run(works);
   ++counters_.parallel_rounds;
   for (ReplicaWork& work : works) finish(work);
   return true;
@@ -316,7 +327,7 @@ void ShardLoop::finish(ReplicaWork& work) {
 }
 
 void ShardLoop::arm_timer() {
-  const auto at = timers_.arm(pending_.due());
+  const auto at = timers_.arm(std::min(pending_.due(), round_posted_ ? Time::max() : gate_.due()));
   if (!at) return;
   env_.executor.arm(*at, [this] {
     timers_.fired();

@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "node/env.h"
+#include "node/loop/commit_gate.h"
 #include "node/loop/inbox.h"
 #include "node/loop/outbox.h"
 #include "node/loop/pending_batch.h"
@@ -134,8 +135,9 @@ class ShardLoop {
     topology::ViewPtr new_view;  // not yet passed to the replica
     // The newest batch with writes of this replica. The one being filled is syncs_.stored() + 1.
     std::uint64_t written_in = 0;
-    bool due = false;     // for a tick
-    bool listed = false;  // in active_
+    bool due = false;      // for a tick
+    bool resumes = false;  // the commit gate has opened
+    bool listed = false;   // in active_
     bool stopped = false;
   };
 
@@ -178,6 +180,7 @@ class ShardLoop {
   std::map<PartitionId, Hosted> hosted_;
   std::vector<PartitionId> active_;  // have something to do in the next round
   Timers timers_;
+  CommitGate gate_;
   std::vector<Job> jobs_;
   SyncQueue syncs_;
   topology::ViewPtr view_;

@@ -16,6 +16,7 @@
 #include "kv/admin.h"
 #include "kv/answer_room.h"
 #include "node/env.h"
+#include "replica/guarded.h"
 #include "replica/replica.h"
 #include "topology/moves.h"
 #include "topology/view.h"
@@ -33,6 +34,8 @@ struct ApServices {
   ap::Hedging hedging{};
   AnswerRoom waiting_reads{waiting_read_bytes_max};
   std::set<NodeId> older_members{};
+  std::set<NodeId> batching_members{};
+  NodeLock lock{};  // replicas on several shards use the stamper, the throttles and `hedging`
 };
 
 struct ReplicaSeed {

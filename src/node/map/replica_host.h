@@ -42,6 +42,7 @@ class ReplicaHost {
   bool had_unclean_stop() const { return unclean_start_; }
   const causal::Stamper& stamper() const { return services_.stamper; }
   ap::Ledger& ledger() { return services_.ledger; }
+  void set_batching_members(std::set<NodeId> nodes) { services_.batching_members = std::move(nodes); }
   void set_older_members(const std::vector<NodeId>& nodes) { services_.older_members = {nodes.begin(), nodes.end()}; }
 
  private:

@@ -31,6 +31,7 @@ bool Node::accept(env::ConnectionId connection, env::Lane lane, ByteView hello) 
   }
   if (peers_.bind(connection, lane, *decoded)) on_disconnect(*verdict.peer, lane);
   replicas_.set_older_members(peers_.without_merges(*map_.catalog()));
+  replicas_.set_batching_members(peers_.with_batches());
   report_map();
   if (verdict.raised) {
     follow_members();  // the address known from its last start may be out of date

@@ -15,6 +15,7 @@ namespace {
 constexpr std::uint32_t protocol_of_eras = 2;
 constexpr std::uint32_t protocol_of_merges = 4;
 constexpr std::uint32_t protocol_of_users = 5;
+constexpr std::uint32_t protocol_of_batches = 6;
 constexpr Duration refusal_pause_min = std::chrono::minutes(1);
 constexpr Duration refusal_pause_max = std::chrono::hours(1);
 
@@ -133,6 +134,14 @@ std::vector<NodeId> Peers::without_merges(const topology::Catalog& catalog) cons
 
 std::vector<NodeId> Peers::without_users(const topology::Catalog& catalog) const {
   return older_than(protocol_of_users, catalog);
+}
+
+std::set<NodeId> Peers::with_batches() const {
+  std::set<NodeId> nodes;
+  for (const auto& [node, protocol] : protocols_) {
+    if (protocol >= protocol_of_batches) nodes.insert(node);
+  }
+  return nodes;
 }
 
 std::vector<NodeId> Peers::older_than(std::uint32_t wanted, const topology::Catalog& catalog) const {

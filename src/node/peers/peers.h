@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "env/network.h"
@@ -24,7 +25,8 @@ namespace rift::node {
 // Version 4 adds merge policies and moves of ap partitions to the map, and the messages of
 // comparisons. Other new fields of ap stay zero until every member has taken part in those.
 // Version 5 adds users and Keyspace::is_restoring to the map.
-constexpr std::uint32_t protocol_newest = 5;
+// Version 6 adds batches of ap copies, and Partition::is_move_queued to the map.
+constexpr std::uint32_t protocol_newest = 6;
 
 class Peers {
  public:
@@ -68,7 +70,8 @@ class Peers {
   bool has_older(const topology::Catalog& catalog) const;
   // The same for merge policies and moves: the members that last connected with version 3 or less.
   std::vector<NodeId> without_merges(const topology::Catalog& catalog) const;
-  std::vector<NodeId> without_users(const topology::Catalog& catalog) const;  // version 4 or less
+  std::vector<NodeId> without_users(const topology::Catalog& catalog) const;
+  std::set<NodeId> with_batches() const;  // the peers that have announced version 6 or later  // version 4 or less
   // The other members that have not connected since this node's start.
   std::vector<NodeId> unheard(const topology::Catalog& catalog) const;
   // The peer at the other end, if `catalog` names it with the disk that it has shown. If a later

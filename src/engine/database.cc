@@ -1,0 +1,215 @@
+#include "engine/database.h"
+
+#include <rocksdb/db.h>
+#include <rocksdb/wal_filter.h>
+
+#include "engine/blobs.h"
+#include "engine/settings.h"
+
+namespace rift::engine {
+namespace {
+
+constexpr std::uint64_t get_many_bytes_soft = limits::mebi;
+
+std::optional<Bytes> value_of(const WriteBack::Row& row) {
+  return row.is_erased ? std::nullopt : std::optional(row.value);
+}
+
+Result<std::optional<Bytes>> get_stored(const Database& database, const rocksdb::ReadOptions& read, env::Table table,
+                                        ByteView key) {
+  std::string value;
+  const auto status = database.db->Get(read, database.family(table), key, &value);
+  if (status.IsNotFound()) return std::optional<Bytes>();
+  if (!status.ok()) return tl::unexpected(database.error(status, "cannot read a record of table ", table));
+  return std::optional<Bytes>(Bytes(std::move(value)));
+}
+
+// Reads a range piece by piece, and merges the waiting rows into it. A new iterator for each piece
+// would look into every level of the store, which takes long on a busy disk, and could not read
+// ahead.
+class Cursor {
+ public:
+  struct Source {
+    const Database& database;
+    rocksdb::ReadOptions read;
+    env::Table table;
+    const WriteBack::Rows& waiting;
+  };
+
+  Cursor(Source source, const env::Range& range)
+      : source_(std::move(source)), rest_(range), upper_(rest_.last), row_(source_.waiting.lower_bound(range.first)) {
+    if (!rest_.last.empty()) source_.read.iterate_upper_bound = &upper_;
+    stored_.reset(source_.database.db->NewIterator(source_.read, source_.database.family(source_.table)));
+    stored_->Seek(range.first);
+  }
+
+  // Whether the piece begins where the last one ended.
+  bool continues(env::Table table, const env::Range& range) const {
+    return table == source_.table && range.first == rest_.first && range.last == rest_.last && taken_ < taken_max &&
+           stored_->status().ok();
+  }
+
+  Result<std::vector<env::KeyValue>> take(std::size_t keys_max, std::size_t bytes_max) {
+    std::vector<env::KeyValue> piece;
+    std::size_t bytes = 0;
+    while (piece.size() < keys_max && bytes <= bytes_max) {
+      auto record = next();
+      if (!record) break;
+      bytes += record->key.size() + record->value.size();
+      piece.push_back(std::move(*record));
+    }
+    if (!stored_->status().ok())
+      return tl::unexpected(source_.database.error(stored_->status(), "cannot scan table ", source_.table));
+    taken_ += bytes;
+    if (!piece.empty()) rest_.first = piece.back().key + '\0';
+    return piece;
+  }
+
+ private:
+  // An iterator keeps the files that it reads from being deleted. Renew it after this many bytes.
+  static constexpr std::size_t taken_max = 64 * limits::mebi;
+
+  std::optional<env::KeyValue> next() {
+    while (true) {
+      // Step as late as possible: each step reads a value, which may be large.
+      if (std::exchange(is_stored_taken_, false)) stored_->Next();
+      const bool has_row = row_ != source_.waiting.end() && (rest_.last.empty() || row_->first < rest_.last);
+      if (!has_row && !stored_->Valid()) return std::nullopt;
+      const int order = !has_row ? -1 : stored_->Valid() ? stored_->key().compare(row_->first) : 1;
+      is_stored_taken_ = order <= 0;
+      if (order < 0)
+        return env::KeyValue{.key = stored_->key().ToString(), .value = Bytes(stored_->value().ToString())};
+      const auto& [key, row] = *row_++;
+      if (!row.is_erased) return env::KeyValue{.key = key, .value = row.value};
+    }
+  }
+
+  Source source_;
+  env::Range rest_;
+  rocksdb::Slice upper_;  // the iterator keeps a pointer to it
+  WriteBack::Rows::const_iterator row_;
+  std::unique_ptr<rocksdb::Iterator> stored_;
+  bool is_stored_taken_ = false;
+  std::size_t taken_ = 0;  // bytes
+};
+
+bool holds_no_key(const env::Range& range) { return !range.last.empty() && range.last <= range.first; }
+
+class PinnedView final : public env::Snapshot {
+ public:
+  explicit PinnedView(std::shared_ptr<const Database> database) : database_(std::move(database)) {
+    read_.snapshot = database_->db->GetSnapshot();
+    read_.readahead_size = limits::mebi;
+    for (std::size_t i = 0; i < env::table_count; ++i)
+      waiting_[i] = database_->journal.waiting(static_cast<env::Table>(i)).rows();
+  }
+  ~PinnedView() override {
+    cursor_.reset();
+    database_->db->ReleaseSnapshot(read_.snapshot);
+  }
+  Result<std::optional<Bytes>> get(env::Table table, ByteView key) override {
+    if (const auto row = waiting(table).find(key); row != waiting(table).end()) return value_of(row->second);
+    return get_stored(*database_, read_, table, key);
+  }
+  Result<std::vector<env::KeyValue>> scan(env::Table table, const env::Range& range, std::size_t keys_max,
+                                          std::size_t bytes_max) override {
+    if (holds_no_key(range)) return std::vector<env::KeyValue>();
+    if (!cursor_ || !cursor_->continues(table, range))
+      cursor_.emplace(Cursor::Source{.database = *database_, .read = read_, .table = table, .waiting = waiting(table)},
+                      range);
+    return cursor_->take(keys_max, bytes_max);
+  }
+  // `range` must have an end: here, RocksDB takes an empty `last` for the first key.
+  std::uint64_t about_bytes(env::Table table, const env::Range& range) override {
+    rocksdb::SizeApproximationOptions roughly;
+    roughly.include_memtables = true;
+    roughly.files_size_error_margin = 0.1;
+    const rocksdb::Range wanted(range.first, range.last);
+    std::uint64_t bytes = 0;
+    database_->db->GetApproximateSizes(roughly, database_->family(table), &wanted, 1, &bytes).PermitUncheckedError();
+    for (auto row = waiting(table).lower_bound(range.first); row != waiting(table).end() && row->first < range.last;
+         ++row)
+      bytes += row->first.size() + row->second.value.size();
+    return bytes + about_blob_bytes(*database_->db, database_->family(table), range);
+  }
+
+ private:
+  const WriteBack::Rows& waiting(env::Table table) const { return waiting_[static_cast<std::size_t>(table)]; }
+
+  std::shared_ptr<const Database> database_;
+  rocksdb::ReadOptions read_;
+  std::array<WriteBack::Rows, env::table_count> waiting_;
+  std::optional<Cursor> cursor_;
+};
+
+}  // namespace
+
+Database::Database(const Options& options, std::unique_ptr<StoreDirectory> taken)
+    : directory(std::move(taken)),
+      faults(options.faults ? std::make_unique<DiskFaults>(*options.faults, directory->inside()) : nullptr),
+      room(directory->inside(), options, faults.get()),
+      failure(options.log, *directory, faults.get(), options.on_fatal),
+      salvage(options, *directory),
+      hooks({.directory = *directory,
+             .room = room,
+             .failure = failure,
+             .salvage = salvage,
+             .log = options.log,
+             .faults = faults.get()}),
+      journal(options.journal_bytes) {}
+
+Database::~Database() {
+  if (!db) return;
+  hooks.end();
+  for (auto* handle : handles) db->DestroyColumnFamilyHandle(handle);
+  db->Close().PermitUncheckedError();
+}
+
+Result<std::optional<Bytes>> Database::get(env::Table table, ByteView key) {
+  if (const WriteBack::Row* row = journal.waiting(table).find(key)) return value_of(*row);
+  return get_stored(*this, rocksdb::ReadOptions(), table, key);
+}
+
+std::vector<env::Fetched> Database::get_many(env::Table table, std::vector<std::string> keys) {
+  std::erase_if(keys, [&](const std::string& key) { return journal.waiting(table).find(key) != nullptr; });
+  const std::vector<rocksdb::Slice> wanted(keys.begin(), keys.end());
+  std::vector<rocksdb::PinnableSlice> values(keys.size());
+  std::vector<rocksdb::Status> statuses(keys.size());
+  rocksdb::ReadOptions read;
+  read.value_size_soft_limit = get_many_bytes_soft;
+  if (!keys.empty()) db->MultiGet(read, family(table), keys.size(), wanted.data(), values.data(), statuses.data());
+  std::vector<env::Fetched> fetched;
+  fetched.reserve(keys.size());
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    if (!statuses[i].ok() && !statuses[i].IsNotFound()) continue;
+    fetched.push_back({.key = std::move(keys[i]),
+                       .value = statuses[i].ok() ? std::optional(Bytes(values[i].ToString())) : std::nullopt});
+  }
+  return fetched;
+}
+
+Result<std::vector<env::KeyValue>> Database::scan(env::Table table, const env::Range& range, std::size_t keys_max,
+                                                  std::size_t bytes_max) {
+  if (holds_no_key(range)) return std::vector<env::KeyValue>();
+  return Cursor({.database = *this, .read = {}, .table = table, .waiting = journal.waiting(table).rows()}, range)
+      .take(keys_max, bytes_max);
+}
+
+Result<void> Database::replay_journal() {
+  const std::unique_ptr<rocksdb::Iterator> records(db->NewIterator(rocksdb::ReadOptions(), journal_family()));
+  for (records->SeekToFirst(); records->Valid(); records->Next()) TRY(journal.replay(records->value().ToStringView()));
+  if (!records->status().ok()) return tl::unexpected(to_error(records->status(), "a record is unreadable"));
+  return {};
+}
+
+Error Database::error(const rocksdb::Status& status, const std::string& what, env::Table table) const {
+  if (status.IsCorruption()) salvage.note(table_name(table), status.ToString());
+  const Error converted = to_error(status, what + table_name(table));
+  return {converted.code, directory->readable(converted.detail)};
+}
+
+std::unique_ptr<env::Snapshot> pin_view(std::shared_ptr<const Database> database) {
+  return std::make_unique<PinnedView>(std::move(database));
+}
+
+}  // namespace rift::engine
