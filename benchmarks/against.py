@@ -108,6 +108,5 @@ def compare(loads: list[Load], only: str, options: argparse.Namespace) -> int:
         found[name] = judge(pairs)
         print(row_of(name, found[name]), flush=True)
         if options.output:
-            options.output.write_text(json.dumps({"schema": "rift.bench_against/1", "runs": found}, indent=1) + "
-")
+            options.output.write_text(json.dumps({"schema": "rift.bench_against/1", "runs": found}, indent=1) + "\n")
     return int(not options.no_thresholds and any(judged["is_behind"] for judged in found.values()))

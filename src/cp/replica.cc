@@ -90,6 +90,9 @@ void CpReplica::submit(std::span<Request> requests, Turn& turn) {
   }
   std::vector<Request> writes;
   std::vector<Request> reads;
+  const auto write_count = static_cast<std::size_t>(std::ranges::count_if(requests, is_write, &Request::verb));
+  writes.reserve(write_count);
+  reads.reserve(requests.size() - write_count);
   for (Request& request : requests) (is_write(request.verb) ? writes : reads).push_back(std::move(request));
   run(turn, [&](Round& round) -> Result<void> {
     if (!writes.empty()) {

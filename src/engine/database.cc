@@ -99,6 +99,7 @@ class PinnedView final : public env::Snapshot {
  public:
   explicit PinnedView(std::shared_ptr<const Database> database) : database_(std::move(database)) {
     read_.snapshot = database_->db->GetSnapshot();
+    read_.fill_cache = false;
     read_.readahead_size = limits::mebi;
     for (std::size_t i = 0; i < env::table_count; ++i)
       waiting_[i] = database_->journal.waiting(static_cast<env::Table>(i)).rows();
@@ -156,7 +157,8 @@ Database::Database(const Options& options, std::unique_ptr<StoreDirectory> taken
              .salvage = salvage,
              .log = options.log,
              .faults = faults.get()}),
-      journal(options.journal_bytes) {}
+      journal(options.journal_bytes),
+      is_read_once(options.is_read_once) {}
 
 Database::~Database() {
   if (!db) return;
@@ -191,7 +193,9 @@ std::vector<env::Fetched> Database::get_many(env::Table table, std::vector<std::
 Result<std::vector<env::KeyValue>> Database::scan(env::Table table, const env::Range& range, std::size_t keys_max,
                                                   std::size_t bytes_max) {
   if (holds_no_key(range)) return std::vector<env::KeyValue>();
-  return Cursor({.database = *this, .read = {}, .table = table, .waiting = journal.waiting(table).rows()}, range)
+  rocksdb::ReadOptions read;
+  read.fill_cache = is_read_once == nullptr || !is_read_once(table, range.first);
+  return Cursor({.database = *this, .read = read, .table = table, .waiting = journal.waiting(table).rows()}, range)
       .take(keys_max, bytes_max);
 }
 

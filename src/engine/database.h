@@ -48,6 +48,7 @@ struct Database final : env::Reader {
   // The default family, the tables by number, and the journal.
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   Journal journal;
+  decltype(Options::is_read_once) is_read_once;
 };
 
 // Copies the waiting rows.

@@ -63,13 +63,15 @@ struct Options {
   std::optional<SalvageOptions> salvage = std::nullopt;
 
   // create() reduces the next five on a small disk (fit_to_disk).
-  std::size_t journal_bytes = 8 * limits::mebi;  // between two checkpoints (journal.h)
+  std::size_t journal_bytes = 16 * limits::mebi;  // between two checkpoints (journal.h)
   std::size_t log_memtable_bytes = 128 * limits::mebi;
   std::size_t memtable_bytes = 32 * limits::mebi;  // of each other table
   std::size_t wal_bytes_max = 512 * limits::mebi;  // bounds what a start must replay
   // Size of the first level of merged tables. Each further level holds ten times as much.
   std::size_t level_bytes = 256 * limits::mebi;
   std::size_t block_cache_bytes = 64 * limits::mebi;
+  // Scans that begin at such a key do not fill the block cache. May be null.
+  bool (*is_read_once)(env::Table, ByteView key) = nullptr;
   int open_files_max = 1000;  // RocksDB's default is unlimited and exhausted the file descriptors
   // With less free space than this, pressure() is disk_full. If empty, the engine reserves what
   // its own work needs (Room).

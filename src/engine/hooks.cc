@@ -75,6 +75,14 @@ class Output final : public rocksdb::FSWritableFileOwnerWrapper {
     allocate(data.size(), options, context);
     return FSWritableFileOwnerWrapper::Append(data, options, verification, context);
   }
+  // Nobody reads the log. Its synced pages would only push tables out of the page cache.
+  rocksdb::IOStatus Sync(const rocksdb::IOOptions& options, rocksdb::IODebugContext* context) override {
+    const std::uint64_t whole_steps = written_ / Room::log_step * Room::log_step;
+    auto status = FSWritableFileOwnerWrapper::Sync(options, context);
+    if (status.ok() && writer_ == Room::Writer::log && uncached_.exchange(whole_steps) < whole_steps)
+      InvalidateCache(0, whole_steps).PermitUncheckedError();
+    return status;
+  }
 
  private:
   // Handles only a lack of space. The write itself reports any other error.
@@ -93,7 +101,8 @@ class Output final : public rocksdb::FSWritableFileOwnerWrapper {
   static constexpr std::size_t preallocation_max = 4 * limits::mebi;
   Room& room_;
   const Room::Writer writer_;
-  std::uint64_t written_ = 0;
+  std::atomic<std::uint64_t> written_ = 0;  // another thread syncs the log
+  std::atomic<std::uint64_t> uncached_ = 0;
   std::uint64_t allocated_ = 0;
 };
 

@@ -36,7 +36,7 @@ Options fit_to_disk(Options options, std::uint64_t capacity) {
   const std::size_t share = std::max<std::size_t>(capacity / memtables_per_disk, memtable_bytes_min);
   options.log_memtable_bytes = std::min(options.log_memtable_bytes, share);
   options.memtable_bytes = std::min(options.memtable_bytes, share);
-  options.journal_bytes = std::min(options.journal_bytes, options.memtable_bytes / 4);
+  options.journal_bytes = std::min(options.journal_bytes, options.memtable_bytes / 2);
   options.wal_bytes_max = std::min(options.wal_bytes_max, 4 * share);
   options.level_bytes = std::min(options.level_bytes, 4 * share);
   return options;

@@ -4,10 +4,9 @@
 
 #include <map>
 #include <string>
-#include <unordered_map>
+#include <vector>
 
 #include "base/bytes.h"
-#include "base/hash.h"
 
 namespace rift::engine {
 
@@ -25,35 +24,22 @@ class WriteBack {
   WriteBack& operator=(const WriteBack&) = delete;
 
   const Rows& rows() const { return rows_; }
-  const Row* find(ByteView key) const {
-    const auto found = index_.find(key);
-    return found == index_.end() ? nullptr : &found->second->second;
-  }
-
-  void set(ByteView key, Row row) {
-    if (const auto found = index_.find(key); found != index_.end()) {
-      found->second->second = std::move(row);
-      return;
-    }
-    const auto added = rows_.emplace(key, std::move(row)).first;
-    index_.emplace(added->first, added);
-  }
+  const Row* find(ByteView key) const;
+  void set(ByteView key, Row row);
   // These uncover what RocksDB has for the keys.
-  void forget(ByteView key) {
-    if (const auto entry = index_.extract(key)) rows_.erase(entry.mapped());
-  }
-  void forget(ByteView first, ByteView past_last) {
-    for (auto row = rows_.lower_bound(first); row != rows_.end() && row->first < past_last; row = rows_.erase(row))
-      index_.erase(row->first);
-  }
+  void forget(ByteView key);
+  void forget(ByteView first, ByteView past_last);
 
  private:
-  struct Hash {
-    std::size_t operator()(ByteView key) const { return xxh3_64(key); }
+  struct Slot {
+    std::uint64_t hash = 0;  // 0: the slot is free
+    Rows::iterator row{};
   };
+  std::size_t position(std::uint64_t hash, ByteView key) const;
 
   Rows rows_;
-  std::unordered_map<ByteView, Rows::iterator, Hash> index_;  // a search of the tree is far slower
+  // A hash index, because a search of the tree misses the processor's cache at each level.
+  std::vector<Slot> index_ = std::vector<Slot>(2);
 };
 
 }  // namespace rift::engine

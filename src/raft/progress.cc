@@ -6,6 +6,13 @@
 
 namespace rift::raft {
 
+std::optional<Time> Progress::awaited_since(LogIndex index) const {
+  for (const Sent& append : in_flight_) {
+    if (append.last > index) return append.at;
+  }
+  return std::nullopt;
+}
+
 bool Progress::may_send(std::size_t messages_max, std::size_t bytes_max) const {
   switch (state_) {
     case State::probe:

@@ -43,6 +43,9 @@ class Progress {
   // both ways and the peer's disk. Nothing before the first acknowledgement.
   std::optional<Duration> ack_time() const { return ack_time_; }
 
+  // When the oldest unacknowledged entry above `index` was sent.
+  std::optional<Time> awaited_since(LogIndex index) const;
+
   bool may_send(std::size_t messages_max, std::size_t bytes_max) const;
   // An append always fits if nothing is in flight.
   bool has_room(std::size_t bytes, std::size_t bytes_max) const;

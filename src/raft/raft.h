@@ -254,6 +254,7 @@ class Raft {
 
   // standby.cc
   bool is_standby(NodeId node, const Progress& progress) const;
+  Time end_of_rest(const Progress& standby) const;
   bool is_owed_round(const Progress& progress) const;
   void let_rest(Progress& progress, Time now) const;
 

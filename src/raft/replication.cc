@@ -53,16 +53,19 @@ Result<void> Raft::send_to_peers(const Context& context) {
   if (leader.heartbeat_due || sends_round) leader.read_open = false;
   leader.standby_due = Time::max();
   for (auto& [node, progress] : leader.peers) {
-    const bool rests = context.now < progress.rests_until() && is_standby(node, progress);
+    const bool rests = context.now < end_of_rest(progress) && is_standby(node, progress);
     const bool sent = !rests && TRY(send_appends(node, progress, context));
     const bool asks = !rests && is_owed_round(progress);
     const bool notify = !sent && context.now >= commit_notice_due(progress);
     if (leader.heartbeat_due || asks || notify) send_heartbeat(node, progress, context.now);
     if (sent || asks) let_rest(progress, context.now);
-    if (rests && (progress.next() <= log_.last_index() || is_owed_round(progress))) {
-      MARK(context.recorder, "raft.standby_waits");
-      leader.standby_due = std::min(leader.standby_due, progress.rests_until());
-    }
+  }
+  // Only now: what was sent to the others may shorten a rest.
+  for (const auto& [node, progress] : leader.peers) {
+    const bool is_owed = progress.next() <= log_.last_index() || is_owed_round(progress);
+    if (!is_owed || context.now >= end_of_rest(progress)) continue;
+    MARK(context.recorder, "raft.standby_waits");
+    leader.standby_due = std::min(leader.standby_due, end_of_rest(progress));
   }
   leader.heartbeat_due = false;
   // A leader that is its own quorum waits for no echo.
@@ -76,7 +79,8 @@ Result<void> Raft::send_to_peers(const Context& context) {
 // frame and its reply for every commit would be half of all frames.
 Time Raft::commit_notice_due(const Progress& progress) const {
   if (progress.commit_sent() >= std::min(commit_, progress.match())) return Time::max();
-  return progress.commit_sent_at() + commit_notice_interval;
+  const Time due = progress.commit_sent_at() + commit_notice_interval;
+  return progress.next() <= log_.last_index() ? std::max(due, end_of_rest(progress)) : due;
 }
 
 void Raft::send_heartbeat(NodeId to, Progress& progress, Time now) {

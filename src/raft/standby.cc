@@ -3,14 +3,19 @@
 // voter is a standby: after a message it rests, and then gets all that has gathered. That saves it
 // and the leader most messages and syncs.
 //
-// This only delays messages, so it cannot affect safety. If a needed voter is slow or gone, a
-// standby gets the entries after one Options::standby_interval at most. Then it is ahead of that
-// voter, and takes its place.
+// This only delays messages, so it cannot affect safety. If a needed voter is slow or gone, the rest
+// ends early. Then the standby is ahead of that voter, and takes its place.
+#include <algorithm>
 #include <tuple>
 
 #include "raft/raft.h"
 
 namespace rift::raft {
+namespace {
+
+constexpr int intervals_per_long_rest = 5;
+
+}  // namespace
 
 void Raft::hurry(NodeId peer) {
   auto* leader = std::get_if<Leader>(&state_);
@@ -42,6 +47,20 @@ bool Raft::is_standby(NodeId node, const Progress& progress) const {
     if (follows(peer, its) && rank(peer, its) > rank(node, progress)) ++ahead;
   }
   return 2 * ahead > config()->voters.size();
+}
+
+// A rest lasts until the end of the Options::standby_interval. It goes on for a few more while the
+// other voters acknowledge in their usual time.
+Time Raft::end_of_rest(const Progress& standby) const {
+  const Time shortest = standby.rests_until();
+  if (shortest == Time::min() || is_owed_round(standby)) return shortest;
+  const Duration span = options_.standby_interval * intervals_per_long_rest;
+  Time end((shortest.time_since_epoch() + span - Duration(1)) / span * span);
+  for (const auto& [node, its] : std::get<Leader>(state_).peers) {
+    if (const auto since = its.awaited_since(commit_))
+      end = std::min(end, *since + std::max(options_.standby_interval, 3 * its.ack_time().value_or(Duration())));
+  }
+  return std::max(end, shortest);
 }
 
 // True if the peer was not sent the newest read round, and a read still waits for an echo.

@@ -5,10 +5,10 @@
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
-#include <asio/steady_timer.hpp>
 #include <atomic>
 #include <system_error>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "base/mutex.h"
@@ -31,7 +31,7 @@ class SystemClock final : public env::Clock {
 // first post since the last drain wakes the io_context.
 class Reactor::Impl final : public env::Executor {
  public:
-  explicit Impl(std::string name) : name_(std::move(name)), work_(context_.get_executor()), timer_(context_) {}
+  explicit Impl(std::string name) : name_(std::move(name)), work_(context_.get_executor()) {}
 
   ~Impl() override {
     stop();
@@ -74,26 +74,28 @@ class Reactor::Impl final : public env::Executor {
   void arm(Time at, Task task) override {
     ASSERT(on_shard_thread());
     timer_task_ = std::move(task);
-    // Pass a duration: Asio's clock, unlike steady_now(), stops while the machine is suspended.
-    const Time now = steady_now();
-    timer_.expires_after(at > now ? at - now : Duration::zero());  // cancels the previous wait
-    timer_.async_wait([this, generation = ++timer_generation_](const std::error_code& error) {
-      // A wait that had expired before it was replaced still calls back, without an error. The
-      // generation tells it apart.
-      if (error || generation != timer_generation_) return;
-      Task due = std::move(timer_task_);
-      due();
-    });
+    timer_at_ = at;
   }
 
   env::Clock& clock() { return clock_; }
   bool on_shard_thread() const { return std::this_thread::get_id() == thread_id_.load(std::memory_order_relaxed); }
 
  private:
+  // An Asio timer would bring in epoll and a timerfd: three more system calls for each wake-up.
   void run() {
     thread_id_.store(std::this_thread::get_id(), std::memory_order_relaxed);
     pthread_setname_np(pthread_self(), name_.substr(0, 15).c_str());
-    context_.run();
+    while (!context_.stopped()) {
+      const Time now = steady_now();
+      if (timer_at_ > now) {
+        // Pass a duration: Asio's clock, unlike steady_now(), stops while the machine is suspended.
+        context_.run_one_for(std::min<Duration>(timer_at_ - now, std::chrono::seconds(1)));
+        continue;
+      }
+      timer_at_ = Time::max();
+      std::exchange(timer_task_, {})();
+      context_.poll_one();  // even if the timer is always due
+    }
   }
 
   // Runs the queued tasks. If more have arrived meanwhile, the next drain goes through the
@@ -141,9 +143,8 @@ class Reactor::Impl final : public env::Executor {
 
   // Used by the shard's thread only.
   std::vector<Task> running_;
-  asio::steady_timer timer_;
+  Time timer_at_ = Time::max();
   Task timer_task_;
-  std::uint64_t timer_generation_ = 0;
 };
 
 Reactor::Reactor(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -152,7 +153,7 @@ Reactor::~Reactor() = default;
 Result<std::unique_ptr<Reactor>> Reactor::create(const std::string& name) {
   try {
     return std::unique_ptr<Reactor>(new Reactor(std::make_unique<Impl>(name)));
-  } catch (const std::system_error& e) {  // asio throws when file descriptors run out
+  } catch (const std::system_error& e) {  // from Asio
     return fail(Code::io, "cannot create the event loop of worker thread " + name + ": " + e.what());
   }
 }

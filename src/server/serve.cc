@@ -32,6 +32,7 @@
 #include "server/redis_listener.h"
 #include "server/shifted_clock.h"
 #include "transport/transport.h"
+#include "wire/keys.h"
 #include "wire/node_messages.h"
 
 namespace rift::server {
@@ -116,6 +117,8 @@ Result<void> make_store(const Start& start, Process& process) {
           engine::Options::DataLossRecord{.table = env::Table::meta, .key = node::data_loss_key(), .value = Bytes("1")},
       .salvage = std::move(salvage),
       .block_cache_bytes = caches_of(start.config, usable_memory()).blocks,
+      .is_read_once = [](env::Table table,
+                         ByteView key) { return table == env::Table::state_cp && wire::is_cp_history_key(key); },
       .open_files_max = rpc::share_open_files(rpc::open_files_limit()).store,
       .faults = process.faults.get()}));
   return {};

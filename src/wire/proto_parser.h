@@ -199,7 +199,9 @@ class Parser {
     return why_ == nullptr;
   }
   // fields() offers every field for each one that is read, so the comparison must be inlined.
-  bool once(unsigned number, WireType type) { return number == number_ && take_once(number, type); }
+  [[gnu::always_inline]] bool once(unsigned number, WireType type) {
+    return number == number_ && take_once(number, type);
+  }
   bool take_once(unsigned number, WireType type) {
     if (!take(number, type)) return false;
     const std::uint64_t bit = std::uint64_t{1} << (number & 63U);
@@ -207,7 +209,7 @@ class Parser {
     seen_ |= bit;
     return why_ == nullptr;
   }
-  std::uint64_t varint() {
+  [[gnu::always_inline]] std::uint64_t varint() {
     const bool is_short = at_ < data_.size() && static_cast<std::uint8_t>(data_[at_]) < 0x80;
     return is_short ? static_cast<std::uint8_t>(data_[at_++]) : long_varint();
   }

@@ -234,5 +234,18 @@ TEST_F(CompatCluster, AFolderWithEveryKindOfKeyspaceAndItsBackupOpenWhole) {
   expect_stored(rows);
 }
 
+// The nodes were restarted after `large` was written, and killed after the other writes.
+TEST_F(CompatCluster, AFolderWithAJournalAndBlobFilesOpensWhole) {
+  open(baseline_path("cluster.tar.xz", "FORMAT5"));
+  for (const std::string keyspace : {"bank", "carts"}) {
+    const auto get = [&](const std::string& key) {
+      return run({"get", "--ks", keyspace, key, "--deadline", "20s"}).out;
+    };
+    EXPECT_EQ(get("large"), std::string(40'000, 'x') + "\n");
+    EXPECT_EQ(get("small"), "new\n");
+    EXPECT_EQ(get("deleted"), "");
+  }
+}
+
 }  // namespace
 }  // namespace rift::test

@@ -1,9 +1,9 @@
 #include "cp/apply/state.h"
 
 #include <algorithm>
+#include <array>
 
 #include "base/assert.h"
-#include "base/coding.h"
 #include "base/hash.h"
 #include "wire/keys.h"
 
@@ -129,9 +129,9 @@ Duration State::expiry_after(Duration ttl) const {
 }
 
 void State::mix(std::uint64_t a, std::uint64_t b, std::uint64_t c) {
-  scratch_.clear();
-  for (const std::uint64_t part : {applied_.hash, a, b, c}) put_u64(scratch_, part);
-  applied_.hash = xxh3_64(scratch_);
+  const std::array big_endian{__builtin_bswap64(applied_.hash), __builtin_bswap64(a), __builtin_bswap64(b),
+                              __builtin_bswap64(c)};
+  applied_.hash = xxh3_64(ByteView(reinterpret_cast<const char*>(big_endian.data()), sizeof(big_endian)));
 }
 
 }  // namespace rift::cp

@@ -95,7 +95,6 @@ class State {
   std::uint64_t rows_erased_ = rows_erased_max;
   // No more history can be erased until the compaction floor rises. False also means unknown.
   bool has_swept_ = false;
-  std::string scratch_;
 };
 
 }  // namespace rift::cp

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/probing.h"
+
 namespace rift::node {
 namespace {
 
@@ -14,17 +16,13 @@ constexpr std::size_t hand_step = 0x9e3779b1;
 std::size_t ClockTable::Slot::cost() const { return key.size() + (value ? value->size() : 0) + record_overhead_bytes; }
 
 ClockTable::Slot& ClockTable::find(std::uint64_t hash, ByteView key) {
-  const std::size_t mask = slots_.size() - 1;
-  for (std::size_t at = hash & mask;; at = (at + 1) & mask) {
-    Slot& slot = slots_[at];
-    if (slot.hash == 0 || (slot.hash == hash && slot.key == key)) return slot;
-  }
+  return slots_[probe_slots(slots_, hash, [&](const Slot& slot) { return slot.key == key; })];
 }
 
 void ClockTable::remember(std::uint64_t hash, ByteView key, std::optional<Bytes> value) {
   if (2 * records_ >= slots_.size()) {
     const bool may_grow = bytes_ + 2 * slots_.size() * sizeof(Slot) <= bytes_max_;
-    may_grow ? grow() : evict_one();
+    may_grow ? double_slots(slots_) : evict_one();
   }
   Slot& slot = find(hash, key);
   if (value && value->size() > cached_value_bytes_max) {
@@ -44,17 +42,10 @@ void ClockTable::remember(std::uint64_t hash, ByteView key, std::optional<Bytes>
   while (records_ > 0 && bytes_ + slots_.size() * sizeof(Slot) > bytes_max_) evict_one();
 }
 
-// Closes the gap with later records that a probe would no longer reach (Knuth, algorithm 6.4 R).
 void ClockTable::forget(Slot& slot) {
   bytes_ -= slot.cost();
   --records_;
-  const std::size_t mask = slots_.size() - 1;
-  auto gap = static_cast<std::size_t>(&slot - slots_.data());
-  for (std::size_t at = (gap + 1) & mask; slots_[at].hash != 0; at = (at + 1) & mask) {
-    const bool is_probed_through_gap = ((at - slots_[at].hash) & mask) >= ((at - gap) & mask);
-    if (is_probed_through_gap) slots_[std::exchange(gap, at)] = std::move(slots_[at]);
-  }
-  const Slot freed = std::exchange(slots_[gap], {});  // an assignment would keep the key's memory
+  free_slot(slots_, static_cast<std::size_t>(&slot - slots_.data()));
 }
 
 void ClockTable::evict_one() {
@@ -62,12 +53,6 @@ void ClockTable::evict_one() {
     hand_ = (hand_ + hand_step) & (slots_.size() - 1);
     Slot& slot = slots_[hand_];
     if (slot.hash != 0 && !std::exchange(slot.is_used, false)) return forget(slot);
-  }
-}
-
-void ClockTable::grow() {
-  for (Slot& slot : std::exchange(slots_, std::vector<Slot>(2 * slots_.size()))) {
-    if (slot.hash != 0) find(slot.hash, slot.key) = std::move(slot);
   }
 }
 

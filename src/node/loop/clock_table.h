@@ -1,8 +1,5 @@
 // One segment of the RecordCache: a hash table of bounded size. When it is full, a hand goes round
 // and evicts the records that were not used since it last came by (the CLOCK algorithm).
-//
-// It uses open addressing with linear probing. std::unordered_map follows two more pointers for
-// each look-up, and most of them miss the processor's cache.
 #pragma once
 
 #include <optional>
@@ -38,7 +35,6 @@ class ClockTable {
  private:
   void forget(Slot& slot);
   void evict_one();
-  void grow();
 
   std::size_t bytes_max_;
   std::vector<Slot> slots_ = std::vector<Slot>(2);  // a power of two, at most half of them taken

@@ -3,7 +3,10 @@
 // leaders queue their writes. A lone write does not close it.
 //
 // A wave ends as soon as any group commits its part, or after commit_gate_patience. A group that
-// takes longer stays out of the waves (cp/write/writes.cc), so it holds up no other. Used by
+// takes longer stays out of the waves (cp/write/writes.cc), so it holds up no other.
+//
+// After a large wave, more requests are about to arrive, often from the clients that it has
+// answered. The gate opens for the first of them, or after half the time of that wave. Used by
 // ShardLoop.
 #pragma once
 
@@ -22,8 +25,12 @@ class CommitGate {
 
   // Call it after each round, with the time of its Turns.
   void update(GateNews news, Time now) {
-    while (!waves_.empty() && waves_.front().began <= std::max(news.committed, now - commit_gate_patience))
-      waves_.pop_front();
+    const Time ended = std::max(news.committed, now - commit_gate_patience);
+    for (; !waves_.empty() && waves_.front().began <= ended; waves_.pop_front()) {
+      const Wave& wave = waves_.front();
+      if (wave.writes >= large_wave_writes_min)
+        lingers_until_ = std::min(now + (now - wave.began) / 2, wave.began + commit_gate_patience);
+    }
     if (news.proposed > 0) {
       waves_.push_back({.began = now, .writes = news.proposed});
       last_wave_ = now;
@@ -33,6 +40,8 @@ class CommitGate {
     }
   }
 
+  void on_request() { lingers_until_ = Time::min(); }
+
   // When take_waiters() will return some.
   Time due() const { return waiters_.empty() ? Time::max() : opens_at(); }
   std::vector<PartitionId> take_waiters(Time now) {
@@ -40,6 +49,7 @@ class CommitGate {
   }
 
  private:
+  static constexpr std::size_t large_wave_writes_min = 4;
   struct Wave {
     Time began{};
     std::size_t writes = 0;
@@ -51,10 +61,11 @@ class CommitGate {
       writes += wave->writes;
       if (writes > 1) return wave->began + commit_gate_patience;
     }
-    return Time::min();
+    return lingers_until_;
   }
 
   std::deque<Wave> waves_;  // under way, oldest first
+  Time lingers_until_ = Time::min();
   Time last_wave_ = Time::min();
   std::vector<PartitionId> waiters_;
 };

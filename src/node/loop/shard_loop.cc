@@ -127,6 +127,7 @@ bool ShardLoop::submit(Request request) {
   }
   const PartitionId partition = request.partition;
   Hosted& hosted = hosted_.at(partition);
+  gate_.on_request();
   hosted.requests.add(std::move(request));
   activate(partition, hosted);
   return true;

@@ -32,7 +32,8 @@ TEST(Crc32c, IsTheSameWithAndWithoutTheInstruction) {
   Rng rng(1);
   for (int run = 0; run < 300; ++run) {
     std::string text;
-    for (std::uint64_t n = rng.below(100); n > 0; --n) text.push_back(static_cast<char>(rng.below(256)));
+    for (std::uint64_t n = rng.below(run % 2 == 0 ? 100 : 5000); n > 0; --n)
+      text.push_back(static_cast<char>(rng.below(256)));
     const auto seed = static_cast<std::uint32_t>(rng.next());
     ASSERT_EQ(crc32c(text, seed), crc32c_portable(text, seed)) << text.size();
   }

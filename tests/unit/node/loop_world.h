@@ -129,6 +129,7 @@ class ManualNetwork final : public env::Network {
 // "fail" writes, answers and fails;
 // "later" writes something that may be stored later;
 // "read" looks up the key given as value;
+// "append" adds its value to the shared record "all";
 // "quiet" does nothing.
 class ObedientReplica final : public Replica {
  public:
@@ -156,9 +157,7 @@ class ObedientReplica final : public Replica {
     status.leader = leader;
     return status;
   }
-  bool shares_state() const override { return is_sharing; }
 
-  bool is_sharing = false;
   NodeId leader;
   std::vector<std::size_t> batches;
   std::vector<std::pair<NodeId, std::string>> received;
@@ -187,6 +186,13 @@ class ObedientReplica final : public Replica {
       Response response = done(request);
       response.receipt.read_path = ReadPath::local;
       turn.reply_when_stored(std::move(response));
+    }
+    if (what == "append") {
+      MUST(turn.serially([value = request.value.to_string()](Turn& serial) -> Result<void> {
+        const auto before = TRY(serial.get(env::Table::state_cp, "all"));
+        serial.put(env::Table::state_cp, "all", before.value_or(Bytes()).to_string() + value);
+        return {};
+      }));
     }
     if (what == "later") turn.store_later();
     if (what == "read") found = MUST(turn.get(env::Table::state_cp, request.value.view()));

@@ -107,20 +107,15 @@ TEST(ParallelRound, AReplicaThatFailsTakesNothingOfTheOthersWithIt) {
   EXPECT_FALSE(world.loop.runs(PartitionId(2)));
 }
 
-TEST(ParallelRound, ReplicasThatShareStateAreOneItem) {
+TEST(ParallelRound, WorkOnSharedRecordsRunsSeriallyAndJoinsTheBatch) {
   ShardedWorld world;
-  world.host(1).is_sharing = true;
-  world.host(2);
-  ObedientReplica& last = world.host(3);
-  last.is_sharing = true;
-  world.submit(1, "now", 7, "shared");
-  world.submit(2, "quiet");
-  world.submit(3, "read", 0, "1/7");
+  for (std::uint32_t partition = 1; partition <= 3; ++partition) world.host(partition);
+  for (std::uint32_t partition = 1; partition <= 3; ++partition) world.submit(partition, "append", partition, "x");
   world.executor.run();
-  EXPECT_THAT(world.shards.rounds, ElementsAre(2));
-  EXPECT_EQ(last.found, Bytes("shared"));
+  EXPECT_THAT(world.shards.rounds, ElementsAre(3));
+  EXPECT_EQ(MUST(world.store.get(env::Table::state_cp, "all")), Bytes("xxx"));
+  EXPECT_EQ(world.loop.counters().batches, 1U);
 
-  world.submit(1, "quiet");
   world.submit(3, "quiet");
   world.executor.run();
   EXPECT_EQ(world.shards.rounds.size(), 1U) << "one item needs no other shard";

@@ -172,5 +172,21 @@ TEST(RecordCache, LeavesLargeRecordsToTheStore) {
   EXPECT_EQ(f.cache.misses(), 1u);
 }
 
+TEST(RecordCache, AfterAMissItFetchesAnnouncedKeysTogether) {
+  CacheFixture f(16 << 20);
+  env::WriteBatch unseen;
+  unseen.put(Table::state_cp, "a", "1");
+  MUST(f.store.apply(unseen));
+  const auto keys = [] { return std::vector<std::string>{"a", "b", "c"}; };
+  f.cache.prefetch(Table::state_cp, keys);
+  EXPECT_EQ(f.cache.misses(), 0U);
+  EXPECT_EQ(f.get("c"), std::nullopt);
+  f.cache.prefetch(Table::state_cp, keys);
+  EXPECT_EQ(f.get("a"), "1");
+  EXPECT_EQ(f.get("b"), std::nullopt);
+  EXPECT_EQ(f.cache.misses(), 3U);
+  EXPECT_EQ(f.cache.hits(), 2U);
+}
+
 }  // namespace
 }  // namespace rift::node

@@ -162,5 +162,30 @@ TEST_F(RedisOnCp, ABlockedPopGetsALaterElementUnlessItsClientHasGone) {
   EXPECT_EQ(ask(b, "llen q"), ":1");
 }
 
+std::string many_sets(const std::string& prefix, int count) {
+  std::string lines;
+  for (int i = 0; i < count; ++i) lines += "set " + prefix + std::to_string(i) + " first\n";
+  return lines;
+}
+
+TEST_F(RedisOnCp, PlainWritesOvertakeADelayedTxnButNotThoseOfItsConnection) {
+  EXPECT_EQ(ask(a, "set k v"), "+OK");
+  intercept = [&](const Request& request) -> std::optional<Response> {
+    if (request.op->sequence != 2 || request.op->retry) return std::nullopt;
+    return refuse(request.id, Code::disconnected, "the leader has died");
+  };
+  send(a, "set a0 old\n");
+  run();
+  send(a, many_sets("a", 128));
+  for (int client = 0; client < 4; ++client) send(open(), many_sets("b" + std::to_string(client), 32));
+  run();
+  EXPECT_EQ(keys["b331"].value, Bytes("first"));
+  EXPECT_FALSE(keys["a0"].value);
+  EXPECT_EQ(requests.back().op->floor, 2U) << "the delayed txn may still take effect";
+  run(seconds(1));
+  EXPECT_EQ(keys["a0"].value, Bytes("first"));
+  EXPECT_EQ(requests.back().op->floor, requests.back().op->sequence);
+}
+
 }  // namespace
 }  // namespace rift::redis

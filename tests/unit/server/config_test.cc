@@ -50,6 +50,17 @@ TEST(Config, ShardsFollowTheCoresUnlessTheyAreSet) {
     EXPECT_THAT(refusal(with({"node.shards=" + wrong})), HasSubstr("use auto, or a number from 1 to 64")) << wrong;
 }
 
+TEST(Config, CachesFollowTheMemoryUnlessTheyAreSet) {
+  const auto mebibytes = [](const std::string& value) {
+    const CacheSizes sizes = caches_of(MUST(load_config(with({"node.memory=" + value}))), 1024 * limits::mebi);
+    return (sizes.records + sizes.blocks) / limits::mebi;
+  };
+  EXPECT_EQ(mebibytes("Auto"), 128U);
+  EXPECT_EQ(mebibytes("1.5 GiB"), 1536U);
+  for (const std::string wrong : {"0", "512", "-1GiB", "nan", "1e30", "50%", ""})
+    EXPECT_THAT(refusal(with({"node.memory=" + wrong})), HasSubstr("use auto, or a size from 16MiB")) << wrong;
+}
+
 TEST(Config, ReadsAFile) {
   const File file(
       "[node]\nid = 3\ndata = \"/var/lib/rift\"\nlisten = \"127.0.0.1:7001\"\nlog_level = \"warn\"\n[dial]\nn2 = "

@@ -128,5 +128,35 @@ TEST(Moves, TheAdministratorOfAKeyspaceCannotCancelARemoval) {
   EXPECT_EQ(refused.error().code, Code::denied);
 }
 
+std::vector<Arrival> begun_moves(const Catalog& catalog) {
+  std::vector<Arrival> begun;
+  for (const Partition& partition : partitions(catalog)) {
+    if (!partition.next_owners.empty() && !partition.is_move_queued)
+      begun.push_back({partition.id, partition.placement});
+  }
+  return begun;
+}
+
+TEST(Moves, AFewRunAtATimeUnlessAMemberIsNotReady) {
+  const auto ready = [](NodeId) { return true; };
+  const Catalog calm = cluster_with_ap(5);
+  Catalog map = pace_moves(calm, alter(calm, 4), ready);
+  EXPECT_EQ(pace_moves(map, map, ready), map);
+
+  const Catalog released = pace_moves(map, map, [](NodeId node) { return node != NodeId(2); });
+  EXPECT_EQ(begun_moves(released).size(), 16U);
+  EXPECT_GT(released.epoch, map.epoch);
+  EXPECT_GT(partitions(released).back().placement, partitions(map).back().placement);
+  EXPECT_EQ(pace_moves(released, released, ready), released) << "a move that has begun goes on";
+  EXPECT_FALSE(partitions(pace_moves(map, alter(map, 0, Moves::abort), ready)).back().is_move_queued);
+
+  for (std::size_t left = 16; left > 0; --left) {
+    ASSERT_EQ(begun_moves(map).size(), std::min(left, concurrent_moves_min));
+    map = pace_moves(map, finish_moves(map, {begun_moves(map).back()}), ready);
+    MUST(verify(map));
+  }
+  for (const Partition& partition : partitions(map)) EXPECT_EQ(partition.owners.size(), 4U);
+}
+
 }  // namespace
 }  // namespace rift::topology

@@ -289,6 +289,8 @@ std::vector<std::pair<std::string, Message>> messages() {
                                .absent = {0, 2}}},
       {"probe", Probe{.token = 1, .key = "k", .returned = causal::Hlc(2), .read_at = stamp.hlc}},
       {"probe_reply", ProbeReply{.token = 1, .missed = 2, .oldest = stamp.hlc, .has_forgotten = true}},
+      {"stores", Stores{.stores = {{.token = 1, .reason = StoreReason::hint, .key = "key", .envelope = envelope()}}}},
+      {"store_acks", StoreAcks{.acks = {{.token = 1, .result = StoreResult::superseded, .winner = stamp}}}},
   };
 }
 

@@ -1,0 +1,67 @@
+#include "node/loop/commit_gate.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/kit/requests.h"
+#include "tests/unit/node/node_world.h"
+
+namespace rift::node {
+namespace {
+
+Time gate_time(int millis) { return Time(std::chrono::milliseconds(1000 + millis)); }
+
+TEST(CommitGate, ALoneWriteLeavesItOpenAndACommitOpensIt) {
+  CommitGate gate;
+  gate.update({.proposed = 1}, gate_time(0));
+  EXPECT_FALSE(gate.state(gate_time(1)).is_closed);
+  gate.update({.proposed = 1}, gate_time(1));
+  EXPECT_TRUE(gate.state(gate_time(2)).is_closed);
+  gate.update({.waiters = {PartitionId(3), PartitionId(4), PartitionId(3)}}, gate_time(2));
+  EXPECT_TRUE(gate.take_waiters(gate_time(2)).empty());
+  gate.update({.committed = gate_time(0)}, gate_time(3));
+  EXPECT_EQ(gate.take_waiters(gate_time(3)), (std::vector{PartitionId(3), PartitionId(4)}));
+  EXPECT_EQ(gate.due(), Time::max());
+}
+
+TEST(CommitGate, AfterALargeWaveItOpensForTheNextRequest) {
+  CommitGate gate;
+  gate.update({.proposed = 30}, gate_time(0));
+  gate.update({.committed = gate_time(0), .waiters = {PartitionId(3)}}, gate_time(2));
+  EXPECT_EQ(gate.due(), gate_time(3));
+  gate.on_request();
+  EXPECT_FALSE(gate.state(gate_time(2)).is_closed);
+}
+
+TEST(CommitGate, AGroupWithoutAMajorityDelaysAnotherOnceAndBriefly) {
+  NodeWorld world(2);
+  topology::Catalog catalog = world.first_catalog(2);
+  NodeWorld::add(catalog, "pair", Mode::cp, {{NodeId(1), NodeId(2)}});
+  NodeWorld::add(catalog, "on1", Mode::cp, {{NodeId(1)}});
+  NodeWorld::add(catalog, "on2", Mode::cp, {{NodeId(2)}});
+  world.found(catalog);
+  world.await_leaders(1);
+  world.await_leaders(2);
+  const auto put_in = [](const std::string& keyspace) {
+    Request request = kit::put("k", "v");
+    request.keyspace = keyspace;
+    return request;
+  };
+  const std::uint32_t leader = world.call(put_in("pair")).receipt.leader.value();
+  world.cut(1, 2);
+  for (int wave = 0; wave < 4; ++wave) {
+    for (int i = 0; i < 3; ++i) world.submit(put_in("pair"), leader);
+    world.settle();
+    const RequestId id = world.submit(put_in("on" + std::to_string(leader)), leader);
+    world.settle();
+    if (wave == 0) {
+      EXPECT_FALSE(world.take_reply(id, leader)) << "the groups share the gate";
+      world.pass(commit_gate_patience);
+    }
+    const auto reply = world.take_reply(id, leader);
+    ASSERT_TRUE(reply) << wave;
+    EXPECT_EQ(reply->outcome, Outcome::done);
+  }
+}
+
+}  // namespace
+}  // namespace rift::node
