@@ -68,9 +68,9 @@ class Raft {
   // Somebody waits for this peer (0: for every peer), not only for a quorum. So it gets the entries
   // and the read round so far without a standby's delay.
   void hurry(NodeId peer = NodeId(0));
-  // Another group of this node has sent entries at `since`. The standbys of this one rest as if it
-  // had done so too. Call it before propose().
-  void rest_standbys(Time since);
+  // This node, in any group, has last proposed many writes together at that time. Under such load
+  // the standbys of all groups rest together, and longer. Call it before propose().
+  void note_load(Time at);
   Result<void> tick(const Context& context);  // due at next_wake(); earlier calls do no harm
   bool is_credible(Term term) const;          // whether a peer of this group can be in that term
   Result<void> log_durable(const SelfAck& ack, const Context& context);
@@ -182,6 +182,7 @@ class Raft {
     Reason transfer_why = Reason::transferred;
     std::map<NodeId, Leaving> leaving{};
     // When the delayed messages of a standby must be sent.
+    Time loaded_at = Time::min();  // see note_load()
     Time standby_due = Time::max();
 
     // The newest read round that no further read can join.

@@ -25,11 +25,12 @@ void Raft::hurry(NodeId peer) {
   }
 }
 
-void Raft::rest_standbys(Time since) {
+void Raft::note_load(Time at) {
   auto* leader = std::get_if<Leader>(&state_);
-  if (leader == nullptr) return;
+  if (leader == nullptr || at <= leader->loaded_at) return;
+  leader->loaded_at = at;
   for (auto& [node, progress] : leader->peers) {
-    if (since >= progress.rests_until() && since != Time::min()) let_rest(progress, since);
+    if (at >= progress.rests_until()) let_rest(progress, at);
   }
 }
 
@@ -49,12 +50,13 @@ bool Raft::is_standby(NodeId node, const Progress& progress) const {
   return 2 * ahead > config()->voters.size();
 }
 
-// A rest lasts until the end of the Options::standby_interval. It goes on for a few more while the
-// other voters acknowledge in their usual time.
+// A rest lasts until the end of the Options::standby_interval. Under load it goes on for a few
+// more, while the other voters acknowledge in their usual time.
 Time Raft::end_of_rest(const Progress& standby) const {
   const Time shortest = standby.rests_until();
   if (shortest == Time::min() || is_owed_round(standby)) return shortest;
   const Duration span = options_.standby_interval * intervals_per_long_rest;
+  if (std::get<Leader>(state_).loaded_at < shortest - span) return shortest;
   Time end((shortest.time_since_epoch() + span - Duration(1)) / span * span);
   for (const auto& [node, its] : std::get<Leader>(state_).peers) {
     if (const auto since = its.awaited_since(commit_))

@@ -236,7 +236,7 @@ TEST_F(CompatCluster, AFolderWithEveryKindOfKeyspaceAndItsBackupOpenWhole) {
 
 // The nodes were restarted after `large` was written, and killed after the other writes.
 TEST_F(CompatCluster, AFolderWithAJournalAndBlobFilesOpensWhole) {
-  open(baseline_path("cluster.tar.xz", "FORMAT5"));
+  open(baseline_path("cluster.tar.xz", "de383dd"));
   for (const std::string keyspace : {"bank", "carts"}) {
     const auto get = [&](const std::string& key) {
       return run({"get", "--ks", keyspace, key, "--deadline", "20s"}).out;

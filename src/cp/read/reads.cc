@@ -68,6 +68,10 @@ void Reads::add_local(std::vector<PendingRead> reads, LogIndex index, Turn& turn
   if (queue_.waiting_local() + reads.size() > waiting_local_reads_max)
     return refuse(reads, Code::overloaded, "too many reads at level ONE are pending on this replica", turn);
   queue_.add(ReadBatch{.reads = std::move(reads), .is_local = true, .index = index});
+  // This replica may be a standby. A query makes the leader send what it has held back.
+  const bool has_other_leader = !core_.raft.is_leader() && core_.raft.leader() != NodeId(0);
+  if (has_other_leader && index > core_.raft.last_index() && std::exchange(hurried_for_, index) != index)
+    ask_leader(next_call_id(), turn);
 }
 
 Result<void> Reads::start_all(std::vector<PendingRead> reads, Round& round) {

@@ -74,6 +74,7 @@ class Reads {
   Freshness freshness_;
   std::uint64_t last_call_id_ = 0;
   bool must_restart_ = false;  // restart_queries() has to ask a new leader
+  LogIndex hurried_for_;       // the last token for which the leader was queried
   bool has_more_ = false;
   std::size_t served_bytes_ = 0;  // in the round of served_at_, or since begin_tick()
   Time served_at_{};

@@ -159,7 +159,7 @@ Result<void> Writes::propose(std::vector<Request> writes, Round& round) {
   for (const PackedEntry& entry : packed) {
     entries.push_back(raft::Proposal{.payload = entry.payload, .log_time = core_.log_clock.at(round.context.now)});
   }
-  core_.raft.rest_standbys(round.turn.gate().last_wave);
+  core_.raft.note_load(round.turn.gate().last_wave);
   const auto proposed = core_.propose(entries, round);
   if (!proposed) {
     const Error& error = proposed.error();

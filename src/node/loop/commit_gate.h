@@ -21,7 +21,7 @@ namespace rift::node {
 
 class CommitGate {
  public:
-  GateState state(Time now) const { return {.is_closed = now < opens_at(), .last_wave = last_wave_}; }
+  GateState state(Time now) const { return {.is_closed = now < opens_at(), .last_wave = last_large_wave_}; }
 
   // Call it after each round, with the time of its Turns.
   void update(GateNews news, Time now) {
@@ -33,7 +33,7 @@ class CommitGate {
     }
     if (news.proposed > 0) {
       waves_.push_back({.began = now, .writes = news.proposed});
-      last_wave_ = now;
+      if (news.proposed >= large_wave_writes_min) last_large_wave_ = now;
     }
     for (const PartitionId partition : news.waiters) {
       if (std::ranges::count(waiters_, partition) == 0) waiters_.push_back(partition);
@@ -66,7 +66,7 @@ class CommitGate {
 
   std::deque<Wave> waves_;  // under way, oldest first
   Time lingers_until_ = Time::min();
-  Time last_wave_ = Time::min();
+  Time last_large_wave_ = Time::min();
   std::vector<PartitionId> waiters_;
 };
 

@@ -75,6 +75,22 @@ TEST(RaftStandby, ASilentFollowerCostsOneIntervalOnce) {
   EXPECT_TRUE(cluster.is_committed()) << "the standby has taken its place";
 }
 
+TEST(RaftStandby, UnderLoadItRestsLongerUnlessACommitIsOverdue) {
+  for (const bool is_overdue : {false, true}) {
+    Resting cluster;
+    cluster.raft(1).note_load(cluster.now);
+    cluster.write();
+    cluster.advance(2 * interval);
+    ASSERT_EQ(cluster.holders().size(), 1U);
+    if (is_overdue) cluster.isolate(cluster.holders().front());
+    cluster.write();
+    EXPECT_LE(cluster.raft(1).next_wake(), cluster.now + (is_overdue ? 1 : 2) * interval);
+    cluster.advance((is_overdue ? 1 : 2) * interval);
+    EXPECT_TRUE(cluster.is_committed());
+    EXPECT_EQ(cluster.holders().size(), is_overdue ? 1U : 2U);
+  }
+}
+
 TEST(RaftStandby, TheSameHoldsForReads) {
   Resting cluster;
   cluster.write();
