@@ -166,8 +166,13 @@ Departure departure_of(const Survey& survey, NodeId node) {
 
 void Patience::observe(const Survey& survey, const std::vector<std::string>& awaited, Time now) {
   bool is_further = is_record("awaited", -static_cast<std::int64_t>(awaited.size()));
+  const auto is_awaited = [&](const Group& group) { return std::ranges::count(awaited, group.name) > 0; };
+  const auto moves = [&](const Group& group) { return !next_owners_of(survey, group).empty(); };
+  // An awaited move may be queued behind any other.
+  const bool awaits_move =
+      std::ranges::any_of(survey.groups, [&](const Group& it) { return is_awaited(it) && moves(it); });
   for (const Group& group : survey.groups) {
-    if (group.mode == Mode::cp || std::ranges::find(awaited, group.name) == awaited.end()) continue;
+    if (group.mode == Mode::cp || (!is_awaited(group) && !(awaits_move && moves(group)))) continue;
     const topology::Partition* partition = survey.catalog.partition(group.partition);
     for (const auto& [node, replica] : group.replicas) {
       // The counts begin anew with a move, and with a process.

@@ -65,6 +65,8 @@ std::size_t Placement::full_copies() const { return topology::full_copies_of(*ke
 
 bool Placement::joins(NodeId node) const { return holds(next_owners(), node) && !holds(partition_->owners, node); }
 
+bool Placement::awaits_queued_move() const { return is_fallback_ && holds(partition_->next_owners, self()); }
+
 Level Placement::level_of(Level asked, Level own) const {
   const Level level = asked == Level::unspecified ? own : asked;
   // Level::any has the highest number, so max() would keep it. ApReplica has refused it before.

@@ -47,6 +47,7 @@ class Placement {
   // Rises when a move begins or ends.
   std::uint32_t number() const { return partition_->placement; }
   std::size_t full_copies() const;  // topology::full_copies_of()
+  bool awaits_queued_move() const;  // that will make this node an owner
   bool is_moving() const { return !next_owners_.empty(); }
   const std::vector<NodeId>& next_owners() const { return next_owners_; }
   bool joins(NodeId node) const;  // it is a next owner only

@@ -11,11 +11,13 @@ ReplicaStatus ApReplica::status() const {
   status.partition = core_.options.partition;
   status.name = core_.options.name;
   status.mode = Mode::ap;
-  status.role = stopped_                              ? "stopped"
-                : !core_.placement.owner()            ? stand_in_role
-                : core_.placement.joins(core_.self()) ? joining_role
-                : core_.catching_up()                 ? "catching up"
-                                                      : "owner";
+  // To tools, a queued move looks like one that has fetched nothing yet.
+  status.role = stopped_                               ? "stopped"
+                : core_.placement.awaits_queued_move() ? joining_role
+                : !core_.placement.owner()             ? stand_in_role
+                : core_.placement.joins(core_.self())  ? joining_role
+                : core_.catching_up()                  ? "catching up"
+                                                       : "owner";
   status.pending = writes_.size() + queries_.size() + reads_.size();
   status.hints = hints_.total();
   status.debts = hints_.pending();
@@ -31,6 +33,7 @@ ReplicaStatus ApReplica::status() const {
                     core_.copies_relied_on - core_.placement.copies(), names_of({awaited.begin(), awaited.end()}),
                     core_.owners_to_hear(Level::majority));
   }
+  if (core_.placement.awaits_queued_move()) status.last_change = "waiting for the moves of other partitions to end";
   if (stopped_) status.last_change = *stopped_;
   const Counters& counters = core_.counters;
   status.counters = {{"writes", counters.writes},

@@ -14,6 +14,7 @@ namespace {
 
 // Under a load of overwrites, this much garbage soon disappears by itself, in whole files.
 constexpr std::uint64_t garbage_bytes_min = 1024 * limits::mebi;
+constexpr std::uint64_t full_disk_garbage_bytes_max = 32 * limits::mebi;
 constexpr ByteView blob_property = "rift.blobs.";  // and a key prefix
 
 class BlobCounter final : public rocksdb::TablePropertiesCollector {
@@ -51,7 +52,7 @@ std::size_t blob_files_to_collect(std::span<const BlobFile> files, const BlobBou
     all.garbage_bytes += file.garbage_bytes;
   }
   const std::uint64_t tolerated =
-      bounds.is_disk_full ? all.live_bytes / 32
+      bounds.is_disk_full ? std::min(all.live_bytes / 32, full_disk_garbage_bytes_max)
                           : std::max(all.live_bytes / 2, std::min(garbage_bytes_min, bounds.free_bytes / 8));
   if (all.garbage_bytes <= tolerated) return 0;
   // The old files stay until the copy is complete, so the copy must fit beside them.
@@ -60,7 +61,7 @@ std::size_t blob_files_to_collect(std::span<const BlobFile> files, const BlobBou
   for (; count < files.size() && all.garbage_bytes - taken.garbage_bytes > tolerated / 2; ++count) {
     taken.live_bytes += files[count].live_bytes;
     taken.garbage_bytes += files[count].garbage_bytes;
-    if (taken.live_bytes > bounds.free_bytes / 2) break;
+    if (count > 0 && taken.live_bytes > bounds.free_bytes / 2) break;
   }
   return count;
 }

@@ -161,8 +161,9 @@ Result<void> write_losses(const std::vector<Options::DataLossRecord>& records, s
   env::WriteBatch rows;
   for (const auto& record : records) rows.put(record.table, record.key, record.value);
   rocksdb::WriteBatch batch;
-  fill_batch({.number = number, .durable = number - 1}, database.journal.plan(rows, {.number = number, .drains = true}),
-             database, batch);
+  // Move no waiting rows: a salvage is about to replace their table.
+  fill_batch({.number = number, .durable = number - 1},
+             database.journal.plan(rows, {.number = number, .drains = true, .spare_bytes_max = 0}), database, batch);
   rocksdb::WriteOptions synced;
   synced.sync = true;
   const auto status = database.db->Write(synced, &batch);

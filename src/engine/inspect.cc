@@ -6,6 +6,7 @@
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "engine/failure.h"
 #include "engine/open.h"
@@ -101,6 +102,23 @@ Result<std::vector<std::string>> known_families(const Options& options) {
   return found;
 }
 
+// RocksDB checks only its table files when it opens.
+Result<void> check_blob_files(rocksdb::DB& db, const std::string& path) {
+  std::vector<rocksdb::ColumnFamilyMetaData> families;
+  db.GetAllColumnFamilyMetaData(&families);
+  for (const auto& family : families) {
+    for (const auto& file : family.blob_files) {
+      const auto name = std::filesystem::path(file.blob_file_name).filename();
+      std::error_code missing;
+      if (std::filesystem::file_size(path / name, missing) == file.blob_file_size) continue;
+      return fail(Code::corruption,
+                  fmt::format("store {}: the file {} is missing or has the wrong size; nothing was changed; {}", path,
+                              name.string(), advice));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 void MarkerChain::observe(const Marker& marker, const std::string& file) {
@@ -158,6 +176,7 @@ Result<Findings> inspect(const Options& options, std::uint64_t recorded) {
   std::string stored;
   const auto read = db->Get(rocksdb::ReadOptions(), db->DefaultColumnFamily(), marker_key, &stored);
   for (auto* handle : handles) db->DestroyColumnFamilyHandle(handle);
+  TRY(check_blob_files(*db, options.path));
   if (!read.ok() && !read.IsNotFound())
     return tl::unexpected(to_error(read, where + ": cannot read the last batch number"));
   const auto flushed = read.ok() ? decode_marker(stored) : Marker{};

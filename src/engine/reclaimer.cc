@@ -106,7 +106,12 @@ void Reclaimer::collect_blobs() {
   for (auto* family : handles_) {
     std::uint64_t files = 0;
     db_.GetIntProperty(family, rocksdb::DB::Properties::kNumBlobFiles, &files);
-    while (files > 0 && !is_suspended_() && collect_blobs(family)) --files;
+    // A table that could not be salvaged must not be compacted.
+    if (files == 0 || db_.GetOptions(family).disable_auto_compactions) continue;
+    while (files-- > 0 && !is_suspended_() && collect_blobs(family)) {
+      const Lock lock(mutex_);
+      if (has_work_) break;
+    }
   }
 }
 
@@ -133,7 +138,12 @@ bool Reclaimer::collect_blobs(rocksdb::ColumnFamilyHandle* family) {
   options.blob_garbage_collection_policy = rocksdb::BlobGarbageCollectionPolicy::kForce;
   options.blob_garbage_collection_age_cutoff =
       std::min(1.0, (static_cast<double>(count) + 0.5) / static_cast<double>(files.size()));
-  return db_.CompactRange(options, family, nullptr, nullptr).ok();
+  const auto collected = db_.CompactRange(options, family, nullptr, nullptr);
+  if (!collected.ok() && !is_merge_cancelled_) {
+    LOG_WARN(log_, "engine.not_reclaimed", "cannot reclaim the disk space of obsolete large values: {}",
+             collected.IsNoSpace() ? "not enough free space for a compaction" : collected.ToString());
+  }
+  return collected.ok();
 }
 
 // Returns the ranges to merge next, if there are any.

@@ -182,8 +182,8 @@ class Raft {
     Reason transfer_why = Reason::transferred;
     std::map<NodeId, Leaving> leaving{};
     // When the delayed messages of a standby must be sent.
-    Time loaded_at = Time::min();  // see note_load()
     Time standby_due = Time::max();
+    Time loaded_at = Time::min();  // see note_load()
 
     // The newest read round that no further read can join.
     std::uint64_t sent_position() const { return read_position - (read_open ? 1 : 0); }

@@ -3,8 +3,8 @@
 // voter is a standby: after a message it rests, and then gets all that has gathered. That saves it
 // and the leader most messages and syncs.
 //
-// This only delays messages, so it cannot affect safety. If a needed voter is slow or gone, the rest
-// ends early. Then the standby is ahead of that voter, and takes its place.
+// This only delays messages, so it cannot affect safety. If a needed voter is slow or gone, the
+// rest ends early. Then the standby is ahead of that voter, and takes its place.
 #include <algorithm>
 #include <tuple>
 

@@ -43,8 +43,9 @@ void CpQueue::advance() {
     group_began_ = store_.now().steady;
     if (!jobs.empty()) begin(std::move(jobs));
   }
-  // A client may send in parallel only after its first operation was answered.
-  while (may_overlap_ && !op_.first && !open_.empty() && open_.size() < open_groups_max) {
+  // A client may send in parallel only after its first operation was answered. The replicas
+  // remember each txn since the oldest open one, so that distance is limited.
+  while (may_overlap_ && !op_.first && !open_.empty() && op_.sequence + 1 - open_.front().sequence < open_groups_max) {
     std::vector<Job> jobs = take_plain_group();
     if (jobs.empty()) return;
     begin(std::move(jobs));

@@ -1,5 +1,5 @@
-// Runs the jobs for one partition of a cp keyspace, in the order of their arrival, a group at a
-// time. It reads the keys of the group at one revision, runs the jobs on a Draft, and commits the
+// Runs the jobs for one partition of a cp keyspace in groups, in the order of each connection.
+// It reads the keys of the group at one revision, runs the jobs on a Draft, and commits the
 // changes in one txn, if none of those keys has changed. Otherwise it begins again.
 //
 // So every job is atomic and linearizable, and the replicas need to know nothing of Redis. Clients

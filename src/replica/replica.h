@@ -1,6 +1,6 @@
 // A replica of one partition, of either mode. It is a deterministic object: the shard loop (node)
 // calls its verbs, and it writes everything that it wants done into a Turn. It holds no
-// clock, thread, lock or I/O. One thread uses it at a time, but not the same in each round.
+// clock, thread or I/O. One thread uses it at a time, but not the same in each round.
 #pragma once
 
 #include <span>

@@ -178,8 +178,7 @@ Result<Duration> parse_period(const std::string& key, const std::string& text) {
               fmt::format("{} is '{}'; use a duration from 1ms to 365d, such as 500ms, 10s, 2m or 24h", key, text));
 }
 
-// Returns the bytes per second of "16MiB", "500 kB/s" or "100mbit". A bare number counts bytes.
-// Returns 0 unless `text` is a number with a known unit.
+// Returns the bytes of "16MiB", "500 kB" or "100mbit", or else 0. A bare number counts bytes.
 double bytes_in(std::string_view text) {
   static const std::map<std::string, double> units = {{"", 1},       {"b", 1},        {"kb", 1e3},     {"mb", 1e6},
                                                       {"gb", 1e9},   {"kib", 0x1p10}, {"mib", 0x1p20}, {"gib", 0x1p30},
@@ -306,13 +305,13 @@ Result<Config> interpret(const Settings& settings, const std::string& path) {
 
 }  // namespace
 
-// The other half of the cores is for clients, peers, syncs and RocksDB.
 // A block holds a record in less than half the memory, so blocks get the larger part.
 CacheSizes caches_of(const Config& config, std::uint64_t usable) {
   const std::uint64_t bytes = config.memory != 0 ? config.memory : default_cache_memory(usable);
   return {.records = bytes / 3, .blocks = bytes - bytes / 3};
 }
 
+// The other half of the cores is for clients, peers, syncs and RocksDB.
 std::size_t shards_of(const Config& config, std::size_t cores) {
   return config.shards != 0 ? config.shards : std::clamp<std::size_t>(cores / 2, 1, default_shards_max);
 }

@@ -2,6 +2,7 @@
 // partition moves in two changes of the map. The first names Partition::next_owners: from then on a
 // level must be met on the old and on the next owners, and the next ones fetch the data. The second
 // makes them the owners. Pure; node writes the results into `_system`.
+// If the first change only queues the move (pace_moves()), a further one begins it.
 #pragma once
 
 #include <functional>
@@ -40,8 +41,8 @@ void abort_moves(Keyspace& keyspace);
 // A moving partition has more replicas to write and to ask, so only a few move at a time. Queues
 // the moves that `changed` has added to `before` beyond that number, and begins queued ones.
 //
-// `is_ready` tells whether a member is reachable and knows of queued moves. Unless all are, every
-// move begins: one that is stuck must not hold up the others.
+// `is_ready` tells whether a member is reachable, has disk space and knows of queued moves. Unless
+// all are, every move begins: one that is stuck must not hold up the others.
 constexpr std::size_t concurrent_moves_min = 4;
 Catalog pace_moves(const Catalog& before, Catalog changed, const std::function<bool(NodeId)>& is_ready);
 

@@ -342,7 +342,8 @@ Result<void> Reads::advance(Entry entry, Turn& turn) {
     read.phase = newer_elsewhere ? Phase::fetch : Phase::repair;
     if (newer_elsewhere) {
       fetch(call_id, read, turn);
-      core_.deadlines.add(read.fetched_at + core_.options.hedging->delay(), call_id);
+      read.hedge_at = read.fetched_at + core_.options.hedging->delay();
+      core_.deadlines.add(read.hedge_at, call_id);
     }
   }
   if (read.phase == Phase::fetch) return {};
@@ -547,7 +548,7 @@ Result<void> Reads::on_deadline(std::uint64_t call_id, Turn& turn) {
   }
   ask_the_rest(call_id, read, turn);
   if (now < read.retry_at) {  // this look is only to hedge
-    hedge(call_id, read, turn);
+    if (now >= read.hedge_at) hedge(call_id, read, turn);
     return {};
   }
   read.hurried = now >= read.patient_until;

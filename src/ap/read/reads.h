@@ -113,10 +113,11 @@ class Reads {
     std::uint64_t own_round = 0;           // this node's copy counts once this round is durable
     NodeId fetched_from{};                 // the last owner asked for the value
     Time fetched_at{};                     // when the first owner was asked for it
-    bool hedged = false;                   // a second owner was asked
-    Time retry_at{};                       // when silent owners are asked again
-    std::uint64_t questions = 0;           // how often the versions were asked
-    std::vector<NodeId> asked_first{};     // only these were asked so far; empty: all
+    Time hedge_at{};
+    bool hedged = false;                // a second owner was asked
+    Time retry_at{};                    // when silent owners are asked again
+    std::uint64_t questions = 0;        // how often the versions were asked
+    std::vector<NodeId> asked_first{};  // only these were asked so far; empty: all
     bool repaired = false;
     std::uint64_t best_digest = 0;
     causal::Hlc purged_to{};  // an owner that lacks the key has purged its versions up to here

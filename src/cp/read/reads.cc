@@ -70,7 +70,7 @@ void Reads::add_local(std::vector<PendingRead> reads, LogIndex index, Turn& turn
   queue_.add(ReadBatch{.reads = std::move(reads), .is_local = true, .index = index});
   // This replica may be a standby. A query makes the leader send what it has held back.
   const bool has_other_leader = !core_.raft.is_leader() && core_.raft.leader() != NodeId(0);
-  if (has_other_leader && index > core_.raft.last_index() && std::exchange(hurried_for_, index) != index)
+  if (has_other_leader && index > core_.raft.commit() && std::exchange(hurried_for_, index) != index)
     ask_leader(next_call_id(), turn);
 }
 

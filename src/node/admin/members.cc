@@ -229,9 +229,10 @@ void Node::finish_moves() {
 
 topology::Catalog Node::pace_moves(topology::Catalog changed) const {
   const std::set<NodeId> upgraded = peers_.with_batches();
-  const auto unreached = liveness_.unreached();
+  const topology::ViewPtr& view = map_.view();
   return topology::pace_moves(*map_.catalog(), std::move(changed), [&](NodeId node) {
-    return node == options_.self || (upgraded.contains(node) && std::ranges::count(unreached, node) == 0);
+    if (!view || view->full.contains(node)) return false;
+    return node == options_.self || (upgraded.contains(node) && view->reaches(node));
   });
 }
 

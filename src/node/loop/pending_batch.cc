@@ -47,6 +47,7 @@ Result<bool> PendingBatch::store() {
     due_ = env_.clock.now().steady + store_retry_after;
     return false;
   }
+  has_failed_ = !stored;
   TRY(stored);
   seen_ = 0;
   due_ = Time::max();

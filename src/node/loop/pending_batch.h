@@ -34,6 +34,7 @@ class PendingBatch {
   // Offers the batch to the store. True: the store has it, and the caller must clear it. False:
   // the store has no room for it, or had none and due() has not come. Errors: the store has failed.
   Result<bool> store();
+  bool has_failed() const { return has_failed_; }  // for good: no round runs any more
   bool is_refused() const { return is_refused_; }
   Time due() const { return due_; }  // when store() must be called next
 
@@ -43,7 +44,8 @@ class PendingBatch {
   std::size_t seen_ = 0;
   Time due_ = Time::max();   // set while the batch waits
   bool is_refused_ = false;  // the store had no room for it
-  bool is_full_ = false;     // the disk is full, in this round
+  bool has_failed_ = false;
+  bool is_full_ = false;  // the disk is full, in this round
 };
 
 }  // namespace rift::node

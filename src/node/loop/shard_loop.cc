@@ -28,7 +28,7 @@ ShardLoop::ShardLoop(Env& env, const Options& options, LoopEvents& events)
       pending_(env_, output_.batch) {}
 
 void ShardLoop::schedule_round() {
-  if (round_posted_ || store_failed_) return;
+  if (round_posted_ || pending_.has_failed()) return;
   round_posted_ = true;
   env_.executor.post([this] { round(); });
 }
@@ -177,7 +177,7 @@ void ShardLoop::mark_due(Time now) {
 // One round: everything that waits goes into one output. The Turns get a new reading of the clock,
 // because on_round() and the tasks of mark_due() take time.
 void ShardLoop::round() {
-  if (store_failed_) return;
+  if (pending_.has_failed()) return;
   const Now begun = env_.clock.now();
   events_.on_round(begun);
   mark_due(begun.steady);
@@ -220,7 +220,7 @@ void ShardLoop::round() {
   // While the store refuses the batch, tasks wait for the next attempt, at pending_.due().
   if (!jobs_.empty() || !active_.empty() || (syncs_.has_tasks() && !pending_.is_refused())) schedule_round();
   arm_timer();
-  if (options_.check_invariants && !store_failed_) check_invariants();
+  if (options_.check_invariants && !pending_.has_failed()) check_invariants();
 }
 
 void ShardLoop::refuse_writes(std::vector<Request>& requests) {

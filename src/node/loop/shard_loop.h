@@ -188,7 +188,6 @@ class ShardLoop {
   PendingBatch pending_;  // decides about output_.batch
   bool round_posted_ = false;
   bool in_round_ = false;
-  bool store_failed_ = false;  // for good: no round runs any more
   LoopCounters counters_;
 };
 

@@ -43,7 +43,7 @@ void ShardLoop::carry_out() {
 // The store had no room for the batch. The batch stays, with the messages and answers that depend
 // on it, and is offered again with what later rounds add.
 void ShardLoop::keep_waiting_output() {
-  if (store_failed_) return;
+  if (pending_.has_failed()) return;
   refuse_waiting_reads(output_.reply_when_stored);
   refuse_waiting_reads(output_.reply_when_durable);
   drop_excess_messages();
@@ -111,10 +111,7 @@ bool ShardLoop::may_store_later() {
 bool ShardLoop::store() {
   if (output_.batch.empty()) return true;
   const auto stored = pending_.store();
-  if (!stored) {
-    store_failed_ = true;
-    env_.fatal(stored.error());
-  }
+  if (!stored) env_.fatal(stored.error());
   if (!stored || !*stored) return false;
   syncs_.on_stored();
   ++counters_.batches;
@@ -126,7 +123,7 @@ bool ShardLoop::store() {
 
 env::Reader& ShardLoop::reader() {
   ASSERT(!in_round_);  // a Turn may be reading the batch
-  if (!store_failed_) store();
+  if (!pending_.has_failed()) store();
   return cache_;
 }
 
@@ -139,7 +136,7 @@ void ShardLoop::queue_release() {
 }
 
 void ShardLoop::on_synced(std::uint64_t batches) {
-  if (store_failed_) return;
+  if (pending_.has_failed()) return;
   syncs_.on_synced(batches);
   while (auto ready = syncs_.take()) release(std::move(*ready));
   events_.on_flush();  // others need not wait for the next round, which may be long

@@ -70,8 +70,8 @@ class Peers {
   bool has_older(const topology::Catalog& catalog) const;
   // The same for merge policies and moves: the members that last connected with version 3 or less.
   std::vector<NodeId> without_merges(const topology::Catalog& catalog) const;
-  std::vector<NodeId> without_users(const topology::Catalog& catalog) const;
-  std::set<NodeId> with_batches() const;  // the peers that have announced version 6 or later  // version 4 or less
+  std::vector<NodeId> without_users(const topology::Catalog& catalog) const;  // version 4 or less
+  std::set<NodeId> with_batches() const;  // the peers that have announced version 6 or later
   // The other members that have not connected since this node's start.
   std::vector<NodeId> unheard(const topology::Catalog& catalog) const;
   // The peer at the other end, if `catalog` names it with the disk that it has shown. If a later

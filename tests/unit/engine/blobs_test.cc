@@ -65,6 +65,15 @@ TEST_F(BlobStore, OnAFullDiskDeletesFreeAPartOfAFile) {
   for (int i = 0; i < 40; ++i) EXPECT_TRUE(get(Table::state_ap, key_of(i)) == (i % 4 == 0 ? value_of(i) : "(absent)"));
 }
 
+TEST_F(BlobStore, ATruncatedOrMissingFileIsRefusedAtTheStart) {
+  close();
+  const auto file = files(".blob").front();
+  std::filesystem::resize_file(file, value_bytes);
+  EXPECT_EQ(refusal().code, Code::corruption);
+  std::filesystem::remove(file);
+  EXPECT_NE(refusal().detail.find(file.filename().string() + " is missing"), std::string::npos);
+}
+
 TEST_F(BlobStore, ADamagedBlobIsReportedAndTheOthersAreSalvaged) {
   close();
   flip_byte(files(".blob").front(), 20 * value_bytes + value_bytes / 2);
