@@ -116,7 +116,8 @@ def parse() -> argparse.Namespace:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--quick", action="store_true", help="only RiftKV and etcd at 64 in flight: 2 minutes, not 15")
     parser.add_argument("--only", default="", metavar="REGEX", help="only the runs that match, such as 'rift put_'")
-    parser.add_argument("--against", type=Path, metavar="RIFT", help="compare with an earlier build instead, also at other sizes and rates")
+    parser.add_argument("--against", type=Path, metavar="RIFT",
+                        help="compare with an earlier build instead, also at other sizes and rates")
     parser.add_argument("--rift", type=Path, help="the program (default: build/release/rift, built if missing)")
     parser.add_argument("--rounds", type=int, default=3, choices=range(1, 101), metavar="N", help="default: 3")
     parser.add_argument("--seconds", type=float, default=4, help="of each run, without its warm-up; default: 4")

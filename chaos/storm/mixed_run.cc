@@ -36,10 +36,11 @@ sim::Cluster::Options draw_cluster(Rng& random) {
 }
 
 // The storm needs `bank` and `carts`. Clients of `carts` race for few keys, so its ledger has work.
-Result<void> set_up(sim::Cluster& cluster, bool is_atomic) {
+Result<void> set_up(sim::Cluster& cluster, bool is_atomic, std::uint32_t partitions) {
   TRY(cluster.found());
   TRY(cluster.create_keyspace({.name = "bank", .mode = Mode::cp, .copies = 3}));
-  TRY(cluster.create_keyspace({.name = "carts", .mode = Mode::ap, .copies = 3, .partitions = 2, .atomic = is_atomic}));
+  TRY(cluster.create_keyspace(
+      {.name = "carts", .mode = Mode::ap, .copies = 3, .partitions = partitions, .atomic = is_atomic}));
   for (const MergeLoad::Keyspace& keyspace : MergeLoad::keyspaces) {
     TRY(cluster.create_keyspace(
         {.name = keyspace.name, .mode = Mode::ap, .copies = 3, .partitions = 1, .merge = keyspace.merge}));
@@ -101,7 +102,8 @@ RunResult run_mixed(const RunOptions& options) {
   const bool is_atomic = world.random().chance(0.25);
   MergeLoad merges(cluster);
   BackupLoad backups(cluster, merges);
-  auto ready = set_up(cluster, is_atomic);
+  // With many partitions, some moves are queued.
+  auto ready = set_up(cluster, is_atomic, options.seed % 5 == 0 ? 12 : 2);
   if (ready) ready = backups.set_up();
   if (!ready) {
     result.failures.push_back("setting up: " + ready.error().detail);

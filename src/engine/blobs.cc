@@ -7,7 +7,7 @@
 #include <map>
 
 #include "base/coding.h"
-#include "engine/settings.h"
+#include "base/limits.h"
 
 namespace rift::engine {
 namespace {
@@ -15,6 +15,8 @@ namespace {
 // Under a load of overwrites, this much garbage soon disappears by itself, in whole files.
 constexpr std::uint64_t garbage_bytes_min = 1024 * limits::mebi;
 constexpr std::uint64_t full_disk_garbage_bytes_max = 32 * limits::mebi;
+// Keys of the states begin with partition, generation and the kind of record.
+constexpr std::size_t key_prefix_bytes = 9;
 constexpr ByteView blob_property = "rift.blobs.";  // and a key prefix
 
 class BlobCounter final : public rocksdb::TablePropertiesCollector {

@@ -3,7 +3,6 @@
 #include <rocksdb/cache.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/options.h>
-#include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 
 #include "base/coding.h"
@@ -61,7 +60,7 @@ rocksdb::DBOptions database_options(const Options& options) {
   db.bytes_per_sync = limits::mebi;
   // The sync record needs a new hash of the manifest after each change.
   db.max_manifest_file_size = 4 * limits::mebi;
-  db.allow_concurrent_memtable_write = false;  // one thread writes, and insert hints need that
+  db.allow_concurrent_memtable_write = false;  // one thread writes
   db.dump_malloc_stats = false;
   db.stats_dump_period_sec = 0;
   // Flush all families together, so that the marker in the tables holds for every table: the log
@@ -115,9 +114,9 @@ rocksdb::ColumnFamilyOptions family_options(const Options& options, env::Table t
   family.soft_pending_compaction_bytes_limit = std::uint64_t{256} * 1024 * limits::mebi;
   family.hard_pending_compaction_bytes_limit = std::uint64_t{512} * 1024 * limits::mebi;
   family.compression = is_state ? rocksdb::kLZ4Compression : rocksdb::kNoCompression;
+  // Do not set memtable_insert_with_hint_prefix_extractor. With range erases, it corrupts the skip
+  // list (https://github.com/facebook/rocksdb/pull/12558).
   if (is_state) {
-    // A checkpoint inserts sorted rows. With a hint, each search begins at the previous row.
-    family.memtable_insert_with_hint_prefix_extractor.reset(rocksdb::NewCappedPrefixTransform(key_prefix_bytes));
     family.memtable_whole_key_filtering = true;
     family.memtable_prefix_bloom_size_ratio = 0.01;
   }

@@ -29,8 +29,6 @@ std::string encode(const Marker& marker);
 std::optional<Marker> decode_marker(ByteView bytes);
 
 inline constexpr const char* journal_name = "journal";
-// Keys of the states begin with partition, generation and the kind of record.
-constexpr std::size_t key_prefix_bytes = 9;
 const char* table_name(env::Table table);
 rocksdb::DBOptions database_options(const Options& options);
 // Column families are ordered: default, the tables by number, journal.

@@ -222,6 +222,7 @@ void Node::finish_moves() {
                             pace_moves(*map_.catalog()).epoch != map_.catalog()->epoch;
   if (arrivals.empty() && !is_queue_due) return;
   MARK(env_.recorder, "node.finishes_moves");
+  if (has_queue) MARK(env_.recorder, "node.begins_queued_moves");
   under_way_.finishes_moves = true;
   change_catalog([arrivals](const topology::Catalog& catalog) { return topology::finish_moves(catalog, arrivals); },
                  [this](const Result<topology::Catalog>&) { under_way_.finishes_moves = false; });

@@ -32,6 +32,25 @@ TEST(ApMove, BringsEverythingAndLeavesNothingBehind) {
   EXPECT_EQ(copies, 0) << "the former owner only offers";
 }
 
+TEST(ApMove, AQueuedOneCostsNothingAndLaterBringsEverything) {
+  RepairingCluster c(Merge::lww, 4);
+  c.change([](topology::Keyspace& k) {
+    topology::move_to(k, k.partitions[0], nodes_of({1, 4, 3}));
+    k.partitions[0].is_move_queued = true;
+  });
+  EXPECT_EQ(c.must(1, put("k", "v"), Level::all).receipt.acknowledged_by.size(), 3U);
+  c.run_for(seconds(5));
+  EXPECT_EQ(c.ap(4).status().role, joining_role);
+  EXPECT_TRUE(c.contents(4).empty());
+  EXPECT_FALSE(c.may_finish_move());
+  c.change([](topology::Keyspace& k) {
+    k.partitions[0].is_move_queued = false;
+    ++k.partitions[0].placement;
+  });
+  c.finish_move();
+  EXPECT_EQ(c.must(4, get("k")).value, Bytes("v"));
+}
+
 TEST(ApMove, T39AJoiningOwnerServesNothingAndProvesNoAbsence) {
   RepairingCluster c(Merge::lww, 6);
   c.split(nodes_of({1, 2, 4, 5, 6}), nodes_of({3}));

@@ -32,6 +32,22 @@ TEST(CpReads, AreLinearizableOnEveryReplica) {
   }
 }
 
+TEST(CpReads, OneWithATokenDoesNotWaitForTheRestOfAStandby) {
+  CpReplica::Options base;
+  base.raft.standby_interval = 40ms;
+  Group group({}, base);
+  const NodeId leader = group.elect();
+  for (int i = 0; i < 10; ++i) {
+    Request read = with_level(get("k"), Level::one);
+    read.token = group.must_call(leader, put("k", std::to_string(i))).receipt.index.value();
+    for (const NodeId n : group.all()) {
+      const Time asked = group.now();
+      EXPECT_EQ(group.must_call(n, read).value, Bytes(std::to_string(i)));
+      EXPECT_LT(group.now() - asked, 15ms);
+    }
+  }
+}
+
 TEST(CpReads, ARoundOfReadsAsksOnce) {
   Group group;
   const NodeId leader = group.elect();

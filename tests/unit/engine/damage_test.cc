@@ -270,9 +270,10 @@ TEST_F(Damage, DropsWhatStandsBehindAHoleInATailThatWasNotDurable) {
   EXPECT_EQ(get(Table::log, "k11").size(), 300u);
   for (const char* key : {"k12", "k13", "k14"}) EXPECT_EQ(get(Table::log, key), "(absent)");
   put(Table::log, "k12", "new");
+  EXPECT_EQ(engine_->stats().last_batch, 12u);
   close();
   open();
-  EXPECT_EQ(engine_->stats().last_batch, 12u);
+  EXPECT_EQ(get(Table::log, "k13"), "(absent)");
   EXPECT_EQ(get(Table::log, "k12"), "new");
 }
 
@@ -314,19 +315,28 @@ TEST_F(Damage, RefusesAMissingTableFile) {
   EXPECT_EQ(refusal().code, Code::corruption);
 }
 
+TEST_F(Damage, RefusesADamagedJournal) {
+  make_store(200, 200);
+  open();  // flushes the records, which still hold the only copy of their rows
+  contract::copy_as_killed(root_ / "db", root_ / "again");
+  close();
+  const fs::path records = newest_file_of("journal", "again");
+  flip_byte(records, fs::file_size(records) / 4);
+  const Error error = refusal("again");
+  EXPECT_EQ(error.code, Code::corruption);
+  EXPECT_NE(error.detail.find("cannot replay the journal"), std::string::npos) << error.detail;
+}
+
 TEST_F(Damage, AnswersReadsOfADamagedTableWithCorruption) {
   open();
   for (int i = 0; i < 200; ++i)
     put(Table::log, "k" + std::to_string(i), std::string(300, static_cast<char>('a' + i % 26)));
-  contract::copy_as_killed(root_ / "db", root_ / "copy");
-  open("copy");  // moves the batches of the log to tables
   close();
-  fs::path largest;
-  for (const auto& table : files(".sst", "copy")) {
-    if (largest.empty() || fs::file_size(table) > fs::file_size(largest)) largest = table;
-  }
-  flip_byte(largest, fs::file_size(largest) / 4);
-  open("copy");
+  open();  // moves the batches of the log to tables
+  close();
+  const fs::path table = newest_file_of("log");
+  flip_byte(table, fs::file_size(table) / 4);
+  open();
   const auto all = engine_->scan(Table::log, env::Range{}, 1000, std::size_t{1} << 30);
   ASSERT_FALSE(all.has_value());
   EXPECT_EQ(all.error().code, Code::corruption);

@@ -50,12 +50,12 @@ TEST_F(EngineTest, GoesOnWithTheNextBatchNumberAfterARestart) {
   open();
   put(Table::log, "a", "1");
   put(Table::log, "b", "2");
-  close();
+  close();  // moves the waiting rows, in a third batch
   open();
-  EXPECT_EQ(engine_->stats().last_batch, 2u);
-  EXPECT_EQ(engine_->stats().durable_batch, 2u);
-  put(Table::log, "c", "3");
   EXPECT_EQ(engine_->stats().last_batch, 3u);
+  EXPECT_EQ(engine_->stats().durable_batch, 3u);
+  put(Table::log, "c", "3");
+  EXPECT_EQ(engine_->stats().last_batch, 4u);
 }
 
 TEST_F(EngineTest, KeepsLargeValuesThroughFlushesAndRestarts) {

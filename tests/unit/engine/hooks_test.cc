@@ -30,6 +30,7 @@ class StalledStore : public Store {
       families.emplace_back(table_name(static_cast<Table>(i)), family_options(given, static_cast<Table>(i), cache));
       families.back().options.disable_auto_compactions = true;
     }
+    families.emplace_back(journal_name, journal_options(given));
     std::vector<rocksdb::ColumnFamilyHandle*> handles;
     std::unique_ptr<rocksdb::DB> db;
     ASSERT_TRUE(open_rocksdb({database_options(given), given.path, families}, handles, db).ok());
@@ -47,7 +48,7 @@ class StalledStore : public Store {
 };
 
 TEST_F(StalledStore, IsNoticedAtTheOpenAndWhenItIsOver) {
-  make();
+  ASSERT_NO_FATAL_FAILURE(make());
   hold_syncs(".sst");  // keeps the compaction from finishing
   open();
   EXPECT_EQ(engine_->pressure(), env::Pressure::stalled);

@@ -45,7 +45,7 @@ class Salvaged : public Store {
     engine_ = MUST(RocksEngine::create(salvaging));
   }
   void damage_newer_file(const std::vector<int>& percents) {
-    const fs::path file = files(".sst").back();
+    const fs::path file = newest_file_of("state_ap");
     for (const int percent : percents) flip_byte(file, fs::file_size(file) * static_cast<unsigned>(percent) / 100);
   }
   Result<std::vector<env::KeyValue>> all(Table table) { return engine_->scan(table, {}, keys, std::size_t{1} << 30); }

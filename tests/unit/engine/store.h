@@ -2,6 +2,7 @@
 #pragma once
 
 #include <gtest/gtest.h>
+#include <rocksdb/sst_file_reader.h>
 #include <unistd.h>
 
 #include <cstdlib>
@@ -70,6 +71,14 @@ class Store : public ::testing::Test {
     }
     std::sort(found.begin(), found.end());
     return found;
+  }
+  std::filesystem::path newest_file_of(const std::string& family, const std::string& name = "db") const {
+    std::filesystem::path newest;
+    for (const auto& file : files(".sst", name)) {
+      rocksdb::SstFileReader reader{rocksdb::Options()};
+      if (reader.Open(file).ok() && reader.GetTableProperties()->column_family_name == family) newest = file;
+    }
+    return newest;
   }
   static void flip_byte(const std::filesystem::path& file, std::uintmax_t offset, unsigned char mask = 0x40) {
     std::fstream stream(file, std::ios::in | std::ios::out | std::ios::binary);
