@@ -110,24 +110,32 @@ class Output final : public rocksdb::FSWritableFileOwnerWrapper {
 // and the next flush need. RocksDB retries it later.
 class CompactionOutput final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
+  // RocksDB 7.8 fails an assertion if it can create a table without rows, but cannot write it. So
+  // this much is allocated with the file, and never refused.
+  static constexpr std::uint64_t empty_table_bytes_max = 4 * limits::kibi;
+
   CompactionOutput(std::unique_ptr<rocksdb::FSWritableFile> file, const Room& room)
       : FSWritableFileOwnerWrapper(std::move(file)), room_(room) {}
   rocksdb::IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
                            rocksdb::IODebugContext* context) override {
-    return is_full() ? refusal() : FSWritableFileOwnerWrapper::Append(data, options, context);
+    return refuses(data.size()) ? refusal() : FSWritableFileOwnerWrapper::Append(data, options, context);
   }
   rocksdb::IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
                            const rocksdb::DataVerificationInfo& verification,
                            rocksdb::IODebugContext* context) override {
-    return is_full() ? refusal() : FSWritableFileOwnerWrapper::Append(data, options, verification, context);
+    return refuses(data.size()) ? refusal() : FSWritableFileOwnerWrapper::Append(data, options, verification, context);
   }
 
  private:
-  bool is_full() const { return room_.free() < room_.flush_reserve(); }
+  bool refuses(std::uint64_t size) {
+    offered_ += size;
+    return offered_ > empty_table_bytes_max && room_.free() < room_.flush_reserve();
+  }
   static rocksdb::IOStatus refusal() {
     return rocksdb::IOStatus::NoSpace("the remaining space is reserved for the write-ahead log");
   }
   const Room& room_;
+  std::uint64_t offered_ = 0;
 };
 
 // Passes RocksDB's warnings on to the node's log. RocksDB 7.8 must not write its own file LOG: if
@@ -280,6 +288,8 @@ class Hooks::Files final : public rocksdb::FileSystemWrapper {
     const bool is_log = path.ends_with(log_suffix);
     Room& room = listener_->parts().room;
     if (is_compaction_output) {
+      auto allocated = (*file)->Allocate(0, CompactionOutput::empty_table_bytes_max, options.io_options, context);
+      if (allocated.IsNoSpace()) return allocated;
       *file = std::make_unique<CompactionOutput>(std::move(*file), room);
     } else {
       *file = std::make_unique<Output>(std::move(*file), room, is_log ? Room::Writer::log : Room::Writer::other);

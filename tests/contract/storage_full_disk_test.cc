@@ -4,12 +4,15 @@
 #include <unistd.h>
 
 #include <gtest/gtest.h>
+#include <rocksdb/db.h>
 
 #include <deque>
 #include <filesystem>
 #include <fstream>
 #include <functional>
 
+#include "engine/database.h"
+#include "engine/open.h"
 #include "engine/room.h"
 #include "tests/contract/queue_executor.h"
 #include "tests/small_disk.h"
@@ -265,6 +268,24 @@ TEST_F(FullDisk, IsSharedByStoresThatFillItTogether) {
     store.erase_all();
   }
   for (Tenant& store : stores_) EXPECT_TRUE(store.gets_room());
+}
+
+// RocksDB 7.8 ends the process after it has failed to write an empty table.
+TEST_F(FullDisk, OutlivesACompactionThatLeavesNoRow) {
+  constexpr std::uint64_t everything = std::uint64_t{1} << 40;
+  const Options options{.path = root_ / "0", .executor = executor_, .log = *log_, .disk_reserve_bytes = everything};
+  Database store(options, MUST(StoreDirectory::take(options.path)));
+  rocksdb::DBOptions hooked;
+  hooked.create_if_missing = true;
+  store.hooks.install(hooked);
+  ASSERT_TRUE(open_rocksdb({hooked, options.path, {rocksdb::ColumnFamilyDescriptor()}}, store.handles, store.db).ok());
+  ASSERT_TRUE(store.db->Put({}, "k", "v").ok() && store.db->Flush({}).ok());
+  ASSERT_TRUE(store.db->DeleteRange({}, store.handles[0], "a", "z").ok() && store.db->Flush({}).ok());
+  take_all_but(0);
+  store.room.look({.unflushed = everything});
+  EXPECT_TRUE(store.db->CompactRange({}, nullptr, nullptr).IsNoSpace());
+  std::filesystem::remove(root_ / "other");
+  EXPECT_TRUE(store.db->CompactRange({}, nullptr, nullptr).ok()) << "although all space is reserved";
 }
 
 // RocksDB 7.8 ends the process after it has failed to write to its file LOG.

@@ -35,6 +35,7 @@ TEST(Mixed, CopiesEndEqualWithoutLossOrZombie) {
                            "ap.answer_of_later_placement",
                            "ap.records_handed_over",
                            "node.stands_in",
+                           "node.begins_queued_moves",
                            "power_loss",
                            "power_loss_of_all",
                            "copies_altered",

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/memory.h"
 #include "tests/unit/cluster/folder.h"
 
 namespace rift::cluster {
@@ -52,6 +53,8 @@ TEST(NodeConfig, NamesAddressesAndDialOverridesAndQuotesPaths) {
                         .http = "127.0.0.1:7203",
                         .client_proxy = {},
                         .dial = {{NodeId(2), "127.0.0.1:9002"}}});
+  const auto share = default_cache_memory(usable_memory(), plan.nodes.size()) >> 20;
+  const std::string memory = "memory = \"" + std::to_string(share) + "MiB\"";
   EXPECT_EQ(config_text(plan, plan.nodes[0], {.log_level = "info"}), R"([node]
 id = 3
 data = "/tmp/a \"b\"/n3/data"
@@ -59,12 +62,13 @@ listen = "127.0.0.1:7003"
 peer_listen = "127.0.0.1:7103"
 http = "127.0.0.1:7203"
 log_level = "info"
+)" + memory + R"(
 
 [dial]
 n2 = "127.0.0.1:9002"
 )");
   EXPECT_NE(config_text(plan, plan.nodes[0], {.log_level = "info", .has_faults = true})
-                .find("log_level = \"info\"\nfaults = \"/tmp/a \\\"b\\\"/n3/faults\"\n\n[dial]\n"),
+                .find(memory + "\nfaults = \"/tmp/a \\\"b\\\"/n3/faults\"\n\n[dial]\n"),
             std::string::npos);
 }
 
