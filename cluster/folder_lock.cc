@@ -58,9 +58,9 @@ Result<FolderLock> FolderLock::take(const std::string& dir) {
     // passes: the last node of a killed supervisor is still ending, or a supervisor is starting, or
     // has not noticed yet that its lock was removed.
     if ((is_served && !is_ours) || std::chrono::steady_clock::now() > deadline)
-      return rift::fail(
-          Code::already_exists,
-          fmt::format("{} is in use by a cluster that is running, starting, stopping or being deleted", dir));
+      return rift::fail(Code::already_exists,
+                        fmt::format("{} is in use by a cluster that is running, starting, stopping or being deleted{}",
+                                    dir, is_served ? "; `rift cluster restart NODE` starts a stopped node" : ""));
     std::this_thread::sleep_for(lock_period);
   }
 }

@@ -189,12 +189,13 @@ class Supervisor::Impl {
     // The node cannot use the path from files(). It inherits the lock, which stays held until the
     // last node has ended.
     const std::string config = node_folder(options_.plan, id) + "/node.toml";
-    node.child = TRY(Child::start({.command = {options_.binary, "serve", "--config", config},
-                                   .stderr_path = files(id) + "/log",
-                                   .hidden_variables = "RIFT_",
-                                   .kept_fd = options_.lock != nullptr ? options_.lock->fd() : -1,
-                                   .passed_variables = {"RIFT_NODE_COMPARE_EVERY", "RIFT_NODE_PURGE_AFTER",
-                                                        "RIFT_NODE_REPAIR_RATE", "RIFT_NODE_SCRUB_EVERY"}}));
+    node.child = TRY(
+        Child::start({.command = {options_.binary, "serve", "--config", config},
+                      .stderr_path = files(id) + "/log",
+                      .hidden_variables = "RIFT_",
+                      .kept_fd = options_.lock != nullptr ? options_.lock->fd() : -1,
+                      .passed_variables = {"RIFT_NODE_COMPARE_EVERY", "RIFT_NODE_PURGE_AFTER", "RIFT_NODE_REPAIR_RATE",
+                                           "RIFT_NODE_SCRUB_EVERY", "RIFT_NODE_MEMORY", "RIFT_NODE_SHARDS"}}));
     node.paused = false;
     return {};
   }

@@ -52,8 +52,9 @@ void examine_ports(Examination it) {
       continue;
     }
     if (!reply->status.ready)
-      it.report(Severity::problem, fmt::format("{} is not ready: {}", to_string(node), reply->status.not_ready_because),
-                "check the node's log");
+      it.report(
+          Severity::problem, fmt::format("{} is not ready: {}", to_string(node), reply->status.not_ready_because),
+          member.state == topology::MemberState::leaving ? "let `rift members remove` finish" : "check the node's log");
     std::vector<NodeId> cut_off;
     for (const auto& [other, answer] : it.survey.nodes) {
       if (answer && other != node && std::ranges::count(answer->status.reachable, node) == 0) cut_off.push_back(other);

@@ -133,6 +133,7 @@ std::string describe_comparisons(const Upkeep& upkeep, WallTime now) {
       fmt::format("{}, {} with {}", oldest.partition, to_string(oldest.node), to_string(oldest.peer));
   const std::string when = oldest.last ? "anti-entropy: least recent run " + time_ago(oldest.last->at, now)
                                        : "anti-entropy: first run pending";
+  if (!oldest.last && differed == 0) return fmt::format("{} ({})", when, where);
   return fmt::format("{} ({}), {} {} differed", when, where, differed, differed == 1 ? "key" : "keys");
 }
 

@@ -193,10 +193,12 @@ double bytes_in(std::string_view text) {
 
 Result<std::uint64_t> parse_memory(const std::string& text) {
   if (ascii_lower(text) == "auto") return 0;
-  const double bytes = bytes_in(text);
+  const double bytes = ascii_lower(text).ends_with("bit") ? 0 : bytes_in(text);
   if (bytes >= cache_memory_min && bytes <= 0x1p40) return static_cast<std::uint64_t>(bytes);
-  return fail(Code::invalid,
-              fmt::format("node.memory is '{}'; use auto, or a size from 16MiB to 1024GiB, such as 2GiB", text));
+  return fail(
+      Code::invalid,
+      fmt::format("node.memory is '{}'; use auto, or a size from 16MiB to 1024GiB, with the unit MiB, GiB, MB or GB",
+                  text));
 }
 
 Result<std::uint64_t> parse_repair_rate(const std::string& text) {
@@ -309,6 +311,14 @@ Result<Config> interpret(const Settings& settings, const std::string& path) {
 CacheSizes caches_of(const Config& config, std::uint64_t usable) {
   const std::uint64_t bytes = config.memory != 0 ? config.memory : default_cache_memory(usable);
   return {.records = bytes / 3, .blocks = bytes - bytes / 3};
+}
+
+std::string describe_caches(const Config& config, std::uint64_t usable) {
+  const CacheSizes caches = caches_of(config, usable);
+  return fmt::format(
+      "caches take up to {} MiB of the {} MiB that the node can use{}", (caches.records + caches.blocks) / limits::mebi,
+      usable / limits::mebi,
+      config.memory >= usable ? "; lower node.memory, or the node may run out of memory" : " (node.memory)");
 }
 
 // The other half of the cores is for clients, peers, syncs and RocksDB.

@@ -64,6 +64,7 @@ struct CacheSizes {
   std::size_t blocks = 0;
 };
 CacheSizes caches_of(const Config& config, std::uint64_t usable);
+std::string describe_caches(const Config& config, std::uint64_t usable);
 
 // The number of shards on a machine with this many cores.
 std::size_t shards_of(const Config& config, std::size_t cores);

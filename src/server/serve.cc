@@ -363,6 +363,15 @@ void log_environment(const Config::Environment& environment, Log& log) {
              fmt::join(environment.ignored, " "));
 }
 
+void log_memory(const Config& config, Log& log) {
+  const std::uint64_t usable = usable_memory();
+  if (config.memory >= usable) {
+    LOG_WARN(log, "server.memory", "{}", describe_caches(config, usable));
+  } else {
+    LOG_INFO(log, "server.memory", "{}", describe_caches(config, usable));
+  }
+}
+
 Result<Advertised> choose_address(Advertised::Port port, Log& log) {
   auto chosen = TRY(Advertised::choose(port, host_addresses()));
   if (port.advertise.empty() && chosen.address() != port.listen)
@@ -423,6 +432,7 @@ Result<std::optional<Start>> run(const Start& start, const sigset_t& signals) {
   Process process;
   process.log = TRY(make_process_log(config.log_level, to_string(config.node), config.log_path));
   log_environment(config.environment, *process.log);
+  log_memory(config, *process.log);
   log_open_files(*process.log);
   TRY(decide_access(config, process));
   process.clients = TRY(

@@ -278,7 +278,9 @@ TEST_F(FullDisk, OutlivesACompactionThatLeavesNoRow) {
   rocksdb::DBOptions hooked;
   hooked.create_if_missing = true;
   store.hooks.install(hooked);
-  ASSERT_TRUE(open_rocksdb({hooked, options.path, {rocksdb::ColumnFamilyDescriptor()}}, store.handles, store.db).ok());
+  ASSERT_TRUE(
+      open_rocksdb({hooked, store.directory->inside(), {rocksdb::ColumnFamilyDescriptor()}}, store.handles, store.db)
+          .ok());
   ASSERT_TRUE(store.db->Put({}, "k", "v").ok() && store.db->Flush({}).ok());
   ASSERT_TRUE(store.db->DeleteRange({}, store.handles[0], "a", "z").ok() && store.db->Flush({}).ok());
   take_all_but(0);

@@ -79,7 +79,7 @@ void print_backup(const backup::Manifest& manifest, std::string_view state) {
     const std::string at = revisions.empty()       ? ""
                            : revisions.size() == 1 ? "   at revision " + revisions.front()
                                                    : "   each partition at its own revision";
-    write_out("  {:<16} {} {:>9} keys {:>11} bytes new in this backup   hash {:016x}{}\n", keyspace.spec.name,
+    write_out("  {:<16} {} {:>9} keys {:>11} bytes not in earlier backups   hash {:016x}{}\n", keyspace.spec.name,
               to_string(keyspace.spec.mode), keyspace.digest().keys, new_bytes(manifest, keyspace),
               keyspace.digest().hash, at);
     if (!keyspace.unread.empty())

@@ -5,6 +5,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "base/memory.h"
 #include "base/nearest.h"
 #include "cli/admin/machine.h"
 #include "cli/commands.h"
@@ -18,7 +19,9 @@ namespace {
 Exit check_config(const Context& context, const std::string& path) {
   const auto config = server::load_config({.path = path, .overrides = {}, .environment = server::rift_environment()});
   const auto checked = config ? server::check_before_start(*config) : tl::unexpected(config.error());
-  if (!checked) return show_error(context.format, {Code::invalid, checked.error().detail}, "rift config explain KEY");
+  if (!checked)
+    return show_error(context.format, {Code::invalid, checked.error().detail},
+                      "`rift config default` shows all keys and how to write their values");
   const Exposure exposure = checked->exposure;
   if (context.format == Format::json) {
     write_json({{"schema", "rift.config_check/1"},
@@ -30,6 +33,7 @@ Exit check_config(const Context& context, const std::string& path) {
               exposure == Exposure::closed     ? "secured by TLS and authentication"
               : exposure == Exposure::insecure ? "INSECURE: it accepts remote connections without TLS or authentication"
                                                : "reachable from this machine only, without authentication");
+    write_out("{}\n", server::describe_caches(*config, usable_memory()));
   }
   return Exit::done;
 }

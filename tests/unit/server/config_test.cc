@@ -57,8 +57,15 @@ TEST(Config, CachesFollowTheMemoryUnlessTheyAreSet) {
   };
   EXPECT_EQ(mebibytes("Auto"), 128U);
   EXPECT_EQ(mebibytes("1.5 GiB"), 1536U);
-  for (const std::string wrong : {"0", "512", "-1GiB", "nan", "1e30", "50%", ""})
+  for (const std::string wrong : {"0", "512", "-1GiB", "nan", "1e30", "50%", "800mbit", ""})
     EXPECT_THAT(refusal(with({"node.memory=" + wrong})), HasSubstr("use auto, or a size from 16MiB")) << wrong;
+}
+
+TEST(Config, CachesBeyondTheMemoryAreNamed) {
+  const Config config = MUST(load_config(with({"node.memory=2GiB"})));
+  EXPECT_EQ(describe_caches(config, 4096 * limits::mebi),
+            "caches take up to 2048 MiB of the 4096 MiB that the node can use (node.memory)");
+  EXPECT_THAT(describe_caches(config, 1024 * limits::mebi), HasSubstr("lower node.memory"));
 }
 
 TEST(Config, ReadsAFile) {
