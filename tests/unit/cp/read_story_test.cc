@@ -32,7 +32,7 @@ TEST(CpReads, AreLinearizableOnEveryReplica) {
   }
 }
 
-TEST(CpReads, OneWithATokenDoesNotWaitForTheRestOfAStandby) {
+TEST(CpReads, OneWithATokenDoesNotWaitWhileAStandbyRests) {
   CpReplica::Options base;
   base.raft.standby_interval = 40ms;
   Group group({}, base);

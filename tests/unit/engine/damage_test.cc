@@ -270,9 +270,9 @@ TEST_F(Damage, DropsWhatStandsBehindAHoleInATailThatWasNotDurable) {
   EXPECT_EQ(get(Table::log, "k11").size(), 300u);
   for (const char* key : {"k12", "k13", "k14"}) EXPECT_EQ(get(Table::log, key), "(absent)");
   put(Table::log, "k12", "new");
-  EXPECT_EQ(engine_->stats().last_batch, 12u);
-  close();
+  close();  // moves the waiting rows, in one more batch
   open();
+  EXPECT_EQ(engine_->stats().last_batch, 13u);
   EXPECT_EQ(get(Table::log, "k13"), "(absent)");
   EXPECT_EQ(get(Table::log, "k12"), "new");
 }
