@@ -6,12 +6,13 @@
 #include <string>
 #include <vector>
 
+#include "base/limits.h"
 #include "env/storage.h"
 
 namespace rift::node {
 
 // Larger records would displace many small ones.
-constexpr std::size_t cached_value_bytes_max = 64 * 1024;
+constexpr std::size_t cached_value_bytes_max = 64 * limits::kibi;
 constexpr std::size_t record_overhead_bytes = 96;  // of its three blocks of memory
 
 class ClockTable {

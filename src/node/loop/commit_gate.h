@@ -24,7 +24,7 @@ class CommitGate {
   GateState state(Time now) const { return {.is_closed = now < opens_at(), .last_wave = last_large_wave_}; }
 
   // Call it after each round, with the time of its Turns.
-  void update(GateNews news, Time now) {
+  void update(const GateNews& news, Time now) {
     const Time ended = std::max(news.committed, now - commit_gate_patience);
     for (; !waves_.empty() && waves_.front().began <= ended; waves_.pop_front()) {
       const Wave& wave = waves_.front();

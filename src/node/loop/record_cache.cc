@@ -12,7 +12,7 @@ namespace rift::node {
 namespace {
 
 constexpr std::size_t fetched_bytes_max = 4 * 1024 * 1024;  // that one Visitor keeps
-constexpr std::size_t segment_bytes_min = 2 * 1024 * 1024;
+constexpr std::size_t segment_bytes_min = 2 * limits::mebi;
 constexpr std::size_t prefetched_keys_max = 4096;
 // Prefetching looks each key up twice. It stops after this many hits in a row.
 constexpr std::uint64_t prefetch_hits_max = 2 * prefetched_keys_max;
