@@ -45,6 +45,7 @@ Result<std::vector<caller::Operation>> Filler::writes_for(const Record& record) 
     if (left <= left.zero()) return std::vector<caller::Operation>();
     write.operands.ensure().ttl = std::min<Duration>(left, limits::ttl_max);
   }
+  if (!record.item.rows.empty()) write.operands.ensure().rows = record.item.rows;
   if (keyspace_.merge == topology::Merge::set) return adds_of(std::move(write), values_of(record));
   if (keyspace_.merge == topology::Merge::counter) {
     const ByteView number = values_of(record).front();
@@ -59,10 +60,11 @@ Result<std::vector<caller::Operation>> Filler::writes_for(const Record& record) 
 }
 
 Result<void> Filler::add(const Record& record) {
+  if (continues_key(record)) TRY(flush());
   std::vector<caller::Operation> writes = TRY(writes_for(record));
   rounds_.resize(std::max(rounds_.size(), writes.size()));
   for (std::size_t i = 0; i < writes.size(); ++i) rounds_[i].push_back(std::move(writes[i]));
-  bytes_ += record.item.key.size();
+  bytes_ += record.item.key.size() + record.item.rows.size();
   for (const Bytes& value : values_of(record)) bytes_ += value.size();
   return ++keys_ >= batch_keys_max || bytes_ >= batch_bytes_max ? flush() : Result<void>();
 }

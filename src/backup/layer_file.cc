@@ -16,6 +16,8 @@ namespace {
 
 constexpr std::size_t record_bytes_max = 4 * limits::value_bytes_max;
 constexpr std::uint64_t expiry_ms_max = std::uint64_t{1} << 43;  // in the year 2248
+// Set in the expiry, so that earlier releases refuse the record.
+constexpr std::uint64_t has_rows_bit = std::uint64_t{1} << 63;
 
 void put_sized(std::string& out, ByteView bytes) {
   put_u32(out, static_cast<std::uint32_t>(bytes.size()));
@@ -76,8 +78,10 @@ class LayerReader {
 
 std::string encode(const Record& record) {
   std::string body;
-  put_u64(body, static_cast<std::uint64_t>(record.expiry.time_since_epoch().count()));
+  const bool has_rows = !record.item.rows.empty();
+  put_u64(body, static_cast<std::uint64_t>(record.expiry.time_since_epoch().count()) | (has_rows ? has_rows_bit : 0));
   put_sized(body, record.item.key);
+  if (has_rows) put_sized(body, record.item.rows);
   for (const Bytes& value : values_of(record)) put_sized(body, value);
   std::string out;
   put_sized(out, body);
@@ -86,10 +90,12 @@ std::string encode(const Record& record) {
 
 Result<Record> decode_record(const Bytes& body) {
   KeyReader reader(body);
-  const std::uint64_t expiry_ms = TRY(reader.u64());
+  const std::uint64_t first = TRY(reader.u64());
+  const std::uint64_t expiry_ms = first & ~has_rows_bit;
   if (expiry_ms > expiry_ms_max) return fail(Code::corruption, "a key's expiry time is out of range");
   Record record{.expiry = WallTime(std::chrono::milliseconds(expiry_ms))};
   record.item.key = TRY(take_sized(reader));
+  if (first != expiry_ms) record.item.rows = TRY(take_sized(reader));
   std::vector<Bytes> values;
   while (!reader.rest().empty()) values.push_back(TRY(take_sized(reader)));
   record.item.found = !values.empty();

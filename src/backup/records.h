@@ -30,6 +30,8 @@ Records difference(Mode mode, Records before, Records after);
 
 // The one value of a record, or its siblings or elements.
 std::span<const Bytes> values_of(const Record& record);
+// A key with rows has one record for each part of them. True for all but the first.
+bool continues_key(const Record& record);
 
 // Sums up a state, whatever the order of its keys. The hash leaves out keys with a time to live,
 // because they may end before it is compared.

@@ -162,7 +162,7 @@ Result<void> fill(Nodes& nodes, const std::string& folder, const SavedKeyspace& 
   std::uint64_t keys = 0;
   const std::string what = fmt::format("restoring the {} keys of {}", saved.digest().keys, keyspace.name);
   const auto write = [&](const Record& record) {
-    reporter.progress(what, ++keys);
+    if (!continues_key(record)) reporter.progress(what, ++keys);
     return filler.add(record);
   };
   for (const SavedPartition& partition : saved.partitions)

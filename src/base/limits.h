@@ -56,6 +56,10 @@ constexpr std::uint64_t handoff_bytes_per_second = 64 * mebi;
 constexpr std::size_t scan_page_keys_max = 1000;
 constexpr std::size_t scan_page_bytes_max = 1 * mebi;
 constexpr std::size_t txn_operations_max = 128;  // compares, and the steps of both lists
+// A bulk txn (kv/bulk.h): its steps, and the stored pages that its splices touch.
+constexpr std::size_t bulk_bytes_max = value_bytes_max;
+constexpr std::size_t bulk_steps_max = bulk_bytes_max / 16;
+constexpr std::size_t bulk_page_bytes_max = 32 * mebi;
 constexpr std::size_t watches_per_connection_max = 1024;
 constexpr std::size_t watch_events_max = 1024;  // per answer
 constexpr std::size_t expired_keys_per_entry_max = 1024;
@@ -93,7 +97,7 @@ constexpr Duration request_budget_max = seconds(60);
 // the 10 ms by which cp may report a timeout late.
 constexpr Duration answer_margin_min = milliseconds(15);
 constexpr Duration answer_margin_max = milliseconds(250);  // for a distant client or leader
-constexpr Duration ttl_max = std::chrono::hours(24 * 366);
+constexpr Duration ttl_max = std::chrono::hours(24 * 36525);
 constexpr Duration lock_ttl_default = seconds(10);
 // Of a dedup window, since its last use.
 constexpr Duration dedup_row_lifetime = std::chrono::hours(1);

@@ -221,6 +221,7 @@ Result<DumpPage> AdminClient::dump(const DumpRequest& asked) {
   request.set_keyspace(asked.keyspace);
   request.set_partition(asked.partition.value());
   request.set_dump(asked.dump);
+  request.set_knows_rows(asked.knows_rows);
   request.set_cursor(asked.cursor);
   TRY(impl_->read(&v1::AdminService::Stub::Dump, request, answer));
   return rpc::to_dump_page(answer);

@@ -15,6 +15,7 @@ struct DumpRequest {
   // From the page before. 0: begin a dump of the present state.
   std::uint64_t dump = 0;
   std::string cursor{};
+  bool knows_rows = true;  // false: the client would silently drop Item::rows
 };
 
 struct DumpRecord {

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/limits.h"
+#include "kv/bulk.h"
 
 namespace rift {
 namespace {
@@ -17,10 +18,10 @@ bool is_ranged(Verb verb) { return verb == Verb::del_range || verb == Verb::scan
 // partition instead. A txn needs a key, because it is routed by it.
 bool may_lack_key(Verb verb) { return is_ranged(verb) || verb == Verb::compact || verb == Verb::resolve; }
 
-std::size_t size_of(const Step& step) { return step.key.size() + step.value.size() + step_overhead_bytes; }
+std::size_t size_of(const Step& step) { return step.key.size() + step.value.size() + step.rows.size() + step_overhead_bytes; }
 
 std::size_t size_of(const Operands& operands) {
-  std::size_t bytes = operands.range_end.size() + operands.cursor.size() + operands.context.size();
+  std::size_t bytes = operands.range_end.size() + operands.cursor.size() + operands.context.size() + operands.rows.size();
   for (const Bytes& element : operands.elements) bytes += element.size() + step_overhead_bytes;
   for (const Compare& compare : operands.compares)
     bytes += compare.key.size() + compare.condition.value.size() + step_overhead_bytes;
@@ -103,6 +104,8 @@ Result<void> validate_operands(const Request& request) {
     return {};
   }
   const Operands& operands = *request.operands;
+  TRY(validate_bulk(request.verb, request.value, operands));
+  if (operands.is_bulk) return {};
   if (operands.range_end.size() > limits::key_bytes_max)
     return fail(Code::too_large, "the end key of the range is too long");
   if (operands.cursor.size() > limits::key_bytes_max) return fail(Code::too_large, "the cursor is too long");

@@ -98,6 +98,10 @@ struct Step {
   // These two serve the Redis port. Earlier releases cannot read a step that sets one.
   bool keeps_ttl = false;  // put: the key expires when it would have; `ttl` must be 0
   bool tells_ttl = false;  // get in a txn, or in a multi_get of ap: fills Item::ttl
+  // These three belong to bulk requests (kv/bulk.h).
+  bool is_checked = false;
+  Bytes rows{};
+  Bytes rows_of{};
   friend bool operator==(const Step&, const Step&) = default;
 };
 
@@ -124,6 +128,8 @@ struct Operands {
   std::vector<Bytes> elements{};    // add, remove
   // put, del in a keyspace with siblings: Collection::context of the read whose values it replaces.
   Bytes context{};
+  bool is_bulk = false;  // txn, multi_get: see kv/bulk.h
+  Bytes rows{};          // put in cp: Item::rows of a dump
   friend bool operator==(const Operands&, const Operands&) = default;
 };
 
@@ -261,6 +267,9 @@ struct Item {
   Version version{};
   Boxed<Collection> collection{};  // as in Response
   Duration ttl{};                  // what is left of the time to live, if the step asked; 0: no end
+  // cp: a bulk read returns the head of the key's rows (rows/page.h). A dump repeats the key for
+  // each part of them, as a splice.
+  Bytes rows{};
   friend bool operator==(const Item&, const Item&) = default;
 };
 

@@ -17,7 +17,7 @@ bool has_get(const std::vector<Step>& steps) {
 
 bool answers_page(const Request& request) {
   if (request.verb == Verb::scan || request.verb == Verb::multi_get) return true;
-  if (request.verb != Verb::txn || !request.operands) return false;
+  if (request.verb != Verb::txn || !request.operands || request.operands->is_bulk) return false;
   return has_get(request.operands->then_steps) || has_get(request.operands->else_steps);
 }
 
@@ -34,7 +34,7 @@ std::size_t weight(const Response& response) {
   std::size_t bytes = response.value.size() + weight(response.collection) + response_overhead_bytes;
   if (!response.results) return bytes;
   for (const Item& item : response.results->items)
-    bytes += item.key.size() + item.value.size() + weight(item.collection) + part_overhead_bytes;
+    bytes += item.key.size() + item.value.size() + item.rows.size() + weight(item.collection) + part_overhead_bytes;
   for (const Event& event : response.results->events)
     bytes += event.key.size() + event.value.size() + part_overhead_bytes;
   return bytes;

@@ -35,9 +35,9 @@ struct Env {
   // Adds to each status() what only the process knows, such as the state of its ports.
   std::function<void(NodeStatus&)> complete_status{};
   env::Shards* shards = nullptr;  // null: the node has one shard
-  // Gets the cluster map, and the members that may run a release before protocol version 4,
-  // whenever one of the two may have changed.
-  std::function<void(std::shared_ptr<const topology::Catalog>, std::vector<NodeId> older)> on_map{};
+  // Gets the cluster map, the members that may run a release before protocol version 4, and
+  // whether bulk requests are allowed, whenever one of these may have changed.
+  std::function<void(std::shared_ptr<const topology::Catalog>, std::vector<NodeId> older, bool has_bulk)> on_map{};
   std::function<void(Bytes channel, Bytes message)> on_publication{};  // see Node::publish()
 };
 

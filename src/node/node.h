@@ -125,7 +125,7 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   void remove_stored_replica(PartitionId partition, Code code, const std::string& why, Turn& turn);
   void delete_dropped_losses();
   void publish_view();
-  void report_map() const;
+  void report_map();
   void read_map_again();
   void read_map(Turn& turn);
 

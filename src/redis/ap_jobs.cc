@@ -41,12 +41,13 @@ struct Run : std::enable_shared_from_this<Run> {
   void write(Request request);
   void on_written(const Response& response);
 
-  const Job job;
+  Job job;
   const std::string keyspace;
   const Merge merge;
   StoreCalls& store;
   Rng& random;
-  Draft draft;
+  Snapshot snapshot;
+  Draft draft{snapshot};
   std::string reply;
   std::size_t writes = 0;
   std::size_t answers = 0;
@@ -83,10 +84,16 @@ void Run::read() {
 }
 
 Result<void> Run::load(const Item& item) {
-  draft.load(item);
+  snapshot.add(item);
   if (!item.found || !item.collection) return {};
   const std::vector<Bytes>& values = item.collection->values;
-  if (merge == Merge::set) draft.at(item.key).value = Set(values.begin(), values.end());
+  if (merge == Merge::set) {
+    std::vector<Row> members;
+    members.reserve(values.size());
+    for (const Bytes& value : values) members.push_back(row_of({.member = value}));
+    sort_rows(members);
+    draft.put(item.key, Type::set, std::move(members));
+  }
   if (merge == Merge::set || values.size() == 1 || job.writes) return {};
   return tl::unexpected(unsupported(fmt::format(
       "{} has {} siblings (concurrent values), which Redis commands cannot return; read them with `rift get` or an SDK",
@@ -96,13 +103,17 @@ Result<void> Run::load(const Item& item) {
 // The reply counts what the read has found. The writes go out whatever that was: another owner may
 // hold more.
 void Run::run() {
-  reply = job.run(draft, random, store.now().wall);
+  JobRun result = job.run(draft, random, store.now().wall);
+  if (result.was_stopped) return job.finish(Reply::error(job.refusal));
+  reply = std::move(result.reply);
   if (!job.writes || reply.starts_with('-')) return job.done(std::move(reply));
   const Verb verb = *verb_of(invocation());
   for (const Bytes& key : job.keys) {
     Request request = request_for(verb, key);
-    if (verb == Verb::put) {
-      request.value = encode_value(*draft.at(key).value);
+    if (verb == Verb::put && !draft.at(key).exists()) {
+      request.verb = Verb::del;  // its expiry is in the past
+    } else if (verb == Verb::put) {
+      request.value = encode_value({.type = Type::string, .text = draft.at(key).text});
       if (draft.at(key).ttl != Duration::zero()) request.operands.emplace().ttl = draft.at(key).ttl;
     } else if (verb != Verb::del) {
       request.operands.emplace().elements.assign(invocation().words.begin() + 2, invocation().words.end());
@@ -146,7 +157,7 @@ Error needs_agreement(const std::string& what, const topology::Keyspace& keyspac
 }
 
 Result<void> check_for_ap(const Invocation& invocation, const topology::Keyspace& keyspace) {
-  if ((invocation.flags & Command::writes) == 0) return {};
+  if ((invocation.flags & (Command::writes | Command::blocks | Command::is_script)) == 0) return {};
   const std::string name(invocation.command->name);
   const auto verb = verb_of(invocation);
   if (!verb) {

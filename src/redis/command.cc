@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "redis/limits.h"
 
 namespace rift::redis {
@@ -14,7 +15,7 @@ const std::map<std::string_view, const Command*>& commands_by_name() {
   static const auto table = [] {
     std::map<std::string_view, const Command*> found;
     for (const auto group : {string_commands(), key_commands(), hash_commands(), set_commands(), list_commands(),
-                             sorted_set_commands(), script_commands()}) {
+                             sorted_set_commands(), sorted_range_commands(), combining_commands(), stream_commands(), script_commands()}) {
       for (const Command& command : group) found[command.name] = &command;
     }
     return found;
@@ -22,7 +23,20 @@ const std::map<std::string_view, const Command*>& commands_by_name() {
   return table;
 }
 
-Result<std::vector<Bytes>> keys_of(const Command& command, const Words& words) {
+// None if the count is wrong. The command reports that when it runs.
+std::vector<Bytes> counted_keys(const Words& words, std::ptrdiff_t at) {
+  const std::int64_t count = to_integer(words.begin()[at]).value_or(0);
+  if (count < 0 || count >= std::ssize(words) - at) return {};
+  return {words.begin() + at + 1, words.begin() + at + 1 + count};
+}
+
+std::vector<Bytes> stream_keys(const Words& words) {
+  const auto option = std::ranges::find_if(words, [](const Bytes& word) { return is_word(word, "streams"); });
+  if (option == words.end()) return {};
+  return {option + 1, option + 1 + (words.end() - option - 1) / 2};
+}
+
+std::vector<Bytes> keys_of(const Command& command, const Words& words) {
   std::vector<Bytes> keys;
   switch (command.keys) {
     case Command::Keys::none:
@@ -40,16 +54,18 @@ Result<std::vector<Bytes>> keys_of(const Command& command, const Words& words) {
       keys.assign(words.begin() + 1, words.end() - 1);
       break;
     case Command::Keys::every_other:
-      if (words.size() % 2 == 0) return arity_error(command.name);
-      for (std::size_t i = 1; i < words.size(); i += 2) keys.push_back(words[i]);
+      for (std::size_t i = 1; i + 1 < words.size(); i += 2) keys.push_back(words[i]);
       break;
-    case Command::Keys::counted: {
-      const std::int64_t count = TRY(to_integer(words[2]));
-      if (count < 0) return error("Number of keys can't be negative");
-      if (count > std::ssize(words) - 3) return error("Number of keys can't be greater than number of args");
-      keys.assign(words.begin() + 3, words.begin() + 3 + count);
+    case Command::Keys::counted:
+      return counted_keys(words, 2);
+    case Command::Keys::counted_first:
+      return counted_keys(words, 1);
+    case Command::Keys::target:
+      keys = counted_keys(words, 2);
+      keys.push_back(words[1]);
       break;
-    }
+    case Command::Keys::streams:
+      return stream_keys(words);
   }
   return keys;
 }
@@ -60,11 +76,14 @@ int flags_of(const Command& command, const Words& words) {
   };
   if (command.name == "set" && !has(3, "nx") && !has(3, "xx") && !has(3, "get") && !has(3, "keepttl"))
     return command.flags | Command::is_blind;
+  if (command.name == "xread" && has(1, "block")) return Command::blocks;
   const bool is_plain_expire = command.name.find("expire") != ByteView::npos && words.size() == 3;
   return is_plain_expire ? Command::writes : command.flags;
 }
 
 }  // namespace
+
+std::string Call::name() const { return ascii_lower(words[0]); }
 
 const Command* find_command(ByteView lower_case_name) {
   const auto found = commands_by_name().find(lower_case_name);
@@ -83,7 +102,7 @@ bool fits_arity(int arity, std::size_t words) {
 
 Result<Invocation> invocation_of(const Command& command, Words words) {
   if (!fits_arity(command.arity, words.size())) return arity_error(command.name);
-  auto keys = TRY(keys_of(command, words));
+  auto keys = keys_of(command, words);
   for (const Bytes& key : keys) {
     if (key.empty() || key.size() > limits::key_bytes_max)
       return error(fmt::format("a key must have 1 to {} bytes", limits::key_bytes_max));
@@ -93,6 +112,7 @@ Result<Invocation> invocation_of(const Command& command, Words words) {
 }
 
 Reply run(const Invocation& invocation, const Context& context) {
+  if (invocation.fixed_reply) return *invocation.fixed_reply;
   return reply_of(invocation.command->run(Call{context, invocation.words}));
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/rng.h"
+#include "redis/cursors.h"
 #include "redis/draft.h"
 #include "redis/parser.h"
 #include "redis/reply.h"
@@ -14,10 +15,41 @@
 
 namespace rift::redis {
 
+struct Publication {
+  Bytes channel;
+  Bytes message;
+};
+
+// What the session lends to a job, as far as its commands need it.
+struct Services {
+  Cursors* cursors = nullptr;
+  KeyspaceId keyspace{};
+  std::function<bool(const Bytes& key)> is_in_partition{};  // empty: none is chosen yet
+  // Checks a PUBLISH, and returns the number of its receivers.
+  std::function<Result<std::size_t>(const Publication&)> count_receivers{};
+  std::function<void(const Publication&)> publish{};
+  // The reply that ends a wait, if the client has gone or has lost its role.
+  std::function<std::optional<Reply>()> why_not_wait{};
+};
+
+// What one run of a job leaves beside its replies and changes.
+struct Effects {
+  std::vector<Publication> publications{};
+  std::size_t published_bytes = 0;
+  std::optional<Duration> wait{};  // the timeout of a blocking command; zero: none
+  Words words_while_waiting{};     // empty: the same
+  Duration script_time_left = script_time_max;
+  bool was_script_stopped = false;
+};
+
 struct Context {
   Draft& draft;
   Rng& random;
   WallTime now{};
+  const Services& services;
+  Effects& effects;
+  const Bytes& ready_key;  // see Job::run()
+};
   Duration& script_time_left;  // for all scripts of a job
 };
 
@@ -26,6 +58,9 @@ struct Call : Context {
   const Words& words;
   const Bytes& key() const { return words[1]; }
   std::span<const Bytes> from(std::size_t position) const { return std::span(words).subspan(position); }
+  std::string name() const;  // in lower case
+  Result<Elements> open(Type type) const { return draft.open(key(), type); }
+  bool may_take_from(const Bytes& source) const { return ready_key.empty() || ready_key == source; }
 };
 
 struct Command {
@@ -34,10 +69,12 @@ struct Command {
     writes = 1,
     reads_ttl = 2,
     is_blind = 4,  // it need not read its keys
-    blocks = 8,    // its last word says how long it waits for a reply that is not null
+    blocks = 8,    // it may set Effects::wait, and wait for a reply that is not null
+    is_script = 16,
   };
-  // Which words are keys. `counted`: word 2 says how many follow.
-  enum class Keys : std::uint8_t { first, none, all, all_but_last, every_other, two, counted };
+  // Which words are keys. `counted`: word 2 says how many follow. `counted_first`: word 1 does.
+  // `target`: word 1, and those that word 2 counts.
+  enum class Keys : std::uint8_t { first, none, all, all_but_last, every_other, two, counted, counted_first, target, streams };
 
   std::string_view name;
   int arity = 0;  // the number of words; if negative, the least number
@@ -52,6 +89,7 @@ struct Invocation {
   Words words{};
   std::vector<Bytes> keys{};
   int flags = 0;  // those of the command, adjusted to its options
+  Boxed<Reply> fixed_reply{};  // in a MULTI: the command does not run
 };
 
 const Command* find_command(ByteView lower_case_name);
@@ -67,15 +105,14 @@ std::span<const Command> hash_commands();
 std::span<const Command> set_commands();
 std::span<const Command> list_commands();
 std::span<const Command> sorted_set_commands();
+std::span<const Command> sorted_range_commands();
+std::span<const Command> combining_commands();
+std::span<const Command> stream_commands();
 std::span<const Command> script_commands();
 
 // What INCR, DECR, INCRBY or DECRBY adds.
 Result<std::int64_t> delta_of(const Words& words);
 // The time until the end that `word` names. `unit` is ex, px, exat or pxat. Zero: it is past.
 Result<Duration> to_ttl(const Call& call, ByteView unit, ByteView word);
-// The reply of HSCAN, SSCAN and ZSCAN, which return all elements at once.
-inline Reply last_page(std::vector<Reply> found) {
-  return Reply::array({Reply::bulk("0"), Reply::array(std::move(found))});
-}
 
 }  // namespace rift::redis

@@ -5,7 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "redis/commit.h"
 #include "redis/limits.h"
+#include "redis/shared.h"
 
 namespace rift::redis {
 namespace {
@@ -16,8 +18,10 @@ constexpr std::size_t group_bytes_soft = 256 * limits::kibi;
 // A txn that runs out of time is unknown for its whole group. So it gets this long, even if the
 // oldest job has less left.
 constexpr Duration txn_budget_min = std::chrono::milliseconds(1500);
-// The node next to the leader would win every conflict over a hot key. So after this many txns in
-// a row, a queue rests for the time of a few, and other nodes get their turn.
+constexpr int conflicts_before_claim = 2;
+constexpr Duration claim_per_conflict = std::chrono::milliseconds(50);
+// Nodes of earlier releases make no claims. So after this many txns in a row, a queue rests for the
+// time of a few, and they get their turn.
 constexpr int streak_max = 24;
 constexpr int rest_txns = 3;
 
@@ -34,18 +38,53 @@ struct Footprint {
   std::size_t operations() const { return read.size() + written.size(); }
 };
 
+Request request_to(const CpQueue::Options& options) {
+  Request request;
+  request.keyspace = options.keyspace;
+  request.partition = options.partition;
+  return request;
+}
+
+std::uint64_t new_ticket(Shared& shared) {
+  constexpr std::uint64_t per_millisecond = 1U << 16U;
+  const auto now = static_cast<std::uint64_t>(shared.store.now().wall.time_since_epoch().count());
+  return now * per_millisecond + 1 + shared.random.below(per_millisecond);
+}
+
 }  // namespace
 
+CpQueue::CpQueue(Options options, Shared& shared)
+    : options_(std::move(options)), store_(shared.store), shared_(shared), waiters_(request_to(options_), store_) {}
+
+// A queue takes its ticket when it first yields, so later claims do not hold it up.
+bool CpQueue::must_yield() {
+  const auto is_held = [&](std::uint64_t ticket) {
+    return shared_.claims.free_at(options_.partition, ticket) > store_.now().steady;
+  };
+  if (!options_.takes_writes || !is_held(UINT64_MAX)) return false;
+  if (ticket_ == 0) ticket_ = new_ticket(shared_);
+  return is_held(ticket_) && store_.now().steady + txn_budget_min < waiting_.front().deadline;
+}
+
+Time CpQueue::next_wake() const {
+  if (!open_.empty()) return Time::max();
+  if (waiting_.empty() || is_resting_) return waiters_.next_wake();
+  return std::min(waiters_.next_wake(), shared_.claims.free_at(options_.partition, ticket_));
+}
+
 void CpQueue::advance() {
-  while (!is_resting_ && open_.empty() && !waiting_.empty()) {
+  while (open_.empty()) {
+    for (Job& probe : waiters_.advance()) add(std::move(probe));
+    if (is_resting_ || waiting_.empty() || must_yield()) return;
     std::vector<Job> jobs = take_group();
     may_overlap_ = run_alone_ == 0 && std::ranges::none_of(jobs, &Job::reads);
     group_began_ = store_.now().steady;
-    if (!jobs.empty()) begin(std::move(jobs));
+    begin(std::move(jobs));
   }
   // A client may send in parallel only after its first operation was answered. The replicas
   // remember each txn since the oldest open one, so that distance is limited.
   while (may_overlap_ && !op_.first && !open_.empty() && op_.sequence + 1 - open_.front().sequence < open_groups_max) {
+    if (waiting_.empty() || waiters_.size() > 0 || must_yield()) return;
     std::vector<Job> jobs = take_plain_group();
     if (jobs.empty()) return;
     begin(std::move(jobs));
@@ -84,147 +123,198 @@ std::vector<Job> CpQueue::take_group() {
     Job& job = waiting_.front();
     footprint.add(job);
     bytes += job.bytes;
-    const bool fits = footprint.operations() <= operations_max;
-    if (!jobs.empty() && (!fits || bytes > group_bytes_soft)) break;
-    if (fits) {
-      jobs.push_back(std::move(job));
-      continue;
-    }
-    job.finish(Reply::error(
-        fmt::format("ERR too many keys in one request: the limit is {} for reading, {} for MSET, and {} otherwise",
-                    limits::batch_ops_max, limits::txn_operations_max, limits::txn_operations_max / 2)));
-    footprint = {};
-    bytes = 0;
+    if (!jobs.empty() && (footprint.operations() > operations_max || bytes > group_bytes_soft)) break;
+    jobs.push_back(std::move(job));
   }
   return jobs;
 }
 
 void CpQueue::begin(std::vector<Job> jobs) {
-  Group& group = open_.emplace_back(Group{.jobs = std::move(jobs)});
-  std::set<Bytes> keys;
+  Group& group = open_.emplace_back(Group{.jobs = std::move(jobs),
+                                          .snapshot = {shared_.pages, options_.partition},
+                                          .seed = shared_.random.next(),
+                                          .now = store_.now().wall,
+                                          .is_bulk = shared_.has_bulk});
+  if (serves_few_) group.served_max = group.jobs.front().invocations.empty() ? 1 : 0;
   for (const Job& job : group.jobs) {
     open_sessions_.insert(job.session);
-    if (job.reads) keys.insert(job.keys.begin(), job.keys.end());
+    for (const Bytes& key : job.reads ? job.keys : std::span<const Bytes>()) group.snapshot.find(key);
   }
-  if (keys.empty()) return run(group, {});
-  // A write that changes nothing, such as a SETNX that fails, ends after this read.
-  const Level level = options_.takes_writes ? Level::majority : options_.level;
-  Request request = read_request(options_.keyspace, {keys.begin(), keys.end()}, level);
-  request.partition = options_.partition;
-  // Log time is exact only in an entry of the log.
-  if (std::any_of(group.jobs.begin(), group.jobs.end(), [](const Job& job) { return job.reads_ttl; })) {
-    request.verb = Verb::txn;
-    for (Step& step : request.operands->then_steps) step.tells_ttl = true;
-  }
-  store_.send(std::move(request), group.jobs.front().deadline, [this, &group](const Response& response) {
-    response.outcome == Outcome::done ? run(group, response.results->items) : on_refusal(group, response);
-  });
+  if (group.snapshot.misses() == 0) return run(group);
+  for (const Bytes& key : likely_keys_) group.snapshot.find(key);
+  read(group);
 }
 
-void CpQueue::run(Group& group, const std::vector<Item>& items) {
-  Draft draft;
-  for (const Item& item : items) draft.load(item);
-  for (const Job& job : group.jobs) group.replies.push_back(job.run(draft, random_, store_.now().wall));
-  const auto& entries = draft.entries();
-  if (std::none_of(entries.begin(), entries.end(), [](const auto& it) { return it.second.is_changed; }))
-    return finish(group);
-  const Time deadline = std::max(group.jobs.front().deadline, store_.now().steady + txn_budget_min);
-  store_.send(txn_of(group, draft, items), deadline,
-              [this, &group, has_compares = !items.empty()](const Response& response) {
-                on_txn(group, response, has_compares);
-              });
+void CpQueue::read(Group& group) {
+  const Job& first = group.jobs.front();
+  if (group.snapshot.is_too_large())
+    return on_refusal(group, refuse({}, Code::too_large, fmt::format("a command can read at most {} bytes", read_bytes_max)));
+  if (group.token != 0 && first.deadline <= store_.now().steady)
+    return put_back(group, Reply::error("REFUSED nothing was changed: the command could not read all its data in time"));
+  Request request = request_to(options_);
+  request.verb = Verb::multi_get;
+  request.key = first.keys.front();
+  // A write that changes nothing, such as a SETNX that fails, ends after the first read. Later
+  // reads are checked against that one, so any replica that has reached it may answer them.
+  request.level = group.token != 0 ? Level::one : options_.takes_writes ? Level::majority : options_.level;
+  request.token = group.token;
+  Operands& operands = request.operands.emplace();
+  operands.is_bulk = group.is_bulk;
+  if (group.is_bulk) {
+    operands.then_steps = group.snapshot.next_steps(request.key);
+  } else {
+    const bool reads_ttl = std::ranges::any_of(group.jobs, &Job::reads_ttl);
+    if (reads_ttl) request.verb = Verb::txn;
+    for (const Bytes& key : group.snapshot.missing_keys()) operands.then_steps.push_back({.key = key, .tells_ttl = reads_ttl});
+  }
+  store_.send(std::move(request), first.deadline, [this, &group](const Response& response) { on_read(group, response); });
 }
 
-Request CpQueue::txn_of(Group& group, const Draft& draft, const std::vector<Item>& items) {
-  Request request;
-  Operands& txn = request.operands.emplace();
-  for (const Item& item : items) {
-    const std::uint64_t revision = item.version.modify_revision.value();
-    Condition unchanged{.kind = Condition::Kind::version, .version = revision, .value = {}};
-    if (!item.found) {
-      const bool is_watched =
-          std::ranges::any_of(group.jobs, [&](const Job& job) { return job.watched.contains(item.key); });
-      unchanged = {.kind = Condition::Kind::absent, .version = is_watched ? revision + 1 : 0, .value = {}};
+void CpQueue::on_read(Group& group, const Response& response) {
+  if (response.outcome != Outcome::done) return on_refusal(group, response);
+  Results results = *response.results;
+  if (!group.is_bulk) {
+    for (const Item& item : results.items) {
+      results.revision = std::max(results.revision, item.version.modify_revision);  // a txn tells none
+      if (!decode_value(item.value).is_packed)
+        return finish_with(group, Reply::error("REFUSED nothing was changed: this node has not reached all members "
+                                               "since its upgrade, so it cannot read large collections yet"));
     }
-    txn.compares.push_back({.key = item.key, .condition = unchanged});
   }
-  for (const auto& [key, entry] : draft.entries()) {
-    if (!entry.is_changed) continue;
-    // To delete an absent key changes nothing, but a WATCH must notice that this one came and went.
-    if (!entry.value && !entry.was_found) txn.then_steps.push_back({.verb = Verb::put, .key = key});
-    Step& step = txn.then_steps.emplace_back(Step{.verb = entry.value ? Verb::put : Verb::del, .key = key});
-    if (!entry.value) continue;
-    step.value = encode_value(*entry.value);
-    step.keeps_ttl = entry.keeps_ttl;
-    if (!entry.keeps_ttl) step.ttl = entry.ttl;
+  if (group.token == 0) group.token = response.receipt.index.value();
+  if (!group.snapshot.take(results)) return on_conflict(group);
+  group.snapshot.misses() > 0 ? read(group) : run(group);
+}
+
+void CpQueue::run(Group& group) {
+  Draft draft(group.snapshot);
+  const bool has_ended = group.run(draft, waiters_);
+  const bool has_misses = group.snapshot.misses() > 0;
+  defer(group.jobs, std::max<std::size_t>(group.results.size(), 1));
+  if (!has_ended && !has_misses) return run(group);
+  if (has_misses) {
+    if (group.is_bulk) likely_keys_.clear();
+    for (const auto& [key, entry] : draft.entries()) likely_keys_.push_back(key);
+    return group.is_bulk ? read(group) : on_conflict(group);
   }
-  if (op_.client.is_zero()) op_ = {.client = random_.uuid(), .first = true};
+  if (std::ranges::none_of(draft.entries(), [](const auto& it) { return it.second.is_changed; }))
+    return finish(group, group.snapshot.revision().value_or(Revision()));
+  auto txn = group.is_bulk ? bulk_txn_of(draft) : plain_txn_of(draft, group.jobs);
+  txn ? commit(group, std::move(*txn)) : on_refusal(group, refuse({}, txn.error().code, txn.error().detail));
+}
+
+void CpQueue::commit(Group& group, Operands txn) {
+  if (op_.client.is_zero()) op_ = {.client = shared_.random.uuid(), .first = true};
   group.sequence = ++op_.sequence;
   // After a txn in doubt, the next one runs alone, so its floor shuts that one out.
   op_.floor = open_.front().sequence;
-  request.keyspace = options_.keyspace;
-  request.partition = options_.partition;
+  Request request = request_to(options_);
   request.verb = Verb::txn;
   request.level = options_.level;
-  request.key = txn.then_steps.front().key;
+  request.key = group.jobs.front().keys.front();
+  request.operands = std::move(txn);
   request.op = op_;
-  return request;
+  const Time deadline = std::max(group.jobs.front().deadline, store_.now().steady + txn_budget_min);
+  store_.send(std::move(request), deadline, [this, &group](const Response& response) { on_txn(group, response); });
 }
 
-void CpQueue::on_txn(Group& group, const Response& response, bool has_compares) {
+void CpQueue::on_txn(Group& group, const Response& response) {
   if (response.code == Code::dedup_expired) op_ = {};
   if (response.outcome != Outcome::done) return on_refusal(group, response);
   op_.first = false;
-  if (!response.results->succeeded)
-    return put_back(
-        group,
-        Reply::error("REFUSED nothing was changed: the command repeatedly conflicted with writes to the same keys "
-                     "through other nodes"));
-  if (is_weaker(response.receipt.reached, response.receipt.asked)) {
-    for (std::string& reply : group.replies)
-      reply = encode(Reply::error("UNKNOWN a majority has the write, but not all replicas have acknowledged it"),
-                     Protocol::resp2);
-  }
-  finish(group);
-  if (has_compares) rest_if_due();
+  if (!response.results->succeeded) return on_conflict(group);
+  if (is_weaker(response.receipt.reached, response.receipt.asked))
+    return finish_with(group, Reply::error("UNKNOWN a majority has the write, but not all replicas have acknowledged it"));
+  if (!group.is_bulk && group.snapshot.revision()) rest_if_due();
+  finish(group, response.results->revision);
+}
+
+void CpQueue::on_conflict(Group& group) {
+  if (group.is_bulk && ++conflicts_ >= conflicts_before_claim) claim(conflicts_ * claim_per_conflict);
+  put_back(group, Reply::error("REFUSED nothing was changed: the command repeatedly conflicted with writes to the same "
+                               "keys through other nodes"));
 }
 
 void CpQueue::on_refusal(Group& group, const Response& response) {
   may_overlap_ = false;
-  const bool is_of_one_job =
-      response.code == Code::too_large || response.code == Code::condition_failed || response.code == Code::disk_full;
-  const bool is_final = is_of_one_job || response.code == Code::invalid || response.code == Code::unknown_keyspace ||
-                        response.code == Code::level_unreachable;
-  if (response.outcome == Outcome::not_done && is_of_one_job && group.jobs.size() > 1) {
+  likely_keys_.clear();
+  const bool is_of_one_job = response.code == Code::too_large || response.code == Code::condition_failed ||
+                             response.code == Code::disk_full || response.code == Code::invalid;
+  const bool is_final = is_of_one_job || response.code == Code::unknown_keyspace || response.code == Code::level_unreachable;
+  const bool may_split = response.outcome == Outcome::not_done && is_of_one_job;
+  if (may_split && group.jobs.size() > 1) {
     run_alone_ = group.jobs.size();
+  } else if (may_split && !group.served.empty() && !serves_few_) {
+    run_alone_ = std::max<std::size_t>(run_alone_, 1);
+    serves_few_ = true;
   } else if (response.outcome == Outcome::unknown || is_final) {
-    group.replies.assign(group.jobs.size(), encode(error_of(response), Protocol::resp2));
-    return finish(group);
+    return finish_with(group, error_of(response));
   } else if (response.code != Code::dedup_expired) {
     group.jobs.front().deadline = {};  // its time is used up, so put_back() refuses it
   }
   put_back(group, error_of(response));
 }
 
-CpQueue::Group CpQueue::close(Group& group) {
+Group CpQueue::close(Group& group) {
   Group closed = std::exchange(group, {});
   open_.remove_if([&](const Group& each) { return &each == &group; });
   for (const Job& job : closed.jobs) open_sessions_.erase(job.session);
   return closed;
 }
 
-void CpQueue::finish(Group& group) {
+// The keys that the group has read were still unchanged at `revision`.
+void CpQueue::finish(Group& group, Revision revision) {
   Group closed = close(group);
-  for (std::size_t i = 0; i < closed.jobs.size(); ++i) closed.jobs[i].done(std::move(closed.replies[i]));
+  if (closed.served.size() < closed.served_max) {
+    for (const Bytes& key : closed.awaited) waiters_.note_checked(key, revision);
+  }
+  waiters_.finish(std::move(closed.served));
+  for (std::size_t i = 0; i < closed.jobs.size(); ++i) {
+    JobRun& result = closed.results[i];
+    result.must_wait ? waiters_.add(std::move(closed.jobs[i]), std::move(result.effects), revision)
+                     : closed.jobs[i].finish(std::move(result));
+  }
   if (run_alone_ > 0) --run_alone_;
+  end_turn();
+}
+
+void CpQueue::finish_with(Group& group, const Reply& reply) {
+  const JobRun result{.reply = encode(reply, Protocol::resp2)};
+  group.results.assign(group.jobs.size(), result);
+  for (auto& [number, served] : group.served) served = result;
+  group.awaited.clear();
+  finish(group, Revision());
+}
+
+// Moves the jobs after the first `kept` to the front of the queue.
+void CpQueue::defer(std::vector<Job>& jobs, std::size_t kept) {
+  for (; jobs.size() > kept; jobs.pop_back()) {
+    may_overlap_ = false;
+    open_sessions_.erase(jobs.back().session);
+    waiting_.push_front(std::move(jobs.back()));
+  }
 }
 
 // Nothing was changed. The jobs that still have time get another try.
 void CpQueue::put_back(Group& group, const Reply& to_the_late) {
-  std::vector<Job> jobs = close(group).jobs;
-  waiting_.insert(waiting_.begin(), std::make_move_iterator(jobs.begin()), std::make_move_iterator(jobs.end()));
-  for (; !waiting_.empty() && waiting_.front().deadline <= store_.now().steady; waiting_.pop_front())
+  defer(group.jobs, 0);
+  close(group);
+  for (; !waiting_.empty() && waiting_.front().deadline <= store_.now().steady; waiting_.pop_front()) {
     waiting_.front().finish(to_the_late);
+    end_turn();
+  }
+}
+
+void CpQueue::claim(Duration duration) {
+  if (ticket_ == 0) ticket_ = new_ticket(shared_);
+  shared_.published.push_back(shared_.claims.claim(options_.partition, ticket_, duration, store_.now().steady));
+}
+
+void CpQueue::end_turn() {
+  if (std::exchange(conflicts_, 0) >= conflicts_before_claim) claim(Duration::zero());
+  ticket_ = 0;
+  serves_few_ = false;
+  likely_keys_.clear();
 }
 
 void CpQueue::rest_if_due() {

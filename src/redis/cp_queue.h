@@ -15,10 +15,11 @@
 #include <string>
 #include <vector>
 
-#include "redis/job.h"
-#include "redis/store_calls.h"
+#include "redis/group.h"
 
 namespace rift::redis {
+
+struct Shared;
 
 class CpQueue {
  public:
@@ -30,38 +31,42 @@ class CpQueue {
     bool takes_writes = false;
     friend auto operator<=>(const Options&, const Options&) = default;
   };
-  CpQueue(Options options, StoreCalls& store, Rng& random)
-      : options_(std::move(options)), store_(store), random_(random) {}
+  CpQueue(Options options, Shared& shared);
 
   void add(Job job) { waiting_.push_back(std::move(job)); }
   // Begins the groups that may begin.
   void advance();
+  Time next_wake() const;
+  Waiters& waiters() { return waiters_; }
   // Only an idle queue may be destroyed before its StoreCalls.
-  bool is_idle() const { return !is_resting_ && open_.empty() && waiting_.empty(); }
+  bool is_idle() const { return !is_resting_ && open_.empty() && waiting_.empty() && waiters_.is_idle(); }
 
  private:
-  struct Group {
-    std::vector<Job> jobs{};
-    std::vector<std::string> replies{};  // until its txn has succeeded
-    std::uint64_t sequence = 0;          // of its txn
-  };
-
   std::vector<Job> take_group();
   std::vector<Job> take_plain_group();
   void begin(std::vector<Job> jobs);
-  void run(Group& group, const std::vector<Item>& items);
-  Request txn_of(Group& group, const Draft& draft, const std::vector<Item>& items);
-  void on_txn(Group& group, const Response& response, bool has_compares);
+  bool must_yield();
+  void read(Group& group);
+  void on_read(Group& group, const Response& response);
+  void run(Group& group);
+  void commit(Group& group, Operands txn);
+  void on_txn(Group& group, const Response& response);
+  void defer(std::vector<Job>& jobs, std::size_t kept);
+  // These destroy the group.
+  void on_conflict(Group& group);
   void on_refusal(Group& group, const Response& response);
-  // These three destroy the group.
-  void finish(Group& group);
+  void finish(Group& group, Revision revision);
+  void finish_with(Group& group, const Reply& reply);
   void put_back(Group& group, const Reply& to_the_late);
   Group close(Group& group);
+  void claim(Duration duration);
+  void end_turn();
   void rest_if_due();
 
   const Options options_;
   StoreCalls& store_;
-  Rng& random_;
+  Shared& shared_;
+  Waiters waiters_;
   std::deque<Job> waiting_;
   std::list<Group> open_;                  // under way, oldest first
   std::set<std::uint64_t> open_sessions_;  // of their jobs
@@ -69,6 +74,10 @@ class CpQueue {
   bool is_resting_ = false;
   // After a group was refused because of one job, its jobs run one by one. So many are left.
   std::size_t run_alone_ = 0;
+  bool serves_few_ = false;         // the next group serves one waiter at most
+  std::vector<Bytes> likely_keys_;  // those of the last run, if it has to be repeated
+  int conflicts_ = 0;               // in a row
+  std::uint64_t ticket_ = 0;        // see Claims; 0: none
   OpId op_;  // of the last txn; zero before the first one, and after its dedup window has expired
   // The latest run of txns with compares that had no pause between them.
   struct Streak {

@@ -1,72 +1,102 @@
-// A few keys as they were read from the store, with the changes of the commands that have run on
-// them since. Commands see nothing else, so they can run again on newer values.
+// The keys of a Snapshot, with the changes of the commands that have run on them since. Commands see
+// nothing else, so they can run again on newer values.
+//
+// What the snapshot lacks looks absent: a key, or some rows of a collection. The run goes on, to
+// find further misses, and is then thrown away. So a command must end, whatever it reads.
 #pragma once
 
 #include <map>
 #include <optional>
 
-#include "base/result.h"
-#include "kv/request.h"
+#include "redis/snapshot.h"
 #include "redis/value.h"
+#include "redis/words.h"
+#include "rows/tree.h"
 
 namespace rift::redis {
 
+class Elements;
+
 class Draft {
  public:
-  struct Entry {
-    std::optional<Value> value{};
-    // 0: no end. The store tells it only if a command has the flag reads_ttl.
-    Duration ttl{};
+  struct Content {
+    Type type = Type::none;
+    Bytes text{};  // as in Value
+    rows::Tree tree{};
+    Bytes rows_of{};        // the stored key whose rows `tree` began with; empty: none
+    std::string splices{};  // applied to those since
+  };
+  struct Entry : Content {
+    bool exists() const { return type != Type::none; }
+    Duration ttl{};         // 0: no end. Known only to commands with the flag reads_ttl.
     bool keeps_ttl = true;  // no command has set `ttl`
     bool is_changed = false;
-    bool was_found = false;
-    Revision revision{};           // cp: of the last change in the store
-    std::size_t weight_bound = 0;  // at least weight_of(*value); 0: not counted yet
+    const Item* read = nullptr;  // null: the key was replaced without being read
   };
 
-  void load(const Item& item);
-  // A key that was not loaded is absent.
-  Entry& at(const Bytes& key) { return entries_[key]; }
-  const std::map<Bytes, Entry>& entries() const { return entries_; }
+  explicit Draft(Snapshot& snapshot) : snapshot_(snapshot) {}
+  Snapshot& snapshot() { return snapshot_; }
+  std::map<Bytes, Entry>& entries() { return entries_; }
 
-  // Returns null for an absent key, and an error for one of another type. Call touch() after a
-  // change through the pointer.
-  template <class T>
-  Result<T*> find(const Bytes& key) {
-    std::optional<Value>& value = at(key).value;
-    if (value && !std::holds_alternative<T>(*value)) return wrong_type();
-    return value ? &std::get<T>(*value) : nullptr;
-  }
-  // For reading: an absent key is an empty value.
-  template <class T>
-  Result<const T*> view(const Bytes& key) {
-    static const T empty{};
-    const T* found = TRY(find<T>(key));
-    return found != nullptr ? found : &empty;
-  }
-  // Creates the collection if it is absent. Refuses if `bytes` more might make it too large. Call
-  // touch() or settle() afterwards.
-  template <class T>
-  Result<T*> grow(const Bytes& key, std::size_t bytes) {
-    T* found = TRY(find<T>(key));
-    TRY(reserve(at(key), bytes));
-    return found != nullptr ? found : &std::get<T>(at(key).value.emplace(T()));
-  }
-  void touch(const Bytes& key) { settle(key, 1); }
-  // Counts as a change if `changes` is above 0. Erases an empty collection.
-  void settle(const Bytes& key, std::size_t changes);
+  Entry& at(const Bytes& key);
+  // These two fail for a key of another type. An absent key is null, or has no elements.
+  Result<const Bytes*> string(const Bytes& key);
+  Result<Elements> open(const Bytes& key, Type type);
 
   // Replaces the value, and the time to live unless `ttl` is absent.
-  Result<void> put(const Bytes& key, Value value, std::optional<Duration> ttl);
+  Result<void> put(const Bytes& key, const Bytes& text, std::optional<Duration> ttl);
+  void put(const Bytes& key, Content content, Duration ttl);
+  // Replaces the key by a collection, or erases it if there are no rows.
+  void put(const Bytes& key, Type type, std::vector<Row> all);
   // Both return false for an absent key.
   bool erase(const Bytes& key);
   bool set_ttl(const Bytes& key, Duration ttl);
 
- private:
-  static tl::unexpected<Error> wrong_type();
-  static Result<void> reserve(Entry& entry, std::size_t bytes);
+  // The keys of the collections that have changed since the last call, in that order.
+  std::vector<Bytes> take_fed() { return std::exchange(fed_, {}); }
+  // Counts rows that a job visits. Beyond visited_rows_max it returns false, and the job is stopped.
+  bool visit(std::size_t count) { return (visited_ += count) <= visited_rows_max; }
+  std::size_t take_visited() { return std::exchange(visited_, 0); }
 
+ private:
+  friend class Elements;
+  void load(const Item& item, Entry& entry);
+
+  Snapshot& snapshot_;
   std::map<Bytes, Entry> entries_;
+  std::vector<Bytes> fed_;
+  std::size_t visited_ = 0;
+};
+
+// The rows of one collection in a Draft. The first row creates the key, and the last one takes it
+// away, unless it is a stream.
+class Elements {
+ public:
+  Elements(Draft& draft, Bytes key, Type type) : draft_(draft), key_(std::move(key)), entry_(draft.at(key_)), type_(type) {}
+
+  bool exists() const { return entry_.exists(); }
+  bool is_packed() const { return entry_.rows_of.empty(); }
+  std::size_t size() const { return entry_.tree.size(); }
+  std::vector<Row> read(Span span) const;
+  std::vector<Row> all() const { return read({0, size()}); }
+  Row at(std::size_t position) const;
+  void replace(Span span, std::vector<Row> by = {});
+
+  // These need rows that are sorted by name.
+  std::size_t lower_bound(ByteView name) const;
+  std::size_t upper_bound(ByteView name) const { return lower_bound(std::string(name) + '\0'); }
+  std::optional<Row> find(ByteView name) const { return locate(name).second; }
+  bool put(Row row);  // true: its name is new
+  bool erase(ByteView name);
+
+ private:
+  std::pair<Span, std::optional<Row>> locate(ByteView name) const;
+
+  Draft& draft_;
+  Bytes key_;
+  Draft::Entry& entry_;
+  Type type_;
+  mutable bool is_lost_ = false;  // a bound is unknown, so a read would ask for the wrong pages
 };
 
 }  // namespace rift::redis

@@ -11,7 +11,8 @@ SessionId Gateway::open(std::string host) {
   return last_id_;
 }
 
-void Gateway::on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older_members) {
+void Gateway::on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older_members, bool has_bulk) {
+  shared_.has_bulk = has_bulk;
   shared_.catalog = std::move(catalog);
   shared_.gate.on_map(shared_.catalog);
   shared_.older_members = std::move(older_members);
@@ -23,6 +24,11 @@ void Gateway::on_map(std::shared_ptr<const topology::Catalog> catalog, std::vect
 void Gateway::on_responses(std::vector<Response> responses, const Now& now) {
   shared_.store.set_now(now);
   for (Response& response : responses) shared_.store.on_response(std::move(response));
+}
+
+void Gateway::on_publication(const Publication& publication, const Now& now) {
+  if (publication.channel.view() == Claims::channel) return shared_.claims.receive(publication.message, now.steady);
+  Session::deliver(shared_, publication);
 }
 
 // The sessions go first, so that all their jobs can share a group. A queue may answer at once.
@@ -43,6 +49,8 @@ Gateway::Output Gateway::advance(const Now& now) {
   output.requests = shared_.store.take_requests();
   output.publications = std::exchange(shared_.published, {});
   output.wake_at = shared_.store.next_timer();
+  for (const auto& [options, queue] : shared_.queues) output.wake_at = std::min(output.wake_at, std::max(queue.next_wake(), now.steady));
+  output.cancelled = shared_.store.take_cancelled();
   return output;
 }
 

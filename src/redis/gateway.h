@@ -14,6 +14,7 @@ class Gateway {
  public:
   struct Output {
     std::vector<Request> requests;          // for the node
+    std::vector<RequestId> cancelled;       // watches that the node must end
     std::vector<Publication> publications;  // for the other nodes
     std::vector<SessionId> changed;         // they may have output, want input, or be finished
     Time wake_at = Time::max();             // call advance() then at the latest
@@ -26,9 +27,9 @@ class Gateway {
   void close(SessionId id) { sessions_.erase(id); }
   Session& session(SessionId id) { return *sessions_.at(id); }
 
-  void on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older_members);
+  void on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older_members, bool has_bulk);
   void on_responses(std::vector<Response> responses, const Now& now);
-  void on_publication(const Publication& publication) { Session::deliver(shared_, publication); }
+  void on_publication(const Publication& publication, const Now& now);
   Output advance(const Now& now);
 
  private:

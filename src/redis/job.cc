@@ -10,41 +10,30 @@
 namespace rift::redis {
 namespace {
 
-std::map<Bytes, Draft::Entry> copy_written_keys(const std::vector<Invocation>& invocations, Draft& draft) {
-  std::map<Bytes, Draft::Entry> copies;
-  for (const Invocation& invocation : invocations) {
-    if ((invocation.flags & Command::writes) == 0) continue;
-    for (const Bytes& key : invocation.keys) copies.try_emplace(key, draft.at(key));
-  }
-  return copies;
+bool has_changed(const std::map<Bytes, Revision>& watched, Draft& draft) {
+  return std::ranges::any_of(watched, [&](const auto& key) {
+    const Draft::Entry& entry = draft.at(key.first);
+    return entry.is_changed || entry.read == nullptr || entry.read->version.modify_revision != key.second;
+  });
 }
 
-// The rollback needs a copy of each written collection. So short jobs without scans skip the limit.
-std::string run_with_time_limit(const Job& job, const Context& context, std::string reply) {
-  auto before = copy_written_keys(job.invocations, context.draft);
-  const auto deadline = std::chrono::steady_clock::now() + multi_time_max;
-  for (const Invocation& invocation : job.invocations) {
-    if (std::chrono::steady_clock::now() > deadline) {
-      for (auto& [key, entry] : before) context.draft.at(key) = std::move(entry);
-      return encode(Reply::error(fmt::format(
-                        "ERR the transaction was stopped and has changed nothing: it exceeded the time limit of {} ms",
-                        to_milliseconds(multi_time_max))),
-                    job.protocol);
-    }
-    encode(run(invocation, context), job.protocol, reply);
-  }
-  return reply;
+Reply stopped_script() {
+  return Reply::error(
+      fmt::format("ERR the script was stopped and has changed nothing: it exceeded a limit ({} ms, {} bytes of memory "
+                  "or {} bytes of replies)",
+                  to_milliseconds(script_time_max), script_memory_bytes_max, reply_bytes_max));
 }
 
 }  // namespace
 
 void Job::add(Invocation invocation) {
+  const bool is_script = (invocation.flags & Command::is_script) != 0;
   keys.insert(keys.end(), invocation.keys.begin(), invocation.keys.end());
   writes = writes || (invocation.flags & Command::writes) != 0;
-  reads = reads || (!invocation.keys.empty() && (invocation.flags & Command::is_blind) == 0);
+  reads = reads || (invocation.command->keys != Command::Keys::none && (invocation.flags & Command::is_blind) == 0);
   reads_ttl = reads_ttl || (invocation.flags & Command::reads_ttl) != 0;
-  has_script = has_script || invocation.command->name == "eval";
   bytes += bytes_of(invocation.words);
+  if (is_script && !scripts.insert(invocation.words[1].data()).second) bytes -= invocation.words[1].size();
   invocations.push_back(std::move(invocation));
 }
 
@@ -54,19 +43,45 @@ void Job::watch(std::map<Bytes, Revision> revisions) {
   reads = reads || !watched.empty();
 }
 
-std::string Job::run(Draft& draft, Rng& random, WallTime now) const {
-  for (const auto& [key, revision] : watched) {
-    const Draft::Entry& entry = draft.at(key);
-    if (entry.is_changed || entry.revision != revision) return encode(Reply::null_array(), protocol);
+JobRun Job::run(Draft& draft, Rng& random, WallTime now, const Bytes& ready_key) {
+  if (!refusal.empty()) return {.reply = encode(Reply::error(refusal), protocol)};
+  if (const auto reply = blocks() && services.why_not_wait ? services.why_not_wait() : std::nullopt)
+    return {.reply = encode(*reply, protocol)};
+  if (has_changed(watched, draft)) return {.reply = encode(Reply::null_array(), protocol)};
+  JobRun result{.reply = is_exec ? fmt::format("*{}\r\n", invocations.size()) : ""};
+  const Context context{draft, random, now, services, result.effects, ready_key};
+  // A run with misses proves nothing.
+  const auto stop = [&](const std::string& why) {
+    if (draft.snapshot().misses() == 0)
+      refusal = fmt::format("ERR the {} was stopped and has changed nothing: {}", is_exec ? "transaction" : "command", why);
+    return JobRun{.was_stopped = true};
+  };
+  using Clock = std::chrono::steady_clock;
+  const auto end = is_exec ? Clock::now() + multi_time_max : Clock::time_point();
+  for (std::size_t i = 0; i < invocations.size(); ++i) {
+    if (i >= untimed_commands_max && Clock::now() > end)
+      return stop(fmt::format("it exceeded the time limit of {} ms", to_milliseconds(multi_time_max)));
+    const int flags = invocations[i].flags;
+    const bool is_stopped = i >= scripts_end && (flags & Command::is_script) != 0;
+    const Reply reply = is_stopped ? stopped_script() : redis::run(invocations[i], context);
+    if (!draft.visit(0))
+      return stop(fmt::format("it needs more than {} rows or {} bytes; work on fewer elements at a time", visited_rows_max,
+                              visited_rows_max * bytes_per_visit));
+    if (result.effects.was_script_stopped) {
+      if (draft.snapshot().misses() == 0) scripts_end = i;
+      return {.was_stopped = true};
+    }
+    // Elements that were popped must reach the client.
+    if (!encode(reply, protocol, result.reply) && (flags & Command::writes) != 0)
+      return stop(fmt::format("its reply exceeds {} bytes", reply_bytes_max));
+    result.must_wait = blocks() && result.effects.wait && reply.kind <= Reply::Kind::null_array;
   }
-  Duration script_time_left = script_time_max;
-  const Context context{.draft = draft, .random = random, .now = now, .script_time_left = script_time_left};
-  std::string reply = is_exec ? fmt::format("*{}\r\n", invocations.size()) : "";
-  const auto matches_patterns = [](const Invocation& one) { return one.command->name.ends_with("scan"); };
-  if (invocations.size() > untimed_commands_max || (is_exec && std::ranges::any_of(invocations, matches_patterns)))
-    return run_with_time_limit(*this, context, std::move(reply));
-  for (const Invocation& invocation : invocations) encode(redis::run(invocation, context), protocol, reply);
-  return reply;
+  return result;
+}
+
+void Job::finish(JobRun result) const {
+  done(std::move(result.reply));
+  for (const Publication& publication : result.effects.publications) services.publish(publication);
 }
 
 }  // namespace rift::redis

@@ -6,16 +6,24 @@
 namespace rift::redis {
 
 constexpr std::size_t command_bytes_max = 2 * limits::mebi;  // also of all commands of a MULTI
-constexpr std::size_t arguments_max = 16 * limits::kibi;
+constexpr std::size_t arguments_max = 64 * limits::kibi;
 constexpr std::size_t inline_bytes_max = 64 * limits::kibi;
 constexpr std::size_t reply_bytes_max = 4 * limits::mebi;
-constexpr std::size_t queued_commands_max = 1024;  // of a MULTI; also the calls of a script
+constexpr std::size_t queued_commands_max = 32 * limits::kibi;  // of a MULTI
 constexpr std::size_t pattern_bytes_max = 256;
 constexpr std::size_t name_bytes_max = 256;  // of a client
 
-// A hash, set, list or sorted set is stored as one value. Each element counts this much more.
-constexpr std::size_t collection_bytes_max = 512 * limits::kibi;
-constexpr std::size_t element_overhead_bytes = 12;
+constexpr std::size_t element_overhead_bytes = 12;  // what each word of a command counts more
+
+// A larger collection moves from the key's value into its rows.
+constexpr std::size_t packed_bytes_soft = 4 * limits::kibi;
+constexpr std::size_t packed_bytes_max = 512 * limits::kibi;       // while it cannot move
+constexpr std::size_t cached_page_bytes_max = 64 * limits::mebi;  // per node
+
+// Of one job. A row counts once, and again for each bytes_per_visit that it holds.
+constexpr std::size_t visited_rows_max = 2 * limits::mebi;
+constexpr std::size_t bytes_per_visit = 64;
+constexpr std::size_t read_bytes_max = 64 * limits::mebi;
 
 // A connection begins no further command while this much waits for its client.
 constexpr std::size_t unsent_bytes_soft = limits::mebi;

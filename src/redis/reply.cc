@@ -1,6 +1,9 @@
 #include "redis/reply.h"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
 
 #include <fmt/format.h>
 
@@ -62,6 +65,13 @@ void put(const Reply& reply, Protocol protocol, std::string& out) {
     case Kind::pairs:
       put_header('*', is_resp3 ? count / 2 : count, out);
       break;
+    case Kind::nested_map:
+      put_header(is_resp3 ? '%' : '*', count, out);
+      if (!is_resp3) break;
+      for (const Reply& pair : reply.elements) {
+        for (const Reply& part : pair.elements) put(part, protocol, out);
+      }
+      return;
     case Kind::push:
       put_header(is_resp3 ? '>' : '*', count, out);
       break;
@@ -74,17 +84,24 @@ void put(const Reply& reply, Protocol protocol, std::string& out) {
 
 }  // namespace
 
-Reply Reply::real(double number) { return {.kind = Kind::real, .text = fmt::format("{}", number)}; }
+// The shortest digits that read back as the number. Usual magnitudes have no exponent.
+Reply Reply::real(double number) {
+  if (!(std::abs(number) >= 1e-6 && std::abs(number) < 1e19)) return {.kind = Kind::real, .text = fmt::format("{}", number)};
+  std::array<char, 32> digits{};
+  char* end = std::to_chars(digits.begin(), digits.end(), number, std::chars_format::fixed).ptr;
+  return {.kind = Kind::real, .text = std::string(digits.data(), end)};
+}
 
-void encode(const Reply& reply, Protocol protocol, std::string& out) {
+bool encode(const Reply& reply, Protocol protocol, std::string& out) {
   const std::size_t before = out.size();
   put(reply, protocol, out);
-  if (out.size() <= reply_bytes_max) return;
+  if (out.size() <= reply_bytes_max) return true;
   out.resize(before);
   put_line(
       '-',
       fmt::format("ERR the command ran, but its reply exceeds {} bytes; request less data at a time", reply_bytes_max),
       out);
+  return false;
 }
 
 std::string encode(const Reply& reply, Protocol protocol) {

@@ -16,8 +16,8 @@ enum class Protocol : std::uint8_t { resp2 = 2, resp3 = 3 };
 
 struct Reply {
   // RESP2 has a plainer form for each kind from `real` on. `pairs` holds members and scores in
-  // turn, which RESP3 sends as arrays of two.
-  enum class Kind : std::uint8_t { null, null_array, status, error, integer, bulk, array, real, map, set, pairs, push };
+  // turn, which RESP3 sends as arrays of two. `nested_map` holds arrays of two, which it sends as a map.
+  enum class Kind : std::uint8_t { null, null_array, status, error, integer, bulk, array, real, map, set, pairs, nested_map, push };
   Kind kind = Kind::null;
   std::int64_t number = 0;
   Bytes text{};
@@ -35,6 +35,7 @@ struct Reply {
   }
   static Reply bulk(Bytes text) { return {.kind = Kind::bulk, .text = std::move(text)}; }
   static Reply bulk_or_null(const Bytes* text) { return text != nullptr ? bulk(*text) : null(); }
+  static Reply bulk_or_null(const std::optional<Bytes>& text) { return text ? bulk(*text) : null(); }
   static Reply real(double number);
   static Reply array(std::vector<Reply> elements) { return {.kind = Kind::array, .elements = std::move(elements)}; }
   static Reply of(Kind kind, std::vector<Reply> elements) { return {.kind = kind, .elements = std::move(elements)}; }
@@ -46,8 +47,9 @@ struct Reply {
   }
 };
 
-// Appends the reply. One that would make `out` longer than reply_bytes_max becomes an error.
-void encode(const Reply& reply, Protocol protocol, std::string& out);
+// Appends the reply. One that would make `out` longer than reply_bytes_max becomes an error, and
+// the result is false.
+bool encode(const Reply& reply, Protocol protocol, std::string& out);
 std::string encode(const Reply& reply, Protocol protocol);
 // The reply to a command that failed. Handlers put its whole text into Error::detail.
 inline Reply reply_of(Result<Reply> result) {

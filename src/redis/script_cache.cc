@@ -13,11 +13,15 @@
 
 namespace rift::redis {
 
+std::string sha1_hex(ByteView text) {
+  std::array<unsigned char, SHA_DIGEST_LENGTH> digest{};
+  SHA1(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
+  return fmt::format("{:02x}", fmt::join(digest, ""));
+}
+
 std::string ScriptCache::add(const Bytes& source) {
   constexpr std::size_t entry_bytes = 256;
-  std::array<unsigned char, SHA_DIGEST_LENGTH> digest{};
-  SHA1(reinterpret_cast<const unsigned char*>(source.data()), source.size(), digest.data());
-  std::string hash = fmt::format("{:02x}", fmt::join(digest, ""));
+  std::string hash = sha1_hex(source);
   if (sources_.contains(hash)) return hash;
   if (bytes_ + source.size() + entry_bytes > cached_script_bytes_max) clear();
   bytes_ += source.size() + entry_bytes;

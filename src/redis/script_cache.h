@@ -9,6 +9,8 @@
 
 namespace rift::redis {
 
+std::string sha1_hex(ByteView text);
+
 class ScriptCache {
  public:
   std::string add(const Bytes& source);  // returns the hash

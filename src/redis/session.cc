@@ -12,17 +12,12 @@
 namespace rift::redis {
 namespace {
 
-using std::chrono::milliseconds;
-
 // The commands under way may weigh this much. One that may have a large reply weighs more, and so
 // does a large one.
 constexpr std::size_t weight_max = 128;
 constexpr std::size_t weight_of_a_read = 8;
 constexpr std::size_t bytes_per_weight = 32 * limits::kibi;
 constexpr std::size_t read_ahead_bytes = 64 * limits::kibi;
-// Between two tries of a command that blocks.
-constexpr Duration poll_min = milliseconds(5);
-constexpr Duration poll_max = milliseconds(100);
 
 const Session::Own* find_own(std::string_view name) {
   const auto all = Session::own_commands();
@@ -39,16 +34,17 @@ bool is_allowed_in_multi(std::string_view name) {
 }
 
 CpQueue& queue_of(Shared& shared, const CpQueue::Options& options) {
-  return shared.queues.try_emplace(options, options, shared.store, shared.random).first->second;
+  return shared.queues.try_emplace(options, options, shared).first->second;
 }
 
 }  // namespace
 
-Session::Session(SessionId id, Shared& shared) : id_(id), shared_(shared) { ++shared_.sessions; }
+Session::Session(SessionId id, Shared& shared) : id_(id), shared_(shared) { shared_.sessions[id] = this; }
 
 Session::~Session() {
   leave_all();
-  --shared_.sessions;
+  end_wait();
+  shared_.sessions.erase(id_);
 }
 
 void Session::receive(ByteView bytes) {
@@ -59,6 +55,7 @@ void Session::receive(ByteView bytes) {
 
 void Session::end_input() {
   has_input_ended_ = true;
+  end_wait();
   wake();
 }
 
@@ -169,11 +166,10 @@ Result<bool> Session::begin(const Words& words) {
     answer(Reply::bulks(Words{"pong", words.size() > 1 ? words[1] : ""}));
     return true;
   }
-  const Own* own = find_command(name) == nullptr ? find_own(name) : nullptr;
+  const Own* own = find_command(name) == nullptr || name == "publish" ? find_own(name) : nullptr;
   if (transaction_.queued && !is_allowed_in_multi(name)) {
-    auto invocation =
-        own != nullptr ? error(in_quotes(name) + " cannot be part of a MULTI") : to_invocation(name, words);
-    const auto queued = invocation ? enqueue(std::move(*invocation)) : tl::unexpected(invocation.error());
+    const bool may_queue = own == nullptr || name == "publish" || name == "unwatch";
+    const auto queued = may_queue ? enqueue(name, words) : error(in_quotes(name) + " cannot be part of a MULTI");
     transaction_.has_failed = transaction_.has_failed || !queued;
     TRY(queued);
     answer(Reply::status("QUEUED"));
@@ -191,15 +187,18 @@ Result<bool> Session::begin(const Words& words) {
 }
 
 Result<Invocation> Session::to_invocation(const std::string& name, const Words& words) {
-  const Command* found = find_command(name == "evalsha" ? "eval" : name);
+  const Command* found = find_command(name);
   if (found == nullptr)
     return error(fmt::format("unknown command {}; see RiftKV's docs/guides/redis.md for the supported commands",
                              in_quotes(words[0])));
   if (!fits_arity(found->arity, words.size())) return arity_error(name);
-  if (found->name == "eval") TRY(check_may_script());
   Invocation invocation = TRY(invocation_of(*found, words));
-  if (name == "eval") shared_.scripts.add(words[1]);
-  if (name != "evalsha") return invocation;
+  if ((found->flags & Command::is_script) == 0) return invocation;
+  TRY(check_may_script());
+  if (!name.starts_with("evalsha")) {
+    shared_.scripts.add(words[1]);
+    return invocation;
+  }
   const Bytes* source = shared_.scripts.find(words[1]);
   if (source == nullptr) return fail(Code::invalid, "NOSCRIPT No matching script. Please use EVAL.");
   invocation.words[1] = *source;
@@ -213,16 +212,10 @@ Result<bool> Session::begin_job(Job job) {
   job.deadline = shared_.store.now().steady + command_budget;
   Slot slot{.weight = (job.reads ? weight_of_a_read : 1) + job.bytes / bytes_per_weight, .writes = job.writes};
   // A script may take long. So other clients get their turn before this one's next command.
-  if (job.has_script) slot.weight = weight_max;
-  if (job.keys.empty()) {
-    Draft none;
-    slot.weight = std::max(slot.weight, weight_of_a_read);
-    Task fill = [done = reserve(std::move(slot)), reply = job.run(none, shared_.random, shared_.store.now().wall)] {
-      done(reply);
-    };
-    job.has_script ? shared_.store.call_at(shared_.store.now().steady + Duration(1), std::move(fill)) : fill();
-    return true;
-  }
+  if (!job.scripts.empty()) slot.weight = weight_max;
+  if (!job.scripts.empty() || job.is_exec) job.services = channel_services();
+  if (job.keys.empty() && !job.scripts.empty() && !replies_.empty()) return false;
+  if (job.keys.empty() && run_without_keys(job, slot)) return true;
   const topology::Keyspace& chosen = *TRY(keyspace(job.writes ? access::Role::write : access::Role::read));
   if (chosen.mode == Mode::ap) {
     if (job.is_exec) return tl::unexpected(needs_agreement("multi", chosen));
@@ -234,12 +227,20 @@ Result<bool> Session::begin_job(Job job) {
     return true;
   }
   const CpQueue::Options queue = TRY(queue_for(job, chosen));
-  const bool blocks = !job.is_exec && (job.invocations.front().flags & Command::blocks) != 0;
-  if (!replies_.empty() && (blocks || queue != queue_)) return false;
+  if (!replies_.empty() && (job.blocks() || queue != queue_)) return false;
   queue_ = queue;
-  if (blocks) {
-    TRY(begin_blocking(std::move(job), queue));
-    return true;
+  job.services.cursors = &shared_.cursors;
+  job.services.keyspace = chosen.id;
+  if (!job.scripts.empty())
+    job.services.is_in_partition = [catalog = shared_.catalog, &chosen, id = queue.partition](const Bytes& key) {
+      return topology::place(chosen, key).id == id;
+    };
+  if (job.blocks()) {
+    slot.weight = weight_max;
+    job.services.why_not_wait = [weak = weak_from_this(), role = job.writes ? access::Role::write : access::Role::read] {
+      const auto self = weak.lock();
+      return self ? self->why_not_wait(role) : Reply::null_array();
+    };
   }
   job.done = reserve(std::move(slot));
   queue_of(shared_, queue).add(std::move(job));
@@ -254,7 +255,7 @@ Result<CpQueue::Options> Session::queue_for(const Job& job, const topology::Keys
                                            "{{tag}}, or use a keyspace with one partition",
                                            chosen.name));
   }
-  const bool needs_log = job.writes || job.reads_ttl;
+  const bool needs_log = job.writes || job.reads_ttl || job.blocks();
   if (needs_log && !shared_.older_members.empty())
     return fail(
         Code::not_ready,
@@ -289,33 +290,33 @@ bool Session::must_wait(const Slot& next) const {
   });
 }
 
-Result<void> Session::begin_blocking(Job job, CpQueue::Options queue) {
-  const auto seconds = to_real(job.invocations.front().words.back());
-  if (!seconds) return error("timeout is not a float or out of range");
-  if (*seconds < 0) return error("timeout is negative");
-  const bool has_end = *seconds > 0 && *seconds < to_seconds(limits::ttl_max);
-  const Time end =
-      has_end ? shared_.store.now().steady + Duration(static_cast<std::int64_t>(*seconds * 1e9)) : Time::max();
-  job.done = reserve({.weight = weight_max});
-  try_blocking(std::move(job), queue, end, poll_min);
-  return {};
+// Returns false if a script has used a key after all. That key then chooses the partition.
+bool Session::run_without_keys(Job& job, Slot slot) {
+  JobRun result{.was_stopped = true};
+  while (result.was_stopped) {
+    Snapshot nothing;
+    Draft draft(nothing);
+    result = job.run(draft, shared_.random, shared_.store.now().wall);
+    if (draft.entries().empty()) continue;
+    job.keys = {draft.entries().begin()->first};
+    return false;
+  }
+  slot.weight = std::max(slot.weight, weight_of_a_read);
+  job.done = reserve(std::move(slot));
+  const bool has_script = !job.scripts.empty();
+  Task finish = [job = std::move(job), result = std::move(result)] { job.finish(result); };
+  has_script ? shared_.store.call_at(shared_.store.now().steady + Duration(1), std::move(finish)) : finish();
+  return true;
 }
 
-void Session::try_blocking(Job job, const CpQueue::Options& queue, Time end, Duration pause) {
-  if (has_input_ended_) return job.finish(Reply::null_array());  // nobody might read an element
-  if (const auto allowed = check_role(access::Role::write, queue.keyspace); !allowed)
-    return job.finish(Reply::error(allowed.error().detail));
-  Job attempt = job;
-  attempt.deadline = shared_.store.now().steady + command_budget;
-  attempt.done = [weak = weak_from_this(), &store = shared_.store, job, queue, end, pause](std::string reply) {
-    if (reply != encode(Reply::null(), job.protocol) && reply != encode(Reply::null_array(), job.protocol))
-      return job.done(std::move(reply));
-    if (store.now().steady >= end) return job.finish(Reply::null_array());
-    store.call_at(std::min(store.now().steady + pause, end), [weak, job, queue, end, pause] {
-      if (const auto self = weak.lock()) self->try_blocking(job, queue, end, std::min(pause * 2, poll_max));
-    });
-  };
-  queue_of(shared_, queue).add(std::move(attempt));
+std::optional<Reply> Session::why_not_wait(access::Role role) const {
+  if (has_input_ended_) return Reply::null_array();  // nobody might read an element
+  const auto allowed = check_role(role, queue_->keyspace);
+  return allowed ? std::nullopt : std::optional(Reply::error(allowed.error().detail));
+}
+
+void Session::end_wait() {
+  if (queue_ && shared_.queues.contains(*queue_)) shared_.queues.at(*queue_).waiters().hurry(id_);
 }
 
 }  // namespace rift::redis

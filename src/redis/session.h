@@ -42,8 +42,7 @@ class Session : public std::enable_shared_from_this<Session> {
 
   // Begins the commands that may begin. The Gateway calls it for Shared::awake.
   void advance();
-  // Returns the number of subscribers.
-  static std::size_t deliver(Shared& shared, const Publication& publication);
+  static void deliver(Shared& shared, const Publication& publication);
 
   // A command that is no function of a Draft. Its handler returns nothing if it answers by itself.
   using Answer = Result<std::optional<Reply>>;
@@ -98,11 +97,12 @@ class Session : public std::enable_shared_from_this<Session> {
   Result<CpQueue::Options> queue_for(const Job& job, const topology::Keyspace& keyspace) const;
   bool begin_plain(const Words& words, const topology::Keyspace& keyspace);
   bool must_wait(const Slot& next) const;
-  Result<void> begin_blocking(Job job, CpQueue::Options queue);
-  void try_blocking(Job job, const CpQueue::Options& queue, Time end, Duration pause);
+  bool run_without_keys(Job& job, Slot slot);
+  std::optional<Reply> why_not_wait(access::Role role) const;
+  void end_wait();
 
   // session_transactions.cc
-  Result<void> enqueue(Invocation invocation);
+  Result<void> enqueue(const std::string& name, const Words& words);
   Answer multi(const Words& words);
   Answer exec(const Words& words);
   Answer discard(const Words& words);
@@ -116,6 +116,8 @@ class Session : public std::enable_shared_from_this<Session> {
   Answer subscribe(const Words& words);
   Answer unsubscribe(const Words& words);
   Answer publish(const Words& words);
+  Answer pubsub(const Words& words);
+  Services channel_services() const;
 
   // session_access.cc
   bool must_end_stranger();
@@ -128,6 +130,7 @@ class Session : public std::enable_shared_from_this<Session> {
   // session_commands.cc
   Answer select(const Words& words);
   Answer hello(const Words& words);
+  std::string client_line() const;
   Answer client(const Words& words);
   Answer level(const Words& words);
   Answer reset(const Words& words);

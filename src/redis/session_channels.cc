@@ -20,6 +20,7 @@ void leave(Shared::Subscribers& subscribers, const Bytes& name, Session* session
 bool is_for_patterns(const Words& words) { return ascii_lower(words[0]).starts_with('p'); }
 
 Result<void> check_channel(ByteView name) {
+  if (name == Claims::channel) return error("this channel is reserved");
   if (name.size() > limits::key_bytes_max)
     return error(fmt::format("a channel name can have at most {} bytes", limits::key_bytes_max));
   return {};
@@ -30,20 +31,33 @@ Reply confirmation(const Words& words, Reply name, std::size_t subscriptions) {
                    {Reply::bulk(ascii_lower(words[0])), std::move(name), Reply::integer(subscriptions)});
 }
 
+std::size_t count_in(const Shared::Subscribers& subscribers, const Bytes& name) {
+  return subscribers.contains(name) ? subscribers.at(name).size() : 0;
+}
+
+// As in Redis Cluster, this counts the subscribers of this node only.
+Result<std::size_t> count_receivers(Shared& shared, const access::Caller& caller, const Publication& publication) {
+  if (const auto allowed = shared.gate.admit(caller, access::Role::write, channels_name); !allowed)
+    return fail(Code::denied, "NOPERM " + allowed.error().detail);
+  TRY(check_channel(publication.channel));
+  if (publication.message.size() > limits::value_bytes_max)
+    return error(fmt::format("a message can have at most {} bytes", limits::value_bytes_max));
+  std::size_t receivers = count_in(shared.by_channel, publication.channel);
+  for (const auto& [pattern, sessions] : shared.by_pattern)
+    receivers += matches(pattern, publication.channel) ? sessions.size() : 0;
+  return receivers;
+}
+
 }  // namespace
 
-std::size_t Session::deliver(Shared& shared, const Publication& publication) {
-  std::size_t receivers = 0;
+void Session::deliver(Shared& shared, const Publication& publication) {
   if (const auto found = shared.by_channel.find(publication.channel); found != shared.by_channel.end()) {
     for (Session* session : found->second) session->push({"message", publication.channel, publication.message});
-    receivers += found->second.size();
   }
   for (const auto& [pattern, sessions] : shared.by_pattern) {
     if (!matches(pattern, publication.channel)) continue;
     for (Session* session : sessions) session->push({"pmessage", pattern, publication.channel, publication.message});
-    receivers += sessions.size();
   }
-  return receivers;
 }
 
 void Session::push(const std::vector<Bytes>& parts) {
@@ -89,14 +103,37 @@ Session::Answer Session::unsubscribe(const Words& words) {
   return std::nullopt;
 }
 
-// As in Redis Cluster, the reply counts the subscribers of this node only.
+Services Session::channel_services() const {
+  return {.count_receivers = [&shared = shared_, caller = visitor_.caller](
+                                 const Publication& publication) { return count_receivers(shared, caller, publication); },
+          .publish = [&shared = shared_](
+                         const Publication& publication) { deliver(shared, shared.published.emplace_back(publication)); }};
+}
+
 Session::Answer Session::publish(const Words& words) {
-  TRY(check_role(access::Role::write, channels_name));
-  TRY(check_channel(words[1]));
-  if (words[2].size() > limits::value_bytes_max)
-    return error(fmt::format("a message can have at most {} bytes", limits::value_bytes_max));
-  shared_.published.push_back({.channel = words[1], .message = words[2]});
-  return Reply::integer(deliver(shared_, shared_.published.back()));
+  const Publication publication{.channel = words[1], .message = words[2]};
+  const std::size_t receivers = TRY(count_receivers(shared_, visitor_.caller, publication));
+  deliver(shared_, shared_.published.emplace_back(publication));
+  return Reply::integer(receivers);
+}
+
+Session::Answer Session::pubsub(const Words& words) {
+  TRY(check_role(access::Role::read, channels_name));
+  if (is_word(words[1], "numpat") && words.size() == 2) return Reply::integer(shared_.by_pattern.size());
+  std::vector<Reply> found;
+  if (is_word(words[1], "numsub")) {
+    for (const Bytes& name : std::span(words).subspan(2))
+      found.insert(found.end(), {Reply::bulk(name), Reply::integer(count_in(shared_.by_channel, name))});
+    return Reply::array(std::move(found));
+  }
+  if (!is_word(words[1], "channels") || words.size() > 3)
+    return error("PUBSUB supports CHANNELS [pattern], NUMSUB [channel ...] and NUMPAT");
+  const ByteView pattern = words.size() == 3 ? words[2].view() : "*";
+  TRY(check_pattern(pattern));
+  for (const auto& [name, sessions] : shared_.by_channel) {
+    if (matches(pattern, name)) found.push_back(Reply::bulk(name));
+  }
+  return Reply::array(std::move(found));
 }
 
 }  // namespace rift::redis

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "redis/limits.h"
+#include "redis/lua/script.h"
 #include "redis/session.h"
 
 namespace rift::redis {
@@ -20,7 +21,7 @@ auto unknown_subcommand(const Words& words) {
 }
 
 bool is_subcommand(const Words& words, ByteView name, int arity) {
-  return is_word(words[1], name) && fits_arity(arity, words.size());
+  return fits_arity(arity, words.size()) && is_word(words[1], name);
 }
 
 Result<Bytes> to_client_name(const Bytes& word) {
@@ -34,7 +35,8 @@ using Keys = Command::Keys;
 
 // First key, last key and step, as COMMAND reports them.
 std::array<int, 3> key_positions(Command::Keys keys) {
-  if (keys == Keys::none || keys == Keys::counted) return {0, 0, 0};
+  if (keys == Keys::target) return {1, 1, 1};
+  if (keys == Keys::none || keys >= Keys::counted) return {0, 0, 0};
   const int last = keys == Keys::first ? 1 : keys == Keys::two ? 2 : keys == Keys::all_but_last ? -2 : -1;
   return {1, last, keys == Keys::every_other ? 2 : 1};
 }
@@ -60,6 +62,7 @@ std::span<const Session::Own> Session::own_commands() {
       {"watch", -2, &Session::watch},
       {"unwatch", 1, &Session::unwatch},
       {"publish", 3, &Session::publish},
+      {"pubsub", -2, &Session::pubsub},
       {"subscribe", -2, &Session::subscribe},
       {"psubscribe", -2, &Session::subscribe},
       {"unsubscribe", -1, &Session::unsubscribe},
@@ -120,12 +123,24 @@ Session::Answer Session::hello(const Words& words) {
                     text("standalone"), text("role"), text("master"), text("modules"), Reply::array({})});
 }
 
+std::string Session::client_line() const {
+  return fmt::format("id={} addr={}:0 name={} db={} sub={} psub={} resp={}\n", id_, visitor_.proof.host,
+                     settings_.name.view(), settings_.db, channels_.size(), patterns_.size(),
+                     static_cast<int>(settings_.protocol));
+}
+
 Session::Answer Session::client(const Words& words) {
   if (is_subcommand(words, "id", 2)) return Reply::integer(id_);
   if (is_subcommand(words, "getname", 2)) return settings_.name.empty() ? Reply::null() : Reply::bulk(settings_.name);
-  if (is_subcommand(words, "info", 2))
-    return Reply::bulk(fmt::format("id={} name={} db={} resp={}\n", id_, settings_.name.view(), settings_.db,
-                                   static_cast<int>(settings_.protocol)));
+  if (is_subcommand(words, "info", 2)) return Reply::bulk(client_line());
+  if (is_subcommand(words, "list", 2)) {
+    std::string lines;
+    for (const auto& [id, other] : shared_.sessions) {
+      const access::Caller& caller = other->visitor_.caller;
+      if (caller.kind == visitor_.caller.kind && caller.name == visitor_.caller.name) lines += other->client_line();
+    }
+    return Reply::bulk(lines);
+  }
   if (is_subcommand(words, "setinfo", 4)) return Reply::ok();
   if (!is_subcommand(words, "setname", 3)) return unknown_subcommand(words);
   settings_.name = TRY(to_client_name(words[2]));
@@ -156,6 +171,9 @@ Session::Answer Session::quit(const Words&) {
 }
 
 Session::Answer Session::info(const Words& words) {
+  if (is_subcommand(words, "keyspace", 2)) return error("INFO keyspace is not supported; DBSIZE counts the keys");
+  std::size_t blocked = 0;
+  for (auto& [options, queue] : shared_.queues) blocked += queue.waiters().size();
   std::string keyspaces;
   if (shared_.catalog) {
     for (const auto& [name, each] : shared_.catalog->keyspaces) {
@@ -166,7 +184,7 @@ Session::Answer Session::info(const Words& words) {
   const std::array<std::pair<const char*, std::string>, 7> sections = {{
       {"Server", fmt::format("redis_version:{}\r\nredis_mode:standalone\r\nserver_name:riftkv\r\nrift_node:{}\r\n",
                              redis_version, to_string(shared_.node))},
-      {"Clients", fmt::format("connected_clients:{}\r\n", shared_.sessions)},
+      {"Clients", fmt::format("connected_clients:{}\r\nblocked_clients:{}\r\n", shared_.sessions.size(), blocked)},
       {"Memory", "maxmemory_policy:noeviction\r\n"},
       {"Persistence", "loading:0\r\n"},
       {"Stats", fmt::format("total_commands_processed:{}\r\n", shared_.commands)},
@@ -190,7 +208,7 @@ Session::Answer Session::config(const Words& words) {
     return error(
         "only CONFIG GET is supported; change node settings in node.toml, and keyspace settings with `rift keyspace "
         "alter`");
-  const Hash known = {{"appendonly", "yes"},
+  const std::map<Bytes, Bytes> known = {{"appendonly", "yes"},
                       {"databases", std::to_string(topology::redis_db_max + 1)},
                       {"maxmemory", "0"},
                       {"maxmemory-policy", "noeviction"},
@@ -213,7 +231,6 @@ Session::Answer Session::command(const Words& words) {
   for (const Command* each : all_commands()) known[each->name] = *each;
   for (const Own& own : own_commands())
     known[own.name] = {.name = own.name, .arity = own.arity, .keys = Command::Keys::none};
-  (known["evalsha"] = known["eval"]).name = "evalsha";
   known["watch"].keys = Command::Keys::all;
   std::vector<Reply> found;
   if (words.size() == 1 || is_subcommand(words, "info", 2) || is_subcommand(words, "list", 2)) {
@@ -232,9 +249,15 @@ Session::Answer Session::command(const Words& words) {
 
 Session::Answer Session::script(const Words& words) {
   TRY(check_may_script());
-  if (is_subcommand(words, "load", 3)) return Reply::bulk(shared_.scripts.add(words[2]));
+  if (is_subcommand(words, "load", 3)) {
+    TRY(check_syntax(words[2]));
+    return Reply::bulk(shared_.scripts.add(words[2]));
+  }
+  if (is_subcommand(words, "kill", 2)) return fail(Code::invalid, "NOTBUSY No scripts in execution right now.");
   if (is_subcommand(words, "flush", -2)) {
     TRY(check_role(access::Role::admin, topology::every_keyspace));  // all users share the scripts
+    if (words.size() > 3 || (words.size() == 3 && !is_word(words[2], "sync") && !is_word(words[2], "async")))
+      return error("SCRIPT FLUSH only support SYNC|ASYNC option");
     shared_.scripts.clear();
     return Reply::ok();
   }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "access/gate.h"
+#include "redis/claims.h"
 #include "redis/cp_queue.h"
 #include "redis/hot_keys.h"
 #include "redis/script_cache.h"
@@ -17,11 +18,6 @@ namespace rift::redis {
 
 class Session;
 using SessionId = std::uint64_t;
-
-struct Publication {
-  Bytes channel;
-  Bytes message;
-};
 
 struct Shared {
   Shared(NodeId self, std::uint64_t seed, access::Gate::Options access)
@@ -33,10 +29,14 @@ struct Shared {
   StoreCalls store;
   std::map<CpQueue::Options, CpQueue> queues;
   HotKeys hot_keys;
-  Walks walks{store, random};
+  PageCache pages;
+  Claims claims;
+  Cursors cursors{random};
+  Walks walks{store, cursors};
   ScriptCache scripts;
   std::shared_ptr<const topology::Catalog> catalog;  // null: the node is in no cluster yet
   std::vector<NodeId> older_members;                 // they cannot apply our txns
+  bool has_bulk = false;  // all members know bulk requests
 
   // The subscribers of each channel, and of each pattern.
   using Subscribers = std::map<Bytes, std::set<Session*>>;
@@ -45,7 +45,7 @@ struct Shared {
   std::vector<Publication> published;  // here, and yet to be sent to the other nodes
 
   std::vector<SessionId> awake;  // sessions that have something to do
-  std::size_t sessions = 0;
+  std::map<SessionId, Session*> sessions;
   std::uint64_t commands = 0;
 };
 

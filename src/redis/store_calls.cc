@@ -41,7 +41,19 @@ void StoreCalls::attempt(Open open) {
   open_.emplace(last_id_, std::move(open));
 }
 
+void StoreCalls::watch(Request request, std::function<bool(const Response&)> each) {
+  request.id = RequestId(++last_id_);
+  watches_[request.id] = std::move(each);
+  outgoing_.push_back(std::move(request));
+}
+
 void StoreCalls::on_response(Response response) {
+  if (const auto watcher = watches_.find(response.id); watcher != watches_.end()) {
+    if (watcher->second(response) && response.more) return;
+    if (response.more) cancelled_.push_back(response.id);
+    watches_.erase(watcher);
+    return;
+  }
   auto found = open_.extract(response.id.value());
   if (found.empty()) return;
   Open& open = found.mapped();

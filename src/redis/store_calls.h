@@ -21,6 +21,8 @@ class StoreCalls {
   // Calls `done` once, never within this call. Its outcome is unknown if any attempt may have taken
   // effect, and not_done for every read that failed.
   void send(Request request, Time deadline, Done done);
+  // Calls `each` for every answer, until it returns false or the answer is the last.
+  void watch(Request request, std::function<bool(const Response&)> each);
   void call_at(Time at, Task task) { timers_.emplace(at, std::move(task)); }
   const Now& now() const { return now_; }
 
@@ -30,6 +32,7 @@ class StoreCalls {
   void run_timers();
   Time next_timer() const { return timers_.empty() ? Time::max() : timers_.begin()->first; }
   std::vector<Request> take_requests() { return std::exchange(outgoing_, {}); }
+  std::vector<RequestId> take_cancelled() { return std::exchange(cancelled_, {}); }
 
  private:
   struct Open {
@@ -44,6 +47,8 @@ class StoreCalls {
   Now now_;
   std::uint64_t last_id_ = 0;
   std::unordered_map<std::uint64_t, Open> open_;
+  std::map<RequestId, std::function<bool(const Response&)>> watches_;
+  std::vector<RequestId> cancelled_;
   std::vector<Request> outgoing_;
   std::multimap<Time, Task> timers_;
 };

@@ -1,138 +1,159 @@
 #include "redis/value.h"
 
+#include <openssl/sha.h>
+
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cmath>
+#include <set>
 
 #include "base/coding.h"
-#include "base/overloaded.h"
-#include "redis/limits.h"
 
 namespace rift::redis {
 namespace {
 
-// No UTF-8 text begins so. One letter for the type follows, then the elements, each after its
-// length of four bytes. A score is the eight bytes of its double, after its member.
+// No UTF-8 text begins so. One letter for the type follows.
 constexpr ByteView mark = "\xffRIFT";
-constexpr ByteView type_letters = "bhslz";  // in the order of Value; `b`: a string with the mark
+constexpr ByteView packed_letters = " bhslz";  // in the order of Type; `b`: a string with the mark
+constexpr ByteView unpacked_letters = "  HSLZX";
+constexpr std::size_t stream_id_bytes = 16;
+constexpr std::size_t plain_member_bytes_max = 1024;
+constexpr ByteView by_score = "a";
+constexpr ByteView by_member = "m";
+constexpr std::uint64_t sign_bit = std::uint64_t{1} << 63;
 
-void put_element(std::string& out, ByteView element) {
-  put_u32(out, static_cast<std::uint32_t>(element.size()));
-  out.append(element);
+void put_sized(std::string& out, ByteView text) {
+  put_u32(out, static_cast<std::uint32_t>(text.size()));
+  out.append(text);
 }
 
-class Elements {
- public:
-  explicit Elements(Bytes stored) : rest_(std::move(stored)) {}
-  bool is_at_end() const { return rest_.empty(); }
-  Result<Bytes> string() {
-    const std::uint32_t size = TRY(KeyReader(rest_).u32());
-    if (size > rest_.size() - sizeof(size)) return fail(Code::corruption, "a stored element is truncated");
-    Bytes element = rest_.slice(sizeof(size), size);
-    rest_ = rest_.slice(sizeof(size) + size);
-    return element;
+Result<Bytes> take_sized(Bytes& rest) {
+  const std::uint32_t size = TRY(KeyReader(rest).u32());
+  if (size > rest.size() - sizeof(size)) return fail(Code::corruption, "a stored element is truncated");
+  return std::exchange(rest, rest.slice(sizeof(size) + size)).slice(sizeof(size), size);
+}
+
+Result<std::vector<Row>> unpack_sorted_set(Bytes rest) {
+  std::vector<Scored> members;
+  std::set<ByteView> seen;
+  for (; !rest.empty(); rest = rest.slice(sizeof(double))) {
+    const Bytes member = TRY(take_sized(rest));
+    const auto score = std::bit_cast<double>(TRY(KeyReader(rest).u64()));
+    if (std::isnan(score)) return fail(Code::corruption, "a stored score is not a number");
+    if (seen.insert(member).second) members.push_back({score, member});
   }
-  Result<double> score() {
-    const auto number = std::bit_cast<double>(TRY(KeyReader(rest_).u64()));
-    if (std::isnan(number)) return fail(Code::corruption, "a stored score is not a number");
-    rest_ = rest_.slice(sizeof(number));
-    return number;
+  return rows_of(members);
+}
+
+Result<std::vector<Row>> unpack(Type type, Bytes rest) {
+  if (type == Type::zset) return unpack_sorted_set(rest);
+  std::vector<Row> all;
+  while (!rest.empty()) {
+    Element element{.member = TRY(take_sized(rest))};
+    if (type == Type::hash) element.payload = TRY(take_sized(rest));
+    all.push_back(type == Type::list ? Row{.value = element.member} : row_of(element));
   }
-
- private:
-  Bytes rest_;
-};
-
-Result<void> add(Bytes field, Elements& rest, Hash& hash) {
-  hash.emplace_hint(hash.end(), std::move(field), TRY(rest.string()));
-  return {};
-}
-Result<void> add(Bytes member, Elements&, Set& set) {
-  set.emplace_hint(set.end(), std::move(member));
-  return {};
-}
-Result<void> add(Bytes element, Elements&, List& list) {
-  list.push_back(std::move(element));
-  return {};
-}
-Result<void> add(Bytes member, Elements& rest, SortedSet& set) {
-  set.emplace_hint(set.end(), std::move(member), TRY(rest.score()));
-  return {};
+  if (type != Type::list) sort_rows(all);
+  return all;
 }
 
-template <class Collection>
-Result<Value> decode(const Bytes& stored) {
-  Collection collection;
-  Elements elements(stored);
-  do {
-    Bytes first = TRY(elements.string());
-    TRY(add(std::move(first), elements, collection));
-  } while (!elements.is_at_end());
-  return Value(std::move(collection));
+void pack(Type type, const Row& row, std::string& out) {
+  if (type == Type::list) return put_sized(out, row.value);
+  if (type == Type::zset && !row.name.view().starts_with(by_member)) return;
+  const Element element = element_of(row, type == Type::zset ? by_member.size() : 0);
+  put_sized(out, element.member);
+  if (type == Type::hash) put_sized(out, element.payload);
+  if (type == Type::zset) put_u64(out, std::bit_cast<std::uint64_t>(scored_of(row).score));
 }
 
-Result<Value> decode_marked(char type, const Bytes& rest) {
-  if (type == 'h') return decode<Hash>(rest);
-  if (type == 's') return decode<Set>(rest);
-  if (type == 'l') return decode<List>(rest);
-  if (type == 'z') return decode<SortedSet>(rest);
-  if (type == 'b' && rest.view().starts_with(mark)) return Value(rest);
-  return fail(Code::corruption, "a stored value has an unknown type");
+// These bytes sort like the numbers.
+std::string encode_score(double score) {
+  const auto bits = std::bit_cast<std::uint64_t>(score == 0 ? 0.0 : score);
+  std::string out;
+  put_u64(out, (bits & sign_bit) != 0 ? ~bits : bits | sign_bit);
+  return out;
 }
 
-// Calls `string` and `score` for the parts of a value, in their stored order.
-template <class OnString, class OnScore>
-void for_each_part(const Value& value, OnString string, OnScore score) {
-  std::visit(overloaded{[&](const Bytes& text) { string(text); },
-                        [&](const Hash& hash) {
-                          for (const auto& [field, text] : hash) {
-                            string(field);
-                            string(text);
-                          }
-                        },
-                        [&](const SortedSet& set) {
-                          for (const auto& [member, number] : set) {
-                            string(member);
-                            score(number);
-                          }
-                        },
-                        [&](const auto& elements) {
-                          for (const Bytes& element : elements) string(element);
-                        }},
-             value);
+double decode_score(ByteView bytes) {
+  const std::uint64_t bits = KeyReader(bytes).u64().value_or(0);
+  const auto score = std::bit_cast<double>((bits & sign_bit) != 0 ? bits ^ sign_bit : ~bits);
+  return std::isnan(score) ? 0 : score;
 }
 
 }  // namespace
 
+const char* type_name(Type type) {
+  return std::array{"none", "string", "hash", "set", "list", "zset", "stream"}[static_cast<std::size_t>(type)];
+}
+
 Bytes encode_value(const Value& value) {
-  const Bytes* text = std::get_if<Bytes>(&value);
-  if (text != nullptr && !text->view().starts_with(mark)) return *text;
+  if (value.type == Type::string && !value.text.view().starts_with(mark)) return value.text;
   std::string out(mark);
-  out += type_letters[value.index()];
-  if (text != nullptr) return out.append(*text);
-  for_each_part(
-      value, [&](ByteView element) { put_element(out, element); },
-      [&](double score) { put_u64(out, std::bit_cast<std::uint64_t>(score)); });
+  out += (value.is_packed ? packed_letters : unpacked_letters)[static_cast<std::size_t>(value.type)];
+  out += value.text;
+  for (const Row& row : value.rows) pack(value.type, row, out);
   return out;
 }
 
 Value decode_value(const Bytes& stored) {
-  if (stored.size() <= mark.size() || !stored.view().starts_with(mark)) return stored;
-  auto value = decode_marked(stored.view()[mark.size()], stored.slice(mark.size() + 1));
-  return value ? std::move(*value) : Value(stored);
+  Value plain{.type = Type::string, .text = stored};
+  if (stored.size() <= mark.size() || !stored.view().starts_with(mark)) return plain;
+  const char letter = stored.view()[mark.size()];
+  const Bytes rest = stored.slice(mark.size() + 1);
+  if (letter == 'b' && rest.view().starts_with(mark)) return {.type = Type::string, .text = rest};
+  constexpr auto first = static_cast<std::size_t>(Type::hash);
+  if (const std::size_t type = unpacked_letters.find(letter, first); type != ByteView::npos) {
+    if (rest.size() != (letter == 'X' ? stream_id_bytes : 0)) return plain;
+    return {.type = static_cast<Type>(type), .text = rest, .is_packed = false};
+  }
+  const std::size_t type = packed_letters.find(letter, first);
+  if (type == ByteView::npos || rest.empty()) return plain;
+  auto all = unpack(static_cast<Type>(type), rest);
+  return all ? Value{.type = static_cast<Type>(type), .rows = std::move(*all)} : plain;
 }
 
-const char* type_name(const Value& value) { return std::array{"string", "hash", "set", "list", "zset"}[value.index()]; }
-
-std::size_t weight_of(const Value& value) {
-  std::size_t bytes = 0;
-  for_each_part(
-      value, [&](ByteView element) { bytes += element.size() + element_overhead_bytes; }, [](double) {});
-  return bytes;
+Row row_of(const Element& element, ByteView prefix) {
+  const ByteView member = element.member;
+  if (member.size() <= plain_member_bytes_max)
+    return {.name = prefix.empty() ? element.member : std::string(prefix).append(member), .value = element.payload};
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
+  SHA256(reinterpret_cast<const unsigned char*>(member.data()), member.size(), digest.data());
+  std::string name(prefix);
+  name.append(member.substr(0, plain_member_bytes_max)).append(digest.begin(), digest.end());
+  std::string value;
+  put_sized(value, member.substr(plain_member_bytes_max));
+  return {.name = std::move(name), .value = std::move(value.append(element.payload))};
 }
 
-bool is_empty_collection(const Value& value) {
-  return value.index() != 0 && std::visit([](const auto& elements) { return elements.empty(); }, value);
+Element element_of(const Row& row, std::size_t prefix_bytes) {
+  Element element{.member = row.name.slice(prefix_bytes, plain_member_bytes_max), .payload = row.value};
+  if (row.name.size() > prefix_bytes + plain_member_bytes_max)
+    element.member = element.member.to_string().append(take_sized(element.payload).value_or(Bytes()));
+  return element;
+}
+
+std::string score_prefix(double score) { return std::string(by_score) + encode_score(score); }
+Row member_row(const Scored& scored) { return row_of({scored.member, encode_score(scored.score)}, by_member); }
+
+Scored scored_of(const Row& row) {
+  if (row.name.view().starts_with(by_score))
+    return {decode_score(row.name.view().substr(1)), element_of(row, 1 + sizeof(double)).member};
+  const Element element = element_of(row, 1);
+  return {decode_score(element.payload), element.member};
+}
+
+std::vector<Row> rows_of(std::span<const Scored> distinct) {
+  std::vector<Row> all;
+  for (const Scored& scored : distinct) all.push_back(score_row(scored));
+  for (const Scored& scored : distinct) all.push_back(member_row(scored));
+  sort_rows(all);
+  return all;
+}
+
+void sort_rows(std::vector<Row>& rows) {
+  if (!std::ranges::is_sorted(rows, {}, &Row::name)) std::ranges::sort(rows, {}, &Row::name);
+  rows.erase(std::ranges::unique(rows, {}, &Row::name).begin(), rows.end());
 }
 
 }  // namespace rift::redis

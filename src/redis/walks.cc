@@ -13,7 +13,6 @@ namespace rift::redis {
 namespace {
 
 constexpr std::size_t page_keys_default = 100;
-constexpr std::uint64_t first_cursor_max = std::uint64_t{1} << 52;  // JavaScript counts up to 2^53
 
 Request page_request(const Walks::Order& order, std::size_t keys) {
   Request request;
@@ -43,26 +42,11 @@ struct Walks::Flush {
   bool has_deleted = false;
 };
 
-Walks::Walks(StoreCalls& store, Rng& random) : store_(store), last_cursor_(random.below(first_cursor_max)) {}
-
-std::uint64_t Walks::remember(KeyspaceId keyspace, Bytes position) {
-  if (position.empty()) return 0;
-  if (cursors_.size() >= cursors_max) cursors_.erase(cursors_.begin());
-  cursors_[++last_cursor_] = {.keyspace = keyspace, .position = position.to_string()};
-  return last_cursor_;
-}
-
 Result<void> Walks::scan(const Order& order) {
   const ScanOptions options = TRY(to_scan_options(std::span(order.words).subspan(1)));
   Request request = page_request(order, options.count != 0 ? options.count : page_keys_default);
   request.operands->keys_only = options.type.empty();
-  if (options.cursor != 0) {
-    const auto found = cursors_.find(options.cursor);
-    if (found == cursors_.end() || found->second.keyspace != order.keyspace.id)
-      return error(
-          fmt::format("invalid cursor: a node remembers only its last {} cursors; restart the scan at 0", cursors_max));
-    request.operands->cursor = found->second.position;
-  }
+  request.operands->cursor = TRY(cursors_.position({order.keyspace.id}, options.cursor));
   const bool holds_sets = order.keyspace.merge == topology::Merge::set;
   store_.send(std::move(request), store_.now().steady + command_budget,
               [this, options, holds_sets, keyspace = order.keyspace.id, done = order.done](const Response& response) {
@@ -70,10 +54,10 @@ Result<void> Walks::scan(const Order& order) {
                 std::vector<Bytes> keys;
                 for (const Item& item : response.results->items) {
                   const bool has_type = options.type.empty() ||
-                                        options.type == (holds_sets ? "set" : type_name(decode_value(item.value)));
+                                        options.type == (holds_sets ? "set" : type_name(decode_value(item.value).type));
                   if (has_type && matches(options.pattern, item.key)) keys.push_back(item.key);
                 }
-                const std::uint64_t cursor = remember(keyspace, response.results->next_key);
+                const std::uint64_t cursor = cursors_.remember({keyspace}, response.results->next_key);
                 done(Reply::array({Reply::bulk(std::to_string(cursor)), Reply::bulks(keys)}));
               });
   return {};

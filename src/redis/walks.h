@@ -3,11 +3,10 @@
 #pragma once
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 
-#include "base/rng.h"
+#include "redis/cursors.h"
 #include "redis/parser.h"
 #include "redis/reply.h"
 #include "redis/store_calls.h"
@@ -23,7 +22,7 @@ class Walks {
     Level level = Level::unspecified;
     std::function<void(const Reply&)> done;
   };
-  Walks(StoreCalls& store, Rng& random);
+  Walks(StoreCalls& store, Cursors& cursors) : store_(store), cursors_(cursors) {}
 
   // After an error, `done` is not called.
   Result<void> scan(const Order& order);
@@ -35,17 +34,9 @@ class Walks {
   struct Flush;
   void list_page(const std::shared_ptr<Listing>& listing);
   void flush_page(const std::shared_ptr<Flush>& flush, const Bytes& from);
-  std::uint64_t remember(KeyspaceId keyspace, Bytes position);
 
   StoreCalls& store_;
-  // Clients take a cursor for a number, and pass it between their connections. So the node
-  // remembers the position that each number stands for.
-  struct Cursor {
-    KeyspaceId keyspace;
-    Bytes position;
-  };
-  std::map<std::uint64_t, Cursor> cursors_;
-  std::uint64_t last_cursor_;  // begins at random, so that another node's cursor is refused
+  Cursors& cursors_;
 };
 
 }  // namespace rift::redis

@@ -79,10 +79,24 @@ Result<std::int64_t> to_integer(ByteView word) {
   return *number;
 }
 
-Result<std::size_t> to_count(ByteView word) {
+Result<std::size_t> to_at_least(ByteView word, std::int64_t least, const char* why) {
   const auto number = to_integer(word);
-  if (!number || *number < 0) return error("value is out of range, must be positive");
+  if (!number || *number < least) return error(why);
   return static_cast<std::size_t>(*number);
+}
+
+Result<std::size_t> to_count(ByteView word) { return to_at_least(word, 0, "value is out of range, must be positive"); }
+
+Result<Duration> to_timeout(ByteView word) {
+  const auto seconds = to_real(word);
+  if (!seconds) return error("timeout is not a float or out of range");
+  if (*seconds < 0) return error("timeout is negative");
+  return Duration(*seconds < to_seconds(limits::ttl_max) ? static_cast<std::int64_t>(std::ceil(*seconds * 1e9)) : 0);
+}
+
+Result<void> check_value_size(std::size_t bytes) {
+  if (bytes <= limits::value_bytes_max) return {};
+  return error(fmt::format("a value can have at most {} bytes", limits::value_bytes_max));
 }
 
 Result<double> to_real(ByteView word) { return parse_real<double>(word); }

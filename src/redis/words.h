@@ -33,10 +33,19 @@ Result<Bytes> add_reals(ByteView a, ByteView b);
 struct Span {
   std::size_t begin = 0;
   std::size_t end = 0;
+  std::size_t size() const { return end > begin ? end - begin : 0; }
 };
 // Both words are included, and a negative one counts from the end.
 Result<Span> to_span(ByteView first, ByteView last, std::size_t size);
 
+// The same positions, counted from the other end.
+inline Span mirrored(Span span, std::size_t size) { return {size - span.end, size - span.begin}; }
+// The timeout of a blocking command, in seconds. Zero: none.
+Result<Duration> to_timeout(ByteView word);
+// An integer of at least `least`, or else this error.
+Result<std::size_t> to_at_least(ByteView word, std::int64_t least, const char* why);
+
+Result<void> check_value_size(std::size_t bytes);
 Result<void> check_pattern(ByteView pattern);
 // Knows * ? [a-z] [^a] and backslash. Takes at most pattern.size() * text.size() steps.
 bool matches(ByteView pattern, ByteView text);

@@ -140,6 +140,7 @@ void fill(const DumpPage& page, v1::DumpResponse& message) {
     v1::DumpRecord& made = *message.add_records();
     made.set_expiry_ms(static_cast<std::uint64_t>(record.expiry.time_since_epoch().count()));
     made.set_state(record.state.to_string());
+    made.set_rows(record.item.rows.to_string());
     fill(record.item, *made.mutable_item());
   }
 }
@@ -149,10 +150,12 @@ DumpPage to_dump_page(v1::DumpResponse& message) {
                 .revision = Revision(message.revision()),
                 .next = message.next(),
                 .placement = message.placement()};
-  for (v1::DumpRecord& record : *message.mutable_records())
+  for (v1::DumpRecord& record : *message.mutable_records()) {
     page.records.push_back({.item = to_item(*record.mutable_item()),
                             .expiry = WallTime(std::chrono::milliseconds(record.expiry_ms())),
                             .state = Bytes(std::move(*record.mutable_state()))});
+    if (!record.rows().empty()) page.records.back().item.rows = std::move(*record.mutable_rows());
+  }
   return page;
 }
 

@@ -92,6 +92,7 @@ void fill_verb(const Request& request, v1::Operation& operation) {
     case Verb::put:
       operation.mutable_put()->set_value(request.value.data(), request.value.size());
       operation.mutable_put()->set_ttl_ms(ttl_ms(request));
+      if (!operands.rows.empty()) operation.mutable_put()->set_rows(operands.rows.to_string());
       return;
     case Verb::del:
       operation.mutable_delete_();
@@ -157,6 +158,7 @@ Result<void> take_verb(v1::Operation& operation, Request& request) {
       request.verb = Verb::put;
       request.value = Bytes(std::move(*operation.mutable_put()->mutable_value()));
       take_ttl(operation.put().ttl_ms(), request);
+      if (!operation.put().rows().empty()) request.operands.ensure().rows = operation.put().rows();
       return {};
     case v1::Operation::kDelete:
       request.verb = Verb::del;

@@ -9,7 +9,7 @@
 namespace rift::server {
 
 // The number of the stored format that this release writes (tests/compat).
-constexpr int stored_format = 5;
+constexpr int stored_format = 6;
 
 struct Preflight {
   Exposure exposure = Exposure::loopback;

@@ -74,15 +74,15 @@ class RedisListener::Impl {
     acceptor_.close(ignored);
   }
 
-  void on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older) {
+  void on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older, bool has_bulk) {
     asio::post(context_,
-               [this, catalog = std::move(catalog), older = std::move(older)] { gateway_.on_map(catalog, older); });
+               [this, catalog = std::move(catalog), older = std::move(older), has_bulk] { gateway_.on_map(catalog, older, has_bulk); });
   }
 
   void on_publication(redis::Publication publication) {
     if (!may_pass(publication)) return;
     asio::post(context_, [this, publication = std::move(publication)] {
-      gateway_.on_publication(publication);
+      gateway_.on_publication(publication, options_.clock.now());
       passing_bytes_ -= size_of(publication);
     });
   }
@@ -164,6 +164,8 @@ class RedisListener::Impl {
             }
           });
     }
+    if (!output.cancelled.empty())
+      options_.shard.post([this, ids = std::move(output.cancelled)] { backend_->handler.cancel(redis_sink, ids); });
     for (const SessionId id : output.changed) {
       if (const auto found = connections_.find(id); found != connections_.end()) serve(id, found->second);
     }
@@ -259,8 +261,8 @@ void RedisListener::start(Backend backend) { impl_->start(std::move(backend)); }
 void RedisListener::stop() { impl_->stop(); }
 std::uint16_t RedisListener::port() const { return impl_->port(); }
 
-void RedisListener::on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older_members) {
-  impl_->on_map(std::move(catalog), std::move(older_members));
+void RedisListener::on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older_members, bool has_bulk) {
+  impl_->on_map(std::move(catalog), std::move(older_members), has_bulk);
 }
 
 void RedisListener::on_publication(Bytes channel, Bytes message) {

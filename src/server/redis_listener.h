@@ -48,7 +48,7 @@ class RedisListener {
   std::uint16_t port() const;
 
   // For node::Env.
-  void on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older_members);
+  void on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older_members, bool has_bulk);
   void on_publication(Bytes channel, Bytes message);
 
  private:

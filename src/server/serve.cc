@@ -200,10 +200,10 @@ Result<void> make_node(const Config& config, Process& process) {
                 .complete_status = [&process](NodeStatus& status) { complete_status(process, status); },
                 .shards = process.shards.get(),
                 .on_map =
-                    [&process](auto catalog, auto older) {
+                    [&process](auto catalog, auto older, bool has_bulk) {
                       process.map = catalog;
                       if (process.api_of_shard != nullptr) process.api_of_shard->on_map(catalog);
-                      if (process.redis) process.redis->on_map(std::move(catalog), std::move(older));
+                      if (process.redis) process.redis->on_map(std::move(catalog), std::move(older), has_bulk);
                     },
                 .on_publication =
                     [&process](Bytes channel, Bytes message) {

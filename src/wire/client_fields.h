@@ -42,6 +42,9 @@ void fields(auto& io, Is<Step> auto& m) {
   io.scalar(5, m.ttl);
   io.scalar(6, m.keeps_ttl);
   io.scalar(7, m.tells_ttl);
+  io.scalar(8, m.is_checked);
+  io.bytes(9, m.rows);
+  io.bytes(10, m.rows_of);
 }
 
 // An element of a list.
@@ -56,11 +59,13 @@ void fields(auto& io, Is<Operands> auto& m) {
   io.scalar(6, m.keys_max);
   io.scalar(7, m.keys_only);
   io.messages(8, m.compares, limits::txn_operations_max);
-  io.messages(9, m.then_steps, limits::batch_ops_max);  // also the keys of a multi_get
+  io.messages(9, m.then_steps, limits::bulk_steps_max);  // also the keys of a multi_get
   io.messages(10, m.else_steps, limits::txn_operations_max);
   io.bytes(11, m.cursor);
   io.messages(12, m.elements, limits::batch_ops_max);
   io.bytes(13, m.context);
+  io.scalar(14, m.is_bulk);
+  io.bytes(15, m.rows);
 }
 
 // Do not use a new field of a command, or of a type in it, before all replicas know it. A node
@@ -148,6 +153,7 @@ void fields(auto& io, Is<Item> auto& m) {
   io.message(4, m.version);
   io.maybe_message(5, m.collection);
   io.scalar(6, m.ttl);
+  io.bytes(7, m.rows);
 }
 
 void fields(auto& io, Is<Event> auto& m) {

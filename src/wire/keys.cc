@@ -13,6 +13,8 @@ constexpr char history_tag = 'h';
 constexpr char expiry_tag = 'e';
 constexpr char dedup_tag = 'c';
 constexpr char applied_tag = 'a';
+constexpr char page_tag = 'p';
+constexpr char garbage_tag = 'g';
 constexpr char merkle_tag = 'm';
 constexpr char dirty_tag = 'x';                // bulk hints
 constexpr std::size_t state_prefix_bytes = 9;  // partition, generation, tag
@@ -209,6 +211,16 @@ Result<ClientId> parse_cp_dedup_key(ByteView key) {
 
 std::string cp_applied_key(PartitionId partition, Generation generation) {
   return state_prefix(partition, generation, applied_tag, 0);
+}
+
+std::string cp_page_key(PartitionId partition, Generation generation, ByteView name) {
+  return state_prefix(partition, generation, page_tag, name.size()).append(name);
+}
+
+std::string cp_garbage_key(PartitionId partition, Generation generation, std::uint64_t number) {
+  std::string key = state_prefix(partition, generation, garbage_tag, 8);
+  put_u64(key, number);
+  return key;
 }
 
 std::string ap_data_key(PartitionId partition, Generation generation, ByteView user_key) {

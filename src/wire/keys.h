@@ -19,7 +19,7 @@
 namespace rift::wire {
 
 // Table::meta, node-wide: identity, incarnation, starts, clean_stop, hlc_ceiling, stamp_time,
-// founding, map, amnesia, forgot, and peer_start/NODE/DISK for each known peer.
+// founding, map, amnesia, forgot, bulk, and peer_start/NODE/DISK for each known peer.
 std::string node_meta_key(std::string_view name);
 // Table::meta, per replica. cp and ap: create, tombstone. cp: hard_state, config, generation,
 // group, floor, learner, repair, disputed, refounded. ap: all_acked, refill, catching_up, copies,
@@ -61,6 +61,9 @@ std::string cp_dedup_key(PartitionId partition, Generation generation, const Cli
 env::Range cp_dedup_range(PartitionId partition, Generation generation);
 Result<ClientId> parse_cp_dedup_key(ByteView key);
 std::string cp_applied_key(PartitionId partition, Generation generation);
+// The pages of row trees, by rows::page_name(), and the stack of rows::Garbage, from 1.
+std::string cp_page_key(PartitionId partition, Generation generation, ByteView name);
+std::string cp_garbage_key(PartitionId partition, Generation generation, std::uint64_t number);
 
 // Table::state_ap. Data keys are ordered by a hash of the user key.
 std::string ap_data_key(PartitionId partition, Generation generation, ByteView user_key);

@@ -46,6 +46,7 @@ void fields(auto& io, Is<CpValue> auto& m) {
   io.bytes(5, m.value);
   io.scalar(6, m.expiry);
   io.scalar(7, m.lock);
+  io.bytes(8, m.rows);
 }
 
 void fields(auto& io, Is<DedupOutcome> auto& m) {
@@ -75,6 +76,8 @@ void fields(auto& io, Is<AppliedRecord> auto& m) {
   io.scalar(6, m.compacted);
   io.scalar(7, m.swept);
   io.scalar(8, m.history_bytes);
+  io.scalar(9, m.trees);
+  io.scalar(10, m.garbage);
 }
 
 void fields(auto& io, Is<HintRecord> auto& m) {

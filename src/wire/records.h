@@ -101,6 +101,7 @@ struct CpValue {  // state_cp, tag d
   std::uint64_t version = 0;
   Duration expiry{};  // log time of the expiry; zero: never
   bool lock = false;  // held by `value`; written only by lock, unlock and expire
+  Bytes rows{};       // an encoded rows::Head, or empty
   friend bool operator==(const CpValue&, const CpValue&) = default;
 };
 Bytes encode(const CpValue& value);
@@ -155,6 +156,8 @@ struct AppliedRecord {  // state_cp, tag a: written once a round
   Revision compacted{};             // clients cannot read history up to here
   Revision swept{};                 // history is erased up to here; follows `compacted`
   std::uint64_t history_bytes = 0;  // of the records that are kept
+  std::uint64_t trees = 0;          // the id of the newest row tree
+  std::uint64_t garbage = 0;        // the number of records under cp_garbage_key()
   friend bool operator==(const AppliedRecord&, const AppliedRecord&) = default;
 };
 Bytes encode(const AppliedRecord& record);

@@ -31,10 +31,11 @@ struct ExportOptions {
   bool has_mark = false;
 };
 
-std::string json_line(const Bytes& key, const Bytes& value, const std::string& ttl) {
+std::string json_line(const Item& item, const Bytes& value, const std::string& ttl) {
   nlohmann::ordered_json line;
-  put_bytes(line, "key", key);
+  put_bytes(line, "key", item.key);
   put_bytes(line, "value", value);
+  if (!item.rows.empty()) put_bytes(line, "rift_rows", item.rows);
   if (!ttl.empty()) line["ttl"] = ttl;
   return line.dump() + "\n";
 }
@@ -73,14 +74,14 @@ class Exporter {
     return made;
   }
 
-  // Siblings and elements get a line each.
+  // Siblings, elements and the parts of a large Redis collection get a line each.
   Result<void> add(const backup::Record& record) {
     const auto left = record.expiry - wall_now();
     if (record.expiry != WallTime() && left <= left.zero()) return {};
     const std::string ttl = record.expiry == WallTime() ? "" : fmt::format("{}ms", left.count());
-    ++keys_;
+    if (!backup::continues_key(record)) ++keys_;
     for (const Bytes& value : backup::values_of(record))
-      buffer_ += is_csv_ ? TRY(csv_line(record.item.key, value, ttl)) : json_line(record.item.key, value, ttl);
+      buffer_ += is_csv_ ? TRY(csv_line(record.item.key, value, ttl)) : json_line(record.item, value, ttl);
     return buffer_.size() < export_buffer_bytes ? Result<void>() : flush();
   }
 

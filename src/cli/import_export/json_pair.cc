@@ -87,10 +87,11 @@ Result<std::string> bytes_of(const std::string& name, std::string text) {
   return bytes;
 }
 
-// "key", "value", "ttl", or empty for a field that is not read.
+// "key", "value", "ttl", "rift_rows", or empty for a field that is not read.
 std::string role_of_field(const std::string& name, const PairLayout& layout) {
   if (layout.key.empty() ? name == "key" || name == "key_base64" : name == layout.key) return "key";
   if (layout.value.empty() ? name == "value" || name == "value_base64" : name == layout.value) return "value";
+  if (name == "rift_rows" || name == "rift_rows_base64") return "rift_rows";
   return name == "ttl" ? name : "";
 }
 
@@ -131,6 +132,7 @@ Result<Pair> pair_of_json(const std::string& line, std::set<std::string>& ignore
         fmt::format("key or value is missing; {}. Use --key and --value to select other fields", json_lines_advice));
   }
   Pair pair{.key = std::move(texts["key"]), .value = std::move(texts["value"]), .ttl = {}};
+  pair.rows = std::move(texts["rift_rows"]);
   if (!texts.contains("ttl")) return pair;
   const auto ttl = parse_lifetime(texts["ttl"]);
   if (!ttl)

@@ -59,11 +59,12 @@ MputLoad::MputLoad(Client& client, Options options, MputReport& report)
     : client_(client), options_(std::move(options)), report_(report), shown_at_(Clock::now()) {}
 
 void MputLoad::add(Pair pair) {
-  const std::size_t bytes = pair.key.size() + pair.value.size();
+  const std::size_t bytes = pair.key.size() + pair.value.size() + pair.rows.size();
   if (keys_.size() == batch_keys_max || bytes_ + bytes > batch_bytes_max || keys_.contains(pair.key)) put();
   keys_.insert(pair.key);
   bytes_ += bytes;
   ttls_.push_back(pair.ttl.value_or(options_.call.ttl));
+  rows_.push_back(std::move(pair.rows));
   batch_.emplace_back(std::move(pair.key), std::move(pair.value));
 }
 
@@ -75,12 +76,14 @@ void MputLoad::put() {
   const auto ended = [this](std::size_t count) { show_progress_line(report_.keys() + count); };
   const auto adjust = [this](std::size_t index, caller::Operation& operation) {
     if (ttls_[index] != Duration::zero()) operation.operands.ensure().ttl = ttls_[index];
+    if (!rows_[index].empty()) operation.operands.ensure().rows = rows_[index];
     convert_put(operation, options_.merge);
   };
   const auto answers = client_.put_all(options_.keyspace, batch_, call, ended, adjust);
   if (std::exchange(is_line_open_, false)) tell("\r\033[K");
   for (std::size_t i = 0; i < answers.size(); ++i) report_.add(batch_[i].first, answers[i]);
   ttls_.clear();
+  rows_.clear();
   batch_.clear();
   keys_.clear();
   bytes_ = 0;

@@ -43,6 +43,7 @@ class MputLoad {
   Options options_;
   MputReport& report_;
   std::vector<std::pair<std::string, std::string>> batch_;
+  std::vector<std::string> rows_;         // of the batch
   std::vector<Duration> ttls_;            // of the batch
   std::unordered_set<std::string> keys_;  // of the batch
   std::size_t bytes_ = 0;                 // of the batch

@@ -12,6 +12,7 @@ struct Pair {
   std::string key;
   std::string value;
   std::optional<Duration> ttl;  // from the file; absent: that of --ttl
+  std::string rows{};           // of an export: Item::rows
 };
 
 // Where the pairs stand in a table or in JSON Lines, as the flags say.

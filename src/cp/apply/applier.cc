@@ -18,6 +18,7 @@ Result<std::span<const Applied>> Applier::apply(const raft::Entry& entry, Turn& 
   // it, so neither the order of the steps nor what they mix may change.
   if (const std::size_t expired = dedup_.expire(applied().log_time, turn); expired > 0) state_.mix(expired, 0, 0);
   TRY(state_.sweep(turn));
+  TRY(state_.sweep_garbage(turn));
   // Only a leader asks which keys are due. So move the search position in the expiry index here
   // from time to time: otherwise a new leader's first search would step over all erased rows.
   if (applied().log_time - expiry_lag_max >= state_.earliest_expiry()) TRY(state_.find_earliest_expiry(turn));

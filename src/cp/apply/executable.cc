@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "cp/apply/execute.h"
+#include "kv/bulk.h"
 
 namespace rift::cp {
 namespace {
@@ -49,6 +50,7 @@ bool is_executable(const wire::Command& command) {
   if (command.op && !is_op(*command.op)) return false;
   if (!is_value(command.value) || !is_value(command.condition.value)) return false;
   if (command.operands && !is_ttl(command.operands->ttl)) return false;
+  if (command.operands && !validate_bulk(command.verb, command.value, *command.operands)) return false;
   switch (command.verb) {
     case Verb::put:
     case Verb::del:
@@ -61,7 +63,7 @@ bool is_executable(const wire::Command& command) {
     case Verb::increment:
       return is_key(command.key) && command.operands.has_value();
     case Verb::txn:
-      return command.operands && is_txn(*command.operands);
+      return command.operands && (command.operands->is_bulk || is_txn(*command.operands));
     case Verb::del_range:
       return command.key.size() <= limits::key_bytes_max &&
              (!command.operands || command.operands->range_end.size() <= limits::key_bytes_max);

@@ -90,6 +90,8 @@ std::string_view why_not_incremented(const std::optional<wire::CpValue>& old) {
 }
 
 Result<Applied> execute(const wire::Command& command, State& state, Turn& turn) {
+  if (command.operands && command.operands->is_bulk) return execute_bulk(*command.operands, state, turn);
+  if (command.operands && !command.operands->rows.empty()) return execute_put_rows(command, state, turn);
   switch (command.verb) {
     case Verb::put:
     case Verb::del:

@@ -47,6 +47,8 @@ std::string_view why_not_incremented(const std::optional<wire::CpValue>& old);
 
 Result<Applied> execute(const wire::Command& command, State& state, Turn& turn);
 Result<Applied> execute_txn(const Operands& operands, State& state, Turn& turn);
+Result<Applied> execute_bulk(const Operands& operands, State& state, Turn& turn);
+Result<Applied> execute_put_rows(const wire::Command& command, State& state, Turn& turn);
 Result<Applied> execute_del_range(const wire::Command& command, State& state, Turn& turn);
 Result<Applied> execute_lock(const wire::Command& command, State& state, Turn& turn);
 Result<Applied> execute_unlock(const wire::Command& command, State& state, Turn& turn);

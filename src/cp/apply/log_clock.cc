@@ -26,6 +26,12 @@ void LogClock::lead(const raft::Raft& raft, Time now) {
   if (knows_newest) base_ += std::max(led_until_ - newest_since_, Duration::zero());
 }
 
+Duration LogClock::estimate(const raft::Raft& raft, Time now) const {
+  if (raft.is_leader()) return at(now);
+  const bool is_timed = newest_.index == raft.last_index() && newest_.term == raft.term();
+  return raft.last_log_time() + (is_timed ? std::min(now - newest_since_, log_time_step) : Duration());
+}
+
 // All groups of a node use the same moments, so that their entries share frames and syncs.
 Time LogClock::next_entry(Duration last_log_time) const {
   const Time newest = led_since_ + (last_log_time - base_);

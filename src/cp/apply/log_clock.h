@@ -21,6 +21,8 @@ class LogClock {
 
   // On a leader: log time. It advances by the leader's steady clock, from where the log ended.
   Duration at(Time now) const { return base_ + (now - led_since_); }
+  // On any replica: log time, behind by at most the delay of the newest entry or log_time_step.
+  Duration estimate(const raft::Raft& raft, Time now) const;
   // On a leader whose newest entry has this log time: when log time needs another entry.
   Time next_entry(Duration last_log_time) const;
 

@@ -48,6 +48,7 @@ void State::store(const Bytes& key, const std::optional<wire::CpValue>& old, con
   // Hash the replaced record too: if it was damaged on disk, this shows when its key is written
   // next.
   if (old) mix(xxh3_64(old->value), old->modify_revision.value(), old->version);
+  if (old && !old->rows.empty()) discard_rows(old->rows, turn);
   write_record(key, now, turn);
   index_expiry(key, old ? old->expiry : Duration(), now.expiry, turn);
   events_.push_back(wire::HistoryEvent{.kind = kind,

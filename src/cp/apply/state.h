@@ -13,6 +13,7 @@
 #include "base/limits.h"
 #include "cp/storage/space.h"
 #include "raft/types.h"
+#include "rows/tree.h"
 
 namespace rift::cp {
 
@@ -46,6 +47,7 @@ class State {
   // carry it.
   Revision spend() { return applied_.revision = next(applied_.revision); }
   // Replaces `old`, the result of read(), by `now`, which carries the revision of the last spend().
+  // Discards the rows of `old`.
   void store(const Bytes& key, const std::optional<wire::CpValue>& old, const wire::CpValue& now, Event::Kind kind,
              Turn& turn);
   // Replaces the record by one that differs in its expiry, without an event in the history: keeping
@@ -73,10 +75,19 @@ class State {
   Result<void> sweep(Turn& turn);
   bool has_swept() const { return has_swept_; }
 
+  // In garbage.cc.
+  std::string page_key(ByteView name) const;
+  // Writes the changed pages, and returns CpValue::rows.
+  Bytes store_rows(rows::Tree& tree, Turn& turn);
+  // Erases a bounded number of unused pages.
+  Result<void> sweep_garbage(Turn& turn);
+
   // Adds a change to the rolling hash. Every change of the state must pass here.
   void mix(std::uint64_t a, std::uint64_t b, std::uint64_t c);
 
  private:
+  void discard_rows(const Bytes& head, Turn& turn);
+  void discard(const rows::Garbage& garbage, Turn& turn);
   void write_record(const Bytes& key, const wire::CpValue& now, Turn& turn);
   void index_expiry(const Bytes& key, Duration old, Duration now, Turn& turn);
   void clear_passed_expiries(Turn& turn);

@@ -5,6 +5,7 @@
 #include "cp/read/reads.h"
 #include "cp/read/scan.h"
 #include "kv/weight.h"
+#include "wire/keys.h"
 
 namespace rift::cp {
 namespace {
@@ -14,6 +15,33 @@ Item item_of(const Bytes& key, const std::optional<wire::CpValue>& value) {
   if (value) item.version = version_of(*value);
   if (item.found) item.value = value->value;
   return item;
+}
+
+Result<Item> bulk_item(const Step& step, const Core& core, Turn& turn) {
+  if (!step.rows.empty()) {
+    const auto page =
+        TRY(turn.get(env::Table::state_cp, wire::cp_page_key(core.space.partition, core.space.generation, step.rows)));
+    return Item{.found = page.has_value(), .value = page.value_or(Bytes())};
+  }
+  const auto value = TRY(read_value(core.space, step.key, turn));
+  Item item = item_of(step.key, value);
+  if (item.found) item.rows = value->rows;
+  if (item.found && value->expiry != Duration::zero())
+    item.ttl = std::max(value->expiry - core.log_clock.estimate(core.raft, turn.now().steady), Duration(1));
+  return item;
+}
+
+Result<void> answer_bulk(const Operands& operands, const Core& core, Results& results, Turn& turn) {
+  constexpr std::size_t item_overhead_bytes = 64;
+  results.compacted = core.applier.applied().compacted;
+  std::size_t bytes = 0;
+  for (const Step& step : operands.then_steps) {
+    Item item = TRY(bulk_item(step, core, turn));
+    bytes += item.key.size() + item.value.size() + item.rows.size() + item_overhead_bytes;
+    if (bytes > limits::bulk_bytes_max && !results.items.empty()) break;
+    results.items.push_back(std::move(item));
+  }
+  return {};
 }
 
 }  // namespace
@@ -41,6 +69,8 @@ Result<void> Reads::answer(const PendingRead& read, ReadPath path, Turn& turn) {
     const Operands& operands = read.operands ? *read.operands : none;
     if (read.verb == Verb::scan) {
       TRY(scan_page(core_.space, read.key.view(), operands, *response.results, turn));
+    } else if (operands.is_bulk) {
+      TRY(answer_bulk(operands, core_, *response.results, turn));
     } else {
       TRY(answer_multi_get(operands, response, turn));
     }

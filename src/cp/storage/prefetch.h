@@ -1,6 +1,9 @@
 // Announces the keys of a batch of commands or reads, so that the cache fetches its misses at once.
 #pragma once
 
+#include <span>
+
+#include "base/limits.h"
 #include "cp/storage/space.h"
 #include "wire/keys.h"
 
@@ -16,7 +19,8 @@ void prefetch_values(const Space& space, const std::vector<Operation>& operation
     for (const Operation& operation : operations) {
       add(operation.key);
       if (!operation.operands) continue;
-      for (const Step& step : operation.operands->then_steps) add(step.key);
+      const std::span steps(operation.operands->then_steps);
+      for (const Step& step : steps.first(std::min(steps.size(), limits::batch_ops_max))) add(step.key);
     }
     return keys;
   });

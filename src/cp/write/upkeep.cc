@@ -47,7 +47,8 @@ Result<void> Upkeep::propose(Round& round) {
     return {};
   const Duration time = core_.log_clock.at(round.context.now);
   const auto commands = TRY(commands_due(time, round.turn));
-  // An entry without commands only advances log time.
+  // An entry without commands advances log time and erases unused pages.
+  is_entry_wanted_ = is_entry_wanted_ || core_.applier.applied().garbage > 0;
   const bool is_time_due = round.context.now >= core_.log_clock.next_entry(core_.raft.last_log_time()) &&
                            TRY(core_.applier.may_expire(round.turn));
   if (commands.empty() && !is_time_due && !is_entry_wanted_) return {};

@@ -4,7 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "base/coding.h"
 #include "base/limits.h"
+#include "rows/stored_pages.h"
 
 namespace rift::node {
 namespace {
@@ -19,6 +21,41 @@ constexpr Duration dump_idle_max = std::chrono::seconds(30);
 // but it may hold the only copy of a write within reach.
 bool is_sound(std::string_view role) {
   return role == "leader" || role == "follower" || role == "owner" || role == joining_role;
+}
+
+// A cursor is a storage key, followed by the position of the next row of that key.
+struct DumpCursor {
+  std::string key{};
+  std::uint64_t row = 0;
+};
+
+DumpCursor to_dump_cursor(ByteView text) {
+  const std::size_t size = text.size() - std::min(text.size(), sizeof(std::uint64_t));
+  return {.key = std::string(text.substr(0, size)), .row = KeyReader(text.substr(size)).u64().value_or(0)};
+}
+
+// Encodes the rows from `cursor.row` on that make one part, and advances it; to 0 after the last.
+// A restore compares parts, so their bounds depend on the rows alone and must not change.
+Result<Bytes> next_part(const Bytes& head, const StateView& view, env::Reader& snapshot, DumpCursor& cursor) {
+  constexpr std::size_t part_bytes_soft = 256 * limits::kibi;
+  constexpr std::size_t row_overhead_bytes = 32;
+  rows::StoredPages pages([&](const std::string& name) { return snapshot.get(view.table, view.page_prefix + name); },
+                          limits::bulk_page_bytes_max);
+  const rows::Tree tree = pages.open(TRY(rows::decode_head(head)));
+  const std::uint64_t size = tree.size();
+  rows::Splice part{.position = cursor.row};
+  std::vector<rows::Row> one;
+  for (std::size_t bytes = 0; cursor.row < size; ++cursor.row, one.clear()) {
+    TRY(tree.read(cursor.row, cursor.row + 1, one));
+    if (one.empty()) return fail(Code::corruption, "a collection has fewer rows than it counts");
+    bytes += one.front().name.size() + one.front().value.size() + row_overhead_bytes;
+    if (bytes > part_bytes_soft && !part.rows.empty()) break;
+    part.rows.push_back(one.front());
+  }
+  if (cursor.row >= size) cursor.row = 0;
+  std::string encoded;
+  rows::append(part, encoded);
+  return Bytes(std::move(encoded));
 }
 
 }  // namespace
@@ -66,18 +103,29 @@ Result<DumpPage> Dumps::read(const topology::Keyspace& keyspace, const DumpReque
   Dump& dump = found->second;
   dump.end = loop_.now().steady + dump_idle_max;
   env::Range rest = dump.view.range;
-  rest.first = std::clamp(request.cursor, rest.first, rest.last);
-  const auto rows =
-      TRY(dump.snapshot->scan(dump.view.table, rest, limits::scan_page_keys_max, limits::scan_page_bytes_max));
+  DumpCursor cursor = to_dump_cursor(request.cursor);
+  rest.first = std::clamp(cursor.key, rest.first, rest.last);
+  const auto stored = TRY(dump.snapshot->scan(dump.view.table, rest, cursor.row > 0 ? 1 : limits::scan_page_keys_max,
+                                              limits::scan_page_bytes_max));
   DumpPage page{.dump = id, .revision = dump.view.revision, .placement = partition->placement};
-  for (const env::KeyValue& row : rows) {
-    if (auto record = TRY(dump_record(keyspace, dump.view, row))) page.records.push_back(std::move(*record));
+  std::size_t part_bytes = 0;
+  for (const env::KeyValue& pair : stored) {
+    auto record = TRY(dump_record(keyspace, dump.view, pair));
+    if (record && !record->item.rows.empty()) {
+      if (!request.knows_rows)
+        return fail(Code::unsupported, "the keyspace holds large Redis collections; upgrade this client to read them");
+      record->item.rows = TRY(next_part(record->item.rows, dump.view, *dump.snapshot, cursor));
+      part_bytes += record->item.rows.size();
+    }
+    if (record) page.records.push_back(std::move(*record));
+    rest.first = cursor.row > 0 ? pair.key : pair.key + '\0';
+    if (cursor.row > 0 || part_bytes > limits::scan_page_bytes_max) break;
   }
-  rest.first = rows.empty() ? rest.last : rows.back().key + '\0';
   if (TRY(dump.snapshot->scan(dump.view.table, rest, 1, 1)).empty()) {
     open_.erase(found);
   } else {
     page.next = rest.first;
+    put_u64(page.next, cursor.row);
   }
   return page;
 }

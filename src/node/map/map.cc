@@ -74,13 +74,19 @@ void Node::publish_view() {
 }
 
 // A member that has not connected may be older too, unless the map is one that it would refuse.
-void Node::report_map() const {
-  if (!env_.on_map || !map_.catalog()) return;
+void Node::report_map() {
+  if (!map_.catalog()) return;
+  if (peers_.notice_bulk(*map_.catalog())) {
+    peers_.set_identity(identity_, starts_, map_.catalog()->epoch);
+    loop_.run([](Turn& turn) { turn.put(env::Table::meta, wire::node_meta_key(Peers::bulk_name), wire::encode_u64(1)); });
+  }
+  if (peers_.has_bulk()) router_.allow_bulk();
+  if (!env_.on_map) return;
   std::vector<NodeId> older = peers_.without_merges(*map_.catalog());
-  if (!topology::names_merges_or_moves(*map_.catalog())) {
+  if (!peers_.has_bulk() && !topology::names_merges_or_moves(*map_.catalog())) {
     for (const NodeId node : peers_.unheard(*map_.catalog())) older.push_back(node);
   }
-  env_.on_map(map_.catalog(), std::move(older));
+  env_.on_map(map_.catalog(), std::move(older), peers_.has_bulk());
 }
 
 void Node::start_missing_replicas(Turn& turn) {

@@ -311,6 +311,7 @@ Result<StateView> view_state(Mode mode, PartitionId partition, WallTime now, env
   const wire::AppliedRecord applied = TRY(wire::decode_applied(*stored));
   view.revision = applied.revision;
   view.log_time = applied.log_time;
+  view.page_prefix = wire::cp_page_key(partition, space.generation, "");
   return view;
 }
 
@@ -333,7 +334,7 @@ Result<std::optional<DumpRecord>> dump_record(const topology::Keyspace& keyspace
   record.item = {.key = Bytes(TRY(wire::parse_cp_data_key(row.key))),
                  .found = true,
                  .value = value.value,
-                 .version = cp::version_of(value)};
+                 .version = cp::version_of(value), .rows = value.rows};
   if (value.expiry != Duration::zero())
     record.expiry = view.taken_at + std::chrono::ceil<WallTime::duration>(value.expiry - view.log_time);
   return record;

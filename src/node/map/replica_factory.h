@@ -84,9 +84,10 @@ struct StateView {
   Revision revision{};  // cp
   Duration log_time{};  // cp
   WallTime taken_at{};
+  std::string page_prefix{};  // cp: the keys of pages begin so
 };
 Result<StateView> view_state(Mode mode, PartitionId partition, WallTime now, env::Reader& snapshot);
-// Returns nothing for the tombstones and locks of cp.
+// Returns nothing for the tombstones and locks of cp. Item::rows is the stored head.
 Result<std::optional<DumpRecord>> dump_record(const topology::Keyspace& keyspace, const StateView& view,
                                               const env::KeyValue& row);
 // All that this disk knows of a key: its version, and the owners for which a hint is pending.

@@ -16,6 +16,7 @@ constexpr std::uint32_t protocol_of_eras = 2;
 constexpr std::uint32_t protocol_of_merges = 4;
 constexpr std::uint32_t protocol_of_users = 5;
 constexpr std::uint32_t protocol_of_batches = 6;
+constexpr std::uint32_t protocol_of_bulk = 7;
 constexpr Duration refusal_pause_min = std::chrono::minutes(1);
 constexpr Duration refusal_pause_max = std::chrono::hours(1);
 
@@ -35,6 +36,7 @@ std::string Peers::start_name(NodeId peer, const DiskId& disk) {
 }
 
 Result<void> Peers::load(env::Reader& reader) {
+  has_bulk_ = TRY(reader.get(env::Table::meta, wire::node_meta_key(bulk_name))).has_value();
   const std::string first = wire::node_meta_key("peer_start/");
   const std::size_t prefix = wire::node_meta_key("").size();
   std::string last = first;
@@ -53,7 +55,7 @@ void Peers::set_identity(const NodeIdentity& identity, const std::vector<std::ui
   env_.network.set_hello(wire::encode_hello(wire::Hello{.cluster = identity.cluster,
                                                         .node = identity.node,
                                                         .disk = identity.disk,
-                                                        .protocol_min = wire::protocol_version,
+                                                        .protocol_min = has_bulk_ ? protocol_of_bulk : wire::protocol_version,
                                                         .protocol_max = protocol_newest,
                                                         .epoch = epoch,
                                                         .starts = starts}));
@@ -98,6 +100,7 @@ bool Peers::bind(env::ConnectionId connection, env::Lane lane, const wire::Hello
                               .lane = lane,
                               .protocol = std::min(hello.protocol_max, protocol_newest)};
   protocols_[hello.node] = hello.protocol_max;
+  is_bulk_demanded_ = is_bulk_demanded_ || hello.protocol_min >= protocol_of_bulk;
   return replaces;
 }
 
@@ -142,6 +145,12 @@ std::set<NodeId> Peers::with_batches() const {
     if (protocol >= protocol_of_batches) nodes.insert(node);
   }
   return nodes;
+}
+
+bool Peers::notice_bulk(const topology::Catalog& catalog) {
+  if (has_bulk_) return false;
+  has_bulk_ = older_than(protocol_of_bulk, catalog).empty() && (is_bulk_demanded_ || unheard(catalog).empty());
+  return has_bulk_;
 }
 
 std::vector<NodeId> Peers::older_than(std::uint32_t wanted, const topology::Catalog& catalog) const {

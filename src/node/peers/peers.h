@@ -26,7 +26,8 @@ namespace rift::node {
 // comparisons. Other new fields of ap stay zero until every member has taken part in those.
 // Version 5 adds users and Keyspace::is_restoring to the map.
 // Version 6 adds batches of ap copies, and Partition::is_move_queued to the map.
-constexpr std::uint32_t protocol_newest = 6;
+// Version 7 adds bulk requests, rows, and TTLs above 366 days.
+constexpr std::uint32_t protocol_newest = 7;
 
 class Peers {
  public:
@@ -72,6 +73,13 @@ class Peers {
   std::vector<NodeId> without_merges(const topology::Catalog& catalog) const;
   std::vector<NodeId> without_users(const topology::Catalog& catalog) const;  // version 4 or less
   std::set<NodeId> with_batches() const;  // the peers that have announced version 6 or later
+  // True for good once every member has announced version 7. The log may then hold entries that
+  // earlier releases would skip. So this node's Hello demands that version: they refuse it, and
+  // other nodes learn of the upgrade without hearing every member.
+  bool has_bulk() const { return has_bulk_; }
+  // Returns true once, when has_bulk() becomes true. The caller must store `bulk_name` then.
+  bool notice_bulk(const topology::Catalog& catalog);
+  static constexpr std::string_view bulk_name = "bulk";
   // The other members that have not connected since this node's start.
   std::vector<NodeId> unheard(const topology::Catalog& catalog) const;
   // The peer at the other end, if `catalog` names it with the disk that it has shown. If a later
@@ -97,6 +105,8 @@ class Peers {
   Env& env_;
   const Options& options_;
   NodeIdentity identity_;
+  bool has_bulk_ = false;
+  bool is_bulk_demanded_ = false;  // by a peer
   struct Bound {
     NodeId peer;
     DiskId disk;

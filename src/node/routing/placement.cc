@@ -81,6 +81,8 @@ Result<const topology::Partition*> partition_of(const topology::Keyspace& keyspa
                                                "`--mode ap` with `--merge set` or `--merge siblings`",
                                                keyspace.name));
   }
+  if (keyspace.mode == Mode::ap && request.operands && (request.operands->is_bulk || !request.operands->rows.empty()))
+    return fail(Code::unsupported, fmt::format("Redis collections need a cp keyspace, but '{}' is ap", keyspace.name));
   if (names_partition(request)) return named_partition(keyspace, request.partition);
   const topology::Partition& partition = topology::place(keyspace, request.key);
   if (request.operands) TRY(check_one_partition(keyspace, partition, *request.operands));

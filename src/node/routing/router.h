@@ -23,6 +23,7 @@ class Router {
   // Requests are refused before start() and after stop().
   void start() { has_started_ = true; }
   void stop() { is_stopping_ = true; }
+  void allow_bulk() { has_bulk_ = true; }  // see Peers::has_bulk()
   // Call it several times a second. A long time without a call means that the process has stood
   // still, and that the requests which it reads next may be just as old.
   void note_awake(Time now);
@@ -97,6 +98,7 @@ class Router {
   const Options& options_;
   ShardLoop& loop_;
   const MapFollower& map_;
+  bool has_bulk_ = false;
   bool has_started_ = false;
   bool is_stopping_ = false;
   Requests requests_;

@@ -14,21 +14,24 @@ struct SetOptions {
   bool if_present = false;
   bool returns_old = false;
   std::optional<Duration> ttl = no_end;  // absent: the key keeps its own
+  bool has_expired = false;
 };
 
 bool is_unit(ByteView option) { return option == "ex" || option == "px" || option == "exat" || option == "pxat"; }
 
-// A time in the past becomes the shortest time to live.
+// Zero: the time is in the past.
 Result<Duration> to_positive_ttl(const Call& call, ByteView unit, ByteView word) {
   if (TRY(to_integer(word)) <= 0) return error("invalid expire time in '" + ascii_lower(call.words[0]) + "' command");
-  return std::max(TRY(to_ttl(call, unit, word)), Duration(1));
+  return to_ttl(call, unit, word);
 }
 
 Result<SetOptions> to_set_options(const Call& call) {
   SetOptions options;
+  std::string unit;  // or keepttl; it may be repeated
+  ByteView amount;
   for (std::size_t i = 3; i < call.words.size(); ++i) {
     const std::string option = ascii_lower(call.words[i]);
-    const bool may_set_ttl = options.ttl == no_end;
+    const bool may_set_ttl = unit.empty() || unit == option;
     if (option == "nx" && !options.if_present) {
       options.if_absent = true;
     } else if (option == "xx" && !options.if_absent) {
@@ -36,23 +39,28 @@ Result<SetOptions> to_set_options(const Call& call) {
     } else if (option == "get") {
       options.returns_old = true;
     } else if (option == "keepttl" && may_set_ttl) {
+      unit = option;
       options.ttl.reset();
     } else if (is_unit(option) && may_set_ttl && ++i < call.words.size()) {
-      options.ttl = TRY(to_positive_ttl(call, option, call.words[i]));
+      unit = option;
+      amount = call.words[i];
     } else {
       return syntax_error();
     }
   }
+  if (is_unit(unit)) options.ttl = TRY(to_positive_ttl(call, unit, amount));
+  options.has_expired = is_unit(unit) && options.ttl == Duration::zero();
   return options;
 }
 
-Result<Reply> get(const Call& call) { return Reply::bulk_or_null(TRY(call.draft.find<Bytes>(call.key()))); }
+Result<Reply> get(const Call& call) { return Reply::bulk_or_null(TRY(call.draft.string(call.key()))); }
 
 Result<Reply> set(const Call& call) {
   const SetOptions options = TRY(to_set_options(call));
   const Reply old = options.returns_old ? TRY(get(call)) : Reply::null();
-  if (call.draft.at(call.key()).value ? options.if_absent : options.if_present) return old;
+  if ((options.if_absent || options.if_present) && call.draft.at(call.key()).exists() == options.if_absent) return old;
   TRY(call.draft.put(call.key(), call.words[2], options.ttl));
+  if (options.has_expired) call.draft.erase(call.key());
   return options.returns_old ? old : Reply::ok();
 }
 
@@ -75,60 +83,74 @@ Result<Reply> getdel(const Call& call) {
 }
 
 Result<Reply> getex(const Call& call) {
-  std::optional<Duration> ttl;
-  if (call.words.size() == 3 && is_word(call.words[2], "persist")) ttl = no_end;
-  if (call.words.size() == 4 && is_unit(ascii_lower(call.words[2])))
-    ttl = TRY(to_positive_ttl(call, ascii_lower(call.words[2]), call.words[3]));
-  if (!ttl && call.words.size() > 2) return syntax_error();
+  const bool persists = call.words.size() == 3 && is_word(call.words[2], "persist");
+  const bool expires = call.words.size() == 4 && is_unit(ascii_lower(call.words[2]));
+  if (!persists && !expires && call.words.size() > 2) return syntax_error();
   Reply old = TRY(get(call));
-  if (ttl) call.draft.set_ttl(call.key(), *ttl);
+  if (old.kind == Reply::Kind::null || call.words.size() == 2) return old;
+  const Duration ttl = expires ? TRY(to_positive_ttl(call, ascii_lower(call.words[2]), call.words[3])) : no_end;
+  expires && ttl == Duration::zero() ? call.draft.erase(call.key()) : call.draft.set_ttl(call.key(), ttl);
   return old;
 }
 
 Result<Reply> mget(const Call& call) {
   std::vector<Reply> values;
   for (const Bytes& key : call.from(1))
-    values.push_back(Reply::bulk_or_null(call.draft.find<Bytes>(key).value_or(nullptr)));
+    values.push_back(Reply::bulk_or_null(call.draft.string(key).value_or(nullptr)));
   return Reply::array(std::move(values));
 }
 
 Result<Reply> mset(const Call& call) {
-  Draft trial;  // a value that is too large must not leave the earlier ones written
-  for (Draft* draft : {&trial, &call.draft}) {
-    for (std::size_t i = 1; i < call.words.size(); i += 2) TRY(draft->put(call.words[i], call.words[i + 1], no_end));
-  }
+  if (call.words.size() % 2 == 0) return arity_error("mset");
+  for (const Bytes& word : call.words) TRY(check_value_size(word.size()));
+  for (std::size_t i = 1; i < call.words.size(); i += 2) TRY(call.draft.put(call.words[i], call.words[i + 1], no_end));
   return Reply::ok();
 }
 
 Result<Reply> msetnx(const Call& call) {
+  if (call.words.size() % 2 == 0) return arity_error("msetnx");
   for (std::size_t i = 1; i < call.words.size(); i += 2) {
-    if (call.draft.at(call.words[i]).value) return Reply::integer(0);
+    if (call.draft.at(call.words[i]).exists()) return Reply::integer(0);
   }
   TRY(mset(call));
   return Reply::integer(1);
 }
 
+Result<Bytes> text_or_empty(const Call& call) { return TRY(get(call)).text; }
+
+Result<Reply> setrange(const Call& call) {
+  TRY(to_integer(call.words[2]));
+  const std::size_t offset = TRY(to_at_least(call.words[2], 0, "offset is out of range"));
+  const ByteView part = call.words[3];
+  std::string text = TRY(text_or_empty(call)).to_string();
+  if (part.empty()) return Reply::integer(text.size());
+  TRY(check_value_size(offset + part.size()));
+  text.resize(std::max(text.size(), offset + part.size()));
+  TRY(call.draft.put(call.key(), text.replace(offset, part.size(), part), std::nullopt));
+  return Reply::integer(text.size());
+}
+
 Result<Reply> append(const Call& call) {
-  const Bytes joined = TRY(call.draft.view<Bytes>(call.key()))->to_string().append(call.words[2]);
+  const Bytes joined = TRY(text_or_empty(call)).to_string().append(call.words[2]);
   TRY(call.draft.put(call.key(), joined, std::nullopt));
   return Reply::integer(joined.size());
 }
 
-Result<Reply> length(const Call& call) { return Reply::integer(TRY(call.draft.view<Bytes>(call.key()))->size()); }
+Result<Reply> length(const Call& call) { return Reply::integer(TRY(text_or_empty(call)).size()); }
 
 // Unlike in LRANGE, an end before the first byte means the first byte.
 Result<Reply> getrange(const Call& call) {
   const std::int64_t first = TRY(to_integer(call.words[2]));
   const std::int64_t last = TRY(to_integer(call.words[3]));
-  const Bytes* text = TRY(call.draft.view<Bytes>(call.key()));
-  const bool ends_before = last < -std::ssize(text->view()) && (first >= 0 || first <= last);
-  const Span span = TRY(to_span(call.words[2], ends_before ? "0" : call.words[3].view(), text->size()));
-  return Reply::bulk(text->slice(span.begin, span.end - span.begin));
+  const Bytes text = TRY(text_or_empty(call));
+  const bool ends_before = last < -std::ssize(text.view()) && (first >= 0 || first <= last);
+  const Span span = TRY(to_span(call.words[2], ends_before ? "0" : call.words[3].view(), text.size()));
+  return Reply::bulk(text.slice(span.begin, span.end - span.begin));
 }
 
 Result<Reply> increment(const Call& call) {
   const std::int64_t delta = TRY(delta_of(call.words));
-  const Bytes* old = TRY(call.draft.find<Bytes>(call.key()));
+  const Bytes* old = TRY(call.draft.string(call.key()));
   const std::int64_t before = old != nullptr ? TRY(to_integer(*old)) : 0;
   const std::int64_t sum = TRY(add_integers(before, delta));
   TRY(call.draft.put(call.key(), Bytes(std::to_string(sum)), std::nullopt));
@@ -136,7 +158,7 @@ Result<Reply> increment(const Call& call) {
 }
 
 Result<Reply> incrbyfloat(const Call& call) {
-  const Bytes* old = TRY(call.draft.find<Bytes>(call.key()));
+  const Bytes* old = TRY(call.draft.string(call.key()));
   const Bytes sum = TRY(add_reals(old != nullptr ? old->view() : "0", call.words[2]));
   TRY(call.draft.put(call.key(), sum, std::nullopt));
   return Reply::bulk(sum);
@@ -158,6 +180,7 @@ constexpr auto string_table = std::to_array<Command>({
     {"getset", 3, getset, writes},
     {"getdel", 2, getdel, writes},
     {"getex", -2, getex, writes},
+    {"setrange", 4, setrange, writes},
     {"append", 3, append, writes},
     {"incr", 2, increment, writes},
     {"decr", 2, increment, writes},

@@ -19,24 +19,34 @@ Result<Reply> del(const Call& call) {
 }
 
 Result<Reply> exists(const Call& call) {
-  const auto is_present = [&](const Bytes& key) { return call.draft.at(key).value.has_value(); };
+  const auto is_present = [&](const Bytes& key) { return call.draft.at(key).exists(); };
   return Reply::integer(std::ranges::count_if(call.from(1), is_present));
 }
 
-Result<Reply> type(const Call& call) {
-  const auto& value = call.draft.at(call.key()).value;
-  return Reply::status(value ? type_name(*value) : "none");
-}
+Result<Reply> type_of(const Call& call) { return Reply::status(type_name(call.draft.at(call.key()).type)); }
 
 Result<Reply> rename_key(const Call& call) {
   const bool if_absent = is_word(call.words[0], "renamenx");
-  Draft::Entry source = call.draft.at(call.key());
-  if (!source.value) return error("no such key");
-  if (if_absent && call.draft.at(call.words[2]).value) return Reply::integer(0);
+  Draft::Entry& source = call.draft.at(call.key());
+  if (!source.exists()) return error("no such key");
+  if (if_absent && call.draft.at(call.words[2]).exists()) return Reply::integer(0);
   if (call.key() == call.words[2]) return Reply::ok();
-  TRY(call.draft.put(call.words[2], std::move(*source.value), source.ttl));
-  call.draft.erase(call.key());
+  call.draft.put(call.words[2], std::exchange(static_cast<Draft::Content&>(source), {}), source.ttl);
+  call.draft.put(call.key(), Draft::Content(), Duration());
   return if_absent ? Reply::integer(1) : Reply::ok();
+}
+
+Result<Reply> copy_key(const Call& call) {
+  for (const Bytes& option : call.from(3)) {
+    if (!is_word(option, "replace")) return is_word(option, "db") ? error("COPY with DB is not supported") : syntax_error();
+  }
+  const Bytes& target = call.words[2];
+  if (call.key() == target) return error("source and destination objects are the same");
+  const Draft::Entry& source = call.draft.at(call.key());
+  if (!source.exists() || (call.words.size() == 3 && call.draft.at(target).exists())) return Reply::integer(0);
+  call.draft.put(target, Draft::Content{.type = source.type, .text = source.text}, source.ttl);
+  Elements(call.draft, target, source.type).replace({}, Elements(call.draft, call.key(), source.type).all());
+  return Reply::integer(1);
 }
 
 // Whether the options of EXPIRE allow `wanted` in place of `held`.
@@ -64,9 +74,10 @@ Result<Reply> expire(const Call& call) {
 
 Result<Reply> time_to_live(const Call& call) {
   const Draft::Entry& entry = call.draft.at(call.key());
-  if (!entry.value || entry.ttl == Duration::zero()) return Reply::integer(entry.value ? -1 : -2);
-  const auto left = std::chrono::ceil<milliseconds>(entry.ttl).count();
-  return Reply::integer(is_word(call.words[0], "pttl") ? left : (left + 500) / 1000);
+  if (!entry.exists() || entry.ttl == Duration::zero()) return Reply::integer(entry.exists() ? -1 : -2);
+  auto left = std::chrono::ceil<milliseconds>(entry.ttl).count();
+  if (call.name().ends_with("time")) left += call.now.time_since_epoch().count();
+  return Reply::integer(call.name().starts_with('p') ? left : (left + 500) / 1000);
 }
 
 Result<Reply> persist(const Call& call) {
@@ -79,6 +90,17 @@ Result<Reply> ping(const Call& call) {
   return call.words.size() == 2 ? Reply::bulk(call.words[1]) : Reply::status("PONG");
 }
 
+// In a MULTI or script. The message leaves once the job is committed.
+Result<Reply> publish_later(const Call& call) {
+  Publication publication{.channel = call.words[1], .message = call.words[2]};
+  const std::size_t receivers = TRY(call.services.count_receivers(publication));
+  call.effects.published_bytes += bytes_of(call.words);
+  if (call.effects.published_bytes > command_bytes_max)
+    return error(fmt::format("a script can publish at most {} bytes", command_bytes_max));
+  call.effects.publications.push_back(std::move(publication));
+  return Reply::integer(receivers);
+}
+
 Result<Reply> wall_time(const Call& call) {
   const auto now = call.now.time_since_epoch().count();
   return Reply::bulks(std::array{std::to_string(now / 1000), std::to_string(now % 1000 * 1000)});
@@ -88,9 +110,13 @@ using enum Command::Flag;
 using Keys = Command::Keys;
 constexpr auto key_table = std::to_array<Command>({
     {"exists", -2, exists, reads, Keys::all},
-    {"type", 2, type},
+    {"type", 2, type_of},
     {"ttl", 2, time_to_live, reads_ttl},
     {"pttl", 2, time_to_live, reads_ttl},
+    {"expiretime", 2, time_to_live, reads_ttl},
+    {"pexpiretime", 2, time_to_live, reads_ttl},
+    {"touch", -2, exists, reads, Keys::all},
+    {"copy", -3, copy_key, writes | reads_ttl, Keys::two},
     {"del", -2, del, writes, Keys::all},
     {"unlink", -2, del, writes, Keys::all},
     {"rename", 3, rename_key, writes | reads_ttl, Keys::two},
@@ -100,6 +126,7 @@ constexpr auto key_table = std::to_array<Command>({
     {"expireat", -3, expire, writes | reads_ttl},
     {"pexpireat", -3, expire, writes | reads_ttl},
     {"persist", 2, persist, writes | reads_ttl},
+    {"publish", 3, publish_later, reads, Keys::none},
     {"ping", -1, ping, reads, Keys::none},
     {"echo", 2, ping, reads, Keys::none},
     {"time", 1, wall_time, reads, Keys::none},
@@ -111,7 +138,10 @@ std::span<const Command> key_commands() { return key_table; }
 
 Result<Duration> to_ttl(const Call& call, ByteView unit, ByteView word) {
   constexpr std::int64_t far = std::int64_t{1} << 52;  // times 1,000, it fits
-  const std::int64_t number = std::clamp(TRY(to_integer(word)), -far, far);
+  const std::int64_t given = TRY(to_integer(word));
+  if (unit.starts_with("ex") && (given < INT64_MIN / 1000 || given > INT64_MAX / 1000))
+    return error(fmt::format("invalid expire time in '{}' command", call.name()));
+  const std::int64_t number = std::clamp(given, -far, far);
   milliseconds ttl = unit.starts_with("ex") ? seconds(number) : milliseconds(number);
   if (unit.ends_with("at")) ttl -= call.now.time_since_epoch();
   if (ttl > std::chrono::floor<milliseconds>(limits::ttl_max)) {

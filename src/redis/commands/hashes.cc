@@ -1,27 +1,25 @@
+#include <algorithm>
 #include <array>
 #include <cmath>
 
 #include "base/text.h"
-#include "redis/command.h"
+#include "redis/commands/collections.h"
 
 namespace rift::redis {
 namespace {
 
-const Bytes* field_of(const Hash& hash, const Bytes& field) {
-  const auto found = hash.find(field);
-  return found == hash.end() ? nullptr : &found->second;
+std::optional<Bytes> field_of(const Elements& hash, const Bytes& field) {
+  const auto row = hash.find(row_of({field}).name);
+  return row ? std::optional(element_of(*row).payload) : std::nullopt;
 }
 
-Result<const Bytes*> named_field(const Call& call) {
-  return field_of(*TRY(call.draft.view<Hash>(call.key())), call.words[2]);
-}
+Result<std::optional<Bytes>> named_field(const Call& call) { return field_of(TRY(call.open(Type::hash)), call.words[2]); }
 
 // `pairs` are fields and values in turn. Returns the number of new fields.
 Result<std::size_t> put_fields(const Call& call, std::span<const Bytes> pairs) {
-  Hash& hash = *TRY(call.draft.grow<Hash>(call.key(), bytes_of(pairs)));
+  Elements hash = TRY(call.open(Type::hash));
   const std::size_t before = hash.size();
-  for (std::size_t i = 0; i < pairs.size(); i += 2) hash[pairs[i]] = pairs[i + 1];
-  call.draft.touch(call.key());
+  for (std::size_t i = 0; i < pairs.size(); i += 2) hash.put(row_of({pairs[i], pairs[i + 1]}));
   return hash.size() - before;
 }
 
@@ -31,18 +29,18 @@ Result<Reply> hset(const Call& call) {
   return is_word(call.words[0], "hmset") ? Reply::ok() : Reply::integer(added);
 }
 
-Result<Reply> hsetnx(const Call& call) { return TRY(named_field(call)) != nullptr ? Reply::integer(0) : hset(call); }
+Result<Reply> hsetnx(const Call& call) { return TRY(named_field(call)) ? Reply::integer(0) : hset(call); }
 Result<Reply> hget(const Call& call) { return Reply::bulk_or_null(TRY(named_field(call))); }
-Result<Reply> hexists(const Call& call) { return Reply::integer(TRY(named_field(call)) != nullptr); }
-Result<Reply> hlen(const Call& call) { return Reply::integer(TRY(call.draft.view<Hash>(call.key()))->size()); }
+Result<Reply> hexists(const Call& call) { return Reply::integer(TRY(named_field(call)).has_value()); }
+Result<Reply> hlen(const Call& call) { return Reply::integer(TRY(call.open(Type::hash)).size()); }
 
 Result<Reply> hstrlen(const Call& call) {
-  const Bytes* value = TRY(named_field(call));
-  return Reply::integer(value != nullptr ? value->size() : 0);
+  const auto value = TRY(named_field(call));
+  return Reply::integer(value ? value->size() : 0);
 }
 
 Result<Reply> hmget(const Call& call) {
-  const Hash& hash = *TRY(call.draft.view<Hash>(call.key()));
+  const Elements hash = TRY(call.open(Type::hash));
   std::vector<Reply> values;
   for (const Bytes& field : call.from(2)) values.push_back(Reply::bulk_or_null(field_of(hash, field)));
   return Reply::array(std::move(values));
@@ -52,34 +50,23 @@ Result<Reply> list_all(const Call& call) {
   const bool has_fields = !is_word(call.words[0], "hvals");
   const bool has_values = !is_word(call.words[0], "hkeys");
   std::vector<Bytes> all;
-  for (const auto& [field, value] : *TRY(call.draft.view<Hash>(call.key()))) {
+  for (const Row& row : TRY(call.open(Type::hash)).all()) {
+    const auto [field, value] = element_of(row);
     if (has_fields) all.push_back(field);
     if (has_values) all.push_back(value);
   }
   return Reply::bulks(all, has_fields && has_values ? Reply::Kind::map : Reply::Kind::array);
 }
 
-Result<Reply> hscan(const Call& call) {
-  const ScanOptions options = TRY(to_scan_options(call.from(2)));
-  std::vector<Reply> found;
-  for (const auto& [field, value] : *TRY(call.draft.view<Hash>(call.key()))) {
-    if (matches(options.pattern, field)) found.insert(found.end(), {Reply::bulk(field), Reply::bulk(value)});
-  }
-  return last_page(std::move(found));
-}
-
 Result<Reply> hdel(const Call& call) {
-  Hash* hash = TRY(call.draft.find<Hash>(call.key()));
-  std::size_t erased = 0;
-  for (const Bytes& field : call.from(2)) erased += hash != nullptr ? hash->erase(field) : 0;
-  call.draft.settle(call.key(), erased);
-  return Reply::integer(erased);
+  Elements hash = TRY(call.open(Type::hash));
+  return Reply::integer(std::ranges::count_if(call.from(2), [&](const Bytes& it) { return hash.erase(row_of({it}).name); }));
 }
 
 Result<Reply> hincrby(const Call& call) {
   const std::int64_t delta = TRY(to_integer(call.words[3]));
-  const Bytes* old = TRY(named_field(call));
-  const auto before = to_integer(old != nullptr ? old->view() : "0");
+  const auto old = TRY(named_field(call));
+  const auto before = to_integer(old ? old->view() : "0");
   if (!before) return error("hash value is not an integer");
   const std::int64_t sum = TRY(add_integers(*before, delta));
   TRY(put_fields(call, std::array{call.words[2], Bytes(std::to_string(sum))}));
@@ -88,9 +75,9 @@ Result<Reply> hincrby(const Call& call) {
 
 Result<Reply> hincrbyfloat(const Call& call) {
   if (std::isinf(TRY(to_real(call.words[3])))) return error("value is NaN or Infinity");
-  const Bytes* old = TRY(named_field(call));
-  if (old != nullptr && !to_real(*old)) return error("hash value is not a float");
-  const Bytes sum = TRY(add_reals(old != nullptr ? old->view() : "0", call.words[3]));
+  const auto old = TRY(named_field(call));
+  if (old && !to_real(*old)) return error("hash value is not a float");
+  const Bytes sum = TRY(add_reals(old ? old->view() : "0", call.words[3]));
   TRY(put_fields(call, std::array{call.words[2], sum}));
   return Reply::bulk(sum);
 }
@@ -105,7 +92,8 @@ constexpr auto hash_table = std::to_array<Command>({
     {"hgetall", 2, list_all},
     {"hkeys", 2, list_all},
     {"hvals", 2, list_all},
-    {"hscan", -3, hscan},
+    {"hscan", -3, scan_elements},
+    {"hrandfield", -2, random_elements},
     {"hset", -4, hset, writes},
     {"hmset", -4, hset, writes},
     {"hsetnx", 4, hsetnx, writes},

@@ -1,0 +1,28 @@
+// The jobs that share one Snapshot and one txn of a CpQueue, and the results of their last run.
+#pragma once
+
+#include "redis/waiters.h"
+
+namespace rift::redis {
+
+struct Group {
+  std::vector<Job> jobs{};
+  Snapshot snapshot{};
+  // Every run gets the same random numbers and time, so that it asks for the same rows.
+  std::uint64_t seed = 0;
+  WallTime now{};
+  std::size_t served_max = SIZE_MAX;
+  bool is_bulk = false;        // see kv/bulk.h
+  std::uint64_t token = 0;     // of the first read
+  std::size_t runs = 0;        // so far
+  std::uint64_t sequence = 0;  // of its txn
+
+  std::vector<JobRun> results{};  // of the first jobs; the others must go into the next group
+  Waiters::Served served{};
+  std::vector<Bytes> awaited{};  // the keys of the snapshot that have waiters
+
+  // Returns false if a job was stopped. The draft is useless then.
+  bool run(Draft& draft, Waiters& waiters);
+};
+
+}  // namespace rift::redis
