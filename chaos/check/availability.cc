@@ -38,7 +38,8 @@ Waits find_waits(std::span<const Operation> operations, std::string_view keyspac
   Waits waits;
   for (const Operation& op : operations) {
     const bool meets_fault = op.invoke < timeline.heal && op.complete > timeline.cut;
-    if (op.keyspace != keyspace || !meets_fault || !is_answered(op) || !is_slow(op)) continue;
+    if (op.keyspace != keyspace || op.kind == history::Kind::run || !meets_fault || !is_answered(op) || !is_slow(op))
+      continue;
     ++waits.count;
     waits.longest = std::max(waits.longest, op.complete - op.invoke);
   }
@@ -50,7 +51,7 @@ SideAvailability availability_of(std::span<const Operation> operations, std::str
   SideAvailability found;
   std::vector<Time> answers;
   for (const Operation& op : operations) {
-    if (op.keyspace != keyspace || timeline.side_of(op.node) != side) continue;
+    if (op.keyspace != keyspace || op.kind == history::Kind::run || timeline.side_of(op.node) != side) continue;
     if (options.counts && !options.counts(op)) continue;
     const bool is_available = is_answered(op) && op.complete < timeline.heal;
     if (timeline.is_cut_at(op.scheduled)) {
@@ -98,7 +99,7 @@ std::vector<NodeSeries> node_series(std::span<const Operation> operations, std::
   const auto roams = [keyspace](const Operation& op) { return op.node == any_node && op.keyspace == keyspace; };
   if (std::ranges::any_of(operations, roams)) series.push_back({any_node, std::vector<Step>(steps)});
   for (const Operation& op : operations) {
-    if (op.keyspace != keyspace || op.scheduled < timeline.start) continue;
+    if (op.keyspace != keyspace || op.kind == history::Kind::run || op.scheduled < timeline.start) continue;
     const auto at = static_cast<std::size_t>((op.scheduled - timeline.start) / strip_step);
     if (at >= steps) continue;
     const bool is_stale = std::binary_search(stale_reads.begin(), stale_reads.end(), op.index);

@@ -20,6 +20,7 @@ Coverage find_coverage(std::span<const Operation> operations, std::string_view k
   for (const auto& [key, ops] : by_key(operations, keyspace)) {
     const bool has_model = model_of(ops) != Model::none;
     for (const Operation* op : ops) {
+      if (op->kind == Kind::run) continue;
       coverage.outcomes.add(op->outcome);
       if (has_model && op->kind != Kind::other) {
         coverage.checked += is_answered(*op) ? 1 : 0;

@@ -27,8 +27,10 @@ std::vector<ForeignValue> find_foreign_values(std::span<const Operation> operati
   std::vector<ForeignValue> foreign;
   std::unordered_set<std::string_view> known;
   std::vector<std::string_view> wallets;
+  bool has_queue = false;  // its library has keys that the history does not name
   for (const auto& [key, ops] : by_key(operations, keyspace)) {
     known.insert(key);
+    has_queue = has_queue || model_of(ops) == Model::queue;
     if (model_of(ops) == Model::wallet) wallets.push_back(key);
     if (model_of(ops) != Model::reg || !final_state.contains(key)) continue;
     const std::vector<Operation> last = final_reads(ops, final_state);
@@ -44,7 +46,7 @@ std::vector<ForeignValue> find_foreign_values(std::span<const Operation> operati
     return std::any_of(wallets.begin(), wallets.end(), [key](std::string_view name) { return key.starts_with(name); });
   };
   for (const auto& [key, versions] : final_state) {
-    if (is_account(key) || known.contains(key)) continue;
+    if (has_queue || is_account(key) || known.contains(key)) continue;
     for (const Held& held : versions) {
       if (held.value) foreign.push_back(foreign_value(key, held.value, {}));
     }

@@ -33,6 +33,8 @@ std::string_view to_string(Model model) {
       return "wallet";
     case Model::expiring:
       return "register with a time to live";
+    case Model::queue:
+      return "queue";
     case Model::none:
       return "none";
   }
@@ -56,6 +58,9 @@ Model model_of(std::span<const Operation* const> operations) {
       case Kind::lock:
       case Kind::unlock:
         return Model::lock;
+      case Kind::enqueue:
+      case Kind::run:
+        return Model::queue;
       case Kind::transfer:
         return Model::wallet;
       case Kind::read:

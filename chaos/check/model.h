@@ -19,6 +19,7 @@ enum class Model : std::uint8_t {
   lock,      // held by one client at a time
   wallet,    // accounts whose sum must stay
   expiring,  // a register with a time to live
+  queue,     // jobs that workers run (jobs.h)
   none,      // operations that nobody checks
 };
 std::string_view to_string(Model model);  // "register", "set", ...

@@ -4,6 +4,8 @@
 
 #include <fmt/core.h>
 
+#include "chaos/check/jobs.h"
+
 namespace rift::chaos::check {
 namespace {
 
@@ -23,6 +25,8 @@ KeyFinding check_object(Model model, const ObjectKey& object) {
       return check_wallet(object);
     case Model::expiring:
       return check_expiry(object);
+    case Model::queue:
+      return check_queue(object);
     case Model::reg:
     case Model::none:
       break;

@@ -127,6 +127,9 @@ Measured measure(const Evidence& evidence) {
     if (loss.is_acknowledged) m.lost.lost.push_back(*loss.loser);
   }
   if (final_state != nullptr) measure_end(evidence, *final_state, m);
+  m.jobs = find_jobs(operations, evidence.keyspace);
+  m.lost.lost.insert(m.lost.lost.end(), m.jobs.lost_enqueues.begin(), m.jobs.lost_enqueues.end());
+  if (!m.jobs.lost.empty()) std::ranges::sort(m.lost.lost);
   m.convergence = find_convergence(operations, evidence.keyspace, timeline.heal, evidence.samples);
   m.contended_keys = contended_keys(operations, evidence.keyspace, timeline);
   const auto weakest = std::min_element(evidence.links.begin(), evidence.links.end(),

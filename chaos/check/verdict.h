@@ -17,6 +17,7 @@
 #include "chaos/check/convergence.h"
 #include "chaos/check/coverage.h"
 #include "chaos/check/foreign.h"
+#include "chaos/check/jobs.h"
 #include "chaos/check/lost.h"
 #include "chaos/check/objects.h"
 #include "chaos/check/staleness.h"
@@ -89,6 +90,7 @@ struct Measured {
   LostReport zombies;        // ap
   LostElements elements;
   Miscounts counters;
+  JobsReport jobs;
   std::vector<ForeignValue> foreign;
   Convergence convergence;
   bool digests_equal = false;  // all digests are equal

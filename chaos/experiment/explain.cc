@@ -158,7 +158,8 @@ std::string tell(const LoadPlan& load, const Experiment& experiment) {
   for (const auto* keyspace : experiment.keyspaces_of(load)) where += (where.empty() ? "" : " and ") + keyspace->name;
   if (!load.command.empty())
     return fmt::format(
-        "one program for each node: {}{}", load.command,
+        "one program for each node: {}{}",
+        std::ranges::count(load.command, '\n') > 1 ? "the script in the file" : load.command,
         load.has_workload ? fmt::format("; in the simulator instead: {}", summary_of(load.workload)) : "");
   std::string span = load.at > Duration::zero() ? fmt::format(", starting at {:g} s", to_seconds(load.at)) : "";
   if (load.lasts) span += fmt::format(", for {:g} s", to_seconds(*load.lasts));

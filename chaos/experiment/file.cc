@@ -121,6 +121,8 @@ Result<void> read_load(Table& table, Experiment& experiment) {
   std::vector<std::string> names;
   for (const load::Workload workload : load::all_workloads()) names.emplace_back(to_string(workload));
   TRY(table.text("command", plan.command));
+  TRY(table.flag("on_stores", plan.on_stores));
+  if (plan.on_stores && plan.command.empty()) return table.wrong("'on_stores' needs a 'command'");
   plan.has_workload = table.has("workload") || plan.command.empty();
   TRY(table.word("workload", plan.workload, load::parse_workload, names));
   TRY(table.text("keyspace", plan.keyspace));

@@ -107,7 +107,7 @@ class Runner {
     traffic_.emplace(experiment_, recorder_, stage_.store());
     std::uint64_t first_client = experiment_.has_traffic() ? load::traffic_clients : 1;
     for (const LoadPlan& plan : experiment_.loads) {
-      if (!plan.command.empty() && stage_.why_no_programs().empty()) {
+      if (!plan.command.empty() && (stage_.why_no_programs().empty() || (plan.on_stores && is_other_store()))) {
         TRY(stage_.start_programs(plan));
         continue;
       }

@@ -437,7 +437,8 @@ Result<void> LiveStage::start_programs(const experiment::LoadPlan& load) {
   std::map<NodeId, std::string> proxies = client_endpoints(cluster_->plan());
   std::erase_if(proxies, [this](const auto& entry) { return entry.first.value() > experiment_.nodes; });
   const auto keyspaces = experiment_.keyspaces_of(load);
-  Programs::Load programs{.command = load.command, .endpoints = proxies, .databases = experiment_.keyspaces};
+  Programs::Load programs{
+      .command = load.command, .endpoints = proxies, .databases = experiment_.keyspaces, .only_prints = load.on_stores};
   if (keyspaces.size() == 1) programs.keyspace = keyspaces.front()->name;
   for (const cluster::NodePlan& node : cluster_->plan().nodes)
     programs.redis[node.node] = TRY(cluster_->network().add_beside({NodeId(), node.node}, node.redis));

@@ -36,17 +36,6 @@ kill -KILL $(grep -lzx "RIFT_PROGRAM=$mark" /proc/[0-9]*/environ | cut -d/ -f3) 
 ({}
 ) 3>&1 >{})sh";
 
-std::string shell_quoted(const std::string& text) {
-  std::string out = "'";
-  for (const char symbol : text) out += symbol == '\'' ? "'\\''" : std::string(1, symbol);
-  return out + '\'';
-}
-
-void replace_all(std::string& text, std::string_view what, const std::string& with) {
-  for (std::size_t at = text.find(what); at != std::string::npos; at = text.find(what, at + with.size()))
-    text.replace(at, what.size(), with);
-}
-
 // Returns the status as a shell reports it. Does not reap the process: its id must stay reserved
 // for its group, in which background jobs may still run.
 std::optional<int> exit_status_of(const cluster::Child& child) {
@@ -90,6 +79,30 @@ std::string describe_output(const std::string& path) {
 // A program may print other things too, JSON among them: an operation has "f".
 bool is_operation(const std::string& line) { return line.starts_with('{') && line.find("\"f\"") != std::string::npos; }
 
+// An operation that a program prints may also have been recorded by the SDK or a port. The printed
+// line counts: it may know that a read and a write were one `add`.
+void drop_what_was_printed(std::vector<history::History>& recorded, const std::vector<history::History>& printed) {
+  std::set<std::pair<std::string_view, std::string_view>> keys;
+  for (const history::History& history : printed) {
+    for (const history::Operation& op : history.operations) keys.emplace(op.keyspace, op.key);
+  }
+  const auto is_printed = [&keys](const history::Operation& op) { return keys.contains({op.keyspace, op.key}); };
+  for (history::History& history : recorded) std::erase_if(history.operations, is_printed);
+}
+
+}  // namespace
+
+std::string shell_quoted(const std::string& text) {
+  std::string out = "'";
+  for (const char symbol : text) out += symbol == '\'' ? "'\\''" : std::string(1, symbol);
+  return out + '\'';
+}
+
+void replace_all(std::string& text, std::string_view what, const std::string& with) {
+  for (std::size_t at = text.find(what); at != std::string::npos; at = text.find(what, at + with.size()))
+    text.replace(at, what.size(), with);
+}
+
 // A printed line that is cut off shows that the program has buffered its output. The operations in
 // the buffer are missing, and the checkers would blame the cluster for their effects. The SDK
 // buffers nothing: its last line may be cut off, and no operation is missing.
@@ -105,19 +118,6 @@ Result<void> read_lines(const std::string& path, bool is_printed, history::Histo
   }
   return {};
 }
-
-// An operation that a program prints may also have been recorded by the SDK or a port. The printed
-// line counts: it may know that a read and a write were one `add`.
-void drop_what_was_printed(std::vector<history::History>& recorded, const std::vector<history::History>& printed) {
-  std::set<std::pair<std::string_view, std::string_view>> keys;
-  for (const history::History& history : printed) {
-    for (const history::Operation& op : history.operations) keys.emplace(op.keyspace, op.key);
-  }
-  const auto is_printed = [&keys](const history::Operation& op) { return keys.contains({op.keyspace, op.key}); };
-  for (history::History& history : recorded) std::erase_if(history.operations, is_printed);
-}
-
-}  // namespace
 
 Programs::~Programs() {
   for (Running& one : running_) signal_all(one.child, SIGKILL);
@@ -162,7 +162,11 @@ Result<void> Programs::start(const Load& load) {
                                  words, shell_quoted(path + printed_ending))},
          .stderr_path = path + ".err"});
     if (!child) return tl::unexpected(child.error());
-    running_.push_back({.node = node, .keyspace = load.keyspace, .path = path, .child = std::move(*child)});
+    running_.push_back({.node = node,
+                        .keyspace = load.keyspace,
+                        .path = path,
+                        .child = std::move(*child),
+                        .only_prints = load.only_prints});
   }
   return {};
 }
@@ -194,6 +198,7 @@ std::uint64_t Programs::count_operations() {
   std::uint64_t all = 0;
   for (Running& one : running_) {
     for (const std::string ending : history_endings) {
+      if (one.only_prints && ending != printed_ending) continue;
       std::streamoff& counted_to = one.counted_to[ending];
       std::ifstream file(one.path + ending, std::ios::binary);
       file.seekg(counted_to);
@@ -223,6 +228,7 @@ Result<std::vector<history::History>> Programs::stop() {
   for (const Running& one : running_) {
     for (const std::string ending : history_endings) {
       const bool is_printed = ending == printed_ending;
+      if (one.only_prints && !is_printed) continue;
       history::HistoryReader reader;
       TRY(read_lines(one.path + ending, is_printed, reader));
       history::History history = reader.take();

@@ -12,9 +12,14 @@
 #include "base/result.h"
 #include "chaos/record/port.h"
 #include "cluster/child.h"
-#include "history/history.h"
+#include "history/lines.h"
 
 namespace rift::chaos::live {
+
+std::string shell_quoted(const std::string& text);
+void replace_all(std::string& text, std::string_view what, const std::string& with);
+// Reads a file that a program has printed, or that an SDK or a port has recorded.
+Result<void> read_lines(const std::string& path, bool is_printed, history::HistoryReader& reader);
 
 class Programs {
  public:
@@ -31,6 +36,7 @@ class Programs {
     // Needed for {redis}: the nodes' Redis ports, and the keyspaces by database number.
     std::map<NodeId, std::string> redis{};
     std::vector<topology::KeyspaceSpec> databases{};
+    bool only_prints = false;  // what was recorded does not count
   };
   // Runs the command once for each node, by a shell.
   Result<void> start(const Load& load);
@@ -49,6 +55,7 @@ class Programs {
     std::string keyspace;
     std::string path;  // of its files, without the ending
     cluster::Child child;
+    bool only_prints = false;
     std::map<std::string, std::streamoff> counted_to{};  // by the ending of the file
     std::uint64_t printed = 0;                           // operations up to there
     std::uint64_t recorded = 0;

@@ -64,6 +64,11 @@ class Figures {
       return row.measured.staleness.stale == 0 ? "-" : in_seconds(row.measured.staleness.worst);
     });
     add_losses();
+    if (std::ranges::any_of(story_.results.rows, [](const Row& row) { return row.measured.jobs.acknowledged > 0; })) {
+      add("jobs acknowledged", [](const Row& row) { return grouped(row.measured.jobs.acknowledged); });
+      add("  lost", [](const Row& row) { return grouped(row.measured.jobs.lost.size()); });
+      add("  ran twice or more", [](const Row& row) { return grouped(row.measured.jobs.repeated.size()); });
+    }
     if (has_fault) add("converged after the last fault", [](const Row& row) { return agreement(row.measured); });
     add_if_any("cut links that blocked traffic",
                [](const Row& row) { return row.links.empty() ? "-" : blocking_links(row); });

@@ -26,6 +26,14 @@ std::string kind_html(const BrokenKind& kind) {
   return out + more_html(rows_max, kind.findings.size());
 }
 
+std::string jobs_html(std::string_view title, const std::vector<std::string>& jobs) {
+  constexpr std::size_t jobs_max = 1000;
+  std::string names;
+  for (const std::string& job : std::span(jobs).first(std::min(jobs.size(), jobs_max)))
+    names += (names.empty() ? "" : ", ") + escaped(job, 60);
+  return jobs.empty() ? "" : fmt::format("<p><b>{}:</b> {}</p>{}", title, names, more_html(jobs_max, jobs.size()));
+}
+
 std::string explanation(const check::Row& row) {
   std::string out;
   for (const std::string& reason : row.reasons) out += (out.empty() ? "" : "<br>") + escaped(reason);
@@ -44,9 +52,11 @@ std::string objects_html(const Story& story) {
   std::string content;
   for (const check::Row& row : story.results.rows) {
     const std::vector<BrokenKind> kinds = broken_kinds(row.measured);
-    if (kinds.empty()) continue;
+    if (kinds.empty() && row.measured.jobs.repeated.empty()) continue;
     content += fmt::format("<h3>{}</h3>", keyspace_html(row));
     for (const BrokenKind& kind : kinds) content += kind_html(kind);
+    content += jobs_html("Jobs that were lost", row.measured.jobs.lost);
+    content += jobs_html("Jobs that ran twice or more", row.measured.jobs.repeated);
   }
   return content.empty() ? "" : folded_html("Anomalies in carts, counters, locks and other objects", content);
 }

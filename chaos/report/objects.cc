@@ -43,6 +43,8 @@ std::string tell(Model model, const Findings& findings) {
       return say("wallet", "wallets", "had a wrong total balance");
     case Model::expiring:
       return say("key", "keys", "with a TTL expired too early or too late");
+    case Model::queue:
+      return say("queue", "queues", "lost jobs");
     case Model::reg:
     case Model::none:
       break;
@@ -81,7 +83,7 @@ std::vector<std::string> tell_broken(const check::Measured& measured) {
     const bool is_told =
         has_elements ? !measured.elements.lost.empty() : kind.model == Model::counter && measured.counters.lost > 0;
     const bool is_stale = !measured.merge.empty() && measured.staleness.stale > 0;
-    if (!is_told && !is_stale) parts.push_back(std::move(kind.text));
+    if (!is_told && !is_stale && kind.model != Model::queue) parts.push_back(std::move(kind.text));
   }
   return parts;
 }

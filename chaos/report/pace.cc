@@ -69,7 +69,7 @@ Pace measure_pace(std::span<const check::Operation> operations, std::string_view
   }
   std::vector<std::vector<Latencies>> latencies(pace.sides.size(), std::vector<Latencies>(steps));
   for (const check::Operation& op : operations) {
-    if (op.keyspace != keyspace || op.scheduled < timeline.start) continue;
+    if (op.keyspace != keyspace || op.kind == history::Kind::run || op.scheduled < timeline.start) continue;
     const auto at = static_cast<std::size_t>((op.scheduled - timeline.start) / pace.step);
     for (std::size_t i = 0; i < pace.sides.size() && at < steps; ++i) {
       if (!is_on(op, pace.sides[i].side)) continue;

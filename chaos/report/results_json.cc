@@ -193,6 +193,10 @@ Json row_json(const check::Row& row) {
   out["lost_additions"] = m.has_final_state ? Json(number(m.counters.lost)) : Json();
   out["zombies"] = m.has_final_state ? Json(number(m.zombies.lost.size())) : Json();
   out["broken_objects"] = broken_json(m.objects);
+  if (m.jobs.acknowledged > 0) {
+    out["lost_jobs"] = m.jobs.lost;
+    out["repeated_jobs"] = m.jobs.repeated;
+  }
   out["converged_ms"] = or_null(m.convergence.took);
   out["digests_equal"] = m.has_digests ? Json(m.digests_equal) : Json();
   out["fault_proof"] = number(m.fault_proof);

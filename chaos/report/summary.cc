@@ -237,6 +237,16 @@ std::string tell_ap(const Story& story, const check::Measured& m, const Costs& c
   return fmt::format("{}", fmt::join(parts, "; "));
 }
 
+std::string tell_jobs(const std::vector<std::string>& jobs, std::string_view fate) {
+  constexpr std::size_t named_max = 3;
+  if (jobs.empty()) return fmt::format("no job {}", fate);
+  std::vector<std::string> names;
+  for (const std::string& job : std::span(jobs).first(std::min(jobs.size(), named_max)))
+    names.push_back(printable(job, 40));
+  if (jobs.size() > named_max) names.push_back(grouped(jobs.size() - named_max) + " more");
+  return fmt::format("{} {} ({})", counted(jobs.size(), "job", "jobs"), fate, listed(names));
+}
+
 std::string tell_row(const Story& story, const check::Row& row, const Pace& pace) {
   const check::Measured& m = row.measured;
   if (m.coverage.outcomes.total() == 0) {
@@ -248,6 +258,8 @@ std::string tell_row(const Story& story, const check::Row& row, const Pace& pace
   parts.push_back(m.coverage.checked == 0 ? "nothing was checked"
                   : row.mode == Mode::cp  ? wrong_answers(m, costs)
                                           : tell_ap(story, m, costs));
+  if (m.jobs.acknowledged > 0)
+    parts.insert(parts.end(), {tell_jobs(m.jobs.lost, "got lost"), tell_jobs(m.jobs.repeated, "ran twice")});
   if (!m.coverage.unchecked.empty()) parts.push_back(tell_unchecked(m.coverage));
   return fmt::format("{}.", fmt::join(parts, "; "));
 }

@@ -36,6 +36,8 @@ class StoreCluster {
   // Repeats `attempt` until it returns true. Returns false if `limit` has passed first.
   Result<bool> await(Duration limit, const std::function<Result<bool>()>& attempt);
 
+  Result<Descriptor> start(Owner owner, const std::string& command);  // with the node's variables
+
   enum class Wish : std::uint8_t { running, paused, dead };
   Result<void> set(NodeId node, Wish wish);
   void restart(NodeId node);  // sends SIGTERM, and starts the node again when it has exited
@@ -62,7 +64,6 @@ class StoreCluster {
   StoreCluster(Options options, std::unique_ptr<live::LinkNet> links);
   Result<void> add_port(const std::string& name);
   Result<void> launch();
-  Result<Descriptor> start(Owner owner, const std::string& command);
   Result<void> await_ready();
   Result<void> tend(NodeId id, Node& node);
   Result<void> look();

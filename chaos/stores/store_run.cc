@@ -83,7 +83,7 @@ void judge_traffic(check::Row& row, const check::Demands& demands, StoreStage& s
 
 experiment::Outcome run_installed(const StoreRun& run, const experiment::RunOptions& options) {
   const experiment::Experiment& wanted = run.plan.experiment;
-  if (std::ranges::none_of(wanted.loads, &experiment::LoadPlan::has_workload))
+  if (std::ranges::none_of(wanted.loads, [](const auto& load) { return load.has_workload || load.on_stores; }))
     return unjudged(wanted, Verdict::skipped,
                     wanted.loads.empty() ? "no client used this keyspace" : no_programs_on_stores);
   std::map<std::string, std::string> levels;

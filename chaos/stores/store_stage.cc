@@ -79,7 +79,19 @@ void StoreStage::run_until(Time time) {
 
 Result<bool> StoreStage::check_programs() {
   TRY(cluster_->serve(Duration::zero()));
-  return true;
+  return programs_.have_begun();
+}
+
+Result<void> StoreStage::start_programs(const experiment::LoadPlan& load) {
+  return programs_.start(load.command, options_.logs, *cluster_);
+}
+
+Result<std::vector<experiment::Stage::Recorded>> StoreStage::stop_programs() {
+  const auto is_first = [this](const auto& it) { return it.second == options_.recipe.levels.front().name; };
+  std::vector<Recorded> recorded;
+  for (history::History& history : TRY(programs_.read(std::ranges::find_if(options_.levels, is_first)->first)))
+    recorded.push_back({.history = std::move(history), .zero = clock_.start()});
+  return recorded;
 }
 
 // A node restarts when the one before it is ready again.

@@ -5,7 +5,7 @@
 #include <map>
 
 #include "chaos/live/link_faults.h"
-#include "chaos/stores/store_cluster.h"
+#include "chaos/stores/store_programs.h"
 
 namespace rift::chaos::stores {
 
@@ -41,18 +41,16 @@ class StoreStage final : public experiment::Stage {
   std::vector<std::string> broken(const std::string& keyspace) override { return broken_[keyspace]; }
   std::string excuse() override { return cluster_->cpu_wait().excuse(); }
   Result<bool> check_programs() override;  // the nodes and their clients
+  Result<void> start_programs(const experiment::LoadPlan& load) override;
+  Result<std::vector<Recorded>> stop_programs() override;
 
-  // Other stores show no versions, and run no programs of the user's.
+  // Other stores show no versions, and run only the programs that are meant for them.
   Result<std::vector<InspectedKey>> copy_of(NodeId, const std::string&) override { return lacks_versions(); }
   Result<std::vector<ConcurrentLoss>> ledger_of(NodeId, const std::string&) override { return lacks_versions(); }
   void start_sampling() override {}
   std::vector<check::VersionSample> samples(const std::string&) override { return {}; }
   std::string why_no_programs() const override { return no_programs_on_stores; }
-  Result<void> start_programs(const experiment::LoadPlan&) override {
-    return rift::fail(Code::unsupported, why_no_programs());
-  }
   std::uint64_t count_program_operations() override { return 0; }
-  Result<std::vector<Recorded>> stop_programs() override { return std::vector<Recorded>(); }
 
   const TrafficWatch& traffic() const { return cluster_->traffic(); }
   // Why settled_dump() has returned nothing; empty if it has not.
@@ -72,6 +70,7 @@ class StoreStage final : public experiment::Stage {
   live::RunClock clock_;
   std::vector<NodeId> members_;
   std::unique_ptr<StoreCluster> cluster_;
+  StorePrograms programs_;
   std::optional<live::LinkFaults> link_faults_;
   std::map<experiment::FaultId, Active> active_;
   std::function<void(Time, const experiment::Statuses&)> watch_;

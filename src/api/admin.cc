@@ -389,7 +389,8 @@ void dump(AdminCalls& calls, const v1::DumpRequest& request, TypedCall<v1::DumpR
   const DumpRequest asked{.keyspace = request.keyspace(),
                           .partition = PartitionId(request.partition()),
                           .dump = request.dump(),
-                          .cursor = request.cursor(), .knows_rows = request.knows_rows()};
+                          .cursor = request.cursor(),
+                          .knows_rows = request.knows_rows()};
   calls.post([asked, done = std::move(done)](Admin& admin) { admin.dump(asked, done); });
 }
 

@@ -64,7 +64,8 @@ class Merger {
 };
 
 bool is_unchanged(const Record& a, const Record& b) {
-  return std::ranges::equal(values_of(a), values_of(b)) && a.item.rows == b.item.rows && std::chrono::abs(a.expiry - b.expiry) < expiry_tolerance;
+  return std::ranges::equal(values_of(a), values_of(b)) && a.item.rows == b.item.rows &&
+         std::chrono::abs(a.expiry - b.expiry) < expiry_tolerance;
 }
 
 Record deletion_of(const Record& record) {

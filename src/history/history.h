@@ -18,7 +18,7 @@
 namespace rift::history {
 
 // What an operation does to its key. The operations on a key tell what it is: a register (the
-// first four), a set, a list, a counter, a stock of one item, a lock, or a wallet.
+// first four), a set, a list, a counter, a stock of one item, a lock, a wallet, or a queue.
 enum class Kind : std::uint8_t {
   read,
   write,
@@ -32,6 +32,8 @@ enum class Kind : std::uint8_t {
   unlock,
   transfer,  // money between two accounts of a wallet
   other,     // `value` names it, such as "scan": recorded, and checked by nobody
+  enqueue,   // a job, which `value` names, to a queue
+  run,       // a worker ran that job; this is no request
 };
 
 // The side of the node while links were cut; none outside a cut.
@@ -119,7 +121,9 @@ struct History {
   friend bool operator==(const History&, const History&) = default;
 };
 
-inline bool is_write(const Operation& op) { return op.kind != Kind::read && op.kind != Kind::other; }
+inline bool is_write(const Operation& op) {
+  return op.kind != Kind::read && op.kind != Kind::other && op.kind != Kind::run;
+}
 inline bool is_done_write(const Operation& op) { return is_write(op) && op.outcome == Outcome::done; }
 
 // Whether the service answered: the operation was done, or its condition did not hold.

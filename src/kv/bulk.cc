@@ -42,7 +42,8 @@ Result<void> validate_bulk(Verb verb, ByteView value, const Operands& operands) 
     return fail(Code::too_large, fmt::format("the keys and new values take {} bytes, but one atomic write holds "
                                              "at most {}; split it",
                                              bytes, limits::bulk_bytes_max));
-  const bool is_txn = verb == Verb::txn && std::ranges::adjacent_find(steps, std::greater_equal(), &Step::key) == steps.end();
+  const bool is_txn =
+      verb == Verb::txn && std::ranges::adjacent_find(steps, std::greater_equal(), &Step::key) == steps.end();
   const bool is_read = verb == Verb::multi_get && steps.size() <= limits::batch_ops_max;
   if ((is_txn || is_read) && operands.compares.empty() && operands.else_steps.empty() &&
       std::ranges::all_of(steps, [&](const Step& step) { return is_bulk_step(verb, step); }))

@@ -18,10 +18,13 @@ bool is_ranged(Verb verb) { return verb == Verb::del_range || verb == Verb::scan
 // partition instead. A txn needs a key, because it is routed by it.
 bool may_lack_key(Verb verb) { return is_ranged(verb) || verb == Verb::compact || verb == Verb::resolve; }
 
-std::size_t size_of(const Step& step) { return step.key.size() + step.value.size() + step.rows.size() + step_overhead_bytes; }
+std::size_t size_of(const Step& step) {
+  return step.key.size() + step.value.size() + step.rows.size() + step_overhead_bytes;
+}
 
 std::size_t size_of(const Operands& operands) {
-  std::size_t bytes = operands.range_end.size() + operands.cursor.size() + operands.context.size() + operands.rows.size();
+  std::size_t bytes =
+      operands.range_end.size() + operands.cursor.size() + operands.context.size() + operands.rows.size();
   for (const Bytes& element : operands.elements) bytes += element.size() + step_overhead_bytes;
   for (const Compare& compare : operands.compares)
     bytes += compare.key.size() + compare.condition.value.size() + step_overhead_bytes;

@@ -14,8 +14,9 @@ namespace {
 const std::map<std::string_view, const Command*>& commands_by_name() {
   static const auto table = [] {
     std::map<std::string_view, const Command*> found;
-    for (const auto group : {string_commands(), key_commands(), hash_commands(), set_commands(), list_commands(),
-                             sorted_set_commands(), sorted_range_commands(), combining_commands(), stream_commands(), script_commands()}) {
+    for (const auto group :
+         {string_commands(), key_commands(), hash_commands(), set_commands(), list_commands(), sorted_set_commands(),
+          sorted_range_commands(), combining_commands(), stream_commands(), script_commands()}) {
       for (const Command& command : group) found[command.name] = &command;
     }
     return found;

@@ -50,7 +50,7 @@ struct Context {
   Effects& effects;
   const Bytes& ready_key;  // see Job::run()
 };
-  Duration& script_time_left;  // for all scripts of a job
+Duration& script_time_left;  // for all scripts of a job
 };
 
 // One run of a command.
@@ -74,7 +74,18 @@ struct Command {
   };
   // Which words are keys. `counted`: word 2 says how many follow. `counted_first`: word 1 does.
   // `target`: word 1, and those that word 2 counts.
-  enum class Keys : std::uint8_t { first, none, all, all_but_last, every_other, two, counted, counted_first, target, streams };
+  enum class Keys : std::uint8_t {
+    first,
+    none,
+    all,
+    all_but_last,
+    every_other,
+    two,
+    counted,
+    counted_first,
+    target,
+    streams
+  };
 
   std::string_view name;
   int arity = 0;  // the number of words; if negative, the least number
@@ -88,7 +99,7 @@ struct Invocation {
   const Command* command = nullptr;
   Words words{};
   std::vector<Bytes> keys{};
-  int flags = 0;  // those of the command, adjusted to its options
+  int flags = 0;               // those of the command, adjusted to its options
   Boxed<Reply> fixed_reply{};  // in a MULTI: the command does not run
 };
 

@@ -32,7 +32,8 @@ Step unpacked(Step step, const Draft::Entry& entry) {
 // Packs every collection that has no stored rows yet, except for streams.
 Step step_of(const Bytes& key, const Draft::Entry& entry) {
   if (!entry.is_changed || !entry.exists()) return {.verb = entry.is_changed ? Verb::del : Verb::get, .key = key};
-  Step step{.verb = Verb::put, .key = key, .ttl = entry.keeps_ttl ? Duration() : entry.ttl, .keeps_ttl = entry.keeps_ttl};
+  Step step{
+      .verb = Verb::put, .key = key, .ttl = entry.keeps_ttl ? Duration() : entry.ttl, .keeps_ttl = entry.keeps_ttl};
   if (!entry.rows_of.empty()) {
     step.value = unpacked_value(entry);
     step.rows = entry.splices;
@@ -72,7 +73,9 @@ Result<Operands> bulk_txn_of(Draft& draft) {
   for (Step& step : txn.then_steps) {
     if (step.value.size() <= packed_bytes_soft || draft.at(step.key).type == Type::string) continue;
     Step with_rows = unpacked(step, draft.at(step.key));
-    if (bytes + bulk_size(with_rows) - bulk_size(step) > limits::bulk_bytes_max && step.value.size() <= packed_bytes_max) continue;
+    if (bytes + bulk_size(with_rows) - bulk_size(step) > limits::bulk_bytes_max &&
+        step.value.size() <= packed_bytes_max)
+      continue;
     bytes += bulk_size(with_rows) - bulk_size(step);
     step = std::move(with_rows);
   }
@@ -90,7 +93,8 @@ Result<Operands> plain_txn_of(Draft& draft, std::span<const Job> jobs) {
     if (!entry.exists() && (entry.read == nullptr || !entry.read->found))
       txn.then_steps.push_back({.verb = Verb::put, .key = key});
     const Step& step = txn.then_steps.emplace_back(step_of(key, entry));
-    needs_rows = needs_rows || !step.rows.empty() || (entry.type != Type::string && step.value.size() > packed_bytes_max);
+    needs_rows =
+        needs_rows || !step.rows.empty() || (entry.type != Type::string && step.value.size() > packed_bytes_max);
   }
   if (!needs_rows && txn.compares.size() + txn.then_steps.size() <= limits::txn_operations_max) return txn;
   return fail(Code::too_large, fmt::format("streams, collections above {} bytes and writes of more than {} keys need "

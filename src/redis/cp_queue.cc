@@ -148,9 +148,11 @@ void CpQueue::begin(std::vector<Job> jobs) {
 void CpQueue::read(Group& group) {
   const Job& first = group.jobs.front();
   if (group.snapshot.is_too_large())
-    return on_refusal(group, refuse({}, Code::too_large, fmt::format("a command can read at most {} bytes", read_bytes_max)));
+    return on_refusal(group,
+                      refuse({}, Code::too_large, fmt::format("a command can read at most {} bytes", read_bytes_max)));
   if (group.token != 0 && first.deadline <= store_.now().steady)
-    return put_back(group, Reply::error("REFUSED nothing was changed: the command could not read all its data in time"));
+    return put_back(group,
+                    Reply::error("REFUSED nothing was changed: the command could not read all its data in time"));
   Request request = request_to(options_);
   request.verb = Verb::multi_get;
   request.key = first.keys.front();
@@ -165,9 +167,11 @@ void CpQueue::read(Group& group) {
   } else {
     const bool reads_ttl = std::ranges::any_of(group.jobs, &Job::reads_ttl);
     if (reads_ttl) request.verb = Verb::txn;
-    for (const Bytes& key : group.snapshot.missing_keys()) operands.then_steps.push_back({.key = key, .tells_ttl = reads_ttl});
+    for (const Bytes& key : group.snapshot.missing_keys())
+      operands.then_steps.push_back({.key = key, .tells_ttl = reads_ttl});
   }
-  store_.send(std::move(request), first.deadline, [this, &group](const Response& response) { on_read(group, response); });
+  store_.send(std::move(request), first.deadline,
+              [this, &group](const Response& response) { on_read(group, response); });
 }
 
 void CpQueue::on_read(Group& group, const Response& response) {
@@ -224,7 +228,8 @@ void CpQueue::on_txn(Group& group, const Response& response) {
   op_.first = false;
   if (!response.results->succeeded) return on_conflict(group);
   if (is_weaker(response.receipt.reached, response.receipt.asked))
-    return finish_with(group, Reply::error("UNKNOWN a majority has the write, but not all replicas have acknowledged it"));
+    return finish_with(group,
+                       Reply::error("UNKNOWN a majority has the write, but not all replicas have acknowledged it"));
   if (!group.is_bulk && group.snapshot.revision()) rest_if_due();
   finish(group, response.results->revision);
 }
@@ -240,7 +245,8 @@ void CpQueue::on_refusal(Group& group, const Response& response) {
   likely_keys_.clear();
   const bool is_of_one_job = response.code == Code::too_large || response.code == Code::condition_failed ||
                              response.code == Code::disk_full || response.code == Code::invalid;
-  const bool is_final = is_of_one_job || response.code == Code::unknown_keyspace || response.code == Code::level_unreachable;
+  const bool is_final =
+      is_of_one_job || response.code == Code::unknown_keyspace || response.code == Code::level_unreachable;
   const bool may_split = response.outcome == Outcome::not_done && is_of_one_job;
   if (may_split && group.jobs.size() > 1) {
     run_alone_ = group.jobs.size();

@@ -35,7 +35,8 @@ void Draft::load(const Item& item, Entry& entry) {
   if (!value.rows.empty()) entry.tree = tree_of(std::move(value.rows));
   if (!has_rows) return;
   entry.rows_of = item.key;
-  entry.tree = {std::move(*head), [this](std::uint64_t tree, const rows::Link& link) { return snapshot_.page(tree, link); }};
+  entry.tree = {std::move(*head),
+                [this](std::uint64_t tree, const rows::Link& link) { return snapshot_.page(tree, link); }};
 }
 
 Result<const Bytes*> Draft::string(const Bytes& key) {

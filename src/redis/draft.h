@@ -72,7 +72,8 @@ class Draft {
 // away, unless it is a stream.
 class Elements {
  public:
-  Elements(Draft& draft, Bytes key, Type type) : draft_(draft), key_(std::move(key)), entry_(draft.at(key_)), type_(type) {}
+  Elements(Draft& draft, Bytes key, Type type)
+      : draft_(draft), key_(std::move(key)), entry_(draft.at(key_)), type_(type) {}
 
   bool exists() const { return entry_.exists(); }
   bool is_packed() const { return entry_.rows_of.empty(); }

@@ -11,7 +11,8 @@ SessionId Gateway::open(std::string host) {
   return last_id_;
 }
 
-void Gateway::on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older_members, bool has_bulk) {
+void Gateway::on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older_members,
+                     bool has_bulk) {
   shared_.has_bulk = has_bulk;
   shared_.catalog = std::move(catalog);
   shared_.gate.on_map(shared_.catalog);
@@ -49,7 +50,8 @@ Gateway::Output Gateway::advance(const Now& now) {
   output.requests = shared_.store.take_requests();
   output.publications = std::exchange(shared_.published, {});
   output.wake_at = shared_.store.next_timer();
-  for (const auto& [options, queue] : shared_.queues) output.wake_at = std::min(output.wake_at, std::max(queue.next_wake(), now.steady));
+  for (const auto& [options, queue] : shared_.queues)
+    output.wake_at = std::min(output.wake_at, std::max(queue.next_wake(), now.steady));
   output.cancelled = shared_.store.take_cancelled();
   return output;
 }

@@ -16,7 +16,8 @@ std::vector<Bytes> awaited_in(const Snapshot& snapshot, const Waiters& waiters) 
   for (const auto& [key, item] : snapshot.items()) {
     if (waiters.wait_for(key)) keys.push_back(key);
   }
-  std::ranges::stable_sort(keys, {}, [&](const Bytes& key) { return snapshot.items().at(key).version.modify_revision; });
+  std::ranges::stable_sort(keys, {},
+                           [&](const Bytes& key) { return snapshot.items().at(key).version.modify_revision; });
   return keys;
 }
 
@@ -36,7 +37,9 @@ bool Group::run(Draft& draft, Waiters& waiters) {
   const auto serve = [&](std::vector<Bytes> keys) {
     for (; !keys.empty(); keys = draft.take_fed()) {
       for (const Bytes& key : keys) {
-        if (!waiters.serve(key, [&](Job& job) { return run_job(job, key); }, draft, served, served_max)) return false;
+        if (!waiters.serve(
+                key, [&](Job& job) { return run_job(job, key); }, draft, served, served_max))
+          return false;
       }
     }
     return true;

@@ -53,7 +53,8 @@ JobRun Job::run(Draft& draft, Rng& random, WallTime now, const Bytes& ready_key)
   // A run with misses proves nothing.
   const auto stop = [&](const std::string& why) {
     if (draft.snapshot().misses() == 0)
-      refusal = fmt::format("ERR the {} was stopped and has changed nothing: {}", is_exec ? "transaction" : "command", why);
+      refusal =
+          fmt::format("ERR the {} was stopped and has changed nothing: {}", is_exec ? "transaction" : "command", why);
     return JobRun{.was_stopped = true};
   };
   using Clock = std::chrono::steady_clock;
@@ -65,8 +66,8 @@ JobRun Job::run(Draft& draft, Rng& random, WallTime now, const Bytes& ready_key)
     const bool is_stopped = i >= scripts_end && (flags & Command::is_script) != 0;
     const Reply reply = is_stopped ? stopped_script() : redis::run(invocations[i], context);
     if (!draft.visit(0))
-      return stop(fmt::format("it needs more than {} rows or {} bytes; work on fewer elements at a time", visited_rows_max,
-                              visited_rows_max * bytes_per_visit));
+      return stop(fmt::format("it needs more than {} rows or {} bytes; work on fewer elements at a time",
+                              visited_rows_max, visited_rows_max * bytes_per_visit));
     if (result.effects.was_script_stopped) {
       if (draft.snapshot().misses() == 0) scripts_end = i;
       return {.was_stopped = true};

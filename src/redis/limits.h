@@ -17,7 +17,7 @@ constexpr std::size_t element_overhead_bytes = 12;  // what each word of a comma
 
 // A larger collection moves from the key's value into its rows.
 constexpr std::size_t packed_bytes_soft = 4 * limits::kibi;
-constexpr std::size_t packed_bytes_max = 512 * limits::kibi;       // while it cannot move
+constexpr std::size_t packed_bytes_max = 512 * limits::kibi;      // while it cannot move
 constexpr std::size_t cached_page_bytes_max = 64 * limits::mebi;  // per node
 
 // Of one job. A row counts once, and again for each bytes_per_visit that it holds.

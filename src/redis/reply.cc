@@ -86,7 +86,8 @@ void put(const Reply& reply, Protocol protocol, std::string& out) {
 
 // The shortest digits that read back as the number. Usual magnitudes have no exponent.
 Reply Reply::real(double number) {
-  if (!(std::abs(number) >= 1e-6 && std::abs(number) < 1e19)) return {.kind = Kind::real, .text = fmt::format("{}", number)};
+  if (!(std::abs(number) >= 1e-6 && std::abs(number) < 1e19))
+    return {.kind = Kind::real, .text = fmt::format("{}", number)};
   std::array<char, 32> digits{};
   char* end = std::to_chars(digits.begin(), digits.end(), number, std::chars_format::fixed).ptr;
   return {.kind = Kind::real, .text = std::string(digits.data(), end)};

@@ -237,7 +237,8 @@ Result<bool> Session::begin_job(Job job) {
     };
   if (job.blocks()) {
     slot.weight = weight_max;
-    job.services.why_not_wait = [weak = weak_from_this(), role = job.writes ? access::Role::write : access::Role::read] {
+    job.services.why_not_wait = [weak = weak_from_this(),
+                                 role = job.writes ? access::Role::write : access::Role::read] {
       const auto self = weak.lock();
       return self ? self->why_not_wait(role) : Reply::null_array();
     };

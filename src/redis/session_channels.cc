@@ -104,10 +104,11 @@ Session::Answer Session::unsubscribe(const Words& words) {
 }
 
 Services Session::channel_services() const {
-  return {.count_receivers = [&shared = shared_, caller = visitor_.caller](
-                                 const Publication& publication) { return count_receivers(shared, caller, publication); },
-          .publish = [&shared = shared_](
-                         const Publication& publication) { deliver(shared, shared.published.emplace_back(publication)); }};
+  return {
+      .count_receivers = [&shared = shared_, caller = visitor_.caller](
+                             const Publication& publication) { return count_receivers(shared, caller, publication); },
+      .publish = [&shared = shared_](
+                     const Publication& publication) { deliver(shared, shared.published.emplace_back(publication)); }};
 }
 
 Session::Answer Session::publish(const Words& words) {

@@ -209,12 +209,12 @@ Session::Answer Session::config(const Words& words) {
         "only CONFIG GET is supported; change node settings in node.toml, and keyspace settings with `rift keyspace "
         "alter`");
   const std::map<Bytes, Bytes> known = {{"appendonly", "yes"},
-                      {"databases", std::to_string(topology::redis_db_max + 1)},
-                      {"maxmemory", "0"},
-                      {"maxmemory-policy", "noeviction"},
-                      {"notify-keyspace-events", ""},
-                      {"save", ""},
-                      {"timeout", "0"}};
+                                        {"databases", std::to_string(topology::redis_db_max + 1)},
+                                        {"maxmemory", "0"},
+                                        {"maxmemory-policy", "noeviction"},
+                                        {"notify-keyspace-events", ""},
+                                        {"save", ""},
+                                        {"timeout", "0"}};
   Words found;
   for (const auto& [name, value] : known) {
     const auto fits = [&name = name](const Bytes& pattern) {

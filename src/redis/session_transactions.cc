@@ -10,7 +10,9 @@ namespace rift::redis {
 // In ap, MULTI itself is accepted and its commands are refused. Clients send them without waiting
 // for its reply, and after a refused MULTI each would run alone.
 Result<void> Session::enqueue(const std::string& name, const Words& words) {
-  const auto fixed = [](Reply reply) { return Invocation{.command = find_command("ping"), .fixed_reply = std::move(reply)}; };
+  const auto fixed = [](Reply reply) {
+    return Invocation{.command = find_command("ping"), .fixed_reply = std::move(reply)};
+  };
   if (name == "unwatch" && words.size() > 1) return arity_error(name);
   auto found = name == "unwatch" ? fixed(Reply::ok()) : to_invocation(name, words);
   if (!found && found.error().detail.starts_with("NOSCRIPT")) found = fixed(Reply::error(found.error().detail));

@@ -36,7 +36,7 @@ struct Shared {
   ScriptCache scripts;
   std::shared_ptr<const topology::Catalog> catalog;  // null: the node is in no cluster yet
   std::vector<NodeId> older_members;                 // they cannot apply our txns
-  bool has_bulk = false;  // all members know bulk requests
+  bool has_bulk = false;                             // all members know bulk requests
 
   // The subscribers of each channel, and of each pattern.
   using Subscribers = std::map<Bytes, std::set<Session*>>;

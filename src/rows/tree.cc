@@ -122,7 +122,8 @@ Result<void> Tree::insert(Page& page, std::uint64_t position, const Splice& spli
   }
   auto link = page.links.begin();
   // Between two pages, a new row joins the one that find() has loaded, and a replacement the other.
-  for (; link + 1 != page.links.end() && position + (splice.erased > 0 ? 1 : 0) > link->count; ++link) position -= link->count;
+  for (; link + 1 != page.links.end() && position + (splice.erased > 0 ? 1 : 0) > link->count; ++link)
+    position -= link->count;
   Page* below = TRY(change(page, *link));
   TRY(insert(*below, position, splice));
   std::vector<Link> parts;

@@ -75,8 +75,9 @@ class RedisListener::Impl {
   }
 
   void on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older, bool has_bulk) {
-    asio::post(context_,
-               [this, catalog = std::move(catalog), older = std::move(older), has_bulk] { gateway_.on_map(catalog, older, has_bulk); });
+    asio::post(context_, [this, catalog = std::move(catalog), older = std::move(older), has_bulk] {
+      gateway_.on_map(catalog, older, has_bulk);
+    });
   }
 
   void on_publication(redis::Publication publication) {
@@ -261,7 +262,8 @@ void RedisListener::start(Backend backend) { impl_->start(std::move(backend)); }
 void RedisListener::stop() { impl_->stop(); }
 std::uint16_t RedisListener::port() const { return impl_->port(); }
 
-void RedisListener::on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older_members, bool has_bulk) {
+void RedisListener::on_map(std::shared_ptr<const topology::Catalog> catalog, std::vector<NodeId> older_members,
+                           bool has_bulk) {
   impl_->on_map(std::move(catalog), std::move(older_members), has_bulk);
 }
 

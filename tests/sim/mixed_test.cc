@@ -48,6 +48,7 @@ TEST(Mixed, CopiesEndEqualWithoutLossOrZombie) {
                            "new_disk_with_slow_clock",
                            "sim.backed_up",
                            "sim.restored_in_storm",
+                           "sim.collections_have_pages",
                            "sim.exec_won",
                            "sim.exec_lost",
                            "record_rotten"}) {

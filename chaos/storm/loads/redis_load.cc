@@ -33,6 +33,7 @@ void RedisLoad::start(Time end) {
   cluster_.world().after(random().between(Duration(0), 2 * redis_period), [this, end] {
     if (now() >= end) return;
     act();
+    if (random().chance(0.5)) collections_.act();
     start(end);
   });
 }
@@ -51,7 +52,7 @@ SimRedisPort* RedisLoad::any_port() {
   const NodeId id = nodes_[random().below(nodes_.size())];
   if (!cluster_.node(id).is_up()) return nullptr;
   auto& ports = ports_[id];
-  return !ports.empty() && ports.back().is_up() ? &ports.back() : &ports.emplace_back(cluster_, id, map_);
+  return !ports.empty() && ports.back().is_up() ? &ports.back() : &ports.emplace_back(cluster_, id, map_, has_bulk_);
 }
 
 void RedisLoad::send(const std::string& commands, SimRedisPort::Done done) {
@@ -163,6 +164,7 @@ void RedisLoad::judge(std::vector<std::string>& failures) {
   if (!cluster_.wait([&] { return reads_ >= reads_wanted; }, 2 * redis_timeout))
     failures.push_back("the Redis keyspace cannot be read at the end");
   if (!failures_.empty()) failures.push_back(failures_.front());
+  collections_.judge(failures);
   judge_.judge({}, failures);
 }
 

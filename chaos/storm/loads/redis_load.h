@@ -5,6 +5,7 @@
 
 #include <list>
 
+#include "chaos/storm/loads/collection_load.h"
 #include "chaos/storm/loads/element_judge.h"
 #include "chaos/storm/loads/sim_redis_port.h"
 
@@ -41,6 +42,8 @@ class RedisLoad {
   sim::SimClient client_;
   std::map<NodeId, std::list<SimRedisPort>> ports_;  // one for each incarnation
   std::vector<NodeId> nodes_;                        // to which clients connect
+  const bool has_bulk_ = random().chance(0.8);       // otherwise the ports act as during an upgrade
+  CollectionLoad collections_{cluster_, std::bind_front(&RedisLoad::send, this)};
   ElementJudge judge_;
   std::uint64_t names_ = 0;
   std::uint64_t increments_ = 0;

@@ -27,9 +27,10 @@ class SimRedisPort::Sink final : public ReplySink {
   SimRedisPort& port_;
 };
 
-SimRedisPort::SimRedisPort(sim::Cluster& cluster, NodeId id, std::shared_ptr<const topology::Catalog> map)
+SimRedisPort::SimRedisPort(sim::Cluster& cluster, NodeId id, std::shared_ptr<const topology::Catalog> map,
+                           bool has_bulk)
     : world_(cluster.world()), node_(cluster.node(id)), life_(node_.life()), gateway_(id, world_.random().next()) {
-  gateway_.on_map(std::move(map), {});
+  gateway_.on_map(std::move(map), {}, has_bulk);
   node_.executor().post([this] { node_.node().attach(redis_sink, std::make_unique<Sink>(*this)); });
 }
 
@@ -50,6 +51,8 @@ void SimRedisPort::advance() {
   redis::Gateway::Output output = gateway_.advance(now());
   if (!output.requests.empty())
     node_.executor().post([this, requests = std::move(output.requests)] { node_.node().submit(redis_sink, requests); });
+  if (!output.cancelled.empty())
+    node_.executor().post([this, ids = std::move(output.cancelled)] { node_.node().cancel(redis_sink, ids); });
   if (output.wake_at != Time::max() && std::exchange(timer_, output.wake_at) != output.wake_at)
     world_.at(std::max(timer_, world_.now()), [this] { advance(); });
   for (const redis::SessionId id : output.changed) collect(id);

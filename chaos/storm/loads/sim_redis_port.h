@@ -13,7 +13,7 @@ class SimRedisPort {
   using Done = std::function<void(const std::vector<std::string>&)>;
 
   // The node must be up.
-  SimRedisPort(sim::Cluster& cluster, NodeId id, std::shared_ptr<const topology::Catalog> map);
+  SimRedisPort(sim::Cluster& cluster, NodeId id, std::shared_ptr<const topology::Catalog> map, bool has_bulk);
   bool is_up() const { return node_.is_up() && node_.life() == life_; }
   redis::SessionId open() { return gateway_.open(); }
   // Sends inline commands, one per line. The session must have no others under way.

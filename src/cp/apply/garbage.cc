@@ -13,7 +13,9 @@ constexpr std::size_t swept_pages_soft = 512;  // per entry
 
 }  // namespace
 
-std::string State::page_key(ByteView name) const { return wire::cp_page_key(space_.partition, space_.generation, name); }
+std::string State::page_key(ByteView name) const {
+  return wire::cp_page_key(space_.partition, space_.generation, name);
+}
 
 // The head holds the hashes of the pages, so they reach the state hash with the key's record.
 Bytes State::store_rows(rows::Tree& tree, Turn& turn) {

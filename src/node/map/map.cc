@@ -78,7 +78,8 @@ void Node::report_map() {
   if (!map_.catalog()) return;
   if (peers_.notice_bulk(*map_.catalog())) {
     peers_.set_identity(identity_, starts_, map_.catalog()->epoch);
-    loop_.run([](Turn& turn) { turn.put(env::Table::meta, wire::node_meta_key(Peers::bulk_name), wire::encode_u64(1)); });
+    loop_.run(
+        [](Turn& turn) { turn.put(env::Table::meta, wire::node_meta_key(Peers::bulk_name), wire::encode_u64(1)); });
   }
   if (peers_.has_bulk()) router_.allow_bulk();
   if (!env_.on_map) return;

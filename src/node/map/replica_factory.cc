@@ -334,7 +334,8 @@ Result<std::optional<DumpRecord>> dump_record(const topology::Keyspace& keyspace
   record.item = {.key = Bytes(TRY(wire::parse_cp_data_key(row.key))),
                  .found = true,
                  .value = value.value,
-                 .version = cp::version_of(value), .rows = value.rows};
+                 .version = cp::version_of(value),
+                 .rows = value.rows};
   if (value.expiry != Duration::zero())
     record.expiry = view.taken_at + std::chrono::ceil<WallTime::duration>(value.expiry - view.log_time);
   return record;

@@ -52,13 +52,14 @@ Result<void> Peers::load(env::Reader& reader) {
 
 void Peers::set_identity(const NodeIdentity& identity, const std::vector<std::uint64_t>& starts, MapEpoch epoch) {
   identity_ = identity;
-  env_.network.set_hello(wire::encode_hello(wire::Hello{.cluster = identity.cluster,
-                                                        .node = identity.node,
-                                                        .disk = identity.disk,
-                                                        .protocol_min = has_bulk_ ? protocol_of_bulk : wire::protocol_version,
-                                                        .protocol_max = protocol_newest,
-                                                        .epoch = epoch,
-                                                        .starts = starts}));
+  env_.network.set_hello(
+      wire::encode_hello(wire::Hello{.cluster = identity.cluster,
+                                     .node = identity.node,
+                                     .disk = identity.disk,
+                                     .protocol_min = has_bulk_ ? protocol_of_bulk : wire::protocol_version,
+                                     .protocol_max = protocol_newest,
+                                     .epoch = epoch,
+                                     .starts = starts}));
 }
 
 void Peers::follow(const topology::Catalog& catalog) {

@@ -142,9 +142,10 @@ void Router::route(Origin origin, Request request) {
   if (request.restores != keyspace.is_restoring && std::holds_alternative<FromSink>(origin))
     return requests_.answer(origin, refuse_for_restore(request, keyspace));
   if (!has_bulk_ && !request.forwarded && needs_bulk_protocol(request))
-    return requests_.answer(origin, refuse(request.id, Code::not_ready,
-                                           "large collections and TTLs above 366 days need the current release on all nodes",
-                                           "upgrade and start every node"));
+    return requests_.answer(origin,
+                            refuse(request.id, Code::not_ready,
+                                   "large collections and TTLs above 366 days need the current release on all nodes",
+                                   "upgrade and start every node"));
   const auto placed = partition_of(keyspace, request);
   // The client, or the forwarding node, has placed the key by its own map. If this map disagrees,
   // the keyspace was dropped and created again, and one of the two maps is old. A client that

@@ -72,9 +72,11 @@ Result<Reply> scan_elements(const Call& call) {
   Span left{0, type == Type::zset ? members_in(elements) : elements.size()};
   if (pages && type == Type::zset) left = {left.end, elements.size()};
   if (pages && options.cursor != 0)
-    left.begin = std::max(left.begin, elements.lower_bound(TRY(call.services.cursors->position(scope, options.cursor))));
+    left.begin =
+        std::max(left.begin, elements.lower_bound(TRY(call.services.cursors->position(scope, options.cursor))));
   const std::size_t wanted = options.count == 0 ? scanned_elements_default : options.count;
-  const std::size_t end = pages ? std::min(left.end, left.begin + std::min(wanted, limits::scan_page_keys_max)) : left.end;
+  const std::size_t end =
+      pages ? std::min(left.end, left.begin + std::min(wanted, limits::scan_page_keys_max)) : left.end;
   std::vector<Reply> found;
   for (std::size_t bytes = 0; left.begin < end && (!pages || bytes < scanned_bytes_soft); ++left.begin) {
     const auto [member, value] = replies_for(elements.at(left.begin), type);
@@ -92,7 +94,8 @@ Result<Reply> scan_elements(const Call& call) {
 
 // Without repeats, it is a Fisher-Yates shuffle that stores only the moved positions.
 std::vector<std::size_t> draw(const Call& call, std::int64_t count, std::size_t size) {
-  const std::size_t wanted = count < 0 ? static_cast<std::size_t>(-count) : std::min(static_cast<std::size_t>(count), size);
+  const std::size_t wanted =
+      count < 0 ? static_cast<std::size_t>(-count) : std::min(static_cast<std::size_t>(count), size);
   if (size == 0 || !call.draft.visit(wanted)) return {};
   std::vector<std::size_t> drawn(wanted);
   std::map<std::size_t, std::size_t> moved;
@@ -110,7 +113,8 @@ Result<Reply> random_elements(const Call& call) {
   const bool has_values = call.words.size() > 3;
   if (has_values && type == Type::set) return syntax_error();
   const std::int64_t count = call.words.size() > 2 ? TRY(to_integer(call.words[2])) : 1;
-  if (call.words.size() > 4 || (has_values && !is_word(call.words[3], type == Type::hash ? "withvalues" : "withscores")))
+  if (call.words.size() > 4 ||
+      (has_values && !is_word(call.words[3], type == Type::hash ? "withvalues" : "withscores")))
     return syntax_error();
   if (count < -static_cast<std::int64_t>(visited_rows_max)) return error("value is out of range");
   const Elements elements = TRY(call.open(type));

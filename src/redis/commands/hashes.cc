@@ -13,7 +13,9 @@ std::optional<Bytes> field_of(const Elements& hash, const Bytes& field) {
   return row ? std::optional(element_of(*row).payload) : std::nullopt;
 }
 
-Result<std::optional<Bytes>> named_field(const Call& call) { return field_of(TRY(call.open(Type::hash)), call.words[2]); }
+Result<std::optional<Bytes>> named_field(const Call& call) {
+  return field_of(TRY(call.open(Type::hash)), call.words[2]);
+}
 
 // `pairs` are fields and values in turn. Returns the number of new fields.
 Result<std::size_t> put_fields(const Call& call, std::span<const Bytes> pairs) {
@@ -60,7 +62,8 @@ Result<Reply> list_all(const Call& call) {
 
 Result<Reply> hdel(const Call& call) {
   Elements hash = TRY(call.open(Type::hash));
-  return Reply::integer(std::ranges::count_if(call.from(2), [&](const Bytes& it) { return hash.erase(row_of({it}).name); }));
+  return Reply::integer(
+      std::ranges::count_if(call.from(2), [&](const Bytes& it) { return hash.erase(row_of({it}).name); }));
 }
 
 Result<Reply> hincrby(const Call& call) {

@@ -38,7 +38,8 @@ Result<Reply> rename_key(const Call& call) {
 
 Result<Reply> copy_key(const Call& call) {
   for (const Bytes& option : call.from(3)) {
-    if (!is_word(option, "replace")) return is_word(option, "db") ? error("COPY with DB is not supported") : syntax_error();
+    if (!is_word(option, "replace"))
+      return is_word(option, "db") ? error("COPY with DB is not supported") : syntax_error();
   }
   const Bytes& target = call.words[2];
   if (call.key() == target) return error("source and destination objects are the same");

@@ -16,7 +16,8 @@ Result<Reply> sadd(const Call& call) {
 
 Result<Reply> srem(const Call& call) {
   Elements set = TRY(call.open(Type::set));
-  return Reply::integer(std::ranges::count_if(call.from(2), [&](const Bytes& it) { return set.erase(row_of({it}).name); }));
+  return Reply::integer(
+      std::ranges::count_if(call.from(2), [&](const Bytes& it) { return set.erase(row_of({it}).name); }));
 }
 
 Result<Reply> scard(const Call& call) { return Reply::integer(TRY(call.open(Type::set)).size()); }
@@ -24,7 +25,8 @@ Result<Reply> scard(const Call& call) { return Reply::integer(TRY(call.open(Type
 Result<Reply> sismember(const Call& call) {
   const Elements set = TRY(call.open(Type::set));
   std::vector<Reply> answers;
-  for (const Bytes& member : call.from(2)) answers.push_back(Reply::integer(set.find(row_of({member}).name).has_value()));
+  for (const Bytes& member : call.from(2))
+    answers.push_back(Reply::integer(set.find(row_of({member}).name).has_value()));
   return is_word(call.words[0], "sismember") ? answers.front() : Reply::array(std::move(answers));
 }
 
@@ -40,7 +42,8 @@ Result<Reply> spop(const Call& call) {
   Elements set = TRY(call.open(Type::set));
   auto positions = draw(call, static_cast<std::int64_t>(count), set.size());
   Reply taken{.kind = Reply::Kind::set};
-  for (const std::size_t position : positions) taken.elements.push_back(Reply::bulk(element_of(set.at(position)).member));
+  for (const std::size_t position : positions)
+    taken.elements.push_back(Reply::bulk(element_of(set.at(position)).member));
   std::ranges::sort(positions, std::greater());
   for (const std::size_t position : positions) set.replace({position, position + 1});
   if (call.words.size() == 3) return taken;

@@ -87,7 +87,8 @@ Result<Reply> pop_first_sorted_set(const Call& call) {
   const FirstPop first = TRY(to_first_pop(call, Type::zset));
   if (first.key.empty()) return Reply::null_array();
   std::vector<Reply> pairs;
-  for (const auto& [score, member] : take_members({call.draft, first.key, Type::zset}, first.count.value_or(1), first.is_from_end)) {
+  for (const auto& [score, member] :
+       take_members({call.draft, first.key, Type::zset}, first.count.value_or(1), first.is_from_end)) {
     if (!first.count) return Reply::array({Reply::bulk(first.key), Reply::bulk(member), Reply::real(score)});
     pairs.push_back(Reply::array({Reply::bulk(member), Reply::real(score)}));
   }

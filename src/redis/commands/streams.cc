@@ -83,7 +83,8 @@ Result<Trim> to_trim(const Call& call) {
       break;
     }
   }
-  if (trim.limit && !trim.is_approximate) return error("syntax error, LIMIT cannot be used without the special ~ option");
+  if (trim.limit && !trim.is_approximate)
+    return error("syntax error, LIMIT cannot be used without the special ~ option");
   return trim;
 }
 
@@ -160,7 +161,8 @@ Result<Reply> xrange(const Call& call) {
   }
   if (TRY(call.open(Type::stream)).exists() && count == 0) return Reply::null_array();
   count = std::min(count, span.size());
-  Reply reply = entries_in(stream, is_reversed ? Span{span.end - count, span.end} : Span{span.begin, span.begin + count});
+  Reply reply =
+      entries_in(stream, is_reversed ? Span{span.end - count, span.end} : Span{span.begin, span.begin + count});
   if (is_reversed) std::ranges::reverse(reply.elements);
   return reply;
 }

@@ -89,14 +89,13 @@ Result<Reply> getex(const Call& call) {
   Reply old = TRY(get(call));
   if (old.kind == Reply::Kind::null || call.words.size() == 2) return old;
   const Duration ttl = expires ? TRY(to_positive_ttl(call, ascii_lower(call.words[2]), call.words[3])) : no_end;
-  expires && ttl == Duration::zero() ? call.draft.erase(call.key()) : call.draft.set_ttl(call.key(), ttl);
+  expires&& ttl == Duration::zero() ? call.draft.erase(call.key()) : call.draft.set_ttl(call.key(), ttl);
   return old;
 }
 
 Result<Reply> mget(const Call& call) {
   std::vector<Reply> values;
-  for (const Bytes& key : call.from(1))
-    values.push_back(Reply::bulk_or_null(call.draft.string(key).value_or(nullptr)));
+  for (const Bytes& key : call.from(1)) values.push_back(Reply::bulk_or_null(call.draft.string(key).value_or(nullptr)));
   return Reply::array(std::move(values));
 }
 

@@ -94,7 +94,8 @@ int string_find(lua_State* lua) {
   const ByteView text = text_argument(lua, 1);
   const ByteView source = text_argument(lua, 2);
   const lua_Integer start = luaL_optinteger(lua, 3, 1);
-  const auto from = static_cast<std::size_t>(std::clamp<lua_Integer>(start < 0 ? start + std::ssize(text) : start - 1, 0, std::ssize(text)));
+  const auto from = static_cast<std::size_t>(
+      std::clamp<lua_Integer>(start < 0 ? start + std::ssize(text) : start - 1, 0, std::ssize(text)));
   const bool is_plain = lua_toboolean(lua, 4) != 0 || source.find_first_of("^$*+?.([%-") == ByteView::npos;
   if (!is_plain && script.pattern.source() != source && !keep(Pattern::compile(source), script.pattern, script))
     return luaL_error(lua, "%s", script.text.c_str());

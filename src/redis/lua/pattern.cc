@@ -15,7 +15,9 @@ using Letters = std::bitset<256>;
 
 auto malformed(const std::string& why) { return fail(Code::invalid, "malformed pattern (" + why + ")"); }
 
-unsigned char take_byte(ByteView& rest) { return static_cast<unsigned char>(std::exchange(rest, rest.substr(1)).front()); }
+unsigned char take_byte(ByteView& rest) {
+  return static_cast<unsigned char>(std::exchange(rest, rest.substr(1)).front());
+}
 
 bool skip(ByteView& rest, ByteView prefix) {
   if (!rest.starts_with(prefix)) return false;
@@ -74,7 +76,8 @@ Result<Letters> take_letters(ByteView& rest) {
 }  // namespace
 
 Result<Pattern> Pattern::compile(ByteView source) {
-  if (source.size() > lua_pattern_bytes_max) return malformed("more than " + std::to_string(lua_pattern_bytes_max) + " bytes");
+  if (source.size() > lua_pattern_bytes_max)
+    return malformed("more than " + std::to_string(lua_pattern_bytes_max) + " bytes");
   Pattern pattern;
   pattern.source_ = source;
   std::vector<std::size_t> open;
@@ -155,7 +158,9 @@ std::optional<std::size_t> Pattern::match_repeated(std::size_t part, std::size_t
 std::optional<std::size_t> Pattern::match_once(const Part& part, std::size_t at) {
   const auto ends_if = [](bool holds, std::size_t end) { return holds ? std::optional(end) : std::nullopt; };
   // Before and after the text stands a zero.
-  const auto fits = [&](std::size_t i) { return part.letters[i < text_.size() ? static_cast<unsigned char>(text_[i]) : 0]; };
+  const auto fits = [&](std::size_t i) {
+    return part.letters[i < text_.size() ? static_cast<unsigned char>(text_[i]) : 0];
+  };
   ++steps_;
   switch (part.kind) {
     case Kind::letter:
@@ -171,7 +176,8 @@ std::optional<std::size_t> Pattern::match_once(const Part& part, std::size_t at)
     case Kind::same: {
       const auto [span, is_position] = captures_[part.capture];
       steps_ += span.size();
-      return ends_if(!is_position && text_.substr(at).starts_with(text_.substr(span.begin, span.size())), at + span.size());
+      return ends_if(!is_position && text_.substr(at).starts_with(text_.substr(span.begin, span.size())),
+                     at + span.size());
     }
     case Kind::balanced:
       break;

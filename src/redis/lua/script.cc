@@ -153,7 +153,8 @@ Result<Reply> run_command(lua_State* lua) {
   const std::size_t misses = call.draft.snapshot().misses();
   Reply reply = run(invocation, call);
   script.idle_calls = misses > 0 && misses == call.draft.snapshot().misses() ? script.idle_calls + 1 : 0;
-  script.is_over_limit = script.idle_calls > idle_calls_max || !call.draft.visit(0) || call.draft.snapshot().is_too_large();
+  script.is_over_limit =
+      script.idle_calls > idle_calls_max || !call.draft.visit(0) || call.draft.snapshot().is_too_large();
   return reply;
 }
 
@@ -191,7 +192,8 @@ int run_script(lua_State* lua) {
   push_reply(lua, script.pushed);
   lua_setglobal(lua, "ARGV");
   open_libraries(lua);
-  lua_sethook(lua, [](lua_State* running, lua_Debug*) { check_limits(running); }, LUA_MASKCOUNT, instructions_between_looks);
+  lua_sethook(
+      lua, [](lua_State* running, lua_Debug*) { check_limits(running); }, LUA_MASKCOUNT, instructions_between_looks);
   lua_call(lua, 0, 1);
   fill_reply(lua, script.reply, 0);
   return 0;
@@ -211,7 +213,8 @@ Reply to_error(lua_State* lua) {
 
 Reply interpret(Script& script, Duration time) {
   // Lua does not check compiled code, so such code can leave the interpreter.
-  if (script.source.starts_with(LUA_SIGNATURE[0])) return Reply::error("ERR a script must be source code, not Lua bytecode");
+  if (script.source.starts_with(LUA_SIGNATURE[0]))
+    return Reply::error("ERR a script must be source code, not Lua bytecode");
   script.deadline = std::chrono::steady_clock::now() + time;
   const std::unique_ptr<lua_State, void (*)(lua_State*)> lua(lua_newstate(allocate, &script), lua_close);
   ASSERT(lua != nullptr);

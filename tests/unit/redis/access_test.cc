@@ -15,7 +15,7 @@ struct ClosedPort {
     topology::Catalog catalog;
     catalog.users["u"] = {
         .name = "u", .token_hash = access::hash_token(token), .grants = {{"pubsub", access::Role::read}}};
-    gateway.on_map(std::make_shared<const topology::Catalog>(catalog), {});
+    gateway.on_map(std::make_shared<const topology::Catalog>(catalog), {}, true);
   }
   std::string ask(const std::string& bytes, int second = 0) {
     session().receive(bytes);

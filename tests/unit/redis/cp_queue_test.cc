@@ -1,6 +1,7 @@
 // What clients of a cp keyspace are told when the store conflicts, refuses or falls silent.
 #include <gmock/gmock.h>
 
+#include "kv/bulk.h"
 #include "redis/limits.h"
 #include "tests/unit/redis/port.h"
 
@@ -144,11 +145,68 @@ TEST_F(RedisOnCp, KeysOfSeveralPartitionsAreRefused) {
   EXPECT_EQ(ask(a, "mset {u}a 1 {u}b 2 {u}c 3"), "+OK");
 }
 
-TEST_F(RedisOnCp, ACollectionStopsAtItsLimitAndCanStillShrink) {
+TEST(RedisDuringAnUpgrade, SendsOnlyWhatEarlierReleasesKnow) {
+  Port port(/*has_bulk=*/false);
+  const SessionId id = port.open();
   const std::string push = "rpush l " + std::string(60'000, 'x');
-  for (int i = 1; i <= 8; ++i) ASSERT_EQ(ask(a, push), ":" + std::to_string(i));
-  EXPECT_THAT(ask(a, push), StartsWith("-ERR a hash, set, list or sorted set can hold at most"));
-  EXPECT_EQ(ask(a, "ltrim l 1 -1\n" + push), "+OK :8");
+  for (int i = 1; i <= 8; ++i) ASSERT_EQ(port.ask(id, push), ":" + std::to_string(i));
+  EXPECT_THAT(port.ask(id, push), testing::HasSubstr("upgrade and start every node"));
+  EXPECT_THAT(port.ask(id, "xadd s * f v"), testing::HasSubstr("upgrade and start every node"));
+  EXPECT_EQ(port.ask(id, "ltrim l 1 -1\n" + push), "+OK :8");
+  EXPECT_EQ(port.ask(id, "eval \"return redis.call('llen', 'l')\" 1 k"), ":8");
+  EXPECT_TRUE(std::ranges::none_of(port.requests, needs_bulk_protocol));
+}
+
+TEST_F(RedisOnCp, AFullSortedSetOfAnEarlierReleaseIsReadAndCanGrow) {
+  std::string packed = "\xffRIFTz";
+  for (int i = 0; i < 26'213; ++i)
+    packed += std::string("\0\0\0\x08", 4) + std::to_string(10'000'000 + i) + std::string(8, '\0');
+  write_behind_its_back("z", packed);
+  EXPECT_EQ(ask(a, "zrank z 10000007\nzadd z 1 new"), ":7 :1");
+  EXPECT_EQ(keys["z"].value, Bytes("\xffRIFTZ"));
+  EXPECT_EQ(ask(a, "zadd z -1 first\nzrank z new"), ":1 :26214");
+  EXPECT_LT(footprint(requests.back()), 300U);
+}
+
+TEST_F(RedisOnCp, WaitersAreServedInOrderAndBeforeALaterPop) {
+  const SessionId later = open();
+  ask(a, "blpop other q 0");
+  ask(later, "blmove q done left left 0");
+  EXPECT_EQ(ask(b, "set q text\ndel q\nrpush q 1 2\nrpush other 3\nlpop q"), "+OK :1 :2 :1 $-1");
+  EXPECT_EQ(ask(a, ""), "*2 $1 q $1 1");
+  EXPECT_EQ(ask(later, ""), "$1 2");
+}
+
+TEST_F(RedisOnCp, AWaiterSendsNothingUntilItsWatchReportsAWrite) {
+  ask(b, "rpush model job");
+  ask(a, "blpop q 0");
+  requests.clear();
+  run(seconds(60));
+  EXPECT_THAT(requests, testing::IsEmpty());
+  write_behind_its_back("q", *keys["model"].value);
+  EXPECT_EQ(ask(a, ""), "*2 $1 q $3 job");
+}
+
+TEST_F(RedisOnCp, AWaiterWhosePopIsInDoubtIsToldSo) {
+  ask(a, "blpop q 1");
+  intercept = [&](const Request& request) {
+    return request.op ? std::optional(refuse(request.id, Code::timeout, "no answer")) : std::nullopt;
+  };
+  EXPECT_THAT(ask(b, "rpush q job", command_budget), StartsWith("-UNKNOWN"));
+  EXPECT_THAT(ask(a, ""), StartsWith("-UNKNOWN"));
+}
+
+TEST_F(RedisOnCp, ALoserClaimsThePartitionAndPublishesOnlyOnce) {
+  intercept = [&](const Request& request) {
+    if (request.op && published.empty()) write_behind_its_back("n", "7");
+    return std::nullopt;
+  };
+  EXPECT_EQ(ask(a, "multi\nincr n\npublish c m\nexec"), "+OK +QUEUED +QUEUED *2 :8 :0");
+  ASSERT_EQ(published.size(), 3U) << "the claim, the message, and the end of the claim";
+  now.wall += seconds(1);
+  gateway.on_publication(published[0], now);
+  EXPECT_EQ(ask(b, "set k v"), "");
+  EXPECT_EQ(ask(b, "", seconds(1)), "+OK") << "a claim expires";
 }
 
 TEST_F(RedisOnCp, ABlockedPopGetsALaterElementUnlessItsClientHasGone) {

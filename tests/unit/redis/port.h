@@ -14,7 +14,7 @@ namespace rift::redis {
 
 class Port {
  public:
-  Port();
+  explicit Port(bool has_bulk = true);
 
   SessionId open() { return gateway.open(); }
   void send(SessionId id, ByteView bytes) { gateway.session(id).receive(bytes); }
@@ -30,10 +30,12 @@ class Port {
     std::optional<Bytes> value;
     Revision revision;
     Duration ttl{};
+    Bytes rows{};
   };
   Gateway gateway{NodeId(1), 7};
   std::map<Bytes, Stored> keys;
-  std::vector<Request> requests;  // all so far
+  std::vector<Request> requests;         // all so far
+  std::map<RequestId, Request> watches;  // the open ones
   std::vector<Publication> published;
   // Returns nothing for the usual answer.
   std::function<std::optional<Response>(const Request&)> intercept;
@@ -41,9 +43,12 @@ class Port {
 
  private:
   Item run_step(const Step& step);
+  Results run_bulk(const Operands& operands);
   Results run_steps(const Operands& operands);
 
   Revision revision_;
+  std::map<Bytes, Bytes> pages_;
+  std::uint64_t trees_ = 0;
   std::map<std::pair<ClientId, std::uint64_t>, Results> executed_;
 };
 

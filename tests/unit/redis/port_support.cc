@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "redis/words.h"
+#include "rows/stored_pages.h"
 
 namespace rift::redis {
 namespace {
@@ -23,9 +24,9 @@ std::shared_ptr<const topology::Catalog> make_port_map() {
 }  // namespace
 
 // The map is made once: the fuzzer makes a port for each input.
-Port::Port() {
+Port::Port(bool has_bulk) {
   static const auto map = make_port_map();
-  gateway.on_map(map, {});
+  gateway.on_map(map, {}, has_bulk);
 }
 
 void Port::run(Duration span) {
@@ -36,7 +37,21 @@ void Port::run(Duration span) {
     for (const Request& request : output.requests) {
       requests.push_back(request);
       const auto instead = intercept ? intercept(request) : std::nullopt;
-      responses.push_back(instead ? *instead : execute(request));
+      if (!instead && request.verb == Verb::watch) {
+        watches[request.id] = request;
+      } else {
+        responses.push_back(instead ? *instead : execute(request));
+      }
+    }
+    for (const RequestId id : output.cancelled) watches.erase(id);
+    for (auto& [id, watch] : watches) {
+      const Revision changed = keys[watch.key].revision;
+      if (changed < watch.operands->revision) continue;
+      watch.operands->revision = next(changed);
+      Response& response = responses.emplace_back();
+      response.id = id;
+      response.more = true;
+      response.results = Results{.revision = changed, .events = {{.revision = changed}}};
     }
     if (responses.empty() && output.wake_at > end) return;
     if (responses.empty()) now.steady = std::max(now.steady, output.wake_at);
@@ -76,7 +91,34 @@ Item Port::run_step(const Step& step) {
           .ttl = step.tells_ttl ? stored.ttl : Duration()};
 }
 
+Results Port::run_bulk(const Operands& operands) {
+  std::map<Bytes, Bytes> heads;
+  for (const Step& step : operands.then_steps) {
+    if (step.is_checked && keys[step.key].revision > operands.revision) return {};
+    heads[step.key] = keys[step.key].rows;
+  }
+  rows::StoredPages pages([&](const std::string& name) { return std::optional(pages_.at(name)); }, SIZE_MAX);
+  Results results{.succeeded = true};
+  for (Step step : operands.then_steps) {
+    step.tells_ttl = true;
+    Item& item = results.items.emplace_back(run_step(step));
+    item.rows = heads[step.key];
+    if (step.verb == Verb::get && !step.rows.empty()) item = {.value = pages_.at(step.rows)};
+    if (step.verb == Verb::get) continue;
+    rows::Tree tree =
+        pages.open(step.rows_of.empty() ? rows::Head{++trees_} : MUST(rows::decode_head(heads.at(step.rows_of))));
+    for (const rows::Splice& splice : MUST(rows::decode_splices(step.rows))) MUST(tree.apply(splice));
+    const rows::Tree::Saved saved = tree.save();
+    for (const auto& [id, page] : saved.pages) pages_[rows::page_name(saved.garbage.tree, id)] = page;
+    keys[step.key].rows = saved.head;
+    keys[step.key].revision = revision_ = next(revision_);
+  }
+  results.revision = revision_;
+  return results;
+}
+
 Results Port::run_steps(const Operands& operands) {
+  if (operands.is_bulk) return run_bulk(operands);
   Results results;
   results.succeeded = std::all_of(operands.compares.begin(), operands.compares.end(), [&](const Compare& compare) {
     const Stored& stored = keys[compare.key];
@@ -92,6 +134,7 @@ Response Port::execute(const Request& request) {
   if (const auto valid = validate(request); !valid) return refuse(request.id, valid.error().code, valid.error().detail);
   Response response;
   response.id = request.id;
+  response.receipt.index = LogIndex(1);
   const Operands operands = request.operands ? *request.operands : Operands();
   if (is_single(request.verb) || request.verb == Verb::increment) {
     const Item item = run_step({.verb = request.verb,

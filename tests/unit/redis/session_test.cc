@@ -117,7 +117,8 @@ TEST_F(RedisSession, ASubscriberThatDoesNotReadIsGivenUp) {
   EXPECT_EQ(ask(b, "publish news hi"), ":1");
   EXPECT_EQ(ask(a, ""), "*4 $8 pmessage $2 n* $4 news $2 hi");
   EXPECT_EQ(published.size(), 1U);
-  for (int i = 0; i < 20; ++i) gateway.on_publication({.channel = "news", .message = std::string(limits::mebi, 'x')});
+  for (int i = 0; i < 20; ++i)
+    gateway.on_publication({.channel = "news", .message = std::string(limits::mebi, 'x')}, now);
   EXPECT_TRUE(gateway.session(a).is_overrun());
   gateway.close(a);
   EXPECT_EQ(ask(b, "publish news hi"), ":0");
@@ -128,18 +129,24 @@ TEST_F(RedisSession, AReplyThatIsTooLargeBecomesAnError) {
   EXPECT_THAT(ask(a, "mget big big big big big"), StartsWith("-ERR the command ran, but its reply exceeds"));
 }
 
-TEST_F(RedisSession, AScriptCannotLeaveItsKeysOrItsInterpreter) {
+TEST_F(RedisSession, AScriptCannotLeaveItsPartitionOrItsInterpreter) {
   const auto eval = [&](const std::string& source) { return ask(a, "eval \"" + source + "\" 1 n 5"); };
   EXPECT_EQ(eval("return {redis.call('incrby', KEYS[1], ARGV[1]), 'x'}"), "*2 :5 $1 x");
-  EXPECT_THAT(eval("return redis.call('get', 'other')"), HasSubstr("not in KEYS"));
-  EXPECT_EQ(eval("return os or io or load or loadstring or dofile or require or pcall or ('').find"), "$-1");
+  EXPECT_EQ(eval("return redis.call('incr', KEYS[1] .. 'other')"), ":1");
+  for (const std::string name :
+       {"os", "io", "load", "loadstring", "dofile", "require", "newproxy", "getfenv", "coroutine"})
+    EXPECT_THAT(eval("return " + name), HasSubstr("nonexistent global"));
+  ask(a, "select 3");
+  EXPECT_THAT(eval("for i = 1, 9 do redis.call('get', i) end"), StartsWith("-CROSSSLOT"));
   EXPECT_THAT(eval("\\x1bLua"), HasSubstr("source code"));
   EXPECT_THAT(eval("table.insert({}, -2^31, 1)"), HasSubstr("out of bounds"));
 }
 
 TEST_F(RedisSession, AScriptThatIsStoppedChangesNothing) {
   for (const std::string rest :
-       {"while true do end",
+       {"while true do end", "while true do pcall(function() while true do end end) end", "pcall(string.rep, 'x', 1e9)",
+        "string.find(('a'):rep(99), ('a*'):rep(99) .. 'b')",
+        "local t = {} for i = 1, 99 do t = {t, t} end cjson.encode(t)",
         "local s, t = 'x', {} for i = 1, 20 do s = s .. s end for i = 1, 99999 do t[i] = s end table.sort(t)",
         "local s = 'x' while true do s = s .. s end", "local t = {} t[1], t[2], t[3], t[4] = t, t, t, t return t"}) {
     EXPECT_THAT(ask(a, "eval \"redis.call('set', KEYS[1], 1) " + rest + "\" 1 k"), HasSubstr("was stopped")) << rest;
@@ -152,9 +159,10 @@ TEST_F(RedisSession, ExtremePositionsAndCountsInAScriptCauseNoCrash) {
   EXPECT_THAT(eval("return {unpack({}, 0, 2147483647)}"), HasSubstr("out of bounds"));
   EXPECT_EQ(eval("return {unpack({7, 8, 9}, 2)}"), "*2 :8 :9");
   const std::vector<std::string> numbers = {"0", "-1", "1e9", "-1e9", "2^31-1", "-2^31", "2^63", "0/0", "'2147483647'"};
-  for (const std::string call : {"unpack({1}, ", "select(", "error('x', ", "tonumber(", "next({1}, ", "math.ldexp(",
-                                 "table.concat({1}, '', ", "table.insert({1}, ", "table.remove({1}, ", "('x'):byte(",
-                                 "('x'):sub(", "string.char(", "('%99.99f%c'):format("}) {
+  for (const std::string call :
+       {"unpack({1}, ", "select(", "error('x', ", "tonumber(", "next({1}, ", "math.ldexp(", "table.concat({1}, '', ",
+        "table.insert({1}, ", "table.remove({1}, ", "('x'):byte(", "('x'):sub(", "('x'):find(", "('x'):gsub('', ",
+        "bit.tohex(", "bit.rol(", "cmsgpack.pack(", "string.char(", "('%99.99f%c'):format("}) {
     for (const std::string& first : numbers) {
       for (const std::string& second : numbers)
         EXPECT_NE(eval(fmt::format("return {{{}{}, {})}}", call, first, second)), "");

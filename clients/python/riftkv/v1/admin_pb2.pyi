@@ -247,26 +247,30 @@ class DropKeyspaceResponse(_message.Message):
     def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ...) -> None: ...
 
 class DumpRecord(_message.Message):
-    __slots__ = ["expiry_ms", "item", "state"]
+    __slots__ = ["expiry_ms", "item", "rows", "state"]
     EXPIRY_MS_FIELD_NUMBER: _ClassVar[int]
     ITEM_FIELD_NUMBER: _ClassVar[int]
+    ROWS_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     expiry_ms: int
     item: _kv_pb2.Item
+    rows: bytes
     state: bytes
-    def __init__(self, item: _Optional[_Union[_kv_pb2.Item, _Mapping]] = ..., expiry_ms: _Optional[int] = ..., state: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, item: _Optional[_Union[_kv_pb2.Item, _Mapping]] = ..., expiry_ms: _Optional[int] = ..., state: _Optional[bytes] = ..., rows: _Optional[bytes] = ...) -> None: ...
 
 class DumpRequest(_message.Message):
-    __slots__ = ["cursor", "dump", "keyspace", "partition"]
+    __slots__ = ["cursor", "dump", "keyspace", "knows_rows", "partition"]
     CURSOR_FIELD_NUMBER: _ClassVar[int]
     DUMP_FIELD_NUMBER: _ClassVar[int]
     KEYSPACE_FIELD_NUMBER: _ClassVar[int]
+    KNOWS_ROWS_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     cursor: bytes
     dump: int
     keyspace: str
+    knows_rows: bool
     partition: int
-    def __init__(self, keyspace: _Optional[str] = ..., partition: _Optional[int] = ..., dump: _Optional[int] = ..., cursor: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, keyspace: _Optional[str] = ..., partition: _Optional[int] = ..., dump: _Optional[int] = ..., cursor: _Optional[bytes] = ..., knows_rows: bool = ...) -> None: ...
 
 class DumpResponse(_message.Message):
     __slots__ = ["dump", "next", "placement", "records", "revision"]

@@ -283,12 +283,14 @@ class PipeResponse(_message.Message):
     def __init__(self, ids: _Optional[_Iterable[int]] = ..., replies: _Optional[_Iterable[_Union[Reply, _Mapping]]] = ..., closing: _Optional[_Union[Closing, _Mapping]] = ..., coming: _Optional[_Iterable[_Union[Coming, _Mapping]]] = ...) -> None: ...
 
 class PutOperation(_message.Message):
-    __slots__ = ["ttl_ms", "value"]
+    __slots__ = ["rows", "ttl_ms", "value"]
+    ROWS_FIELD_NUMBER: _ClassVar[int]
     TTL_MS_FIELD_NUMBER: _ClassVar[int]
     VALUE_FIELD_NUMBER: _ClassVar[int]
+    rows: bytes
     ttl_ms: int
     value: bytes
-    def __init__(self, value: _Optional[bytes] = ..., ttl_ms: _Optional[int] = ...) -> None: ...
+    def __init__(self, value: _Optional[bytes] = ..., ttl_ms: _Optional[int] = ..., rows: _Optional[bytes] = ...) -> None: ...
 
 class Receipt(_message.Message):
     __slots__ = ["acknowledged_by", "asked", "degraded", "duplicate", "hinted", "hints_left", "index", "leader", "map_age_ms", "map_epoch", "reached", "read_path", "refounded", "served_by", "staleness_bound_ns", "stand_ins", "superseded", "superseded_by", "teaching", "term", "wal_durability"]
