@@ -103,8 +103,11 @@ def compare(loads: list[Load], only: str, options: argparse.Namespace) -> int:
     for name in chosen:
         pairs = []
         for number in range(options.rounds):
-            programs.say(f"  {name}: round {number + 1} of {options.rounds}")
-            pairs.append({side: runs[name](rift, options) for side, rift in builds[::-1 if number % 2 else 1]})
+            pair = {}
+            for side, rift in builds[::-1 if number % 2 else 1]:
+                programs.say(f"  {name}: round {number + 1} of {options.rounds}, {side} build")
+                pair[side] = runs[name](rift, options)
+            pairs.append(pair)
         found[name] = judge(pairs)
         print(row_of(name, found[name]), flush=True)
         if options.output:

@@ -32,7 +32,9 @@ bool is_refusal_of_script(ByteView text) {
 }
 
 // The final state holds stored bytes, which differ from the client's for a few strings.
-history::Text stored(const Bytes& value) { return history::recorded_value(redis::encode_value(value)); }
+history::Text stored(const Bytes& value) {
+  return history::recorded_value(redis::encode_value({.type = redis::Type::string, .text = value}));
+}
 
 bool is_element(const Bytes& word) {
   const ByteView text = word;

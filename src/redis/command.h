@@ -50,8 +50,6 @@ struct Context {
   Effects& effects;
   const Bytes& ready_key;  // see Job::run()
 };
-Duration& script_time_left;  // for all scripts of a job
-};
 
 // One run of a command.
 struct Call : Context {

@@ -34,6 +34,16 @@ def wait_until(what: str, holds: Callable[[], object]) -> None:
         time.sleep(0.02)
 
 
+def check_manual(heading: str, section: str) -> None:
+    page = TOP / "docs/guides/redis.md"
+    before, _, rest = page.read_text().partition(heading)
+    written, next_heading, after = rest.partition("\n## ")
+    if os.environ.get("RIFT_REWRITE_GOLDEN"):
+        page.write_text(before + heading + section + next_heading + after)
+    else:
+        assert written == section, "run this test with RIFT_REWRITE_GOLDEN=1"
+
+
 class Cluster:
     def __init__(self, state: str) -> None:
         self._environment = {**os.environ, "XDG_STATE_HOME": state}

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import re
 import shlex
+import threading
 from dataclasses import dataclass, field
 from typing import Any, Callable, Iterator, NamedTuple
 
@@ -12,6 +13,7 @@ from resp import PATIENCE, Connection, Reply
 class Step(NamedTuple):
     words: list[str]
     difference: str = ""  # a key of DIFFERENCES
+    inner: tuple[str, ...] = ()  # the commands whose replies an EXEC or EVAL passes on
 
     @property
     def name(self) -> str:
@@ -37,12 +39,12 @@ DIFFERENCES: dict[str, Callable[[Reply, Reply], bool]] = {
     # Redis 7.0 lacks it, and later versions have it.
     "later": lambda ours, theirs: not ours.is_error() and (theirs.is_error() or ours == theirs),
 }
-# Four more hold everywhere: the order of unordered elements, the spelling of scores, the moment at
-# which a time to live is read, and which of two mistakes is reported.
-MALFORMED_NUMBER = ("ERR value is not an integer or out of range", "ERR min or max is not a float")
+# Three more hold everywhere: the order of unordered elements, the spelling of scores, and the moment
+# at which a time to live is read.
 #: Replies in no particular order, with the number of elements that make up one entry.
 UNORDERED = {"SMEMBERS": 1, "SUNION": 1, "SINTER": 1, "SDIFF": 1, "SPOP": 1, "SRANDMEMBER": 1, "SSCAN": 1, "KEYS": 1,
-             "SCAN": 1, "HKEYS": 1, "HVALS": 1, "HGETALL": 2, "HSCAN": 2, "CONFIG": 2}
+             "SCAN": 1, "HKEYS": 1, "HVALS": 1, "HGETALL": 2, "HSCAN": 2, "CONFIG": 2, "ZSCAN": 2, "HRANDFIELD": 1,
+             "ZRANDMEMBER": 1}
 TICKS_PER_SECOND = {"TTL": 1, "PTTL": 1000}
 
 
@@ -60,20 +62,22 @@ def read_cases(text: str) -> Iterator[list[Step]]:
 
 def normal(name: str, reply: Reply) -> Any:
     """Without the order that Redis does not promise, and without the spelling of scores."""
-    if name.startswith("Z") and reply.kind in "$," and re.fullmatch(r"-?[\d.]+(e[-+]\d+)?", reply.value or ""):
-        return reply.kind, float(reply.value)
+    if name.startswith(("Z", "BZ")) and reply.kind in "$," and re.fullmatch(r"-?[\d.]+(e[-+]\d+)?", reply.value or ""):
+        return reply.kind, float(reply.value) + 0.0
     if not isinstance(reply.value, list):
         return reply
     elements = [normal(name, each) for each in reply.value]
     if name in UNORDERED and all(each.kind == "$" for each in reply.value):
         size = UNORDERED[name]
-        elements = sorted(elements[i:i + size] for i in range(0, len(elements), size))
+        elements = sorted((elements[i:i + size] for i in range(0, len(elements), size)), key=repr)
     return reply.kind, elements
 
 
-def are_equal(name: str, ours: Reply, theirs: Reply) -> bool:
-    if ours.is_error("WRONGTYPE") and theirs.value in MALFORMED_NUMBER:
-        return "RANGE" in name or name in ("LTRIM", "ZCOUNT")
+def are_equal(name: str, ours: Reply, theirs: Reply, inner: tuple[str, ...] = ()) -> bool:
+    if inner and name == "EVAL":
+        return are_equal(inner[0], ours, theirs)
+    if inner and ours.kind == theirs.kind == "*":
+        return len(ours.value) == len(theirs.value) and all(map(are_equal, inner, ours.value, theirs.value))
     if name in TICKS_PER_SECOND and ours.kind == theirs.kind == ":" and min(ours.value, theirs.value) > 0:
         return bool(abs(ours.value - theirs.value) < PATIENCE * TICKS_PER_SECOND[name])
     return bool(normal(name, ours) == normal(name, theirs))
@@ -94,7 +98,9 @@ class Findings:
 
 def exchange(connection: Connection, steps: list[Step]) -> list[Reply]:
     """Sends all steps in one pipeline. Several replies to one step become one."""
-    connection.send([step.words for step in steps])
+    # RiftKV stops reading while many replies are unread.
+    commands = [step.words for step in steps]
+    threading.Thread(target=connection.send, args=[commands]).start() if len(steps) > 1 else connection.send(commands)
     found = []
     for step in steps:
         first = connection.read()
@@ -115,13 +121,14 @@ def compare(steps: list[Step], rift: Connection, redis: Connection, findings: Fi
     for step, our, their in zip(steps, ours, theirs):
         if our.is_error("UNSUPPORTED"):
             named = our.value.split()[1]
-            is_right = named in (step.name, "MULTI") or (named, step.name) == ("EVAL", "EVALSHA")
+            is_right = named in (step.name, "MULTI")
             findings.refused |= {"MULTI", "EXEC", "DISCARD"} if named == "MULTI" else {step.name}
         else:
-            is_right = DIFFERENCES[step.difference](our, their) if step.difference else are_equal(step.name, our, their)
+            is_right = (DIFFERENCES[step.difference](our, their) if step.difference
+                        else are_equal(step.name, our, their, step.inner))
             if not our.is_error() and our != Reply("+", "QUEUED"):
                 findings.worked.add(step.name)
         if not is_right:
-            findings.mismatches.append(f"{shlex.join(step.words)}: RiftKV {our!r:.300}, Redis {their!r:.300}")
+            findings.mismatches.append(f"{shlex.join(step.words):.300}: RiftKV {our!r:.300}, Redis {their!r:.300}")
     # On ap, MULTI itself is accepted, but no command within it.
     findings.worked -= findings.refused & {"MULTI", "EXEC", "DISCARD"}

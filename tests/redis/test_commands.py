@@ -1,6 +1,6 @@
 """Every command beside a real Redis 7.0. The results are the table of docs/guides/redis.md.
 
-RIFT_REWRITE_GOLDEN=1 writes that table again. RIFT_REDIS_SEEDS=N runs more random mixes.
+RIFT_REWRITE_GOLDEN=1 writes that table again. RIFT_REDIS_SEEDS=N runs N random mixes of 500 commands.
 """
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from typing import Iterator
 
 import pytest
 
-from conftest import HERE, TOP, Cluster, wait_until
+from conftest import HERE, Cluster, check_manual, wait_until
 from differential import Findings, Step, compare, read_cases
 from random_mix import random_steps
 from resp import Connection
@@ -98,7 +98,7 @@ def test_the_cases_are_equal_or_refused(findings: dict[str, Findings], policy: s
 def test_a_random_mix_is_equal_or_refused(pair: Pair, policy: str) -> None:
     found = Findings()
     for seed in range(int(os.environ.get("RIFT_REDIS_SEEDS", 8))):
-        pair.run(random_steps(seed, 500), policy, 2 + seed % 2, found)
+        pair.run(random_steps(seed, 500, policy == "cp"), policy, 2 + seed % 2, found)
     check(found, policy)
 
 
@@ -145,11 +145,4 @@ def test_the_manual_has_the_table_of_the_results(pair: Pair, findings: dict[str,
         rows[tuple(findings[policy].verdict(name) for policy in MIRRORS)].append(f"`{name}`")
     lines = [["commands", "cp", *(f"ap `{policy}`" for policy in list(MIRRORS)[1:])], ["---"] * (1 + len(MIRRORS))]
     lines += [[" ".join(rows[verdicts]), *verdicts] for verdicts in sorted(rows, reverse=True)]
-    section = PREFACE + "".join(f"| {' | '.join(line)} |\n" for line in lines)
-    page = TOP / "docs/guides/redis.md"
-    before, _, rest = page.read_text().partition(HEADING)
-    written, next_heading, after = rest.partition("\n## ")
-    if os.environ.get("RIFT_REWRITE_GOLDEN"):
-        page.write_text(before + HEADING + section + next_heading + after)
-    else:
-        assert written == section, "run this test with RIFT_REWRITE_GOLDEN=1"
+    check_manual(HEADING, PREFACE + "".join(f"| {' | '.join(line)} |\n" for line in lines))

@@ -32,12 +32,12 @@ Result<Item> bulk_item(const Step& step, const Core& core, Turn& turn) {
 }
 
 Result<void> answer_bulk(const Operands& operands, const Core& core, Results& results, Turn& turn) {
-  constexpr std::size_t item_overhead_bytes = 64;
+  constexpr std::size_t bulk_item_bytes = 64;
   results.compacted = core.applier.applied().compacted;
   std::size_t bytes = 0;
   for (const Step& step : operands.then_steps) {
     Item item = TRY(bulk_item(step, core, turn));
-    bytes += item.key.size() + item.value.size() + item.rows.size() + item_overhead_bytes;
+    bytes += item.key.size() + item.value.size() + item.rows.size() + bulk_item_bytes;
     if (bytes > limits::bulk_bytes_max && !results.items.empty()) break;
     results.items.push_back(std::move(item));
   }

@@ -28,7 +28,7 @@ std::vector<Bytes> values_in(const Elements& list, Span span, End end = End::lef
   return values;
 }
 
-Reply take(Elements& list, End end, std::optional<std::size_t> count) {
+Reply take(Elements& list, End end, const std::optional<std::size_t>& count) {
   const Span span = span_at(list, end, count.value_or(1));
   Reply taken = count ? Reply::bulks(values_in(list, span, end)) : Reply::bulk(list.at(span.begin).value);
   list.replace(span);
@@ -74,10 +74,11 @@ Result<Reply> push(const Call& call) {
 
 Result<Reply> pop(const Call& call) {
   if (call.words.size() > 3) return arity_error(call.name());
-  const auto count = call.words.size() == 3 ? std::optional(TRY(to_count(call.words[2]))) : std::nullopt;
+  const bool has_count = call.words.size() == 3;
+  const std::size_t count = has_count ? TRY(to_count(call.words[2])) : 1;
   Elements list = TRY(call.open(Type::list));
-  if (!list.exists()) return count ? Reply::null_array() : Reply::null();
-  return take(list, end_named_by(call), count);
+  if (!list.exists()) return has_count ? Reply::null_array() : Reply::null();
+  return take(list, end_named_by(call), has_count ? std::optional(count) : std::nullopt);
 }
 
 Result<Reply> pop_first_list(const Call& call) {
