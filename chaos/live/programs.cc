@@ -119,6 +119,19 @@ Result<void> read_lines(const std::string& path, bool is_printed, history::Histo
   return {};
 }
 
+std::uint64_t count_completions(const std::string& path, std::streamoff& counted_to) {
+  std::uint64_t count = 0;
+  std::ifstream file(path, std::ios::binary);
+  file.seekg(counted_to);
+  for (std::string line; std::getline(file, line) && !file.eof();) {
+    counted_to += static_cast<std::streamoff>(line.size()) + 1;
+    const bool is_completion =
+        line.find("\"invoke\"") == std::string::npos && line.find("\"nemesis\"") == std::string::npos;
+    if (is_operation(line) && is_completion) ++count;
+  }
+  return count;
+}
+
 Programs::~Programs() {
   for (Running& one : running_) signal_all(one.child, SIGKILL);
 }
@@ -199,15 +212,8 @@ std::uint64_t Programs::count_operations() {
   for (Running& one : running_) {
     for (const std::string ending : history_endings) {
       if (one.only_prints && ending != printed_ending) continue;
-      std::streamoff& counted_to = one.counted_to[ending];
-      std::ifstream file(one.path + ending, std::ios::binary);
-      file.seekg(counted_to);
-      for (std::string line; std::getline(file, line) && !file.eof();) {
-        counted_to += static_cast<std::streamoff>(line.size()) + 1;
-        const bool is_completion =
-            line.find("\"invoke\"") == std::string::npos && line.find("\"nemesis\"") == std::string::npos;
-        if (is_operation(line) && is_completion) ++(ending == printed_ending ? one.printed : one.recorded);
-      }
+      (ending == printed_ending ? one.printed : one.recorded) +=
+          count_completions(one.path + ending, one.counted_to[ending]);
     }
     all += std::max(one.printed, one.recorded);  // they may be the same operations
   }

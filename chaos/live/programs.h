@@ -20,6 +20,8 @@ std::string shell_quoted(const std::string& text);
 void replace_all(std::string& text, std::string_view what, const std::string& with);
 // Reads a file that a program has printed, or that an SDK or a port has recorded.
 Result<void> read_lines(const std::string& path, bool is_printed, history::HistoryReader& reader);
+// Counts the completed operations from this offset on, and advances it.
+std::uint64_t count_completions(const std::string& path, std::streamoff& counted_to);
 
 class Programs {
  public:

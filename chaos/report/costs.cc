@@ -149,8 +149,9 @@ class Finder {
     for (const Loss& loss : costs_.elements) count(loss, toll.items);
     for (const Loss* loss : costs_.values()) count(*loss, toll.values);
     const check::Measured& m = row_.measured;
-    const bool has_looked =
-        row_.mode == Mode::ap ? m.coverage.checked > 0 : m.lost.judged + m.elements.judged + m.counters.judged > 0;
+    const bool has_looked = row_.mode == Mode::ap
+                                ? m.coverage.checked > 0
+                                : m.lost.judged + m.elements.judged + m.counters.judged + m.jobs.acknowledged > 0;
     if (toll.total() > 0 || (has_looked && m.knows_losses(row_.mode))) costs_.toll = toll;
   }
 

@@ -41,6 +41,11 @@ Result<bool> StorePrograms::have_begun() const {
   return true;
 }
 
+std::uint64_t StorePrograms::count_operations() {
+  for (const auto& [node, path] : outputs_) operations_ += live::count_completions(path, counted_to_[path]);
+  return operations_;
+}
+
 Result<std::vector<history::History>> StorePrograms::read(const std::string& keyspace) const {
   std::vector<history::History> histories;
   for (const auto& [node, path] : outputs_) {

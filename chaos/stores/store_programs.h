@@ -13,11 +13,14 @@ class StorePrograms {
   Result<void> start(const std::string& command, const std::string& folder, StoreCluster& cluster);
   // Whether each one has printed something. Fails if that takes too long.
   Result<bool> have_begun() const;
+  std::uint64_t count_operations();  // completed so far
   // The programs run on, until the cluster ends.
   Result<std::vector<history::History>> read(const std::string& keyspace) const;
 
  private:
   std::vector<std::pair<NodeId, std::string>> outputs_;
+  std::map<std::string, std::streamoff> counted_to_;  // by output
+  std::uint64_t operations_ = 0;
   std::chrono::steady_clock::time_point started_{};
 };
 

@@ -50,7 +50,7 @@ class StoreStage final : public experiment::Stage {
   void start_sampling() override {}
   std::vector<check::VersionSample> samples(const std::string&) override { return {}; }
   std::string why_no_programs() const override { return no_programs_on_stores; }
-  std::uint64_t count_program_operations() override { return 0; }
+  std::uint64_t count_program_operations() override { return programs_.count_operations(); }
 
   const TrafficWatch& traffic() const { return cluster_->traffic(); }
   // Why settled_dump() has returned nothing; empty if it has not.

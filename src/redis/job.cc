@@ -1,10 +1,10 @@
 #include "redis/job.h"
 
 #include <algorithm>
-#include <chrono>
 
 #include <fmt/format.h>
 
+#include "redis/cpu_budget.h"
 #include "redis/limits.h"
 
 namespace rift::redis {
@@ -57,10 +57,10 @@ JobRun Job::run(Draft& draft, Rng& random, WallTime now, const Bytes& ready_key)
           fmt::format("ERR the {} was stopped and has changed nothing: {}", is_exec ? "transaction" : "command", why);
     return JobRun{.was_stopped = true};
   };
-  using Clock = std::chrono::steady_clock;
-  const auto end = is_exec ? Clock::now() + multi_time_max : Clock::time_point();
+  Boxed<CpuBudget> budget;
+  if (invocations.size() > untimed_commands_max) budget = CpuBudget(multi_time_max);
   for (std::size_t i = 0; i < invocations.size(); ++i) {
-    if (i >= untimed_commands_max && Clock::now() > end)
+    if (budget && budget->is_spent())
       return stop(fmt::format("it exceeded the time limit of {} ms", to_milliseconds(multi_time_max)));
     const int flags = invocations[i].flags;
     const bool is_stopped = i >= scripts_end && (flags & Command::is_script) != 0;

@@ -78,6 +78,8 @@ def are_equal(name: str, ours: Reply, theirs: Reply, inner: tuple[str, ...] = ()
         return are_equal(inner[0], ours, theirs)
     if inner and ours.kind == theirs.kind == "*":
         return len(ours.value) == len(theirs.value) and all(map(are_equal, inner, ours.value, theirs.value))
+    if ours.is_error("ERR") and theirs.is_error("ERR") and "would overflow" in theirs.value:  # ap counters have other words
+        return "would overflow" in ours.value
     if name in TICKS_PER_SECOND and ours.kind == theirs.kind == ":" and min(ours.value, theirs.value) > 0:
         return bool(abs(ours.value - theirs.value) < PATIENCE * TICKS_PER_SECOND[name])
     return bool(normal(name, ours) == normal(name, theirs))

@@ -99,7 +99,7 @@ int string_find(lua_State* lua) {
   const bool is_plain = lua_toboolean(lua, 4) != 0 || source.find_first_of("^$*+?.([%-") == ByteView::npos;
   if (!is_plain && script.pattern.source() != source && !keep(Pattern::compile(source), script.pattern, script))
     return luaL_error(lua, "%s", script.text.c_str());
-  const auto found = is_plain ? find_plain(text, source, from) : script.pattern.find(text, from, script.deadline);
+  const auto found = is_plain ? find_plain(text, source, from) : script.pattern.find(text, from, script.budget);
   check_limits(lua);
   found ? lua_pushnumber(lua, static_cast<double>(found->begin + 1)) : lua_pushnil(lua);
   if (!found) return 1;

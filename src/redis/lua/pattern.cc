@@ -118,13 +118,13 @@ Result<Pattern::Part> Pattern::take_part(ByteView& rest, std::vector<std::size_t
 }
 
 bool Pattern::is_late() {
-  if (++steps_ >= steps_between_looks && std::chrono::steady_clock::now() <= deadline_) steps_ = 0;
+  if (++steps_ >= steps_between_looks && !budget_->is_spent()) steps_ = 0;
   return steps_ >= steps_between_looks;
 }
 
-std::optional<Span> Pattern::find(ByteView text, std::size_t from, std::chrono::steady_clock::time_point deadline) {
+std::optional<Span> Pattern::find(ByteView text, std::size_t from, CpuBudget& budget) {
   text_ = text;
-  deadline_ = deadline;
+  budget_ = &budget;
   for (const std::size_t last = source_.starts_with('^') ? from : text.size(); from <= last && !is_late(); ++from) {
     if (const auto end = match(0, from)) return Span{from, *end};
   }

@@ -1,12 +1,12 @@
 // A pattern of Lua 5.1 (reference manual, section 5.4.1). Lua's own matcher cannot be interrupted,
-// and some patterns take years. This one gives up at a deadline.
+// and some patterns take years. This one gives up when its time is spent.
 #pragma once
 
 #include <bitset>
-#include <chrono>
 #include <optional>
 #include <vector>
 
+#include "redis/cpu_budget.h"
 #include "redis/words.h"
 
 namespace rift::redis {
@@ -20,8 +20,8 @@ class Pattern {
   static Result<Pattern> compile(ByteView source);
   const std::string& source() const { return source_; }
 
-  // The first match at or after `from`. Also nothing once the deadline has passed.
-  std::optional<Span> find(ByteView text, std::size_t from, std::chrono::steady_clock::time_point deadline);
+  // The first match at or after `from`. Also nothing once the budget is spent.
+  std::optional<Span> find(ByteView text, std::size_t from, CpuBudget& budget);
   const std::vector<Capture>& captures() const { return captures_; }  // of the last match
 
  private:
@@ -43,8 +43,8 @@ class Pattern {
   std::vector<Part> parts_;
   std::vector<Capture> captures_;
   ByteView text_;
-  std::chrono::steady_clock::time_point deadline_;
-  std::size_t steps_ = 0;  // since the clock was last found early enough
+  CpuBudget* budget_ = nullptr;
+  std::size_t steps_ = 0;  // since the budget was last found to have time left
 };
 
 }  // namespace rift::redis

@@ -9,7 +9,6 @@ extern "C" {
 
 #include <algorithm>
 #include <array>
-#include <chrono>
 #include <cstdlib>
 #include <memory>
 
@@ -211,11 +210,10 @@ Reply to_error(lua_State* lua) {
   return Reply::error("ERR the script failed");
 }
 
-Reply interpret(Script& script, Duration time) {
+Reply interpret(Script& script) {
   // Lua does not check compiled code, so such code can leave the interpreter.
   if (script.source.starts_with(LUA_SIGNATURE[0]))
     return Reply::error("ERR a script must be source code, not Lua bytecode");
-  script.deadline = std::chrono::steady_clock::now() + time;
   const std::unique_ptr<lua_State, void (*)(lua_State*)> lua(lua_newstate(allocate, &script), lua_close);
   ASSERT(lua != nullptr);
   return lua_cpcall(lua.get(), run_script, nullptr) == 0 ? std::move(script.reply) : to_error(lua.get());
@@ -227,9 +225,8 @@ Result<Reply> eval(const Call& call) {
   const std::size_t keys = TRY(to_at_least(call.words[2], 0, "Number of keys can't be negative"));
   if (keys > call.from(3).size()) return error("Number of keys can't be greater than number of args");
   Script script{.call = &call, .source = call.words[1], .keys = call.from(3).first(keys)};
-  const auto began = std::chrono::steady_clock::now();
-  Reply reply = interpret(script, call.effects.script_time_left);
-  call.effects.script_time_left -= std::chrono::steady_clock::now() - began;
+  Reply reply = interpret(script);
+  call.effects.script_time_left = script.budget.left();
   call.effects.was_script_stopped = script.is_over_limit;
   return reply;
 }
@@ -253,14 +250,14 @@ Script& script_of(lua_State* lua) {
 
 void check_limits(lua_State* lua) {
   Script& script = script_of(lua);
-  const bool is_late = std::chrono::steady_clock::now() > script.deadline;
+  const bool is_late = script.budget.is_spent();
   script.is_over_limit = script.is_over_limit || is_late || script.reply_bytes > reply_bytes_max;
   if (script.is_over_limit) luaL_error(lua, "the script exceeded a resource limit");
 }
 
 Result<void> check_syntax(ByteView source) {
   Script script{.source = source};
-  const Reply reply = interpret(script, script_time_max);
+  const Reply reply = interpret(script);
   return reply.kind == Reply::Kind::error ? fail(Code::invalid, reply.text.to_string()) : Result<void>();
 }
 

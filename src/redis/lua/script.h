@@ -5,8 +5,6 @@
 // owns such objects instead.
 #pragma once
 
-#include <chrono>
-
 #include "redis/command.h"
 #include "redis/lua/decoding.h"
 #include "redis/lua/pattern.h"
@@ -19,7 +17,7 @@ struct Script {
   const Call* call = nullptr;  // null: it is only compiled
   ByteView source{};
   std::span<const Bytes> keys{};
-  std::chrono::steady_clock::time_point deadline{};
+  CpuBudget budget{call != nullptr ? call->effects.script_time_left : script_time_max};
   std::size_t memory = 0;
   std::size_t reply_bytes = 0;
   std::size_t idle_calls = 0;  // since the last one that added a miss to the snapshot

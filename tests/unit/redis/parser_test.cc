@@ -57,18 +57,20 @@ TEST(Patterns, MatchAsGlobsDoAndQuickly) {
 // These bytes are on users' disks.
 TEST(Values, KeepTheirStoredForm) {
   const std::vector<std::pair<Value, std::string>> cases = {
-      {Bytes("plain"), "plain"},
-      {Bytes("\xffRIFTl"), "\xffRIFTb\xffRIFTl"},
-      {Hash{{"f", "v"}}, "\xffRIFTh\0\0\0\1f\0\0\0\1v"s},
-      {Set{"b", ""}, "\xffRIFTs\0\0\0\0\0\0\0\1b"s},
-      {List{"y", "x"}, "\xffRIFTl\0\0\0\1y\0\0\0\1x"s},
-      {SortedSet{{"m", 1.0}}, "\xffRIFTz\0\0\0\1m\x3f\xf0\0\0\0\0\0\0"s}};
+      {{Type::string, "plain"}, "plain"},
+      {{Type::zset, {}, false}, "\xffRIFTZ"},
+      {{Type::string, "\xffRIFTl"}, "\xffRIFTb\xffRIFTl"},
+      {{.type = Type::hash, .rows = {{"f", "v"}}}, "\xffRIFTh\0\0\0\1f\0\0\0\1v"s},
+      {{.type = Type::set, .rows = {{""}, {"b"}}}, "\xffRIFTs\0\0\0\0\0\0\0\1b"s},
+      {{.type = Type::list, .rows = {{"", "y"}, {"", "x"}}}, "\xffRIFTl\0\0\0\1y\0\0\0\1x"s},
+      {{.type = Type::zset, .rows = {{"a\xbf\xf0\0\0\0\0\0\0m"s}, {"mm", "\xbf\xf0\0\0\0\0\0\0"s}}},
+       "\xffRIFTz\0\0\0\1m\x3f\xf0\0\0\0\0\0\0"s}};
   for (const auto& [value, stored] : cases) {
     EXPECT_EQ(encode_value(value).view(), stored);
     EXPECT_TRUE(decode_value(stored) == value) << stored;
   }
   for (const std::string& foreign : {"\xffRIFTh\0\0\0\1f"s, "\xffRIFTl"s, "\xffRIFTq"s, "\xffRIFTl\0\0\0\7x"s})
-    EXPECT_TRUE(decode_value(foreign) == Value(Bytes(foreign)));
+    EXPECT_TRUE(decode_value(foreign) == (Value{Type::string, foreign}));
 }
 
 }  // namespace
