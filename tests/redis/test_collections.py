@@ -51,7 +51,8 @@ def test_waiters_on_all_nodes_get_each_element_once(cluster: Cluster) -> None:
 def test_the_tools_keep_a_collection_whole_and_count_one_key(cluster: Cluster, tmp_path: Path) -> None:
     def content(keyspace: str) -> list[Any]:
         with cluster.connect("n3") as reader:
-            wait_until("n3 serves it", lambda: not (reader.ask("AUTH", keyspace, "x").is_error() or reader.ask("DBSIZE").is_error()))
+            wait_until("n3 serves it",
+                       lambda: not (reader.ask("AUTH", keyspace, "x").is_error() or reader.ask("DBSIZE").is_error()))
             return [reader.must(*words.split()) for words in ("LRANGE l 0 -1", "ZRANGE z 0 -1 WITHSCORES", "XRANGE x - +",
                                                               "KEYS *")] + [reader.must("TTL", "z") // 10**6]
 

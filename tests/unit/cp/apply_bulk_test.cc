@@ -83,7 +83,7 @@ TEST_F(ApplyBulk, TheStateHashIsFixed) {
   for (std::uint64_t i = 0; i < 20; ++i) run(Verb::put, {.rows = splice(i * 333, 333)});
   run(Verb::del);
   apply({});
-  EXPECT_EQ(applied().hash, 1U);
+  EXPECT_EQ(applied().hash, 2709627533383507890U);
 }
 
 }  // namespace

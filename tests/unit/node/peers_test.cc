@@ -313,6 +313,22 @@ TEST(PeersOfANode, OnlyAcceptedConnectionsAreHeard) {
 
 // An older node drops a message that contains an unknown field, so without an answer it would take
 // this node for unreachable.
+TEST(PeersOfANode, AllowBulkRequestsOnceAllAreKnownToBeUpgraded) {
+  const auto hear = [](PeersFixture& one, std::uint32_t node, std::uint32_t least, std::uint32_t most) {
+    wire::Hello hello = one.hello_of(node);
+    hello.protocol_min = least;
+    hello.protocol_max = most;
+    one.peers.bind(env::ConnectionId(10 * node + most), env::Lane::control, hello);
+    return one.peers.notice_bulk(one.catalog);
+  };
+  PeersFixture first;
+  EXPECT_FALSE(hear(first, 2, 1, 7)) << "n3 is unheard";
+  EXPECT_FALSE(hear(first, 3, 1, 6));
+  EXPECT_TRUE(hear(first, 3, 1, 7));
+  PeersFixture second;
+  EXPECT_TRUE(hear(second, 2, 7, 7)) << "n2 has heard n3";
+}
+
 TEST(PeersOfANode, AnOlderOneIsToldWhatItCanRead) {
   FoundedWorld world;
   Seat& seat = world.seat();

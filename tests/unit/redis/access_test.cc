@@ -44,7 +44,7 @@ TEST(RedisAccess, ASubscriberGetsNothingAfterItsTokenIsReplaced) {
   ClosedPort port;
   port.ask("AUTH secret\r\nSUBSCRIBE news\r\n");
   port.admit("another");
-  port.gateway.on_publication({.channel = "news", .message = "private"});
+  port.gateway.on_publication({.channel = "news", .message = "private"}, {});
   EXPECT_EQ(port.ask(""), "");
   EXPECT_TRUE(port.session().is_overrun());
 }
