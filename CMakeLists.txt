@@ -86,7 +86,7 @@ rift_module(chaos_live   DIR chaos/live
 
 rift_module(bench DEPS topology kv client admin cluster chaos_live PRIVATE rift_proto_stubs)
 rift_module(chaos_stores COLD DIR chaos/stores
-                         DEPS caller cluster chaos_experiment chaos_live chaos_report PRIVATE nlohmann_json::nlohmann_json)
+                         DEPS history caller cluster chaos_experiment chaos_live chaos_report PRIVATE nlohmann_json::nlohmann_json)
 rift_module(chaos_lab    COLD DIR chaos/lab
                          DEPS topology raft kv wire cp ap caller history chaos_load chaos_check chaos_fault chaos_experiment
                               chaos_sim chaos_run chaos_report
@@ -96,7 +96,7 @@ rift_module(chaos_lab_host COLD DIR chaos/lab_host
                          PRIVATE nlohmann_json::nlohmann_json)
 rift_module(cli COLD HOT import_export/csv_row import_export/json_pair import_export/pair_file import_export/pair_table
                          common/read_text
-                DEPS env topology kv access caller client transport server admin cluster backup bench history
+                DEPS rows env topology kv access caller client transport server admin cluster backup bench history
                      chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_storm
                      chaos_lab_host chaos_stores
                 PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json rift_edit)

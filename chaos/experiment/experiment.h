@@ -21,7 +21,7 @@ struct LoadPlan {
   // programs runs the workload in its place, if the file names one.
   std::string command;
   bool has_workload = true;
-  bool on_stores = false;         // the command also runs on other stores; only what it prints is checked
+  bool on_stores = false;         // it also runs on other stores; only what it prints is checked
   std::string keyspace;           // empty: every keyspace that can do it
   std::uint32_t clients = 2;      // pinned to each node
   std::uint32_t roaming = 0;      // more clients, whose operations go to random nodes

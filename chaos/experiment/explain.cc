@@ -159,7 +159,8 @@ std::string tell(const LoadPlan& load, const Experiment& experiment) {
   if (!load.command.empty())
     return fmt::format(
         "one program for each node: {}{}",
-        std::ranges::count(load.command, '\n') > 1 ? "the script in the file" : load.command,
+        std::ranges::count(load.command, '\n') > 1 ? "a script; see the experiment file, or `rift chaos show`"
+                                                   : load.command,
         load.has_workload ? fmt::format("; in the simulator instead: {}", summary_of(load.workload)) : "");
   std::string span = load.at > Duration::zero() ? fmt::format(", starting at {:g} s", to_seconds(load.at)) : "";
   if (load.lasts) span += fmt::format(", for {:g} s", to_seconds(*load.lasts));

@@ -39,8 +39,8 @@ Result<void> validate_bulk(Verb verb, ByteView value, const Operands& operands) 
   std::size_t bytes = 0;
   for (const Step& step : steps) bytes += bulk_size(step);
   if (bytes > limits::bulk_bytes_max)
-    return fail(Code::too_large, fmt::format("the keys and new values take {} bytes, but one atomic write holds "
-                                             "at most {}; split it",
+    return fail(Code::too_large, fmt::format("the changes take {} bytes, but one atomic write holds "
+                                             "at most {}; use smaller batches",
                                              bytes, limits::bulk_bytes_max));
   const bool is_txn =
       verb == Verb::txn && std::ranges::adjacent_find(steps, std::greater_equal(), &Step::key) == steps.end();

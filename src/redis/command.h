@@ -39,7 +39,7 @@ struct Effects {
   std::optional<Duration> wait{};  // the timeout of a blocking command; zero: none
   Words words_while_waiting{};     // empty: the same
   Duration script_time_left = script_time_max;
-  bool was_script_stopped = false;
+  std::string script_limit{};  // the one at which a script was stopped
 };
 
 struct Context {

@@ -76,6 +76,11 @@ Result<Operands> bulk_txn_of(Draft& draft) {
     if (bytes + bulk_size(with_rows) - bulk_size(step) > limits::bulk_bytes_max &&
         step.value.size() <= packed_bytes_max)
       continue;
+    if (const Item* read = draft.at(step.key).read;
+        read != nullptr && read->value.size() > packed_bytes_max / 2 && bulk_size(with_rows) > limits::bulk_bytes_max)
+      return fail(Code::too_large,
+                  "the collection is still stored as one value, and is too large to be converted by "
+                  "this write; remove a tenth of its elements, then add them again");
     bytes += bulk_size(with_rows) - bulk_size(step);
     step = std::move(with_rows);
   }

@@ -1,4 +1,4 @@
-// Turns the changes of a Draft into a txn that succeeds only if the keys that it read are unchanged.
+// Turns the changes of a Draft into a txn that succeeds only if the keys read are unchanged.
 #pragma once
 
 #include <span>

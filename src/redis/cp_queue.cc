@@ -179,7 +179,8 @@ void CpQueue::on_read(Group& group, const Response& response) {
   Results results = *response.results;
   if (!group.is_bulk) {
     for (const Item& item : results.items) {
-      results.revision = std::max(results.revision, item.version.modify_revision);  // a txn tells none
+      // A txn that only reads reports no revision.
+      results.revision = std::max(results.revision, item.version.modify_revision);
       if (!decode_value(item.value).is_packed)
         return finish_with(group, Reply::error("REFUSED nothing was changed: this node has not reached all members "
                                                "since its upgrade, so it cannot read large collections yet"));

@@ -3,6 +3,8 @@
 namespace rift::redis {
 namespace {
 
+constexpr std::size_t short_read_rows_max = 16;
+
 auto wrong_type() { return fail(Code::invalid, "WRONGTYPE Operation against a key holding the wrong kind of value"); }
 
 rows::Tree tree_of(std::vector<Row> all) {
@@ -91,7 +93,13 @@ bool Draft::set_ttl(const Bytes& key, Duration ttl) {
 // The snapshot has noted each failure of the tree as a miss.
 std::vector<Row> Elements::read(Span span) const {
   std::vector<Row> found;
-  if (is_lost_ || !draft_.visit(span.size()) || !entry_.tree.read(span.begin, span.end, found)) return {};
+  if (is_lost_ || !draft_.visit(span.size())) return {};
+  if (const bool was_complete = draft_.snapshot_.misses() == 0; !entry_.tree.read(span.begin, span.end, found)) {
+    const std::size_t ahead =
+        was_complete && span.size() <= short_read_rows_max ? draft_.snapshot_.rows_to_read_ahead() : 0;
+    static_cast<void>(entry_.tree.read(span.begin - std::min(span.begin, ahead), span.end + ahead, found));
+    return {};
+  }
   std::size_t large = 0;
   for (const Row& row : found) large += (row.name.size() + row.value.size()) / bytes_per_visit;
   return draft_.visit(large) ? std::move(found) : std::vector<Row>();

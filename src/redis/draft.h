@@ -1,5 +1,5 @@
-// The keys of a Snapshot, with the changes of the commands that have run on them since. Commands see
-// nothing else, so they can run again on newer values.
+// The keys of a Snapshot, with the changes of the commands that have run on them since. Commands
+// see nothing else, so they can run again on newer values.
 //
 // What the snapshot lacks looks absent: a key, or some rows of a collection. The run goes on, to
 // find further misses, and is then thrown away. So a command must end, whatever it reads.
@@ -54,7 +54,7 @@ class Draft {
 
   // The keys of the collections that have changed since the last call, in that order.
   std::vector<Bytes> take_fed() { return std::exchange(fed_, {}); }
-  // Counts rows that a job visits. Beyond visited_rows_max it returns false, and the job is stopped.
+  // Counts rows that a job visits. Beyond visited_rows_max it returns false, which stops the job.
   bool visit(std::size_t count) { return (visited_ += count) <= visited_rows_max; }
   std::size_t take_visited() { return std::exchange(visited_, 0); }
 

@@ -10,14 +10,11 @@ constexpr std::size_t group_rows_soft = 100'000;
 constexpr Duration group_script_time_soft = std::chrono::milliseconds(20);
 constexpr std::size_t runs_before_halving = 8;
 
-// The key that another node has fed first comes first.
 std::vector<Bytes> awaited_in(const Snapshot& snapshot, const Waiters& waiters) {
   std::vector<Bytes> keys;
   for (const auto& [key, item] : snapshot.items()) {
     if (waiters.wait_for(key)) keys.push_back(key);
   }
-  std::ranges::stable_sort(keys, {},
-                           [&](const Bytes& key) { return snapshot.items().at(key).version.modify_revision; });
   return keys;
 }
 
@@ -33,26 +30,25 @@ bool Group::run(Draft& draft, Waiters& waiters) {
     visited += draft.take_visited();
     return result;
   };
+  const Waiters::Serving serving{run_job, draft, served, served_max};
   // A BLMOVE that is served feeds another key.
-  const auto serve = [&](std::vector<Bytes> keys) {
-    for (; !keys.empty(); keys = draft.take_fed()) {
+  const auto serve_fed = [&] {
+    for (auto keys = draft.take_fed(); !keys.empty(); keys = draft.take_fed()) {
       for (const Bytes& key : keys) {
-        if (!waiters.serve(
-                key, [&](Job& job) { return run_job(job, key); }, draft, served, served_max))
-          return false;
+        if (!waiters.serve_fed(key, serving)) return false;
       }
     }
     return true;
   };
   awaited = awaited_in(snapshot, waiters);
-  if (!serve(awaited)) return false;
+  if (!waiters.serve_found(awaited, serving) || !serve_fed()) return false;
   const std::size_t jobs_max = ++runs > runs_before_halving ? (jobs.size() + 1) / 2 : jobs.size();
   Duration script_time{};
   bool has_waiter = false;  // it must be among the waiters before a later job feeds its key
   for (Job& job : std::span(jobs).first(jobs_max)) {
     if (has_waiter && (!job.blocks() || job.invocations.front().command->keys == Command::Keys::two)) break;
     const JobRun& result = results.emplace_back(run_job(job, {}));
-    if (result.was_stopped || !serve(draft.take_fed())) return false;
+    if (result.was_stopped || !serve_fed()) return false;
     has_waiter = has_waiter || result.must_wait;
     script_time += script_time_max - result.effects.script_time_left;
     if (job.reads && (visited > group_rows_soft || script_time > group_script_time_soft)) break;

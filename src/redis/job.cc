@@ -17,11 +17,8 @@ bool has_changed(const std::map<Bytes, Revision>& watched, Draft& draft) {
   });
 }
 
-Reply stopped_script() {
-  return Reply::error(
-      fmt::format("ERR the script was stopped and has changed nothing: it exceeded a limit ({} ms, {} bytes of memory "
-                  "or {} bytes of replies)",
-                  to_milliseconds(script_time_max), script_memory_bytes_max, reply_bytes_max));
+Reply stopped_script(const std::string& limit) {
+  return Reply::error("ERR the script was stopped and has changed nothing: it exceeded the limit of " + limit);
 }
 
 }  // namespace
@@ -64,11 +61,12 @@ JobRun Job::run(Draft& draft, Rng& random, WallTime now, const Bytes& ready_key)
       return stop(fmt::format("it exceeded the time limit of {} ms", to_milliseconds(multi_time_max)));
     const int flags = invocations[i].flags;
     const bool is_stopped = i >= scripts_end && (flags & Command::is_script) != 0;
-    const Reply reply = is_stopped ? stopped_script() : redis::run(invocations[i], context);
+    const Reply reply = is_stopped ? stopped_script(script_limit) : redis::run(invocations[i], context);
     if (!draft.visit(0))
       return stop(fmt::format("it needs more than {} rows or {} bytes; work on fewer elements at a time",
                               visited_rows_max, visited_rows_max * bytes_per_visit));
-    if (result.effects.was_script_stopped) {
+    if (!result.effects.script_limit.empty()) {
+      script_limit = result.effects.script_limit;
       if (draft.snapshot().misses() == 0) scripts_end = i;
       return {.was_stopped = true};
     }

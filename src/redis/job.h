@@ -42,6 +42,7 @@ struct Job {
   // From earlier runs.
   std::string refusal{};               // why the whole job was stopped
   std::size_t scripts_end = SIZE_MAX;  // scripts from this invocation on are stopped
+  std::string script_limit{};
 
   void add(Invocation invocation);
   void watch(std::map<Bytes, Revision> revisions);

@@ -13,6 +13,7 @@ namespace rift::redis {
 namespace {
 
 constexpr std::size_t header_bytes_max = 24;
+constexpr std::size_t skipped_bytes_max = 64 * limits::mebi;  // also the number of skipped words
 
 auto protocol_error(const std::string& why) { return fail(Code::invalid, "ERR Protocol error: " + why); }
 
@@ -62,12 +63,18 @@ void Parser::add(ByteView bytes) {
 }
 
 Result<std::optional<Words>> Parser::next() {
-  while (words_left_ > 0 || words_.empty()) {
+  while (words_left_ > 0 || (words_.empty() && !is_skipped_)) {
     if (rest().empty()) return std::optional<Words>();
     if (!TRY(words_left_ > 0 ? read_word() : rest().front() == '*' ? read_count() : read_inline()))
       return std::optional<Words>();
   }
   bytes_ = 0;
+  if (std::exchange(is_skipped_, false)) {
+    words_.clear();
+    return fail(Code::too_large,
+                fmt::format("ERR a command can have at most {} arguments and {} bytes, and a value at most {}",
+                            arguments_max, command_bytes_max, limits::value_bytes_max));
+  }
   return std::optional(std::exchange(words_, {}));
 }
 
@@ -95,9 +102,10 @@ Result<bool> Parser::read_inline() {
 Result<bool> Parser::read_count() {
   const auto count = TRY(read_header('*'));
   if (!count) return false;
-  if (*count > static_cast<std::int64_t>(arguments_max))
+  if (*count > static_cast<std::int64_t>(skipped_bytes_max))
     return protocol_error(fmt::format("a command can have at most {} arguments", arguments_max));
   words_left_ = static_cast<std::size_t>(std::max<std::int64_t>(*count, 0));
+  is_skipped_ = words_left_ > arguments_max;
   words_.reserve(std::min<std::size_t>(words_left_, 8));
   return true;
 }
@@ -108,16 +116,22 @@ Result<bool> Parser::read_word() {
     if (!size) return false;
     if (*size < 0) return protocol_error("invalid bulk length");
     word_bytes_ = static_cast<std::size_t>(*size);
-    if (*word_bytes_ > command_bytes_max - bytes_) {
+    if (*word_bytes_ > skipped_bytes_max - bytes_) {
       return protocol_error(fmt::format("a command can have at most {} bytes, and a value at most {}",
                                         command_bytes_max, limits::value_bytes_max));
     }
     bytes_ += *word_bytes_;
+    is_skipped_ = is_skipped_ || bytes_ > command_bytes_max;
+  }
+  if (is_skipped_) {
+    const std::size_t dropped = std::min(*word_bytes_, rest().size());
+    begin_ += dropped;
+    *word_bytes_ -= dropped;
   }
   if (rest().size() < *word_bytes_ + 2) return false;
   if (rest().substr(*word_bytes_, 2) != "\r\n")
     return protocol_error("a bulk string is longer than its declared length");
-  words_.emplace_back(rest().substr(0, *word_bytes_));
+  if (!is_skipped_) words_.emplace_back(rest().substr(0, *word_bytes_));
   begin_ += *std::exchange(word_bytes_, std::nullopt) + 2;
   --words_left_;
   return true;

@@ -18,7 +18,8 @@ class Parser {
  public:
   void add(ByteView bytes);
   // Returns nothing if the next command is incomplete. After an error the connection must close:
-  // nobody knows where the next command begins.
+  // nobody knows where the next command begins. The exception is Code::too_large: such a command
+  // was skipped to its end, because a client reads no reply before it has sent everything.
   Result<std::optional<Words>> next();
   std::size_t waiting_bytes() const { return buffer_.size() - begin_; }
 
@@ -35,6 +36,7 @@ class Parser {
   Words words_;
   std::size_t words_left_ = 0;
   std::size_t bytes_ = 0;
+  bool is_skipped_ = false;
   std::optional<std::size_t> word_bytes_;  // of the word whose header was read
   std::size_t searched_ = 0;               // so many bytes of an inline command hold no line end
 };

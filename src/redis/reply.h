@@ -16,7 +16,8 @@ enum class Protocol : std::uint8_t { resp2 = 2, resp3 = 3 };
 
 struct Reply {
   // RESP2 has a plainer form for each kind from `real` on. `pairs` holds members and scores in
-  // turn, which RESP3 sends as arrays of two. `nested_map` holds arrays of two, which it sends as a map.
+  // turn, which RESP3 sends as arrays of two. `nested_map` holds arrays of two, which it sends as
+  // a map.
   enum class Kind : std::uint8_t {
     null,
     null_array,

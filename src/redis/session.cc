@@ -92,6 +92,10 @@ void Session::advance() {
     if (!next_) {
       auto parsed = parser_.next();
       if (!parsed) answer(Reply::error(parsed.error().detail));
+      if (!parsed && parsed.error().code == Code::too_large) {
+        transaction_.has_failed = transaction_.has_failed || transaction_.queued;
+        if (unsent_bytes() < unsent_bytes_soft && weight_ < 2 * weight_max) continue;
+      }
       is_closing_ = !parsed || (!*parsed && has_input_ended_);
       if (!parsed || !*parsed) return;
       next_ = std::move(*parsed);
@@ -211,8 +215,9 @@ Result<bool> Session::begin_job(Job job) {
   job.session = static_cast<std::uint64_t>(id_);
   job.deadline = shared_.store.now().steady + command_budget;
   Slot slot{.weight = (job.reads ? weight_of_a_read : 1) + job.bytes / bytes_per_weight, .writes = job.writes};
-  // A script may take long. So other clients get their turn before this one's next command.
-  if (!job.scripts.empty()) slot.weight = weight_max;
+  // A script may take long. So other clients get their turn before this one's next command. With
+  // keys, the queue sees to that.
+  if (!job.scripts.empty() && job.keys.empty()) slot.weight = weight_max;
   if (!job.scripts.empty() || job.is_exec) job.services = channel_services();
   if (job.keys.empty() && !job.scripts.empty() && !replies_.empty()) return false;
   if (job.keys.empty() && run_without_keys(job, slot)) return true;

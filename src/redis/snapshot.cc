@@ -20,6 +20,12 @@ Result<const rows::Page*> Snapshot::page(std::uint64_t tree, const rows::Link& l
   return fail(Code::not_ready, "not read yet");
 }
 
+// The first stalls only descend the tree.
+std::size_t Snapshot::rows_to_read_ahead() {
+  constexpr std::size_t descents = 3;
+  return ++stalls_ > descents ? 2 * pages_.size() : 0;
+}
+
 std::vector<Step> Snapshot::next_steps(const Bytes& any_key) const {
   std::vector<Step> steps;
   std::size_t bytes = 0;
@@ -42,7 +48,7 @@ bool Snapshot::take(const Results& results) {
   if (!revision_) revision_ = results.revision;
   for (const Item& item : results.items) {
     if (!item.key.empty()) {
-      const Revision changed = item.version.modify_revision;  // zero: no record, not even a tombstone
+      const Revision changed = item.version.modify_revision;  // zero: not even a tombstone
       if ((changed != Revision() ? changed : results.compacted) > *revision_) return false;
       add(item);
       continue;

@@ -1,5 +1,5 @@
 // The keys and pages that a group of jobs has read, all of one revision. It also notes what the
-// jobs asked for in vain. Such a run does not count: the caller reads the rest, and runs them again.
+// jobs asked for in vain. Such a run does not count: the caller reads the rest, and repeats it.
 #pragma once
 
 #include <map>
@@ -21,6 +21,9 @@ class Snapshot {
   const Item* find(const Bytes& key);
   Result<const rows::Page*> page(std::uint64_t tree, const rows::Link& link);
   std::size_t misses() const { return missing_keys_.size() + missing_pages_.size(); }
+  // Call it when a read of rows is the first miss of a run. Returns how many rows on both sides to
+  // ask for as well: a script that walks along a collection would otherwise run once per page.
+  std::size_t rows_to_read_ahead();
   const std::set<Bytes>& missing_keys() const { return missing_keys_; }
 
   // The steps of the next bulk read. Pages are routed by `any_key`.
@@ -47,6 +50,7 @@ class Snapshot {
   std::set<Bytes> missing_keys_;
   std::map<PageId, std::uint64_t> missing_pages_;  // with their hashes
   std::size_t bytes_ = 0;
+  std::size_t stalls_ = 0;  // calls of rows_to_read_ahead()
 };
 
 }  // namespace rift::redis

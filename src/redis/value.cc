@@ -67,6 +67,9 @@ void pack(Type type, const Row& row, std::string& out) {
   if (type == Type::zset) put_u64(out, std::bit_cast<std::uint64_t>(scored_of(row).score));
 }
 
+// For people who see the value in `rift get`.
+std::string label_of(Type type) { return std::string(" (Redis ") + type_name(type) + ")"; }
+
 // These bytes sort like the numbers.
 std::string encode_score(double score) {
   const auto bits = std::bit_cast<std::uint64_t>(score == 0 ? 0.0 : score);
@@ -92,6 +95,7 @@ Bytes encode_value(const Value& value) {
   std::string out(mark);
   out += (value.is_packed ? packed_letters : unpacked_letters)[static_cast<std::size_t>(value.type)];
   out += value.text;
+  if (!value.is_packed) out += label_of(value.type);
   for (const Row& row : value.rows) pack(value.type, row, out);
   return out;
 }
@@ -104,8 +108,9 @@ Value decode_value(const Bytes& stored) {
   if (letter == 'b' && rest.view().starts_with(mark)) return {.type = Type::string, .text = rest};
   constexpr auto first = static_cast<std::size_t>(Type::hash);
   if (const std::size_t type = unpacked_letters.find(letter, first); type != ByteView::npos) {
-    if (rest.size() != (letter == 'X' ? stream_id_bytes : 0)) return plain;
-    return {.type = static_cast<Type>(type), .text = rest, .is_packed = false};
+    const Bytes text = rest.slice(0, letter == 'X' ? stream_id_bytes : 0);
+    if (rest.view().substr(text.size()) != label_of(static_cast<Type>(type))) return plain;
+    return {.type = static_cast<Type>(type), .text = text, .is_packed = false};
   }
   const std::size_t type = packed_letters.find(letter, first);
   if (type == ByteView::npos || rest.empty()) return plain;

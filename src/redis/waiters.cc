@@ -22,6 +22,9 @@ Type awaited_type(const Job& job) {
 
 void Waiters::add(Job job, Effects effects, Revision revision) {
   if (const auto reply = job.services.why_not_wait()) return job.finish(*reply);
+  if (job.keys.size() > limits::watches_per_connection_max)
+    return job.finish(reply_of(
+        error("a command can wait for at most " + std::to_string(limits::watches_per_connection_max) + " keys")));
   if (!effects.words_while_waiting.empty()) job.invocations.front().words = std::move(effects.words_while_waiting);
   const Time end = *effects.wait == Duration::zero() ? Time::max() : job.deadline - command_budget + *effects.wait;
   const std::uint64_t number = by_session_[job.session] = ++last_number_;
@@ -44,16 +47,38 @@ Job Waiters::take(std::uint64_t number) {
   return std::move(waiter.job);
 }
 
-bool Waiters::serve(const Bytes& key, const std::function<JobRun(Job&)>& run, Draft& draft, Served& served,
-                    std::size_t most) {
+bool Waiters::serve(std::uint64_t number, const Bytes& key, const Serving& serving) {
+  Job& job = all_.at(number).job;
+  if (serving.served.contains(number) || serving.served.size() >= serving.most) return true;
+  if (serving.draft.at(key).type != awaited_type(job)) return true;
+  // Another node may have fed a key of higher priority. Once that is read, serve_found() sees it.
+  for (const Bytes& other : awaited_keys(job)) serving.draft.at(other);
+  JobRun result = serving.run(job, key);
+  if (result.was_stopped) return false;
+  if (!result.must_wait) serving.served[number] = std::move(result);
+  return true;
+}
+
+bool Waiters::serve_fed(const Bytes& key, const Serving& serving) {
   if (!wait_for(key)) return true;
   for (const std::uint64_t number : keys_.at(key).waiters) {
-    if (served.size() >= most || !draft.at(key).exists()) break;
-    Job& job = all_.at(number).job;
-    if (served.contains(number) || draft.at(key).type != awaited_type(job)) continue;
-    JobRun result = run(job);
-    if (result.was_stopped) return false;
-    if (!result.must_wait) served[number] = std::move(result);
+    if (!serving.draft.at(key).exists()) break;
+    if (!serve(number, key, serving)) return false;
+  }
+  return true;
+}
+
+bool Waiters::serve_found(std::span<const Bytes> keys, const Serving& serving) {
+  const auto exists = [&](const Bytes& key) { return serving.draft.at(key).exists(); };
+  std::set<std::uint64_t> numbers;
+  for (const Bytes& key : keys) {
+    if (exists(key)) numbers.insert(keys_.at(key).waiters.begin(), keys_.at(key).waiters.end());
+  }
+  for (const std::uint64_t number : numbers) {
+    if (std::ranges::none_of(keys, exists)) break;
+    for (const Bytes& key : awaited_keys(all_.at(number).job)) {
+      if (!serve(number, key, serving)) return false;
+    }
   }
   return true;
 }

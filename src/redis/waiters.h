@@ -20,9 +20,17 @@ class Waiters {
   // The job has found nothing at `revision`.
   void add(Job job, Effects effects, Revision revision);
   bool wait_for(const Bytes& key) const { return keys_.contains(key); }
-  // Runs the waiters of the key that are not in `served`, and adds those that got something, up to
-  // `most`. Returns false as JobRun::was_stopped says.
-  bool serve(const Bytes& key, const std::function<JobRun(Job&)>& run, Draft& draft, Served& served, std::size_t most);
+  struct Serving {
+    std::function<JobRun(Job&, const Bytes& ready_key)> run;
+    Draft& draft;
+    Served& served;
+    std::size_t most = 0;
+  };
+  // These run waiters, and add those that got something to `served`. They return false as
+  // JobRun::was_stopped says. The first is for a key that a job of this group has fed. The second
+  // is for keys as they were read: other nodes have fed them in an unknown order.
+  bool serve_fed(const Bytes& key, const Serving& serving);
+  bool serve_found(std::span<const Bytes> keys, const Serving& serving);
   void finish(Served served);
   // All waiters of the key have seen its state at this revision.
   void note_checked(const Bytes& key, Revision revision);
@@ -51,6 +59,7 @@ class Waiters {
     bool has_gap = false;     // a change may have gone unnoticed
     bool has_probe = false;
   };
+  bool serve(std::uint64_t number, const Bytes& key, const Serving& serving);
   Job take(std::uint64_t number);
   Job probe_of(const Bytes& key);
   void watch(const Bytes& key);

@@ -63,6 +63,10 @@ Result<std::vector<Splice>> decode_splices(const Bytes& encoded);
 // The position of the first splice; 0 if there is none.
 std::uint64_t first_position(const Bytes& splices);
 
+// In a dump, all parts of a key but the last have this value. So a key that is half restored is
+// never taken for the whole.
+constexpr ByteView incomplete_value = "(incomplete collection: further parts follow)";
+
 // Stored pages that no tree uses any more.
 struct Garbage {
   struct Subtree {

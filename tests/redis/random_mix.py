@@ -40,7 +40,7 @@ FOR_ANY_KEY = ("del K [K]|exists K K|type K|ttl K|pttl K|expire K T [O]|expire K
 BLOCKING = {"list": "blpop K K 0|brpop K 0|blmove K K E E 0|blmpop 0 C K K E|blpop K -1",
             "zset": "bzpopmin K K 0|bzpopmax K 0|bzmpop 0 C K K G [count I]"}
 WORDS = {
-    "V": ["", "a", "hello", "7", "-3", "2.5", "007", "\xffRIFTh", "\xffRIFTH", "\0\r\n", str(2**63 - 1), "v" * 700],
+    "V": ["", "a", "hello", "7", "-3", "2.5", "007", "\xffRIFTh", "\xffRIFTH (Redis hash)", "\0\r\n", str(2**63 - 1), "v" * 700],
     "M": ["a", "b", "c", "ab", ""],
     "I": [*map(str, [*range(-5, 6), 0, 1, -1, 40, -40, 100, -100, 2**31, 2**63 - 1, 1 - 2**63, 2**63]), "x"],
     "N": [*map(str, range(-1, 30))],

@@ -6,6 +6,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from conftest import NODES, Cluster, wait_until
 from resp import Connection
 
@@ -18,8 +20,16 @@ def test_ten_thousand_keys_are_written_and_deleted_at_once(cluster: Cluster) -> 
         client.must("MSET", *(word for key in keys for word in (key, key)))
         assert client.must("MGET", *keys) == keys
         assert client.must("DEL", *keys) == len(keys)
-        assert "split it" in client.ask("MSET", *(word for key in keys for word in (key, 4 * key))).value
+        assert "smaller batches" in client.ask("MSET", *(word for key in keys for word in (key, 4 * key))).value
         assert client.must("EXISTS", *keys) == 0
+
+
+def test_an_oversized_command_fails_its_multi_but_not_its_connection(cluster: Cluster) -> None:
+    with cluster.connect("n2") as client:
+        for elements in ["x"] * 100_000, ["x" * 5_000_000]:
+            client.must("MULTI")
+            assert "at most" in client.ask("RPUSH", "oversized", *elements).value
+            assert client.ask("EXEC").is_error("EXECABORT")
 
 
 def test_a_cursor_misses_nothing_while_the_set_changes(cluster: Cluster) -> None:
@@ -68,6 +78,9 @@ def test_the_tools_keep_a_collection_whole_and_count_one_key(cluster: Cluster, t
     cluster.rift(f"backup restore {tmp_path}/backup --ks large --as restored")
     cluster.rift(f"export --ks large --file {tmp_path}/all.jsonl")
     cluster.create("imported", "cp", 9)
+    (tmp_path / "cut.jsonl").write_text((tmp_path / "all.jsonl").read_text().splitlines()[0])
+    with pytest.raises(AssertionError, match="ends within a Redis collection"):
+        cluster.rift(f"import --ks imported --file {tmp_path}/cut.jsonl")
     cluster.rift(f"import --ks imported --file {tmp_path}/all.jsonl")
     assert {json.loads(line)["key"] for line in (tmp_path / "all.jsonl").read_text().splitlines()} == {"l", "x", "z"}
     assert content("large") == content("restored") == content("imported")

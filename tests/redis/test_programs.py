@@ -72,7 +72,7 @@ def test_the_manual_lists_the_programs(cluster: Cluster) -> None:
 |---|---|---|
 | {queues} | yes | jobs and their results, while the leader is killed |
 | the cache of Django {versions["django"]} | yes | `set_many` of 1,000 keys, for two years |
-| programs with {", ".join(LACKING)} | **no** | {", ".join(f"`{name}`" for name in LACKING.values())} |
+| programs with {", ".join(LACKING)} | **no** | refusal of {", ".join(f"`{name}`" for name in LACKING.values())} |
 """)
 
 

@@ -1,5 +1,5 @@
 // Redis clients on all nodes change one list and one sorted set, whose elements are large enough
-// to need pages. Each command runs in a MULTI with a ledger, which gives it a number. The history is
+// to need pages. Each command runs in a MULTI with a ledger, which numbers it. The history is
 // linearizable if these numbers respect real time, and a replay in their order gives the same
 // replies. Further clients wait in BLPOP on a queue, whose elements must each arrive once.
 #pragma once

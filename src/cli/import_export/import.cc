@@ -14,6 +14,7 @@
 #include "cli/import_export/mput_load.h"
 #include "cli/import_export/mput_report.h"
 #include "cli/import_export/pair_file.h"
+#include "rows/page.h"
 
 namespace rift::cli {
 namespace {
@@ -51,7 +52,13 @@ class PairSource {
     if (!options.file.path.empty()) source.file_ = TRY(PairFile::open(options.file, options.file_format, layout));
     for (const std::string& text : options.pairs) source.pairs_.push_back(TRY(pair_of(text, options.file.is_exact)));
     // Reads everything once, so that a mistake is found before anything is put.
-    TRY(source.for_each([&](const Pair&) { ++source.size_; }));
+    bool is_cut = false;
+    TRY(source.for_each([&](const Pair& pair) {
+      ++source.size_;
+      is_cut = !pair.rows.empty() && pair.value == rows::incomplete_value;
+    }));
+    if (is_cut)
+      return rift::fail(Code::invalid, "the file ends within a Redis collection; keep all lines of a key in one file");
     if (source.size_ > 0 || options.is_import) return source;
     const std::string advice =
         source.file_ ? options.file.path + " contains no key-value pairs" : "pass KEY=VALUE pairs, or --file PATH";

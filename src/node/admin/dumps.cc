@@ -115,6 +115,7 @@ Result<DumpPage> Dumps::read(const topology::Keyspace& keyspace, const DumpReque
       if (!request.knows_rows)
         return fail(Code::unsupported, "the keyspace holds large Redis collections; upgrade this client to read them");
       record->item.rows = TRY(next_part(record->item.rows, dump.view, *dump.snapshot, cursor));
+      if (cursor.row > 0) record->item.value = Bytes(rows::incomplete_value);
       part_bytes += record->item.rows.size();
     }
     if (record) page.records.push_back(std::move(*record));

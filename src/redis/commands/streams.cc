@@ -41,11 +41,12 @@ Result<StreamId> to_stream_id(ByteView word, std::uint64_t default_sequence = 0)
 
 StreamId newest_id(const Call& call, const Bytes& key) { return StreamId::of(call.draft.at(key).text); }
 
-Reply entries_in(const Elements& stream, Span span) {
+Reply entries_in(const Call& call, const Elements& stream, Span span) {
   std::vector<Reply> entries;
   for (const Row& row : stream.read(span)) {
     std::vector<Bytes> fields;
     for (const Row& field : decode_value(row.value).rows) fields.push_back(field.value);
+    if (!call.draft.visit(2 * fields.size())) break;
     entries.push_back(Reply::array({Reply::bulk(StreamId::of(row.name).text()), Reply::bulks(fields)}));
   }
   return Reply::array(std::move(entries));
@@ -162,7 +163,7 @@ Result<Reply> xrange(const Call& call) {
   if (TRY(call.open(Type::stream)).exists() && count == 0) return Reply::null_array();
   count = std::min(count, span.size());
   Reply reply =
-      entries_in(stream, is_reversed ? Span{span.end - count, span.end} : Span{span.begin, span.begin + count});
+      entries_in(call, stream, is_reversed ? Span{span.end - count, span.end} : Span{span.begin, span.begin + count});
   if (is_reversed) std::ranges::reverse(reply.elements);
   return reply;
 }
@@ -192,7 +193,7 @@ Result<Reply> xread(const Call& call) {
     if (words[i].view() == "$") words[i] = newest_id(call, key).text();
     Span span{stream.upper_bound(TRY(to_stream_id(words[i])).name()), stream.size()};
     if (count != 0) span.end = std::min(span.end, span.begin + count);
-    if (span.size() > 0) found.elements.push_back(Reply::array({Reply::bulk(key), entries_in(stream, span)}));
+    if (span.size() > 0) found.elements.push_back(Reply::array({Reply::bulk(key), entries_in(call, stream, span)}));
   }
   return found.elements.empty() ? Reply::null_array() : std::move(found);
 }

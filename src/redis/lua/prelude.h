@@ -37,7 +37,8 @@ for _, name in ipairs{'insert', 'remove', 'sort'} do
   local plain = table[name]
   table[name] = function(list, ...)
     local position = select('#', ...) < 2 and 0 or tonumber((...))
-    assert(#list <= 100000 and position >= 0 and position <= 100001, 'position out of bounds')
+    assert(#list <= 100000, 'insert, remove and sort accept tables of at most 100000 entries')
+    assert(position >= 0 and position <= 100001, 'position out of bounds')
     return plain(list, ...)
   end
 end

@@ -61,6 +61,7 @@ void push_reply(lua_State* lua, const Reply& reply) {
   }
   int index = 0;
   for (const Reply& element : reply.elements) {
+    check_limits(lua);  // similar strings collide in Lua's hash table
     push_reply(lua, element);
     lua_rawseti(lua, -2, ++index);
   }
@@ -219,6 +220,12 @@ Reply interpret(Script& script) {
   return lua_cpcall(lua.get(), run_script, nullptr) == 0 ? std::move(script.reply) : to_error(lua.get());
 }
 
+std::string exceeded_limit(Script& script) {
+  if (script.reply_bytes > reply_bytes_max) return fmt::format("{} bytes for its reply", reply_bytes_max);
+  if (script.budget.is_spent()) return fmt::format("{} ms of CPU time", to_milliseconds(script_time_max));
+  return fmt::format("{} bytes of memory", script_memory_bytes_max);
+}
+
 // As in Redis, a script that fails keeps what it has written. One that is stopped keeps nothing.
 Result<Reply> eval(const Call& call) {
   TRY(to_integer(call.words[2]));
@@ -227,7 +234,7 @@ Result<Reply> eval(const Call& call) {
   Script script{.call = &call, .source = call.words[1], .keys = call.from(3).first(keys)};
   Reply reply = interpret(script);
   call.effects.script_time_left = script.budget.left();
-  call.effects.was_script_stopped = script.is_over_limit;
+  if (script.is_over_limit) call.effects.script_limit = exceeded_limit(script);
   return reply;
 }
 

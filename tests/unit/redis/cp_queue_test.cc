@@ -163,7 +163,7 @@ TEST_F(RedisOnCp, AFullSortedSetOfAnEarlierReleaseIsReadAndCanGrow) {
     packed += std::string("\0\0\0\x08", 4) + std::to_string(10'000'000 + i) + std::string(8, '\0');
   write_behind_its_back("z", packed);
   EXPECT_EQ(ask(a, "zrank z 10000007\nzadd z 1 new"), ":7 :1");
-  EXPECT_EQ(keys["z"].value, Bytes("\xffRIFTZ"));
+  EXPECT_EQ(keys["z"].value, Bytes("\xffRIFTZ (Redis zset)"));
   EXPECT_EQ(ask(a, "zadd z -1 first\nzrank z new"), ":1 :26214");
   EXPECT_LT(footprint(requests.back()), 300U);
 }
@@ -185,6 +185,25 @@ TEST_F(RedisOnCp, AWaiterSendsNothingUntilItsWatchReportsAWrite) {
   EXPECT_THAT(requests, testing::IsEmpty());
   write_behind_its_back("q", *keys["model"].value);
   EXPECT_EQ(ask(a, ""), "*2 $1 q $3 job");
+}
+
+TEST_F(RedisOnCp, AWaiterKeepsItsPrioritiesWhenAnotherNodeWrites) {
+  ask(b, "rpush model job");
+  ask(a, "blpop urgent low 0");
+  for (const char* key : {"urgent", "low", "urgent"}) write_behind_its_back(key, *keys["model"].value);
+  EXPECT_EQ(ask(a, ""), "*2 $6 urgent $3 job");
+  ask(a, "del low\nblpop urgent low 0");
+  watches.clear();  // their events are late
+  write_behind_its_back("urgent", *keys["model"].value);
+  ask(b, "rpush low job");
+  EXPECT_EQ(ask(a, ""), "*2 $6 urgent $3 job");
+}
+
+TEST_F(RedisOnCp, AScriptThatPopsInALoopReadsAhead) {
+  ask(a, "eval \"for i = 1, 900 do redis.call('rpush', 'q', ('x'):rep(1000)) end\" 1 q");
+  requests.clear();
+  EXPECT_EQ(ask(a, "eval \"for i = 1, 800 do redis.call('lpop', 'q') end\" 1 q\nllen q"), "$-1 :100");
+  EXPECT_LT(requests.size(), 30U);
 }
 
 TEST_F(RedisOnCp, AWaiterWhosePopIsInDoubtIsToldSo) {

@@ -58,7 +58,7 @@ TEST(Patterns, MatchAsGlobsDoAndQuickly) {
 TEST(Values, KeepTheirStoredForm) {
   const std::vector<std::pair<Value, std::string>> cases = {
       {{Type::string, "plain"}, "plain"},
-      {{Type::zset, {}, false}, "\xffRIFTZ"},
+      {{Type::zset, {}, false}, "\xffRIFTZ (Redis zset)"},
       {{Type::string, "\xffRIFTl"}, "\xffRIFTb\xffRIFTl"},
       {{.type = Type::hash, .rows = {{"f", "v"}}}, "\xffRIFTh\0\0\0\1f\0\0\0\1v"s},
       {{.type = Type::set, .rows = {{""}, {"b"}}}, "\xffRIFTs\0\0\0\0\0\0\0\1b"s},
