@@ -72,7 +72,7 @@ def at_low_rate(rift: Path, options: argparse.Namespace) -> Figures:
 FURTHER_RUNS: dict[str, Run] = {
     "cp16_put_pipe": partial(by_bench, replace(STREAM, partitions=16)),
     "million_keys_put": partial(by_bench, replace(STREAM, keys=10**6, in_flight=1024)),
-    "mib_put": partial(by_bench, replace(STREAM, value_size=2**20, keys=128)),
+    "mib_put": partial(by_bench, replace(STREAM, value_size=2**20, keys=128, in_flight=8)),
     "redis_set_cp": partial(by_redis_port, "cp"),
     "redis_set_ap": partial(by_redis_port, "ap"),
     "low_rate": at_low_rate,

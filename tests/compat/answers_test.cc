@@ -234,6 +234,20 @@ TEST_F(CompatCluster, AFolderWithEveryKindOfKeyspaceAndItsBackupOpenWhole) {
   expect_stored(rows);
 }
 
+// The member `first` was added after the backup. Then all nodes were killed.
+TEST_F(CompatCluster, AFolderWithLargeCollectionsAndItsBackupOpenWhole) {
+  open(baseline_path("cluster.tar.xz", "ac3eeb5"));
+  ASSERT_EQ(run({"get", "--ks", "cache", "l", "--deadline", "20s"}).exit, 0);
+  EXPECT_EQ(ask_redis({"lindex", "l", "8000"}), "8001\n");
+  EXPECT_EQ(ask_redis({"sismember", "s", "777"}), "1\n");
+  EXPECT_EQ(ask_redis({"hget", "h", std::string(2000, 'f')}), "long\n");
+  EXPECT_EQ(ask_redis({"zrank", "z", "2000"}), "1000\n");
+  EXPECT_EQ(ask_redis({"xrange", "x", "-", "+"}), "1-1\nf\nv\n");
+  // A restore compares the result with the backup's hash.
+  const Finished restored = run({"backup", "restore", folder().path() + "/backup", "--ks", "cache", "--as", "again"});
+  EXPECT_EQ(restored.exit, 0) << restored.out << restored.err;
+}
+
 // The nodes were restarted after `large` was written, and killed after the other writes.
 TEST_F(CompatCluster, AFolderWithAJournalAndBlobFilesOpensWhole) {
   open(baseline_path("cluster.tar.xz", "de383dd"));
