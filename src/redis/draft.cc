@@ -133,7 +133,8 @@ std::pair<Span, std::optional<Row>> Elements::locate(ByteView name) const {
   if (!draft_.visit(1 + name.size() / bytes_per_visit)) return {};
   auto place = entry_.tree.find(name);
   if (!place) return {{size() + 1, size() + 1}, std::nullopt};  // nothing can be put there
-  return {{place->position, place->position + (place->row ? 1 : 0)}, std::move(place->row)};
+  const Span span{place->position, place->position + (place->row ? 1 : 0)};
+  return {span, std::move(place->row)};
 }
 
 bool Elements::put(Row row) {

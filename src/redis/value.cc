@@ -158,7 +158,8 @@ std::vector<Row> rows_of(std::span<const Scored> distinct) {
 
 void sort_rows(std::vector<Row>& rows) {
   if (!std::ranges::is_sorted(rows, {}, &Row::name)) std::ranges::sort(rows, {}, &Row::name);
-  rows.erase(std::ranges::unique(rows, {}, &Row::name).begin(), rows.end());
+  const auto has_same_name = [](const Row& a, const Row& b) { return a.name == b.name; };
+  rows.erase(std::unique(rows.begin(), rows.end(), has_same_name), rows.end());
 }
 
 }  // namespace rift::redis

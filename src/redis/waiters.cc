@@ -84,7 +84,7 @@ bool Waiters::serve_found(std::span<const Bytes> keys, const Serving& serving) {
 }
 
 void Waiters::finish(Served served) {
-  for (auto& [number, result] : served) take(number).finish(std::move(result));
+  for (auto& one : served) take(one.first).finish(std::move(one.second));
 }
 
 void Waiters::note_checked(const Bytes& key, Revision revision) {

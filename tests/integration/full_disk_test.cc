@@ -114,8 +114,11 @@ TEST_P(FullDiskOf, RefusesPutsAndGetsRoomByDeletes) {
   const test::Program rift(elsewhere);
   std::string text;
   std::string json;
+  // A compaction may have freed space. A node also counts its own reserved file as free.
+  std::uint64_t left = 48 * limits::mebi;
   const auto is_told = [&] {
-    take_room_but(44 * limits::mebi);  // a compaction may have freed space
+    left -= std::min(left, 4 * limits::mebi);
+    take_room_but(left);
     text = rift.run({"status", "--endpoints", cluster_->endpoints().front()}).out;
     json = rift.run({"status", "--endpoints", cluster_->endpoints().front(), "-o", "json"}).out;
     return text.find("this node refuses puts: delete keys") != std::string::npos &&
