@@ -1,5 +1,7 @@
 #include "engine/journal.h"
 
+#include <algorithm>
+
 #include "base/coding.h"
 #include "base/limits.h"
 
@@ -14,6 +16,7 @@ constexpr std::size_t waiting_row_bytes_max = limits::kibi;
 constexpr std::size_t waiting_rows_max = 32 * limits::kibi;
 constexpr std::size_t moved_rows_min = 32;
 constexpr std::size_t drained_rows_max = 4096;
+constexpr std::size_t bypassed_rows = 64 * waiting_rows_max;
 
 // A record is a sequence of changes. Each has two 32-bit numbers, then its key and its value. The
 // first number holds the table (4 bits), the kind of change (4) and the size of the key (24). The
@@ -76,14 +79,15 @@ bool Journal::is_checkpoint_due() const {
 }
 
 const Journal::Plan& Journal::plan(const env::WriteBatch& batch, const Terms& terms) {
-  drains_ = terms.drains || bytes_max_ == 0;
+  drains_ = terms.drains || bytes_max_ == 0 || rows_to_bypass_ > 0;
   plan_.moved.clear();
   plan_.direct.clear();
   plan_.record.clear();
   plan_.obsolete_before = 0;
   if (!checkpoint_ && is_checkpoint_due()) checkpoint_ = Checkpoint{.began_at = terms.number, .bytes = bytes_};
   // The walk must be faster than the new rows that appear ahead of it.
-  if (checkpoint_) plan_moves(drains_ ? drained_rows_max : moved_rows_min + 2 * batch.size(), terms.spare_bytes_max);
+  if (checkpoint_)
+    plan_moves(terms.drains ? drained_rows_max : moved_rows_min + 2 * batch.size(), terms.spare_bytes_max);
 
   const bool has_records = bytes_ > (plan_.obsolete_before > 0 ? checkpoint_->bytes : 0);
   for (std::size_t i = 0; i < batch.size(); ++i) {
@@ -122,6 +126,15 @@ void Journal::plan_moves(std::size_t rows_max, std::uint64_t bytes_max) {
   plan_.obsolete_before = checkpoint_->began_at;
 }
 
+void Journal::end_checkpoint() {
+  const bool was_in_vain = rows_moved_ >= waiting_rows_max && 2 * rows_moved_ > rows_taken_;
+  if (was_in_vain && !drains_ && !is_replayed_) rows_to_bypass_ = bypassed_rows;
+  rows_moved_ = rows_taken_ = 0;
+  bytes_ -= checkpoint_->bytes;
+  checkpoint_.reset();
+  is_replayed_ = false;
+}
+
 void Journal::commit(const env::WriteBatch& batch) {
   for (std::size_t i = 0; i < plan_.moved.size(); ++i) {
     const auto entry = plan_.moved.at(i);
@@ -129,11 +142,10 @@ void Journal::commit(const env::WriteBatch& batch) {
     checkpoint_->key = entry.key;
     tables_[checkpoint_->table].forget(entry.key);
   }
-  if (plan_.obsolete_before > 0) {
-    bytes_ -= checkpoint_->bytes;
-    checkpoint_.reset();
-    is_replayed_ = false;
-  }
+  rows_moved_ += plan_.moved.size();
+  if (plan_.obsolete_before > 0) end_checkpoint();
+  rows_taken_ += batch.size() - plan_.direct.size();
+  rows_to_bypass_ -= std::min(rows_to_bypass_, batch.size());
   for (std::size_t i = 0; i < batch.size(); ++i) {
     const auto entry = batch.at(i);
     change(entry.table, change_of(entry), entry.key, batch.value_at(i));

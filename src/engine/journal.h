@@ -6,6 +6,9 @@
 // tables, so that none has to wait long. The last one deletes the records from before the walk.
 // All of this is part of the batches themselves, so a crash still leaves a prefix of them.
 //
+// Waiting pays only for rows that are overwritten. After a checkpoint that had to move most of its
+// rows, new rows bypass the journal for a while.
+//
 // Journal does no I/O. The engine writes what plan() returns, and then calls commit(), on the
 // shard's thread.
 #pragma once
@@ -60,13 +63,17 @@ class Journal {
   Change change_of(const env::WriteBatch::Entry& entry) const;
   void change(env::Table table, Change kind, ByteView key, const Bytes& value);
   bool is_checkpoint_due() const;
+  void end_checkpoint();
   void plan_moves(std::size_t rows_max, std::uint64_t bytes_max);
 
   const std::size_t bytes_max_;
   std::array<WriteBack, env::table_count> tables_;
-  std::size_t bytes_ = 0;     // of the stored records
-  bool is_replayed_ = false;  // the records are from before the start
-  bool drains_ = false;       // in the last plan
+  std::size_t bytes_ = 0;       // of the stored records
+  bool is_replayed_ = false;    // the records are from before the start
+  bool drains_ = false;         // in the last plan
+  std::size_t rows_taken_ = 0;  // both since the last checkpoint ended
+  std::size_t rows_moved_ = 0;
+  std::size_t rows_to_bypass_ = 0;
   std::optional<Checkpoint> checkpoint_;
   Plan plan_;
 };

@@ -106,6 +106,25 @@ TEST(Journal, FewOverwritesAndCompactedEntriesReachTheTables) {
   EXPECT_LT(disk.rows_written, 200U);
 }
 
+TEST(Journal, RowsThatAreNotOverwrittenBypassItForAWhile) {
+  Journal journal(SIZE_MAX);
+  JournaledDisk disk;
+  std::uint64_t number = 0;
+  env::WriteBatch batch;
+  do {
+    ASSERT_LT(++number, 100U);
+    batch.clear();
+    for (std::uint64_t i = 0; i < 1000; ++i) batch.put(journaled, std::to_string(i * 1000 + number), Bytes("v"));
+    disk.write(journal.plan(batch, {.number = number, .spare_bytes_max = UINT64_MAX}), number);
+    journal.commit(batch);
+  } while (!journal.is_empty());
+  EXPECT_EQ(disk.rows.size(), 1000 * number);
+  EXPECT_TRUE(disk.records.empty());
+  while (journal.plan(batch, {.number = ++number}).record.empty() && number < 3000) journal.commit(batch);
+  EXPECT_GT(number, 2000U);
+  EXPECT_LT(number, 3000U);
+}
+
 TEST(Journal, ARecordHasFixedBytesAndNoOthersAreReplayed) {
   env::WriteBatch batch;
   batch.put_tombstone(journaled, "k", "vv");
