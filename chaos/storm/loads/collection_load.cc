@@ -76,16 +76,16 @@ std::string CollectionLoad::replay(const Lines& ledger) const {
   for (std::size_t id = 0; id < attempts_.size(); ++id) {
     const Attempt& attempt = attempts_[id];
     const bool is_done = attempt.reply.size() == 3;
-    const bool reads = attempt.verb >= first_reading_verb;
+    const bool is_read = attempt.verb >= first_reading_verb;
     const auto times = std::ranges::count(ledger, std::to_string(id));
-    if (times > 1 || (!reads && !attempt.reply.empty() && (times == 1) != is_done))
+    if (times > 1 || (!is_read && !attempt.reply.empty() && (times == 1) != is_done))
       return fmt::format("command {} took effect {} times, which contradicts its reply", id, times);
     if (times == 1) order.emplace(std::ranges::find(ledger, std::to_string(id)) - ledger.begin(), false, id);
-    if (reads && is_done) order.emplace(std::stoul(attempt.reply[1].substr(1)), true, id);
+    if (is_read && is_done) order.emplace(std::stoul(attempt.reply[1].substr(1)), true, id);
   }
   CollectionModel model;
   Time latest_invoke{};
-  for (const auto& [writes, reads, id] : order) {
+  for (const auto& [writes, is_read, id] : order) {
     const Attempt& attempt = attempts_[id];
     const Lines expected = {"*2", fmt::format(":{}", writes), model.run(attempt.verb, attempt.argument)};
     if (!attempt.reply.empty() && attempt.reply != expected) return fmt::format("command {} got a wrong reply", id);
