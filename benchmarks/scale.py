@@ -4,7 +4,7 @@ Each point runs on a fresh cluster. The usual load is: three nodes, one cp parti
 100 bytes, 64 operations in flight on one stream. The series of keys has 1,024 in flight; large
 values have fewer keys; clients use calls, at least one each. The series of keys waits until the
 compactions after loading have ended.
-The series of shards has one node, eight partitions and more keys than the caches hold. "threads"
+The series of shards has one node, eight partitions and three million keys. "threads"
 says what each thread of a node costs.
 All of it takes about fifteen minutes and 10 GB of disk.
 """

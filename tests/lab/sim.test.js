@@ -129,7 +129,8 @@ test("a write is followed into a cut, and its hint to the owner", async (t) => {
   await page.locator("#follow-value").fill("<b>tea</b>");
   await press(page, "Send and follow");
   await shows(page, ".trail.cp li", /commit/);
-  await goTo(page, 8); // a heal just before a round of anti-entropy would leave the hint nothing to deliver
+  // Heal between two rounds of anti-entropy, so that the hint arrives first.
+  await goTo(page, 8);
   await shows(page, ".trail.ap li", /hint/);
   await press(page, "Heal everything");
   await shows(page, "#troubles", /^$/);

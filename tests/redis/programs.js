@@ -6,9 +6,11 @@ import { Queue, QueueEvents, Worker } from "bullmq";
 
 const [name, role] = process.argv.slice(2);
 const url = process.env.REDIS_URL;
+assert.ok(url, "set REDIS_URL");
 const connection = { url };
 const numbers = [...Array(Number(process.env.JOBS)).keys()];
 
+/** @param {{data: {number: number}}} job */
 async function double(job) {
   appendFileSync("ran", `${job.data.number}\n`);
   return 2 * job.data.number;
@@ -22,6 +24,9 @@ if (role === "worker") {
   const events = name === "bull" ? null : new QueueEvents(name, { connection });
   const jobs = [];
   for (const number of numbers) jobs.push(await queue.add("double", { number }));
-  for (const job of jobs) assert.equal(await (events ? job.waitUntilFinished(events) : job.finished()), 2 * job.data.number);
+  for (const job of jobs) {
+    const result = "finished" in job ? job.finished() : events && job.waitUntilFinished(events);
+    assert.equal(await result, 2 * job.data.number);
+  }
   process.exit(0);
 }
