@@ -3,6 +3,9 @@
 #include <rocksdb/db.h>
 #include <rocksdb/wal_filter.h>
 
+#include <algorithm>
+#include <span>
+
 #include "engine/blobs.h"
 #include "engine/settings.h"
 
@@ -10,6 +13,7 @@ namespace rift::engine {
 namespace {
 
 constexpr std::uint64_t get_many_bytes_soft = limits::mebi;
+constexpr std::size_t multi_get_keys_max = 32;  // RocksDB works in groups of this size anyway
 
 std::optional<Bytes> value_of(const WriteBack::Row& row) {
   return row.is_erased ? std::nullopt : std::optional(row.value);
@@ -22,6 +26,26 @@ Result<std::optional<Bytes>> get_stored(const Database& database, const rocksdb:
   if (status.IsNotFound()) return std::optional<Bytes>();
   if (!status.ok()) return tl::unexpected(database.error(status, "cannot read a record of table ", table));
   return std::optional<Bytes>(Bytes(std::move(value)));
+}
+
+// Returns all of the sorted `keys`, or none. If a MultiGet of RocksDB before 9.2 ends early, it skips
+// the blob reads, and returns blob references as values with the status OK. A read error ends it
+// early, and so does value_size_soft_limit, which must therefore stay unset.
+std::vector<env::Fetched> multi_get(const Database& database, env::Table table, std::span<std::string> keys) {
+  const std::vector<rocksdb::Slice> wanted(keys.begin(), keys.end());
+  std::vector<rocksdb::PinnableSlice> values(keys.size());
+  std::vector<rocksdb::Status> statuses(keys.size());
+  const rocksdb::ReadOptions read;
+  database.db->MultiGet(read, database.family(table), keys.size(), wanted.data(), values.data(), statuses.data(),
+                        /*sorted_input=*/true);
+  std::vector<env::Fetched> fetched;
+  fetched.reserve(keys.size());
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    if (!statuses[i].ok() && !statuses[i].IsNotFound()) return {};
+    fetched.push_back({.key = std::move(keys[i]),
+                       .value = statuses[i].ok() ? std::optional(Bytes(values[i].ToString())) : std::nullopt});
+  }
+  return fetched;
 }
 
 // Reads a range piece by piece, and merges the waiting rows into it. A new iterator for each piece
@@ -174,18 +198,18 @@ Result<std::optional<Bytes>> Database::get(env::Table table, ByteView key) {
 
 std::vector<env::Fetched> Database::get_many(env::Table table, std::vector<std::string> keys) {
   std::erase_if(keys, [&](const std::string& key) { return journal.waiting(table).find(key) != nullptr; });
-  const std::vector<rocksdb::Slice> wanted(keys.begin(), keys.end());
-  std::vector<rocksdb::PinnableSlice> values(keys.size());
-  std::vector<rocksdb::Status> statuses(keys.size());
-  rocksdb::ReadOptions read;
-  read.value_size_soft_limit = get_many_bytes_soft;
-  if (!keys.empty()) db->MultiGet(read, family(table), keys.size(), wanted.data(), values.data(), statuses.data());
+  std::ranges::sort(keys);
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   std::vector<env::Fetched> fetched;
   fetched.reserve(keys.size());
-  for (std::size_t i = 0; i < keys.size(); ++i) {
-    if (!statuses[i].ok() && !statuses[i].IsNotFound()) continue;
-    fetched.push_back({.key = std::move(keys[i]),
-                       .value = statuses[i].ok() ? std::optional(Bytes(values[i].ToString())) : std::nullopt});
+  std::size_t bytes = 0;
+  for (std::span rest(keys); !rest.empty() && bytes <= get_many_bytes_soft;) {
+    const auto group = rest.first(std::min(rest.size(), multi_get_keys_max));
+    rest = rest.subspan(group.size());
+    for (env::Fetched& record : multi_get(*this, table, group)) {
+      bytes += record.value ? record.value->size() : 0;
+      fetched.push_back(std::move(record));
+    }
   }
   return fetched;
 }

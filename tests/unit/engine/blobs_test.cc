@@ -51,6 +51,20 @@ TEST_F(BlobStore, TheSizeOfARangeIncludesItsBlobsAndNoOthers) {
   EXPECT_EQ(engine_->pin()->about_bytes(Table::state_ap, {"1", "2"}) / value_bytes, 10U);
 }
 
+TEST_F(BlobStore, ManyReadsAtOnceReturnValuesAndNoBlobReferences) {
+  std::vector<std::string> keys;
+  for (int i = 10; i < 74; ++i) {
+    keys.push_back("k" + std::to_string(i));
+    put(Table::state_cp, keys.back(), value_of(i).substr(0, i == 42 ? 40'000 : 20'000));
+  }
+  close();
+  open();
+  const auto fetched = engine_->get_many(Table::state_cp, keys);
+  EXPECT_GT(fetched.size(), 33U);
+  for (const auto& record : fetched)
+    EXPECT_TRUE(record.value == Bytes(get(Table::state_cp, record.key))) << record.key;
+}
+
 TEST_F(BlobStore, OnAFullDiskDeletesFreeAPartOfAFile) {
   close();
   Options full = options();
