@@ -22,14 +22,13 @@ namespace {
 
 namespace v1 = riftkv::v1;
 using Generated = v1::AdminService;
-using Async =
-    WithRaw<Generated::Service, Generated::WithRawMethod_Identity, Generated::WithRawMethod_Found,
-            Generated::WithRawMethod_Catalog, Generated::WithRawMethod_CreateKeyspace,
-            Generated::WithRawMethod_DropKeyspace, Generated::WithRawMethod_AlterKeyspace,
-            Generated::WithRawMethod_ChangeMembers, Generated::WithRawMethod_Join, Generated::WithRawMethod_Transfer,
-            Generated::WithRawMethod_Recover, Generated::WithRawMethod_Status, Generated::WithRawMethod_Inspect,
-            Generated::WithRawMethod_InspectKey, Generated::WithRawMethod_Conflicts,
-            Generated::WithRawMethod_ChangeUsers, Generated::WithRawMethod_Dump>::Type;
+using Async = WithRaw<
+    Generated::Service, Generated::WithRawMethod_Identity, Generated::WithRawMethod_Found,
+    Generated::WithRawMethod_Catalog, Generated::WithRawMethod_CreateKeyspace, Generated::WithRawMethod_DropKeyspace,
+    Generated::WithRawMethod_AlterKeyspace, Generated::WithRawMethod_ChangeMembers, Generated::WithRawMethod_Join,
+    Generated::WithRawMethod_Transfer, Generated::WithRawMethod_Recover, Generated::WithRawMethod_Status,
+    Generated::WithRawMethod_Inspect, Generated::WithRawMethod_InspectKey, Generated::WithRawMethod_Conflicts,
+    Generated::WithRawMethod_ChangeUsers, Generated::WithRawMethod_Dump, Generated::WithRawMethod_Reclaim>::Type;
 
 constexpr std::size_t admin_calls_max = 1024;  // of one server
 // Calls that may read a page at once. A page may be as large as a gRPC message.
@@ -364,6 +363,18 @@ void inspect(AdminCalls& calls, const v1::InspectRequest& request,
               done = std::move(done)](Admin& admin) { admin.inspect(keyspace, cursor, keys_max, done); });
 }
 
+void reclaim(AdminCalls& calls, const v1::ReclaimRequest& request,
+             TypedCall<v1::ReclaimRequest, v1::ReclaimResponse>& call) {
+  auto done =
+      call.done<env::Reclaiming>([](v1::ReclaimResponse& answer, Result<env::Reclaiming>& state, const Addresses&) {
+        answer.set_stored_bytes(state->stored_bytes);
+        answer.set_running(state->is_running);
+        answer.set_failure(state->failure);
+        answer.set_finished(state->finished);
+      });
+  calls.post([starts = request.start(), done = std::move(done)](Admin& admin) { admin.reclaim(starts, done); });
+}
+
 void inspect_key(AdminCalls& calls, const v1::InspectKeyRequest& request,
                  TypedCall<v1::InspectKeyRequest, v1::InspectKeyResponse>& call) {
   auto done = call.done<KeyView>(
@@ -409,6 +420,7 @@ void AdminCalls::start() {
   accept<TypedCall<v1::StatusRequest, v1::StatusResponse>>(&Async::RequestStatus, &status);
   accept<TypedCall<v1::InspectRequest, v1::InspectResponse>>(&Async::RequestInspect, &inspect);
   accept<TypedCall<v1::InspectKeyRequest, v1::InspectKeyResponse>>(&Async::RequestInspectKey, &inspect_key);
+  accept<TypedCall<v1::ReclaimRequest, v1::ReclaimResponse>>(&Async::RequestReclaim, &reclaim);
   accept<TypedCall<v1::ConflictsRequest, v1::ConflictsResponse>>(&Async::RequestConflicts, &conflicts);
   accept<TypedCall<v1::ChangeUsersRequest, v1::ChangeUsersResponse>>(&Async::RequestChangeUsers, &change_users);
   accept<TypedCall<v1::DumpRequest, v1::DumpResponse>>(&Async::RequestDump, &dump);

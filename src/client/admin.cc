@@ -195,6 +195,17 @@ Result<InspectPage> AdminClient::inspect(const std::string& keyspace, const std:
   return rpc::to_page(answer);
 }
 
+Result<env::Reclaiming> AdminClient::reclaim(bool starts) {
+  v1::ReclaimRequest request;
+  v1::ReclaimResponse answer;
+  request.set_start(starts);
+  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::Reclaim, request, answer));
+  return env::Reclaiming{.stored_bytes = answer.stored_bytes(),
+                         .is_running = answer.running(),
+                         .failure = answer.failure(),
+                         .finished = answer.finished()};
+}
+
 Result<KeyView> AdminClient::inspect_key(const std::string& keyspace, const std::string& key) {
   v1::InspectKeyRequest request;
   v1::InspectKeyResponse answer;

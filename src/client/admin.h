@@ -70,6 +70,8 @@ class AdminClient {
   Result<KeyView> inspect_key(const std::string& keyspace, const std::string& key);
   Result<LossPage> conflicts(const std::string& keyspace, const std::string& cursor, std::uint32_t losses_max);
   Result<DumpPage> dump(const DumpRequest& asked);
+  // Reports how far this node has freed the space of deleted data. `starts` begins a new run.
+  Result<env::Reclaiming> reclaim(bool starts);
 
  private:
   class Impl;

@@ -1,5 +1,6 @@
 #include "engine/database.h"
 
+#include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/wal_filter.h>
 
@@ -194,6 +195,11 @@ Database::~Database() {
 Result<std::optional<Bytes>> Database::get(env::Table table, ByteView key) {
   if (const WriteBack::Row* row = journal.waiting(table).find(key)) return value_of(*row);
   return get_stored(*this, rocksdb::ReadOptions(), table, key);
+}
+
+Result<std::optional<Bytes>> Database::reread(env::Table table, ByteView key) {
+  block_cache->EraseUnRefEntries();
+  return get(table, key);
 }
 
 std::vector<env::Fetched> Database::get_many(env::Table table, std::vector<std::string> keys) {

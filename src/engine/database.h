@@ -14,6 +14,7 @@
 #include "engine/store_directory.h"
 
 namespace rocksdb {
+class Cache;
 class Status;
 class WalFilter;
 }  // namespace rocksdb
@@ -27,6 +28,7 @@ struct Database final : env::Reader {
   Database& operator=(const Database&) = delete;
 
   Result<std::optional<Bytes>> get(env::Table table, ByteView key) override;
+  Result<std::optional<Bytes>> reread(env::Table table, ByteView key) override;
   std::vector<env::Fetched> get_many(env::Table table, std::vector<std::string> keys) override;
   Result<std::vector<env::KeyValue>> scan(env::Table table, const env::Range& range, std::size_t keys_max,
                                           std::size_t bytes_max) override;
@@ -44,6 +46,7 @@ struct Database final : env::Reader {
   mutable Salvage salvage;  // reads report damage to it
   Hooks hooks;
   std::unique_ptr<rocksdb::WalFilter> replay_filter;  // RocksDB keeps a pointer to it
+  std::shared_ptr<rocksdb::Cache> block_cache;
   std::unique_ptr<rocksdb::DB> db;
   // The default family, the tables by number, and the journal.
   std::vector<rocksdb::ColumnFamilyHandle*> handles;

@@ -94,6 +94,7 @@ Result<void> open_database(const Options& options, Database& database, std::uint
   db_options.wal_filter = database.replay_filter.get();
   database.hooks.install(db_options);
   const auto cache = make_block_cache(options);
+  database.block_cache = std::static_pointer_cast<rocksdb::Cache>(cache);
   std::vector<rocksdb::ColumnFamilyDescriptor> families{{rocksdb::kDefaultColumnFamilyName, default_family_options()}};
   for (std::size_t i = 0; i < env::table_count; ++i) {
     const auto table = static_cast<env::Table>(i);
@@ -397,6 +398,10 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::create(const Options& asked) {
 
 Result<std::optional<Bytes>> RocksEngine::get(env::Table table, ByteView key) {
   return impl_->database().get(table, key);
+}
+
+Result<std::optional<Bytes>> RocksEngine::reread(env::Table table, ByteView key) {
+  return impl_->database().reread(table, key);
 }
 
 std::vector<env::Fetched> RocksEngine::get_many(env::Table table, std::vector<std::string> keys) {

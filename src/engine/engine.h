@@ -99,6 +99,7 @@ class RocksEngine final : public env::Engine {
   ~RocksEngine() override;
 
   Result<std::optional<Bytes>> get(env::Table table, ByteView key) override;
+  Result<std::optional<Bytes>> reread(env::Table table, ByteView key) override;
   std::vector<env::Fetched> get_many(env::Table table, std::vector<std::string> keys) override;
   Result<std::vector<env::KeyValue>> scan(env::Table table, const env::Range& range, std::size_t keys_max,
                                           std::size_t bytes_max) override;

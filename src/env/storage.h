@@ -110,6 +110,9 @@ class Reader {
   virtual ~Reader() = default;
   // Returns nothing for an absent key, and Code::corruption if the record is unreadable.
   virtual Result<std::optional<Bytes>> get(Table table, ByteView key) = 0;
+  // Like get(), but reads from the disk, past every cache. A record counts as corrupt only if this
+  // result is corrupt too.
+  virtual Result<std::optional<Bytes>> reread(Table table, ByteView key) { return get(table, key); }
   // Returns up to `keys_max` pairs of `range` in key order. Stops after the pair that exceeds
   // `bytes_max`.
   virtual Result<std::vector<KeyValue>> scan(Table table, const Range& range, std::size_t keys_max,
@@ -142,6 +145,14 @@ struct Space {
   friend bool operator==(const Space&, const Space&) = default;
 };
 
+// The state of the work that Engine::reclaim() has started.
+struct Reclaiming {
+  std::uint64_t stored_bytes = 0;  // of the store's tables, blob files and logs
+  bool is_running = false;
+  std::string failure{};       // why the last run did not finish; empty: it did
+  std::uint64_t finished = 0;  // runs that have ended since the store was opened
+};
+
 class Engine : public Reader {
  public:
   // The batch is atomic, visible to reads at once, and durable after a later sync.
@@ -155,6 +166,9 @@ class Engine : public Reader {
   virtual Pressure pressure() = 0;
   virtual Space space() { return {}; }
   virtual std::unique_ptr<Snapshot> pin() = 0;
+  // Starts to free the disk space of all deleted data, in the background.
+  virtual void reclaim() {}
+  virtual Reclaiming reclaiming() { return {}; }
 };
 
 }  // namespace rift::env

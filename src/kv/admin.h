@@ -185,6 +185,8 @@ class Admin {
   // after half a minute. Errors: wrong_node (no sound copy here), overloaded, compacted (the dump
   // has ended).
   virtual void dump(DumpRequest request, Done<DumpPage> done) = 0;
+  // Reports how far this node has freed the space of deleted data. `starts` begins a new run.
+  virtual void reclaim(bool starts, Done<env::Reclaiming> done) = 0;
 };
 
 // Runs a function with the node's Admin on the shard's thread. From any thread; never blocks.

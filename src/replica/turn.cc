@@ -229,6 +229,11 @@ Result<std::optional<Bytes>> Turn::get(env::Table table, ByteView key) {
   return std::optional<Bytes>(output_.batch.value_at(*operation));
 }
 
+Result<std::optional<Bytes>> Turn::reread(env::Table table, ByteView key) {
+  const bool is_unstored = find_in_batch(table, key) || covered_by_erased_range(table, key, 0);
+  return is_unstored ? get(table, key) : inputs_.reader.reread(table, key);
+}
+
 // Merges the batch's own keys into the store's. Reads the whole batch, which is cheap for a few
 // scans per request, but not for one scan per key.
 Result<std::vector<env::KeyValue>> Turn::scan(env::Table table, const env::Range& range, std::size_t keys_max,

@@ -148,6 +148,7 @@ class Turn {
 
   // Reads see the writes of this Turn, and earlier ones that are not stored yet.
   Result<std::optional<Bytes>> get(env::Table table, ByteView key);
+  Result<std::optional<Bytes>> reread(env::Table table, ByteView key);  // see env::Reader
   void prefetch(env::Table table, const env::ListKeys& keys) { inputs_.reader.prefetch(table, keys); }
   // Stops after the pair that exceeds `bytes_max`. So the result is empty only if the range is.
   Result<std::vector<env::KeyValue>> scan(env::Table table, const env::Range& range, std::size_t keys_max,

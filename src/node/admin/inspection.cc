@@ -67,6 +67,11 @@ Result<InspectPage> Node::inspect_page(const topology::Keyspace& keyspace, const
   return page;
 }
 
+void Node::reclaim(bool starts, Done<env::Reclaiming> done) {
+  if (starts) env_.storage.reclaim();
+  done(env_.storage.reclaiming());
+}
+
 void Node::inspect_key(std::string keyspace, Bytes key, Done<KeyView> done) {
   const auto known = find_keyspace(map_, keyspace);
   if (!known) return done(tl::unexpected<Error>(known.error()));

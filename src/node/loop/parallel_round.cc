@@ -17,6 +17,7 @@ class ThroughBatch final : public env::Reader {
                                           std::size_t bytes_max) override {
     return turn_.scan(table, range, keys_max, bytes_max);
   }
+  Result<std::optional<Bytes>> reread(env::Table table, ByteView key) override { return turn_.reread(table, key); }
   void prefetch(env::Table table, const env::ListKeys& keys) override { turn_.prefetch(table, keys); }
 
  private:

@@ -89,6 +89,12 @@ Result<std::optional<Bytes>> RecordCache::get(env::Table table, ByteView key) {
   return value;
 }
 
+Result<std::optional<Bytes>> RecordCache::reread(env::Table table, ByteView key) {
+  auto value = TRY(store_.reread(table, key));
+  if (is_cached(table, key)) remember(table, key, value);
+  return value;
+}
+
 Result<std::vector<env::KeyValue>> RecordCache::scan(env::Table table, const env::Range& range, std::size_t keys_max,
                                                      std::size_t bytes_max) {
   return store_.scan(table, range, keys_max, bytes_max);
@@ -104,6 +110,14 @@ Result<std::optional<Bytes>> RecordCache::Visitor::get(env::Table table, ByteVie
   if (const auto kept = fetched_.find(hash); kept != fetched_.end() && kept->second.key == key)
     return kept->second.value;
   auto value = TRY(cache_.store_.get(table, key));
+  keep(table, {.key = std::string(key), .value = value});
+  return value;
+}
+
+Result<std::optional<Bytes>> RecordCache::Visitor::reread(env::Table table, ByteView key) {
+  auto value = TRY(cache_.store_.reread(table, key));
+  if (!is_cached(table, key)) return value;
+  fetched_.erase(cache_.hash_of(table, key));
   keep(table, {.key = std::string(key), .value = value});
   return value;
 }

@@ -20,6 +20,7 @@ class RecordCache final : public env::Reader {
    public:
     explicit Visitor(RecordCache& cache) : cache_(cache) {}
     Result<std::optional<Bytes>> get(env::Table table, ByteView key) override;
+    Result<std::optional<Bytes>> reread(env::Table table, ByteView key) override;
     Result<std::vector<env::KeyValue>> scan(env::Table table, const env::Range& range, std::size_t keys_max,
                                             std::size_t bytes_max) override;
     void prefetch(env::Table table, const env::ListKeys& keys) override;
@@ -39,6 +40,7 @@ class RecordCache final : public env::Reader {
   RecordCache(env::Reader& store, std::size_t bytes_max);
 
   Result<std::optional<Bytes>> get(env::Table table, ByteView key) override;
+  Result<std::optional<Bytes>> reread(env::Table table, ByteView key) override;
   Result<std::vector<env::KeyValue>> scan(env::Table table, const env::Range& range, std::size_t keys_max,
                                           std::size_t bytes_max) override;
   void prefetch(env::Table table, const env::ListKeys& keys) override;

@@ -314,6 +314,7 @@ class MapAdmin final : public Admin {
     page.next = "more";
     done(std::move(page));
   }
+  void reclaim(bool starts, Done<env::Reclaiming> done) override { done(env::Reclaiming{.is_running = starts}); }
   void inspect_key(std::string keyspace, Bytes key, Done<KeyView> done) override {
     if (keyspace == "bank") return done(fail(Code::unknown_keyspace, "no keyspace is called " + keyspace));
     KeyView view;

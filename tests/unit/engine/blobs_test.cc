@@ -61,8 +61,7 @@ TEST_F(BlobStore, ManyReadsAtOnceReturnValuesAndNoBlobReferences) {
   open();
   const auto fetched = engine_->get_many(Table::state_cp, keys);
   EXPECT_GT(fetched.size(), 33U);
-  for (const auto& record : fetched)
-    EXPECT_TRUE(record.value == Bytes(get(Table::state_cp, record.key))) << record.key;
+  for (const auto& record : fetched) EXPECT_TRUE(record.value == Bytes(get(Table::state_cp, record.key))) << record.key;
 }
 
 TEST_F(BlobStore, OnAFullDiskDeletesFreeAPartOfAFile) {

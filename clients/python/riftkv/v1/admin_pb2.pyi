@@ -606,6 +606,24 @@ class Process(_message.Message):
     resident_bytes: int
     def __init__(self, release: _Optional[str] = ..., exposure: _Optional[_Union[Exposure, str]] = ..., certificate_end_ms: _Optional[int] = ..., open_files_max: _Optional[int] = ..., resident_bytes: _Optional[int] = ..., now_ms: _Optional[int] = ..., ca_expires_first: bool = ...) -> None: ...
 
+class ReclaimRequest(_message.Message):
+    __slots__ = ["start"]
+    START_FIELD_NUMBER: _ClassVar[int]
+    start: bool
+    def __init__(self, start: bool = ...) -> None: ...
+
+class ReclaimResponse(_message.Message):
+    __slots__ = ["failure", "finished", "running", "stored_bytes"]
+    FAILURE_FIELD_NUMBER: _ClassVar[int]
+    FINISHED_FIELD_NUMBER: _ClassVar[int]
+    RUNNING_FIELD_NUMBER: _ClassVar[int]
+    STORED_BYTES_FIELD_NUMBER: _ClassVar[int]
+    failure: str
+    finished: int
+    running: bool
+    stored_bytes: int
+    def __init__(self, stored_bytes: _Optional[int] = ..., running: bool = ..., failure: _Optional[str] = ..., finished: _Optional[int] = ...) -> None: ...
+
 class RecoverRequest(_message.Message):
     __slots__ = ["epoch", "lost", "survivors"]
     class SurvivorsEntry(_message.Message):
