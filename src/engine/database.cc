@@ -1,5 +1,6 @@
 #include "engine/database.h"
 
+#include <fmt/format.h>
 #include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/wal_filter.h>
@@ -13,21 +14,48 @@
 namespace rift::engine {
 namespace {
 
-constexpr std::uint64_t get_many_bytes_soft = limits::mebi;
 constexpr std::size_t multi_get_keys_max = 32;  // RocksDB works in groups of this size anyway
 
 std::optional<Bytes> value_of(const WriteBack::Row& row) {
   return row.is_erased ? std::nullopt : std::optional(row.value);
 }
 
-Result<std::optional<Bytes>> get_stored(const Database& database, const rocksdb::ReadOptions& read, env::Table table,
-                                        ByteView key) {
-  std::string value;
-  const auto status = database.db->Get(read, database.family(table), key, &value);
-  if (status.IsNotFound()) return std::optional<Bytes>();
-  if (!status.ok()) return tl::unexpected(database.error(status, "cannot read a record of table ", table));
-  return std::optional<Bytes>(Bytes(std::move(value)));
+// Calls `read`, and calls it again past the page cache before a table counts as damaged.
+template <class Read>
+auto read_twice(const Database& database, env::Table table, const Read& read) {
+  auto result = read(PageCache::use);
+  if (!result && result.error().code == Code::corruption) result = read(PageCache::bypass);
+  if (result) return result;
+  Error& error = result.error();
+  if (error.code == Code::corruption) database.salvage.note(table_name(table), error.detail);
+  error.detail = fmt::format("table {}: {}", table_name(table), database.directory->readable(error.detail));
+  return result;
 }
+
+// One table of RocksDB, as it is or as a snapshot sees it.
+struct StoredTable {
+  const Database& database;
+  rocksdb::ReadOptions read{};
+  env::Table table;
+
+  Result<std::optional<Bytes>> get(ByteView key) const {
+    return read_twice(database, table, [&](PageCache page_cache) { return get_once(key, page_cache); });
+  }
+  // RocksDB cannot read past its block cache, so this empties the cache. Damage is rare enough.
+  Result<std::optional<Bytes>> reread(ByteView key) const {
+    database.block_cache->EraseUnRefEntries();
+    return read_twice(database, table, [&](PageCache) { return get_once(key, PageCache::bypass); });
+  }
+  Result<std::optional<Bytes>> get_once(ByteView key, PageCache page_cache) const {
+    std::optional<ReadWatch> watch;
+    if (page_cache == PageCache::bypass) watch.emplace(database.watches, page_cache);
+    std::string value;
+    const auto status = database.db->Get(read, database.family(table), key, &value);
+    if (status.IsNotFound()) return std::optional<Bytes>();
+    if (!status.ok()) return tl::unexpected(to_error(status, "cannot read a record"));
+    return std::optional<Bytes>(Bytes(std::move(value)));
+  }
+};
 
 // Returns all of the sorted `keys`, or none. If a MultiGet of RocksDB before 9.2 ends early, it skips
 // the blob reads, and returns blob references as values with the status OK. A read error ends it
@@ -54,51 +82,54 @@ std::vector<env::Fetched> multi_get(const Database& database, env::Table table, 
 // ahead.
 class Cursor {
  public:
-  struct Source {
-    const Database& database;
-    rocksdb::ReadOptions read;
-    env::Table table;
-    const WriteBack::Rows& waiting;
-  };
-
-  Cursor(Source source, const env::Range& range)
-      : source_(std::move(source)), rest_(range), upper_(rest_.last), row_(source_.waiting.lower_bound(range.first)) {
+  Cursor(StoredTable source, const WriteBack::Rows& waiting, env::Range range)
+      : source_(std::move(source)), waiting_(waiting), rest_(std::move(range)), upper_(rest_.last) {
     if (!rest_.last.empty()) source_.read.iterate_upper_bound = &upper_;
-    stored_.reset(source_.database.db->NewIterator(source_.read, source_.database.family(source_.table)));
-    stored_->Seek(range.first);
   }
 
   // Whether the piece begins where the last one ended.
   bool continues(env::Table table, const env::Range& range) const {
-    return table == source_.table && range.first == rest_.first && range.last == rest_.last && taken_ < taken_max &&
-           stored_->status().ok();
+    return table == source_.table && range.first == rest_.first && range.last == rest_.last &&
+           taken_ < source_.database.thresholds.iterator_bytes_max;
   }
 
   Result<std::vector<env::KeyValue>> take(std::size_t keys_max, std::size_t bytes_max) {
+    return read_twice(source_.database, source_.table, [&](PageCache page_cache) {
+      auto piece = take_once(ReadWatch(source_.database.watches, page_cache), keys_max, bytes_max);
+      if (!piece) stored_.reset();
+      return piece;
+    });
+  }
+
+ private:
+  Result<std::vector<env::KeyValue>> take_once(const ReadWatch& watch, std::size_t keys_max, std::size_t bytes_max) {
+    if (!stored_) seek();
     std::vector<env::KeyValue> piece;
     std::size_t bytes = 0;
-    while (piece.size() < keys_max && bytes <= bytes_max) {
+    while (piece.size() < keys_max && bytes <= bytes_max && !watch.has_failed()) {
       auto record = next();
       if (!record) break;
       bytes += record->key.size() + record->value.size();
       piece.push_back(std::move(*record));
     }
-    if (!stored_->status().ok())
-      return tl::unexpected(source_.database.error(stored_->status(), "cannot scan table ", source_.table));
+    TRY(watch.check(*stored_));
     taken_ += bytes;
     if (!piece.empty()) rest_.first = piece.back().key + '\0';
     return piece;
   }
 
- private:
-  // An iterator keeps the files that it reads from being deleted. Renew it after this many bytes.
-  static constexpr std::size_t taken_max = 64 * limits::mebi;
+  void seek() {
+    row_ = waiting_.lower_bound(rest_.first);
+    is_stored_taken_ = false;
+    stored_ = make_iterator(*source_.database.db, source_.read, source_.database.family(source_.table));
+    stored_->Seek(rest_.first);
+  }
 
   std::optional<env::KeyValue> next() {
     while (true) {
       // Step as late as possible: each step reads a value, which may be large.
       if (std::exchange(is_stored_taken_, false)) stored_->Next();
-      const bool has_row = row_ != source_.waiting.end() && (rest_.last.empty() || row_->first < rest_.last);
+      const bool has_row = row_ != waiting_.end() && (rest_.last.empty() || row_->first < rest_.last);
       if (!has_row && !stored_->Valid()) return std::nullopt;
       const int order = !has_row ? -1 : stored_->Valid() ? stored_->key().compare(row_->first) : 1;
       is_stored_taken_ = order <= 0;
@@ -109,7 +140,8 @@ class Cursor {
     }
   }
 
-  Source source_;
+  StoredTable source_;
+  const WriteBack::Rows& waiting_;
   env::Range rest_;
   rocksdb::Slice upper_;  // the iterator keeps a pointer to it
   WriteBack::Rows::const_iterator row_;
@@ -125,7 +157,6 @@ class PinnedView final : public env::Snapshot {
   explicit PinnedView(std::shared_ptr<const Database> database) : database_(std::move(database)) {
     read_.snapshot = database_->db->GetSnapshot();
     read_.fill_cache = false;
-    read_.readahead_size = limits::mebi;
     for (std::size_t i = 0; i < env::table_count; ++i)
       waiting_[i] = database_->journal.waiting(static_cast<env::Table>(i)).rows();
   }
@@ -135,31 +166,27 @@ class PinnedView final : public env::Snapshot {
   }
   Result<std::optional<Bytes>> get(env::Table table, ByteView key) override {
     if (const auto row = waiting(table).find(key); row != waiting(table).end()) return value_of(row->second);
-    return get_stored(*database_, read_, table, key);
+    return stored(table).get(key);
+  }
+  Result<std::optional<Bytes>> reread(env::Table table, ByteView key) override {
+    return waiting(table).contains(key) ? get(table, key) : stored(table).reread(key);
   }
   Result<std::vector<env::KeyValue>> scan(env::Table table, const env::Range& range, std::size_t keys_max,
                                           std::size_t bytes_max) override {
     if (holds_no_key(range)) return std::vector<env::KeyValue>();
-    if (!cursor_ || !cursor_->continues(table, range))
-      cursor_.emplace(Cursor::Source{.database = *database_, .read = read_, .table = table, .waiting = waiting(table)},
-                      range);
+    if (!cursor_ || !cursor_->continues(table, range)) cursor_.emplace(stored(table), waiting(table), range);
     return cursor_->take(keys_max, bytes_max);
   }
-  // `range` must have an end: here, RocksDB takes an empty `last` for the first key.
   std::uint64_t about_bytes(env::Table table, const env::Range& range) override {
-    rocksdb::SizeApproximationOptions roughly;
-    roughly.include_memtables = true;
-    roughly.files_size_error_margin = 0.1;
-    const rocksdb::Range wanted(range.first, range.last);
-    std::uint64_t bytes = 0;
-    database_->db->GetApproximateSizes(roughly, database_->family(table), &wanted, 1, &bytes).PermitUncheckedError();
+    std::uint64_t bytes = database_->about_row_bytes(table, range);
     for (auto row = waiting(table).lower_bound(range.first); row != waiting(table).end() && row->first < range.last;
          ++row)
       bytes += row->first.size() + row->second.value.size();
-    return bytes + about_blob_bytes(*database_->db, database_->family(table), range);
+    return bytes + BlobSizes(*database_->db, database_->family(table)).within(range);
   }
 
  private:
+  StoredTable stored(env::Table table) const { return {.database = *database_, .read = read_, .table = table}; }
   const WriteBack::Rows& waiting(env::Table table) const { return waiting_[static_cast<std::size_t>(table)]; }
 
   std::shared_ptr<const Database> database_;
@@ -171,18 +198,21 @@ class PinnedView final : public env::Snapshot {
 }  // namespace
 
 Database::Database(const Options& options, std::unique_ptr<StoreDirectory> taken)
-    : directory(std::move(taken)),
+    : thresholds(options.thresholds),
+      directory(std::move(taken)),
       faults(options.faults ? std::make_unique<DiskFaults>(*options.faults, directory->inside()) : nullptr),
       room(directory->inside(), options, faults.get()),
       failure(options.log, *directory, faults.get(), options.on_fatal),
-      salvage(options, *directory),
+      salvage(options, *directory, watches),
       hooks({.directory = *directory,
              .room = room,
              .failure = failure,
              .salvage = salvage,
+             .watches = watches,
+             .paths = paths,
              .log = options.log,
              .faults = faults.get()}),
-      journal(options.journal_bytes),
+      journal(options.journal_bytes, thresholds),
       is_read_once(options.is_read_once) {}
 
 Database::~Database() {
@@ -194,22 +224,23 @@ Database::~Database() {
 
 Result<std::optional<Bytes>> Database::get(env::Table table, ByteView key) {
   if (const WriteBack::Row* row = journal.waiting(table).find(key)) return value_of(*row);
-  return get_stored(*this, rocksdb::ReadOptions(), table, key);
+  return StoredTable{.database = *this, .table = table}.get(key);
 }
 
 Result<std::optional<Bytes>> Database::reread(env::Table table, ByteView key) {
-  block_cache->EraseUnRefEntries();
-  return get(table, key);
+  if (const WriteBack::Row* row = journal.waiting(table).find(key)) return value_of(*row);
+  return StoredTable{.database = *this, .table = table}.reread(key);
 }
 
 std::vector<env::Fetched> Database::get_many(env::Table table, std::vector<std::string> keys) {
   std::erase_if(keys, [&](const std::string& key) { return journal.waiting(table).find(key) != nullptr; });
+  // RocksDB before 9.0 can answer wrongly if a key is repeated.
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   std::vector<env::Fetched> fetched;
   fetched.reserve(keys.size());
   std::size_t bytes = 0;
-  for (std::span rest(keys); !rest.empty() && bytes <= get_many_bytes_soft;) {
+  for (std::span rest(keys); !rest.empty() && bytes <= thresholds.get_many_bytes_soft;) {
     const auto group = rest.first(std::min(rest.size(), multi_get_keys_max));
     rest = rest.subspan(group.size());
     for (env::Fetched& record : multi_get(*this, table, group)) {
@@ -217,6 +248,7 @@ std::vector<env::Fetched> Database::get_many(env::Table table, std::vector<std::
       fetched.push_back(std::move(record));
     }
   }
+  if (!fetched.empty()) paths.count(Path::prefetch);
   return fetched;
 }
 
@@ -225,21 +257,31 @@ Result<std::vector<env::KeyValue>> Database::scan(env::Table table, const env::R
   if (holds_no_key(range)) return std::vector<env::KeyValue>();
   rocksdb::ReadOptions read;
   read.fill_cache = is_read_once == nullptr || !is_read_once(table, range.first);
-  return Cursor({.database = *this, .read = read, .table = table, .waiting = journal.waiting(table).rows()}, range)
+  return Cursor({.database = *this, .read = read, .table = table}, journal.waiting(table).rows(), range)
       .take(keys_max, bytes_max);
 }
 
 Result<void> Database::replay_journal() {
-  const std::unique_ptr<rocksdb::Iterator> records(db->NewIterator(rocksdb::ReadOptions(), journal_family()));
+  ReadWatch watch(watches);
+  const auto records = make_iterator(*db, rocksdb::ReadOptions(), journal_family());
   for (records->SeekToFirst(); records->Valid(); records->Next()) TRY(journal.replay(records->value().ToStringView()));
-  if (!records->status().ok()) return tl::unexpected(to_error(records->status(), "a record is unreadable"));
-  return {};
+  return watch.check(*records);
 }
 
-Error Database::error(const rocksdb::Status& status, const std::string& what, env::Table table) const {
-  if (status.IsCorruption()) salvage.note(table_name(table), status.ToString());
-  const Error converted = to_error(status, what + table_name(table));
-  return {converted.code, directory->readable(converted.detail)};
+std::uint64_t Database::about_row_bytes(env::Table table, const env::Range& range) const {
+  rocksdb::SizeApproximationOptions roughly;
+  roughly.include_memtables = true;
+  roughly.files_size_error_margin = 0.1;
+  const rocksdb::Range wanted(range.first, range.last);
+  std::uint64_t bytes = 0;
+  db->GetApproximateSizes(roughly, family(table), &wanted, 1, &bytes).PermitUncheckedError();
+  return bytes;
+}
+
+std::uint64_t Database::unflushed_bytes() const {
+  std::uint64_t bytes = 0;
+  db->GetAggregatedIntProperty(rocksdb::DB::Properties::kCurSizeAllMemTables, &bytes);
+  return bytes;
 }
 
 std::unique_ptr<env::Snapshot> pin_view(std::shared_ptr<const Database> database) {

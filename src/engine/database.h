@@ -15,7 +15,6 @@
 
 namespace rocksdb {
 class Cache;
-class Status;
 class WalFilter;
 }  // namespace rocksdb
 
@@ -33,12 +32,18 @@ struct Database final : env::Reader {
   Result<std::vector<env::KeyValue>> scan(env::Table table, const env::Range& range, std::size_t keys_max,
                                           std::size_t bytes_max) override;
   Result<void> replay_journal();
+  // Leaves out blobs and waiting rows. `range` must have an end: here, RocksDB takes an empty
+  // `last` for the first key.
+  std::uint64_t about_row_bytes(env::Table table, const env::Range& range) const;
+  std::uint64_t unflushed_bytes() const;
 
   rocksdb::ColumnFamilyHandle* family(env::Table table) const { return handles[1 + static_cast<std::size_t>(table)]; }
   rocksdb::ColumnFamilyHandle* journal_family() const { return handles.back(); }
-  Error error(const rocksdb::Status& status, const std::string& what, env::Table table) const;
 
   // Keep the order: each member is destroyed before those that it uses.
+  const Thresholds thresholds;
+  Paths paths;
+  mutable ReadWatches watches;
   std::unique_ptr<StoreDirectory> directory;
   std::unique_ptr<DiskFaults> faults;  // null, except in experiments
   Room room;

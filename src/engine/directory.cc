@@ -38,4 +38,16 @@ Result<void> make_directories(const std::string& path,
   return {};
 }
 
+std::uint64_t data_file_bytes(const std::string& directory) {
+  std::uint64_t bytes = 0;
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(directory, error), end; !error && it != end; it.increment(error)) {
+    const auto kind = it->path().extension();
+    std::error_code deleted;
+    const std::uint64_t size = it->file_size(deleted);
+    if (!deleted && (kind == ".sst" || kind == ".blob" || kind == ".log")) bytes += size;
+  }
+  return bytes;
+}
+
 }  // namespace rift::engine

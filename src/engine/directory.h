@@ -19,6 +19,9 @@ Result<void> sync_directory(const std::string& path);
 Result<void> make_directories(const std::string& path,
                               const std::function<Result<void>(const std::string& directory)>& sync = sync_directory);
 
+// The size of the table files, blob files and logs in `directory`.
+std::uint64_t data_file_bytes(const std::string& directory);
+
 // The unit of `st_blocks`, see stat(2).
 inline constexpr std::uint64_t stat_block_bytes = 512;
 

@@ -47,10 +47,10 @@ DiskFaults::~DiskFaults() {
 }
 
 DiskFaults::Change::Change(DiskFaults& faults) : faults_(faults) {
-  ++faults_.changes_;
-  if (!faults_.is_power_lost_) return;
-  --faults_.changes_;
-  faults_.stop_without_power();
+  for (++faults_.changes_; faults_.is_power_lost_; ++faults_.changes_) {
+    --faults_.changes_;
+    faults_.stop_without_power();
+  }
 }
 DiskFaults::Change::~Change() { --faults_.changes_; }
 
@@ -120,9 +120,36 @@ void DiskFaults::look() {
   if (is_asked != is_full()) capacity_ = is_asked ? used_bytes(directory_) : unlimited;
 }
 
-void DiskFaults::lose_power() {
+void DiskFaults::stop_changes() {
   is_power_lost_ = true;
   while (changes_ > 0) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+}
+
+Result<void> DiskFaults::copy_as_crashed(const std::string& to, const KeptBytes& kept) {
+  stop_changes();
+  const Lock lock(mutex_);
+  std::error_code error;
+  std::filesystem::create_directory(to, error);
+  for (std::filesystem::directory_iterator it(directory_, error), end; !error && it != end; it.increment(error)) {
+    const std::string name = name_of(it->path());
+    if (!it->is_regular_file(error) || name == "reserved_space") continue;
+    const auto file = files_.find(name);
+    const bool is_new = file != files_.end();
+    const std::uint64_t written = size_of(it->path());
+    const std::uint64_t synced = is_new ? std::min(file->second.synced_bytes, written) : written;
+    const std::uint64_t size = synced + kept(written - synced);
+    if (is_new && !file->second.is_synced && size == 0) continue;
+    const auto copy = std::filesystem::path(to) / name;
+    if (std::filesystem::copy_file(it->path(), copy, error)) std::filesystem::resize_file(copy, size, error);
+    if (error) break;
+  }
+  is_power_lost_ = false;
+  if (error) return fail(Code::io, to + ": " + error.message());
+  return {};
+}
+
+void DiskFaults::lose_power() {
+  stop_changes();
   const Lock lock(mutex_);
   bool is_done = true;
   for (const auto& [name, file] : files_) {

@@ -27,6 +27,9 @@
 
 namespace rift::engine {
 
+// Chooses how many of the unsynced bytes of a file survive a crash.
+using KeptBytes = std::function<std::uint64_t(std::uint64_t unsynced)>;
+
 class DiskFaults {
  public:
   // `directory` is that of the store. The board must outlive the object.
@@ -58,6 +61,9 @@ class DiskFaults {
   // Returns false with errno EIO if the board lets syncs fail.
   bool sync(const std::string& path, const std::function<bool()>& sync);
 
+  // Copies the store's files to the new directory `to`, as a crash at this moment could leave them.
+  Result<void> copy_as_crashed(const std::string& to, const KeptBytes& kept);
+
   bool is_full() const { return capacity_.load(std::memory_order_relaxed) != unlimited; }
   // The space that the store may still take. While the disk is full, that is what the store has
   // freed since the disk became full.
@@ -73,6 +79,7 @@ class DiskFaults {
 
   void run();
   void look();
+  void stop_changes();
   [[noreturn]] void lose_power();
 
   const env::FaultBoard& board_;

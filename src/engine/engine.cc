@@ -27,6 +27,7 @@ constexpr auto disk_look_interval = std::chrono::milliseconds(100);
 constexpr auto search_interval = std::chrono::minutes(2);
 constexpr const char* sync_record_name = "witness";
 constexpr std::uint64_t disk_look_bytes = limits::mebi;
+constexpr std::uint64_t idle_bytes_max = 64 * limits::kibi;  // between two looks
 constexpr std::uint64_t start_bytes_max = limits::mebi;
 // After a larger batch, the buffer is freed.
 constexpr std::size_t scratch_bytes_max = 32 * limits::mebi;
@@ -197,8 +198,7 @@ class RocksEngine::Impl {
        const DurableMark& durable)
       : database_(std::move(database)),
         applied_(durable.batch),
-        reclaimer_(*database_->db, database_->handles, database_->room, options.log,
-                   [this] { return database_->hooks.is_suspended(); }),
+        reclaimer_(*database_, options.log),
         disk_(DiskThread::Options{.sync_log = [db = database_->db.get()]() -> Result<void> {
                                     const auto status = db->SyncWAL();
                                     if (!status.ok())
@@ -247,6 +247,7 @@ class RocksEngine::Impl {
   }
 
   Database& database() { return *database_; }
+  Sweeper& sweeper() { return reclaimer_.sweeper(); }
   std::unique_ptr<env::Snapshot> pin() { return pin_view(database_); }
 
   Result<void> apply(const env::WriteBatch& batch) {
@@ -261,8 +262,9 @@ class RocksEngine::Impl {
       reclaimer_.note(batch);  // a flush may be enough to free space
       return refuse();
     }
-    // On a full disk, deletes must reach the tables, or they would free nothing.
-    TRY(write(batch, plan(batch, space_.is_full())));
+    sweeper().note(batch);
+    // Deletes must reach the tables, or they would free nothing.
+    TRY(write(batch, plan(batch, space_.is_full() || sweeper().awaits_drain())));
     batch_bytes_.fetch_add(batch.bytes(), std::memory_order_relaxed);
     batches_.fetch_add(1, std::memory_order_relaxed);
     return {};
@@ -275,6 +277,8 @@ class RocksEngine::Impl {
 
   env::Pressure pressure() {
     look_at_disk();
+    // One step for each call, so that requests go on meanwhile.
+    if (sweeper().awaits_drain() && !drain_some()) reclaimer_.start_sweep();
     if (space_.is_full()) {
       drain();
       return env::Pressure::disk_full;
@@ -323,18 +327,24 @@ class RocksEngine::Impl {
       reclaimer_.note(planned.moved);
       reclaimer_.note(planned.direct);
     }
+    if (planned.obsolete_before > 0) database_->paths.count(Path::checkpoint);
+    if (database_->journal.is_bypassed()) database_->paths.count(Path::bypass);
     database_->journal.commit(batch);
     return {};
   }
 
   // Moves the waiting rows into the tables, as far as the disk takes them.
   void drain() {
+    while (drain_some()) continue;
+  }
+
+  // Returns false if no row waits, or the disk takes no more.
+  bool drain_some() {
+    if (database_->journal.is_empty() || database_->failure.failed() || database_->hooks.is_suspended()) return false;
+    look_at_disk();
     const env::WriteBatch nothing;
-    while (!database_->journal.is_empty() && !database_->failure.failed() && !database_->hooks.is_suspended()) {
-      look_at_disk();
-      const Journal::Plan& planned = plan(nothing, /*drains=*/true);
-      if (bytes_left_ == 0 || planned.empty() || !write(nothing, planned)) return;
-    }
+    const Journal::Plan& planned = plan(nothing, /*drains=*/true);
+    return bytes_left_ > 0 && !planned.empty() && write(nothing, planned);
   }
 
   // Updates the free space at intervals, and earlier if much is written. `coming` is the size of
@@ -343,9 +353,9 @@ class RocksEngine::Impl {
     const auto now = std::chrono::steady_clock::now();
     if (now < disk_look_due_ && bytes_since_look_ + coming < disk_look_bytes) return;
     disk_look_due_ = now + disk_look_interval;
-    bytes_since_look_ = 0;
+    [[maybe_unused]] const bool is_idle = std::exchange(bytes_since_look_, 0) + coming < idle_bytes_max;
     Room& room = database_->room;
-    bytes_left_ = room.look({.unflushed = unflushed_bytes(), .coming = coming});
+    bytes_left_ = room.look({.unflushed = database_->unflushed_bytes(), .coming = coming});
     const bool was_full = space_.is_full();
     space_ = env::Space{.free_bytes = room.free(), .reserve_bytes = room.reserve()};
     if (was_full && !space_.is_full()) reclaimer_.end_search();
@@ -354,12 +364,6 @@ class RocksEngine::Impl {
       search_due_ = now + search_interval;
       reclaimer_.search();
     }
-  }
-
-  std::uint64_t unflushed_bytes() const {
-    std::uint64_t bytes = 0;
-    database_->db->GetAggregatedIntProperty(rocksdb::DB::Properties::kCurSizeAllMemTables, &bytes);
-    return bytes;
   }
 
   // The only error that is not fatal: the shard loop keeps the batch and applies it later.
@@ -419,5 +423,14 @@ env::Pressure RocksEngine::pressure() { return impl_->pressure(); }
 env::Space RocksEngine::space() { return impl_->space(); }
 std::unique_ptr<env::Snapshot> RocksEngine::pin() { return impl_->pin(); }
 Stats RocksEngine::stats() const { return impl_->stats(); }
+const Paths& RocksEngine::paths() const { return impl_->database().paths; }
+DiskFaults* RocksEngine::faults() { return impl_->database().faults.get(); }
+void RocksEngine::reclaim() { impl_->sweeper().force(); }
+
+env::Reclaiming RocksEngine::reclaiming() {
+  env::Reclaiming state = impl_->sweeper().forced();
+  state.stored_bytes = data_file_bytes(impl_->database().directory->inside());
+  return state;
+}
 
 }  // namespace rift::engine

@@ -23,11 +23,15 @@
 
 #include "base/limits.h"
 #include "base/log.h"
+#include "engine/paths.h"
+#include "engine/thresholds.h"
 #include "env/executor.h"
 #include "env/fault_board.h"
 #include "env/storage.h"
 
 namespace rift::engine {
+
+class DiskFaults;
 
 struct Options {
   std::string path;         // used by the engine alone; created if absent
@@ -78,6 +82,7 @@ struct Options {
   std::optional<std::uint64_t> disk_reserve_bytes = std::nullopt;
   // Disturbs the store's disk, for experiments. Must outlive the engine. Null: no faults.
   const env::FaultBoard* faults = nullptr;
+  Thresholds thresholds{};
 };
 
 // Counters since the start.
@@ -108,7 +113,11 @@ class RocksEngine final : public env::Engine {
   env::Pressure pressure() override;
   env::Space space() override;
   std::unique_ptr<env::Snapshot> pin() override;
+  void reclaim() override;
+  env::Reclaiming reclaiming() override;
   Stats stats() const;
+  const Paths& paths() const;
+  DiskFaults* faults();  // null without Options::faults
 
  private:
   class Impl;

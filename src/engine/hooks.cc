@@ -175,7 +175,7 @@ class Hooks::Listener final : public rocksdb::EventListener {
     // Closing the store cancelled a flush. Its batches are in the log.
     if (status->IsShutdownInProgress()) return;
     // The failed compaction has changed no file. Go on until the store is opened for a salvage.
-    if (status->IsCorruption() && reason == Reason::kCompaction && parts_.salvage.is_noted()) {
+    if (status->IsCorruption() && reason == Reason::kCompaction && (parts_.salvage.is_noted() || is_reclaiming_)) {
       *status = rocksdb::Status::OK();
       return;
     }
@@ -218,9 +218,13 @@ class Hooks::Listener final : public rocksdb::EventListener {
     const Lock lock(outputs_mutex_);
     compaction_outputs_.insert(info.file_path);
   }
-  void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo&) override { tables_changed(*db); }
+  void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo&) override {
+    parts_.paths.count(Path::flush);
+    tables_changed(*db);
+  }
   void OnCompactionCompleted(rocksdb::DB* db, const rocksdb::CompactionJobInfo& info) override {
     if (info.status.ok()) is_shortage_logged_ = false;
+    if (info.status.ok() && info.output_level >= 2) parts_.paths.count(Path::second_level);
     tables_changed(*db);
   }
 
@@ -246,6 +250,7 @@ class Hooks::Listener final : public rocksdb::EventListener {
   }
   bool take_stall_change() { return has_stall_changed_ && has_stall_changed_.exchange(false); }
   bool is_suspended() const { return is_suspended_.load(std::memory_order_acquire); }
+  void set_reclaiming(bool is_reclaiming) { is_reclaiming_ = is_reclaiming; }
   const Parts& parts() const { return parts_; }
 
  private:
@@ -261,6 +266,7 @@ class Hooks::Listener final : public rocksdb::EventListener {
   const Parts parts_;
   std::atomic<bool> has_stall_changed_{true};  // a stall at the start is not reported
   std::atomic<bool> is_suspended_{false};
+  std::atomic<bool> is_reclaiming_{false};
   // Since the last successful compaction.
   std::atomic<bool> is_shortage_logged_{false};
   Mutex mutex_;  // RocksDB's threads may call while the engine starts or stops
@@ -318,7 +324,7 @@ class Hooks::Files final : public rocksdb::FileSystemWrapper {
 
 Hooks::Hooks(Parts parts)
     : listener_(std::make_shared<Listener>(parts)),
-      env_(rocksdb::NewCompositeEnv(std::make_shared<Files>(listener_))) {}
+      env_(rocksdb::NewCompositeEnv(parts.watches.wrap(std::make_shared<Files>(listener_)))) {}
 Hooks::~Hooks() = default;
 
 void Hooks::install(rocksdb::DBOptions& options) {
@@ -337,5 +343,6 @@ bool Hooks::is_stalled(rocksdb::DB& db) {
   return is_stalled_;
 }
 bool Hooks::is_suspended() const { return listener_->is_suspended(); }
+void Hooks::set_reclaiming(bool is_reclaiming) { listener_->set_reclaiming(is_reclaiming); }
 
 }  // namespace rift::engine

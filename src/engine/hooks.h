@@ -9,6 +9,8 @@
 #include "engine/disk_faults.h"
 #include "engine/disk_thread.h"
 #include "engine/failure.h"
+#include "engine/paths.h"
+#include "engine/read_watch.h"
 #include "engine/room.h"
 #include "engine/salvage.h"
 #include "engine/store_directory.h"
@@ -29,6 +31,8 @@ class Hooks {
     Room& room;
     Failure& failure;
     Salvage& salvage;
+    ReadWatches& watches;
+    Paths& paths;
     Log& log;
     DiskFaults* faults;  // may be null
   };
@@ -50,6 +54,9 @@ class Hooks {
   // A flush found no space. RocksDB rejects writes until there is space again. Nothing is lost,
   // because the log still holds what was to be flushed.
   bool is_suspended() const;
+  // The store can do without the reclaimer's compactions. So while one runs, a compaction that
+  // meets damage does not end the process.
+  void set_reclaiming(bool is_reclaiming);
 
  private:
   class Listener;

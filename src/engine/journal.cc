@@ -3,25 +3,20 @@
 #include <algorithm>
 
 #include "base/coding.h"
-#include "base/limits.h"
 
 namespace rift::engine {
 namespace {
 
 using Kind = env::WriteBatch::Kind;
 
-// A waiting row is written twice. For a larger one, that costs more than the skip list.
-constexpr std::size_t waiting_row_bytes_max = limits::kibi;
-// Beyond this, the write-back tables no longer fit into the processor's caches.
-constexpr std::size_t waiting_rows_max = 32 * limits::kibi;
 constexpr std::size_t moved_rows_min = 32;
 constexpr std::size_t drained_rows_max = 4096;
-constexpr std::size_t bypassed_rows = 64 * waiting_rows_max;
 
 // A record is a sequence of changes. Each has two 32-bit numbers, then its key and its value. The
 // first number holds the table (4 bits), the kind of change (4) and the size of the key (24). The
 // second is the size of the value.
 constexpr std::uint32_t key_size_mask = 0xffffff;
+constexpr std::size_t change_head_bytes = 8;
 
 void add_to(env::WriteBatch& batch, const env::WriteBatch::Entry& entry, const Bytes& value) {
   switch (entry.kind) {
@@ -58,7 +53,7 @@ Result<void> Journal::replay(ByteView record) {
 
 Journal::Change Journal::change_of(const env::WriteBatch::Entry& entry) const {
   if (entry.kind == Kind::erase_range) return Change::forget_range;
-  if (drains_ || entry.key.size() + entry.value.size() > waiting_row_bytes_max) return Change::forget;
+  if (drains_ || entry.key.size() + entry.value.size() > thresholds_.waiting_row_bytes_max) return Change::forget;
   if (entry.kind == Kind::erase) return Change::erase;
   return entry.is_tombstone ? Change::tombstone : Change::put;
 }
@@ -72,10 +67,25 @@ void Journal::change(env::Table table, Change kind, ByteView key, const Bytes& v
                  .is_tombstone = kind == Change::tombstone});
 }
 
-bool Journal::is_checkpoint_due() const {
+std::size_t Journal::waiting_rows() const {
   std::size_t rows = 0;
   for (const WriteBack& table : tables_) rows += table.rows().size();
-  return !is_empty() && (drains_ || is_replayed_ || bytes_ > bytes_max_ || rows > waiting_rows_max);
+  return rows;
+}
+
+// These take constant time, so every build checks them after every batch.
+void Journal::check_invariants() const {
+  ASSERT(waiting_rows() * change_head_bytes <= bytes_);  // a stored record holds each waiting row
+  ASSERT(rows_to_bypass_ <= thresholds_.bypassed_rows);
+  if (!checkpoint_) return;
+  ASSERT(checkpoint_->bytes > 0);
+  ASSERT(checkpoint_->bytes <= bytes_);
+  ASSERT(checkpoint_->table < tables_.size());
+}
+
+bool Journal::is_checkpoint_due() const {
+  return !is_empty() &&
+         (drains_ || is_replayed_ || bytes_ > bytes_max_ || waiting_rows() > thresholds_.waiting_rows_max);
 }
 
 const Journal::Plan& Journal::plan(const env::WriteBatch& batch, const Terms& terms) {
@@ -104,6 +114,9 @@ const Journal::Plan& Journal::plan(const env::WriteBatch& batch, const Terms& te
     put_u64(plan_.record, head << 32 | value.size());
     plan_.record.append(entry.key).append(value);
   }
+  ASSERT(plan_.moved.bytes() <= terms.spare_bytes_max);
+  ASSERT(plan_.obsolete_before <= terms.number);  // the new record stays
+  ASSERT(plan_.direct.size() == batch.size() || !plan_.record.empty());
   return plan_;
 }
 
@@ -127,8 +140,8 @@ void Journal::plan_moves(std::size_t rows_max, std::uint64_t bytes_max) {
 }
 
 void Journal::end_checkpoint() {
-  const bool was_in_vain = rows_moved_ >= waiting_rows_max && 2 * rows_moved_ > rows_taken_;
-  if (was_in_vain && !drains_ && !is_replayed_) rows_to_bypass_ = bypassed_rows;
+  const bool was_in_vain = rows_moved_ >= thresholds_.waiting_rows_max && 2 * rows_moved_ > rows_taken_;
+  if (was_in_vain && !drains_ && !is_replayed_) rows_to_bypass_ = thresholds_.bypassed_rows;
   rows_moved_ = rows_taken_ = 0;
   bytes_ -= checkpoint_->bytes;
   checkpoint_.reset();
@@ -136,6 +149,8 @@ void Journal::end_checkpoint() {
 }
 
 void Journal::commit(const env::WriteBatch& batch) {
+  ASSERT(plan_.direct.size() <= batch.size());
+  ASSERT(checkpoint_ || (plan_.moved.empty() && plan_.obsolete_before == 0));
   for (std::size_t i = 0; i < plan_.moved.size(); ++i) {
     const auto entry = plan_.moved.at(i);
     checkpoint_->table = static_cast<std::size_t>(entry.table);
@@ -152,6 +167,7 @@ void Journal::commit(const env::WriteBatch& batch) {
   }
   bytes_ += plan_.record.size();
   plan_.direct.clear();  // releases the large values
+  check_invariants();
 }
 
 }  // namespace rift::engine

@@ -16,6 +16,7 @@
 #include <array>
 #include <optional>
 
+#include "engine/thresholds.h"
 #include "engine/write_back.h"
 #include "env/storage.h"
 
@@ -24,10 +25,12 @@ namespace rift::engine {
 class Journal {
  public:
   // A checkpoint begins when the records exceed `bytes_max`. 0: no row waits.
-  explicit Journal(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+  explicit Journal(std::size_t bytes_max, const Thresholds& thresholds = {})
+      : bytes_max_(bytes_max), thresholds_(thresholds) {}
 
   const WriteBack& waiting(env::Table table) const { return tables_[static_cast<std::size_t>(table)]; }
   bool is_empty() const { return bytes_ == 0; }
+  bool is_bypassed() const { return rows_to_bypass_ > 0; }
 
   // Call it at the start with each stored record, oldest first. Errors: corruption.
   Result<void> replay(ByteView record);
@@ -62,11 +65,14 @@ class Journal {
 
   Change change_of(const env::WriteBatch::Entry& entry) const;
   void change(env::Table table, Change kind, ByteView key, const Bytes& value);
+  std::size_t waiting_rows() const;
+  void check_invariants() const;
   bool is_checkpoint_due() const;
   void end_checkpoint();
   void plan_moves(std::size_t rows_max, std::uint64_t bytes_max);
 
   const std::size_t bytes_max_;
+  const Thresholds thresholds_;
   std::array<WriteBack, env::table_count> tables_;
   std::size_t bytes_ = 0;       // of the stored records
   bool is_replayed_ = false;    // the records are from before the start

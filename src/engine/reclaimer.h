@@ -1,37 +1,25 @@
-// Frees the space of keys that were deleted while the disk was full. A delete frees nothing
-// before its table is merged, and RocksDB merges tables to speed up reads, not because the disk
-// is full. Merges on a thread of its own; all functions are called from the shard's thread.
-// It also collects the garbage of blob files (blobs.h), whether the disk is full or not.
+// The thread that frees the space of deleted data. A delete frees nothing before its table is
+// merged, and RocksDB merges tables to speed up reads, not to free space. On a full disk, the
+// reclaimer merges after every delete. Otherwise it runs the Sweeper, and collects the garbage of
+// blob files (blobs.h). All functions are called from the shard's thread.
 #pragma once
 
 #include <array>
 #include <atomic>
 #include <chrono>
-#include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <thread>
-#include <vector>
 
 #include "base/log.h"
 #include "base/mutex.h"
-#include "engine/room.h"
-#include "env/storage.h"
-
-namespace rocksdb {
-class ColumnFamilyHandle;
-class DB;
-}  // namespace rocksdb
+#include "engine/sweeper.h"
 
 namespace rift::engine {
 
 class Reclaimer {
  public:
-  // `handles` are those of Database. While `is_suspended` returns true, RocksDB itself waits for
-  // space, and the reclaimer does nothing.
-  Reclaimer(rocksdb::DB& db, std::vector<rocksdb::ColumnFamilyHandle*> handles, const Room& room, Log& log,
-            std::function<bool()> is_suspended);
+  Reclaimer(Database& database, Log& log);
   // Cancels a running merge.
   ~Reclaimer();
   Reclaimer(const Reclaimer&) = delete;
@@ -45,35 +33,35 @@ class Reclaimer {
   // Call it when the disk has space again. The noted ranges are still merged.
   void end_search();
 
+  Sweeper& sweeper() { return sweeper_; }
+  // Call it when the sweeper awaits a drain of the journal, and the journal is drained.
+  void start_sweep();
+
  private:
-  // Both ends are included. An empty `last` means the end of the table.
-  struct Span {
-    std::string first;
-    std::string last;
-  };
-  using Spans = std::array<std::optional<Span>, env::table_count>;
+  using Spans = std::array<std::optional<KeySpan>, env::table_count>;
   void widen(env::Table table, ByteView first, ByteView last) REQUIRES_LOCK(mutex_);
   void run();
   std::optional<Spans> next();
   bool merge(Spans& spans);
   bool await_work();
   void collect_blobs();
-  bool collect_blobs(rocksdb::ColumnFamilyHandle* family);
+  void warn(const Error& error);
   void retry(const Spans& spans);
 
-  rocksdb::DB& db_;
-  const std::vector<rocksdb::ColumnFamilyHandle*> handles_;
-  const Room& room_;
+  Database& database_;
   Log& log_;
-  const std::function<bool()> is_suspended_;
-  std::chrono::milliseconds pause_;  // before the next merge; used by the reclaimer's thread only
+  std::chrono::milliseconds pause_;                  // before the next merge; used by the reclaimer's thread only
+  std::array<bool, env::table_count> is_damaged_{};  // a collection of blobs has found that
   std::atomic<bool> is_merge_cancelled_{false};
+  Compactor compactor_{database_, is_merge_cancelled_};
+  Sweeper sweeper_{database_, compactor_, log_};
   Mutex mutex_;  // the shard's thread adds ranges, the reclaimer's thread takes them
   CondVar wake_;
   Spans noted_ GUARDED_BY(mutex_);               // to be merged, because keys were deleted there
   Spans unknown_ GUARDED_BY(mutex_);             // what a search has yet to merge
   bool has_work_ GUARDED_BY(mutex_) = false;     // a flush at least
   bool is_searching_ GUARDED_BY(mutex_) = true;  // the running merge belongs to the search
+  bool is_merging_ GUARDED_BY(mutex_) = false;
   bool stopping_ GUARDED_BY(mutex_) = false;
   std::thread thread_;
 };

@@ -20,6 +20,7 @@ namespace fs = std::filesystem;
 
 constexpr const char* unfinished_name = "salvaging";
 constexpr const char* finished_name = "salvaged";
+constexpr const char* damaged_name = "damaged";
 constexpr std::size_t gaps_max = 10'000;
 
 Result<void> check(const rocksdb::Status& status, const std::string& what) {
@@ -48,6 +49,12 @@ Result<void> rename_durably(const std::string& from, const std::string& to) {
   fs::rename(from, to, error);
   TRY(check(error, from));
   return sync_directory(fs::path(to).parent_path());
+}
+
+bool overlap(const std::vector<env::Range>& gaps, const env::Range& keys) {
+  return std::ranges::any_of(gaps, [&](const env::Range& gap) {
+    return (gap.last.empty() || keys.first < gap.last) && (keys.last.empty() || gap.first < keys.last);
+  });
 }
 
 // The first 16 bytes of a key, as a number.
@@ -100,14 +107,15 @@ class Copy {
 // not see the files that begin after its segment.
 class DamagedTable {
  public:
-  DamagedTable(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& family) : db_(db), family_(family) {
+  DamagedTable(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& family, ReadWatches& watches)
+      : db_(db), family_(family), watches_(watches) {
     rocksdb::TablePropertiesCollection properties;
     db.GetPropertiesOfAllTables(&family, &properties).PermitUncheckedError();  // else: wider gaps
     std::map<fs::path, FileId> ids;
     for (const auto& [path, file] : properties) ids[fs::path(path).filename()] = id_of(*file);
-    std::vector<rocksdb::LiveFileMetaData> files;
-    db.GetLiveFilesMetaData(&files);
-    for (const auto& file : files) {
+    db.GetLiveFilesMetaData(&files_);
+    std::erase_if(files_, [&](const auto& file) { return file.column_family_name != family.GetName(); });
+    for (const auto& file : files_) {
       const auto id = ids.find(fs::path(file.name).filename());
       if (id != ids.end()) first_keys_[id->second] = file.smallestkey;
     }
@@ -121,8 +129,13 @@ class DamagedTable {
     ends.erase("");
     for (const std::string& end : ends) TRY(copy_until(end, copy));
     TRY(copy_until("", copy));
+    for (const auto& file : files_) {
+      if (overlap(gaps_, {file.smallestkey, file.largestkey + '\0'})) damaged_files_.insert(file.db_path + file.name);
+    }
     return gaps_;
   }
+  // The files that could not be read, and the other table files with keys of a gap.
+  const std::set<std::string>& damaged_files() const { return damaged_files_; }
 
  private:
   using FileId = std::pair<std::string, std::uint64_t>;
@@ -135,7 +148,7 @@ class DamagedTable {
       const auto first = first_keys_.find(id_of(file));
       return first == first_keys_.end() || is_in_segment(first->second);
     };
-    std::unique_ptr<rocksdb::Iterator> records(db_.NewIterator(read, &family_));
+    auto records = make_iterator(db_, read, &family_);
     records->Seek(key);
     return records;
   }
@@ -145,7 +158,10 @@ class DamagedTable {
   // a probe lands in a second damaged block, the keys between the two are given up. That is rarer
   // than with a plain bisection, because the probes stay close to `first`.
   std::string end_of_gap(const std::string& first) const {
-    const auto is_readable = [&](Position position) { return seek(key_at(position))->status().ok(); };
+    const auto is_readable = [&](Position position) {
+      ReadWatch watch(watches_);
+      return watch.check(*seek(key_at(position))).has_value();
+    };
     Position bad = position_of(first);
     Position good = segment_.last.empty() ? ~Position{0} : position_of(segment_.last);
     if (bad >= good || !is_readable(good)) return segment_.last;
@@ -157,16 +173,27 @@ class DamagedTable {
     return is_in_segment(key_at(good)) ? key_at(good) : segment_.last;
   }
 
+  // Copies from `next_` to the end of the segment, and advances `next_`. Returns false at damage.
+  Result<bool> copy_readable(Copy& copy, PageCache page_cache) {
+    ReadWatch watch(watches_, page_cache);
+    const auto records = seek(next_);
+    for (; !watch.has_failed() && records->Valid() && is_in_segment(records->key().ToStringView()); records->Next()) {
+      TRY(copy.add(records->key(), records->value()));
+      next_.assign(records->key().ToStringView()).push_back('\0');
+    }
+    const auto read = watch.check(*records);
+    if (read) return true;
+    if (read.error().code != Code::corruption) return tl::unexpected(read.error());
+    damaged_files_.insert(watch.files().begin(), watch.files().end());
+    return false;
+  }
+
   Result<void> copy_until(const std::string& end, Copy& copy) {
     segment_ = {.first = segment_.last, .last = end};
-    for (std::string next = segment_.first; gaps_.size() < gaps_max; next = gaps_.back().last) {
-      const auto records = seek(next);
-      for (; records->Valid() && is_in_segment(records->key().ToStringView()); records->Next()) {
-        TRY(copy.add(records->key(), records->value()));
-        next.assign(records->key().ToStringView()).push_back('\0');
-      }
-      if (!records->status().IsCorruption()) return check(records->status(), "cannot read the table");
-      gaps_.push_back({.first = next, .last = end_of_gap(next)});
+    for (next_ = segment_.first; gaps_.size() < gaps_max; next_ = gaps_.back().last) {
+      if (TRY(copy_readable(copy, PageCache::use))) return {};
+      if (TRY(copy_readable(copy, PageCache::bypass))) return {};
+      gaps_.push_back({.first = next_, .last = end_of_gap(next_)});
       if (gaps_.back().last == end) return {};
     }
     return fail(Code::corruption, fmt::format("the table is corrupt in more than {} places", gaps_max));
@@ -174,19 +201,32 @@ class DamagedTable {
 
   rocksdb::DB& db_;
   rocksdb::ColumnFamilyHandle& family_;
+  ReadWatches& watches_;
+  std::vector<rocksdb::LiveFileMetaData> files_;
   std::map<FileId, std::string> first_keys_;
   env::Range segment_;
   std::vector<env::Range> gaps_;
+  std::string next_;  // all keys before it are copied, or in a gap
+  std::set<std::string> damaged_files_;
 };
 
-bool overlap(const env::Range& a, const env::Range& b) {
-  return (a.last.empty() || b.first < a.last) && (b.last.empty() || a.first < b.last);
+Result<void> set_aside(const std::set<std::string>& files, const std::string& folder) {
+  if (files.empty()) return {};
+  TRY(make_directories(folder));
+  for (const std::string& file : files) {
+    const std::string kept = folder + "/" + name_of(file);
+    std::error_code error;
+    if (!exists(kept)) fs::create_hard_link(file, kept, error);
+    if (error) fs::copy_file(file, kept, error);  // not every file system has links
+    TRY(check(error, kept));
+  }
+  return sync_directory(folder);
 }
 
 }  // namespace
 
-Salvage::Salvage(const Options& options, const StoreDirectory& directory)
-    : options_(options.salvage), directory_(directory), log_(options.log) {}
+Salvage::Salvage(const Options& options, const StoreDirectory& directory, ReadWatches& watches)
+    : options_(options.salvage), directory_(directory), watches_(watches), log_(options.log) {}
 
 void Salvage::note(const std::string& table, const std::string& why) {
   if (!options_ || !options_->reopen || table != table_name(options_->table) || is_noted_.exchange(true)) return;
@@ -225,17 +265,23 @@ Result<void> Salvage::prepare(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& fami
   TRY(remove_folder(folder));
   TRY(make_directories(folder));
   Copy copy(folder, db.GetOptions(&family));
-  const auto gaps = TRY(DamagedTable(db, family).copy_to(copy));
+  DamagedTable table(db, family, watches_);
+  const auto gaps = TRY(table.copy_to(copy));
   for (const env::Range& only : options_->only_copies) {
-    if (std::ranges::none_of(gaps, [&](const env::Range& gap) { return overlap(gap, only); })) continue;
+    if (!overlap(gaps, only)) continue;
     return fail(Code::corruption,
                 "the corruption may affect a keyspace with a single replica; export the data that you need, drop the "
                 "keyspace, and restart the node");
   }
   TRY(copy.end_file());
   TRY(sync_directory(folder));
+  TRY(set_aside(table.damaged_files(), path_of(damaged_name)));
   TRY(record_gaps(gaps));
   LOG_WARN(log_, "engine.salvaged", "salvaged table {}; unreadable key ranges: {}", family.GetName(), gaps.size());
+  if (!table.damaged_files().empty()) {
+    LOG_WARN(log_, "engine.set_aside", "the damaged files are in {}; delete them once the replicas are repaired",
+             directory_.readable(path_of(damaged_name)));
+  }
   return rename_durably(folder, path_of(finished_name));
 }
 

@@ -3,7 +3,8 @@
 // So the next start copies the readable records, and replaces the whole table by the copy.
 //
 // Two folders in the store's directory let a start go on after a crash. `salvaging` is an
-// unfinished copy. `salvaged` is a finished one, which has yet to replace the table.
+// unfinished copy. `salvaged` is a finished one, which has yet to replace the table. The folder
+// `damaged` keeps the files that could not be read, until the operator deletes them.
 #pragma once
 
 #include <atomic>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "engine/engine.h"
+#include "engine/read_watch.h"
 #include "engine/store_directory.h"
 
 namespace rocksdb {
@@ -27,7 +29,7 @@ class Salvage {
   // Makes the ranges of unreadable keys durable, before the table loses them.
   using RecordGaps = std::function<Result<void>(const std::vector<env::Range>&)>;
 
-  Salvage(const Options& options, const StoreDirectory& directory);
+  Salvage(const Options& options, const StoreDirectory& directory, ReadWatches& watches);
 
   // Call it from any thread when a table has a damaged block.
   void note(const std::string& table, const std::string& why);
@@ -46,6 +48,7 @@ class Salvage {
 
   std::optional<Options::SalvageOptions> options_;  // changed only during the start
   const StoreDirectory& directory_;
+  ReadWatches& watches_;
   Log& log_;
   std::atomic<bool> is_noted_{false};
 };

@@ -11,7 +11,13 @@
 namespace rift::engine {
 namespace {
 
-constexpr std::uint64_t blob_bytes_min = 32 * limits::kibi;
+// All builds write the same format, whatever their RocksDB prefers. read_watch.cc relies on it.
+rocksdb::BlockBasedTableOptions table_format() {
+  rocksdb::BlockBasedTableOptions blocks;
+  blocks.format_version = 5;
+  blocks.checksum = rocksdb::kXXH3;
+  return blocks;
+}
 
 }  // namespace
 
@@ -88,6 +94,10 @@ rocksdb::ColumnFamilyOptions default_family_options() {
   family.write_buffer_size = 16 * limits::mebi;
   family.max_write_buffer_number = 8;
   family.compression = rocksdb::kNoCompression;
+  family.level_compaction_dynamic_level_bytes = false;
+  rocksdb::BlockBasedTableOptions blocks = table_format();
+  blocks.no_block_cache = true;  // only a start reads these families
+  family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(blocks));
   return family;
 }
 
@@ -122,13 +132,13 @@ rocksdb::ColumnFamilyOptions family_options(const Options& options, env::Table t
   }
   family.enable_blob_files = is_state || table == env::Table::log;  // see blobs.h
   family.table_properties_collector_factories.push_back(make_blob_counter());
-  family.min_blob_size = blob_bytes_min;
+  family.min_blob_size = options.thresholds.blob_bytes_min;
   family.blob_file_size = options.memtable_bytes;
   family.blob_compression_type = family.compression;
   family.blob_cache = std::static_pointer_cast<rocksdb::Cache>(cache);
-  rocksdb::BlockBasedTableOptions blocks;
+  rocksdb::BlockBasedTableOptions blocks = table_format();
   blocks.block_cache = std::static_pointer_cast<rocksdb::Cache>(cache);
-  blocks.format_version = 5;
+  blocks.block_size = options.thresholds.block_bytes;
   if (is_state) blocks.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(blocks));
   return family;

@@ -84,6 +84,32 @@ TEST_F(Salvaged, T37KeepsWhatIsReadableAndUncoversNoOlderVersion) {
   EXPECT_EQ(reopens_, 1);
 }
 
+TEST_F(Salvaged, AnErasedRangeHidesNoDamage) {
+  reopen();
+  env::WriteBatch batch;
+  batch.erase_range(Table::state_ap, "a", "z");
+  for (int i = 0; i < keys; i += 2) batch.put(Table::state_ap, key(i), Bytes(value("new", i)));
+  MUST(engine_->apply(batch));
+  reopen();
+  close();
+  const fs::path damaged = newest_file_of("state_ap").filename();
+  damage_newer_file({0});
+  reopen();
+  EXPECT_FALSE(all(Table::state_ap));
+  EXPECT_FALSE(engine_->pin()->scan(Table::state_ap, {}, keys, SIZE_MAX));
+  salvage();
+  EXPECT_GT(expect_newest_or_in_a_gap(), 0);
+  EXPECT_TRUE(fs::exists(root_ / "db/damaged" / damaged));
+}
+
+TEST_F(Salvaged, ARereadSeesTheDiskAndNotTheCache) {
+  reopen();
+  ASSERT_TRUE(engine_->get(Table::state_ap, key(0)));
+  damage_newer_file({0});
+  EXPECT_TRUE(engine_->get(Table::state_ap, key(0)));
+  EXPECT_FALSE(engine_->reread(Table::state_ap, key(0)));
+}
+
 TEST_F(Salvaged, ACompactionThatMeetsTheDamageDoesNotEndTheProcess) {
   damage_newer_file({30});
   // Each start makes a file, and four of them start a compaction.
