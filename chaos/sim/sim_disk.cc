@@ -29,6 +29,10 @@ class Pinned final : public env::Snapshot {
 
 }  // namespace
 
+SimDisk::SimDisk(World& world, Options options, Fuse* fuse) : world_(world), options_(std::move(options)), fuse_(fuse) {
+  if (options_.make_store) store_ = options_.make_store(live_);
+}
+
 void SimDisk::attach(env::Executor& executor) {
   executor_ = &executor;
   refuses_ = has_refused_ = false;
@@ -42,6 +46,7 @@ void SimDisk::crash(Crash kind) {
   executor_ = nullptr;
   waiting_.clear();
   running_.clear();
+  if (store_) store_->restart();
   if (kind == Crash::kill) return;
   ASSERT(options_.can_lose_power);
   const std::size_t kept = world_.random().below(unsynced_.size() + 1);
@@ -49,8 +54,24 @@ void SimDisk::crash(Crash kind) {
   batches_durable_ += kept;
   if (kept < unsynced_.size()) MARK(&world_.recorder(), "sim.power_loss_took_batches");
   unsynced_.clear();
+  if (store_) undo_in_store();
   live_ = durable_;
   tombstones_.forget_existing(live_);
+}
+
+// The real store may have flushed batches that the power loss takes. So their changes are undone.
+void SimDisk::undo_in_store() {
+  env::WriteBatch undo;
+  for (std::size_t i = 0; i < env::table_count; ++i) {
+    const auto table = static_cast<env::Table>(i);
+    for (const auto& [key, value] : live_.of(table)) {
+      if (!durable_.get(table, key)) undo.erase(table, key);
+    }
+    for (const auto& [key, value] : durable_.of(table)) {
+      if (live_.get(table, key) != value) undo.put(table, key, value);
+    }
+  }
+  store_->apply(undo);
 }
 
 void SimDisk::rot(env::Table table, const std::string& key) {
@@ -62,6 +83,7 @@ void SimDisk::rot(env::Table table, const std::string& key) {
     env::WriteBatch batch;
     batch.put(table, key, std::move(bytes));
     tables->apply(batch);
+    if (store_ && tables == &live_) store_->apply(batch);
   }
 }
 
@@ -72,13 +94,27 @@ void SimDisk::wipe() {
   unsynced_.clear();
   tombstones_ = {};
   lineage_.lose_disk();
+  if (store_) store_ = options_.make_store(live_);
 }
 
-Result<std::optional<Bytes>> SimDisk::get(env::Table table, ByteView key) { return live_.get(table, key); }
+Result<std::optional<Bytes>> SimDisk::get(env::Table table, ByteView key) {
+  if (store_) return store_->get(table, key);
+  return live_.get(table, key);
+}
+
+Result<std::optional<Bytes>> SimDisk::reread(env::Table table, ByteView key) {
+  if (store_) return store_->reread(table, key);
+  return live_.get(table, key);
+}
+
+std::vector<env::Fetched> SimDisk::get_many(env::Table table, std::vector<std::string> keys) {
+  return store_ ? store_->get_many(table, std::move(keys)) : Reader::get_many(table, std::move(keys));
+}
 
 Result<std::vector<env::KeyValue>> SimDisk::scan(env::Table table, const env::Range& range, std::size_t keys_max,
                                                  std::size_t bytes_max) {
-  auto page = live_.scan(table, range, keys_max, bytes_max);
+  auto page =
+      store_ ? TRY(store_->scan(table, range, keys_max, bytes_max)) : live_.scan(table, range, keys_max, bytes_max);
   if (!on_tombstones_) return page;
   const bool is_cut_off = !page.empty() && (page.size() >= keys_max || bytes_of(page) > bytes_max);
   const std::size_t rows = tombstones_.count(table, range.first, is_cut_off ? page.back().key : range.last);
@@ -93,6 +129,7 @@ Result<void> SimDisk::apply(const env::WriteBatch& batch) {
   has_refused_ = refuses_ && !batch.empty();
   if (has_refused_) return fail(Code::overloaded, "the disk has no space for the write-ahead log");
   live_.apply(batch);
+  if (store_) store_->apply(batch);
   if (options_.keeps_tombstones) tombstones_.note(batch);
   unsynced_.push_back(batch);
   return {};
@@ -141,6 +178,6 @@ void SimDisk::finish_sync(std::uint64_t life, std::uint64_t batches) {
   if (!waiting_.empty()) start_sync();
 }
 
-std::unique_ptr<env::Snapshot> SimDisk::pin() { return std::make_unique<Pinned>(live_); }
+std::unique_ptr<env::Snapshot> SimDisk::pin() { return store_ ? store_->pin() : std::make_unique<Pinned>(live_); }
 
 }  // namespace rift::chaos::sim

@@ -12,6 +12,7 @@
 
 #include "chaos/sim/fuse.h"
 #include "chaos/sim/lineage.h"
+#include "chaos/sim/real_store.h"
 #include "chaos/sim/tables.h"
 #include "chaos/sim/tombstones.h"
 #include "chaos/sim/world.h"
@@ -30,9 +31,10 @@ class SimDisk final : public env::Engine {
     bool keeps_lineage = true;
     bool keeps_tombstones = true;
     bool can_lose_power = true;
+    MakeRealStore make_store{};  // empty: the rows are only in memory
   };
   // `fuse`, if given, can end the node before any apply() or sync().
-  SimDisk(World& world, Options options, Fuse* fuse = nullptr) : world_(world), options_(options), fuse_(fuse) {}
+  SimDisk(World& world, Options options, Fuse* fuse = nullptr);
 
   // Attaches the executor of the node's new incarnation. Syncs of an earlier one are dropped.
   void attach(env::Executor& executor);
@@ -60,6 +62,8 @@ class SimDisk final : public env::Engine {
   Result<std::optional<Bytes>> get(env::Table table, ByteView key) override;
   Result<std::vector<env::KeyValue>> scan(env::Table table, const env::Range& range, std::size_t keys_max,
                                           std::size_t bytes_max) override;
+  Result<std::optional<Bytes>> reread(env::Table table, ByteView key) override;
+  std::vector<env::Fetched> get_many(env::Table table, std::vector<std::string> keys) override;
   Result<void> apply(const env::WriteBatch& batch) override;
   void sync(Task done) override;
   env::Pressure pressure() override { return pressure_; }
@@ -75,6 +79,7 @@ class SimDisk final : public env::Engine {
 
  private:
   void make_durable(const env::WriteBatch& batch);
+  void undo_in_store();
   void start_sync();
   void finish_sync(std::uint64_t life, std::uint64_t batches);
   void make_durable_up_to(std::uint64_t batches);
@@ -90,6 +95,7 @@ class SimDisk final : public env::Engine {
   Duration write_back_{};  // 0: sync is honest
   Tables live_;
   Tables durable_;
+  std::unique_ptr<RealStore> store_;  // may be null
   std::deque<env::WriteBatch> unsynced_;
   std::vector<Task> waiting_;  // syncs requested while one runs; they share the next one
   std::vector<Task> running_;  // by the sync that runs; empty if there is none

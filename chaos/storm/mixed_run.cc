@@ -26,8 +26,9 @@ constexpr Duration rest_time = seconds(60);
 constexpr Duration mixed_look_again = milliseconds(200);
 constexpr Duration backup_period = milliseconds(100);
 
-sim::Cluster::Options draw_cluster(Rng& random) {
+sim::Cluster::Options draw_cluster(Rng& random, const RunOptions& options) {
   sim::Cluster::Options cluster;
+  cluster.disk.make_store = options.make_store;
   cluster.ap = {.compare_every = random.between(Duration(milliseconds(80)), Duration(milliseconds(400))),
                 .purge_after = random.between(Duration(milliseconds(10)), Duration(milliseconds(600))),
                 .repair_bytes_per_second = random.chance(0.3) ? 20'000 : limits::mebi,
@@ -98,7 +99,7 @@ RunResult run_mixed(const RunOptions& options) {
   const AssertNote note(fmt::format("mixed seed {}", options.seed));
   sim::World world(options.seed);
   world.set_narrator(options.narrator);
-  sim::Cluster cluster(world, draw_cluster(world.random()));
+  sim::Cluster cluster(world, draw_cluster(world.random(), options));
   const bool is_atomic = world.random().chance(0.25);
   MergeLoad merges(cluster);
   BackupLoad backups(cluster, merges);

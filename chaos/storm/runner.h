@@ -11,6 +11,7 @@
 
 #include "base/time.h"
 #include "chaos/check/history.h"
+#include "chaos/sim/real_store.h"
 #include "chaos/sim/world.h"
 #include "chaos/storm/extras.h"
 
@@ -21,6 +22,7 @@ struct RunOptions {
   Duration storm = std::chrono::seconds(6);
   std::optional<Extra> extra = {};  // instead of the one that the seed draws (extras.h)
   sim::World::Narrator narrator = {};
+  sim::MakeRealStore make_store = {};  // for the disk of each node
 };
 
 struct RunResult {

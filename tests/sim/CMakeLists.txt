@@ -1,10 +1,11 @@
-rift_test_program(sim_test SOURCES "*_test.cc" DEPS chaos_storm)
+rift_test_program(sim_test SOURCES "*_test.cc" DEPS chaos_storm engine)
 file(GLOB names RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *_test.cc)
 list(TRANSFORM names REPLACE "_test\\.cc$" "")
-list(REMOVE_ITEM names rows seeds mixed)
+list(REMOVE_ITEM names engine rows seeds mixed)
 foreach(name IN LISTS names)
   rift_test_file(sim.${name} sim_test ${name}_test.cc BUSY)
 endforeach()
+rift_test_file(sim.engine sim_test engine_test.cc SECONDS 20)
 rift_test_file(sim.rows sim_test rows_test.cc BUSY LONG)
 
 # Every run has the first seeds. The long entries have 500, and demand that the rare branches were
