@@ -219,9 +219,12 @@ TEST_F(CompatCluster, AFolderWithUsersAndItsBackupOpenWhole) {
   EXPECT_EQ(run({"get", "--ks", "again", "k", "-c", "all"}).out, "milk\n");
 }
 
-TEST_F(CompatCluster, AFolderWithEveryKindOfKeyspaceAndItsBackupOpenWhole) {
-  open(baseline_path("cluster.tar.xz", "80f9542"));
-  std::vector<Stored> rows = stored_rows("80f9542");
+class CompatRelease : public CompatCluster, public testing::WithParamInterface<const char*> {};
+INSTANTIATE_TEST_SUITE_P(Each, CompatRelease, testing::Values("80f9542", "5173ae6"));
+
+TEST_P(CompatRelease, AFolderWithEveryKindOfKeyspaceAndItsBackupOpenWhole) {
+  open(baseline_path("cluster.tar.xz", GetParam()));
+  std::vector<Stored> rows = stored_rows(GetParam());
   expect_stored(rows);
 
   ASSERT_EQ(run({"cluster", "down"}).exit, 0);
