@@ -50,7 +50,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is low on disk space and will soon reject puts."
-          remedy: "Delete keys, or add disk space."
+          remedy: "Delete keys and run `rift reclaim`, or add disk space."
       - alert: RiftClockIsOff
         expr: rift_clock_skew_seconds != 0
         for: 5m

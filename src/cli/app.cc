@@ -112,6 +112,7 @@ void add_verbs(CLI::App& app, Context& context) {
   add_top(app, context);
   add_doctor(app, context);
   add_hints(app, context);
+  add_reclaim(app, context);
   add_upkeep(app, context);
   add_conflicts(app, context);
   add_net(app, context);

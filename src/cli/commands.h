@@ -55,6 +55,7 @@ void add_auth(CLI::App& app, Context& context);
 void add_machine_setup(CLI::App& app, Context& context);  // init, invite, join
 void add_config(CLI::App& app, Context& context);
 void add_backup(CLI::App& app, Context& context);
+void add_reclaim(CLI::App& app, Context& context);
 void add_export(CLI::App& app, Context& context);
 void add_top(CLI::App& app, Context& context);
 void add_doctor(CLI::App& app, Context& context);

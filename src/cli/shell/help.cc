@@ -22,7 +22,7 @@ std::vector<HelpGroup> help_groups() {
            .commands = {"keyspace", "get", "put", "del", "scan", "mget", "mput", "cas", "incr", "txn", "add", "remove",
                         "watch", "lock", "unlock", "compact", "import", "export"}},
           {.title = "Run a cluster",
-           .commands = {"init", "invite", "join", "serve", "config", "members", "certs", "auth", "backup"}},
+           .commands = {"init", "invite", "join", "serve", "config", "members", "certs", "auth", "backup", "reclaim"}},
           {.title = "Diagnose",
            .commands = {"status", "doctor", "top", "why-leader", "inspect", "hints", "converge", "conflicts",
                         "tombstones", "advise"}},
