@@ -5,6 +5,10 @@
 #include <rocksdb/db.h>
 #include <rocksdb/wal_filter.h>
 
+#if __has_include(<rocksdb/advanced_cache.h>)
+#include <rocksdb/advanced_cache.h>
+#endif
+
 #include <algorithm>
 #include <span>
 
@@ -57,9 +61,9 @@ struct StoredTable {
   }
 };
 
-// Returns all of the sorted `keys`, or none. If a MultiGet of RocksDB before 9.2 ends early, it skips
-// the blob reads, and returns blob references as values with the status OK. A read error ends it
-// early, and so does value_size_soft_limit, which must therefore stay unset.
+// Returns all of the sorted `keys`, or none. If a MultiGet of RocksDB before 9.2 ends early, it
+// skips the blob reads, and returns blob references as values with the status OK. A read error ends
+// it early, and so does value_size_soft_limit, which must therefore stay unset.
 std::vector<env::Fetched> multi_get(const Database& database, env::Table table, std::span<std::string> keys) {
   const std::vector<rocksdb::Slice> wanted(keys.begin(), keys.end());
   std::vector<rocksdb::PinnableSlice> values(keys.size());

@@ -50,7 +50,8 @@ class Reclaimer {
 
   Database& database_;
   Log& log_;
-  std::chrono::milliseconds pause_;                  // before the next merge; used by the reclaimer's thread only
+  // Only the reclaimer's thread uses the next two.
+  std::chrono::milliseconds pause_;                  // before the next merge
   std::array<bool, env::table_count> is_damaged_{};  // a collection of blobs has found that
   std::atomic<bool> is_merge_cancelled_{false};
   Compactor compactor_{database_, is_merge_cancelled_};
