@@ -5,7 +5,7 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_CXX_FLAGS_RELEASE "-O2")
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")
-if(RIFT_SANITIZE)
+if(RIFT_SANITIZE AND NOT RIFT_FUZZ)  # optimized, the fuzzer would not build within the slot of CI
   set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g1")
 endif()
 if(NOT CMAKE_BUILD_TYPE)

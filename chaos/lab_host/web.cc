@@ -70,28 +70,6 @@ class WebConnection {
   const rpc::Socket& stop_;
 };
 
-// `head` is the request line and the headers, each with its "\r\n".
-std::optional<WebRequest> parse_head(std::string_view head) {
-  const auto take_line = [&head] {
-    const std::string_view line = head.substr(0, head.find("\r\n"));
-    head.remove_prefix(line.size() + 2);
-    return line;
-  };
-  const auto first = server::parse_request_line(take_line());
-  if (!first) return std::nullopt;
-  WebRequest request{
-      .method = std::string(first->method), .path = std::string(first->path), .query = std::string(first->query)};
-  while (!head.empty()) {
-    const std::string_view line = take_line();
-    const std::size_t colon = line.find(':');
-    if (colon == std::string_view::npos) return std::nullopt;
-    std::string_view value = line.substr(colon + 1, line.find_last_not_of(" \t") - colon);
-    value.remove_prefix(std::min(value.find_first_not_of(" \t"), value.size()));
-    request.headers[ascii_lower(line.substr(0, colon))] = value;
-  }
-  return request;
-}
-
 // `request.body` has the bytes that arrived with the head.
 WebAnswer answer_to(const WebConnection& connection, WebRequest request, const Web::Options& options) {
   if (auto refusal = options.gate(request)) return std::move(*refusal);
@@ -148,6 +126,27 @@ void serve_connection(const WebConnection& connection, const Web::Options& optio
 }
 
 }  // namespace
+
+std::optional<WebRequest> parse_head(std::string_view head) {
+  const auto take_line = [&head] {
+    const std::string_view line = head.substr(0, head.find("\r\n"));
+    head.remove_prefix(line.size() + 2);
+    return line;
+  };
+  const auto first = server::parse_request_line(take_line());
+  if (!first) return std::nullopt;
+  WebRequest request{
+      .method = std::string(first->method), .path = std::string(first->path), .query = std::string(first->query)};
+  while (!head.empty()) {
+    const std::string_view line = take_line();
+    const std::size_t colon = line.find(':');
+    if (colon == std::string_view::npos) return std::nullopt;
+    std::string_view value = line.substr(colon + 1, line.find_last_not_of(" \t") - colon);
+    value.remove_prefix(std::min(value.find_first_not_of(" \t"), value.size()));
+    request.headers[ascii_lower(line.substr(0, colon))] = value;
+  }
+  return request;
+}
 
 std::string WebRequest::header(const std::string& name) const {
   const auto found = headers.find(name);

@@ -27,6 +27,9 @@ struct WebRequest {
   std::string header(const std::string& name) const;  // empty if it is missing
 };
 
+// Reads the request line and the headers. Each line of `head` must end with CR LF.
+std::optional<WebRequest> parse_head(std::string_view head);
+
 struct WebAnswer {
   int status = 200;
   std::string type = "text/plain; charset=utf-8";

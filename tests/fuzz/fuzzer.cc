@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 
 #include <fmt/core.h>
 
@@ -10,7 +11,7 @@
 #include "tests/fuzz/targets.h"
 
 namespace {
-const rift::fuzz::Target* chosen = nullptr;
+std::optional<rift::fuzz::Target> chosen;
 }
 
 extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
@@ -18,10 +19,10 @@ extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
   const std::filesystem::path corpus = (*argv)[*argc - 1];
   const char* asked = std::getenv("RIFT_FUZZ");
   for (const rift::fuzz::Target& target : rift::fuzz::targets()) {
-    if (target.name == (asked != nullptr ? asked : corpus.filename().string())) chosen = &target;
+    if (target.name == (asked != nullptr ? asked : corpus.filename().string())) chosen = target;
     if (*argc == 1) fmt::print("{}\n", target.name);
   }
-  if (chosen == nullptr) std::exit(*argc == 1 ? 0 : 1);
+  if (!chosen) std::exit(*argc == 1 ? 0 : 1);
   int number = 0;
   for (const std::string& seed : chosen->seeds()) std::ofstream(corpus / fmt::format("seed-{}", ++number)) << seed;
   return 0;

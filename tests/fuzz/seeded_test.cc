@@ -10,8 +10,6 @@
 namespace rift::fuzz {
 namespace {
 
-constexpr int runs = 5000;
-
 std::string mutated(const std::vector<std::string>& seeds, Rng& random) {
   const auto below = [&](std::size_t end) { return static_cast<std::size_t>(random.next() % end); };
   std::string bytes = seeds[below(seeds.size())];
@@ -31,6 +29,7 @@ TEST(Fuzz, EveryParserSurvivesMutationsOfItsSeeds) {
     const std::vector<std::string> seeds = target.seeds();
     EXPECT_GT(std::ranges::count_if(seeds, target.run), 0) << target.name << " accepts none of its seeds";
     Rng random(23);
+    const int runs = target.seeded_runs;
     int accepted = 0;
     for (int run = 0; run < runs; ++run) accepted += target.run(mutated(seeds, random)) ? 1 : 0;
     EXPECT_GT(accepted, runs / 100) << target.name << ": the mutations do not get far";

@@ -1,23 +1,24 @@
 #include "tests/fuzz/targets.h"
 
-#include <sys/mman.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
 #include <cstring>
-#include <filesystem>
-#include <fstream>
-#include <sstream>
+
+#include <grpcpp/support/byte_buffer.h>
 
 #include "access/token.h"
+#include "api/raw_messages.h"
 #include "backup/manifest.h"
 #include "base/address.h"
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "base/units.h"
+#include "caller/scan.h"
+#include "chaos/check/ap_version.h"
 #include "chaos/experiment/file.h"
 #include "chaos/fault/where.h"
+#include "chaos/live/network.h"
 #include "cli/admin/invitation.h"
 #include "cli/data/context_text.h"
 #include "cli/data/txn_text.h"
@@ -33,8 +34,9 @@
 #include "rpc/kv_messages.h"
 #include "server/config_text.h"
 #include "server/http_request.h"
-#include "tests/places.h"
+#include "tests/fuzz/support.h"
 #include "tests/unit/redis/port.h"
+#include "topology/durability.h"
 #include "wire/ap_messages.h"
 #include "wire/cp_messages.h"
 #include "wire/frame.h"
@@ -46,21 +48,6 @@ namespace rift::fuzz {
 namespace {
 
 namespace v1 = riftkv::v1;
-using Seeds = std::vector<std::string>;
-
-bool any(std::initializer_list<bool> accepted) { return std::ranges::count(accepted, true) > 0; }
-
-Seeds lines_in(const std::string& text) {
-  Seeds lines;
-  std::istringstream stream(text);
-  for (std::string line; std::getline(stream, line);) lines.push_back(line);
-  return lines;
-}
-
-std::string source_file(const std::string& path) {
-  std::ifstream file(places::source_dir() + "/" + path);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
 
 // No mutation would find a valid checksum. It is the first field, at the start of a frame or
 // behind the format byte of a record (wire/checksum.h).
@@ -122,6 +109,14 @@ bool records(ByteView given) {
               decode_log_record(bytes, LogIndex(1)).has_value(),
               decode_commands(bytes).has_value(),
               decode_history(bytes).has_value(),
+              decode_config_at(bytes).has_value(),
+              decode_u64(bytes).has_value(),
+              raft::decode_config(bytes).has_value(),
+              parse_log_key(bytes).has_value(),
+              parse_cp_history_key(bytes).has_value(),
+              parse_cp_dedup_key(bytes).has_value(),
+              parse_ap_merkle_key(bytes).has_value(),
+              parse_bulk_hint_key(bytes).has_value(),
               parse_cp_data_key(bytes).has_value(),
               parse_cp_expiry_key(bytes).has_value(),
               parse_ap_data_key(bytes).has_value(),
@@ -187,12 +182,22 @@ Seeds request_seeds() {
   return seeds;
 }
 
+bool compressed_requests(ByteView bytes) {
+  const grpc::Slice slice(bytes.data(), bytes.size());
+  grpc::ByteBuffer buffer(&slice, 1);
+  v1::Operation operation;
+  return api::decode_request(buffer, operation).ok();
+}
+
+Seeds compressed_request_seeds() {
+  Seeds seeds = request_seeds();
+  seeds.push_back(from_hex("789ce352484acccbc68701d9660d0b").value());  // deflate
+  return seeds;
+}
+
 // Through a file, so that the detection of encodings takes part.
 bool toml(ByteView bytes) {
-  static const int file = ::memfd_create("settings", MFD_CLOEXEC);
-  ASSERT(::ftruncate(file, 0) == 0 && ::pwrite(file, bytes.data(), bytes.size(), 0) == std::ssize(bytes));
-  return any({server::load_config({.path = "/proc/self/fd/" + std::to_string(file), .overrides = {}, .environment = {}})
-                  .has_value(),
+  return any({server::load_config({.path = file_with(bytes), .overrides = {}, .environment = {}}).has_value(),
               chaos::experiment::parse_experiment(std::string(bytes), "fuzz.toml").has_value()});
 }
 
@@ -228,6 +233,7 @@ Seeds history_seeds() {
 }
 
 bool expressions(ByteView bytes) {
+  static const topology::Catalog catalog = some_catalog();
   const std::string text(bytes);
   std::vector<cli::Statement> statements;
   for (const std::string& line : lines_in(text)) statements.push_back({.text = line});
@@ -238,7 +244,10 @@ bool expressions(ByteView bytes) {
   return any({cli::parse_txn(statements).has_value(), cli::pair_of_json(text, ignored).has_value(),
               cli::parse_context(text).has_value(), cli::parse_invitation(text).has_value(),
               parse_token(text).has_value(), parse_watch_position(text).has_value(), parse_duration(text).has_value(),
-              parse_rate(text).has_value(), address.has_value(), chaos::fault::parse_where(text).has_value()});
+              parse_rate(text).has_value(), address.has_value(), chaos::fault::parse_where(text).has_value(),
+              chaos::live::parse_groups(text).has_value(), chaos::check::parse_ap_version(text).has_value(),
+              topology::parse_durability(text).has_value(), topology::parse_merge(text).has_value(),
+              caller::Scan::create({.cursor = text}, catalog.keyspaces.at("carts")).has_value()});
 }
 
 Seeds expression_seeds() {
@@ -251,6 +260,8 @@ Seeds expression_seeds() {
           "n1,n2 / rest",
           "a,\"b\"\"\"",
           "2:17",
+          "1.2.6b",
+          "1f.2.a.7",
           cli::invitation_text({.node = NodeId(2), .endpoints = {"a:1"}, .identity = {}})};
 }
 
@@ -356,18 +367,21 @@ Seeds import_seeds() { return {std::string(2, '\0'), "\1\1", "\2\4,\"ttl\":\"1s\
 
 }  // namespace
 
-std::span<const Target> targets() {
-  static constexpr auto all = std::to_array<Target>({{"frames", frames, golden_bytes},
-                                                     {"records", records, golden_bytes},
-                                                     {"requests", requests, request_seeds},
-                                                     {"toml", toml, toml_seeds},
-                                                     {"http", http, http_seeds},
-                                                     {"histories", histories, history_seeds},
-                                                     {"expressions", expressions, expression_seeds},
-                                                     {"backups", backups, backup_seeds},
-                                                     {"scripts", scripts, script_seeds},
-                                                     {"imports", imports, import_seeds},
-                                                     {"redis", redis_port, redis_seeds}});
+std::vector<Target> targets() {
+  std::vector<Target> all = {{"frames", frames, golden_bytes},
+                             {"records", records, golden_bytes},
+                             {"requests", requests, request_seeds},
+                             {"compressed", compressed_requests, compressed_request_seeds},
+                             {"toml", toml, toml_seeds},
+                             {"http", http, http_seeds},
+                             {"histories", histories, history_seeds},
+                             {"expressions", expressions, expression_seeds},
+                             {"backups", backups, backup_seeds},
+                             {"scripts", scripts, script_seeds},
+                             {"imports", imports, import_seeds},
+                             {"redis", redis_port, redis_seeds}};
+  for (const auto& more : {lua_targets(), storage_targets(), tool_targets()})
+    all.insert(all.end(), more.begin(), more.end());
   return all;
 }
 

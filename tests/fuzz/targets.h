@@ -3,7 +3,6 @@
 // (scripts/fuzz), and so does a short seeded test.
 #pragma once
 
-#include <span>
 #include <string>
 #include <vector>
 
@@ -15,7 +14,10 @@ struct Target {
   std::string_view name;
   bool (*run)(ByteView bytes);  // returns whether some parser has accepted them
   std::vector<std::string> (*seeds)();
+  int seeded_runs = 5000;
 };
-std::span<const Target> targets();
+constexpr int slow_target_runs = 500;
+
+std::vector<Target> targets();
 
 }  // namespace rift::fuzz

@@ -15,12 +15,4 @@ void add_text_options(CLI::App& app, TextOptions& options, const std::string& fi
                "Accept input that looks like a mistake, such as binary data or a key that ends in a space");
 }
 
-Result<TextFile> open_text(const TextOptions& options) {
-  return TextFile::open(
-      {.path = options.path,
-       .encoding = options.encoding,
-       .takes_bytes = options.is_exact,
-       .way_out = "specify its --encoding, such as windows-1252, or use --exact to keep the bytes unchanged"});
-}
-
 }  // namespace rift::cli

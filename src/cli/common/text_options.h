@@ -20,6 +20,13 @@ struct TextOptions {
 // Adds --file, --encoding and --exact.
 void add_text_options(CLI::App& app, TextOptions& options, const std::string& file_help);
 
-Result<TextFile> open_text(const TextOptions& options);
+// Inline, so that the fuzzer can read files without the command-line library.
+inline Result<TextFile> open_text(const TextOptions& options) {
+  return TextFile::open(
+      {.path = options.path,
+       .encoding = options.encoding,
+       .takes_bytes = options.is_exact,
+       .way_out = "specify its --encoding, such as windows-1252, or use --exact to keep the bytes unchanged"});
+}
 
 }  // namespace rift::cli
