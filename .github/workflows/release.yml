@@ -30,8 +30,8 @@ jobs:
           name: packages
       - name: The archive must run on another distribution
         run: |
-          tar -xzf riftkv-*.tar.gz -C "$RUNNER_TEMP"
-          "$RUNNER_TEMP"/riftkv-*/bin/rift sim --seeds 1..3
+          tar -xzf riftkv-*.tar.gz -C "$RUNNER_TEMP" --strip-components=1
+          "$RUNNER_TEMP/bin/rift" sim --seeds 1..3
       - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --repo "$GITHUB_REPOSITORY" ./*
         env:
           GH_TOKEN: ${{ github.token }}

@@ -51,7 +51,7 @@ def python(changes: Changes) -> list[str]:
     findings = on_new_lines(changes, PYTHON, "-m", "flake8", "--max-line-length=130", *changes)
     if scripts := [path for path in changes if not path.suffix]:
         findings += on_new_lines(changes, PYTHON, "-m", "mypy", "--config-file=clients/python/mypy.ini", "--cache-dir=build/mypy",
-                                 "--scripts-are-modules", "--allow-untyped-calls", *scripts)
+                                 "--scripts-are-modules", "--allow-untyped-calls", "scripts/checks", *scripts)
     return findings
 
 
