@@ -58,8 +58,9 @@ std::string to_json(const Link& link) {
   for (const auto& [at, call, body] : scenario.actions)
     actions += fmt::format(R"({}{{"at":{},{}:{}}})", actions.empty() ? "" : ",", microseconds_of(at), json_string(call),
                            body.dump());
-  return fmt::format(R"({{"seed":{},"nodes":{},"lesson":{},"at":{},"digest":"{}","actions":[{}]}})", scenario.seed,
-                     scenario.nodes, json_string(scenario.lesson), microseconds_of(link.at), link.digest, actions);
+  return fmt::format(R"({{"seed":{},"nodes":{},"lesson":{},"at":{},"digest":{},"actions":[{}]}})", scenario.seed,
+                     scenario.nodes, json_string(scenario.lesson), microseconds_of(link.at), json_string(link.digest),
+                     actions);
 }
 
 std::string in_words(const Scenario::Action& action) {
