@@ -6,6 +6,7 @@
 #include <grpcpp/support/async_unary_call.h>
 
 #include "api/admission.h"
+#include "api/call_reader.h"
 #include "api/calls.h"
 #include "api/errors.h"
 #include "api/raw_messages.h"
@@ -90,6 +91,7 @@ class AdminCalls final : public Services {
     for (const std::uint64_t id : std::exchange(ended_, {})) calls_.erase(id);
   }
 
+  const Context& context() const { return context_; }
   Async& async() { return service_; }
   access::Gate& gate() { return *context_.gate; }
   void post(std::function<void(Admin&)> call) { context_.post_admin(std::move(call)); }
@@ -149,6 +151,7 @@ class TypedCall final : public AdminCall {
   }
   void finish(const Answer& answer) {
     is_running_ = false;
+    reader_.emplace(owner_.context(), context_).add(answer.ByteSizeLong());
     writer_.Finish(encode_response(answer), grpc::Status::OK, static_cast<Event*>(&finished_));
   }
 
@@ -210,6 +213,7 @@ class TypedCall final : public AdminCall {
   grpc::ServerContext context_;
   grpc::ByteBuffer request_;
   Writer writer_{&context_};
+  std::optional<CallReader> reader_;  // while the answer waits
   Tag<Self> accepted_{this, &Self::accepted};
   Tag<Self> finished_{this, &Self::finished};
 };

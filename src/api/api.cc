@@ -32,14 +32,14 @@ class Api::Impl {
     TRY(listen());
     const std::string& advertised = options_.client_address.empty() ? options_.listen : options_.client_address;
     const Addresses addresses{.client = with_port(advertised, port()), .peer = options_.peer_address};
-    const auto answers = std::make_shared<AnswerRoom>(options_.answer_bytes_max);
     access::Gate gate(options_.gate);
     gate.on_map(options_.catalog);
     for (std::uint64_t number = 0; number < server_count; ++number) {
       const Context context{.front = options_.front,
                             .post_admin = options_.post_admin,
                             .log = options_.log,
-                            .answers = answers,
+                            .answers = options_.replies,
+                            .sockets = &sockets_,
                             .usage = &usage_,
                             .sink_offset = number << sink_bits};
       servers_.push_back(TRY(Server::create({.context = context,
@@ -49,8 +49,10 @@ class Api::Impl {
                                              .requires_client_certificate = options_.requires_client_certificate})));
     }
     // Neighbours in a subnet get different servers.
-    acceptor_->start(
-        [this](int descriptor) { servers_[rpc::peer_last_byte(descriptor) % server_count]->take(descriptor); });
+    acceptor_->start([this](int descriptor) {
+      sockets_.add(descriptor);
+      servers_[rpc::peer_last_byte(descriptor) % server_count]->take(descriptor);
+    });
     is_running_ = true;
     LOG_INFO(*options_.log, "api.listening", "address={} advertised={}", options_.listen, addresses.client);
     return {};
@@ -102,6 +104,7 @@ class Api::Impl {
 
   const Options options_;
   Usage usage_;  // outlives the servers
+  rpc::AcceptedSockets sockets_;
   std::unique_ptr<rpc::Acceptor> acceptor_;
   std::vector<std::unique_ptr<Server>> servers_;
   bool is_running_ = false;

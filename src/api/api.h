@@ -17,7 +17,7 @@
 #include "base/result.h"
 #include "base/tls_folder.h"
 #include "kv/admin.h"
-#include "kv/answer_room.h"
+#include "kv/reply_budget.h"
 #include "kv/request_handler.h"
 
 namespace rift::api {
@@ -31,7 +31,7 @@ struct Options {
   PostAdmin post_admin;             // required
   Log* log = nullptr;               // required; must outlive the Api
   // The memory for the unsent answers of all clients together.
-  std::size_t answer_bytes_max = rift::answer_bytes_max;
+  std::shared_ptr<ReplyBudget> replies = std::make_shared<ReplyBudget>();
   TlsFolder tls{};
   bool requires_client_certificate = false;
   access::Gate::Options gate{};

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "kv/reply_budget.h"
 #include "kv/weight.h"
 
 namespace rift::api {
@@ -24,7 +25,7 @@ bool WatchBacklog::admit(const AdmittedAnswer& answer, std::size_t unsent_bytes)
 Response WatchBacklog::refusal(RequestId id) const {
   Response response =
       refuse(id, Code::overloaded,
-             was_denied_ ? "this node's response buffer, which all clients share, is full"
+             was_denied_ ? why_no_reply_room
                          : fmt::format("the client is reading this watch too slowly: more than {} bytes are queued",
                                        watch_backlog_bytes_max),
              last_admitted_ ? fmt::format("watch again from revision {}", last_admitted_->value() + 1) : "watch again");

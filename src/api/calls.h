@@ -12,8 +12,9 @@
 #include "access/gate.h"
 #include "base/log.h"
 #include "kv/admin.h"
-#include "kv/answer_room.h"
+#include "kv/reply_budget.h"
 #include "kv/request_handler.h"
+#include "rpc/accepted_sockets.h"
 #include "rpc/loop.h"
 
 namespace grpc {
@@ -31,7 +32,7 @@ using rpc::Tag;
 // What the servers of a node hold together, so that each limit is for the whole node. Bytes and
 // pages are checked first and counted then, so each server may pass their limits by one call.
 struct Usage {
-  std::atomic<std::size_t> unary_bytes{0};  // of requests and answers
+  std::atomic<std::size_t> unary_bytes{0};  // of requests
   std::atomic<std::size_t> pages{0};        // of keys, which administrative calls are reading
   std::atomic<std::size_t> pipes{0};
   std::atomic<std::size_t> watches{0};
@@ -45,7 +46,8 @@ struct Context {
   PostAdmin post_admin;                          // calls the node's Admin on the shard's thread
   Log* log = nullptr;
   access::Gate* gate = nullptr;
-  std::shared_ptr<AnswerRoom> answers;  // shared by all services and servers
+  std::shared_ptr<ReplyBudget> answers;  // shared by all ports
+  rpc::AcceptedSockets* sockets = nullptr;
   Usage* usage = nullptr;
   std::uint64_t sink_offset = 0;  // keeps the sinks of this server apart from another's
   // Used by the polling thread only. Zero: the node belongs to no cluster, or it is not known
@@ -95,7 +97,7 @@ class Health : public Services {
 std::unique_ptr<Health> make_health_calls(const Context& context);
 
 // Takes the replies of a round on the shard's thread, and passes them to `receive` on the polling
-// thread. Each reply occupies its part of the memory for answers (AnswerRoom) until it is sent.
+// thread. Each reply occupies its part of the memory for answers (ReplyBudget) until it is sent.
 class PostingSink final : public ReplySink {
  public:
   using Receive = std::function<void(std::vector<AdmittedAnswer>)>;
@@ -110,7 +112,7 @@ class PostingSink final : public ReplySink {
 
  private:
   std::shared_ptr<Mailbox> mailbox_;
-  std::shared_ptr<AnswerRoom> room_;
+  std::shared_ptr<ReplyBudget> room_;
   Receive receive_;
 };
 

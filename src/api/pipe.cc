@@ -15,6 +15,7 @@
 
 #include "api/admission.h"
 #include "api/backlog.h"
+#include "api/call_reader.h"
 #include "api/calls.h"
 #include "api/errors.h"
 #include "api/raw_messages.h"
@@ -73,7 +74,8 @@ class PipeCall final : public StreamCall<PipeCall, PipeGrpc> {
     std::size_t bytes = 0;
     bool is_watch = false;
     WatchBacklog backlog{};
-    std::string keyspace{};  // of a watch
+    std::string keyspace{};            // of a watch
+    AnswerReservation answer_place{};  // of a txn
   };
 
   void read_done(bool ok);
@@ -100,10 +102,10 @@ class PipeCall final : public StreamCall<PipeCall, PipeGrpc> {
   std::size_t open_watches_ = 0;
   std::deque<AdmittedAnswer> outbox_;
   std::size_t outbox_bytes_ = 0;
-  std::vector<AnswerReservation> reserved_;  // of the answers in the message that is being written
-  std::size_t writing_bytes_ = 0;            // size of that message
-  std::vector<AnnouncedAnswer> coming_;      // large answers in the outbox, not announced yet
-  std::uint64_t taken_ = 0;                  // messages read, all of whose operations were handled
+  CallReader reader_{owner_.context(), context_};
+  std::size_t writing_bytes_ = 0;        // of the message that is being written
+  std::vector<AnnouncedAnswer> coming_;  // large answers in the outbox, not announced yet
+  std::uint64_t taken_ = 0;              // messages read, all of whose operations were handled
   bool is_reading_ = false;
   bool has_read_all_ = false;
   bool is_closing_ = false;  // ignore what is still read
@@ -129,6 +131,7 @@ void PipeCall::accept_stream(const ClusterId& cluster) {
 
 void PipeCall::read() {
   if (is_reading_ || has_read_all_ || is_finishing_ || outbox_bytes_ > limits::connection_in_flight_bytes_max) return;
+  if (!outbox_.empty() && owner_.context().answers->is_tight()) return;
   incoming_.Clear();
   is_reading_ = true;
   ++pending_;
@@ -216,12 +219,15 @@ bool PipeCall::take_one(std::uint64_t id, v1::Operation& operation, std::vector<
     request =
         fail(Code::overloaded, fmt::format("too many watches: {} are already open on this stream", open_watches_));
   }
+  auto place = request ? reserve_answer(*owner_.context().answers, *request) : AnswerReservation();
+  if (!place) request = tl::unexpected(place.error());
   if (!request) {
     open_.erase(id);
     reply(rift::refuse(RequestId(id), request.error().code, std::move(request.error().detail)));
     return true;
   }
   open_bytes_ += bytes;
+  if (*place) open_.at(id).answer_place = std::move(*place);
   if (is_watch) ++open_watches_;
   if (is_watch) open_.at(id).keyspace = request->keyspace;
   if (is_watch && request->operands) open_.at(id).backlog = WatchBacklog(request->operands->revision);
@@ -258,6 +264,7 @@ void PipeCall::reply(AdmittedAnswer answer) {
   outbox_bytes_ += bytes;
   if (bytes > small_message_bytes_max)
     coming_.push_back({.id = answer.response.id, .bytes = writing_bytes_ + outbox_bytes_});
+  reader_.add(answer);
   outbox_.push_back(std::move(answer));
 }
 
@@ -304,14 +311,13 @@ void PipeCall::announce() {
 void PipeCall::write() {
   if (!can_write() || outbox_.empty()) return;
   if (!coming_.empty()) return announce();
-  write_arena_.Reset();
   auto* message = v1::PipeResponse::default_instance().New(&write_arena_);
   std::size_t bytes = 0;
   while (!outbox_.empty() && static_cast<std::size_t>(message->ids_size()) < limits::batch_ops_max) {
     const std::size_t more = api::footprint(outbox_.front().response);
     if (bytes > 0 && (bytes + more > limits::batch_bytes_max || more > small_message_bytes_max)) break;
     bytes += more;
-    reserved_.push_back(std::move(outbox_.front().place));
+    reader_.begin_write(outbox_.front());
     message->add_ids(outbox_.front().response.id.value());
     rpc::fill(std::move(outbox_.front().response), *message->add_replies());
     outbox_.pop_front();
@@ -319,10 +325,11 @@ void PipeCall::write() {
   outbox_bytes_ -= bytes;
   writing_bytes_ = bytes;
   write_message(*message);
+  write_arena_.Reset();  // gRPC has a copy, and the write may have to wait
 }
 
 void PipeCall::wrote() {
-  reserved_.clear();
+  reader_.end_write();
   writing_bytes_ = 0;
   write();
   read();  // it may have waited until replies were sent

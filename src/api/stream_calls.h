@@ -88,6 +88,7 @@ class StreamCalls final : public Calls {
   bool is_half_full() const { return bounds_.calls > bounds_.calls_max / 2; }
   void forget_call() { --bounds_.calls; }
   bool is_draining() const { return is_draining_; }
+  const Context& context() const { return context_; }
   RequestHandler& front() { return *context_.front; }
   access::Gate& gate() { return *context_.gate; }
   grpc::Service& service() { return service_; }

@@ -8,6 +8,7 @@
 #include <grpcpp/support/async_unary_call.h>
 
 #include "api/admission.h"
+#include "api/call_reader.h"
 #include "api/calls.h"
 #include "api/raw_messages.h"
 #include "base/limits.h"
@@ -24,7 +25,7 @@ using Kv = RawKv<v1::KvService>;
 constexpr std::uint64_t unary_sink = 1;
 constexpr std::size_t accepts_posted = 128;                     // that may arrive in one drain
 constexpr std::size_t unary_calls_max = 16 * limits::kibi;      // of one server; more wait in gRPC
-constexpr std::size_t in_flight_bytes_max = 64 * limits::mebi;  // of requests and answers
+constexpr std::size_t in_flight_bytes_max = 64 * limits::mebi;  // of requests
 constexpr std::size_t kept_bytes_max = 16 * limits::kibi;       // by a slot between two calls
 constexpr const char* why_full = "too many bytes in flight in unary calls";
 constexpr std::uint64_t slot_bits = 16;
@@ -56,13 +57,14 @@ class UnaryCall {
   std::uint64_t id_ = 0;          // of the request: `generation_` and `slot_`
   std::uint64_t generation_ = 0;  // so that a late answer does not reach the slot's next call
   bool is_running_ = false;
-  std::size_t footprint_ = 0;   // of the request, later of the answer
+  std::size_t footprint_ = 0;   // of the request
   AnswerReservation reserved_;  // the node's memory for the answer, until gRPC has written it
   grpc::ByteBuffer received_;
   v1::ExecuteRequest request_;
   v1::ExecuteResponse response_;
   std::optional<grpc::ServerContext> context_;
   std::optional<grpc::ServerAsyncResponseWriter<grpc::ByteBuffer>> writer_;
+  std::optional<CallReader> reader_;  // while an answer with a reservation waits
   Tag<UnaryCall> accepted_{this, &UnaryCall::accepted};
   Tag<UnaryCall> finished_{this, &UnaryCall::finished};
 };
@@ -114,6 +116,7 @@ class UnaryCalls final : public Calls {
   }
   bool is_draining() const { return is_draining_; }
   bool is_stopping() const { return is_stopping_; }
+  const Context& context() const { return context_; }
   Kv& service() { return service_; }
   access::Gate& gate() { return *context_.gate; }
   grpc::ServerCompletionQueue* queue() { return context_.queue; }
@@ -178,6 +181,9 @@ void UnaryCall::accepted(bool ok) {
     ++owner_.gate().refusals().bytes_in_flight;
     return answer(refuse(RequestId(id_), Code::overloaded, why_full));
   }
+  auto place = reserve_answer(*owner_.context().answers, *request);
+  if (!place) return answer(refuse(RequestId(id_), place.error().code, std::move(place.error().detail)));
+  reserved_ = std::move(*place);
   charge(bytes);
   owner_.submit(std::move(*request));
 }
@@ -211,16 +217,15 @@ void UnaryCall::answer(AdmittedAnswer answer) {
   is_running_ = false;
   charge(0);
   Response& response = answer.response;
-  if (!owner_.has_room(weight(response)) && may_be_refused(response)) {
-    ++owner_.gate().refusals().slow_reader;
-    answer = {.response = refuse_for_room(response, why_full)};
-  }
   if (response.trace && !response.trace->traceparent.empty())
     context_->AddTrailingMetadata("traceparent", response.trace->traceparent);
-  charge(weight(response));  // until gRPC has written it
+  if (answer.place) reader_.emplace(owner_.context(), *context_).add(answer);
   reserved_ = std::move(answer.place);
   rpc::fill(std::move(response), *response_.mutable_reply());
   writer_->Finish(encode_response(response_), grpc::Status::OK, static_cast<Event*>(&finished_));
+  // gRPC has a copy. Clear() keeps the memory of the strings, so replace large messages.
+  if (response_.ByteSizeLong() > kept_bytes_max) response_ = v1::ExecuteResponse();
+  response_.Clear();
 }
 
 // Ends the call without an answer, because the node stops. The outcome of the request is unknown.
@@ -232,9 +237,7 @@ void UnaryCall::abandon() {
 }
 
 void UnaryCall::finished(bool) {
-  // Clear() keeps the memory of the strings, so replace large messages.
-  if (response_.ByteSizeLong() > kept_bytes_max) response_ = v1::ExecuteResponse();
-  response_.Clear();
+  reader_.reset();
   reserved_.reset();
   charge(0);
   if (owner_.is_stopping()) {

@@ -7,6 +7,7 @@
 
 #include "api/admission.h"
 #include "api/backlog.h"
+#include "api/call_reader.h"
 #include "api/calls.h"
 #include "api/errors.h"
 #include "api/raw_messages.h"
@@ -41,7 +42,7 @@ class WatchCall final : public StreamCall<WatchCall, WatchGrpc> {
   void begin();
   void refuse() { end(Code::not_ready, why_stopping); }
   void wrote() {
-    reserved_.reset();
+    reader_.end_write();
     write();
   }
   void deliver(std::vector<AdmittedAnswer> answers);
@@ -55,10 +56,9 @@ class WatchCall final : public StreamCall<WatchCall, WatchGrpc> {
   access::Caller caller_;
   std::string keyspace_;
   grpc::ByteBuffer request_;
-  v1::ExecuteResponse message_;
   std::deque<AdmittedAnswer> outbox_;
   std::size_t outbox_bytes_ = 0;
-  AnswerReservation reserved_;  // of the answer that is being written
+  CallReader reader_{owner_.context(), context_};
   WatchBacklog backlog_;
   bool has_last_ = false;
 };
@@ -118,6 +118,7 @@ void WatchCall::deliver(std::vector<AdmittedAnswer> answers) {
 void WatchCall::take(AdmittedAnswer answer) {
   has_last_ = !answer.response.more;
   outbox_bytes_ += footprint(answer.response);
+  reader_.add(answer);
   outbox_.push_back(std::move(answer));
 }
 
@@ -127,12 +128,12 @@ void WatchCall::write() {
     if (has_last_) finish(grpc::Status::OK);
     return;
   }
-  message_.Clear();
+  v1::ExecuteResponse message;
   outbox_bytes_ -= footprint(outbox_.front().response);
-  reserved_ = std::move(outbox_.front().place);
-  rpc::fill(std::move(outbox_.front().response), *message_.mutable_reply());
+  reader_.begin_write(outbox_.front());
+  rpc::fill(std::move(outbox_.front().response), *message.mutable_reply());
   outbox_.pop_front();
-  write_message(message_);
+  write_message(message);
 }
 
 }  // namespace

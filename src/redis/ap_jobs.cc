@@ -48,7 +48,7 @@ struct Run : std::enable_shared_from_this<Run> {
   Rng& random;
   Snapshot snapshot;
   Draft draft{snapshot};
-  std::string reply;
+  EncodedReply reply;
   std::size_t writes = 0;
   std::size_t answers = 0;
   std::size_t refusals = 0;
@@ -106,7 +106,7 @@ void Run::run() {
   JobRun result = job.run(draft, random, store.now().wall);
   if (result.was_stopped) return job.finish(Reply::error(job.refusal));
   reply = std::move(result.reply);
-  if (!job.writes || reply.starts_with('-')) return job.done(std::move(reply));
+  if (!job.writes || reply.view().starts_with('-')) return job.done(std::move(reply));
   const Verb verb = *verb_of(invocation());
   for (const Bytes& key : job.keys) {
     Request request = request_for(verb, key);

@@ -114,6 +114,8 @@ Result<Invocation> invocation_of(const Command& command, Words words) {
 
 Reply run(const Invocation& invocation, const Context& context) {
   if (invocation.fixed_reply) return *invocation.fixed_reply;
+  if ((invocation.flags & (Command::writes | Command::is_script)) == Command::writes)
+    context.effects.has_written = true;
   return reply_of(invocation.command->run(Call{context, invocation.words}));
 }
 

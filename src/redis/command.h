@@ -39,7 +39,20 @@ struct Effects {
   std::optional<Duration> wait{};  // the timeout of a blocking command; zero: none
   Words words_while_waiting{};     // empty: the same
   Duration script_time_left = script_time_max;
-  std::string script_limit{};  // the one at which a script was stopped
+  std::string excess{};  // which limit a command has exceeded; that stops the job
+  bool has_written = false;
+  bool has_lost_reply = false;  // an error stands for a part of what a script has returned
+};
+
+struct Command;
+
+// A command with valid keys and the right number of words.
+struct Invocation {
+  const Command* command = nullptr;
+  Words words{};
+  std::vector<Bytes> keys{};
+  int flags = 0;               // those of the command, adjusted to its options
+  Boxed<Reply> fixed_reply{};  // in a MULTI: the command does not run
 };
 
 struct Context {
@@ -48,7 +61,9 @@ struct Context {
   WallTime now{};
   const Services& services;
   Effects& effects;
-  const Bytes& ready_key;  // see Job::run()
+  const Bytes& ready_key;               // see Job::run()
+  std::span<const Invocation> later{};  // of the same MULTI
+  bool is_in_script = false;
 };
 
 // One run of a command.
@@ -90,15 +105,6 @@ struct Command {
   Result<Reply> (*run)(const Call&) = nullptr;
   int flags = reads;
   Keys keys = Keys::first;
-};
-
-// A command with valid keys and the right number of words.
-struct Invocation {
-  const Command* command = nullptr;
-  Words words{};
-  std::vector<Bytes> keys{};
-  int flags = 0;               // those of the command, adjusted to its options
-  Boxed<Reply> fixed_reply{};  // in a MULTI: the command does not run
 };
 
 const Command* find_command(ByteView lower_case_name);

@@ -18,6 +18,8 @@ constexpr std::size_t group_bytes_soft = 256 * limits::kibi;
 // A txn that runs out of time is unknown for its whole group. So it gets this long, even if the
 // oldest job has less left.
 constexpr Duration txn_budget_min = std::chrono::milliseconds(1500);
+// Includes the run that asked for the read.
+constexpr Duration prompt_read_max = 2 * script_time_max;
 constexpr int conflicts_before_claim = 2;
 constexpr Duration claim_per_conflict = std::chrono::milliseconds(50);
 // Nodes of earlier releases make no claims. So after this many txns in a row, a queue rests for the
@@ -43,6 +45,12 @@ Request request_to(const CpQueue::Options& options) {
   request.keyspace = options.keyspace;
   request.partition = options.partition;
   return request;
+}
+
+// True if one job has used most of its time for reads that were all answered promptly. A retry
+// would end in the same way.
+bool is_too_long(const Group& group, Duration taken) {
+  return group.jobs.size() == 1 && !group.has_stalled && taken > command_budget / 2;
 }
 
 std::uint64_t new_ticket(Shared& shared) {
@@ -150,9 +158,15 @@ void CpQueue::read(Group& group) {
   if (group.snapshot.is_too_large())
     return on_refusal(group,
                       refuse({}, Code::too_large, fmt::format("a command can read at most {} bytes", read_bytes_max)));
-  if (group.token != 0 && first.deadline <= store_.now().steady)
+  const Time now = store_.now().steady;
+  if (group.token != 0 && first.deadline <= now) {
+    if (group.served.empty() && is_too_long(group, now - group_began_))
+      return finish_with(group,
+                         Reply::error(first.stopped(
+                             "it needs too many reads, one after another; work on fewer keys or elements at a time")));
     return put_back(group,
                     Reply::error("REFUSED nothing was changed: the command could not read all its data in time"));
+  }
   Request request = request_to(options_);
   request.verb = Verb::multi_get;
   request.key = first.keys.front();
@@ -170,8 +184,12 @@ void CpQueue::read(Group& group) {
     for (const Bytes& key : group.snapshot.missing_keys())
       operands.then_steps.push_back({.key = key, .tells_ttl = reads_ttl});
   }
-  store_.send(std::move(request), first.deadline,
-              [this, &group](const Response& response) { on_read(group, response); });
+  // A later read gets time to end, so that the check above names the cause of a failure.
+  const Time deadline = group.token != 0 ? std::max(first.deadline, now + prompt_read_max) : first.deadline;
+  store_.send(std::move(request), deadline, [this, &group, now](const Response& response) {
+    group.has_stalled = group.has_stalled || store_.now().steady - now > prompt_read_max;
+    on_read(group, response);
+  });
 }
 
 void CpQueue::on_read(Group& group, const Response& response) {
@@ -209,6 +227,9 @@ void CpQueue::run(Group& group) {
 }
 
 void CpQueue::commit(Group& group, Operands txn) {
+  ASSERT(options_.takes_writes);
+  ASSERT(group.snapshot.misses() == 0);
+  ASSERT(std::ranges::none_of(group.results, &JobRun::was_stopped));
   if (op_.client.is_zero()) op_ = {.client = shared_.random.uuid(), .first = true};
   group.sequence = ++op_.sequence;
   // After a txn in doubt, the next one runs alone, so its floor shuts that one out.
@@ -272,6 +293,7 @@ Group CpQueue::close(Group& group) {
 // The keys that the group has read were still unchanged at `revision`.
 void CpQueue::finish(Group& group, Revision revision) {
   Group closed = close(group);
+  ASSERT(closed.results.size() == closed.jobs.size());
   if (closed.served.size() < closed.served_max) {
     for (const Bytes& key : closed.awaited) waiters_.note_checked(key, revision);
   }
@@ -286,7 +308,7 @@ void CpQueue::finish(Group& group, Revision revision) {
 }
 
 void CpQueue::finish_with(Group& group, const Reply& reply) {
-  const JobRun result{.reply = encode(reply, Protocol::resp2)};
+  const JobRun result{.reply = EncodedReply(encode(reply, Protocol::resp2))};
   group.results.assign(group.jobs.size(), result);
   for (auto& [number, served] : group.served) served = result;
   group.awaited.clear();
@@ -333,6 +355,22 @@ void CpQueue::rest_if_due() {
   is_resting_ = true;
   store_.call_at(now + (now - streak_.began) / streak_max * rest_txns, [this] { is_resting_ = false; });
   streak_ = {};
+}
+
+void CpQueue::check_invariants() const {
+  ASSERT(open_.size() <= open_groups_max);
+  std::map<std::uint64_t, const Group*> by_session;
+  for (const Group& group : open_) {
+    ASSERT(!group.jobs.empty());
+    for (const Job& job : group.jobs) {
+      ASSERT(options_.takes_writes || !job.writes);
+      ASSERT(open_.size() == 1 || !job.reads);
+      const auto known = by_session.try_emplace(job.session, &group).first;
+      ASSERT(known->second == &group);  // else its commands could overtake each other
+    }
+  }
+  for (const std::uint64_t session : open_sessions_) ASSERT(by_session.contains(session));
+  waiters_.check_invariants();
 }
 
 }  // namespace rift::redis

@@ -40,6 +40,7 @@ class CpQueue {
   Waiters& waiters() { return waiters_; }
   // Only an idle queue may be destroyed before its StoreCalls.
   bool is_idle() const { return !is_resting_ && open_.empty() && waiting_.empty() && waiters_.is_idle(); }
+  void check_invariants() const;
 
  private:
   std::vector<Job> take_group();

@@ -79,7 +79,6 @@ class Elements {
   bool is_packed() const { return entry_.rows_of.empty(); }
   std::size_t size() const { return entry_.tree.size(); }
   std::vector<Row> read(Span span) const;
-  std::vector<Row> all() const { return read({0, size()}); }
   Row at(std::size_t position) const;
   void replace(Span span, std::vector<Row> by = {});
 

@@ -45,7 +45,7 @@ Gateway::Output Gateway::advance(const Now& now) {
       output.changed.push_back(id);
     }
     for (auto& [options, queue] : shared_.queues) queue.advance();
-    shared_.hot_keys.send(shared_.store, shared_.random);
+    shared_.hot_keys.send(shared_.store, shared_.random, *shared_.replies.budget);
   } while (!shared_.awake.empty());
   output.requests = shared_.store.take_requests();
   output.publications = std::exchange(shared_.published, {});
@@ -54,6 +54,25 @@ Gateway::Output Gateway::advance(const Now& now) {
     output.wake_at = std::min(output.wake_at, std::max(queue.next_wake(), now.steady));
   output.cancelled = shared_.store.take_cancelled();
   return output;
+}
+
+void Gateway::check_invariants() const {
+  ASSERT(shared_.awake.empty());
+  ASSERT(shared_.sessions.size() == sessions_.size());
+  std::size_t subscriptions = 0;
+  for (const auto& [id, session] : shared_.sessions) {
+    ASSERT(sessions_.at(id).get() == session);
+    session->check_invariants();
+    subscriptions += session->subscriptions();
+  }
+  for (const Shared::Subscribers* subscribers : {&shared_.by_channel, &shared_.by_pattern}) {
+    for (const auto& [name, sessions] : *subscribers) {
+      ASSERT(!sessions.empty());
+      subscriptions -= sessions.size();
+    }
+  }
+  ASSERT(subscriptions == 0);
+  for (const auto& [options, queue] : shared_.queues) queue.check_invariants();
 }
 
 }  // namespace rift::redis

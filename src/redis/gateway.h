@@ -19,8 +19,8 @@ class Gateway {
     std::vector<SessionId> changed;         // they may have output, want input, or be finished
     Time wake_at = Time::max();             // call advance() then at the latest
   };
-  Gateway(NodeId node, std::uint64_t seed, access::Gate::Options access = {})
-      : shared_(node, seed, std::move(access)) {}
+  Gateway(NodeId node, std::uint64_t seed, access::Gate::Options access = {}, ReplyOptions replies = {})
+      : shared_(node, seed, std::move(access), std::move(replies)) {}
 
   SessionId open(std::string host = {});  // the IP address of the client
   // Writes that have begun go on.
@@ -31,6 +31,8 @@ class Gateway {
   void on_responses(std::vector<Response> responses, const Now& now);
   void on_publication(const Publication& publication, const Now& now);
   Output advance(const Now& now);
+  // For tests and the simulator, after advance().
+  void check_invariants() const;
 
  private:
   Shared shared_;

@@ -8,6 +8,7 @@ namespace {
 // One thread serves all clients, and a group may run many times. So it ends early after these.
 constexpr std::size_t group_rows_soft = 100'000;
 constexpr Duration group_script_time_soft = std::chrono::milliseconds(20);
+constexpr std::size_t group_reply_bytes_soft = read_bytes_max;
 constexpr std::size_t runs_before_halving = 8;
 
 std::vector<Bytes> awaited_in(const Snapshot& snapshot, const Waiters& waiters) {
@@ -44,6 +45,7 @@ bool Group::run(Draft& draft, Waiters& waiters) {
   if (!waiters.serve_found(awaited, serving) || !serve_fed()) return false;
   const std::size_t jobs_max = ++runs > runs_before_halving ? (jobs.size() + 1) / 2 : jobs.size();
   Duration script_time{};
+  std::size_t reply_bytes = 0;
   bool has_waiter = false;  // it must be among the waiters before a later job feeds its key
   for (Job& job : std::span(jobs).first(jobs_max)) {
     if (has_waiter && (!job.blocks() || job.invocations.front().command->keys == Command::Keys::two)) break;
@@ -51,7 +53,10 @@ bool Group::run(Draft& draft, Waiters& waiters) {
     if (result.was_stopped || !serve_fed()) return false;
     has_waiter = has_waiter || result.must_wait;
     script_time += script_time_max - result.effects.script_time_left;
-    if (job.reads && (visited > group_rows_soft || script_time > group_script_time_soft)) break;
+    reply_bytes += result.encoded_bytes;
+    if (job.reads &&
+        (visited > group_rows_soft || reply_bytes > group_reply_bytes_soft || script_time > group_script_time_soft))
+      break;
   }
   return true;
 }

@@ -16,6 +16,7 @@ struct Group {
   std::uint64_t token = 0;     // of the first read
   std::size_t runs = 0;        // so far
   std::uint64_t sequence = 0;  // of its txn
+  bool has_stalled = false;    // a read has taken long
 
   std::vector<JobRun> results{};  // of the first jobs; the others must go into the next group
   Waiters::Served served{};

@@ -31,17 +31,19 @@ void HotKeys::add(const Kind& kind, const Words& words, Done done) {
   group.waiting.push_back(std::move(done));
 }
 
-void HotKeys::send(StoreCalls& store, Rng& random) {
+void HotKeys::send(StoreCalls& store, Rng& random, ReplyBudget& budget) {
   if (groups_.empty()) return;
   ++round_;
   by_key_.clear();
   const Command* const get = find_command("get");
   const Command* const set = find_command("set");
   for (Group& group : groups_) {
-    Job job{
-        .protocol = group.kind.protocol, .level = group.kind.level, .deadline = store.now().steady + command_budget};
+    Job job{.protocol = group.kind.protocol,
+            .level = group.kind.level,
+            .deadline = store.now().steady + command_budget,
+            .budget = &budget};
     job.add(invocation_of(group.kind.writes ? *set : *get, std::move(group.words)).value());
-    job.done = [waiting = std::move(group.waiting)](const std::string& reply) {
+    job.done = [waiting = std::move(group.waiting)](const EncodedReply& reply) {
       for (const Done& done : waiting) done(reply);
     };
     run_on_ap(std::move(job), *group.kind.keyspace, store, random);

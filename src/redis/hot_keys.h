@@ -17,7 +17,7 @@ namespace rift::redis {
 
 class HotKeys {
  public:
-  using Done = std::function<void(std::string reply)>;
+  using Done = std::function<void(EncodedReply reply)>;
   // What the commands of one job have in common, beside their key.
   struct Kind {
     const topology::Keyspace* keyspace = nullptr;  // must live until send()
@@ -32,7 +32,7 @@ class HotKeys {
   // The keyspace must be ap with lww, and the words plain.
   void add(const Kind& kind, const Words& words, Done done);
   // Ends the round.
-  void send(StoreCalls& store, Rng& random);
+  void send(StoreCalls& store, Rng& random, ReplyBudget& budget);
   std::uint64_t round() const { return round_; }  // from 1
 
  private:

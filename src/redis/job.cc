@@ -6,6 +6,7 @@
 
 #include "redis/cpu_budget.h"
 #include "redis/limits.h"
+#include "redis/size_check.h"
 
 namespace rift::redis {
 namespace {
@@ -17,8 +18,46 @@ bool has_changed(const std::map<Bytes, Revision>& watched, Draft& draft) {
   });
 }
 
-Reply stopped_script(const std::string& limit) {
-  return Reply::error("ERR the script was stopped and has changed nothing: it exceeded the limit of " + limit);
+// The reply of a job that need not run.
+std::optional<Reply> reply_without_run(const Job& job, Draft& draft) {
+  if (!job.refusal.empty()) return Reply::error(job.refusal);
+  if (job.is_client_dropped && *job.is_client_dropped) return Reply::error(no_room_error());
+  if (auto reply = job.blocks() && job.services.why_not_wait ? job.services.why_not_wait() : std::nullopt) return reply;
+  return has_changed(job.watched, draft) ? std::optional(Reply::null_array()) : std::nullopt;
+}
+
+std::size_t text_bytes(const Reply& reply) {
+  std::size_t bytes = reply.text.size();
+  for (const Reply& element : reply.elements) bytes += text_bytes(element);
+  return bytes;
+}
+
+// Appends the replies to `out`, and returns whether the job must wait. Errors: too_large, which
+// names the limit, and overloaded.
+Result<bool> run_invocations(const Job& job, Context context, std::string& out) {
+  Boxed<CpuBudget> time;
+  if (job.invocations.size() > untimed_commands_max) time = CpuBudget(multi_time_max);
+  bool must_wait = false;
+  for (std::size_t i = 0; i < job.invocations.size(); ++i) {
+    if (time && time->is_spent())
+      return fail(Code::too_large, fmt::format("it exceeded the time limit of {} ms", to_milliseconds(multi_time_max)));
+    context.later = std::span(job.invocations).subspan(i + 1);
+    const Reply reply = run(job.invocations[i], context);
+    if (!context.draft.visit(0))
+      return fail(Code::too_large,
+                  fmt::format("it needs more than {} rows or {} bytes; work on fewer elements at a time",
+                              visited_rows_max, visited_rows_max * bytes_per_visit));
+    if (!context.effects.excess.empty()) return fail(Code::too_large, context.effects.excess);
+    // A flood of refused reads must not cost a copy each.
+    const std::size_t bytes_min = out.size() + text_bytes(reply);
+    if (bytes_min <= reply_bytes_max && bytes_min > job.budget->room()) return fail(Code::overloaded, "");
+    if (!encode(reply, job.protocol, out)) return fail(Code::too_large, reply_excess());
+    must_wait = job.blocks() && context.effects.wait && reply.kind <= Reply::Kind::null_array;
+  }
+  if (context.effects.has_written && context.effects.has_lost_reply)
+    return fail(Code::too_large, "a script cannot return a big_number, a verbatim_string, or tables nested so deeply");
+  if (out.size() > job.budget->room()) return fail(Code::overloaded, "");
+  return must_wait;
 }
 
 }  // namespace
@@ -41,44 +80,35 @@ void Job::watch(std::map<Bytes, Revision> revisions) {
 }
 
 JobRun Job::run(Draft& draft, Rng& random, WallTime now, const Bytes& ready_key) {
-  if (!refusal.empty()) return {.reply = encode(Reply::error(refusal), protocol)};
-  if (const auto reply = blocks() && services.why_not_wait ? services.why_not_wait() : std::nullopt)
-    return {.reply = encode(*reply, protocol)};
-  if (has_changed(watched, draft)) return {.reply = encode(Reply::null_array(), protocol)};
-  JobRun result{.reply = is_exec ? fmt::format("*{}\r\n", invocations.size()) : ""};
-  const Context context{draft, random, now, services, result.effects, ready_key};
-  // A run with misses proves nothing.
-  const auto stop = [&](const std::string& why) {
-    if (draft.snapshot().misses() == 0)
-      refusal =
-          fmt::format("ERR the {} was stopped and has changed nothing: {}", is_exec ? "transaction" : "command", why);
-    return JobRun{.was_stopped = true};
-  };
-  Boxed<CpuBudget> budget;
-  if (invocations.size() > untimed_commands_max) budget = CpuBudget(multi_time_max);
-  for (std::size_t i = 0; i < invocations.size(); ++i) {
-    if (budget && budget->is_spent())
-      return stop(fmt::format("it exceeded the time limit of {} ms", to_milliseconds(multi_time_max)));
-    const int flags = invocations[i].flags;
-    const bool is_stopped = i >= scripts_end && (flags & Command::is_script) != 0;
-    const Reply reply = is_stopped ? stopped_script(script_limit) : redis::run(invocations[i], context);
-    if (!draft.visit(0))
-      return stop(fmt::format("it needs more than {} rows or {} bytes; work on fewer elements at a time",
-                              visited_rows_max, visited_rows_max * bytes_per_visit));
-    if (!result.effects.script_limit.empty()) {
-      script_limit = result.effects.script_limit;
-      if (draft.snapshot().misses() == 0) scripts_end = i;
-      return {.was_stopped = true};
-    }
-    // Elements that were popped must reach the client.
-    if (!encode(reply, protocol, result.reply) && (flags & Command::writes) != 0)
-      return stop(fmt::format("its reply exceeds {} bytes", reply_bytes_max));
-    result.must_wait = blocks() && result.effects.wait && reply.kind <= Reply::Kind::null_array;
+  if (const auto reply = reply_without_run(*this, draft)) return {.reply = EncodedReply(encode(*reply, protocol))};
+  if (!is_exec && invocations.empty()) return {};
+  ASSERT(budget != nullptr);
+  JobRun result;
+  std::string out = is_exec ? fmt::format("*{}\r\n", invocations.size()) : "";
+  const auto must_wait = run_invocations(*this, {draft, random, now, services, result.effects, ready_key}, out);
+  result.encoded_bytes = out.size();
+  if (must_wait) {
+    result.must_wait = *must_wait;
+    result.reply = {std::move(out), *budget};
+    return result;
   }
-  return result;
+  const bool lacks_room = must_wait.error().code == Code::overloaded;
+  const std::string why = lacks_room ? no_room_error() : stopped(must_wait.error().detail);
+  // A run with misses proves nothing.
+  if (draft.snapshot().misses() == 0) refusal = why;
+  if (!refusal.empty() && lacks_room) budget->count_refusal();
+  return {.reply = EncodedReply(encode(Reply::error(why), protocol)),
+          .encoded_bytes = out.capacity(),
+          .was_stopped = writes || !scripts.empty()};
+}
+
+std::string Job::stopped(const std::string& why) const {
+  const char* kind = is_exec ? "transaction" : scripts.empty() ? "command" : "script";
+  return fmt::format("ERR the {} was stopped and has changed nothing: {}", kind, why);
 }
 
 void Job::finish(JobRun result) const {
+  ASSERT(!result.was_stopped);
   done(std::move(result.reply));
   for (const Publication& publication : result.effects.publications) services.publish(publication);
 }

@@ -7,12 +7,14 @@
 #include <vector>
 
 #include "redis/command.h"
+#include "redis/outbox.h"
 
 namespace rift::redis {
 
 // The result of one run of a job.
 struct JobRun {
-  std::string reply{};
+  EncodedReply reply{};
+  std::size_t encoded_bytes = 0;  // also those of a reply that was given up
   Effects effects{};
   bool must_wait = false;  // a blocking command has found nothing
   // It has exceeded a limit, and left the draft half changed. The job remembers this: run it again
@@ -28,7 +30,9 @@ struct Job {
   Level level = Level::unspecified;
   Time deadline{};
   std::uint64_t session = 0;
-  std::function<void(std::string reply)> done{};
+  ReplyBudget* budget = nullptr;                    // null only without invocations
+  std::shared_ptr<const bool> is_client_dropped{};  // by this node, so no reply can reach it
+  std::function<void(EncodedReply reply)> done{};
   Services services{};
 
   // Of all invocations together; see add().
@@ -39,17 +43,17 @@ struct Job {
   std::set<const char*> scripts{};  // their sources, which EVALSHA shares
   std::size_t bytes = 0;
 
-  // From earlier runs.
-  std::string refusal{};               // why the whole job was stopped
-  std::size_t scripts_end = SIZE_MAX;  // scripts from this invocation on are stopped
-  std::string script_limit{};
+  std::string refusal{};  // the error with which an earlier run was stopped
 
   void add(Invocation invocation);
   void watch(std::map<Bytes, Revision> revisions);
   bool blocks() const { return !is_exec && !invocations.empty() && (invocations[0].flags & Command::blocks) != 0; }
+  // A job whose reply cannot be delivered whole is stopped, because it may remove what it returns.
   // `ready_key` is for a blocked command, which then ignores its other keys.
   JobRun run(Draft& draft, Rng& random, WallTime now, const Bytes& ready_key = {});
-  void finish(const Reply& reply) const { done(encode(reply, protocol)); }
+  // The error for a job that has exceeded a fixed limit.
+  std::string stopped(const std::string& why) const;
+  void finish(const Reply& reply) const { done(EncodedReply(encode(reply, protocol))); }
   // Call it once the changes of the run are committed.
   void finish(JobRun result) const;
 };

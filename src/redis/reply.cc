@@ -29,6 +29,8 @@ void put_line(char type, ByteView text, std::string& out) {
 
 void put_bulk(ByteView text, std::string& out) {
   put_header('$', text.size(), out);
+  // Else the line end would double the buffer of a large value.
+  if (text.size() > out.capacity()) out.reserve(out.size() + text.size() + 2);
   out.append(text).append("\r\n");
 }
 

@@ -12,11 +12,6 @@
 namespace rift::redis {
 namespace {
 
-// The commands under way may weigh this much. One that may have a large reply weighs more, and so
-// does a large one.
-constexpr std::size_t weight_max = 128;
-constexpr std::size_t weight_of_a_read = 8;
-constexpr std::size_t bytes_per_weight = 32 * limits::kibi;
 constexpr std::size_t read_ahead_bytes = 64 * limits::kibi;
 
 const Session::Own* find_own(std::string_view name) {
@@ -39,7 +34,10 @@ CpQueue& queue_of(Shared& shared, const CpQueue::Options& options) {
 
 }  // namespace
 
-Session::Session(SessionId id, Shared& shared) : id_(id), shared_(shared) { shared_.sessions[id] = this; }
+Session::Session(SessionId id, Shared& shared)
+    : id_(id), shared_(shared), outbox_(*shared.replies.budget, [&shared, id] { shared.replies.on_slow(id); }) {
+  shared_.sessions[id] = this;
+}
 
 Session::~Session() {
   leave_all();
@@ -64,17 +62,8 @@ bool Session::wants_input() const {
   return !has_input_ended_ && !is_closing_ && (!next_ || parser_.waiting_bytes() < read_ahead_bytes);
 }
 
-std::string Session::take_output() {
-  sending_bytes_ += output_.size();
-  return std::exchange(output_, {});
-}
-
-bool Session::on_sent() {
-  const bool was_held_up = unsent_bytes() >= unsent_bytes_soft || !output_.empty();
-  sending_bytes_ = 0;
-  if (was_held_up) wake();
-  return was_held_up;
-}
+// The next reply is likely to be as large as the last one.
+std::size_t Session::read_weight() const { return std::max(weight_of_a_read, last_reply_bytes_ / bytes_per_weight); }
 
 void Session::wake() {
   if (!std::exchange(is_awake_, true)) shared_.awake.push_back(id_);
@@ -82,13 +71,10 @@ void Session::wake() {
 
 void Session::advance() {
   is_awake_ = false;
-  is_overrun_ = is_overrun_ || must_end_stranger();
+  *is_overrun_ = is_overrun() || must_end_stranger();
   while (true) {
-    for (; !replies_.empty() && replies_.front().reply; replies_.pop_front(), ++first_reply_) {
-      output_ += *replies_.front().reply;
-      weight_ -= replies_.front().weight;
-    }
-    if (is_closing_) return;
+    pass_on_replies();
+    if (is_closing_ || is_overrun()) return;
     if (!next_) {
       auto parsed = parser_.next();
       if (!parsed) answer(Reply::error(parsed.error().detail));
@@ -100,7 +86,7 @@ void Session::advance() {
       if (!parsed || !*parsed) return;
       next_ = std::move(*parsed);
     }
-    if (weight_ >= weight_max || unsent_bytes() >= unsent_bytes_soft) return;
+    if (weight_ >= weight_max || has_much_to_read()) return;
     const auto admitted = admit_next();
     const auto has_begun = admitted ? begin(*next_) : tl::unexpected(admitted.error());
     if (has_begun && !*has_begun) return;
@@ -109,36 +95,6 @@ void Session::advance() {
     next_.reset();
     visitor_.is_next_admitted = false;
   }
-}
-
-void Session::answer(const Reply& reply) {
-  std::string bytes = encode(reply, settings_.protocol);
-  if (replies_.empty()) {
-    output_ += bytes;
-    return;
-  }
-  const std::size_t weight = 1 + bytes.size() / bytes_per_weight;
-  weight_ += weight;
-  replies_.push_back({.reply = std::move(bytes), .weight = weight});
-}
-
-// Returns the function that fills the slot. It may outlive the session.
-std::function<void(std::string)> Session::reserve(Slot slot) {
-  weight_ += slot.weight;
-  replies_.push_back(std::move(slot));
-  return [weak = weak_from_this(), number = first_reply_ + replies_.size() - 1](std::string reply) {
-    const auto self = weak.lock();
-    if (!self) return;
-    self->replies_[number - self->first_reply_].reply = std::move(reply);
-    self->wake();
-  };
-}
-
-// For a command that lets no later one begin.
-std::function<void(const Reply&)> Session::reserve_alone() {
-  return [fill = reserve({.weight = weight_max}), protocol = settings_.protocol](const Reply& reply) {
-    fill(encode(reply, protocol));
-  };
 }
 
 Result<const topology::Keyspace*> Session::keyspace(access::Role role) const {
@@ -214,7 +170,11 @@ Result<bool> Session::begin_job(Job job) {
   job.level = settings_.level;
   job.session = static_cast<std::uint64_t>(id_);
   job.deadline = shared_.store.now().steady + command_budget;
-  Slot slot{.weight = (job.reads ? weight_of_a_read : 1) + job.bytes / bytes_per_weight, .writes = job.writes};
+  job.budget = &budget();
+  job.is_client_dropped = is_overrun_;
+  Slot slot{.weight = (job.reads ? read_weight() : 1) + job.bytes / bytes_per_weight,
+            .writes = job.writes,
+            .reads = job.reads};
   // A script may take long. So other clients get their turn before this one's next command. With
   // keys, the queue sees to that.
   if (!job.scripts.empty() && job.keys.empty()) slot.weight = weight_max;
@@ -278,8 +238,7 @@ Result<CpQueue::Options> Session::queue_for(const Job& job, const topology::Keys
 
 bool Session::begin_plain(const Words& words, const topology::Keyspace& chosen) {
   const bool writes = words.size() == 3;
-  Slot slot{
-      .weight = writes ? 1 : weight_of_a_read, .key = words[1], .writes = writes, .round = shared_.hot_keys.round()};
+  Slot slot{.weight = writes ? 1 : read_weight(), .key = words[1], .writes = writes, .round = shared_.hot_keys.round()};
   if (must_wait(slot)) return false;
   shared_.hot_keys.add(
       {.keyspace = &chosen, .level = settings_.level, .protocol = settings_.protocol, .writes = writes}, words,

@@ -34,15 +34,21 @@ class Session : public std::enable_shared_from_this<Session> {
   // The client sends no more. It still gets its replies, but no command blocks for it.
   void end_input();
   bool wants_input() const;
-  // These bytes count as unsent until on_sent(), which returns true if the session can go on now.
-  std::string take_output();
-  bool on_sent();
+  // The next bytes for the client; empty: none. on_sent() removes so many of them, and returns true
+  // if that wakes the session.
+  ByteView output() const { return outbox_.front(); }
+  bool on_sent(std::size_t bytes);
+  std::string take_output();  // all of it, for a client without a socket
+  // Makes the session overrun, if the budget has chosen it and its client has not read since.
+  void drop_if_too_slow();
   bool is_finished() const { return is_closing_ && replies_.empty() && unsent_bytes() == 0; }
-  bool is_overrun() const { return is_overrun_; }  // the listener must close it at once
+  bool is_overrun() const { return *is_overrun_; }  // the listener must close it at once
 
   // Begins the commands that may begin. The Gateway calls it for Shared::awake.
   void advance();
   static void deliver(Shared& shared, const Publication& publication);
+  std::size_t subscriptions() const { return channels_.size() + patterns_.size(); }
+  void check_invariants() const;
 
   // A command that is no function of a Draft. Its handler returns nothing if it answers by itself.
   using Answer = Result<std::optional<Reply>>;
@@ -54,13 +60,20 @@ class Session : public std::enable_shared_from_this<Session> {
   static std::span<const Own> own_commands();
 
  private:
+  // The commands under way may weigh this much. One that may have a large reply weighs more, and so
+  // does a large one.
+  static constexpr std::size_t weight_max = 128;
+  static constexpr std::size_t weight_of_a_read = 8;
+  static constexpr std::size_t bytes_per_weight = 32 * limits::kibi;
+
   // Keeps the place of a reply among the others while its command is under way.
   struct Slot {
-    std::optional<std::string> reply{};
+    std::optional<EncodedReply> reply{};
     std::size_t weight = 0;
     // In ap, a later command for this key may have to wait. Empty: the command has several keys.
     Bytes key{};
     bool writes = false;
+    bool reads = false;
     std::uint64_t round = 0;  // of HotKeys, if the command is there
   };
   struct Transaction {
@@ -84,12 +97,19 @@ class Session : public std::enable_shared_from_this<Session> {
     Bytes name{};
   };
 
-  // session.cc. Those that return a bool return false if the command must wait.
-  std::size_t unsent_bytes() const { return output_.size() + sending_bytes_; }
-  void wake();
+  // session_output.cc
+  ReplyBudget& budget() const { return *shared_.replies.budget; }
+  std::size_t unsent_bytes() const { return outbox_.size(); }
+  bool has_much_to_read() const;
   void answer(const Reply& reply);
-  std::function<void(std::string)> reserve(Slot slot);
+  std::function<void(EncodedReply)> reserve(Slot slot);
   std::function<void(const Reply&)> reserve_alone();
+  void pass_on_replies();
+  void drop();
+
+  // session.cc. Those that return a bool return false if the command must wait.
+  void wake();
+  std::size_t read_weight() const;
   Result<const topology::Keyspace*> keyspace(access::Role role = access::Role::read) const;
   Result<bool> begin(const Words& words);
   Result<Invocation> to_invocation(const std::string& name, const Words& words);
@@ -111,7 +131,7 @@ class Session : public std::enable_shared_from_this<Session> {
 
   // session_channels.cc
   bool is_subscribed() const { return !channels_.empty() || !patterns_.empty(); }
-  void push(const std::vector<Bytes>& parts);
+  void push(const EncodedReply& message);
   void leave_all();
   Answer subscribe(const Words& words);
   Answer unsubscribe(const Words& words);
@@ -149,8 +169,8 @@ class Session : public std::enable_shared_from_this<Session> {
   std::uint64_t first_reply_ = 0;          // the number of replies_.front()
   std::size_t weight_ = 0;                 // of replies_
   std::optional<CpQueue::Options> queue_;  // cp: where the jobs of replies_ are
-  std::string output_;
-  std::size_t sending_bytes_ = 0;
+  Outbox outbox_;
+  std::size_t last_reply_bytes_ = 0;
   Settings settings_;
   Visitor visitor_;
   Transaction transaction_;
@@ -158,8 +178,10 @@ class Session : public std::enable_shared_from_this<Session> {
   std::set<Bytes> patterns_;
   bool has_input_ended_ = false;
   bool is_closing_ = false;  // it begins no further command
-  bool is_overrun_ = false;
-  bool is_awake_ = false;  // it is in Shared::awake
+  bool is_awake_ = false;    // it is in Shared::awake
+
+  // Its jobs share it.
+  const std::shared_ptr<bool> is_overrun_ = std::make_shared<bool>(false);
 };
 
 }  // namespace rift::redis

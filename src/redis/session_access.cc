@@ -44,7 +44,7 @@ bool Session::must_end_stranger() {
       if (!self) return;
       self->visitor_.has_time_limit = false;
       if (self->shared_.gate.knows(self->visitor_.caller)) return;
-      self->is_overrun_ = true;
+      *self->is_overrun_ = true;
       self->wake();
     });
   }

@@ -51,22 +51,33 @@ Result<std::size_t> count_receivers(Shared& shared, const access::Caller& caller
 }  // namespace
 
 void Session::deliver(Shared& shared, const Publication& publication) {
-  if (const auto found = shared.by_channel.find(publication.channel); found != shared.by_channel.end()) {
-    for (Session* session : found->second) session->push({"message", publication.channel, publication.message});
-  }
+  const auto push_to = [&](const std::set<Session*>& sessions, const Words& parts) {
+    std::map<Protocol, EncodedReply> messages;
+    for (Session* session : sessions) {
+      const auto [message, is_new] = messages.try_emplace(session->settings_.protocol);
+      if (is_new)
+        message->second = {encode(Reply::bulks(parts, Reply::Kind::push), message->first), *shared.replies.budget};
+      session->push(message->second);
+    }
+  };
+  if (const auto found = shared.by_channel.find(publication.channel); found != shared.by_channel.end())
+    push_to(found->second, {"message", publication.channel, publication.message});
   for (const auto& [pattern, sessions] : shared.by_pattern) {
-    if (!matches(pattern, publication.channel)) continue;
-    for (Session* session : sessions) session->push({"pmessage", pattern, publication.channel, publication.message});
+    if (matches(pattern, publication.channel))
+      push_to(sessions, {"pmessage", pattern, publication.channel, publication.message});
   }
 }
 
-void Session::push(const std::vector<Bytes>& parts) {
-  if (!is_overrun_ && unsent_bytes() > subscriber_unsent_bytes_max) {
-    is_overrun_ = true;
-    ++shared_.gate.refusals().slow_reader;
+// A message cannot be refused, and publishers may outrun the sweeps. Beyond the budget, a
+// subscriber that is behind must go at once, and as a last resort any that needs much memory.
+void Session::push(const EncodedReply& message) {
+  const std::size_t counted = unsent_bytes() + (budget().is_far_exceeded() ? message.size() : 0);
+  if (counted > (budget().is_exceeded() ? ReplyBudget::small_bytes : subscriber_unsent_bytes_max)) drop();
+  *is_overrun_ = is_overrun() || !check_role(access::Role::read, channels_name);
+  if (!is_overrun() && !is_closing_) {
+    outbox_.count(message);
+    outbox_.add(message);
   }
-  is_overrun_ = is_overrun_ || !check_role(access::Role::read, channels_name);
-  if (!is_overrun_ && !is_closing_) output_ += encode(Reply::bulks(parts, Reply::Kind::push), settings_.protocol);
   wake();
 }
 

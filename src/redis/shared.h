@@ -19,20 +19,27 @@ namespace rift::redis {
 class Session;
 using SessionId = std::uint64_t;
 
+struct ReplyOptions {
+  std::shared_ptr<ReplyBudget> budget = std::make_shared<ReplyBudget>();
+  // Called on the thread that sweeps the budget. It must post Session::drop_if_too_slow().
+  std::function<void(SessionId)> on_slow = [](SessionId) {};
+};
+
 struct Shared {
-  Shared(NodeId self, std::uint64_t seed, access::Gate::Options access)
-      : node(self), random(seed), gate(std::move(access)) {}
+  Shared(NodeId self, std::uint64_t seed, access::Gate::Options access, ReplyOptions reply_options)
+      : node(self), random(seed), gate(std::move(access)), replies(std::move(reply_options)) {}
 
   const NodeId node;
   Rng random;
   access::Gate gate;
+  const ReplyOptions replies;
   StoreCalls store;
   std::map<CpQueue::Options, CpQueue> queues;
   HotKeys hot_keys;
   PageCache pages;
   Claims claims;
   Cursors cursors{random};
-  Walks walks{store, cursors};
+  Walks walks{store, cursors, *replies.budget};
   ScriptCache scripts;
   std::shared_ptr<const topology::Catalog> catalog;  // null: the node is in no cluster yet
   std::vector<NodeId> older_members;                 // they cannot apply our txns

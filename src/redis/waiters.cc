@@ -27,6 +27,7 @@ void Waiters::add(Job job, Effects effects, Revision revision) {
         error("a command can wait for at most " + std::to_string(limits::watches_per_connection_max) + " keys")));
   if (!effects.words_while_waiting.empty()) job.invocations.front().words = std::move(effects.words_while_waiting);
   const Time end = *effects.wait == Duration::zero() ? Time::max() : job.deadline - command_budget + *effects.wait;
+  ASSERT(!by_session_.contains(job.session));
   const std::uint64_t number = by_session_[job.session] = ++last_number_;
   for (const Bytes& name : awaited_keys(job)) {
     Key& key = keys_[name];
@@ -40,6 +41,7 @@ void Waiters::add(Job job, Effects effects, Revision revision) {
 }
 
 Job Waiters::take(std::uint64_t number) {
+  ASSERT(all_.contains(number));
   Waiter waiter = std::move(all_.extract(number).mapped());
   by_end_.erase({waiter.end, number});
   by_session_.erase(waiter.job.session);
@@ -118,12 +120,12 @@ std::vector<Job> Waiters::advance() {
 // If this node cannot read the key, its waiters had better try another node.
 Job Waiters::probe_of(const Bytes& key) {
   keys_.at(key).has_probe = true;
-  const auto done = [this, key](const std::string& reply) {
+  const auto done = [this, key](const EncodedReply& reply) {
     Key& probed = keys_.at(key);
     probed.has_probe = false;
-    probed.has_gap = probed.has_gap || !reply.empty();
+    probed.has_gap = probed.has_gap || !reply.view().empty();
     stirred_.insert(key);
-    if (reply.empty() || reply.starts_with("-UNKNOWN")) return;
+    if (reply.view().empty() || reply.view().starts_with("-UNKNOWN")) return;
     while (!probed.waiters.empty()) take(*probed.waiters.begin()).done(reply);
   };
   return {.deadline = store_.now().steady + command_budget, .done = done, .keys = {key}, .reads = true};
@@ -156,6 +158,23 @@ bool Waiters::on_watch(const Bytes& key, const Response& response) {
   if (!watched.waiters.empty()) watched.used_at = store_.now().steady;
   stirred_.insert(key);
   return watched.is_watched = response.more && store_.now().steady - watched.used_at < unused_watch_max;
+}
+
+void Waiters::check_invariants() const {
+  ASSERT(by_end_.size() == all_.size());
+  ASSERT(by_session_.size() == all_.size());
+  for (const auto& [number, waiter] : all_) {
+    ASSERT(waiter.job.blocks());
+    ASSERT(by_end_.contains(std::pair(waiter.end, number)));
+    ASSERT(by_session_.at(waiter.job.session) == number);
+    for (const Bytes& key : awaited_keys(waiter.job)) ASSERT(keys_.at(key).waiters.contains(number));
+  }
+  for (const auto& [name, key] : keys_) {
+    for (const std::uint64_t number : key.waiters) ASSERT(all_.contains(number));
+    // Else a write through another node would never wake these waiters.
+    ASSERT(key.waiters.empty() || key.is_watched || key.has_probe || stirred_.contains(name));
+  }
+  for (const Bytes& name : stirred_) ASSERT(keys_.contains(name));
 }
 
 }  // namespace rift::redis

@@ -43,6 +43,7 @@ class Waiters {
   Time next_wake() const { return by_end_.empty() ? Time::max() : by_end_.begin()->first; }
   std::size_t size() const { return all_.size(); }
   bool is_idle() const { return keys_.empty(); }
+  void check_invariants() const;
 
  private:
   struct Waiter {

@@ -13,6 +13,7 @@ namespace rift::redis {
 namespace {
 
 constexpr std::size_t page_keys_default = 100;
+constexpr std::size_t listed_key_overhead_bytes = 96;  // in memory
 
 Request page_request(const Walks::Order& order, std::size_t keys) {
   Request request;
@@ -33,6 +34,7 @@ struct Walks::Listing {
   std::vector<Bytes> found{};
   std::size_t keys = 0;
   std::size_t bytes = 0;
+  AnswerReservation place{};  // of `found`
 };
 
 struct Walks::Flush {
@@ -85,6 +87,13 @@ void Walks::list_page(const std::shared_ptr<Listing>& listing) {
           Reply::error(fmt::format("ERR the keyspace has more than {} keys, or the reply exceeds {} bytes; use SCAN",
                                    counted_keys_max, reply_bytes_max)));
     }
+    listing->place.reset();
+    const std::size_t memory = listing->bytes + listing->found.size() * listed_key_overhead_bytes;
+    if (memory > budget_.room()) {
+      budget_.count_refusal();
+      return listing->done(Reply::error(no_room_error()));
+    }
+    if (!response.results->next_key.empty()) listing->place = budget_.hold(memory);
     listing->request.operands->cursor = response.results->next_key;
     if (!response.results->next_key.empty()) return list_page(listing);
     listing->done(listing->pattern ? Reply::bulks(listing->found) : Reply::integer(listing->keys));

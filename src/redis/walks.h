@@ -7,6 +7,7 @@
 #include <string>
 
 #include "redis/cursors.h"
+#include "redis/outbox.h"
 #include "redis/parser.h"
 #include "redis/reply.h"
 #include "redis/store_calls.h"
@@ -22,7 +23,7 @@ class Walks {
     Level level = Level::unspecified;
     std::function<void(const Reply&)> done;
   };
-  Walks(StoreCalls& store, Cursors& cursors) : store_(store), cursors_(cursors) {}
+  Walks(StoreCalls& store, Cursors& cursors, ReplyBudget& budget) : store_(store), cursors_(cursors), budget_(budget) {}
 
   // After an error, `done` is not called.
   Result<void> scan(const Order& order);
@@ -37,6 +38,7 @@ class Walks {
 
   StoreCalls& store_;
   Cursors& cursors_;
+  ReplyBudget& budget_;
 };
 
 }  // namespace rift::redis

@@ -12,14 +12,14 @@ namespace {
 // A search costs a system call for each connection, so a flood must not cause one each time.
 constexpr Duration search_interval = std::chrono::milliseconds(100);
 
+}  // namespace
+
 std::uint64_t cookie_of(int descriptor) {
   std::uint64_t cookie = 0;  // no socket has this one
   socklen_t size = sizeof cookie;
   ::getsockopt(descriptor, SOL_SOCKET, SO_COOKIE, &cookie, &size);
   return cookie;
 }
-
-}  // namespace
 
 std::string peer_host(int descriptor) {
   sockaddr_storage address{};

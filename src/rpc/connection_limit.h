@@ -16,6 +16,8 @@ namespace rift::rpc {
 std::string peer_host(int descriptor);
 // The last byte of that address; 0 if the connection has ended.
 std::uint8_t peer_last_byte(int descriptor);
+// A number that no other socket ever has; 0 if the descriptor is not a socket.
+std::uint64_t cookie_of(int descriptor);
 
 class ConnectionLimit {
  public:

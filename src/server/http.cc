@@ -40,6 +40,7 @@ class Http::Impl {
   Impl(tcp::endpoint endpoint, const Options& options, StreamMaker streams)
       : acceptor_(context_, endpoint),
         post_admin_(options.post_admin),
+        replies_(options.replies),
         streams_(std::move(streams)),
         gate_(options.gate) {
     accept();
@@ -58,7 +59,9 @@ class Http::Impl {
     asio::steady_timer timer;
     std::string host{};
     std::string head{};
-    std::string out{};  // what is left to send
+    std::string out{};          // what is left to send
+    AnswerReservation place{};  // of `out`
+    std::unique_ptr<ReplyBudget::Reader> reader{};
     bool is_head = false;
     std::size_t leftover_bytes = 0;
   };
@@ -172,16 +175,30 @@ class Http::Impl {
     return {.status = 503, .body = "not ready: " + status->not_ready_because + "\n"};
   }
 
+  // No answer is refused for room: there are few, and an overloaded node must show its metrics.
   void write(Number number, const HttpAnswer& answer) {
     Connection& connection = connections_.at(number);
     connection.out = render(answer, connection.is_head);
+    connection.place = replies_->hold(connection.out.size());
+    connection.reader = std::make_unique<ReplyBudget::Reader>(
+        *replies_, [this, number] { asio::post(context_, [this, number] { drop_slow(number); }); });
+    connection.reader->set_unsent(connection.out.size());
     write_rest(number, connection);
+  }
+
+  void drop_slow(Number number) {
+    if (!connections_.contains(number) || !connections_.at(number).reader) return;
+    replies_->count_refusal();
+    finish(number);
   }
 
   void write_rest(Number number, Connection& connection) {
     const auto [bytes, state] = connection.stream.write(connection.out);
     if (state != ByteStream::Progress::State::open) return finish(number);
     if (!connection.out.erase(0, bytes).empty()) return wait(number, tcp::socket::wait_write, &Impl::write_rest);
+    connection.out.shrink_to_fit();
+    connection.place.reset();
+    connection.reader.reset();
     connection.stream.end_output();
     read_leftovers(number, connection);
   }
@@ -202,6 +219,7 @@ class Http::Impl {
   tcp::acceptor acceptor_;
   asio::steady_timer backoff_{context_};
   const PostAdmin post_admin_;
+  const std::shared_ptr<ReplyBudget> replies_;
   StreamMaker streams_;
   access::Gate gate_;
   std::array<char, ByteStream::read_bytes_min> buffer_{};

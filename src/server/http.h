@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "base/tls_folder.h"
 #include "kv/admin.h"
+#include "kv/reply_budget.h"
 
 namespace rift::server {
 
@@ -19,6 +20,7 @@ class Http {
   struct Options {
     std::string listen;  // an IP address and a port; names are not resolved
     PostAdmin post_admin;
+    std::shared_ptr<ReplyBudget> replies = std::make_shared<ReplyBudget>();
     TlsFolder tls{};
     // If it is closed, a stranger learns only whether the node is alive and ready.
     access::Gate::Options gate{};

@@ -16,6 +16,7 @@
 
 #include "base/address.h"
 #include "base/limits.h"
+#include "kv/weight.h"
 #include "redis/gateway.h"
 #include "rpc/connection_limit.h"
 #include "rpc/open_files.h"
@@ -33,6 +34,8 @@ constexpr std::size_t read_bytes = 64 * limits::kibi;
 constexpr std::chrono::milliseconds redis_accept_backoff{200};
 // Published messages on their way between this thread and the shard's. More are dropped.
 constexpr std::size_t passing_bytes_max = 32 * limits::mebi;
+// The same for values that the store has read. More reads are refused, and repeated later.
+constexpr std::size_t passing_value_bytes_max = 64 * limits::mebi;
 
 std::size_t size_of(const redis::Publication& publication) {
   return publication.channel.size() + publication.message.size() + 256;
@@ -46,7 +49,9 @@ class RedisListener::Impl {
       : options_(options),
         streams_(std::move(streams)),
         acceptor_(context_, endpoint),
-        gateway_(options.node, options.seed, options.gate) {}
+        gateway_(options.node, options.seed, options.gate,
+                 {.budget = options.replies,
+                  .on_slow = [this](SessionId id) { asio::post(context_, [this, id] { drop_if_too_slow(id); }); }}) {}
   ~Impl() { stop(); }
 
   std::uint16_t port() const { return port_; }
@@ -92,8 +97,6 @@ class RedisListener::Impl {
   struct Connection {
     tcp::socket socket;
     ByteStream stream;
-    std::string out{};
-    std::size_t sent = 0;  // of `out`
     bool awaits_input = false;
     bool awaits_room = false;
     bool has_spoken = false;
@@ -102,11 +105,21 @@ class RedisListener::Impl {
   struct Sink final : ReplySink {
     explicit Sink(Impl& impl) : owner(impl) {}
     void deliver(std::vector<Response> responses) override {
-      asio::post(owner.context_, [&impl = owner, responses = std::move(responses)]() mutable {
-        impl.gateway_.on_responses(std::move(responses), impl.options_.clock.now());
-      });
+      std::size_t bytes = 0;
+      for (Response& response : responses) {
+        const std::size_t more = weight(response);
+        const bool is_refused = more > ReplyBudget::tiny_bytes && !response.more && may_be_refused(response) &&
+                                passing.taken() + bytes + more > passing.bytes_max();
+        if (is_refused) response = refuse_for_room(response, why_no_reply_room);
+        bytes += is_refused ? 0 : more;
+      }
+      asio::post(owner.context_,
+                 [&impl = owner, responses = std::move(responses), held = passing.hold(bytes)]() mutable {
+                   impl.gateway_.on_responses(std::move(responses), impl.options_.clock.now());
+                 });
     }
     Impl& owner;
+    AnswerRoom passing{passing_value_bytes_max};
   };
 
   bool may_pass(const redis::Publication& publication) {
@@ -201,20 +214,30 @@ class RedisListener::Impl {
     if (state == ByteStream::Progress::State::ended) session.end_input();
   }
 
-  // Returns false if the connection is broken.
+  // If this thread was busy, the client may have read everything long ago. So it gets a last try.
+  void drop_if_too_slow(SessionId id) {
+    const auto found = connections_.find(id);
+    if (found == connections_.end()) return;
+    redis::Session& session = gateway_.session(id);
+    if (!send(found->second, session)) return close(id);
+    session.drop_if_too_slow();
+  }
+
+  // This and write() return false if the connection is broken.
+  bool send(Connection& connection, redis::Session& session) {
+    for (ByteView out = session.output(); !out.empty(); out = session.output()) {
+      const auto [bytes, state] = connection.stream.write(out);
+      if (state != ByteStream::Progress::State::open) return false;
+      if (session.on_sent(bytes)) asio::post(context_, [] {});  // for another round
+      if (bytes < out.size()) break;
+    }
+    return true;
+  }
+
   bool write(SessionId id, Connection& connection, redis::Session& session) {
     if (connection.awaits_room) return true;
-    if (connection.out.empty()) connection.out = session.take_output();
-    if (connection.out.empty()) return true;
-    const auto [bytes, state] = connection.stream.write(ByteView(connection.out).substr(connection.sent));
-    if (state != ByteStream::Progress::State::open) return false;
-    connection.sent += bytes;
-    if (connection.sent == connection.out.size()) {
-      std::string().swap(connection.out);
-      connection.sent = 0;
-      if (session.on_sent()) asio::post(context_, [] {});  // for another round
-      return true;
-    }
+    if (!send(connection, session)) return false;
+    if (session.output().empty()) return true;
     connection.awaits_room = true;
     connection.socket.async_wait(tcp::socket::wait_write, [this, id](const std::error_code& failure) {
       if (failure || !connections_.contains(id)) return;

@@ -13,6 +13,7 @@
 #include "base/tls_folder.h"
 #include "env/clock.h"
 #include "env/executor.h"
+#include "kv/reply_budget.h"
 #include "kv/request_handler.h"
 #include "topology/catalog.h"
 
@@ -28,6 +29,7 @@ class RedisListener {
     std::uint64_t seed = 0;
     TlsFolder tls{};
     access::Gate::Options gate{};
+    std::shared_ptr<ReplyBudget> replies = std::make_shared<ReplyBudget>();
     std::size_t per_address_max = 0;  // connections from one IP address; 0: no limit
   };
   // The node, for the shard's thread.

@@ -30,6 +30,7 @@
 #include "server/posted_request_handler.h"
 #include "server/preflight.h"
 #include "server/redis_listener.h"
+#include "server/reply_sweeper.h"
 #include "server/shifted_clock.h"
 #include "transport/transport.h"
 #include "wire/keys.h"
@@ -84,6 +85,7 @@ struct Process {
   Preflight preflight;
   std::unique_ptr<CertificateWatch> certificate;
   access::Gate::Options gate;
+  std::shared_ptr<ReplyBudget> replies = std::make_shared<ReplyBudget>();
   PortReport ports;                              // used by the shard's thread only
   std::shared_ptr<const topology::Catalog> map;  // the same, while it runs
   std::unique_ptr<reactor::ShardPool> shards;
@@ -138,6 +140,7 @@ Result<void> make_redis_listener(const Config& config, Process& process) {
                                              .seed = random_seed(),
                                              .tls = config.tls,
                                              .gate = process.gate,
+                                             .replies = process.replies,
                                              .per_address_max = config.client_connections}));
   return {};
 }
@@ -153,6 +156,7 @@ std::uint64_t resident_bytes() {
 void complete_status(const Process& process, NodeStatus& status) {
   status = with_ports(std::move(status), process.ports);
   status.counters.merge(process.gate.refusals->counters());
+  status.counters["refused_slow_reader"] += process.replies->refusals();
   if (process.api_of_shard != nullptr)
     status.counters["refused_client_connections"] += process.api_of_shard->refused_by_address();
   if (process.gate.is_closed) status.counters["certificate_failures"] = process.certificate->failures();
@@ -233,8 +237,12 @@ std::shared_ptr<const topology::Catalog> map_of(Process& process) {
 
 // On loopback, metrics stay readable for a collector on the same machine.
 Http::Options http_options(const Config& config, const Process& process, const PostAdmin& post_admin) {
-  if (is_loopback(config.http)) return {.listen = config.http, .post_admin = post_admin};
-  return {.listen = config.http, .post_admin = post_admin, .tls = config.tls, .gate = process.gate};
+  if (is_loopback(config.http)) return {.listen = config.http, .post_admin = post_admin, .replies = process.replies};
+  return {.listen = config.http,
+          .post_admin = post_admin,
+          .replies = process.replies,
+          .tls = config.tls,
+          .gate = process.gate};
 }
 
 // The client's address may still have port 0 here: the API puts in the port that it gets.
@@ -248,6 +256,7 @@ Result<void> make_servers(const Config& config, Process& process) {
                                       .front = process.request_handler.get(),
                                       .post_admin = post_admin,
                                       .log = process.log.get(),
+                                      .replies = process.replies,
                                       .tls = config.tls,
                                       .requires_client_certificate = config.requires_client_certificate,
                                       .gate = process.gate,
@@ -457,6 +466,7 @@ Result<std::optional<Start>> run(const Start& start, const sigset_t& signals) {
     process.reactor->join();
     return tl::unexpected(ready.error());
   }
+  const ReplySweeper sweeper(*process.replies);
   process.api->set_ready(true);
   announce_ports(config, process);
   watch_ports(config, process);

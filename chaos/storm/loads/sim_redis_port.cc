@@ -49,6 +49,7 @@ void SimRedisPort::submit(Request request, std::function<void(const Response&)> 
 void SimRedisPort::advance() {
   if (!is_up()) return;
   redis::Gateway::Output output = gateway_.advance(now());
+  gateway_.check_invariants();
   if (!output.requests.empty())
     node_.executor().post([this, requests = std::move(output.requests)] { node_.node().submit(redis_sink, requests); });
   if (!output.cancelled.empty())
@@ -62,7 +63,6 @@ void SimRedisPort::collect(redis::SessionId id) {
   if (!waiting_.contains(id)) return;
   std::string& replies = waiting_.at(id).replies;
   replies += gateway_.session(id).take_output();
-  gateway_.session(id).on_sent();
   if (!replies.ends_with("+PONG\r\n")) return;
   std::vector<std::string> lines;
   std::istringstream text(replies);

@@ -32,6 +32,10 @@ Result<std::span<const Bytes>> read_mpop(std::span<const Bytes> words, Type type
   return words.subspan(1, keys);
 }
 
+std::size_t drawn_count(std::int64_t count, std::size_t size) {
+  return count < 0 && size > 0 ? static_cast<std::size_t>(-count) : std::min(static_cast<std::size_t>(count), size);
+}
+
 }  // namespace
 
 std::optional<double> score_in(const Elements& sorted_set, const Bytes& member) {
@@ -39,14 +43,21 @@ std::optional<double> score_in(const Elements& sorted_set, const Bytes& member) 
   return row ? std::optional(scored_of(*row).score) : std::nullopt;
 }
 
-std::vector<Scored> ranked(const Elements& sorted_set, Span ranks) {
+Result<std::vector<Scored>> ranked(const Elements& sorted_set, Span ranks, SizeCheck size) {
+  const auto member_bytes = [](const Row& row) { return scored_of(row).member.size(); };
   std::vector<Scored> members;
-  for (const Row& row : sorted_set.read(ranks)) members.push_back(scored_of(row));
+  for (const Row& row : TRY(size.read(sorted_set, ranks, member_bytes))) members.push_back(scored_of(row));
   return members;
 }
 
-std::vector<Scored> remove_ranks(Elements& sorted_set, Span ranks) {
-  std::vector<Scored> members = ranked(sorted_set, ranks);
+Result<std::vector<Scored>> remove_ranks(Elements& sorted_set, Span ranks, SizeCheck size) {
+  const bool takes_all = ranks.size() == members_in(sorted_set);
+  if (!takes_all) TRY(size.expect_removals(sorted_set, ranks.size()));
+  std::vector<Scored> members = TRY(ranked(sorted_set, ranks, size));
+  if (takes_all) {
+    sorted_set.replace({0, sorted_set.size()});
+    return members;
+  }
   for (const Scored& scored : members) sorted_set.erase(member_row(scored).name);
   sorted_set.replace(ranks);
   return members;
@@ -94,8 +105,7 @@ Result<Reply> scan_elements(const Call& call) {
 
 // Without repeats, it is a Fisher-Yates shuffle that stores only the moved positions.
 std::vector<std::size_t> draw(const Call& call, std::int64_t count, std::size_t size) {
-  const std::size_t wanted =
-      count < 0 ? static_cast<std::size_t>(-count) : std::min(static_cast<std::size_t>(count), size);
+  const std::size_t wanted = drawn_count(count, size);
   if (size == 0 || !call.draft.visit(wanted)) return {};
   std::vector<std::size_t> drawn(wanted);
   std::map<std::size_t, std::size_t> moved;
@@ -119,8 +129,12 @@ Result<Reply> random_elements(const Call& call) {
   if (count < -static_cast<std::int64_t>(visited_rows_max)) return error("value is out of range");
   const Elements elements = TRY(call.open(type));
   Reply reply{.kind = has_values ? Reply::Kind::pairs : Reply::Kind::array};
-  for (const std::size_t position : draw(call, count, type == Type::zset ? members_in(elements) : elements.size())) {
+  const std::size_t members = type == Type::zset ? members_in(elements) : elements.size();
+  SizeCheck size = SizeCheck::of_reply(call);
+  TRY(size.expect(drawn_count(count, members) * (has_values ? 2 : 1)));
+  for (const std::size_t position : draw(call, count, members)) {
     const auto [member, value] = replies_for(elements.at(position), type);
+    TRY(size.add(member.text.size()));
     reply.elements.push_back(member);
     if (has_values) reply.elements.push_back(value);
   }

@@ -1,15 +1,15 @@
 // What the commands of several types of collections share.
 #pragma once
 
-#include "redis/command.h"
+#include "redis/size_check.h"
 
 namespace rift::redis {
 
 inline std::size_t members_in(const Elements& sorted_set) { return sorted_set.size() / 2; }
 std::optional<double> score_in(const Elements& sorted_set, const Bytes& member);
-std::vector<Scored> ranked(const Elements& sorted_set, Span ranks);
+Result<std::vector<Scored>> ranked(const Elements& sorted_set, Span ranks, SizeCheck size);
 // Returns the removed members.
-std::vector<Scored> remove_ranks(Elements& sorted_set, Span ranks);
+Result<std::vector<Scored>> remove_ranks(Elements& sorted_set, Span ranks, SizeCheck size);
 Reply scored_reply(std::span<const Scored> members, bool has_scores);
 
 // HSCAN, SSCAN and ZSCAN.

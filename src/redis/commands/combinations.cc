@@ -18,9 +18,10 @@ struct Operand {
   double weight = 1;
 
   std::size_t size() const { return is_sorted ? members_in(elements) : elements.size(); }
-  std::vector<Scored> all() const {
+  PartReader parts(const Call& call) const { return {call, elements, {0, size()}}; }
+  std::vector<Scored> next_of(PartReader& reader) const {
     std::vector<Scored> members;
-    for (const Row& row : elements.read({0, size()})) {
+    for (const Row& row : reader.next()) {
       members.push_back(is_sorted ? scored_of(row) : Scored{1, element_of(row).member});
       members.back().score = unless_nan(members.back().score * weight);
     }
@@ -94,37 +95,63 @@ Result<Combination> to_combination(const Call& call) {
   return how;
 }
 
-std::vector<Scored> united(const Combination& how) {
+SizeCheck size_check_of(const Call& call, const Combination& how) {
+  if (how.is("store")) return SizeCheck::of_stored(call, call.key(), how.is("z") ? Type::zset : Type::set);
+  return how.is("card") ? SizeCheck(call) : SizeCheck::of_reply(call);
+}
+
+// The members that the result has at least.
+std::size_t members_min(const Combination& how) {
+  if (!how.is("diff")) return how.is("union") || how.operands.size() == 1 ? how.operands.back().size() : 0;
+  std::size_t left = how.operands.front().size();
+  for (auto other = std::next(how.operands.begin()); other != how.operands.end(); ++other)
+    left -= std::min(left, other->size());
+  return left;
+}
+
+Result<std::vector<Scored>> united(const Call& call, const Combination& how, SizeCheck& size) {
   std::vector<Scored> members;
   std::map<Bytes, std::size_t> positions;
   for (const Operand& operand : how.operands) {
-    for (const Scored& next : operand.all()) {
-      const auto [known, is_new] = positions.try_emplace(next.member, members.size());
-      if (is_new) members.push_back(next);
-      if (!is_new) members[known->second].score = how.join(members[known->second].score, next.score);
+    PartReader parts = operand.parts(call);
+    for (auto part = operand.next_of(parts); !part.empty(); part = operand.next_of(parts)) {
+      for (const Scored& next : part) {
+        const auto [known, is_new] = positions.try_emplace(next.member, members.size());
+        if (is_new) TRY(size.add(members.emplace_back(next).member.size()));
+        if (!is_new) members[known->second].score = how.join(members[known->second].score, next.score);
+      }
     }
   }
   return members;
 }
 
-std::vector<Scored> filtered(const Combination& how, Draft& draft) {
+Result<std::vector<Scored>> filtered(const Call& call, const Combination& how, SizeCheck& size) {
   const bool intersects = how.is("inter");
+  const Operand& first = how.operands.front();
   std::vector<Scored> members;
-  for (Scored& next : how.operands.front().all()) {
-    const auto passes = [&](const Operand& other) {
-      const auto score = other.score(next.member);
-      if (score) next.score = how.join(next.score, *score * other.weight);
-      return draft.visit(0) && score.has_value() == intersects;
-    };
-    if (std::all_of(std::next(how.operands.begin()), how.operands.end(), passes)) members.push_back(next);
-    if (how.limit != 0 && members.size() == how.limit) break;
+  PartReader parts = first.parts(call);
+  for (auto part = first.next_of(parts); !part.empty(); part = first.next_of(parts)) {
+    for (Scored& next : part) {
+      const auto passes = [&](const Operand& other) {
+        const auto score = other.score(next.member);
+        if (score) next.score = how.join(next.score, *score * other.weight);
+        return call.draft.visit(0) && score.has_value() == intersects;
+      };
+      if (!std::all_of(std::next(how.operands.begin()), how.operands.end(), passes)) continue;
+      members.push_back(next);
+      // After a miss, a difference looks larger than it is.
+      if (call.draft.snapshot().misses() == 0) TRY(size.add(next.member.size()));
+      if (members.size() == how.limit) return members;
+    }
   }
   return members;
 }
 
 Result<Reply> combine(const Call& call) {
   const Combination how = TRY(to_combination(call));
-  std::vector<Scored> members = how.is("union") ? united(how) : filtered(how, call.draft);
+  SizeCheck size = size_check_of(call, how);
+  TRY(size.expect(members_min(how)));
+  std::vector<Scored> members = TRY(how.is("union") ? united(call, how, size) : filtered(call, how, size));
   if (how.is("store") && how.is("z")) {
     call.draft.put(call.key(), Type::zset, rows_of(members));
   } else if (how.is("store")) {

@@ -52,7 +52,12 @@ Result<Reply> list_all(const Call& call) {
   const bool has_fields = !is_word(call.words[0], "hvals");
   const bool has_values = !is_word(call.words[0], "hkeys");
   std::vector<Bytes> all;
-  for (const Row& row : TRY(call.open(Type::hash)).all()) {
+  const Elements hash = TRY(call.open(Type::hash));
+  const auto listed_bytes = [&](const Row& row) {
+    const Element element = element_of(row);
+    return (has_fields ? element.member.size() : 0) + (has_values ? element.payload.size() : 0);
+  };
+  for (const Row& row : TRY(SizeCheck::of_reply(call).read(hash, {0, hash.size()}, listed_bytes))) {
     const auto [field, value] = element_of(row);
     if (has_fields) all.push_back(field);
     if (has_values) all.push_back(value);

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "redis/command.h"
 #include "redis/limits.h"
+#include "redis/size_check.h"
 
 namespace rift::redis {
 namespace {
@@ -45,8 +46,12 @@ Result<Reply> copy_key(const Call& call) {
   if (call.key() == target) return error("source and destination objects are the same");
   const Draft::Entry& source = call.draft.at(call.key());
   if (!source.exists() || (call.words.size() == 3 && call.draft.at(target).exists())) return Reply::integer(0);
+  // The rows count like those of a list. A long name ends in a digest, which a packed copy lacks.
+  const auto row_bytes = [](const Row& row) { return std::min(row.name.size(), limits::kibi) + row.value.size(); };
+  const Elements elements(call.draft, call.key(), source.type);
+  auto all = TRY(SizeCheck::of_stored(call, target, Type::list).read(elements, {0, elements.size()}, row_bytes));
   call.draft.put(target, Draft::Content{.type = source.type, .text = source.text}, source.ttl);
-  Elements(call.draft, target, source.type).replace({}, Elements(call.draft, call.key(), source.type).all());
+  Elements(call.draft, target, source.type).replace({}, std::move(all));
   return Reply::integer(1);
 }
 

@@ -21,16 +21,22 @@ Span span_at(const Elements& list, End end, std::size_t count) {
 }
 
 // Beginning with the element that is nearest to `end`.
-std::vector<Bytes> values_in(const Elements& list, Span span, End end = End::left) {
+std::vector<Bytes> values_in(std::vector<Row> part, End end) {
   std::vector<Bytes> values;
-  for (Row& row : list.read(span)) values.push_back(std::move(row.value));
+  values.reserve(part.size());
+  for (Row& row : part) values.push_back(std::move(row.value));
   if (end == End::right) std::ranges::reverse(values);
   return values;
 }
 
-Reply take(Elements& list, End end, const std::optional<std::size_t>& count) {
+Result<Reply> values_reply(const Call& call, const Elements& list, Span span, End end) {
+  const auto value_bytes = [](const Row& row) { return row.value.size(); };
+  return Reply::bulks(values_in(TRY(SizeCheck::of_reply(call).read(list, span, value_bytes)), end));
+}
+
+Result<Reply> take(const Call& call, Elements& list, End end, const std::optional<std::size_t>& count) {
   const Span span = span_at(list, end, count.value_or(1));
-  Reply taken = count ? Reply::bulks(values_in(list, span, end)) : Reply::bulk(list.at(span.begin).value);
+  Reply taken = count ? TRY(values_reply(call, list, span, end)) : Reply::bulk(list.at(span.begin).value);
   list.replace(span);
   return taken;
 }
@@ -47,7 +53,7 @@ std::vector<std::size_t> positions_of(const Elements& list, const Bytes& value, 
   const std::size_t size = list.size();
   for (Span part; found.size() < search.matches_max;) {
     part = {part.end, std::min({2 * part.end + 16, size, search.elements_max})};
-    const auto values = values_in(list, search.from == End::left ? part : mirrored(part, size), search.from);
+    const auto values = values_in(list.read(search.from == End::left ? part : mirrored(part, size)), search.from);
     if (values.empty()) break;
     for (std::size_t i = 0; i < values.size() && found.size() < search.matches_max; ++i) {
       if (values[i] == value) found.push_back(search.from == End::left ? part.begin + i : size - 1 - part.begin - i);
@@ -78,14 +84,15 @@ Result<Reply> pop(const Call& call) {
   const std::size_t count = has_count ? TRY(to_count(call.words[2])) : 1;
   Elements list = TRY(call.open(Type::list));
   if (!list.exists()) return has_count ? Reply::null_array() : Reply::null();
-  return take(list, end_named_by(call), has_count ? std::optional(count) : std::nullopt);
+  return take(call, list, end_named_by(call), has_count ? std::optional(count) : std::nullopt);
 }
 
 Result<Reply> pop_first_list(const Call& call) {
   const FirstPop first = TRY(to_first_pop(call, Type::list));
   if (first.key.empty()) return Reply::null_array();
   Elements list(call.draft, first.key, Type::list);
-  return Reply::array({Reply::bulk(first.key), take(list, first.is_from_end ? End::right : End::left, first.count)});
+  Reply taken = TRY(take(call, list, first.is_from_end ? End::right : End::left, first.count));
+  return Reply::array({Reply::bulk(first.key), std::move(taken)});
 }
 
 // It pushes first, so that a list that rotates its only element keeps its time to live.
@@ -98,7 +105,7 @@ Result<Reply> move_element(const Call& call) {
   if (!source.exists()) return Reply::null();
   Elements target = TRY(call.draft.open(call.words[2], Type::list));
   target.replace(span_at(target, to, 0), {source.at(span_at(source, from, 1).begin)});
-  return take(source, from, std::nullopt);
+  return take(call, source, from, std::nullopt);
 }
 
 Result<Reply> llen(const Call& call) { return Reply::integer(TRY(call.open(Type::list)).size()); }
@@ -106,7 +113,7 @@ Result<Reply> llen(const Call& call) { return Reply::integer(TRY(call.open(Type:
 Result<Reply> range_or_trim(const Call& call) {
   const Span span = TRY(to_span(call.words[2], call.words[3], call.draft.at(call.key()).tree.size()));
   Elements list = TRY(call.open(Type::list));
-  if (call.name() == "lrange") return Reply::bulks(values_in(list, span));
+  if (call.name() == "lrange") return values_reply(call, list, span, End::left);
   list.replace({span.end, list.size()});
   list.replace({0, span.begin});
   if (list.exists()) call.draft.at(call.key()).is_changed = true;  // as Redis, for WATCH
@@ -134,6 +141,7 @@ Result<Reply> lrem(const Call& call) {
   const std::int64_t count = TRY(to_integer(call.words[2]));
   Elements list = TRY(call.open(Type::list));
   auto found = positions_of(list, call.words[3], {count < 0 ? End::right : End::left, unless_zero(magnitude(count))});
+  if (found.size() < list.size()) TRY(SizeCheck(call).expect_removals(list, found.size()));
   std::ranges::sort(found, std::greater());
   for (const std::size_t position : found) list.replace({position, position + 1});
   return Reply::integer(found.size());

@@ -32,7 +32,10 @@ Result<Reply> sismember(const Call& call) {
 
 Result<Reply> smembers(const Call& call) {
   Reply reply{.kind = Reply::Kind::set};
-  for (const Row& row : TRY(call.open(Type::set)).all()) reply.elements.push_back(Reply::bulk(element_of(row).member));
+  const Elements set = TRY(call.open(Type::set));
+  const auto member_bytes = [](const Row& row) { return element_of(row).member.size(); };
+  for (const Row& row : TRY(SizeCheck::of_reply(call).read(set, {0, set.size()}, member_bytes)))
+    reply.elements.push_back(Reply::bulk(element_of(row).member));
   return reply;
 }
 
@@ -40,10 +43,17 @@ Result<Reply> spop(const Call& call) {
   if (call.words.size() > 3) return syntax_error();
   const std::size_t count = call.words.size() == 3 ? TRY(to_count(call.words[2])) : 1;
   Elements set = TRY(call.open(Type::set));
+  if (count > 1 && count >= set.size()) {
+    Reply all = TRY(smembers(call));
+    set.replace({0, set.size()});
+    return all;
+  }
+  SizeCheck size = SizeCheck::of_reply(call);
+  TRY(size.expect_removals(set, count));
   auto positions = draw(call, static_cast<std::int64_t>(count), set.size());
   Reply taken{.kind = Reply::Kind::set};
   for (const std::size_t position : positions)
-    taken.elements.push_back(Reply::bulk(element_of(set.at(position)).member));
+    TRY(size.add(taken.elements.emplace_back(Reply::bulk(element_of(set.at(position)).member)).text.size()));
   std::ranges::sort(positions, std::greater());
   for (const std::size_t position : positions) set.replace({position, position + 1});
   if (call.words.size() == 3) return taken;

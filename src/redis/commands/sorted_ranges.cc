@@ -44,8 +44,12 @@ Result<Reply> count_or_remove(const Call& call) {
   Elements set(call.draft, call.key(), Type::zset);
   const Span ranks = TRY(ranks_between(set, order_named_by(call.name()), call.words[2], call.words[3]));
   TRY(call.open(Type::zset));
-  if (call.name().starts_with("zrem"))
-    ranks.size() == members_in(set) ? set.replace({0, set.size()}) : static_cast<void>(remove_ranks(set, ranks));
+  const bool removes = call.name().starts_with("zrem");
+  if (removes && ranks.size() == members_in(set)) {
+    set.replace({0, set.size()});
+  } else if (removes) {
+    TRY(remove_ranks(set, ranks, SizeCheck(call)));
+  }
   return Reply::integer(ranks.size());
 }
 
@@ -97,7 +101,8 @@ Result<Reply> zrange(const Call& call) {
     span.begin += std::min(options.offset, span.size());
     span.end = span.begin + std::min(options.count, span.size());
   }
-  std::vector<Scored> members = ranked(set, in_order(span));
+  const SizeCheck size = stores ? SizeCheck::of_stored(call, call.key(), Type::zset) : SizeCheck::of_reply(call);
+  std::vector<Scored> members = TRY(ranked(set, in_order(span), size));
   if (options.is_reversed) std::ranges::reverse(members);
   if (!stores) return scored_reply(members, options.has_scores);
   call.draft.put(call.key(), Type::zset, rows_of(members));

@@ -67,10 +67,12 @@ Result<Reply> zrem(const Call& call) {
   }));
 }
 
-std::vector<Scored> take_members(Elements set, std::size_t count, bool is_from_end) {
-  const Span lowest{0, std::min(count, members_in(set))};
-  std::vector<Scored> taken = remove_ranks(set, is_from_end ? mirrored(lowest, members_in(set)) : lowest);
-  if (is_from_end) std::ranges::reverse(taken);
+Result<std::vector<Scored>> take_members(const Call& call, const FirstPop& pop) {
+  Elements set = TRY(call.draft.open(pop.key, Type::zset));
+  const Span lowest{0, std::min(pop.count.value_or(1), members_in(set))};
+  std::vector<Scored> taken =
+      TRY(remove_ranks(set, pop.is_from_end ? mirrored(lowest, members_in(set)) : lowest, SizeCheck::of_reply(call)));
+  if (pop.is_from_end) std::ranges::reverse(taken);
   return taken;
 }
 
@@ -78,7 +80,8 @@ Result<Reply> zpop(const Call& call) {
   if (call.words.size() > 3) return syntax_error();
   const bool has_count = call.words.size() == 3;
   const std::size_t count = has_count ? TRY(to_count(call.words[2])) : 1;
-  Reply reply = scored_reply(take_members(TRY(call.open(Type::zset)), count, call.name() == "zpopmax"), true);
+  const FirstPop pop{.key = call.key(), .is_from_end = call.name() == "zpopmax", .count = count};
+  Reply reply = scored_reply(TRY(take_members(call, pop)), true);
   if (!has_count) reply.kind = Reply::Kind::array;
   return reply;
 }
@@ -87,8 +90,7 @@ Result<Reply> pop_first_sorted_set(const Call& call) {
   const FirstPop first = TRY(to_first_pop(call, Type::zset));
   if (first.key.empty()) return Reply::null_array();
   std::vector<Reply> pairs;
-  for (const auto& [score, member] :
-       take_members({call.draft, first.key, Type::zset}, first.count.value_or(1), first.is_from_end)) {
+  for (const auto& [score, member] : TRY(take_members(call, first))) {
     if (!first.count) return Reply::array({Reply::bulk(first.key), Reply::bulk(member), Reply::real(score)});
     pairs.push_back(Reply::array({Reply::bulk(member), Reply::real(score)}));
   }

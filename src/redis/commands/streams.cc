@@ -7,6 +7,7 @@
 
 #include "base/coding.h"
 #include "redis/command.h"
+#include "redis/size_check.h"
 
 namespace rift::redis {
 namespace {
@@ -41,9 +42,10 @@ Result<StreamId> to_stream_id(ByteView word, std::uint64_t default_sequence = 0)
 
 StreamId newest_id(const Call& call, const Bytes& key) { return StreamId::of(call.draft.at(key).text); }
 
-Reply entries_in(const Call& call, const Elements& stream, Span span) {
+Result<Reply> entries_in(const Call& call, const Elements& stream, Span span) {
   std::vector<Reply> entries;
-  for (const Row& row : stream.read(span)) {
+  const auto field_bytes = [](const Row& row) { return row.value.size(); };
+  for (const Row& row : TRY(SizeCheck::of_reply(call).read(stream, span, field_bytes))) {
     std::vector<Bytes> fields;
     for (const Row& field : decode_value(row.value).rows) fields.push_back(field.value);
     if (!call.draft.visit(2 * fields.size())) break;
@@ -162,8 +164,8 @@ Result<Reply> xrange(const Call& call) {
   }
   if (TRY(call.open(Type::stream)).exists() && count == 0) return Reply::null_array();
   count = std::min(count, span.size());
-  Reply reply =
-      entries_in(call, stream, is_reversed ? Span{span.end - count, span.end} : Span{span.begin, span.begin + count});
+  Reply reply = TRY(
+      entries_in(call, stream, is_reversed ? Span{span.end - count, span.end} : Span{span.begin, span.begin + count}));
   if (is_reversed) std::ranges::reverse(reply.elements);
   return reply;
 }
@@ -193,7 +195,9 @@ Result<Reply> xread(const Call& call) {
     if (words[i].view() == "$") words[i] = newest_id(call, key).text();
     Span span{stream.upper_bound(TRY(to_stream_id(words[i])).name()), stream.size()};
     if (count != 0) span.end = std::min(span.end, span.begin + count);
-    if (span.size() > 0) found.elements.push_back(Reply::array({Reply::bulk(key), entries_in(call, stream, span)}));
+    if (span.size() == 0) continue;
+    Reply entries = TRY(entries_in(call, stream, span));
+    found.elements.push_back(Reply::array({Reply::bulk(key), std::move(entries)}));
   }
   return found.elements.empty() ? Reply::null_array() : std::move(found);
 }

@@ -86,6 +86,11 @@ Reply scalar_reply(lua_State* lua) {
   return Reply::integer(number > -0x1p63 && number < 0x1p63 ? static_cast<std::int64_t>(number) : INT64_MIN);
 }
 
+Reply lost_reply(lua_State* lua, const char* why) {
+  script_of(lua).call->effects.has_lost_reply = true;
+  return Reply::error(why);
+}
+
 void fill_reply(lua_State* lua, Reply& reply, int depth);
 
 void fill_entries(lua_State* lua, Reply& reply, Kind kind, int depth) {
@@ -104,7 +109,7 @@ void fill_reply(lua_State* lua, Reply& reply, int depth) {
   script_of(lua).reply_bytes += sizeof(Reply) + (lua_type(lua, -1) == LUA_TSTRING ? lua_objlen(lua, -1) : 0);
   check_limits(lua);
   if (!lua_istable(lua, -1) || depth > depth_max) {
-    reply = lua_istable(lua, -1) ? Reply::error("ERR reached lua stack limit") : scalar_reply(lua);
+    reply = lua_istable(lua, -1) ? lost_reply(lua, "ERR reached lua stack limit") : scalar_reply(lua);
     return;
   }
   luaL_checkstack(lua, 4, "reply");
@@ -114,7 +119,7 @@ void fill_reply(lua_State* lua, Reply& reply, int depth) {
   } else if (push_field(lua, "double", LUA_TNUMBER)) {
     reply = Reply::real(lua_tonumber(lua, -1));
   } else if (push_field(lua, "big_number", LUA_TSTRING) || push_field(lua, "verbatim_string", LUA_TTABLE)) {
-    reply = Reply::error("ERR a script cannot return a big_number or verbatim_string");
+    reply = lost_reply(lua, "ERR a script cannot return a big_number or verbatim_string");
   } else if (const bool is_map = push_field(lua, "map", LUA_TTABLE); is_map || push_field(lua, "set", LUA_TTABLE)) {
     fill_entries(lua, reply, is_map ? Kind::map : Kind::set, depth);
   } else {
@@ -151,10 +156,12 @@ Result<Reply> run_command(lua_State* lua) {
                                      " is not in the script's partition; give all keys the same {tag}");
   }
   const std::size_t misses = call.draft.snapshot().misses();
-  Reply reply = run(invocation, call);
+  Context inner = static_cast<const Context&>(call);
+  inner.is_in_script = true;
+  Reply reply = run(invocation, inner);
   script.idle_calls = misses > 0 && misses == call.draft.snapshot().misses() ? script.idle_calls + 1 : 0;
-  script.is_over_limit =
-      script.idle_calls > idle_calls_max || !call.draft.visit(0) || call.draft.snapshot().is_too_large();
+  script.is_over_limit = script.idle_calls > idle_calls_max || !call.draft.visit(0) ||
+                         call.draft.snapshot().is_too_large() || !call.effects.excess.empty();
   return reply;
 }
 
@@ -234,7 +241,8 @@ Result<Reply> eval(const Call& call) {
   Script script{.call = &call, .source = call.words[1], .keys = call.from(3).first(keys)};
   Reply reply = interpret(script);
   call.effects.script_time_left = script.budget.left();
-  if (script.is_over_limit) call.effects.script_limit = exceeded_limit(script);
+  if (script.is_over_limit && call.effects.excess.empty())
+    call.effects.excess = "it exceeded the limit of " + exceeded_limit(script);
   return reply;
 }
 

@@ -383,7 +383,7 @@ class FakeCluster {
                                       .front = &node.front,
                                       .post_admin = node.admin.post(),
                                       .log = log_.get(),
-                                      .answer_bytes_max = answer_bytes}));
+                                      .replies = std::make_shared<ReplyBudget>(answer_bytes)}));
   }
   void stop(std::uint32_t n) { nodes_[n - 1]->api.reset(); }
   MapFront& front(std::uint32_t n = 1) { return nodes_[n - 1]->front; }

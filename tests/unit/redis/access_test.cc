@@ -20,9 +20,7 @@ struct ClosedPort {
   std::string ask(const std::string& bytes, int second = 0) {
     session().receive(bytes);
     gateway.advance({.steady = Time(std::chrono::seconds(100 + second))});
-    const std::string replies = session().take_output();
-    session().on_sent();
-    return replies;
+    return session().take_output();
   }
   Session& session() { return gateway.session(id); }
   Gateway gateway{NodeId(1), 7, {.is_closed = true}};

@@ -14,7 +14,7 @@ namespace rift::redis {
 
 class Port {
  public:
-  explicit Port(bool has_bulk = true);
+  explicit Port(bool has_bulk = true, std::size_t reply_bytes = answer_bytes_max);
 
   SessionId open() { return gateway.open(); }
   void send(SessionId id, ByteView bytes) { gateway.session(id).receive(bytes); }
@@ -32,7 +32,8 @@ class Port {
     Duration ttl{};
     Bytes rows{};
   };
-  Gateway gateway{NodeId(1), 7};
+  const std::shared_ptr<ReplyBudget> budget;
+  Gateway gateway{NodeId(1), 7, {}, {.budget = budget}};
   std::map<Bytes, Stored> keys;
   std::vector<Request> requests;         // all so far
   std::map<RequestId, Request> watches;  // the open ones

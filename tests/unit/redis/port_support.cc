@@ -24,7 +24,7 @@ std::shared_ptr<const topology::Catalog> make_port_map() {
 }  // namespace
 
 // The map is made once: the fuzzer makes a port for each input.
-Port::Port(bool has_bulk) {
+Port::Port(bool has_bulk, std::size_t reply_bytes) : budget(std::make_shared<ReplyBudget>(reply_bytes)) {
   static const auto map = make_port_map();
   gateway.on_map(map, {}, has_bulk);
 }
@@ -32,6 +32,7 @@ Port::Port(bool has_bulk) {
 void Port::run(Duration span) {
   for (const Time end = now.steady + span;;) {
     const Gateway::Output output = gateway.advance(now);
+    gateway.check_invariants();
     published.insert(published.end(), output.publications.begin(), output.publications.end());
     std::vector<Response> responses;
     for (const Request& request : output.requests) {
@@ -59,11 +60,7 @@ void Port::run(Duration span) {
   }
 }
 
-std::string Port::read(SessionId id) {
-  std::string bytes = gateway.session(id).take_output();
-  gateway.session(id).on_sent();
-  return bytes;
-}
+std::string Port::read(SessionId id) { return gateway.session(id).take_output(); }
 
 std::string Port::ask(SessionId id, const std::string& lines, Duration span) {
   if (!lines.empty()) send(id, lines + "\n");

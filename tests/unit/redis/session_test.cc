@@ -126,7 +126,7 @@ TEST_F(RedisSession, ASubscriberThatDoesNotReadIsGivenUp) {
 
 TEST_F(RedisSession, AReplyThatIsTooLargeBecomesAnError) {
   keys["big"].value = Bytes(std::string(limits::value_bytes_max, 'x'));
-  EXPECT_THAT(ask(a, "mget big big big big big"), StartsWith("-ERR the command ran, but its reply exceeds"));
+  EXPECT_THAT(ask(a, "mget big big big big big"), AllOf(StartsWith("-ERR"), HasSubstr("its reply exceeds")));
 }
 
 TEST_F(RedisSession, AScriptCannotLeaveItsPartitionOrItsInterpreter) {

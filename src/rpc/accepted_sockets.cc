@@ -1,0 +1,49 @@
+#include "rpc/accepted_sockets.h"
+
+#include <fcntl.h>
+#include <netinet/in.h>
+
+#include "rpc/connection_limit.h"
+#include "rpc/socket.h"
+
+namespace rift::rpc {
+namespace {
+
+// Without the brackets of IPv6, which gRPC may escape, its zone, and the prefix of mapped IPv4.
+std::string bare_host(std::string_view host) {
+  for (const std::string_view prefix : {"ipv4:", "ipv6:", "[", "%5B", "::ffff:"}) {
+    if (host.starts_with(prefix)) host.remove_prefix(prefix.size());
+  }
+  return std::string(host.substr(0, host.find_first_of("%]")));
+}
+
+std::uint16_t peer_port(int descriptor) {
+  sockaddr_in6 address{};  // IPv4 has its port at the same place
+  socklen_t size = sizeof address;
+  ::getpeername(descriptor, reinterpret_cast<sockaddr*>(&address), &size);
+  return ntohs(address.sin6_port);
+}
+
+}  // namespace
+
+void AcceptedSockets::add(int descriptor) {
+  Accepted accepted{.peer = bare_host(peer_host(descriptor)) + ":" + std::to_string(peer_port(descriptor)),
+                    .cookie = cookie_of(descriptor)};
+  const Lock lock(mutex_);
+  by_descriptor_[descriptor] = std::move(accepted);
+}
+
+void AcceptedSockets::shut_down(const std::string& peer) {
+  const std::size_t colon = peer.rfind(':');
+  if (colon == std::string::npos) return;
+  const std::string wanted = bare_host(peer.substr(0, colon)) + peer.substr(colon);
+  const Lock lock(mutex_);
+  for (const auto& [descriptor, accepted] : by_descriptor_) {
+    if (accepted.peer != wanted || accepted.cookie == 0 || cookie_of(descriptor) != accepted.cookie) continue;
+    // gRPC may close the descriptor at any time, and another socket may get it. A copy is stable.
+    const Socket copy(::fcntl(descriptor, F_DUPFD_CLOEXEC, 0));
+    if (cookie_of(copy.get()) == accepted.cookie) ::shutdown(copy.get(), SHUT_RDWR);
+  }
+}
+
+}  // namespace rift::rpc

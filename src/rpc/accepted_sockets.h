@@ -1,0 +1,29 @@
+// Finds the socket behind a gRPC call. gRPC cannot close a single connection of a server, and keeps
+// the messages of cancelled calls for as long as their socket is full. Callable from any thread.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "base/mutex.h"
+
+namespace rift::rpc {
+
+class AcceptedSockets {
+ public:
+  // Call it before gRPC gets the descriptor.
+  void add(int descriptor);
+  // Ends the connection, if it is still open. `peer` is what grpc::ServerContext::peer() returns.
+  void shut_down(const std::string& peer);
+
+ private:
+  struct Accepted {
+    std::string peer;  // host and port
+    std::uint64_t cookie = 0;
+  };
+  Mutex mutex_;  // the accepting thread adds, the polling threads search
+  std::map<int, Accepted> by_descriptor_ GUARDED_BY(mutex_);
+};
+
+}  // namespace rift::rpc
