@@ -11,6 +11,7 @@
 #include <memory>
 #include <string>
 
+#include "cp/apply/room_check.h"
 #include "cp/core.h"
 #include "cp/members/group_membership.h"
 #include "cp/members/leadership.h"
@@ -117,6 +118,7 @@ class CpReplica final : public Replica {
   Core core_;
   LogWriter writer_;
   LogMeter meter_;
+  RoomCheck room_check_;
   Writes writes_;
   Reads reads_;
   WatchFeed watches_;

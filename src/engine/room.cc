@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <limits>
 
+#include "env/batch_room.h"
+
 namespace rift::engine {
 namespace {
 
@@ -30,6 +32,15 @@ std::uint64_t free_on_disk(const std::string& directory) {
   return static_cast<std::uint64_t>(info.f_bavail) * info.f_frsize;
 }
 
+// Covers two flushes of the large memtables: those of the log and of the two states. A leader knows
+// only whether a follower's disk is full, so a disk that is not must also take a write that changes
+// the most pages. A tiny disk cannot spare that much.
+std::uint64_t reserve_for_writes(const Options& options, std::uint64_t capacity) {
+  const std::uint64_t flush = options.log_memtable_bytes + 2 * options.memtable_bytes;
+  const std::uint64_t widest = env::free_bytes_for_batch(limits::bulk_page_bytes_max + 4 * limits::bulk_bytes_max);
+  return std::max(2 * flush, std::min(widest, capacity / 8 * 3));
+}
+
 }  // namespace
 
 Options fit_to_disk(Options options, std::uint64_t capacity) {
@@ -42,12 +53,10 @@ Options fit_to_disk(Options options, std::uint64_t capacity) {
   return options;
 }
 
-// flush_bytes_ is the size of the large memtables that a flush writes: those of the log and of
-// the two states.
 Room::Room(std::string directory, const Options& options, const DiskFaults* faults)
     : directory_(std::move(directory)),
       faults_(faults),
-      flush_bytes_(options.log_memtable_bytes + 2 * options.memtable_bytes),
+      write_bytes_(reserve_for_writes(options, disk_capacity(directory_))),
       fixed_reserve_(options.disk_reserve_bytes),
       ballast_(directory_ + "/reserved_space") {}
 

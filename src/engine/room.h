@@ -29,8 +29,8 @@ class Room {
   // The space that this store can use: free space and its own reserved space.
   std::uint64_t free() const;
   // With less free space than this, pressure() is disk_full, and the replicas refuse puts. By
-  // default, it covers two flushes of full memtables and the largest compaction that can run now.
-  std::uint64_t reserve() const { return fixed_reserve_.value_or(2 * flush_bytes_ + compaction_bytes_); }
+  // default, it covers the store's writes and the largest compaction that can run now.
+  std::uint64_t reserve() const { return fixed_reserve_.value_or(write_bytes_ + compaction_bytes_); }
   // The part of reserve() for the log and the next flush. Compactions do not use it.
   std::uint64_t flush_reserve() const { return flush_reserve_; }
   void set_largest_compaction(std::uint64_t bytes) { compaction_bytes_ = bytes; }
@@ -55,7 +55,7 @@ class Room {
  private:
   const std::string directory_;
   const DiskFaults* const faults_;
-  const std::uint64_t flush_bytes_;
+  const std::uint64_t write_bytes_;
   const std::optional<std::uint64_t> fixed_reserve_;
   std::atomic<std::uint64_t> compaction_bytes_{0};
   std::atomic<std::uint64_t> flush_reserve_{0};

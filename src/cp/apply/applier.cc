@@ -11,7 +11,12 @@ constexpr Duration expiry_lag_max = std::chrono::seconds(1);
 
 }  // namespace
 
-Result<std::span<const Applied>> Applier::apply(const raft::Entry& entry, Turn& turn) {
+Applier::Commands Applier::commands_in(const raft::Entry& entry) {
+  if (entry.kind != raft::EntryKind::command) return std::vector<wire::Command>();
+  return wire::decode_commands(entry.payload);
+}
+
+Result<std::span<const Applied>> Applier::apply(const raft::Entry& entry, const Commands& commands, Turn& turn) {
   results_.clear();
   state_.begin_entry(entry);
   // What these steps change also enters the state hash, by mix(). Replicas of two releases compare
@@ -23,7 +28,6 @@ Result<std::span<const Applied>> Applier::apply(const raft::Entry& entry, Turn& 
   // from time to time: otherwise a new leader's first search would step over all erased rows.
   if (applied().log_time - expiry_lag_max >= state_.earliest_expiry()) TRY(state_.find_earliest_expiry(turn));
   if (entry.kind != raft::EntryKind::command) return std::span<const Applied>();
-  const auto commands = wire::decode_commands(entry.payload);
   if (!commands) {
     MARK(turn.recorder(), "cp.malformed_entry");
     ++malformed_;

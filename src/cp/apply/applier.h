@@ -22,7 +22,13 @@ class Applier {
   // Applies the next entry of the log and returns one result per command, or none if the entry
   // holds no readable list of commands. The span is valid until the next call. An error means that
   // the store holds an unreadable record: the replica must stop.
-  Result<std::span<const Applied>> apply(const raft::Entry& entry, Turn& turn);
+  Result<std::span<const Applied>> apply(const raft::Entry& entry, Turn& turn) {
+    return apply(entry, commands_in(entry), turn);
+  }
+  // The same in two steps, for a caller that looks at the commands first.
+  using Commands = Result<std::vector<wire::Command>>;
+  static Commands commands_in(const raft::Entry& entry);
+  Result<std::span<const Applied>> apply(const raft::Entry& entry, const Commands& commands, Turn& turn);
   // Writes dedup rows and the applied record, which need not be written for each entry. Call it
   // after the last of several apply() calls, in the same Turn: the store must get all of it in one
   // batch.

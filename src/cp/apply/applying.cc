@@ -53,7 +53,8 @@ Result<void> CpReplica::apply_committed(Round& round) {
   apply_due_ = Time::max();
   const auto has_room = [&] {
     const bool is_full = round.turn.pressure() == env::Pressure::disk_full;
-    return round.turn.unstored_bytes() < (is_full ? batch_bytes_when_full : batch_bytes_max);
+    return round.turn.unstored_bytes() < (is_full ? batch_bytes_when_full : batch_bytes_max) &&
+           !room_check_.holds_back(next(core_.applier.index()), round.turn);
   };
   if (!has_room()) {
     apply_due_ = round.context.now + apply_gather_time;
@@ -76,9 +77,11 @@ Result<void> CpReplica::apply_committed(Round& round) {
         TRY(core_.raft.entries(next(core_.applier.index()), last, limits::entry_bytes_soft, round.context.log));
     for (const raft::Entry& entry : entries) {
       if (!may_go_on()) break;
+      const auto commands = Applier::commands_in(entry);
+      if (commands && !room_check_.admits(entry, *commands, core_, round.turn)) break;
       bytes += entry.payload.size() + sizeof(entry);
       hash_check_.compare(entry, round);
-      const auto results = TRY(core_.applier.apply(entry, round.turn));
+      const auto results = TRY(core_.applier.apply(entry, commands, round.turn));
       hash_check_.applied(entry.index);
       meter_.applied(entry.index, entry.payload.size());
       ++core_.counters.entries_applied;

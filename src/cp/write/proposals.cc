@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "base/assert.h"
+#include "cp/apply/write_size.h"
 #include "wire/records.h"
 
 namespace rift::cp {
@@ -25,10 +26,13 @@ wire::Command to_command(Request& request) {
 }
 
 // The share of an entry that a command uses. A del_range of a few bytes may delete a thousand
-// keys, so an entry holds only a few of them.
+// keys, and a splice may rewrite many pages. Each gets its own entry, because the changes of an
+// entry must fit the disk together.
 std::size_t weight(const wire::Command& command) {
   const std::size_t size = wire::encoded_size(command);
-  return command.verb == Verb::del_range ? std::max(size, limits::entry_bytes_soft / 4) : size;
+  const bool may_be_wide =
+      command.verb == Verb::del_range || (command.operands && changes_stored_rows(*command.operands));
+  return may_be_wide ? std::max(size, limits::entry_bytes_soft) : size;
 }
 
 }  // namespace

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "cp/apply/absence.h"
-#include "kv/full_disk.h"
 
 namespace rift::cp {
 namespace {
@@ -18,18 +17,6 @@ std::vector<RequestId> ids_of(const std::vector<Request>& requests) {
   std::vector<RequestId> ids;
   for (const Request& request : requests) ids.push_back(request.id);
   return ids;
-}
-
-bool stores_nothing(const std::vector<Step>& steps) {
-  return std::ranges::all_of(steps, [](const Step& step) { return step.verb == Verb::get || step.verb == Verb::del; });
-}
-
-// True for writes that free space or clear up an earlier outcome.
-bool is_admitted_under_pressure(const Request& request) {
-  if (request.verb == Verb::txn)
-    return stores_nothing(request.operands->then_steps) && stores_nothing(request.operands->else_steps);
-  return request.verb == Verb::del || request.verb == Verb::del_range || request.verb == Verb::unlock ||
-         request.verb == Verb::compact || request.verb == Verb::resolve;
 }
 
 }  // namespace
@@ -103,41 +90,6 @@ void Writes::lose_leadership(Turn& turn) {
                 other_leads ? core_.why_not_leader() : core_.why_no_leader(turn.now().steady), turn);
 }
 
-// Refuses the writes that must not be proposed now, and returns the others.
-std::vector<Request> Writes::admit(std::vector<Request> writes, Turn& turn) {
-  const auto missing = core_.unreachable_voter();
-  const auto crowded = needed_voter_without_room();
-  std::erase_if(writes, [&](const Request& request) {
-    const auto refused = [&](Code code, std::string why, std::string hint) {
-      ++core_.counters.refused;
-      turn.reply(core_.refusal(request.id, code, std::move(why), std::move(hint)));
-      return true;
-    };
-    if (request.level == Level::all && missing) {
-      return refused(Code::level_unreachable,
-                     fmt::format("{} is unreachable, and level ALL needs every voter", to_string(*missing)),
-                     "try MAJORITY");
-    }
-    // Writes to the system partition may free space too: they drop keyspaces and add members.
-    if (is_admitted_under_pressure(request) || core_.options.partition == topology::system_partition) return false;
-    switch (turn.pressure()) {
-      case env::Pressure::none:
-        if (!crowded) return false;
-        return refused(Code::disk_full,
-                       fmt::format("the disk of {} is full, and {} has no quorum without that node",
-                                   to_string(*crowded), core_.options.name),
-                       full_disk_hint);
-      case env::Pressure::stalled:
-        return refused(Code::overloaded, fmt::format("the store of {} cannot keep up", to_string(core_.options.self)),
-                       "retry later; deletes are still accepted");
-      case env::Pressure::disk_full:
-        return refused(Code::disk_full, describe_full_disk(core_.options.self, turn.space()), full_disk_hint);
-    }
-    return false;
-  });
-  return writes;
-}
-
 Result<void> Writes::propose(std::vector<Request> writes, Round& round) {
   const auto ids = ids_of(writes);
   // The core limits only uncommitted entries, so this limits the unapplied ones.
@@ -186,22 +138,6 @@ void Writes::refuse_all(const std::vector<RequestId>& ids, Code code, const std:
                         Turn& turn) {
   core_.counters.refused += ids.size();
   for (const RequestId id : ids) turn.reply(core_.refusal(id, code, why, hint));
-}
-
-// Returns a voter with a full disk without which no majority has room. It would store what its
-// leader sends until not even deletes fit, so the leader must not propose what needs room.
-std::optional<NodeId> Writes::needed_voter_without_room() const {
-  if (!core_.view || core_.view->full.empty() || core_.raft.config() == nullptr) return std::nullopt;
-  for (const auto* half : {&core_.raft.config()->voters, &core_.raft.config()->outgoing}) {
-    const auto has_room = [&](NodeId voter) { return core_.view->reaches(voter) && !core_.view->full.contains(voter); };
-    const auto with_room = std::count_if(half->begin(), half->end(), has_room);
-    if (half->empty() || 2 * static_cast<std::size_t>(with_room) > half->size()) continue;
-    const auto full = std::find_if(half->begin(), half->end(), [&](NodeId voter) {
-      return core_.view->reaches(voter) && core_.view->full.contains(voter);
-    });
-    if (full != half->end()) return *full;
-  }
-  return std::nullopt;
 }
 
 }  // namespace rift::cp

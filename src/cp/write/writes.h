@@ -49,9 +49,13 @@ class Writes {
     Response response{};
   };
 
-  // writes.cc
+  // admission.cc
   std::vector<Request> admit(std::vector<Request> writes, Turn& turn);
   std::optional<NodeId> needed_voter_without_room() const;
+  std::optional<Response> refuse_under_pressure(const Request& request, Turn& turn) const;
+  std::optional<Response> refuse_too_wide(const Request& request, Turn& turn) const;
+
+  // writes.cc
   bool must_gather(std::size_t bytes, Turn& turn) const;
   void follow_commits(Turn& turn);
   void hold_or_refuse(std::vector<Request> writes, Round& round);

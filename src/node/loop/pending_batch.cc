@@ -1,6 +1,7 @@
 #include "node/loop/pending_batch.h"
 
 #include "base/limits.h"
+#include "env/batch_room.h"
 #include "kv/full_disk.h"
 #include "wire/brings_data.h"
 
@@ -23,7 +24,7 @@ env::Pressure PendingBatch::begin_round() {
 }
 
 bool PendingBatch::has_room_for(const Bytes& message) const {
-  if (!is_full_) return true;
+  if (!is_full_) return batch_.bytes() + message.size() <= env::batch_room(env_.storage.space());
   const bool is_small = !wire::brings_data(message);
   const std::size_t most = is_small ? full_disk_batch_bytes_max : room_for_peers(env_.storage.space());
   return batch_.bytes() + message.size() <= most;

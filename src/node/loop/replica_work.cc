@@ -3,6 +3,8 @@
 #include <span>
 
 #include "base/limits.h"
+#include "env/batch_room.h"
+#include "kv/full_disk.h"
 #include "kv/weight.h"
 
 namespace rift::node {
@@ -26,12 +28,20 @@ bool may_be_answered_at_once(const Request& request) {
 }
 
 // The first requests, with at most answered_at_once_max reads among them that may be answered at
-// once.
-std::span<Request> next_chunk(std::span<Request> requests) {
+// once, and no more writes than the disk takes in this batch. In ap, a small write may store a
+// whole set again.
+std::span<Request> next_chunk(std::span<Request> requests, const ReplicaWork::Bounds& bounds, const Turn& turn) {
+  // If the store refuses a batch of this size, the loop refuses writes, so none waits here for ever.
+  static_assert(env::batch_room_min - limits::value_bytes_max >= full_disk_batch_bytes_max);
+  const std::uint64_t room = (env::batch_room(turn.space()) - limits::value_bytes_max) / bounds.shards;
+  std::uint64_t bytes = turn.unstored_bytes();
   std::size_t answered = 0;
   std::size_t count = 0;
   for (; count < requests.size() && answered < answered_at_once_max; ++count) {
     if (may_be_answered_at_once(requests[count])) ++answered;
+    if (!is_write(requests[count].verb)) continue;
+    if (bytes >= room) break;
+    bytes += footprint(requests[count]) + limits::merged_bytes_max;
   }
   return requests.first(count);
 }
@@ -41,7 +51,8 @@ std::span<Request> submit_chunks(std::span<Request> requests, Replica& replica, 
                                  Turn& turn) {
   const TurnOutput& output = bounds.output;
   while (!requests.empty()) {
-    const auto next = next_chunk(requests);
+    const auto next = next_chunk(requests, bounds, turn);
+    if (next.empty()) break;
     replica.submit(next, turn);
     requests = requests.subspan(next.size());
     if (requests.empty()) break;

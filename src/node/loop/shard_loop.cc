@@ -12,8 +12,8 @@ namespace rift::node {
 namespace {
 
 constexpr Duration slow_round = std::chrono::milliseconds(100);
-// Several times what the replicas of one shard apply in a round (cp/apply/applying.cc).
-constexpr std::uint64_t free_bytes_per_shard_min = 32 * limits::mebi;
+// Twice the most that the replicas of one shard apply in a round (cp/apply/applying.cc).
+constexpr std::uint64_t free_bytes_per_shard_min = 3 * limits::bulk_page_bytes_max;
 
 }  // namespace
 
