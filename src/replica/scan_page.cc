@@ -16,7 +16,11 @@ ScanPage::ScanPage(const Operands& operands, Results& results)
                           limits::scan_page_bytes_max)),
       results_(results) {}
 
-std::size_t ScanPage::rows_wanted() const { return std::min(rows_per_step, keys_max_ - results_.items.size() + 1); }
+// Reads grow with the unwanted rows, or a page of one key would read deleted keys two at a time.
+std::size_t ScanPage::rows_wanted() const {
+  const std::size_t taken = results_.items.size();
+  return std::min(rows_per_step, std::max(keys_max_ - taken + 1, rows_ - taken));
+}
 
 bool ScanPage::take(ByteView key, const Version& version, Bytes value, bool is_wanted) {
   const std::size_t row_bytes = key.size() + value.size();

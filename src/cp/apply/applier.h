@@ -36,6 +36,7 @@ class Applier {
 
   const wire::AppliedRecord& applied() const { return state_.applied(); }
   LogIndex index() const { return applied().index; }
+  DeletedRanges& deleted_ranges() { return state_.deleted_ranges(); }
   void limit_dedup_memory(std::size_t bytes) { dedup_.limit_memory(bytes); }
   std::size_t dedup_clients() const { return dedup_.clients(); }
   std::uint64_t malformed() const { return malformed_; }

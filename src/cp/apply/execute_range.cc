@@ -34,8 +34,8 @@ env::Range range_of(const wire::Command& command, Space space) {
 }
 
 // Counts the limits key by key: every replica must stop at the same key, however its store cuts
-// the pages.
-Result<Found> find_victims(env::Range range, Turn& turn) {
+// the pages. The caller must delete the victims: `runs` already takes them for deleted.
+Result<Found> find_victims(env::Range range, DeletedRanges::Finder runs, Turn& turn) {
   Found found;
   std::size_t examined = 0;
   std::size_t bytes = 0;
@@ -48,11 +48,13 @@ Result<Found> find_victims(env::Range range, Turn& turn) {
       const bool full = found.victims.size() == limits::batch_ops_max || key_bytes > deleted_key_bytes_max - key.size();
       if (full || examined == examined_keys_max || bytes > examined_bytes_max) {
         found.next_key = Bytes(key);
+        runs.end_before(record.key);
         return found;
       }
       ++examined;
       bytes += record.value.size();
       auto value = TRY(wire::decode_cp_value(record.value));
+      runs.pass(record.key, value.deleted || !value.lock);
       if (value.deleted || value.lock) continue;
       key_bytes += key.size();
       value.value = Bytes();  // store() hashes `old` without it, on every replica
@@ -60,6 +62,7 @@ Result<Found> find_victims(env::Range range, Turn& turn) {
     }
     range.first = page.back().key + std::string(1, '\0');
   }
+  runs.end_before(range.first);
   return found;
 }
 
@@ -67,7 +70,8 @@ Result<Found> find_victims(env::Range range, Turn& turn) {
 
 // Locks stay, because a holder would not notice that its lock is gone.
 Result<Applied> execute_del_range(const wire::Command& command, State& state, Turn& turn) {
-  Found found = TRY(find_victims(range_of(command, state.space()), turn));
+  Found found =
+      TRY(find_victims(range_of(command, state.space()), DeletedRanges::Finder(state.deleted_ranges()), turn));
   Results results;
   results.deleted = found.victims.size();
   results.next_key = std::move(found.next_key);

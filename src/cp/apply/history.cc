@@ -95,7 +95,9 @@ Result<void> State::sweep_record(const wire::HistoryRecord& record, Turn& turn) 
     if (event.kind == Event::Kind::put) continue;
     const auto now = TRY(read(event.key, turn));
     if (!now || !now->deleted || now->modify_revision != event.revision) continue;
-    turn.erase(env::Table::state_cp, wire::cp_data_key(space_.partition, space_.generation, event.key));
+    const std::string key = wire::cp_data_key(space_.partition, space_.generation, event.key);
+    turn.erase(env::Table::state_cp, key);
+    deleted_ranges_.forget(key);
     mix(xxh3_64(event.key), event.revision.value(), 3);
   }
   return {};

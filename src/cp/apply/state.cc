@@ -68,6 +68,7 @@ void State::write_record(const Bytes& key, const wire::CpValue& now, Turn& turn)
   Bytes record = wire::encode(now);
   mix(xxh3_64(key), xxh3_64(record), applied_.revision.value());
   const std::string disk_key = wire::cp_data_key(space_.partition, space_.generation, key);
+  if (!now.deleted) deleted_ranges_.forget(disk_key);
   now.deleted ? turn.put_tombstone(env::Table::state_cp, disk_key, std::move(record))
               : turn.put(env::Table::state_cp, disk_key, std::move(record));
 }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "cp/apply/deleted_ranges.h"
 #include "cp/storage/space.h"
 #include "raft/types.h"
 #include "rows/tree.h"
@@ -38,6 +39,7 @@ class State {
   const wire::AppliedRecord& applied() const { return applied_; }
   Space space() const { return space_; }
   Result<std::optional<wire::CpValue>> read(ByteView key, Turn& turn) const { return read_value(space_, key, turn); }
+  DeletedRanges& deleted_ranges() { return deleted_ranges_; }
 
   void begin_entry(const raft::Entry& entry);
   // Writes the history of the entry's changes.
@@ -97,6 +99,7 @@ class State {
   Space space_;
   wire::AppliedRecord applied_;
   std::vector<wire::HistoryEvent> events_;  // of the current entry
+  DeletedRanges deleted_ranges_;
   Duration earliest_expiry_{};
   std::string first_expiry_;  // no row of the expiry index is before it; empty: unknown
   std::string cleared_;       // up to here the expiry index was erased as a range

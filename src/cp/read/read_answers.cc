@@ -68,7 +68,7 @@ Result<void> Reads::answer(const PendingRead& read, ReadPath path, Turn& turn) {
     const Operands none;
     const Operands& operands = read.operands ? *read.operands : none;
     if (read.verb == Verb::scan) {
-      TRY(scan_page(core_.space, read.key.view(), operands, *response.results, turn));
+      TRY(scan_page(core_, read.key.view(), operands, *response.results, turn));
     } else if (operands.is_bulk) {
       TRY(answer_bulk(operands, core_, *response.results, turn));
     } else {

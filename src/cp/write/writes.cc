@@ -106,6 +106,7 @@ Result<void> Writes::propose(std::vector<Request> writes, Round& round) {
   const bool needs_all =
       std::any_of(writes.begin(), writes.end(), [](const Request& it) { return it.level == Level::all; });
   TRY(decide_absences(writes, core_, round.turn));
+  TRY(skip_deleted_keys(writes, core_, round.turn));
   auto packed = pack(writes, round.context.now);
   std::vector<raft::Proposal> entries;
   for (const PackedEntry& entry : packed) {
