@@ -11,6 +11,7 @@
 #include <memory>
 #include <string>
 
+#include "cp/apply/idle_log.h"
 #include "cp/apply/room_check.h"
 #include "cp/core.h"
 #include "cp/members/group_membership.h"
@@ -118,6 +119,7 @@ class CpReplica final : public Replica {
   Core core_;
   LogWriter writer_;
   LogMeter meter_;
+  IdleLog idle_log_;
   RoomCheck room_check_;
   Writes writes_;
   Reads reads_;

@@ -84,6 +84,7 @@ Result<void> CpReplica::apply_committed(Round& round) {
       const auto results = TRY(core_.applier.apply(entry, commands, round.turn));
       hash_check_.applied(entry.index);
       meter_.applied(entry.index, entry.payload.size());
+      idle_log_.applied(entry.payload.size());
       ++core_.counters.entries_applied;
       core_.counters.commands_applied += results.size();
       writes_.answer(entry, results, round.turn);
@@ -99,8 +100,9 @@ Result<void> CpReplica::apply_committed(Round& round) {
 // store keeps a prefix of the batches, so the log never begins after the state. The configuration
 // in force at `up_to` must be known, because its entry may be removed too.
 Result<void> CpReplica::compact_log(Round& round) {
-  if (!meter_.is_due()) return {};
-  LogIndex up_to = meter_.excess();
+  LogIndex up_to = idle_log_.take_excess(core_, round.context.now);
+  if (!meter_.is_due() && up_to == LogIndex()) return {};
+  if (meter_.is_due()) up_to = std::max(up_to, meter_.excess());
   for (const auto& peer : core_.raft.peers()) {
     const bool follows = peer.state != raft::Progress::State::snapshot && core_.is_active(peer, round.context.now);
     if (follows && meter_.is_patient()) up_to = std::min(up_to, peer.match);

@@ -6,6 +6,8 @@ namespace rift::cp {
 namespace {
 
 constexpr Duration retry_interval = limits::heartbeat_interval;
+// Between entries that erase old history or unused pages. Each erases about 256 KiB of history.
+constexpr Duration sweep_interval = std::chrono::milliseconds(5);
 
 }  // namespace
 
@@ -62,16 +64,23 @@ Result<void> Upkeep::propose(Round& round) {
   term_ = proposed->term;
   index_ = proposed->first;
   next_attempt_ = {};
+  next_sweep_ = round.context.now + sweep_interval;
   return {};
 }
 
-// When the earliest key expires, or log time needs another entry. At once, if more keys have
-// expired than the last entry could delete. Everything else can wait for the next heartbeat.
+// Everything but expiring and erasing can wait for the next heartbeat.
 Time Upkeep::next_wake(Time now) const {
-  const Duration earliest = core_.applier.earliest_expiry();
   // A replica that does not trust its state proposes nothing.
-  if (!core_.raft.is_leader() || core_.health != Health::good || earliest == Duration::max() || is_entry_open())
-    return Time::max();
+  if (!core_.raft.is_leader() || core_.health != Health::good || is_entry_open()) return Time::max();
+  const bool must_sweep = core_.applier.applied().garbage > 0 || history_floor_wanted();
+  return std::min(next_expiry_wake(now), must_sweep ? std::max({now, next_attempt_, next_sweep_}) : Time::max());
+}
+
+// When the earliest key expires, or log time needs another entry. At once, if more keys have
+// expired than the last entry could delete.
+Time Upkeep::next_expiry_wake(Time now) const {
+  const Duration earliest = core_.applier.earliest_expiry();
+  if (earliest == Duration::max()) return Time::max();
   const Duration left = earliest - core_.log_clock.at(now);  // may be too long to add to `now`
   const Time due =
       std::min(core_.log_clock.next_entry(core_.raft.last_log_time()), now + std::min(left, log_time_step));

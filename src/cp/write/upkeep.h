@@ -23,6 +23,7 @@ class Upkeep {
 
  private:
   bool is_entry_open() const { return term_ == core_.raft.term() && core_.applier.index() < index_; }
+  Time next_expiry_wake(Time now) const;
   std::optional<Revision> history_floor_wanted() const;
   Result<std::vector<wire::Command>> commands_due(Duration log_time, Turn& turn);
 
@@ -31,6 +32,7 @@ class Upkeep {
   Term term_{};  // term and index of the newest upkeep entry
   LogIndex index_{};
   Time next_attempt_{};
+  Time next_sweep_{};
   bool is_entry_wanted_ = false;
 };
 
