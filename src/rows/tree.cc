@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.h"
 #include "base/hash.h"
 
 namespace rift::rows {
@@ -28,10 +29,20 @@ bool is_large(const Page& page) {
 // Each half keeps a row or two links.
 bool can_split(const Page& page) { return page.rows.size() >= 2 || page.links.size() >= 4; }
 
+// The decoder and every change keep this true, whatever the stored counts and names are.
+bool is_well_formed(const Page& page) {
+  return page.height == 0 ? page.links.empty() : page.rows.empty() && !page.links.empty();
+}
+
+const Bytes& first_name(const Page& page) {
+  return page.height == 0 ? page.rows.front().name : page.links.front().first;
+}
+
 void describe_child(Link& link) {
+  ASSERT(link.changed != nullptr);
   const Page& page = *link.changed;
   link.count = count_of(page);
-  if (link.count > 0) link.first = page.height == 0 ? page.rows.front().name : page.links.front().first;
+  if (link.count > 0) link.first = first_name(page);
 }
 
 template <class Entries>
@@ -49,9 +60,11 @@ std::vector<T> take_second_half(std::vector<T>& entries) {
 }
 
 void save_children(Page& page, Tree::Saved& saved) {
+  ASSERT(is_well_formed(page));
   for (Link& link : page.links) {
     const std::shared_ptr<Page> changed = std::exchange(link.changed, nullptr);
     if (!changed) continue;
+    ASSERT(changed->height + 1 == page.height);
     save_children(*changed, saved);
     link.hash = xxh3_64(saved.pages.emplace_back(link.id, encode(*changed)).second);
   }
@@ -112,10 +125,12 @@ Result<void> Tree::apply(const Splice& splice) {
   const std::uint64_t begin = splice.position + splice.rows.size();
   auto erased = splice.erased > 0 ? erase(head_.root, begin, begin + splice.erased) : Result<void>();
   fit_root();
+  ASSERT(is_well_formed(head_.root));
   return erased;
 }
 
 Result<void> Tree::insert(Page& page, std::uint64_t position, const Splice& splice) {
+  ASSERT(is_well_formed(page));
   if (page.height == 0) {
     page.rows.insert(entry_at(page.rows, position), splice.rows.begin(), splice.rows.end());
     return {};
@@ -158,6 +173,8 @@ void Tree::split(Link link, std::vector<Link>& parts) {
   Page& page = *link.changed;
   if (!can_split(page) || !is_large(page)) return describe_child(parts.emplace_back(std::move(link)));
   Page right{.height = page.height, .rows = take_second_half(page.rows), .links = take_second_half(page.links)};
+  ASSERT(is_well_formed(page));
+  ASSERT(is_well_formed(right));
   split(std::move(link), parts);
   split({.id = ++head_.last_page, .changed = std::make_shared<Page>(std::move(right))}, parts);
 }
@@ -166,6 +183,7 @@ void Tree::split(Link link, std::vector<Link>& parts) {
 void Tree::drop(const Link& link, std::uint64_t height) {
   dropped_.push_back({.id = link.id, .height = link.changed ? 0 : height});
   if (!link.changed) return;
+  ASSERT(link.changed->height == height);
   for (const Link& below : link.changed->links) drop(below, height - 1);
 }
 
@@ -190,6 +208,26 @@ Tree::Saved Tree::save() {
   save_children(head_.root, saved);
   if (size() > 0) saved.head = encode(head_);
   return saved;
+}
+
+Result<void> Tree::check_invariants() const {
+  std::set<std::uint64_t> ids;
+  return check_page(head_.root, ids);
+}
+
+Result<void> Tree::check_page(const Page& page, std::set<std::uint64_t>& ids) const {
+  // An erase may lengthen the names in links, so only leaves are bounded in bytes.
+  if (page.links.size() > page_entries_max || (page.rows.size() > 1 && is_large(page)))
+    return fail(Code::corruption, "a page of a collection is overfull");
+  for (const Link& link : page.links) {
+    if (link.id > head_.last_page || !ids.insert(link.id).second)
+      return fail(Code::corruption, "a page of a collection has an id that is not its own");
+    const Page& below = *TRY(child(page, link));
+    if (link.count == 0 || link.count != count_of(below) || link.first != first_name(below))
+      return fail(Code::corruption, "a page of a collection does not match its link");
+    TRY(check_page(below, ids));
+  }
+  return {};
 }
 
 }  // namespace rift::rows

@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 
 #include "rows/page.h"
 
@@ -42,6 +43,9 @@ class Tree {
   };
   // Returns what must be stored. Afterwards the loader must know these pages.
   Saved save();
+  // Loads every page, and checks that the links describe their children and that no page is empty,
+  // overfull or used twice. Pages come from disk, so a violation is Code::corruption.
+  Result<void> check_invariants() const;
 
  private:
   Result<const Page*> child(const Page& parent, const Link& link) const;
@@ -52,6 +56,7 @@ class Tree {
   void split(Link link, std::vector<Link>& parts);
   void drop(const Link& link, std::uint64_t height);
   void fit_root();
+  Result<void> check_page(const Page& page, std::set<std::uint64_t>& ids) const;
 
   Head head_;
   Loader load_;

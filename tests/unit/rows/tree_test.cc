@@ -60,6 +60,46 @@ TEST_F(RowTree, RandomSplicesMatchAVectorAndLeaveNoUnusedPage) {
     ASSERT_TRUE(all == model) << round;
     ASSERT_EQ(loads, pages.size()) << round;
     ASSERT_LT(head.size(), 8192U);
+    const auto checked = open().check_invariants();
+    ASSERT_TRUE(checked) << round << ": " << checked.error().detail;
+  }
+}
+
+TEST_F(RowTree, RandomSortedWritesMatchASetAndKeepTheReleasedShape) {
+  Rng random(2);
+  std::set<std::string> model;
+  for (int round = 0; round < 2000; ++round) {
+    const std::uint64_t number = random.below(700);
+    const std::string name = std::to_string(number) + std::string(number < 300 ? 0 : number, 'n');
+    const Tree::Place place = MUST(open().find(name));
+    ASSERT_EQ(place.row.has_value(), model.contains(name)) << round;
+    ASSERT_EQ(place.position, static_cast<std::uint64_t>(std::distance(model.begin(), model.lower_bound(name))));
+    Splice splice{.position = place.position, .erased = model.erase(name)};
+    if (random.chance(0.7)) splice.rows.push_back({*model.insert(name).first, "v"});
+    apply({splice});
+  }
+  EXPECT_TRUE(open().check_invariants());
+  EXPECT_EQ(xxh3_64(head), 0U) << "replicas of two releases must build the same pages";
+}
+
+TEST_F(RowTree, RandomWrongCountsAreReportedAndTripNoAssertion) {
+  apply({{.rows = std::vector<Row>(300, {std::string(500, 'n'), "v"})}});
+  const Head sound = MUST(decode_head(head));
+  Rng random(3);
+  for (int round = 0; round < 300; ++round) {
+    Head wrong = sound;
+    Link& link = wrong.root.links[random.below(wrong.root.links.size())];
+    link.count = random.chance(0.2) ? 0 : link.count ^ (std::uint64_t{1} << random.below(64));
+    head = encode(wrong);
+    Tree tree = open();
+    EXPECT_FALSE(tree.check_invariants());
+    for (int i = 0; i < 5; ++i) {
+      Splice splice{.position = random.below(200)};
+      splice.erased = random.below(150);
+      splice.rows.resize(random.below(100));
+      static_cast<void>(tree.apply(splice));
+    }
+    EXPECT_TRUE(decode_head(tree.save().head));
   }
 }
 
