@@ -32,7 +32,7 @@ class Deleted {
 
 using Pairs = std::vector<std::pair<std::string, std::string>>;
 using Elements = std::vector<std::string>;
-// Gets the number of completed pairs, on the client's thread.
+// Gets the number of completed pairs or deleted keys, on the client's thread.
 using Progress = std::function<void(std::size_t ended)>;
 
 // Cheap to copy, and any number of threads may share one. It keeps its client alive.
@@ -76,7 +76,8 @@ class Keyspace {
   Txn txn() const { return {core_, name_}; }
   // Returns how many keys were deleted. It is not atomic: if it ends halfway, its outcome is
   // unknown, and it can be repeated. Only Range::all() deletes everything, not an empty prefix.
-  Answer<std::uint64_t> del_range(const Range& range, const WriteOptions& options = {}) const;
+  // The deadline applies to each step of up to 1,024 keys.
+  Answer<std::uint64_t> del_range(const Range& range, const WriteOptions& options = {}, Progress progress = {}) const;
   // When this is done, the watch has started and reports every later change.
   Answer<Watch> watch(const Range& range, const WatchOptions& options = {}) const;
   // If another holder has it: not done, condition_failed, and Error::current names the holder.
@@ -98,7 +99,8 @@ class Keyspace {
                                    const WriteOptions& options = {}) const;
   Call<Version> async_remove_elements(std::string_view key, const Elements& elements,
                                       const WriteOptions& options = {}) const;
-  Call<std::uint64_t> async_del_range(const Range& range, const WriteOptions& options = {}) const;
+  Call<std::uint64_t> async_del_range(const Range& range, const WriteOptions& options = {},
+                                      Progress progress = {}) const;
   Call<Watch> async_watch(const Range& range, const WatchOptions& options = {}) const;
   Call<Lock> async_lock(std::string_view key, const LockOptions& options = {}) const;
 

@@ -1,11 +1,14 @@
 #include "backup/remote_nodes.h"
 
+#include <algorithm>
+
 #include "base/steady.h"
+#include "client/runner.h"
 
 namespace rift::backup {
 namespace {
 
-constexpr Duration page_deadline = std::chrono::seconds(20);  // a page has about a megabyte
+constexpr Duration page_deadline_min = std::chrono::seconds(20);  // a page has about a megabyte
 constexpr Duration connect_limit = std::chrono::seconds(2);
 constexpr Duration silent_connect_limit = std::chrono::milliseconds(100);
 
@@ -14,6 +17,7 @@ constexpr Duration silent_connect_limit = std::chrono::milliseconds(100);
 Time RemoteNodes::now() { return steady_now(); }
 
 AdminClient& RemoteNodes::admin_of(const topology::Member& member) {
+  const Duration page_deadline = std::max(page_deadline_min, client_.runner().deadline());
   return admins_.try_emplace(member.client_address, member.client_address, page_deadline).first->second;
 }
 
@@ -26,6 +30,7 @@ Result<DumpPage> RemoteNodes::dump(const topology::Member& member, const DumpReq
   auto page = admin.dump(request);
   // A paused node keeps its connection, so only a new one shows quickly that it is silent.
   if (!page) admins_.erase(member.client_address);
+  if (page && on_page_) on_page_();
   return page;
 }
 

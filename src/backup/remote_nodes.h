@@ -1,6 +1,7 @@
 // The nodes of a real cluster. It remembers those that do not answer, and waits less long for them.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <set>
 
@@ -12,7 +13,9 @@ namespace rift::backup {
 
 class RemoteNodes final : public Nodes {
  public:
-  explicit RemoteNodes(Client& client) : client_(client) {}
+  // Calls `on_page` for each page of a dump, also for one without records.
+  explicit RemoteNodes(Client& client, std::function<void()> on_page = {})
+      : client_(client), on_page_(std::move(on_page)) {}
 
   Time now() override;
   std::shared_ptr<const topology::Catalog> catalog() override { return client_.catalog(); }
@@ -24,6 +27,7 @@ class RemoteNodes final : public Nodes {
   AdminClient& admin_of(const topology::Member& member);
 
   Client& client_;
+  std::function<void()> on_page_;
   std::map<std::string, AdminClient> admins_;  // by address
   std::set<NodeId> silent_;
 };

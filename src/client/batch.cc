@@ -95,14 +95,14 @@ struct MultiGet : std::enable_shared_from_this<MultiGet> {
 
 // `last` is the last answer of a node, for its receipt.
 void read_on(const Batch& batch, caller::Scan& scan, Answer last, const Client::Callback& done) {
-  // A page may contain deleted keys only. Then ask for the next one, within the same deadline.
+  // A page may contain deleted keys only. Then ask for the next one.
   last.results.emplace().items = scan.page();
   if (!last.results->items.empty() || scan.is_over()) {
     const auto revisions = scan.revisions();
     if (revisions.size() == 1) last.results->revision = revisions.begin()->second;
     return done(std::move(last));
   }
-  next_page(batch, scan, done);
+  next_page(batch.renewed(), scan, done);
 }
 
 struct RangeDelete : std::enable_shared_from_this<RangeDelete> {
@@ -110,7 +110,7 @@ struct RangeDelete : std::enable_shared_from_this<RangeDelete> {
       : batch(std::move(common)), first(std::move(from)), end(std::move(to)), done(std::move(then)) {}
 
   void erase_from(const Bytes& key) {
-    caller::Operation operation = batch.next(Verb::del_range, key);
+    caller::Operation operation = batch.renewed().next(Verb::del_range, key);
     operation.operands.ensure().range_end = end;
     operation.partition = partitions[finished];
     batch.runner.submit(std::move(operation),
@@ -124,11 +124,13 @@ struct RangeDelete : std::enable_shared_from_this<RangeDelete> {
     // Keys were already deleted, so "not done" would be wrong. So would the code of a refusal: it
     // promises that nothing happened.
     if (!answer.is_done() && deleted > 0) {
-      answer.why = fmt::format("the range may be partly deleted: {}: {}", to_string(answer.code), answer.why);
+      answer.why = fmt::format("the range may be partly deleted: {}: {}; keys deleted so far: {}",
+                               to_string(answer.code), answer.why, deleted);
       if (took_no_effect(answer.code)) answer.code = Code::timeout;
       answer.outcome = Outcome::unknown;
     }
     if (!answer.is_done()) return done(std::move(answer));
+    if (batch.on_step) batch.on_step(deleted);
     if (!results.next_key.empty()) return erase_from(results.next_key);
     // A deduplicated answer may lack next_key, and then says so. Repeat it as a new operation.
     if (answer.receipt.duplicate && !answer.why.empty()) return erase_from(key);
@@ -201,6 +203,12 @@ caller::Operation Batch::next(Verb verb, Bytes key) const {
   return operation;
 }
 
+Batch Batch::renewed() const {
+  Batch fresh(runner, pattern);
+  fresh.on_step = on_step;
+  return fresh;
+}
+
 void with_keyspace(const Batch& batch, std::function<void(const topology::Keyspace&)> then, Client::Callback refused) {
   const auto is_known = [&runner = batch.runner, name = batch.pattern.keyspace, then = std::move(then)] {
     const auto map = runner.catalog();
@@ -259,6 +267,7 @@ void next_page(const Batch& batch, caller::Scan& scan, Client::Callback done) {
                 if (Answer& worst = worst_of(answers); !worst.is_done()) return done(std::move(worst));
                 for (std::size_t i = 0; i < answers.size(); ++i)
                   scan.take(partitions[i], std::move(answers[i].results.ensure()));
+                if (batch.on_step) batch.on_step(0);
                 read_on(batch, scan, std::move(answers.front()), done);
               });
 }

@@ -17,10 +17,15 @@ struct Batch {
   Runner& runner;
   caller::Operation pattern;  // keyspace and options
   Time until;                 // each operation gets the time that is left until then
+  // next_page() and del_range() call it on the polling thread after each step that was done, with
+  // the number of keys deleted so far.
+  std::function<void(std::uint64_t)> on_step;
 
   // `pattern.deadline` counts from now.
   Batch(Runner& owner, caller::Operation common);
   caller::Operation next(Verb verb, Bytes key) const;
+  // For the next step of a paged call, which gets the whole deadline again.
+  Batch renewed() const;
 };
 
 // Calls `then` with the keyspace, or `refused` without one. Fetches a fresh map if the known one

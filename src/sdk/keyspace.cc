@@ -187,7 +187,8 @@ Call<std::size_t> Keyspace::async_put_all(Pairs pairs, const WriteOptions& optio
       });
 }
 
-Call<std::uint64_t> Keyspace::async_del_range(const Range& range, const WriteOptions& options) const {
+Call<std::uint64_t> Keyspace::async_del_range(const Range& range, const WriteOptions& options,
+                                              Progress progress) const {
   using Count = std::uint64_t;
   const Access::Keys keys = Access::keys(range);
   if (keys.is_all_by_mistake)
@@ -199,13 +200,14 @@ Call<std::uint64_t> Keyspace::async_del_range(const Range& range, const WriteOpt
                                                  "(retry until the outcome is known) nor a request id",
                                           .hint = "retry the call until it is done"});
   }
-  return Access::call<Count>(
-      core_, [&runner = core_->runner(), pattern = write_of(*core_, name_, options), keys](Call<Count>::Callback done) {
-        rift::client::del_range(
-            {runner, pattern}, keys.first, keys.end, [done = std::move(done)](const rift::Answer& from) {
-              done(from.is_done() ? Access::done(from.results->deleted, from) : Access::failed<Count>(from));
-            });
-      });
+  return Access::call<Count>(core_, [&runner = core_->runner(), pattern = write_of(*core_, name_, options), keys,
+                                     progress = std::move(progress)](Call<Count>::Callback done) {
+    rift::client::Batch batch(runner, pattern);
+    batch.on_step = progress;
+    rift::client::del_range(batch, keys.first, keys.end, [done = std::move(done)](const rift::Answer& from) {
+      done(from.is_done() ? Access::done(from.results->deleted, from) : Access::failed<Count>(from));
+    });
+  });
 }
 
 Answer<Item> Keyspace::get(std::string_view key, const ReadOptions& options) const {
@@ -248,8 +250,8 @@ Answer<Version> Keyspace::remove_elements(std::string_view key, const Elements& 
                                           const WriteOptions& options) const {
   return async_remove_elements(key, elements, options).wait();
 }
-Answer<std::uint64_t> Keyspace::del_range(const Range& range, const WriteOptions& options) const {
-  return async_del_range(range, options).wait();
+Answer<std::uint64_t> Keyspace::del_range(const Range& range, const WriteOptions& options, Progress progress) const {
+  return async_del_range(range, options, std::move(progress)).wait();
 }
 
 }  // namespace riftkv

@@ -267,33 +267,36 @@ class Keyspace:
         return Txn(self)
 
     async def delete_range(self, keys: Range, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
-                           retry: Retry | None = None) -> int:
+                           retry: Retry | None = None, progress: Callable[[int], None] | None = None) -> int:
         """cp: returns how many keys were deleted.
 
         It is not atomic: if it ends halfway, it raises Unknown, and can be repeated. Only Range.all()
-        deletes everything, not an empty prefix.
+        deletes everything, not an empty prefix. The deadline is for each step of up to 1,024 keys.
+        After each, `progress` gets the number of keys deleted so far.
         """
         if not isinstance(keys, Range):
             raise TypeError("pass a Range, such as Range.prefix('cart:')")
         if keys == Range.prefix(""):
             raise NotDone("invalid", "an empty prefix would delete every key", "use Range.all() to delete all keys")
-        end = time.monotonic() + (self._caller.deadline if deadline is None else deadline)
         deleted = 0
         try:
-            for partition in (await self._caller.nodes.keyspace(self.name, end)).partitions:
+            for partition in (await self._caller.nodes.keyspace(self.name, self._caller.until(deadline))).partitions:
                 first: bytes | None = keys._first
                 while first is not None:
                     operation = self._operation(first, level, delete_range=kv.DeleteRangeOperation(end=keys._end))
                     operation.partition = partition.id
-                    reply = await self._caller.call(operation, _if_done(b"", lambda reply, _: reply),
-                                                    end - time.monotonic(), retry)
+                    reply = await self._caller.call(operation, _if_done(b"", lambda reply, _: reply), deadline, retry)
                     deleted += reply.results.deleted
+                    if progress:
+                        progress(deleted)
                     # A repeated answer may say that it lacks next_key. Repeat the step.
                     first = reply.results.next_key or (first if reply.receipt.duplicate and reply.why else None)
         except Failure as failure:
             if isinstance(failure, NotDone) and not deleted:
                 raise
-            raise Unknown("timeout", f"the range may be partly deleted: {failure.code}: {failure.why}", "retry") from None
+            why = f"the range may be partly deleted: {failure.code}: {failure.why}; keys deleted so far: {deleted}"
+            hint = "retry with a longer deadline, which applies to each step" if failure.code == "timeout" else "retry"
+            raise Unknown("timeout", why, hint) from None
         return deleted
 
     async def watch(self, keys: Data | Range, *, position: str = "", deadline: float | None = None) -> Watch:

@@ -5,6 +5,7 @@
 #include "base/coding.h"
 #include "cli/common/empty_word.h"
 #include "cli/data/key_command.h"
+#include "cli/data/paged_calls.h"
 
 namespace rift::cli {
 namespace {
@@ -72,10 +73,11 @@ void tell_surprise(const Extent& extent, const Answer& reply) {
       extent.surprise, reply.results->deleted);
 }
 
-Answer delete_range(Client& client, const DelOptions& options, const Extent& extent, Level level) {
-  Answer reply = client.del_range(options.keyspace, options.key, extent.end, {.level = level});
+Answer with_range_hints(Answer reply, const DelOptions& options) {
   // The bound of a range is no key, so reading it would prove nothing.
   if (reply.outcome == Outcome::unknown && reply.hint.empty()) reply.hint = scan_of_the_rest(options);
+  if (reply.code == Code::timeout)
+    reply.hint += (reply.hint.empty() ? "" : "   |   ") + std::string(step_deadline_hint);
   return reply;
 }
 
@@ -89,12 +91,14 @@ Exit run_del(const Context& context, const DelOptions& options) {
     return show_error(context.format, {Code::invalid, "nothing was deleted: the deletion was not confirmed"},
                       "repeat the command with --all to delete " + extent.surprise + " without a prompt");
   }
-  const auto send = [&](Client& client) { return delete_range(client, options, extent, operation->level); };
+  const auto send = [&](Client& client) {
+    return with_range_hints(delete_in_steps(client, *operation, extent.end, context.format), options);
+  };
   const auto show = [&](const Show& how, const Answer& reply) {
     if (!can_ask(context.format)) tell_surprise(extent, reply);
     return show_response(how, options.key, reply);
   };
-  return run_key_call(context, options, {.operation = operation, .send = send, .show = show});
+  return run_key_call(context, options, {.operation = operation, .send = send, .show = show, .shows_progress = true});
 }
 
 void add_delete_options(CLI::App& command, DelOptions& options) {

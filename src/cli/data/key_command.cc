@@ -68,8 +68,8 @@ Exit run_key_call(const Context& context, const KeyOptions& options, const KeyCa
     client::Diary::note_unsent(operation, !options.target.via.empty(), client.error());
     return show_connect_error(context, options.target, client.error());
   }
-  Answer reply = wait_for(context.format, options.keyspace,
-                          [&] { return call.send ? call.send(**client) : (*client)->execute(operation); });
+  const auto send = [&] { return call.send ? call.send(**client) : (*client)->execute(operation); };
+  Answer reply = call.shows_progress ? send() : wait_for(context.format, options.keyspace, send);
   add_fitting_verb(options.target, **client, operation, reply);
   reply.hint = hint_for(options.target, {options.keyspace, options.key}, reply);
   const Show show{.format = context.format,

@@ -30,6 +30,7 @@ struct KeyCall {
   Result<caller::Operation> operation;           // an error is shown as a usage error
   std::function<Answer(Client&)> send = {};      // empty: execute the operation
   std::function<Exit(Show, Answer&)> show = {};  // empty: show_response()
+  bool shows_progress = false;                   // `send` has its own line on the terminal
 };
 // Connects, sends the operation, and shows the answer with advice.
 Exit run_key_call(const Context& context, const KeyOptions& options, const KeyCall& call);

@@ -5,8 +5,8 @@
 
 #include "base/coding.h"
 #include "base/limits.h"
-#include "cli/common/wait_line.h"
 #include "cli/data/data_command.h"
+#include "cli/data/paged_calls.h"
 
 namespace rift::cli {
 namespace {
@@ -30,9 +30,9 @@ std::string cut_page(Results& page, std::uint64_t items_max) {
 
 // The first key of the next page; "" if there is none. If that page cannot be read now, returns the
 // key from which to read it: "" would say that no keys follow.
-std::string look_ahead(Client& client, caller::Scan& scan) {
+std::string look_ahead(PageReader& reader, caller::Scan& scan) {
   while (!scan.is_over()) {
-    const Answer page = client.next_page(scan);
+    const Answer page = reader.next_page(scan);
     if (!page.is_done()) break;
     if (!page.results->items.empty()) return page.results->items.front().key.to_string();
   }
@@ -54,14 +54,14 @@ const std::string& first_of(const ScanOptions& options) {
 }
 
 // Shows the keys of an ap keyspace. They have no order, so a cursor says where to continue.
-Exit show_by_hash(const Context& context, const ScanOptions& options, Client& client, caller::Scan& scan) {
+Exit show_by_hash(const Context& context, const ScanOptions& options, PageReader& reader, caller::Scan& scan) {
   std::uint64_t left = options.limit == 0 ? ~std::uint64_t{0} : options.limit;
   Exit exit = Exit::done;
   bool is_next = false;
   do {
     const auto start = std::chrono::steady_clock::now();
     scan.limit_page(static_cast<std::uint32_t>(std::min<std::uint64_t>(left, limits::scan_page_keys_max)));
-    Answer page = wait_for(context.format, options.keyspace, [&] { return client.next_page(scan); });
+    Answer page = reader.next_page(scan);
     if (page.is_done()) {
       left -= page.results->items.size();
       page.results->next_key = Bytes(scan.cursor());
@@ -75,7 +75,7 @@ Exit show_by_hash(const Context& context, const ScanOptions& options, Client& cl
 }
 
 // Shows the keys of a cp keyspace. The next key says where to continue.
-Exit show_by_key(const Context& context, const ScanOptions& options, Client& client, caller::Scan& scan) {
+Exit show_by_key(const Context& context, const ScanOptions& options, PageReader& reader, caller::Scan& scan) {
   std::uint64_t left = options.limit == 0 ? ~std::uint64_t{0} : options.limit;
   // Ask for one item more than is shown: its key is where the user can continue.
   scan.limit_page(static_cast<std::uint32_t>(std::min<std::uint64_t>(left, limits::scan_page_keys_max - 1) + 1));
@@ -84,11 +84,11 @@ Exit show_by_key(const Context& context, const ScanOptions& options, Client& cli
   bool is_next = false;
   do {
     const auto start = std::chrono::steady_clock::now();
-    Answer page = wait_for(context.format, options.keyspace, [&] { return client.next_page(scan); });
+    Answer page = reader.next_page(scan);
     if (page.is_done()) {
       next = cut_page(*page.results, left);
       left -= page.results->items.size();
-      if (left == 0 && next.empty()) next = look_ahead(client, scan);
+      if (left == 0 && next.empty()) next = look_ahead(reader, scan);
       page.results->next_key = Bytes(next);
     }
     exit = show_response(page_display(context, options, start, is_next), first_of(options), page);
@@ -108,9 +108,10 @@ Exit scan(const Context& context, const ScanOptions& options) {
                              .level = level,
                              .cursor = options.cursor});
     if (!scan) return show_error(context.format, scan.error(), "rift keyspace ls" + options.target.flag());
+    PageReader reader(client, context.format);
     // Ask the scan, not the client's map from before it: that may have lacked the keyspace.
-    return scan->is_by_hash() ? show_by_hash(context, options, client, *scan)
-                              : show_by_key(context, options, client, *scan);
+    return scan->is_by_hash() ? show_by_hash(context, options, reader, *scan)
+                              : show_by_key(context, options, reader, *scan);
   });
 }
 

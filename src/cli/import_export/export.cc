@@ -17,6 +17,7 @@
 #include "cli/common/target.h"
 #include "cli/common/ticker.h"
 #include "cli/data/data_hints.h"
+#include "cli/data/paged_calls.h"
 
 namespace rift::cli {
 namespace {
@@ -117,6 +118,9 @@ class Exporter {
   std::uint64_t formulas_ = 0;
 };
 
+// In ap, replicas that time out leave the export without a majority.
+bool may_be_timeout(const Error& error) { return error.code == Code::timeout || error.code == Code::level_unreachable; }
+
 Result<std::uint64_t> export_keyspace(Client& client, const ExportOptions& options) {
   const auto catalog = client.catalog();
   const topology::Keyspace* keyspace = catalog->find(options.keyspace);
@@ -125,15 +129,23 @@ Result<std::uint64_t> export_keyspace(Client& client, const ExportOptions& optio
   if (keyspace->is_restoring) return rift::fail(Code::not_ready, keyspace->name + " is being restored");
   Exporter exporter = TRY(Exporter::create(options));
   Ticker ticker;
-  const auto add = [&](const backup::Record& record) {
-    if (exporter.keys() % 1000 == 0) ticker.show(fmt::format("{} keys", exporter.keys()));
-    return exporter.add(record);
+  std::uint64_t pages = 0;
+  const auto progress = [&] {
+    return fmt::format("{} read in {}", counted(exporter.keys(), "key"), counted(pages, "step"));
   };
-  backup::RemoteNodes nodes(client);
+  backup::RemoteNodes nodes(client, [&] {
+    ++pages;
+    ticker.show(progress());
+  });
+  const auto with_progress = [&](auto result) {
+    if (!result && pages > 0 && may_be_timeout(result.error())) result.error().detail += "; so far, " + progress();
+    return result;
+  };
+  const auto add = [&](const backup::Record& record) { return exporter.add(record); };
   std::set<NodeId> unread;
   for (const topology::Partition& partition : keyspace->partitions) {
-    const backup::LiveRecords live = TRY(backup::read_live(nodes, *keyspace, partition));
-    TRY(backup::for_each(live.records, add));
+    const backup::LiveRecords live = TRY(with_progress(backup::read_live(nodes, *keyspace, partition)));
+    TRY(with_progress(backup::for_each(live.records, add)));
     for (const NodeId node : live.unread()) unread.insert(node);
   }
   if (!unread.empty())
@@ -149,6 +161,7 @@ Exit run_export(const Context& context, const ExportOptions& options) {
   const auto keys = export_keyspace(**client, options);
   if (!keys) {
     tell("NOT DONE   {}\n  why   {}\n", to_string(keys.error().code), keys.error().detail);
+    if (may_be_timeout(keys.error())) tell("  try   {}\n", step_deadline_hint);
     return Exit::not_done;
   }
   if (options.path != "-") tell("{} of {} written to {}\n", counted(*keys, "key"), options.keyspace, options.path);

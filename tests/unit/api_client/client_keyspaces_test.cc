@@ -127,7 +127,7 @@ TEST(Client, ARangeThatIsDeletedInPartEndsWithoutTheCodeOfARefusal) {
   const Answer part = client->del_range("bank", "a", "");
   EXPECT_EQ(part.outcome, Outcome::unknown);
   EXPECT_EQ(outcome_of(part.code), Outcome::unknown) << to_string(part.code);
-  EXPECT_EQ(part.why, "the range may be partly deleted: unsupported: not here");
+  EXPECT_EQ(part.why, "the range may be partly deleted: unsupported: not here; keys deleted so far: 3");
   EXPECT_EQ(part.results->deleted, 3U);
   const Answer nothing = client->del_range("bank", "d", "");
   EXPECT_EQ(nothing.outcome, Outcome::not_done);
