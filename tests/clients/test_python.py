@@ -144,6 +144,19 @@ def test_loads_scans_and_reads_over_all_partitions(client: riftkv.Client, name: 
         assert keyspace.delete_range(Range.prefix("s:")) == 200
 
 
+def test_a_range_delete_has_its_deadline_for_each_step(client: riftkv.Client) -> None:
+    wide = client.keyspace("wide")
+    wide.put_all(pairs("steps:", 60))
+    told: list[int] = []
+
+    def outlast_the_deadline(deleted: int) -> None:
+        time.sleep(0 if told else 3)
+        told.append(deleted)
+
+    assert wide.delete_range(Range.prefix("steps:"), deadline=3, progress=outlast_the_deadline) == 60
+    assert len(told) == 6 and told[-1] == 60
+
+
 def test_a_load_lists_the_pairs_that_are_not_written(client: riftkv.Client) -> None:
     with pytest.raises(Unknown) as failed:
         client.keyspace("bank").put_all([("l:1", "v"), ("", "v"), ("l:2", "v")])

@@ -14,6 +14,7 @@
 #include "engine/database.h"
 #include "engine/open.h"
 #include "engine/room.h"
+#include "env/batch_room.h"
 #include "tests/contract/queue_executor.h"
 #include "tests/small_disk.h"
 
@@ -184,6 +185,21 @@ class FullDisk : public ::testing::Test {
     return ::mkdtemp(pattern.data());
   }
 };
+
+// Replicas size their batches by batch_room(). A leader knows only whether a follower is full.
+TEST_F(FullDisk, TakesTheWidestWriteUntilItIsFull) {
+  Tenant& store = add();
+  const env::Space empty = store.engine().space();
+  const std::uint64_t reserved = empty.free_bytes - free_bytes();
+  take_all_but(empty.reserve_bytes - reserved);
+  const std::uint64_t room = env::batch_room({.free_bytes = empty.reserve_bytes, .reserve_bytes = empty.reserve_bytes});
+  EXPECT_GT(room, limits::bulk_page_bytes_max + limits::bulk_bytes_max);
+  env::WriteBatch batch;
+  const Bytes page(std::string(4000, 'p'));
+  for (int i = 0; batch.bytes() < room; ++i) batch.put(env::Table::hint, Tenant::key(i), page);
+  store.insist(batch);
+  store.erase(0, 10);
+}
 
 TEST_F(FullDisk, RefusesInTimeStartsAgainAndGivesBackWhatWasDeleted) {
   Tenant& store = add();

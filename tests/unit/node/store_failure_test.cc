@@ -171,6 +171,18 @@ TEST(ShardLoop, AFailedApplyEndsTheNodeAndNothingThatNeededItIsAnswered) {
   EXPECT_TRUE(world.replies.empty());
 }
 
+TEST(ShardLoop, ABurstOfWritesIsSpreadOverBatchesThatFitTheDisk) {
+  LoopWorld world;
+  world.host(7);
+  world.host(8);
+  world.store.set_space({.free_bytes = 26 * limits::mebi, .reserve_bytes = 24 * limits::mebi});
+  Rng random(1);
+  for (std::uint32_t i = 0; i < 40; ++i) world.submit(7 + i % 2, "now", 0, std::string(random.below(1'000'000), 'v'));
+  world.executor.run();
+  EXPECT_EQ(world.store.size(env::Table::state_cp), 40U);
+  EXPECT_LE(world.store.largest_batch(), 5 * limits::mebi);
+}
+
 // The other nodes have space and keep writing. This node must stop accepting their data while votes
 // and deletes still fit on its disk.
 TEST(ShardLoop, ADiskWithNothingLeftTakesNoMoreDataFromPeers) {
