@@ -100,14 +100,15 @@ Result<void> CpReplica::apply_committed(Round& round) {
 // store keeps a prefix of the batches, so the log never begins after the state. The configuration
 // in force at `up_to` must be known, because its entry may be removed too.
 Result<void> CpReplica::compact_log(Round& round) {
-  LogIndex up_to = idle_log_.take_excess(core_, round.context.now);
-  if (!meter_.is_due() && up_to == LogIndex()) return {};
-  if (meter_.is_due()) up_to = std::max(up_to, meter_.excess());
+  const LogIndex idle = idle_log_.take_excess(core_, round.context.now);
+  if (!meter_.is_due() && idle == LogIndex()) return {};
+  LogIndex up_to = meter_.excess();
   for (const auto& peer : core_.raft.peers()) {
     const bool follows = peer.state != raft::Progress::State::snapshot && core_.is_active(peer, round.context.now);
     if (follows && meter_.is_patient()) up_to = std::min(up_to, peer.match);
   }
   up_to = outgoing_.limit_compaction(up_to, membership_.has_newcomer(), meter_, round);
+  if (!membership_.has_newcomer()) up_to = std::max(up_to, idle);
   if (up_to <= core_.raft.floor().index || !writer_.knows_config(up_to)) return {};
   TRY(core_.raft.compacted(next(up_to), round.context));
   TRY(writer_.compact(core_.raft.floor(), round.turn));

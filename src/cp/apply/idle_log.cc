@@ -14,7 +14,9 @@ constexpr std::uint64_t idle_log_bytes = 256 * limits::kibi;
 // A member that is away would need a whole snapshot for a few entries. Only a leader knows how far
 // its peers are, but any replica may lead next.
 bool may_member_need(LogIndex index, const Core& core) {
-  const auto lags = [&](const raft::PeerStatus& peer) { return peer.match < index; };
+  const auto lags = [&](const raft::PeerStatus& peer) {
+    return peer.match < index || peer.state == raft::Progress::State::snapshot;
+  };
   return core.unreachable_voter() || std::ranges::any_of(core.raft.peers(), lags);
 }
 

@@ -31,7 +31,7 @@ bool may_be_answered_at_once(const Request& request) {
 // once, and no more writes than the disk takes in this batch. In ap, a small write may store a
 // whole set again.
 std::span<Request> next_chunk(std::span<Request> requests, const ReplicaWork::Bounds& bounds, const Turn& turn) {
-  // If the store refuses a batch of this size, the loop refuses writes, so none waits here for ever.
+  // The loop refuses writes while the store refuses a batch of this size, so none waits for ever.
   static_assert(env::batch_room_min - limits::value_bytes_max >= full_disk_batch_bytes_max);
   const std::uint64_t room = (env::batch_room(turn.space()) - limits::value_bytes_max) / bounds.shards;
   std::uint64_t bytes = turn.unstored_bytes();

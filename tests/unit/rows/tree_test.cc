@@ -79,7 +79,7 @@ TEST_F(RowTree, RandomSortedWritesMatchASetAndKeepTheReleasedShape) {
     apply({splice});
   }
   EXPECT_TRUE(open().check_invariants());
-  EXPECT_EQ(xxh3_64(head), 0U) << "replicas of two releases must build the same pages";
+  EXPECT_EQ(xxh3_64(head), 10952763635363318051U) << "replicas of two releases must build the same pages";
 }
 
 TEST_F(RowTree, RandomWrongCountsAreReportedAndTripNoAssertion) {
