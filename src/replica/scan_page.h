@@ -17,7 +17,7 @@ class ScanPage {
   ScanPage(const Operands& operands, Results& results);
 
   // The number of rows to read next: at most those that may still fit into the page, and the one
-  // that ends it. A large page takes several reads.
+  // that ends it, or as many as were unwanted so far. A large page takes several reads.
   std::size_t rows_wanted() const;
   std::size_t bytes_max() const { return bytes_max_; }
   // Takes the next row. An unwanted row counts only as read: it is deleted, expired or, in ap,

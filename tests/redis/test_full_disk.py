@@ -44,7 +44,7 @@ def test_collections_shrink_on_a_full_disk(alone: Cluster) -> None:
         for size in sizes:
             fill(client, size)
         for first in range(0, 2000, 200):
-            client.must("HSET", "wide", *(word for i in range(first, first + 200) for word in (i, "v" * 3500, f"{i}!", 0)))
+            client.must("HSET", "wide", *(word for i in range(first, first + 200) for word in (str(i), "v" * 3500, f"{i}!", "0")))
         alone.rift("cluster disk n1 full")
         wait_until("puts are refused", lambda: client.ask("SET", "k", "v").is_error("REFUSED"))
         assert "too full" in client.ask("HDEL", "wide", *(f"{i}!" for i in range(2000))).value
