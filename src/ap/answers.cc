@@ -30,6 +30,15 @@ std::optional<wire::StoreResult> Answers::obstacle(const wire::Store& store, con
   return std::nullopt;
 }
 
+// Any other copy may be older than the unreadable record, or only a part of its state. It is
+// refused, so its sender keeps it.
+bool Answers::overwrites_damage(const wire::Store& store) const {
+  const Damage::Record* record = core_.records.damage().find(store.key);
+  const causal::Stamp& stamp = store.envelope.stamp;
+  return record != nullptr && store.reason == wire::StoreReason::write && core_.placement.owns(stamp.dot.node) &&
+         stamp.hlc > std::max(record->found_at, core_.horizon.known());
+}
+
 Result<bool> Answers::on_store(const wire::Store& store, Turn& turn) {
   if (!is_valid_key(store.key) || !fits(store.envelope, core_.placement.keyspace().merge)) {
     ++core_.counters.messages_dropped;
@@ -38,7 +47,8 @@ Result<bool> Answers::on_store(const wire::Store& store, Turn& turn) {
   wire::StoreAck ack{.token = store.token, .result = wire::StoreResult::stored, .winner = {}};
   ack.placement = core_.placement.number();
   auto slot = TRY(core_.records.load(turn, store.key));
-  if (const auto refused = obstacle(store, slot, turn)) {
+  const bool overwrites = slot.is_unreadable && overwrites_damage(store);
+  if (const auto refused = overwrites ? obstacle(store, Slot(), turn) : obstacle(store, slot, turn)) {
     ack.result = *refused;
     ack.winner = slot.stamp();
     // Even a refusal names the stored stamp. No other node may see that before a clock ceiling at
@@ -47,6 +57,7 @@ Result<bool> Answers::on_store(const wire::Store& store, Turn& turn) {
     acks_wait_ = acks_wait_ || !core_.synced(store.key);
     return false;
   }
+  if (overwrites) TRY(core_.clear_for_write(turn, slot));
   const bool stored = TRY(core_.take(turn, store.key, slot, store.envelope));
   if (stored) {
     ++core_.counters.copies_stored;
@@ -79,14 +90,15 @@ Result<void> Answers::on_versions(NodeId from, const wire::Versions& versions, T
     return {};
   }
   const auto slot = TRY(core_.records.load(turn, versions.key));
-  const wire::VersionsReply reply{.token = versions.token,
-                                  .found = slot.held.has_value(),
-                                  .stamp = slot.stamp(),
-                                  .tombstone = slot.held && slot.held->kind == causal::Kind::tombstone,
-                                  .catching_up = core_.catching_up(),
-                                  .placement = core_.placement.number(),
-                                  .digest = slot.held ? digest_of(*slot.held) : 0,
-                                  .purged_to = slot.held ? causal::Hlc() : core_.horizon.settled()};
+  const wire::VersionsReply reply{
+      .token = versions.token,
+      .found = slot.held.has_value(),
+      .stamp = slot.stamp(),
+      .tombstone = slot.held && slot.held->kind == causal::Kind::tombstone,
+      .catching_up = core_.catching_up() || slot.is_damaged(),
+      .placement = core_.placement.number(),
+      .digest = slot.held ? digest_of(*slot.held) : 0,
+      .purged_to = slot.held || slot.is_damaged() ? causal::Hlc() : core_.horizon.settled()};
   answer(from, !core_.synced(versions.key), reply, turn);
   return {};
 }
@@ -100,7 +112,7 @@ Result<void> Answers::on_fetch(NodeId from, const wire::Fetch& fetch, Turn& turn
   const wire::FetchReply reply{.token = fetch.token,
                                .found = slot.held.has_value(),
                                .envelope = slot.held ? std::move(*slot.held) : causal::Envelope(),
-                               .catching_up = core_.catching_up()};
+                               .catching_up = core_.catching_up() || slot.is_damaged()};
   answer(from, !core_.synced(fetch.key), reply, turn);
   return {};
 }

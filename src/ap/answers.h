@@ -26,6 +26,7 @@ class Answers {
   Result<void> on_offer(NodeId from, const wire::HintOffer& offer, Turn& turn);
 
  private:
+  bool overwrites_damage(const wire::Store& store) const;
   // Returns the reason to refuse the copy, if there is one, before it is merged with the stored
   // record. Also moves this node's clock up to the copy's stamp, as Core::take() requires.
   std::optional<wire::StoreResult> obstacle(const wire::Store& store, const Slot& slot, Turn& turn);

@@ -6,6 +6,7 @@
 
 #include "ap/storage/states.h"
 #include "ap/write/quorum.h"
+#include "base/quoted_key.h"
 #include "kv/full_disk.h"
 
 namespace rift::ap {
@@ -27,7 +28,7 @@ Core::Core(const Options& given)
       placement(given.partition),
       horizon(options, placement),
       records(given.partition, given.generation,
-              [this](const Error& error, Turn& turn) { return on_damage(error, turn); }),
+              [this](ByteView key, const Error& error, Turn& turn) { return on_unreadable(key, error, turn); }),
       lives_end_at(given.stamper->last_sequence()) {}
 
 // A late tombstone is stored again. It does no harm, and a read can count this copy.
@@ -71,31 +72,65 @@ Result<void> Core::keep_loss(Turn& turn, ByteView key, const causal::Envelope& w
 
 bool Core::on_damage(const Error& error, Turn& turn) {
   ++counters.damaged_records;
-  const bool has_others = placement.owner() && (placement.copies() > 1 || placement.joins(self()));
-  // A damaged record must not keep a former owner from handing the others over.
-  if (!placement.owner() && placement.number() > 0) {
-    LOG_ERROR(turn.log(), "ap.damaged", "partition={} {}: the corrupt record is not sent to other replicas",
-              options.partition.value(), error.detail);
-    lives_end_at = options.stamper->last_sequence();
-    return true;
-  }
+  const bool has_others = lose_writes(turn);
   LOG_ERROR(turn.log(), "ap.damaged", "partition={} {}: {}", options.partition.value(), error.detail,
             has_others ? "this replica will be repaired from the other replicas"
                        : "there is no other replica to repair the data from");
-  if (!has_others) return false;
+  return has_others;
+}
+
+// An owner purges a tombstone only after all owners were complete beyond it. The leaf tells whether
+// it holds one that old.
+Damage::Record Core::on_unreadable(ByteView key, const Error& error, Turn& turn) {
+  ++counters.damaged_records;
   MARK(turn.recorder(), "ap.damage_found");
-  is_resyncing = has_new_damage = true;
+  LOG_ERROR(turn.log(), "ap.damaged", "partition={} key={} {}: the record is kept until a sound copy arrives",
+            options.partition.value(), quoted_key(key), error.detail);
+  const std::size_t leaf = Sums::leaf_of(xxh3_64(key));
+  const causal::Hlc due = records.sums().leaf(leaf).due;
+  const bool is_due = due != causal::Hlc() && (placement.keyspace().grace || due <= horizon.standing().complete);
+  const bool is_former_owner = !placement.owner() && placement.number() > 0;
+  return {.found_at = options.stamper->latest(),
+          .may_be_purged = is_due || leaf >= records.sums().counted() || catching_up() || is_former_owner};
+}
+
+bool Core::lose_writes(Turn& turn) {
+  ++losses;
   lives_end_at = options.stamper->last_sequence();
+  if (!placement.owner() || (placement.copies() == 1 && !placement.joins(self()))) return false;
+  is_resyncing = has_new_damage = true;
   horizon.lose_records(turn);
   return true;
 }
 
+// Under last-writer-wins the write would have replaced the record anyway.
+Result<void> Core::clear_for_write(Turn& turn, Slot& slot) {
+  MARK(turn.recorder(), "ap.damage_overwritten");
+  if (placement.keyspace().merge != topology::Merge::lww) lose_writes(turn);
+  return records.set_aside(turn, slot);
+}
+
+// With this code, clients and routers try the other owners once.
+Response Core::refuse_damaged(RequestId request) const {
+  return refuse(request, Code::level_unreachable,
+                fmt::format("the request needs a corrupt record of {}, and {} has not received a sound copy of it",
+                            options.name, to_string(self())),
+                "retry, or run `rift doctor`");
+}
+
 // A copy that has lost writes may have passed them on before. Until it has them back, others cannot
 // become complete by fetching from it.
+//
+// Damage may hide any write. So it holds the horizon where it is, and no move relies on this copy.
+// An owner that is behind can still reach the horizon, by fetching from all others.
 wire::Standing Core::standing() const {
   wire::Standing standing = horizon.standing();
   standing.catching_up = catching_up();
   if (is_resyncing) standing.sealed = {};
+  if (records.damage().empty()) return standing;
+  standing.catching_up = true;
+  standing.sealed = std::min(standing.sealed, standing.horizon);
+  standing.complete = {};
   return standing;
 }
 
@@ -108,6 +143,7 @@ void Core::send_for_repair(NodeId to, const wire::ApMessage& message, Turn& turn
 // A delete frees space, unless it discards a value that its writer had not seen: then both versions
 // go to the ledger.
 bool Core::has_room_for(const Slot& slot, const causal::Envelope& envelope, const Turn& turn) const {
+  if (slot.is_unreadable) return false;
   if (turn.pressure() != env::Pressure::disk_full) return true;
   std::size_t bytes = envelope.payload.size();
   if (slot.held && envelope.is_state) bytes += slot.held->payload.size();

@@ -117,8 +117,19 @@ struct Core {
   }
   Result<bool> merge_state(Turn& turn, ByteView key, Slot& slot, const causal::Envelope& envelope);
   Result<void> keep_loss(Turn& turn, ByteView key, const causal::Envelope& winner, const causal::Envelope& loser) const;
-  // A record is damaged or has vanished. Returns whether other owners can supply it.
+  // Records have vanished. Returns whether other owners can supply them.
   bool on_damage(const Error& error, Turn& turn);
+  Damage::Record on_unreadable(ByteView key, const Error& error, Turn& turn);
+  // This copy may no longer hold writes that it has acknowledged. Returns whether other owners can
+  // supply them.
+  bool lose_writes(Turn& turn);
+  // Empties an unreadable slot for a client's write that is newer than the record.
+  Result<void> clear_for_write(Turn& turn, Slot& slot);
+  // The key is damaged here, and no other owner has a sound copy of it.
+  bool is_beyond_repair(const Slot& slot) const {
+    return slot.is_unreadable ? records.damage().is_last_copy(slot.key()) : slot.is_in_gap && !catching_up();
+  }
+  Response refuse_damaged(RequestId request) const;
   // This copy may lack writes that it has acknowledged, or hold deleted values. It still stores and
   // reports versions, but does not count toward a level.
   bool catching_up() const { return is_resyncing || horizon.is_behind(); }
@@ -129,7 +140,7 @@ struct Core {
   }
   // Sends a message of a comparison, once all that it describes is on disk.
   void send_for_repair(NodeId to, const wire::ApMessage& message, Turn& turn);
-  // Whether the disk has room for what take() would write.
+  // Whether the disk has room for what take() would write. An unreadable slot has room for nothing.
   bool has_room_for(const Slot& slot, const causal::Envelope& envelope, const Turn& turn) const;
   // Whether every write of the key on this node is on disk. False also while a key with the same
   // hash slot waits.
@@ -172,6 +183,7 @@ struct Core {
   std::optional<causal::Hlc> ceiling_in_round;
   // Set by Resync while other owners have yet to deliver what this copy has lost.
   bool is_resyncing = false;
+  std::uint64_t losses = 0;     // calls of lose_writes()
   bool has_new_damage = false;  // Resync has yet to ask the others
   // The node's last write when this replica began, or last let a live record go. A merged state may
   // lack writes of the lives that began up to here, so these must not go on (update.h).

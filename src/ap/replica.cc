@@ -97,7 +97,8 @@ ApReplica::ApReplica(const Options& options)
       resync_(core_, hints_),
       answers_(core_),
       anti_entropy_(core_, hints_),
-      sweeper_(core_) {}
+      sweeper_(core_),
+      mender_(core_, hints_) {}
 
 Result<std::unique_ptr<ApReplica>> ApReplica::create(const Options& options, const topology::ViewPtr& view,
                                                      Turn& turn) {
@@ -120,6 +121,7 @@ Result<void> ApReplica::open(Turn& turn) {
   core_.options.stamper->keep_above(low_water_);
   TRY(core_.horizon.open(turn));
   TRY(core_.records.sums().open(turn));
+  TRY(core_.records.damage().open(turn));
   TRY(sweeper_.open(turn));
   TRY(hints_.open(turn));
   // A fallback replica needs neither of these: it writes hints in the same batch as the record,
@@ -130,8 +132,10 @@ Result<void> ApReplica::open(Turn& turn) {
   }
   TRY(take_gap(core_, turn));
   if (std::exchange(core_.has_new_damage, false)) resync_.recover(turn);
+  TRY(mender_.open(turn));
   delivery_.observe(turn);
   anti_entropy_.observe(turn);
+  mark_round(turn);
   arm(turn);
   return {};
 }
@@ -209,6 +213,11 @@ Result<void> ApReplica::submit_one(const Request& request, Turn& turn) {
 // A remove takes away what this copy has seen. A client that has added at MAJORITY, or names its
 // add by a token, expects that to be among it.
 Result<void> ApReplica::submit_write(const Request& request, Turn& turn) {
+  // There is nothing to gather. Even a counter can be deleted then: it starts again at zero.
+  const topology::Merge policy = core_.placement.keyspace().merge;
+  if (request.verb == Verb::del && policy != topology::Merge::lww && !core_.records.damage().empty() &&
+      core_.is_beyond_repair(TRY(core_.records.load(turn, request.key))))
+    return writes_.submit(request, causal::Stamp(), turn);
   if (auto refused = refuse_for_policy(request, core_)) {
     turn.reply(std::move(*refused));
     return {};
@@ -216,7 +225,7 @@ Result<void> ApReplica::submit_write(const Request& request, Turn& turn) {
   if (core_.placement.keyspace().atomic) return queries_.submit(request, turn);
   const bool has_context = request.operands && !request.operands->context.empty();
   const bool removes = request.verb == Verb::remove || (request.verb == Verb::del && !has_context);
-  const bool gathers = removes && core_.placement.keyspace().merge != topology::Merge::lww;
+  const bool gathers = removes && policy != topology::Merge::lww;
   return gathers ? reads_.gather(request, turn) : writes_.submit(request, causal::Stamp(), turn);
 }
 
@@ -277,7 +286,9 @@ Result<void> ApReplica::handle(NodeId from, const wire::ApMessage& message, std:
                         [&](const wire::Fetch& fetch) { return answers_.on_fetch(from, fetch, turn); },
                         [&](const wire::FetchReply& reply) {
                           const bool is_sound = !reply.found || fits(reply.envelope, core_.placement.keyspace().merge);
-                          return is_sound ? reads_.on_fetched(from, reply, turn) : drop();
+                          if (!is_sound) return drop();
+                          return mender_.waits(reply.token) ? mender_.on_fetched(from, reply, turn)
+                                                            : reads_.on_fetched(from, reply, turn);
                         },
                         [&](const wire::HintOffer& offer) { return answers_.on_offer(from, offer, turn); },
                         [&](const wire::HintWant& want) { return delivery_.on_want(from, want, turn); },
@@ -300,7 +311,10 @@ Result<void> ApReplica::handle(NodeId from, const wire::ApMessage& message, std:
                         },
                         [&](const wire::SumsReply& reply) { return anti_entropy_.on_sums(from, reply, bytes, turn); },
                         [&](const wire::Pull& pull) { return answer_pull(core_, from, pull, turn); },
-                        [&](const wire::PullReply& reply) { return anti_entropy_.on_page(from, reply, bytes, turn); },
+                        [&](const wire::PullReply& reply) {
+                          mender_.on_page(from, reply, turn);
+                          return anti_entropy_.on_page(from, reply, bytes, turn);
+                        },
                         [&](const wire::Probe& probe) { return staleness_.on_probe(from, probe, turn); },
                         [&](const wire::ProbeReply& reply) -> Result<void> {
                           staleness_.on_reply(from, reply);
@@ -364,6 +378,7 @@ Result<void> ApReplica::run_deadlines(Turn& turn) {
   staleness_.tick(turn);
   TRY(anti_entropy_.tick(turn));
   TRY(sweeper_.tick(turn));
+  TRY(mender_.tick(turn));
   return delivery_.tick(turn);
 }
 
@@ -479,8 +494,9 @@ void ApReplica::arm(Turn& turn) {
   const auto alive = [this](std::uint64_t call_id) {
     return writes_.waits(call_id) || queries_.waits(call_id) || reads_.waits(call_id);
   };
-  Time first = std::min({core_.deadlines.next(alive), delivery_.next(turn.now().steady), resync_.next(),
-                         anti_entropy_.next(), sweeper_.next(turn.now()), staleness_.next()});
+  Time first =
+      std::min({core_.deadlines.next(alive), delivery_.next(turn.now().steady), resync_.next(), anti_entropy_.next(),
+                sweeper_.next(turn.now()), staleness_.next(), mender_.next(turn.now().steady)});
   if (core_.placement.owner() && core_.changed_at > low_water_)
     first = std::min(first, std::max(low_water_due_, turn.now().steady + Deadlines::grid));
   if (first >= armed_) return;

@@ -5,8 +5,8 @@
 // the replica changes its role in place.
 //
 // The work is done by the parts (Writes, WriteQueries, Reads, HintDelivery, Resync, Answers,
-// AntiEntropy, Sweeper, Staleness); this class passes each call to them. Made by node's replica
-// factory; called by the shard loop.
+// AntiEntropy, Sweeper, Mender, Staleness); this class passes each call to them. Made by node's
+// replica factory; called by the shard loop.
 #pragma once
 
 #include <memory>
@@ -17,6 +17,7 @@
 #include "ap/purge/sweeper.h"
 #include "ap/read/reads.h"
 #include "ap/repair/anti_entropy.h"
+#include "ap/repair/mender.h"
 #include "ap/repair/resync.h"
 #include "ap/write/write_queries.h"
 #include "ap/write/writes.h"
@@ -43,6 +44,8 @@ class ApReplica final : public Replica {
   // 0: requests that came after this call have no hints yet. Without that mark the next start
   // counts as unclean.
   void drain(Turn& turn);
+  // The operator accepts that the keys which are missing from the gaps are absent.
+  void accept_gaps(Turn& turn) { core_.records.damage().close_all_gaps(turn); }
   // True on the first of the next owners once all of them have the data: its node ends the move.
   bool may_finish_move() const;
   std::uint32_t placement() const { return core_.placement.number(); }
@@ -71,6 +74,7 @@ class ApReplica final : public Replica {
   // Ends every call of the shard loop: marks the round, writes the low-water stamp, and asks for
   // the next wake-up. An error stops the replica.
   void finish(Result<void> result, Turn& turn);
+  void report_damage(ReplicaStatus& status) const;
   void report_repair(ReplicaStatus& status) const;
   void mark_round(Turn& turn);
   void save_low_water(Turn& turn, bool now);
@@ -87,6 +91,7 @@ class ApReplica final : public Replica {
   Answers answers_;
   AntiEntropy anti_entropy_;
   Sweeper sweeper_;
+  Mender mender_;
   Time armed_ = Time::max();  // the next tick that was asked for
   // Writes::low_water(), as last written to disk: every write of this node up to here has reached
   // all owners or has hints.

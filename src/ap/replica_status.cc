@@ -55,7 +55,21 @@ ReplicaStatus ApReplica::status() const {
                      {"awaited_after_loss", resync_.awaited_after_loss().size()},
                      {"messages_dropped", counters.messages_dropped}};
   if (core_.placement.owner()) report_repair(status);
+  report_damage(status);
   return status;
+}
+
+void ApReplica::report_damage(ReplicaStatus& status) const {
+  const Damage& damage = core_.records.damage();
+  std::uint64_t last_copies = 0;
+  for (const auto& [key, record] : damage.marks()) {
+    if (record.is_last_copy && ++last_copies == 1 && !stopped_)
+      status.last_change = "no replica has a sound copy of a corrupt record; see rift doctor";
+  }
+  status.counters.insert(
+      {{"unreadable", damage.marks().size()}, {"unreadable_last_copies", last_copies}, {"gaps", damage.gaps().size()}});
+  // The node must not leave the cluster with them.
+  if (!core_.placement.owner()) status.hints += damage.marks().size();
 }
 
 // What only an owner has.

@@ -59,10 +59,10 @@ Result<void> take_gaps(env::Reader& reader, env::WriteBatch& batch) {
   if (gaps.empty()) return {};
   for (const PartitionId partition : TRY(stored_partitions(reader))) {
     const env::Range keys = wire::partition_range(partition);
-    const auto overlaps = [&](const env::KeyValue& gap) {
-      return gap.key.substr(list.first.size()) < keys.last && (gap.value.empty() || gap.value.view() > keys.first);
-    };
-    if (std::any_of(gaps.begin(), gaps.end(), overlaps)) ap::mark_gap(partition, batch);
+    for (const env::KeyValue& row : gaps) {
+      const env::Range gap{.first = row.key.substr(list.first.size()), .last = row.value.to_string()};
+      if (gap.first < keys.last && (gap.last.empty() || gap.last > keys.first)) ap::mark_gap(partition, gap, batch);
+    }
   }
   batch.erase_range(env::Table::meta, list.first, list.last);
   return {};

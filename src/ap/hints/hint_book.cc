@@ -172,7 +172,7 @@ Result<void> HintBook::drop_if_delivered(Turn& turn, ByteView key) {
 }
 
 Result<void> HintBook::drop_unhinted_records(Turn& turn) {
-  if (!may_have_unhinted_ || total() > 0) return {};
+  if (!may_have_unhinted_ || total() > 0 || !core_.records.damage().empty()) return {};
   may_have_unhinted_ = false;
   if (TRY(turn.scan(env::Table::state_ap, core_.records.range(), 1, 1)).empty()) return {};
   MARK(turn.recorder(), "ap.records_handed_over");

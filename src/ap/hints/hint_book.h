@@ -84,6 +84,7 @@ class HintBook {
   std::uint64_t total() const;  // rows and bulk hints
   std::vector<PendingHints> pending() const;
   void check_invariants() const;
+  void offer_records(Turn& turn);  // all of them, if this node is no owner
 
  private:
   struct Entry {
@@ -99,7 +100,6 @@ class HintBook {
   };
   Result<void> open_target(Turn& turn, NodeId target);
   Result<bool> forget_non_owners(Turn& turn);
-  void offer_records(Turn& turn);
   void forget(Turn& turn, NodeId target);
   void replace_rows_by_bulk_hint(Turn& turn, NodeId target, Entry& entry);
   void put_bulk_hint(Turn& turn, NodeId target, causal::Hlc since);

@@ -132,7 +132,7 @@ Result<bool> HintDelivery::take_rows(NodeId target, OwnerDelivery& delivery, Tur
     const auto row = TRY(wire::decode_hint(value));
     const auto slot = TRY(core_.records.load(turn, key.user_key));
     if (!slot.held) {
-      book_.erase(turn, target, key.user_key);  // the record is gone
+      book_.erase(turn, target, key.user_key);  // gone, or unreadable: Mender hints it again
       continue;
     }
     const bool takes_space = slot.held->kind == causal::Kind::value;

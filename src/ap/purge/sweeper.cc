@@ -112,10 +112,10 @@ Result<std::uint64_t> Sweeper::sweep_page(Turn& turn) {
   std::uint64_t bytes = 0;
   for (const env::KeyValue& row : page.rows) {
     bytes += row.key.size() + row.value.size();
-    // An only copy keeps its damaged record. It stops when a client asks for that key, not before.
     auto slot = core_.records.read(turn, row);
-    has_unreadable_ = has_unreadable_ || !slot;
-    if (!sums.is_recounting()) return bytes;  // the damage has made the sums unknown
+    if (!slot) LOG_ERROR(turn.log(), "ap.damaged", "partition={} {}", core_.options.partition.value(), slot.error().detail);
+    has_unreadable_ = has_unreadable_ || !slot || slot->is_unreadable;
+    if (!sums.is_recounting()) return bytes;  // a marked record decodes again
     if (!slot || !slot->held) continue;
     if (!is_dead_at(*slot->held, limit)) {
       sums.recount(slot->key(), *slot->held);

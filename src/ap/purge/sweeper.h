@@ -3,8 +3,8 @@
 //
 // - It adds up the sums if they are not known.
 // - It purges tombstones and expired values, in the leaves that have some below the horizon.
-// - It scrubs: slowly, once in Tuning::scrub_every, it reads everything. A record that fails its
-//   checksum, or a leaf whose records do not add up, makes the copy recover from the other owners.
+// - It scrubs: slowly, once in Tuning::scrub_every, it reads everything. It marks unreadable records
+//   (damage.h). A leaf whose records do not add up makes the copy recover from the other owners.
 //
 // Runs on owners. Part of ApReplica.
 #pragma once

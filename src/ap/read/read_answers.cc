@@ -83,6 +83,16 @@ bool Reads::refuse_if_full(RequestId request, Part part, Turn& turn) {
   return true;
 }
 
+// Whether the read has found nothing, and damage may be the reason. In a sloppy keyspace, fallback
+// replicas may have answered in place of damaged owners.
+bool Reads::may_miss_damaged(const Pending& read) const {
+  if (read.best) return false;
+  if (read.is_unreadable) return true;
+  const auto is_sound_owner = [&](const Answer& a) { return counts(read, a) && core_.placement.owns(a.node); };
+  if (std::ranges::any_of(read.answers, is_sound_owner)) return false;
+  return read.is_in_gap || (!core_.placement.owner() && std::ranges::any_of(read.answers, &Answer::catching_up));
+}
+
 bool Reads::refuse_if_hopeless(const Pending& read, Turn& turn) {
   std::vector<NodeId> behind;
   std::size_t left = 0;
@@ -98,6 +108,7 @@ bool Reads::refuse_if_hopeless(const Pending& read, Turn& turn) {
           names_of(behind), core_.options.name, left, read.answers.size(), to_string(core_.self()),
           to_string(read.level), read.needed),
       "retry, or use a lower consistency level; `rift status` shows when the replicas have caught up");
+  if (read.is_unreadable || read.is_in_gap) response = core_.refuse_damaged(read.request);
   response.receipt = core_.receipt(read.asked);
   answer(read.part, std::move(response), false, turn);
   return true;
@@ -112,7 +123,8 @@ void Reads::end_late(const Pending& read, Turn& turn) {
   // If this node was paused until long after the deadline, the value may be older than writes that
   // a majority has acknowledged since.
   const bool is_late = turn.now().steady > read.deadline + core_.options.timers.read_retry;
-  const bool may_degrade = read.phase == Phase::repair && !core_.placement.keyspace().atomic && !is_late;
+  const bool may_degrade =
+      read.phase == Phase::repair && !core_.placement.keyspace().atomic && !is_late && !may_miss_damaged(read);
   if (read.phase == Phase::collect && meets_level(read) && newest_of(read) < read.seen) {
     refuse_token(read, turn);
   } else if (read.level == Level::one && includes(read.best, read.seen) && will_last) {
@@ -125,6 +137,7 @@ void Reads::end_late(const Pending& read, Turn& turn) {
 }
 
 void Reads::reply(const Pending& read, Turn& turn) {
+  if (may_miss_damaged(read)) return answer(read.part, core_.refuse_damaged(read.request), false, turn);
   if (pass_write_on(read, turn)) return;
   Response response;
   response.id = read.request;

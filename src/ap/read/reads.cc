@@ -103,8 +103,8 @@ Result<void> Reads::read_key(const Request& request, Part part, Turn& turn) {
   auto slot = TRY(core_.records.load(turn, request.key));
   // A complete copy holds the version that the client has seen, or has purged its delete.
   const causal::Stamp seen = stamp_of(request.seen);
-  const bool has_seen = seen.hlc <= core_.horizon.settled() || includes(slot.held, seen);
-  if (at_one && !core_.catching_up() && has_seen) {
+  const bool has_seen = (seen.hlc <= core_.horizon.settled() && !slot.is_damaged()) || includes(slot.held, seen);
+  if (at_one && !core_.catching_up() && !slot.is_damaged() && has_seen) {
     is_write(request.verb) ? gathered_.push_back(request) : answer_here(request, part, slot, turn);
     return {};
   }
@@ -158,13 +158,15 @@ Reads::Pending Reads::begin(const Request& request, Level level, Slot slot, Turn
                .best = std::move(slot.held),
                .winner = {}};
   read.best_digest = read.best ? digest_of(*read.best) : 0;
-  if (!read.best) read.purged_to = core_.horizon.settled();
+  read.is_unreadable = slot.is_unreadable;
+  read.is_in_gap = slot.is_in_gap;
+  if (!read.best && !slot.is_damaged()) read.purged_to = core_.horizon.settled();
   const Owners nodes = core_.placement.counted_nodes();
   for (const NodeId node : *nodes) {
     const bool here = node == core_.self();
     read.answers.push_back(Answer{.node = node,
                                   .answered = here,
-                                  .catching_up = here && core_.catching_up(),
+                                  .catching_up = here && (core_.catching_up() || slot.is_damaged()),
                                   .stamp = here && read.best ? read.best->stamp : causal::Stamp(),
                                   .digest = here ? read.best_digest : 0,
                                   .is_merged = here});
@@ -582,6 +584,7 @@ Result<void> Reads::look_again(std::uint64_t call_id, Pending& read, Turn& turn)
   Answer* own = answer_of(read, core_.self());
   if (own == nullptr || includes(read.best, read.seen)) return {};
   auto slot = TRY(core_.records.load(turn, read.key));
+  if (slot.is_damaged()) return {};
   own->stamp = slot.stamp();
   read.best = std::move(slot.held);
   own->digest = read.best_digest = read.best ? digest_of(*read.best) : 0;

@@ -120,8 +120,10 @@ class Reads {
     std::vector<NodeId> asked_first{};  // only these were asked so far; empty: all
     bool repaired = false;
     std::uint64_t best_digest = 0;
-    causal::Hlc purged_to{};  // an owner that lacks the key has purged its versions up to here
-    Boxed<Request> write{};   // for gather()
+    causal::Hlc purged_to{};     // an owner that lacks the key has purged its versions up to here
+    bool is_unreadable = false;  // these two: the slot on this node
+    bool is_in_gap = false;
+    Boxed<Request> write{};  // for gather()
   };
   using Entry = std::map<std::uint64_t, Pending>::iterator;
   // Question i of a read has the read's call id + i, so that a reply tells when it was asked. A
@@ -168,6 +170,7 @@ class Reads {
   // Call after this node's copy of the key was read: on_durable() continues the read once that
   // copy is durable.
   void follow_disk(std::uint64_t call_id, Pending& read);
+  bool may_miss_damaged(const Pending& read) const;
   bool refuse_if_hopeless(const Pending& read, Turn& turn);
   bool holds_winner(const Pending& read, const Answer& answer) const;
   std::size_t holders(const Pending& read) const;

@@ -9,7 +9,8 @@
 namespace rift::ap {
 namespace {
 
-Result<void> fill(Core& core, const Reads& reads, const Request& request, Results& results, Turn& turn) {
+// Returns false if the page would skip a damaged key.
+Result<bool> fill(Core& core, const Reads& reads, const Request& request, Results& results, Turn& turn) {
   static const Operands none;
   const Operands& asked = request.operands ? *request.operands : none;
   const auto is_in_range = [&](ByteView key) {
@@ -18,17 +19,22 @@ Result<void> fill(Core& core, const Reads& reads, const Request& request, Result
   env::Range range = core.records.range();
   if (!asked.cursor.empty())
     range.first = wire::ap_data_key(core.options.partition, core.options.generation, asked.cursor.view());
+  if (core.records.damage().has_gap_in(range)) return false;
   ScanPage page(asked, results);
   while (true) {
     const auto rows = TRY(turn.scan(env::Table::state_ap, range, page.rows_wanted(), limits::scan_page_bytes_max));
-    if (rows.empty()) return {};
+    if (rows.empty()) return true;
     for (const env::KeyValue& row : rows) {
       const Slot slot = TRY(core.records.read(turn, row));
-      if (!slot.held) return {};  // damaged: the caller refuses the scan
+      if (!slot.held) {
+        if (is_in_range(slot.key())) return false;
+        if (!page.take(slot.key(), {}, {}, false)) return true;
+        continue;
+      }
       const causal::Envelope& envelope = *slot.held;
       const bool is_wanted =
           envelope.kind == causal::Kind::value && !reads.has_ended(envelope, turn) && is_in_range(slot.key());
-      if (!page.take(slot.key(), version_of(envelope.stamp), envelope.payload, is_wanted)) return {};
+      if (!page.take(slot.key(), version_of(envelope.stamp), envelope.payload, is_wanted)) return true;
       if (!is_wanted || !envelope.is_state || asked.keys_only) continue;
       results.items.back().value = {};
       TRY(fill_item(results.items.back(), envelope, core.placement.keyspace().merge,
@@ -69,9 +75,8 @@ Result<void> scan_page(Core& core, const Reads& reads, const Request& request, T
   ++core.counters.scans;
   Response response;
   response.id = request.id;
-  TRY(fill(core, reads, request, response.results.emplace(), turn));
-  if (auto refused = refuse_scan(core, request)) {
-    turn.reply(std::move(*refused));
+  if (!TRY(fill(core, reads, request, response.results.emplace(), turn))) {
+    turn.reply(core.refuse_damaged(request.id));
     return {};
   }
   response.receipt = core.receipt(Level::one);

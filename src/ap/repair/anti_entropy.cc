@@ -92,7 +92,7 @@ void AntiEntropy::ask(NodeId peer, std::uint64_t token, std::vector<std::uint64_
 }
 
 void AntiEntropy::on_query(NodeId from, const wire::SumsQuery& query, Turn& turn) {
-  const bool keeps_writes = !core_.placement.owner() && hints_.total() > 0;
+  const bool keeps_writes = !core_.placement.owner() && (hints_.total() > 0 || !core_.records.damage().empty());
   if (!keeps_writes) core_.horizon.promise(query.standing.promised, turn);
   core_.horizon.hear(from, query.standing, turn);
   if (is_on() && core_.horizon.is_behind()) hasten(core_.options.timers.delivery_stall, turn);
@@ -157,8 +157,7 @@ void AntiEntropy::begin_session(Turn& turn) {
   if (chosen == peers_.end()) return;
   chosen->second.differs = false;
   last_peer_ = chosen->first;
-  session_.emplace(
-      Session{.peer = last_peer_, .call_id = core_.new_call_id(), .losses = core_.counters.damaged_records});
+  session_.emplace(Session{.peer = last_peer_, .call_id = core_.new_call_id(), .losses = core_.losses});
   std::vector<std::uint64_t> branches;
   for (std::size_t branch = 0; branch < Sums::fan_out; ++branch) branches.push_back(sums.branch(branch));
   ask(last_peer_, session_->call_id, std::move(branches), turn);
@@ -189,7 +188,7 @@ Result<void> AntiEntropy::next_page(Turn& turn) {
   const bool has_asked = TRY(session.pull->ask(turn));
   session.bytes += core_.counters.compare_bytes - sent_before;
   // After a loss of records, the leaves that seemed equal may not be.
-  const bool is_whole = session.losses == core_.counters.damaged_records;
+  const bool is_whole = session.losses == core_.losses;
   if (has_asked && is_whole) {
     wait_for_reply(turn);
     return {};

@@ -52,7 +52,7 @@ class AntiEntropy {
     Time asked_at{};
     QueueTime queue{};
     std::uint64_t bytes = 0;
-    std::uint64_t losses = 0;  // Counters::damaged_records at the beginning
+    std::uint64_t losses = 0;  // Core::losses at the beginning
   };
 
   bool is_on() const { return core_.options.tuning.compare_every > Duration::zero() && core_.placement.owner(); }

@@ -1,5 +1,7 @@
 #include "ap/repair/gaps.h"
 
+#include <algorithm>
+
 #include "ap/core.h"
 #include "wire/keys.h"
 #include "wire/records.h"
@@ -12,7 +14,10 @@ std::string mark_key(PartitionId partition) { return wire::partition_meta_key(pa
 
 }  // namespace
 
-void mark_gap(PartitionId partition, env::WriteBatch& batch) {
+void mark_gap(PartitionId partition, const env::Range& gap, env::WriteBatch& batch) {
+  const env::Range data = wire::ap_data_range(partition, Generation(1));
+  const env::Range lost{std::max(gap.first, data.first), gap.last.empty() ? data.last : std::min(gap.last, data.last)};
+  if (lost.first < lost.last) Damage::add_gap(partition, lost, batch);
   batch.put(env::Table::meta, mark_key(partition), wire::encode_u64(1));
   batch.erase(env::Table::meta, wire::partition_meta_key(partition, "sums"));  // count them again
 }

@@ -70,10 +70,12 @@ Result<void> answer_pull(Core& core, NodeId from, const wire::Pull& pull, Turn& 
   const auto page = TRY(core.records.page(turn, {pull.first, pull.last}, keys_per_page(core, turn.now().steady)));
   wire::PullReply reply{.token = pull.token, .next = page.end};
   std::size_t bytes = 0;
+  bool has_damage = core.records.damage().has_gap_in({pull.first, pull.last});
   for (const env::KeyValue& row : page.rows) {
     const Slot slot = TRY(core.records.read(turn, row));
-    if (!slot.held) continue;
     const auto known = theirs->extract(name_of(slot.key(), pull.token));
+    has_damage = has_damage || slot.is_unreadable;
+    if (!slot.held) continue;
     if (known && !adds_to(slot, known.mapped())) continue;
     bytes += row.key.size() + row.value.size();
     if (bytes > pull.bytes_max && !reply.copies.empty()) {
@@ -84,6 +86,8 @@ Result<void> answer_pull(Core& core, NodeId from, const wire::Pull& pull, Turn& 
   }
   for (const auto& [name, left] : *theirs) reply.absent.push_back(left.position);
   reply.standing = core.standing();  // after the reads, which may have found damage
+  // Only damage in this range counts: Mender asks about a gap.
+  reply.standing.catching_up = core.catching_up() || has_damage;
   core.send_for_repair(from, reply, turn);
   return {};
 }
@@ -170,12 +174,12 @@ Result<std::optional<std::uint64_t>> Pull::on_reply(const wire::PullReply& reply
   return Cost(bytes + bytes_read_);
 }
 
-// Returns false if the disk has no room for the copy.
+// Returns false if the disk has no room for the copy, or if Mender must repair the key first.
 Result<bool> Pull::take(const wire::PullReply::Copy& copy, bool is_trusted, Turn& turn) {
   auto slot = TRY(core_.records.load(turn, copy.key));
   // Otherwise two owners would hand a tombstone back and forth, each after it has purged it.
   if (!slot.held && is_dead_at(copy.envelope, core_.horizon.purge_limit(turn.now()))) return true;
-  if (turn.pressure() != env::Pressure::none) return false;
+  if (turn.pressure() != env::Pressure::none || slot.is_unreadable) return false;
   core_.options.stamper->observe(copy.envelope.stamp.hlc, core_.placement.time(turn.now()));
   const bool stored = is_trusted ? TRY(core_.merge(turn, copy.key, slot, copy.envelope))
                                  : TRY(core_.take(turn, copy.key, slot, copy.envelope));

@@ -34,7 +34,7 @@ class Sums {
   // `before` and `after` are null where the key has no record.
   void change(Turn& turn, ByteView key, const causal::Envelope* before, const causal::Envelope* after);
   void clear(Turn& turn);  // all records were erased
-  // A record of unknown content was erased.
+  // It is no longer known what this record adds to its leaf.
   void lose(Turn& turn, ByteView disk_key);
 
   // False until all leaves are counted: after the upgrade from a release without sums, and after a

@@ -1,8 +1,10 @@
 #include "ap/storage/records.h"
 
+#include "base/assert.h"
 #include "base/hash.h"
 #include "base/limits.h"
 #include "causal/merge.h"
+#include "replica/decode_record.h"
 #include "wire/keys.h"
 #include "wire/records.h"
 
@@ -18,9 +20,11 @@ constexpr std::size_t records_page_bytes_max = 256 * limits::kibi;
 
 Result<Slot> Records::load(Turn& turn, ByteView key) {
   Slot slot{.disk_key = wire::ap_data_key(partition_, generation_, key), .key_bytes = key.size(), .held = std::nullopt};
-  const auto bytes = TRY(turn.get(env::Table::state_ap, slot.disk_key));
-  if (!bytes) return slot;
-  return decode(turn, std::move(slot), wire::decode_envelope(*bytes));
+  auto bytes = turn.get(env::Table::state_ap, slot.disk_key);
+  if (!bytes) bytes = TRY(turn.reread(env::Table::state_ap, slot.disk_key));
+  if (*bytes) return decode(turn, std::move(slot), std::move(**bytes));
+  slot.is_in_gap = damage_.has_gap_at(slot.disk_key);
+  return slot;
 }
 
 Result<Records::Page> Records::page(Turn& turn, const env::Range& range, std::size_t keys_max) const {
@@ -32,25 +36,43 @@ Result<Records::Page> Records::page(Turn& turn, const env::Range& range, std::si
 }
 
 Result<Slot> Records::read(Turn& turn, const env::KeyValue& row) {
-  const auto key = wire::parse_ap_data_key(row.key);
-  Slot slot{.disk_key = row.key, .key_bytes = key ? key->size() : 0, .held = std::nullopt};
-  if (!key) return decode(turn, std::move(slot), tl::unexpected(key.error()));
-  return decode(turn, std::move(slot), wire::decode_envelope(row.value));
+  const ByteView key = TRY(wire::parse_ap_data_key(row.key));
+  return decode(turn, {.disk_key = row.key, .key_bytes = key.size(), .held = std::nullopt}, row.value);
 }
 
-Result<Slot> Records::decode(Turn& turn, Slot slot, Result<causal::Envelope> envelope) {
+Result<Slot> Records::decode(Turn& turn, Slot slot, Bytes bytes) {
+  auto envelope = decode_record(turn, env::Table::state_ap, slot.disk_key, bytes, wire::decode_envelope);
+  if (!envelope && envelope.error().code != Code::corruption) return tl::unexpected(envelope.error());
+  Damage::Record* known = damage_.find(slot.key());
   if (envelope) {
     slot.held = std::move(*envelope);
+    if (known == nullptr || known->is_readable) return slot;
+    known->is_readable = true;
+    known->is_last_copy = false;
+    sums_.lose(turn, slot.disk_key);  // a recount may have left it out
     return slot;
   }
-  if (!on_damage_(envelope.error(), turn)) return tl::unexpected(envelope.error());
+  slot.is_unreadable = true;
+  if (known != nullptr ? known->is_readable : damage_.marks().size() < Damage::marks_max)
+    damage_.mark(turn, slot.key(), on_damage_(slot.key(), envelope.error(), turn));
+  return slot;
+}
+
+Result<void> Records::set_aside(Turn& turn, Slot& slot) {
+  ASSERT(slot.is_unreadable);
+  if (auto bytes = TRY(turn.reread(env::Table::state_ap, slot.disk_key)))
+    turn.put(env::Table::meta, damage_.aside_range().first.append(slot.key()), std::move(*bytes));
   turn.erase(env::Table::state_ap, slot.disk_key);
   sums_.lose(turn, slot.disk_key);
-  return slot;
+  damage_.unmark(turn, slot.key());
+  slot.is_unreadable = false;
+  return {};
 }
 
 // On a full disk, the store frees the space of a value that a tombstone replaces.
 void Records::store(Turn& turn, Slot& slot, const causal::Envelope& envelope) {
+  ASSERT(!slot.is_unreadable);
+  slot.is_in_gap = false;
   Bytes record = wire::encode(envelope);
   envelope.kind == causal::Kind::tombstone ? turn.put_tombstone(env::Table::state_ap, slot.disk_key, std::move(record))
                                            : turn.put(env::Table::state_ap, slot.disk_key, std::move(record));

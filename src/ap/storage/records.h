@@ -1,6 +1,6 @@
 // The stored versions of one partition, with their sums. A record that does not decode, or whose
-// checksum fails, is never returned. If other owners can supply the key, the record is erased and
-// counts as absent. Otherwise it is an error that stops the replica.
+// checksum fails, is never returned. It stays in its place (damage.h), and its key is neither
+// present nor absent.
 #pragma once
 
 #include <functional>
@@ -8,6 +8,7 @@
 #include <string>
 
 #include "ap/repair/sums.h"
+#include "ap/storage/damage.h"
 #include "ap/storage/recent_writes.h"
 #include "causal/version.h"
 #include "replica/turn.h"
@@ -20,6 +21,9 @@ struct Slot {
   std::string disk_key;
   std::size_t key_bytes = 0;  // the user's key is the end of `disk_key`
   std::optional<causal::Envelope> held;
+  bool is_unreadable = false;  // there is a record, but it does not decode
+  bool is_in_gap = false;      // there is none, but the store may have dropped it
+  bool is_damaged() const { return is_unreadable || is_in_gap; }
   causal::Stamp stamp() const { return held ? held->stamp : causal::Stamp(); }
   ByteView key() const { return ByteView(disk_key).substr(disk_key.size() - key_bytes); }
 };
@@ -32,13 +36,14 @@ struct Merged {
 
 class Records {
  public:
-  // Is told of a damaged record. Returns whether other owners can supply it.
-  using OnDamage = std::function<bool(const Error&, Turn&)>;
+  // Is told of a record that is newly found unreadable. Returns its mark.
+  using OnDamage = std::function<Damage::Record(ByteView key, const Error&, Turn&)>;
   Records(PartitionId partition, Generation generation, OnDamage on_damage)
       : partition_(partition),
         generation_(generation),
         on_damage_(std::move(on_damage)),
-        sums_(partition, generation) {}
+        sums_(partition, generation),
+        damage_(partition) {}
 
   Result<Slot> load(Turn& turn, ByteView key);
   // Announces that load() will follow for the key of each of `operations`.
@@ -57,14 +62,16 @@ class Records {
     std::string end;  // the page covers the range up to here
   };
   Result<Page> page(Turn& turn, const env::Range& range, std::size_t keys_max) const;
-  // Decodes a row of a scan. The slot holds nothing if the row was damaged.
+  // Decodes a row of a scan. Code::corruption: not even its key can be parsed.
   Result<Slot> read(Turn& turn, const env::KeyValue& row);
   // Writes `envelope` without a merge: it must win over what the slot holds, or include it. The
-  // slot holds it afterwards.
+  // slot holds it afterwards. Precondition: the slot is not unreadable.
   void store(Turn& turn, Slot& slot, const causal::Envelope& envelope);
   // Removes a record that may be purged, or that a fallback replica has delivered to all owners.
   void erase(Turn& turn, Slot& slot);
   void erase_all(Turn& turn);
+  // Empties an unreadable slot, and keeps its bytes elsewhere.
+  Result<void> set_aside(Turn& turn, Slot& slot);
   // Writes `envelope` if it wins over what the slot holds. The slot holds the winner afterwards.
   // The same version again changes nothing. Only Core::take() calls this: it also records a lost
   // version in the ledger.
@@ -72,15 +79,18 @@ class Records {
   env::Range range() const;
   Sums& sums() { return sums_; }
   const Sums& sums() const { return sums_; }
+  Damage& damage() { return damage_; }
+  const Damage& damage() const { return damage_; }
   const RecentWrites& recent() const { return recent_; }
 
  private:
-  Result<Slot> decode(Turn& turn, Slot slot, Result<causal::Envelope> envelope);
+  Result<Slot> decode(Turn& turn, Slot slot, Bytes bytes);
 
   PartitionId partition_;
   Generation generation_;
   OnDamage on_damage_;
   Sums sums_;
+  Damage damage_;
   RecentWrites recent_;
 };
 

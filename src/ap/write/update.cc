@@ -79,7 +79,7 @@ Result<Update> Update::prepare(const Core& core, const Request& request, const S
   const causal::State before = update.state_;
   if (policy == Merge::siblings) TRY(update.replace_siblings(request));
   if (policy == Merge::set) update.change_set(request);
-  if (policy == Merge::counter) TRY(update.increment(request));
+  if (request.verb == Verb::increment) TRY(update.increment(request));
   TRY(update.check_size(before));
   return update;
 }

@@ -38,12 +38,15 @@ Result<void> WriteQueries::submit(const Request& request, Turn& turn) {
     return {};
   }
   const auto slot = TRY(core_.records.load(turn, request.key));
+  const bool is_beyond_repair = core_.is_beyond_repair(slot);
+  const bool is_unsure = !is_beyond_repair && (core_.catching_up() || slot.is_damaged());
   const std::uint64_t call_id = core_.new_call_id();
   const auto entry = queries_.emplace_hint(queries_.end(), call_id,
                                            Query{.request = request,
                                                  .deadline = turn.now().steady + budget_of(request),
                                                  .newest = slot.stamp(),
-                                                 .catching_up = {{core_.self(), core_.catching_up()}}});
+                                                 .catching_up = {{core_.self(), is_unsure}},
+                                                 .is_beyond_repair = is_beyond_repair});
   bytes_ += bytes_of(request);
   ask(call_id, entry->second, turn);
   core_.deadlines.add(std::min(entry->second.deadline, turn.now().steady + core_.options.timers.read_retry), call_id);
@@ -112,7 +115,7 @@ bool WriteQueries::refuse_if_hopeless(const Query& query, std::size_t needed, Tu
 Result<void> WriteQueries::on_versions(NodeId from, const wire::VersionsReply& reply, Turn& turn) {
   const auto entry = queries_.find(reply.token);
   if (entry == queries_.end() || reply.placement > core_.placement.number()) return {};
-  entry->second.catching_up[from] = reply.catching_up;
+  entry->second.catching_up[from] = reply.catching_up && !entry->second.is_beyond_repair;
   const causal::Stamp reported = reply.found ? reply.stamp : causal::Stamp{.hlc = reply.purged_to, .dot = {}};
   entry->second.newest = std::max(entry->second.newest, reported);
   return advance(entry, turn);

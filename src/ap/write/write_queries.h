@@ -37,6 +37,7 @@ class WriteQueries {
     causal::Stamp newest;  // the newest version reported
     // Has an entry for each owner that has answered: whether it is catching up.
     std::map<NodeId, bool> catching_up;
+    bool is_beyond_repair = false;  // no owner knows the version, so every answer counts
   };
   using Entry = std::map<std::uint64_t, Query>::iterator;
 

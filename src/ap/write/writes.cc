@@ -168,6 +168,12 @@ Result<void> Writes::submit(const Request& request, const causal::Stamp& newest_
     return {};
   }
   auto slot = TRY(core_.records.load(turn, request.key));
+  // A change of a state that is not known would pass for the whole state.
+  const bool needs_state = core_.placement.keyspace().merge != topology::Merge::lww;
+  if (slot.is_damaged() && needs_state && !(request.verb == Verb::del && core_.is_beyond_repair(slot))) {
+    turn.reply(core_.refuse_damaged(request.id));
+    return {};
+  }
   const causal::Stamp known = std::max(slot.stamp(), newest_reported);
   if (auto refused = refuse_seen(request, known, turn)) {
     turn.reply(std::move(*refused));
@@ -181,7 +187,7 @@ Result<void> Writes::submit(const Request& request, const causal::Stamp& newest_
     return {};
   }
   std::optional<Update> update;
-  if (core_.placement.keyspace().merge != topology::Merge::lww) {
+  if (needs_state) {
     auto prepared = Update::prepare(core_, request, slot);
     if (!prepared && !took_no_effect(prepared.error().code)) return tl::unexpected(prepared.error());
     // The key forgets ids and writers as the horizon rises, which never passes the hybrid clock.
@@ -193,6 +199,7 @@ Result<void> Writes::submit(const Request& request, const causal::Stamp& newest_
     }
     update = std::move(*prepared);
   }
+  if (slot.is_unreadable) TRY(core_.clear_for_write(turn, slot));
   return begin(request, std::move(slot), above.hlc, std::move(update), turn);
 }
 
@@ -225,7 +232,7 @@ Result<void> Writes::begin(const Request& request, Slot slot, causal::Hlc above,
                   .placement = core_.placement.number(),
                   .value = update ? update->answer() : Bytes(),
                   .is_repeated = update && update->is_repeated(),
-                  .losses = core_.counters.damaged_records};
+                  .losses = core_.losses};
   send_copies(call_id, pending, envelope, issued, turn);
   turn.note({request.id, core_.self(), "timestamped the write and sent it to the replicas"});
   // Hint unreachable owners at once. A coordinator that is not an owner hints all of them.
@@ -264,7 +271,7 @@ void Writes::send_copies(std::uint64_t call_id, const Pending& pending, const ca
 // The stored version stands for the write, unless this copy has lost records since.
 Result<std::size_t> Writes::send_held(std::uint64_t call_id, const Pending& pending, NodeId node, Turn& turn) {
   const auto slot = TRY(core_.records.load(turn, pending.key));
-  if (!slot.held || pending.losses != core_.counters.damaged_records) return std::size_t{0};
+  if (!slot.held || pending.losses != core_.losses) return std::size_t{0};
   const auto reason = core_.placement.owns(node) ? wire::StoreReason::repair : wire::StoreReason::stand_in;
   const Bytes message =
       wire::encode_message(wire::Store{.token = call_id, .reason = reason, .key = pending.key, .envelope = *slot.held});

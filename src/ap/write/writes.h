@@ -73,7 +73,7 @@ class Writes {
     bool is_repeated = false;
     bool is_overdue = false;           // `hint_after` has passed
     std::vector<NodeId> sent_again{};  // see send_lost_copies()
-    std::uint64_t losses = 0;          // Counters::damaged_records, when it was written here
+    std::uint64_t losses = 0;          // Core::losses, when it was written here
   };
   using Entry = std::map<std::uint64_t, Pending>::iterator;
 

@@ -74,7 +74,7 @@ void print(const Compared& compared) {
     write_out("{}\n", is_moving(compared.keyspace, partition) ? "  (moving)" : "");
   }
   for (const auto& [node, why] : copies.silent)
-    write_out("{} is unreachable, so its data was not compared ({})\n", to_string(node), why);
+    write_out("{} is unreachable or cannot read a record, so its data was not compared ({})\n", to_string(node), why);
   if (copies.agree()) {
     write_out("all replicas of {} agree: {} keys, tombstones included, after {:.1f} s\n", compared.keyspace.name,
               copies.keys(), to_seconds(compared.took));

@@ -211,8 +211,7 @@ void print_upkeep(const admin::Survey& survey, const std::string& keyspace) {
   if (const auto moves = admin::moves_in(survey, keyspace); !moves.empty()) write_out("  {}\n", describe(moves));
   if (upkeep.staleness.sampled + upkeep.staleness.unchecked > 0) write_out("  {}\n", describe(upkeep.staleness));
   if (upkeep.damaged_records > 0)
-    write_out("  {} found, which anti-entropy repairs from other replicas; check the disks\n",
-              counted(upkeep.damaged_records, "corrupt record"));
+    write_out("  {} found, see rift doctor and check the disks\n", counted(upkeep.damaged_records, "corrupt record"));
 }
 
 void print_partitions(const admin::Survey& survey, const std::string& keyspace) {

@@ -60,11 +60,19 @@ Result<Bytes> next_part(const Bytes& head, const StateView& view, env::Reader& s
 
 }  // namespace
 
+Result<void> check_no_gaps(const Replica& replica) {
+  const ReplicaStatus status = replica.status();
+  const auto gaps = status.counters.find("gaps");
+  if (gaps == status.counters.end() || gaps->second == 0) return {};
+  return fail(Code::corruption, status.name + " has lost keys in a corrupt block of the store; run `rift doctor`");
+}
+
 Result<std::uint64_t> Dumps::begin(const topology::Keyspace& keyspace, PartitionId partition) {
   const Replica* replica = loop_.replica(partition);
   if (replica == nullptr) return fail(Code::wrong_node, "this node has no replica of the partition");
   if (const std::string role = replica->status().role; !is_sound(role))
     return fail(Code::wrong_node, fmt::format("the replica on this node is incomplete ({})", role));
+  TRY(check_no_gaps(*replica));
   const auto is_of_keyspace = [&](const auto& dump) { return dump.second.keyspace == keyspace.id; };
   if (open_.size() >= dumps_max || std::ranges::count_if(open_, is_of_keyspace) >= std::ptrdiff_t{keyspace_dumps_max})
     return fail(Code::overloaded,

@@ -11,6 +11,9 @@
 
 namespace rift::node {
 
+// Code::corruption: a list of the replica's records would leave out keys that the store has lost.
+Result<void> check_no_gaps(const Replica& replica);
+
 class Dumps {
  public:
   // `first_id` must differ at each start: a cursor means nothing in another snapshot.

@@ -49,6 +49,7 @@ Result<InspectPage> Node::inspect_page(const topology::Keyspace& keyspace, const
   for (const topology::Partition& partition : keyspace.partitions) {
     env::Range range = TRY(data_range(keyspace.mode, partition.id, loop_.reader()));
     if (cursor >= range.last) continue;
+    if (const Replica* replica = loop_.replica(partition.id)) TRY(check_no_gaps(*replica));
     range.first = std::max(range.first, cursor);
     while (true) {
       const auto pairs =

@@ -25,7 +25,7 @@ TEST(ApLedger, TheOldestGoWhenItIsFull) {
   EXPECT_LT(kept.size(), 16U) << "1.1 kB each";
 }
 
-// A replica meets a damaged record in the round in which a loss has deleted the oldest rows. The
+// A replica meets a damaged key in the round in which a loss has deleted the oldest rows. The
 // loop drops all that the replica wrote, so the rows are still there, and `rift conflicts` must
 // show them.
 TEST(ApLedger, RowsWhoseDeletionIsDroppedWithAStoppedReplicaAreStillShown) {
@@ -48,11 +48,13 @@ TEST(ApLedger, RowsWhoseDeletionIsDroppedWithAStoppedReplicaAreStillShown) {
   ASSERT_EQ(losses(c, 1).size(), 10U);
   const WallTime oldest = ledger.oldest();
 
-  c.at(1).store().poke(env::Table::state_ap, wire::ap_data_key(c.partition(), Generation(1), "bad"), Bytes("rot"));
+  c.at(1).store().poke(env::Table::state_ap, wire::ap_data_key(c.partition(), Generation(1), "bad") + "key",
+                       Bytes("rot"));
   c.at(1).round([&](Replica& replica, Turn& turn) {
     for (int i = 0; i < 10; ++i) lose(turn);
     EXPECT_GT(ledger.oldest(), oldest) << "the ledger is full";
     Request read = kit::with_id(get("bad"), 1);
+    read.verb = Verb::scan;
     read.partition = c.partition();
     replica.submit({&read, 1}, turn);
   });

@@ -117,8 +117,10 @@ TEST(ApSiblings, ALifeGoesOnAfterFourBillionWritesOfItsNode) {
 TEST(ApSiblings, T09AWriteAfterALostRecordIsNotTakenForOneThatWasSeen) {
   RepairingCluster c(Merge::siblings);
   c.must(3, put("k", "before"), Level::all);
-  split_off_n3(c);
   c.at(3).store().poke(env::Table::state_ap, c.disk_key("k"), Bytes("rot"));
+  EXPECT_EQ(c.call(NodeId(3), put("k", "too early"))->outcome, Outcome::not_done);
+  ASSERT_TRUE(c.run_until([&] { return c.counter(3, "unreadable") == 0; }));
+  split_off_n3(c);
   c.must(3, put("k", "after the damage"));
   c.crash(NodeId(3));
   MUST(c.restart(NodeId(3)));
@@ -186,7 +188,8 @@ TEST(ApSet, ACopyThatIsBehindAcknowledgesNoRemoveThatItCannotCarryOut) {
   RepairingCluster c(Merge::set);
   c.must(1, to_set(Verb::add, {"milk"}), Level::all);
   c.run_for(purge_time);
-  c.at(3).store().poke(env::Table::state_ap, c.disk_key("k"), Bytes("rot"));
+  c.at(3).store().poke(env::Table::state_ap, c.disk_key("k"), std::nullopt);
+  ASSERT_TRUE(c.run_until([&] { return c.counter(3, "damaged_records") > 0; }, 2 * quick_tuning.scrub_every));
   EXPECT_EQ(c.call(NodeId(3), at_level(to_set(Verb::remove, {"milk"}), Level::majority))->code, Code::not_ready);
   c.run_for(purge_time);
   c.must(3, to_set(Verb::remove, {"milk"}), Level::majority);
@@ -224,7 +227,7 @@ TEST(ApCounter, AFallbackCannotAcknowledgeAnIncrementThatHasRottedAway) {
   const auto id = c.submit(NodeId(1), kit::with_budget(at_level(increment(1), Level::majority), seconds(2)));
   c.run_for(milliseconds(100));
   c.at(1).store().poke(env::Table::state_ap, c.disk_key("k"), Bytes("rot"));
-  c.must(1, increment(10));
+  EXPECT_EQ(c.call(NodeId(1), increment(10))->outcome, Outcome::not_done);
   c.run_for(seconds(3));
   EXPECT_EQ(c.take_reply(NodeId(1), id)->outcome, Outcome::unknown);
 }

@@ -16,7 +16,7 @@ TEST(ApRecords, ADeleteTellsTheStoreWhereSpaceCanBeFreed) {
   const auto log = make_null_log();
   TurnOutput output;
   Turn turn(Turn::Inputs{.now = {}, .reader = store, .random = random, .log = *log}, output);
-  Records records(PartitionId(7), Generation(1), [](const Error&, Turn&) { return false; });
+  Records records(PartitionId(7), Generation(1), [](ByteView, const Error&, Turn&) { return Damage::Record(); });
   const auto write = [&](causal::Kind kind, std::uint64_t sequence) {
     causal::Envelope envelope;
     envelope.kind = kind;
@@ -28,6 +28,30 @@ TEST(ApRecords, ADeleteTellsTheStoreWhereSpaceCanBeFreed) {
   EXPECT_FALSE(write(causal::Kind::value, 1));
   EXPECT_TRUE(write(causal::Kind::tombstone, 2));
   EXPECT_FALSE(write(causal::Kind::value, 3)) << "a value after a delete";
+}
+
+class WrongCache final : public env::Reader {
+ public:
+  Result<std::optional<Bytes>> get(env::Table, ByteView) override { return std::optional(Bytes("a blob reference")); }
+  Result<std::optional<Bytes>> reread(env::Table, ByteView) override {
+    return std::optional(wire::encode(
+        causal::Envelope{.stamp = {.hlc = causal::Hlc(1), .dot = {.node = NodeId(1), .incarnation = 1, .sequence = 1}},
+                         .payload = Bytes("sound")}));
+  }
+  Result<std::vector<env::KeyValue>> scan(env::Table, const env::Range&, std::size_t, std::size_t) override {
+    return std::vector<env::KeyValue>();
+  }
+};
+
+TEST(ApRecords, WrongBytesFromACacheAreNoDamage) {
+  WrongCache store;
+  Rng random(1);
+  const auto log = make_null_log();
+  TurnOutput output;
+  Turn turn(Turn::Inputs{.now = {}, .reader = store, .random = random, .log = *log}, output);
+  Records records(PartitionId(7), Generation(1), [](ByteView, const Error&, Turn&) { return Damage::Record(); });
+  EXPECT_EQ(MUST(records.load(turn, "k")).held.value_or(causal::Envelope()).payload, Bytes("sound"));
+  EXPECT_TRUE(output.batch.empty());
 }
 
 }  // namespace

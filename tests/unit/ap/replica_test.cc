@@ -29,34 +29,31 @@ void receive(ApCluster& c, NodeId from, const wire::ApMessage& message) {
   c.at(1).receive(from, env::Lane::data, wire::encode_message(message));
 }
 
-TEST(ApReplica, EveryFlippedBitOfAnOnlyCopyStopsTheReplicaCleanly) {
+TEST(ApReplica, EveryFlippedBitOfAnOnlyCopyIsAnErrorUntilItIsOverwritten) {
   ApCluster written;
   written.call(NodeId(1), put("k", "value"));
   const auto stored = MUST(written.at(1).store().get(env::Table::state_ap, data_key(written, "k")))->to_string();
   for (std::size_t bit = 0; bit < stored.size() * 8; ++bit) {
     std::string flipped = stored;
     flipped[bit / 8] = static_cast<char>(static_cast<unsigned char>(flipped[bit / 8]) ^ (1U << (bit % 8)));
-    for (const bool reads : {true, false}) {
-      ApCluster c(1);
-      c.at(1).store().poke(env::Table::state_ap, data_key(c, "k"), Bytes(flipped));
-      const auto id = c.submit(NodeId(1), reads ? get("k") : put("k", "new"));
-      EXPECT_TRUE(c.at(1).failure()) << "bit " << bit;
-      EXPECT_FALSE(c.take_reply(NodeId(1), id)) << "nothing is answered from it";
-      EXPECT_EQ(*MUST(c.at(1).store().get(env::Table::state_ap, data_key(c, "k"))), Bytes(flipped))
-          << "nor written over";
-    }
+    ApCluster c(1);
+    c.at(1).store().poke(env::Table::state_ap, data_key(c, "k"), Bytes(flipped));
+    EXPECT_EQ(c.call(NodeId(1), get("k"))->outcome, Outcome::not_done) << "bit " << bit;
+    c.run_for(seconds(1));
+    EXPECT_EQ(*MUST(c.at(1).store().get(env::Table::state_ap, data_key(c, "k"))), Bytes(flipped));
+    c.call(NodeId(1), put("k", "new"));
+    EXPECT_EQ(c.call(NodeId(1), get("k"))->value, Bytes("new"));
   }
 }
 
-TEST(ApReplica, ATruncatedRecordStopsTheReplicaCleanly) {
+TEST(ApReplica, ATruncatedRecordIsAnError) {
   ApCluster c(1);
   c.call(NodeId(1), put("k", "value"));
   const auto stored = MUST(c.at(1).store().get(env::Table::state_ap, data_key(c, "k")))->to_string();
   for (std::size_t size = 0; size < stored.size(); ++size) {
     ApCluster short_one(1);
     short_one.at(1).store().poke(env::Table::state_ap, data_key(short_one, "k"), Bytes(stored.substr(0, size)));
-    short_one.submit(NodeId(1), get("k"));
-    EXPECT_TRUE(short_one.at(1).failure()) << size;
+    EXPECT_EQ(short_one.call(NodeId(1), get("k"))->outcome, Outcome::not_done) << size;
   }
 }
 

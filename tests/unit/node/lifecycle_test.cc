@@ -256,17 +256,21 @@ TEST(Stop, IsUncleanWhileAReplicaHasNotStarted) {
   EXPECT_NE(incarnation_of(world), incarnation);
 }
 
+// A scan meets a record whose key cannot be parsed.
+void stop_by_rot(WithTwoPartitions& world) {
+  Request scan = in("good", kit::get(""));
+  scan.verb = Verb::scan;
+  scan.partition = NodeWorld::partition_of(world.found_catalog, "good");
+  const std::string key = wire::ap_data_key(scan.partition, Generation(1), "a") + "rotten";
+  world.seat().store.poke(env::Table::state_ap, key, Bytes("v"));
+  EXPECT_EQ(world.call(scan).code, Code::corruption);
+}
+
 TEST(Stop, IsUncleanAfterAReplicaHasStopped) {
   WithTwoPartitions world;
   world.found(world.found_catalog);
   EXPECT_EQ(world.call(in("good", kit::put("a", "1"))).code, Code::ok);
-  // Bit rot under a running replica: the next write of the key reads the damaged record.
-  const PartitionId good = NodeWorld::partition_of(world.found_catalog, "good");
-  world.kill();
-  MUST(world.start());
-  world.pass(std::chrono::seconds(2));
-  world.seat().store.poke(env::Table::state_ap, wire::ap_data_key(good, Generation(1), "a"), Bytes("rotten"));
-  EXPECT_EQ(world.call(in("good", kit::put("a", "2"))).code, Code::corruption);
+  stop_by_rot(world);
   EXPECT_EQ(world.counter("stopped_replicas"), 1u);
   ASSERT_TRUE(world.stop());
   EXPECT_FALSE(has_meta(world.seat(), "clean_stop"));
@@ -276,13 +280,11 @@ TEST(Stop, IsUncleanAfterAReplicaHasStopped) {
 TEST(Stop, DoesNotWaitForAReplicaThatHasStopped) {
   WithTwoPartitions world;
   world.found(world.found_catalog);
-  const PartitionId good = NodeWorld::partition_of(world.found_catalog, "good");
-  world.seat().store.poke(env::Table::state_ap, wire::ap_data_key(good, Generation(1), "a"), Bytes("rotten"));
   world.seat().hold_disk = true;
   const RequestId waiting = world.submit(in("good", kit::put("b", "1")));
   world.settle();
   ASSERT_FALSE(world.take_reply(waiting));
-  EXPECT_EQ(world.call(in("good", kit::put("a", "1"))).code, Code::corruption);
+  stop_by_rot(world);
   EXPECT_TRUE(world.take_reply(waiting));
   world.seat().hold_disk = false;
   bool stopped = false;

@@ -1,0 +1,209 @@
+// Records that do not decode, and ranges that the store has dropped: nothing is destroyed, and no
+// such key is absent.
+#include "ap/repair/gaps.h"
+#include "tests/kit/misreading.h"
+#include "tests/unit/ap/repairing_cluster.h"
+
+namespace rift::ap::unreadable_test {
+namespace {
+
+using kit::del;
+using kit::get;
+using kit::nodes_of;
+using kit::put;
+using topology::Merge;
+
+class Cluster : public RepairingCluster {
+ public:
+  using RepairingCluster::RepairingCluster;
+
+  void reject(std::initializer_list<std::uint32_t> on, const std::string& name = "k") {
+    run_for(milliseconds(20));
+    for (const std::uint32_t node : on) kit::reject_record(at(node).store(), env::Table::state_ap, disk_key(name));
+  }
+  void restart_all() {
+    for (const NodeId node : nodes()) {
+      crash(node, kit::TurnHarness::Crash::kill);
+      MUST(restart(node));
+    }
+    run_for(purge_time);
+  }
+  void correct_the_decoder() {
+    for (const NodeId node : nodes()) kit::accept_records(at(node).store());
+    restart_all();
+  }
+  void drop_block(std::uint32_t node, const std::string& name) {
+    env::WriteBatch batch;
+    batch.erase(env::Table::state_ap, disk_key(name));
+    mark_gap(partition(), {disk_key(name), disk_key(name) + '\0'}, batch);
+    MUST(at(node).store().apply(batch));
+  }
+  void expect_errors() {
+    Request scan = get("");
+    scan.verb = Verb::scan;
+    for (const NodeId node : nodes_of({1, 2, 3})) {
+      for (const Level level : {Level::one, Level::majority, Level::all})
+        EXPECT_EQ(call(node, at_level(get("k"), level))->outcome, Outcome::not_done) << to_string(level);
+      EXPECT_EQ(call(node, scan)->outcome, Outcome::not_done);
+    }
+    run_for(seconds(1));
+  }
+};
+
+TEST(ApUnreadable, ARecordThatAllOwnersRejectIsAnErrorAndComesBack) {
+  Cluster c;
+  c.must(1, put("k", "precious"), Level::all);
+  c.must(1, put("other", "v"), Level::all);
+  c.run_for(purge_time);
+  c.reject({1, 2, 3});
+  c.expect_errors();
+  c.run_for(quick_tuning.scrub_every);
+  c.restart_all();
+  EXPECT_EQ(c.total("unreadable_last_copies"), 3U);
+  c.expect_errors();
+  EXPECT_EQ(c.must(2, get("other"), Level::all).value, Bytes("v"));
+  c.correct_the_decoder();
+  EXPECT_EQ(c.must(2, get("k"), Level::all).value, Bytes("precious"));
+  EXPECT_EQ(c.total("unreadable"), 0U);
+  EXPECT_EQ(c.total("keys"), 6U);
+}
+
+TEST(ApUnreadable, CanBeOverwrittenOrDeleted) {
+  for (const bool is_atomic : {false, true}) {
+    for (const Request& write : {put("k", "new"), del("k")}) {
+      Cluster c;
+      c.change([&](topology::Keyspace& keyspace) { keyspace.atomic = is_atomic; });
+      c.must(1, put("k", "old"), Level::all);
+      c.reject({1, 2, 3});
+      c.expect_errors();
+      c.must(2, write, Level::all);
+      EXPECT_EQ(c.must(3, get("k"), Level::all).value, write.value);
+      c.run_for(purge_time);
+      c.correct_the_decoder();
+      EXPECT_EQ(c.must(3, get("k"), Level::all).value, write.value);
+    }
+  }
+}
+
+TEST(ApUnreadable, ASetOrCounterTakesOnlyADelete) {
+  for (const Merge merge : {Merge::set, Merge::counter}) {
+    Cluster c(merge);
+    const Request change = merge == Merge::set ? to_set(Verb::add, {"milk"}) : increment(5);
+    c.must(1, change, Level::all);
+    c.reject({1, 2, 3});
+    c.expect_errors();
+    EXPECT_EQ(c.call(NodeId(1), change)->outcome, Outcome::not_done);
+    c.must(1, del("k"), Level::all);
+    c.run_for(purge_time);
+    EXPECT_EQ(c.must(2, get("k"), Level::all).value, Bytes(merge == Merge::set ? "" : "0"));
+    EXPECT_TRUE(c.values(2).empty());
+    c.must(1, change, Level::all);
+  }
+}
+
+TEST(ApUnreadable, TheOnlyCopyOfAWriteWaitsOnAnOwnerOrAFallback) {
+  for (const std::uint32_t node : {1U, 4U}) {
+    Cluster c(Merge::set, 4);
+    c.split({NodeId(node)}, c.others(NodeId(node)));
+    c.must(node, to_set(Verb::add, {"milk"}), Level::any);
+    c.reject({node});
+    c.heal_and_see();
+    c.restart_all();
+    EXPECT_EQ(c.counter(node, "unreadable_last_copies"), 1U);
+    c.correct_the_decoder();
+    EXPECT_EQ(c.values(2), std::vector<std::string>{"milk"}) << node;
+    EXPECT_TRUE(c.contents(4).empty());
+  }
+}
+
+TEST(ApUnreadable, APartOfACounterDoesNotReplaceTheWhole) {
+  Cluster c(Merge::counter, 4);
+  c.must(1, increment(5), Level::all);
+  c.run_for(purge_time);
+  c.reject({1, 2, 3});
+  c.must(4, increment(1), Level::any);
+  c.run_for(purge_time);
+  c.expect_errors();
+  c.correct_the_decoder();
+  EXPECT_EQ(c.must(2, get("k"), Level::all).value, Bytes("6"));
+}
+
+TEST(ApUnreadable, AVersionThatAnOlderCopyHasReplacedComesBack) {
+  Cluster c;
+  c.must(1, put("k", "old"), Level::all);
+  c.split(nodes_of({1, 2}), nodes_of({3}));
+  c.must(1, put("k", "new"), Level::majority);
+  c.reject({1, 2});
+  c.heal_and_see();
+  c.run_for(purge_time);
+  ASSERT_EQ(c.total("unreadable"), 0U);
+  c.correct_the_decoder();
+  EXPECT_EQ(c.must(3, get("k")).value, Bytes("new"));
+}
+
+TEST(ApUnreadable, ATombstoneThatTheOthersHavePurgedIsLetGo) {
+  Cluster c;
+  c.must(1, del("k"), Level::all);
+  ASSERT_TRUE(c.run_until([&] { return c.total("tombstones") == 1; }));
+  for (const std::uint32_t node : {1U, 2U, 3U}) {
+    if (c.counter(node, "tombstones") > 0)
+      kit::reject_record(c.at(node).store(), env::Table::state_ap, c.disk_key("k"));
+  }
+  c.run_for(purge_time);
+  EXPECT_EQ(c.total("damaged_records"), 1U);
+  EXPECT_FALSE(c.must(1, get("k"), Level::all).found);
+}
+
+TEST(ApUnreadable, AMoveWaitsForTheRecord) {
+  Cluster c(Merge::lww, 4);
+  c.must(1, put("k", "precious"), Level::all);
+  c.run_for(purge_time);
+  c.reject({1, 2, 3});
+  c.begin_move({4});
+  c.run_for(purge_time);
+  ASSERT_FALSE(c.may_finish_move());
+  c.correct_the_decoder();
+  c.finish_move();
+  EXPECT_EQ(c.must(4, get("k")).value, Bytes("precious"));
+}
+
+TEST(ApUnreadable, MoreRecordsThanMarksAreAllRepaired) {
+  Cluster c;
+  c.fill(1, Damage::marks_max + 20, 1);
+  c.run_for(seconds(1));
+  const auto all = c.contents(1);
+  c.split(nodes_of({1}), nodes_of({2, 3}));
+  for (const auto& [name, version] : all) kit::reject_record(c.at(1).store(), env::Table::state_ap, c.disk_key(name));
+  c.run_for(purge_time);
+  EXPECT_EQ(c.counter(1, "unreadable"), Damage::marks_max);
+  c.heal_and_see();
+  c.run_for(purge_time);
+  ASSERT_EQ(c.counter(1, "unreadable"), 0U);
+  EXPECT_TRUE(c.contents(1) == all);
+}
+
+TEST(ApGaps, InDifferentPlacesAreFilledAndClosed) {
+  Cluster c;
+  for (int i = 1; i <= 3; ++i) c.must(1, put(key(i), "v"), Level::all);
+  c.run_for(purge_time);
+  for (int i = 1; i <= 3; ++i) c.drop_block(static_cast<std::uint32_t>(i), key(i));
+  c.restart_all();
+  EXPECT_EQ(c.total("gaps"), 0U);
+  EXPECT_EQ(c.total("keys"), 9U);
+}
+
+TEST(ApGaps, OnAllOwnersAreAnErrorUntilTheyAreAccepted) {
+  Cluster c;
+  c.must(1, put("k", "v"), Level::all);
+  c.run_for(purge_time);
+  for (const std::uint32_t node : {1U, 2U, 3U}) c.drop_block(node, "k");
+  c.restart_all();
+  c.expect_errors();
+  EXPECT_FALSE(c.must(1, get("elsewhere"), Level::all).found);
+  for (const std::uint32_t node : {1U, 2U, 3U})
+    c.at(node).round([&](Replica&, Turn& turn) { c.ap(node).accept_gaps(turn); });
+  EXPECT_FALSE(c.must(1, get("k"), Level::all).found);
+}
+
+}  // namespace
+}  // namespace rift::ap::unreadable_test
