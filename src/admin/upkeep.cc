@@ -168,7 +168,7 @@ std::string explain_holdup(const topology::Catalog& catalog, NodeId node, Holdup
       return "The node's clock is behind, so a new write could get an older timestamp. Correct its clock";
     case Holdup::Why::comparing:
       return "The node is still fetching data from the other replicas; a higher node.repair_rate speeds up "
-             "anti-entropy";
+             "anti-entropy. If it has corrupt records, see `rift doctor`";
   }
   return "The reason is unknown to this version of rift; upgrade it";
 }

@@ -192,8 +192,9 @@ std::vector<Holdup> Horizon::holdups(causal::Hlc due) const {
   for (const NodeId member : placement_.other_speakers()) {
     if (const auto why = why_held(member)) holdups.push_back({.node = member, .why = *why});
   }
-  // An owner that waits for one of those is not to blame.
-  if (!holdups.empty()) return holdups;
+  // An owner that waits for one of those is not to blame. Nor is one while an expiry is too recent
+  // to be promised, or if it has no other owner to fetch from.
+  if (!holdups.empty() || due > record_.promised || placement_.owners()->size() == 1) return holdups;
   for (const NodeId owner : *placement_.owners()) {
     const causal::Hlc complete = owner == placement_.self() ? record_.complete : peers_.at(owner).standing.complete;
     if (complete < due) holdups.push_back({.node = owner, .why = Holdup::Why::comparing});

@@ -21,7 +21,10 @@ constexpr int first_scrub_fraction = 24;
 constexpr std::uint64_t purge_cost_factor = 4;
 constexpr Duration grace_poll = std::chrono::seconds(1);
 
-bool is_due(const Sums::Leaf& leaf, causal::Hlc limit) { return leaf.due != causal::Hlc() && leaf.due <= limit; }
+// Each value is freed only once, so only this fraction of its bytes counts.
+constexpr std::uint64_t freed_cost_fraction = 16;
+
+bool is_due(causal::Hlc due, causal::Hlc limit) { return due != causal::Hlc() && due <= limit; }
 
 }  // namespace
 
@@ -35,7 +38,8 @@ Result<void> Sweeper::open(Turn& turn) {
 }
 
 bool Sweeper::has_dead(const Now& now) const {
-  return is_due(core_.records.sums().root(), core_.horizon.purge_limit(now));
+  const Sums& sums = core_.records.sums();
+  return is_due(sums.root().due, core_.horizon.purge_limit(now)) || is_due(sums.first_freeable(), expiry_.limit());
 }
 
 Time Sweeper::next(const Now& now) const {
@@ -43,11 +47,15 @@ Time Sweeper::next(const Now& now) const {
   const Sums& sums = core_.records.sums();
   if (sums.is_recounting() || !sums.is_known() || has_dead(now)) return std::max(page_due_, now.steady + Duration(1));
   const bool polls = core_.placement.keyspace().grace && sums.root().due != causal::Hlc();
-  return std::max(page_due_, polls ? std::min(scrub_due_, now.steady + grace_poll) : scrub_due_);
+  const Time due = sums.first_freeable() == causal::Hlc()
+                       ? scrub_due_
+                       : std::min(scrub_due_, std::max(expiry_.next(), now.steady + Duration(1)));
+  return std::max(page_due_, polls ? std::min(due, now.steady + grace_poll) : due);
 }
 
 Result<void> Sweeper::tick(Turn& turn) {
   const Time now = turn.now().steady;
+  expiry_.tick(core_.placement, core_.options.tuning.purge_after, turn.now());
   if (!core_.placement.owner() || now < page_due_) return {};
   if (!core_.records.sums().is_recounting() && !begin_job(turn)) return {};
   const std::uint64_t bytes = TRY(sweep_page(turn));
@@ -80,12 +88,15 @@ bool Sweeper::begin_job(Turn& turn) {
 // If no leaf is due any more, any will do: the end of the recount corrects the root.
 void Sweeper::begin_purge(causal::Hlc limit) {
   Sums& sums = core_.records.sums();
+  const auto has_work = [&](std::size_t leaf) {
+    return is_due(sums.leaf(leaf).due, limit) || is_due(sums.freeable(leaf), expiry_.limit());
+  };
   std::size_t first = purge_leaf_;
-  for (std::size_t tried = 1; tried < Sums::leaf_count && !is_due(sums.leaf(first), limit); ++tried)
+  for (std::size_t tried = 1; tried < Sums::leaf_count && !has_work(first); ++tried)
     first = (first + 1) % Sums::leaf_count;
   const std::size_t most = std::min(first + job_leaves_max, Sums::leaf_count);
   std::size_t end = first + 1;
-  while (end < most && (is_due(sums.leaf(end), limit) || sums.leaf(end).keys == 0)) ++end;
+  while (end < most && (has_work(end) || sums.leaf(end).keys == 0)) ++end;
   job_ = Job::purge;
   purge_leaf_ = end % Sums::leaf_count;
   sums.begin_recount(first, end);
@@ -103,7 +114,19 @@ void Sweeper::begin_scrub() {
   sums.begin_recount(scrub_leaf_, scrub_end_);
 }
 
-// Returns the bytes read.
+// The tombstone keeps the stamp and the expiry. So it has the value's fingerprint, and is purged at
+// the same time. Returns the bytes freed.
+std::uint64_t Sweeper::free_if_expired(Slot& slot, Turn& turn) {
+  if (!is_due(freeable_at(*slot.held), expiry_.limit())) return 0;
+  MARK(turn.recorder(), "ap.expired_value_freed");
+  causal::Envelope tombstone = *slot.held;
+  tombstone.kind = causal::Kind::tombstone;
+  const std::uint64_t bytes = std::exchange(tombstone.payload, {}).size();
+  core_.records.store(turn, slot, tombstone);
+  return bytes;
+}
+
+// Returns the bytes to charge.
 Result<std::uint64_t> Sweeper::sweep_page(Turn& turn) {
   Sums& sums = core_.records.sums();
   const env::Range range = sums.left_to_recount();
@@ -113,11 +136,14 @@ Result<std::uint64_t> Sweeper::sweep_page(Turn& turn) {
   for (const env::KeyValue& row : page.rows) {
     bytes += row.key.size() + row.value.size();
     auto slot = core_.records.read(turn, row);
-    if (!slot) LOG_ERROR(turn.log(), "ap.damaged", "partition={} {}", core_.options.partition.value(), slot.error().detail);
+    if (!slot)
+      LOG_ERROR(turn.log(), "ap.damaged", "partition={} {}", core_.options.partition.value(), slot.error().detail);
     has_unreadable_ = has_unreadable_ || !slot || slot->is_unreadable;
     if (!sums.is_recounting()) return bytes;  // a marked record decodes again
     if (!slot || !slot->held) continue;
     if (!is_dead_at(*slot->held, limit)) {
+      const std::uint64_t freed = std::min<std::uint64_t>(free_if_expired(*slot, turn), row.value.size());
+      bytes -= freed - freed / freed_cost_fraction;
       sums.recount(slot->key(), *slot->held);
       continue;
     }

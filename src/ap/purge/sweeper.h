@@ -3,13 +3,15 @@
 //
 // - It adds up the sums if they are not known.
 // - It purges tombstones and expired values, in the leaves that have some below the horizon.
-// - It scrubs: slowly, once in Tuning::scrub_every, it reads everything. It marks unreadable records
-//   (damage.h). A leaf whose records do not add up makes the copy recover from the other owners.
+//   Long before that, it replaces large expired values by tombstones of the same version.
+// - It scrubs: slowly, once in Tuning::scrub_every, it reads everything. It marks unreadable
+//   records. A leaf whose records do not add up makes the copy recover from the other owners.
 //
 // Runs on owners. Part of ApReplica.
 #pragma once
 
 #include "ap/core.h"
+#include "ap/purge/expiry_clock.h"
 
 namespace rift::ap {
 
@@ -28,9 +30,11 @@ class Sweeper {
   void begin_purge(causal::Hlc limit);
   void begin_scrub();
   Result<std::uint64_t> sweep_page(Turn& turn);
+  std::uint64_t free_if_expired(Slot& slot, Turn& turn);
   void end_job(Turn& turn);
 
   Core& core_;
+  ExpiryClock expiry_;
   Job job_ = Job::count;         // of the recount under way
   bool has_unreadable_ = false;  // the job has left a damaged record in place
   Time page_due_{};              // by the throttle

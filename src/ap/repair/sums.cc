@@ -17,8 +17,7 @@ namespace {
 constexpr std::string_view mark_name = "sums";
 
 causal::Hlc due_of(const causal::Envelope& envelope) {
-  if (envelope.kind == causal::Kind::tombstone) return envelope.stamp.hlc;
-  if (envelope.expiry == WallTime()) return {};
+  if (envelope.kind == causal::Kind::value && envelope.expiry == WallTime()) return {};
   return std::max(envelope.stamp.hlc, causal::Hlc::from_wall(envelope.expiry));
 }
 
@@ -62,6 +61,19 @@ bool is_dead_at(const causal::Envelope& envelope, causal::Hlc horizon) {
   return due != causal::Hlc() && due <= horizon;
 }
 
+causal::Hlc freeable_at(const causal::Envelope& envelope) {
+  constexpr std::size_t freed_bytes_min = 256;
+  const bool is_large = envelope.kind == causal::Kind::value && envelope.payload.size() >= freed_bytes_min;
+  return is_large ? due_of(envelope) : causal::Hlc();
+}
+
+void Sums::note_freeable(std::size_t index, causal::Hlc at) {
+  if (at == causal::Hlc()) return;
+  freeable_.resize(leaf_count);
+  freeable_[index] = earlier_due(freeable_[index], at);
+  first_freeable_ = earlier_due(first_freeable_, at);
+}
+
 Result<void> Sums::open(Turn& turn) {
   if (TRY(turn.get(env::Table::meta, wire::partition_meta_key(partition_, mark_name)))) {
     counted_ = leaf_count;
@@ -86,6 +98,7 @@ Result<bool> Sums::read_leaves(Turn& turn) {
     const auto leaf = wire::decode_leaf(value);
     if (!index || *index >= leaf_count || !leaf) return false;
     set_leaf(*index, *leaf);
+    if (leaf->keys > leaf->tombstones) note_freeable(*index, leaf->due);
   }
   return true;
 }
@@ -130,6 +143,7 @@ void Sums::put_leaf(Turn& turn, std::size_t index, const Leaf& leaf) {
 void Sums::change(Turn& turn, ByteView key, const causal::Envelope* before, const causal::Envelope* after) {
   const std::uint64_t hash = xxh3_64(key);
   const std::size_t index = leaf_of(hash);
+  if (after != nullptr) note_freeable(index, freeable_at(*after));
   const bool is_in_recount = recount_ && index >= recount_->first && index < recount_->end();
   if (is_in_recount && wire::ap_data_key(partition_, generation_, key) < recount_->cursor)
     apply(recount_->leaves[index - recount_->first], hash, before, after);
@@ -153,11 +167,13 @@ std::string Sums::begin_of(std::size_t leaf) const {
 void Sums::begin_recount(std::size_t first, std::size_t end) {
   ASSERT(first < end);
   ASSERT(first <= counted_);
+  for (std::size_t index = first; index < std::min(end, freeable_.size()); ++index) freeable_[index] = {};
   recount_ = Recount{.first = first, .leaves = std::vector<Leaf>(end - first), .cursor = begin_of(first)};
 }
 
 void Sums::recount(ByteView key, const causal::Envelope& envelope) {
   const std::uint64_t hash = xxh3_64(key);
+  note_freeable(leaf_of(hash), freeable_at(envelope));
   apply(recount_->leaves.at(leaf_of(hash) - recount_->first), hash, nullptr, &envelope);
 }
 
@@ -171,6 +187,8 @@ bool Sums::end_recount(Turn& turn) {
   }
   root_.due = {};
   for (const Leaf& each : leaves_) root_.due = earlier_due(root_.due, each.due);
+  first_freeable_ = {};
+  for (const causal::Hlc each : freeable_) first_freeable_ = earlier_due(first_freeable_, each);
   if (done.end() <= counted_) return is_sound;
   counted_ = done.end();
   if (is_known()) put_mark(turn);

@@ -20,6 +20,9 @@ std::uint64_t fingerprint_of(std::uint64_t key_hash, const causal::Envelope& env
 std::uint64_t digest_of(const causal::Envelope& envelope);
 // Whether the record is a tombstone, or an expired value, that may go once the horizon is here.
 bool is_dead_at(const causal::Envelope& envelope, causal::Hlc horizon);
+// When a tombstone may replace this value, to free its space before the purge. 0: never, or the
+// value is too small to be worth a second write.
+causal::Hlc freeable_at(const causal::Envelope& envelope);
 
 class Sums {
  public:
@@ -44,6 +47,9 @@ class Sums {
   Leaf leaf(std::size_t index) const { return leaves_.empty() ? Leaf() : leaves_[index]; }
   std::uint64_t branch(std::size_t index) const;
   const Leaf& root() const { return root_; }
+  // No value of the leaf, or of any leaf, is freeable earlier. 0: none ever. In memory only.
+  causal::Hlc freeable(std::size_t index) const { return freeable_.empty() ? causal::Hlc() : freeable_[index]; }
+  causal::Hlc first_freeable() const { return first_freeable_; }
   // The first store key of a leaf. `leaf_count`: the end of the data.
   std::string begin_of(std::size_t leaf) const;
 
@@ -68,6 +74,7 @@ class Sums {
   Result<bool> read_leaves(Turn& turn);
   void set_leaf(std::size_t index, const Leaf& leaf);
   void put_leaf(Turn& turn, std::size_t index, const Leaf& leaf);
+  void note_freeable(std::size_t index, causal::Hlc at);
   void reset(Turn& turn, std::size_t counted);
   void put_mark(Turn& turn);
 
@@ -75,6 +82,8 @@ class Sums {
   Generation generation_;
   std::vector<Leaf> leaves_;  // empty while all are zero
   Leaf root_;
+  std::vector<causal::Hlc> freeable_;  // empty while all are zero
+  causal::Hlc first_freeable_;
   std::size_t counted_ = 0;
   std::optional<Recount> recount_;
 };

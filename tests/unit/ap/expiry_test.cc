@@ -147,6 +147,43 @@ TEST(ApExpiry, T03AWriteOfAnOwnerWhoseOwnClockRanAheadEndsInTime) {
   EXPECT_FALSE(c.call(NodeId(1), get("k"))->found);
 }
 
+void usual_tuning(NodeId, ap::Options& options) { options.tuning = {}; }
+
+TEST(ApExpiry, LargeValuesBecomeTombstonesLongBeforeThePurge) {
+  for (const std::uint32_t nodes : {1U, 3U}) {
+    ApCluster c(nodes, 1, usual_tuning);
+    c.run_for(seconds(60));
+    for (int i = 250; i < 260; ++i)
+      c.call(NodeId(1),
+             at_level(put_for(key(i), std::string(static_cast<std::size_t>(i), 'v'), seconds(20)), Level::all));
+    c.call(NodeId(1), at_level(put_for("later", std::string(1000, 'v'), seconds(1000)), Level::all));
+    c.run_for(seconds(19));
+    EXPECT_EQ(c.counter(1, "tombstones"), 0U);
+    c.run_for(seconds(13));
+    EXPECT_EQ(c.counter(1, "tombstones"), 4U);
+    EXPECT_TRUE(c.contents(1).at(key(256)).payload.empty());
+    EXPECT_TRUE(c.converged());
+    const std::size_t scans = c.at(1).store().scans();
+    c.run_for(seconds(80));
+    EXPECT_EQ(c.at(1).store().scans(), scans) << "nothing is read while nothing is due";
+    EXPECT_TRUE(c.ap(1).status().holdups.empty()) << "only time has to pass";
+    c.run_for(seconds(120));
+    EXPECT_EQ(c.contents(1).size(), 1U);
+  }
+}
+
+TEST(ApExpiry, NeitherALeapNorALoneWrongClockFreesAValue) {
+  ApCluster c(3, 1, usual_tuning);
+  c.call(NodeId(1), at_level(put_for("k", std::string(1000, 'v'), std::chrono::hours(2)), Level::all));
+  c.run_for(seconds(90));
+  c.set_wall_offsets(std::chrono::hours(24));
+  c.run_for(seconds(50));
+  for (const std::uint32_t node : {1U, 2U, 3U}) EXPECT_EQ(c.counter(node, "keys"), 1U);
+  c.split(nodes_of({1}), nodes_of({2, 3}));
+  c.run_for(seconds(200));
+  EXPECT_EQ(c.counter(1, "keys"), 1U);
+}
+
 TEST(ApExpiry, AnEndBeforeTheBeginningOfTimeIsNoPeersCopy) {
   ApCluster c;
   c.call(NodeId(1), put("k", "v"));
