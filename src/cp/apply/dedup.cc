@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "replica/decode_record.h"
 #include "wire/keys.h"
 
 namespace rift::cp {
@@ -58,11 +59,11 @@ Result<DedupTable> DedupTable::load(Space space, Limits limits, Turn& turn) {
   DedupTable table(space, limits);
   auto range = wire::cp_dedup_range(space.partition, space.generation);
   while (true) {
-    const auto page = TRY(turn.scan(env::Table::state_cp, range, page_rows_max, dedup_page_bytes_max));
+    auto page = TRY(turn.scan(env::Table::state_cp, range, page_rows_max, dedup_page_bytes_max));
     if (page.empty()) return table;
-    for (const auto& record : page) {
+    for (auto& record : page) {
       const ClientId id = TRY(wire::parse_cp_dedup_key(record.key));
-      const auto row = TRY(wire::decode_dedup_row(record.value));
+      const auto row = TRY(decode_record(turn, env::Table::state_cp, record.key, record.value, wire::decode_dedup_row));
       table.order_.emplace(row.last_used, id);
       table.clients_.emplace(id, Client{.last_used = row.last_used});
     }
@@ -72,10 +73,11 @@ Result<DedupTable> DedupTable::load(Space space, Limits limits, Turn& turn) {
 
 Result<void> DedupTable::load_row(const ClientId& id, Client& client, Turn& turn) {
   if (client.row) return {};
-  const auto stored = TRY(turn.get(env::Table::state_cp, wire::cp_dedup_key(space_.partition, space_.generation, id)));
+  const std::string key = wire::cp_dedup_key(space_.partition, space_.generation, id);
+  auto stored = TRY(read_record(turn, env::Table::state_cp, key, wire::decode_dedup_row));
   if (!stored)
     return fail(Code::corruption, "the request deduplication record of client " + to_string(id) + " is missing");
-  client.row = std::make_unique<wire::DedupRow>(TRY(wire::decode_dedup_row(*stored)));
+  client.row = std::make_unique<wire::DedupRow>(std::move(*stored));
   loaded_.push_back(id);
   for (const auto& outcome : client.row->outcomes) loaded_bytes_ += cost(outcome);
   return {};

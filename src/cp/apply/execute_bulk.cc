@@ -81,8 +81,10 @@ Result<Applied> execute_bulk(const Operands& operands, State& state, Turn& turn)
     }
     changes.push_back({.step = &step, .old = std::move(old)});
   }
-  rows::StoredPages pages([&](const std::string& name) { return turn.get(env::Table::state_cp, state.page_key(name)); },
-                          limits::bulk_page_bytes_max);
+  rows::StoredPages pages(
+      [&](const std::string& name) { return turn.get(env::Table::state_cp, state.page_key(name)); },
+      limits::bulk_page_bytes_max,
+      [&](const std::string& name) { return turn.reread(env::Table::state_cp, state.page_key(name)); });
   if (const auto spliced = splice_in_memory(changes, pages, state.applied().trees); !spliced) {
     const Code code = spliced.error().code;
     if (code != Code::invalid && code != Code::too_large) return tl::unexpected(spliced.error());

@@ -1,5 +1,6 @@
 // The commands that may change many keys (del_range, expire), and compact.
 #include "cp/apply/execute.h"
+#include "replica/decode_record.h"
 #include "wire/keys.h"
 
 namespace rift::cp {
@@ -41,9 +42,9 @@ Result<Found> find_victims(env::Range range, DeletedRanges::Finder runs, Turn& t
   std::size_t bytes = 0;
   std::size_t key_bytes = 0;
   while (range.first < range.last) {
-    const auto page = TRY(turn.scan(env::Table::state_cp, range, page_keys_max, range_page_bytes_max));
+    auto page = TRY(turn.scan(env::Table::state_cp, range, page_keys_max, range_page_bytes_max));
     if (page.empty()) break;
-    for (const auto& record : page) {
+    for (auto& record : page) {
       const ByteView key = TRY(wire::parse_cp_data_key(record.key));
       const bool full = found.victims.size() == limits::batch_ops_max || key_bytes > deleted_key_bytes_max - key.size();
       if (full || examined == examined_keys_max || bytes > examined_bytes_max) {
@@ -52,8 +53,8 @@ Result<Found> find_victims(env::Range range, DeletedRanges::Finder runs, Turn& t
         return found;
       }
       ++examined;
+      auto value = TRY(decode_record(turn, env::Table::state_cp, record.key, record.value, wire::decode_cp_value));
       bytes += record.value.size();
-      auto value = TRY(wire::decode_cp_value(record.value));
       runs.pass(record.key, value.deleted || !value.lock);
       if (value.deleted || value.lock) continue;
       key_bytes += key.size();

@@ -2,6 +2,7 @@
 // subtrees wait on a stack of records, so deleting a key costs the same however many rows it has.
 #include "base/hash.h"
 #include "cp/apply/state.h"
+#include "replica/decode_record.h"
 #include "wire/keys.h"
 
 namespace rift::cp {
@@ -46,16 +47,18 @@ Result<void> State::sweep_garbage(Turn& turn) {
   const auto get = [&](const std::string& key) { return turn.get(env::Table::state_cp, key); };
   for (std::size_t pages = 0; applied_.garbage > 0 && pages < swept_pages_soft;) {
     const std::string top = wire::cp_garbage_key(space_.partition, space_.generation, applied_.garbage--);
-    const Bytes record = TRY(get(top)).value_or(Bytes());
-    const rows::Garbage garbage = TRY(rows::decode_garbage(record));
+    Bytes record = TRY(get(top)).value_or(Bytes());
+    const rows::Garbage garbage = TRY(decode_record(turn, env::Table::state_cp, top, record, rows::decode_garbage));
     turn.erase(env::Table::state_cp, top);
     mix(xxh3_64(record), applied_.garbage, 5);
     pages += garbage.subtrees.size();
     for (const auto& [id, height] : garbage.subtrees) {
       const std::string key = page_key(rows::page_name(garbage.tree, id));
       if (height > 0) {
-        const Bytes page = TRY(get(key)).value_or(Bytes());
-        discard(rows::children_of(garbage.tree, TRY(rows::decode_page(page))), turn);
+        Bytes page = TRY(get(key)).value_or(Bytes());
+        discard(rows::children_of(garbage.tree,
+                                  TRY(decode_record(turn, env::Table::state_cp, key, page, rows::decode_page))),
+                turn);
       }
       turn.erase(env::Table::state_cp, key);
     }

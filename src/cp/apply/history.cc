@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "cp/apply/state.h"
+#include "replica/decode_record.h"
 #include "wire/keys.h"
 
 namespace rift::cp {
@@ -65,13 +66,13 @@ Result<void> State::sweep(Turn& turn) {
   if (has_swept_) return {};
   const auto key_of = [&](Revision first) { return wire::cp_history_key(space_.partition, space_.generation, first); };
   const env::Range range{.first = key_of(next(applied_.swept)), .last = key_of(next(applied_.compacted))};
-  const auto page = applied_.swept < applied_.compacted
-                        ? TRY(turn.scan(env::Table::state_cp, range, swept_records_max, limits::mebi))
-                        : std::vector<env::KeyValue>();
+  auto page = applied_.swept < applied_.compacted
+                  ? TRY(turn.scan(env::Table::state_cp, range, swept_records_max, limits::mebi))
+                  : std::vector<env::KeyValue>();
   std::size_t bytes = 0;
-  for (const auto& stored : page) {
+  for (auto& stored : page) {
     if (bytes > swept_bytes_max) return {};
-    const auto record = TRY(wire::decode_history(stored.value));
+    const auto record = TRY(decode_record(turn, env::Table::state_cp, stored.key, stored.value, wire::decode_history));
     // Records are erased whole, so this one has to wait.
     if (record.events.back().revision > applied_.compacted) {
       has_swept_ = true;

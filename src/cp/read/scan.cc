@@ -1,5 +1,6 @@
 #include "cp/read/scan.h"
 
+#include "replica/decode_record.h"
 #include "wire/keys.h"
 
 namespace rift::cp {
@@ -17,10 +18,10 @@ Result<void> scan_page(Core& core, ByteView first, const Operands& operands, Res
     const env::Range part = deleted.first_unknown(range);
     if (part.first != range.first || part.first >= part.last) runs.end_before(range.first);
     if (part.first >= part.last) return {};
-    const auto rows = TRY(turn.scan(env::Table::state_cp, part, page.rows_wanted(), page.bytes_max()));
-    for (const env::KeyValue& row : rows) {
+    auto rows = TRY(turn.scan(env::Table::state_cp, part, page.rows_wanted(), page.bytes_max()));
+    for (env::KeyValue& row : rows) {
       const ByteView key = TRY(wire::parse_cp_data_key(row.key));
-      auto value = TRY(wire::decode_cp_value(row.value));
+      auto value = TRY(decode_record(turn, env::Table::state_cp, row.key, row.value, wire::decode_cp_value));
       const bool exists = !value.deleted;
       if (!page.take(key, version_of(value), std::move(value.value), exists)) {
         runs.end_before(row.key);

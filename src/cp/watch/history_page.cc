@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "replica/decode_record.h"
 #include "wire/keys.h"
 
 namespace rift::cp {
@@ -55,8 +56,8 @@ Result<HistoryPage> read_history(Space space, Revision from, Revision last, std:
                 fmt::format("no record in the stored change history contains revision {}", from.value()));
   const env::Range range{wire::cp_history_key(space.partition, space.generation, *begin),
                          wire::cp_history_key(space.partition, space.generation, next(last))};
-  for (const env::KeyValue& row : TRY(turn.scan(env::Table::state_cp, range, records_per_page, bytes_max))) {
-    auto record = TRY(wire::decode_history(row.value));
+  for (env::KeyValue& row : TRY(turn.scan(env::Table::state_cp, range, records_per_page, bytes_max))) {
+    auto record = TRY(decode_record(turn, env::Table::state_cp, row.key, row.value, wire::decode_history));
     for (wire::HistoryEvent& event : record.events) {
       if (event.revision < from) continue;
       // Every revision has at least one event, so a gap means that a record is missing.
