@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "access/certificates.h"
+#include "admin/damage.h"
 #include "base/node_list.h"
 
 namespace rift::admin {
@@ -175,6 +176,7 @@ void find_lagging_nodes(Examination& it) {
 void examine_data(Examination it) {
   find_lagging_nodes(it);
   for (const Group& group : it.survey.groups) {
+    for (const Diagnosis& found : diagnose_damage(group)) it.report(found.severity, found.cause, found.remedy);
     if (group.mode == Mode::cp && group.leader == NodeId())
       it.report(Severity::problem, group.name + " has no leader", "rift why-leader " + group.keyspace);
   }

@@ -79,6 +79,7 @@ struct Core {
   UnappliedEntries unapplied{};
   topology::ViewPtr view{};  // null: the node has told none yet
   Health health = Health::good;
+  UnreadableState unreadable{};
   Counters counters{};
 };
 

@@ -17,7 +17,7 @@ constexpr int settle_passes_max = 8;
 Result<std::unique_ptr<CpReplica>> CpReplica::create(Options options, Turn& turn) {
   const Space space = TRY(find_space(options.partition, turn));
   if (options.name.empty()) options.name = fmt::format("partition {}", options.partition.value());
-  auto [found, applier, health] = TRY(load_start(space, options, turn));
+  auto [found, applier, health, checks_state] = TRY(load_start(space, options, turn));
   options.raft.self = options.self;
   options.raft.check_invariants = options.check_invariants;
   const Time now = turn.now().steady;
@@ -34,6 +34,7 @@ Result<std::unique_ptr<CpReplica>> CpReplica::create(Options options, Turn& turn
                                                    LogWriter(space, found.config_indexes, found.floor), meter,
                                                    has_leftovers));
   if (health != Health::good) replica->distrust(health, turn);
+  if (checks_state) replica->core_.unreadable = {.is_found = true, .checked_to = std::string()};
   TRY(replica->hash_check_.resume(turn));
   replica->reads_.start_call_ids(turn.random().next());
   replica->share_memory(turn);
@@ -150,6 +151,7 @@ void CpReplica::tick(Turn& turn) {
     leadership_.relieve_stalled_disk(round);
     leadership_.relieve_pressure(round);
     incoming_.erase_leftovers(round.turn);
+    check_state(round.turn);
     request_repair(round);
     TRY(judge_state(round));
     if (!core_.raft.is_leader()) membership_.query_removal(round);
@@ -272,7 +274,7 @@ void CpReplica::request_wake(Turn& turn) {
   // The leader's own duties (leadership_, membership_) need no time here: each heartbeat is a tick.
   next = std::min({next, reads_.next_repeat(), watches_.next_wake(), upkeep_.next_wake(now), outgoing_.next_wake(now),
                    incoming_.next_wake(now), hash_check_.next_wake(), repair_.next_wake(), membership_.next_wake()});
-  if (reads_.has_more()) next = now;
+  if (reads_.has_more() || core_.unreadable.checked_to) next = now;
   if (next >= wake_) return;
   wake_ = next;
   turn.wake_at(next);

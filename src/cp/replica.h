@@ -111,6 +111,7 @@ class CpReplica final : public Replica {
   void stop_serving(const std::string& why, Turn& turn);
   std::string why_distrusted() const;
   bool become_recovering(const Error& error, Turn& turn);
+  void check_state(Turn& turn);
   void request_repair(Round& round);
   Result<void> install_snapshot(Round& round);
   void switch_state(Space target, Applier state, Round& round);

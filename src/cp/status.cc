@@ -77,6 +77,12 @@ ReplicaStatus CpReplica::status() const {
       {"watches", watches_.size()},
       {"writes", core_.counters.writes},
   };
+  if (core_.unreadable.is_found) {
+    status.counters.insert({{"unreadable", 1},
+                            {"checking", core_.unreadable.checked_to ? 1 : 0},
+                            {"kept_index", core_.unreadable.kept_index.value()},
+                            {"kept_term", core_.unreadable.kept_term.value()}});
+  }
   return status;
 }
 

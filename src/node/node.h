@@ -146,6 +146,9 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   void on_map_push(env::ConnectionId connection, NodeId from, const wire::MapPush& push);
 
   // recover.cc
+  void recover_damaged(topology::AcceptedLoss loss, Done<topology::Catalog> done);
+  Result<Mode> accept_damage(const topology::AcceptedLoss& loss, Turn& turn);
+  void recover_groups(topology::AcceptedLoss loss, Done<topology::Catalog> done);
   void write_loss(topology::AcceptedLoss loss, Done<topology::Catalog> done);
   Result<void> recover_system(Turn& turn);
   void follow_recoveries(Turn& turn);

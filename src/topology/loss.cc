@@ -36,7 +36,7 @@ Result<void> check(const Catalog& catalog, const AcceptedLoss& loss) {
             "the cluster map has changed from version {} to {} since the recovery was planned; run the command again",
             loss.epoch.value(), catalog.epoch.value()));
   }
-  if (loss.lost.empty()) return fail(Code::invalid, "no lost nodes were specified");
+  if (loss.lost.empty() && loss.survivors.empty()) return fail(Code::invalid, "no lost nodes were specified");
   for (const NodeId node : loss.lost) {
     if (catalog.member(node) == nullptr)
       return fail(Code::invalid, to_string(node) + " is not a member of this cluster");

@@ -5,6 +5,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "admin/damage.h"
 #include "admin/members.h"
 #include "chaos/live/network.h"
 #include "cli/admin/rebalance.h"
@@ -30,6 +31,7 @@ struct MembersOptions {
   std::string to;
   std::string instead_of;
   std::vector<std::string> lost;
+  bool damaged = false;
   bool accept_loss = false;
   bool rebalance = false;
   std::string limit = "60s";
@@ -162,23 +164,39 @@ Result<admin::LossPlan> plan_of(const Members& members, const MembersOptions& op
   return admin::plan_loss(TRY(members.survey()), lost);
 }
 
+Exit end_dry_run(const Context& context) {
+  if (context.format != Format::text) {
+    return show_error(context.format, {Code::invalid, "nothing was changed: this was a dry run"},
+                      "repeat the command with --accept-loss");
+  }
+  tell("Dry run: nothing was changed. To recover, repeat the command with --accept-loss.\n");
+  return Exit::not_done;
+}
+
+Exit recover_damaged(const Context& context, const MembersOptions& options, const Members& members) {
+  const std::string hint = "rift doctor" + options.target.flag();
+  const auto survey = members.survey();
+  if (!survey) return show_error(context.format, survey.error(), hint);
+  const auto plan = admin::plan_damage(*survey);
+  if (!plan) return show_error(context.format, plan.error(), hint);
+  for (const admin::DamagedReplica& replica : *plan) say(stderr, replica.consequence + "\n");
+  if (!options.accept_loss) return end_dry_run(context);
+  const auto catalog = admin::accept_damage(survey->catalog, *plan);
+  if (!catalog) return show_error(context.format, catalog.error(), hint);
+  return show_members(context, "recover", *catalog);
+}
+
 // Always explains the consequences first. Acts only with --accept-loss.
 Exit recover(const Context& context, const MembersOptions& options) {
   const auto members = members_of(options);
   if (!members) return show_error(context.format, members.error(), unreachable_hint(options.target, members.error()));
+  if (options.damaged) return recover_damaged(context, options, *members);
   const auto plan = plan_of(*members, options);
   if (!plan) return show_error(context.format, plan.error(), hint_of(options));
   std::string text;
   for (const std::string& line : plan->consequences) text += line + "\n";
   say(stderr, text + "Never restart a lost node from its old data directory: that would cause a split brain.\n");
-  if (!options.accept_loss && context.format == Format::text) {
-    tell("Dry run: nothing was changed. To recover, repeat the command with --accept-loss.\n");
-    return Exit::not_done;
-  }
-  if (!options.accept_loss) {
-    return show_error(context.format, {Code::invalid, "nothing was changed: this was a dry run"},
-                      "repeat the command with --accept-loss");
-  }
+  if (!options.accept_loss) return end_dry_run(context);
   const auto catalog = members->recover(*plan, [](const std::string& what) { say(stderr, what + "\n"); });
   if (!catalog) return show_error(context.format, catalog.error(), hint_of(options));
   return show_members(context, "recover", *catalog);
@@ -234,9 +252,18 @@ void add_members(CLI::App& app, Context& context) {
   const auto [recover_it, recovered] =
       add_verb("recover", " --lost n3,n4",
                "Recover from permanent loss of quorum, using the data on the surviving nodes", recover);
-  recover_it->add_option("--lost", recovered->lost, "Permanently lost members, such as n3,n4")
-      ->delimiter(',')
-      ->required();
+  CLI::Option* lost = recover_it->add_option("--lost", recovered->lost, "Permanently lost members, such as n3,n4")
+                          ->delimiter(',')
+                          ->required();
+  recover_it
+      ->add_flag_callback(
+          "--damaged",
+          [lost, options = recovered] {
+            options->damaged = true;
+            lost->required(false);
+          },
+          "Instead of --lost: recover partitions whose data is corrupt on too many running nodes")
+      ->excludes(lost);
   recover_it->add_flag("--accept-loss", recovered->accept_loss,
                        "Run the recovery, losing any writes that only the lost nodes had (default: dry run)");
   recover_it->add_option("--limit", recovered->limit, limit_without_progress)->capture_default_str();

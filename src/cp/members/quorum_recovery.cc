@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cp/repair/repair.h"
+#include "cp/repair/state_scan.h"
 #include "cp/storage/recovery.h"
 #include "cp/storage/stored_log.h"
 #include "wire/keys.h"
@@ -42,12 +43,14 @@ void put_empty_log(Space space, const LogFloor& floor, Turn& turn) {
 Result<RecoveredGroup> recover_quorum(const QuorumRecoveryOptions& options, Turn& turn) {
   const PartitionId partition = options.partition;
   const NodeId survivor = options.survivor;
-  if (TRY(read_health(partition, turn)) == Health::recovering)
+  const bool accepts_damage = TRY(is_damage_accepted(partition, options.times, turn));
+  if (!accepts_damage && TRY(read_health(partition, turn)) == Health::recovering)
     return fail(Code::invalid,
                 to_string(survivor) + " has lost durable writes, so the Raft group cannot be recovered from it");
   Space space = TRY(find_space(partition, turn));
   const Recovered found = TRY(recover(space, turn));
   if (found.raft.configs.empty()) return fail(Code::invalid, to_string(survivor) + " has no data for this Raft group");
+  if (accepts_damage) TRY(set_unreadable_aside(space, turn));
   const Applier applier = TRY(apply_rest(space, turn));
 
   const auto old_log = wire::log_range(partition, space.group, LogIndex(0), LogIndex(~std::uint64_t{0}));

@@ -1,10 +1,11 @@
 // The part of CpReplica that stops using a state that it cannot trust, and switches to one that
 // another node has sent. A quarantined replica has a wrong state and a sound log. A recovering one
-// has lost records of its log or its votes, and starts again empty (repair.h).
+// has lost records or cannot read one, and goes on as if it were empty (repair.h).
 #include <algorithm>
 
 #include <fmt/format.h>
 
+#include "cp/repair/state_scan.h"
 #include "cp/replica.h"
 
 namespace rift::cp {
@@ -33,6 +34,7 @@ Result<void> CpReplica::judge_state(Round& round) {
                 "group={} applied={}: this replica's state hash differs from the majority's", core_.options.name,
                 core_.applier.index().value());
       MARK(round.turn.recorder(), "cp.quarantined");
+      put_health(core_.options.partition, Health::quarantined, round.turn);
       distrust(Health::quarantined, round.turn);
       break;
   }
@@ -40,9 +42,9 @@ Result<void> CpReplica::judge_state(Round& round) {
   return {};
 }
 
+// The caller has stored the health.
 void CpReplica::distrust(Health health, Turn& turn) {
   core_.health = health;
-  put_health(core_.options.partition, health, turn);
   repair_.begin(turn);
   hash_check_.forget(turn);
   stop_serving(why_distrusted(), turn);
@@ -62,8 +64,9 @@ std::string CpReplica::why_distrusted() const {
 }
 
 // Called after an error. If a record was damaged, others on this disk may be too, so the replica
-// starts again empty, as a recovering one. What it did in this Turn is dropped, because the failed
-// step is half finished. Returns false if the replica must stop instead.
+// goes on empty, as a recovering one. Its records stay until a snapshot replaces them. What it did
+// in this Turn is dropped, because the failed step is half finished. Returns false if the replica
+// must stop instead.
 bool CpReplica::become_recovering(const Error& error, Turn& turn) {
   if (error.code != Code::corruption || repairs_ >= repairs_max || !repair_.has_enough_helpers()) return false;
   const auto emptied = [&]() -> Result<void> {
@@ -76,10 +79,14 @@ bool CpReplica::become_recovering(const Error& error, Turn& turn) {
     turn.abandon();
     // What was dropped may have switched the generation.
     core_.space = TRY(find_space(core_.options.partition, turn));
+    TRY(put_gave_up(core_.options.partition, core_.raft.durable(), turn));
+    if (core_.has_copy()) {
+      core_.unreadable.kept_index = core_.raft.last_index();
+      core_.unreadable.kept_term = core_.raft.last_term();
+    }
     core_.applier = std::move(state);
     repair_.keep_helpers();  // reads the configuration, which the new core lacks
     core_.raft = std::move(core);
-    put_hard_state(core_.space, {.term = core_.raft.term(), .vote = {}}, turn);
     return {};
   }();
   if (!emptied) return false;
@@ -88,6 +95,8 @@ bool CpReplica::become_recovering(const Error& error, Turn& turn) {
             core_.options.name, error.detail);
   MARK(turn.recorder(), "cp.forgetful");
   ++repairs_;
+  core_.unreadable.is_found = true;
+  core_.unreadable.checked_to.reset();
   incoming_.give_up();
   writer_ = LogWriter(core_.space, {}, {});
   meter_ = LogMeter(core_.options.compaction, LogIndex(0), LogIndex(0));
@@ -97,6 +106,21 @@ bool CpReplica::become_recovering(const Error& error, Turn& turn) {
   wake_ = Time::max();
   distrust(Health::recovering, turn);
   return true;
+}
+
+// Reads one page in each tick. A snapshot may arrive sooner.
+void CpReplica::check_state(Turn& turn) {
+  if (!core_.unreadable.checked_to) return;
+  const auto checked = check_state_page(core_.space, *core_.unreadable.checked_to, turn);
+  core_.unreadable.checked_to = checked.value_or(std::nullopt);
+  if (!checked) {
+    LOG_ERROR(turn.log(), "cp.quarantined",
+              "group={}: {}; the replica votes, but serves nothing until it receives a snapshot", core_.options.name,
+              checked.error().detail);
+  } else if (!core_.unreadable.checked_to) {
+    MARK(turn.recorder(), "cp.state_readable_again");
+    become_healthy(turn);
+  }
 }
 
 // Run by tick() while the replica does not trust its own records: a leader transfers leadership,
@@ -134,6 +158,9 @@ Result<void> CpReplica::install_snapshot(Round& round) {
     incoming_.refuse(round.turn);
     return {};
   }
+  // The stored term may be unreadable, or older than that of this core.
+  if (core_.health == Health::recovering)
+    put_hard_state(core_.space, {.term = core_.raft.term(), .vote = {}}, round.turn);
   if (only_state) core_.raft.applied(offer.meta.index);
   switch_state(target, std::move(*state), round);
   incoming_.installed(round.turn);
@@ -163,6 +190,7 @@ void CpReplica::become_healthy(Turn& turn) {
   MARK(turn.recorder(), "cp.healed");
   ++core_.counters.healed;
   core_.health = Health::good;
+  core_.unreadable = {};
   repair_.end();
   put_health(core_.options.partition, Health::good, turn);
 }

@@ -25,6 +25,11 @@
 //     has it again, R elects nobody who might lack it.
 // So one replica of a majority at a time may be recovering without a loss. A group whose quorum
 // needs a recovering replica stands still and reports it.
+//
+// A replica that recovers only because it could not read a record has forgotten nothing: it leaves
+// its log, vote and state in the store. To Raft that is a crash. If a later start can read the vote
+// and all durable entries, the replica takes part again, as a quarantined one. It then checks its
+// state, and trusts it again if every record decodes (state_scan.h).
 #pragma once
 
 #include "cp/storage/space.h"
@@ -33,13 +38,32 @@ namespace rift::cp {
 
 enum class Health : std::uint8_t { good = 0, quarantined = 1, recovering = 2 };
 
+// In memory, while a replica distrusts itself because of a record that did not decode.
+struct UnreadableState {
+  bool is_found = false;
+  std::optional<std::string> checked_to{};  // the store key at which the check of the state goes on
+  // The end of the log that a recovering replica has left in the store.
+  LogIndex kept_index{};
+  Term kept_term{};
+};
+
 // The health record in meta. The batch that installs a snapshot deletes it. A running replica acts
 // on a new health before the record is durable: a crash that loses the record also leaves the votes
 // and the log in the store as they were.
 Result<Health> read_health(PartitionId partition, Turn& turn);
 void put_health(PartitionId partition, Health health, Turn& turn);
+// Instead of put_health(), if an unreadable record is the only reason. The log reached `durable`.
+void put_unreadable(PartitionId partition, Health health, LogIndex durable, Turn& turn);
+// Returns that index, or nothing if the health is good or has another reason.
+Result<std::optional<LogIndex>> read_unreadable(PartitionId partition, Turn& turn);
+// Stores `recovering` after an unreadable record. An earlier reason for distrust stays in force.
+Result<void> put_gave_up(PartitionId partition, LogIndex durable, Turn& turn);
 // For a node that finds at start that its store has lost durable batches.
 void put_recovering(PartitionId partition, env::WriteBatch& batch);
+
+// The operator has chosen this replica for quorum recovery number `times`, whatever its health.
+void put_damage_accepted(PartitionId partition, std::uint32_t times, Turn& turn);
+Result<bool> is_damage_accepted(PartitionId partition, std::uint32_t times, Turn& turn);
 
 // A dispute: two copies of the state differ, and no majority shows which is right
 // (state_checks.h). It must survive a restart. Otherwise the replica might serve the wrong copy,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/node_list.h"
+#include "cp/repair/state_scan.h"
 #include "wire/keys.h"
 
 namespace rift::cp {
@@ -11,6 +12,19 @@ namespace {
 // The store could not be pinned, or the pinned state was too old.
 constexpr Duration start_again_after = std::chrono::milliseconds(100);
 constexpr Duration offer_again_after = std::chrono::seconds(1);  // the receiver refused
+
+// The receiver would replace its own state, which may hold the last sound copy of a record. Returns
+// false if the chunk has an unreadable record, but the store has not: a new transfer may succeed.
+Result<bool> is_readable(const wire::SnapshotChunk& chunk, Space space, Turn& turn) {
+  const std::string prefix = wire::state_range(space.partition, space.generation).first;
+  for (const wire::StateRecord& record : chunk.records) {
+    const std::string key = prefix + record.key.to_string();
+    if (check_record(space, key, record.value)) continue;
+    if (const auto stored = TRY(turn.reread(env::Table::state_cp, key))) TRY(check_record(space, key, *stored));
+    return false;
+  }
+  return true;
+}
 
 }  // namespace
 
@@ -82,8 +96,14 @@ Result<void> OutgoingSnapshots::drive(Round& round) {
   if (!sender_.is_sending() && !sender_.waiting().empty() && now >= next_start_) TRY(start(round));
   if (const auto offer = sender_.offer_due(core_.raft.term(), now))
     core_.send(sender_.to(), env::Lane::data, *offer, round.turn);
-  if (auto chunk = TRY(sender_.next_chunk(now)))
+  auto chunk = TRY(sender_.next_chunk(now));
+  if (!chunk) return {};
+  if (TRY(is_readable(*chunk, core_.space, round.turn))) {
     core_.send(sender_.to(), env::Lane::bulk, std::move(*chunk), round.turn);
+  } else {
+    LOG_WARN(round.turn.log(), "cp.snapshot_misread", "group={}: the transfer begins again", core_.options.name);
+    end(false);
+  }
   return {};
 }
 

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/limits.h"
+#include "replica/decode_record.h"
 #include "wire/keys.h"
 
 namespace rift::cp {
@@ -16,12 +17,13 @@ constexpr std::size_t recovery_page_bytes_max = 4 * limits::mebi;
 constexpr std::size_t tail_bytes_max = 4 * limits::mebi;
 
 template <class Decode>
-auto read_meta(Space space, std::string_view name, Turn& turn, Decode decode)
-    -> Result<std::optional<typename decltype(decode(ByteView()))::value_type>> {
-  using Value = typename decltype(decode(ByteView()))::value_type;
-  const auto stored = TRY(turn.get(env::Table::meta, wire::partition_meta_key(space.partition, name)));
-  if (!stored) return std::optional<Value>();
-  return std::optional<Value>(TRY(decode(*stored)));
+auto read_meta(Space space, std::string_view name, Turn& turn, Decode decode) {
+  return read_record(turn, env::Table::meta, wire::partition_meta_key(space.partition, name), decode);
+}
+
+Result<std::optional<wire::AppliedRecord>> read_applied(Space space, Turn& turn) {
+  return read_record(turn, env::Table::state_cp, wire::cp_applied_key(space.partition, space.generation),
+                     wire::decode_applied);
 }
 
 // The configuration in force at the applied index, and every later one.
@@ -122,9 +124,7 @@ void remove_replica(PartitionId partition, Turn& turn) {
 }
 
 Result<Applier> load_applier(Space space, const DedupTable::Limits& limits, Turn& turn) {
-  wire::AppliedRecord applied;
-  const auto stored = TRY(turn.get(env::Table::state_cp, wire::cp_applied_key(space.partition, space.generation)));
-  if (stored) applied = TRY(wire::decode_applied(*stored));
+  const auto applied = TRY(read_applied(space, turn)).value_or(wire::AppliedRecord());
   auto dedup = TRY(DedupTable::load(space, limits, turn));
   return Applier(space, applied, std::move(dedup));
 }
@@ -134,11 +134,11 @@ Result<Recovered> recover(Space space, Turn& turn) {
   Recovered found;
   const auto hard_state =
       TRY(read_meta(space, "hard_state", turn, [](ByteView bytes) { return wire::decode_hard_state(bytes); }));
-  const auto applied = TRY(turn.get(env::Table::state_cp, wire::cp_applied_key(space.partition, space.generation)));
+  const auto applied = TRY(read_applied(space, turn));
   const auto floor =
       TRY(read_meta(space, "floor", turn, [](ByteView bytes) { return wire::decode_snapshot_meta(bytes); }));
   if (hard_state) found.raft.hard_state = *hard_state;
-  if (applied) found.applied = TRY(wire::decode_applied(*applied));
+  if (applied) found.applied = *applied;
   if (floor) found.floor = *floor;
   found.raft.first_index = next(found.floor.index);
   found.raft.before_term = found.raft.last_term = found.floor.term;

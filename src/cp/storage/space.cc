@@ -1,5 +1,6 @@
 #include "cp/storage/space.h"
 
+#include "replica/decode_record.h"
 #include "wire/keys.h"
 
 namespace rift::cp {
@@ -42,9 +43,8 @@ void put_group(Space space, Turn& turn) {
 }
 
 Result<std::optional<wire::CpValue>> read_value(Space space, ByteView key, Turn& turn) {
-  const auto stored = TRY(turn.get(env::Table::state_cp, wire::cp_data_key(space.partition, space.generation, key)));
-  if (!stored) return std::optional<wire::CpValue>();
-  return std::optional(TRY(wire::decode_cp_value(*stored)));
+  return read_record(turn, env::Table::state_cp, wire::cp_data_key(space.partition, space.generation, key),
+                     wire::decode_cp_value);
 }
 
 Version version_of(const wire::CpValue& value) {

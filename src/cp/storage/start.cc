@@ -38,10 +38,18 @@ bool others_can_restore(Space space, const Options& options, Turn& turn) {
 Result<Start> load_start(Space space, const Options& options, Turn& turn) {
   const Health health = TRY(read_health(space.partition, turn));
   auto start = load_all(space, health, options, turn);
+  const auto durable = TRY(read_unreadable(space.partition, turn));
+  if (start && durable && start->found.raft.last_index >= *durable) {
+    MARK(turn.recorder(), "cp.log_readable_again");
+    start->health = Health::quarantined;
+    start->checks_state = true;
+    put_unreadable(space.partition, start->health, LogIndex(0), turn);
+  }
   if (start || start.error().code != Code::corruption || !others_can_restore(space, options, turn)) return start;
   LOG_ERROR(turn.log(), "cp.forgetful",
             "group={}: {}; the replica neither votes nor serves requests until it receives a snapshot", options.name,
             start.error().detail);
+  TRY(put_gave_up(space.partition, LogIndex(0), turn));
   return begin_with_nothing(space, options, turn);
 }
 

@@ -13,10 +13,12 @@ struct Start {
   Recovered found;
   Applier applier;
   Health health;
+  bool checks_state = false;  // quarantined only until all its records have decoded
 };
 
 // Reads the records of `space`. If they are damaged and the other nodes can restore the replica, it
-// starts from nothing, as a recovering one. Code::corruption: the replica must not start.
+// starts from nothing, as a recovering one. Stores the health that it returns.
+// Code::corruption: the replica must not start.
 Result<Start> load_start(Space space, const Options& options, Turn& turn);
 
 }  // namespace rift::cp

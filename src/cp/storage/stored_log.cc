@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/assert.h"
+#include "replica/decode_record.h"
 #include "wire/keys.h"
 
 namespace rift::cp {
@@ -13,9 +14,15 @@ namespace {
 constexpr std::size_t page_entries_max = 1024;
 constexpr std::uint64_t single_erases_max = 16;  // a longer truncated tail is erased as a range
 
+auto entry_decoder(LogIndex index) {
+  return [index](ByteView bytes) { return wire::decode_log_record(bytes, index); };
+}
+
 template <class Reader>
 Result<raft::ConfigAt> read_config(Space space, LogIndex index, Reader& reader) {
-  const auto record = TRY(reader.get(env::Table::log, wire::log_key(space.partition, space.group, index)));
+  const auto key = wire::log_key(space.partition, space.group, index);
+  auto record = TRY(reader.get(env::Table::log, key));
+  if (!record || !wire::decode_log_record(*record, index)) record = TRY(reader.reread(env::Table::log, key));
   if (!record) return fail(Code::corruption, fmt::format("entry {} is missing from the log", index.value()));
   const auto entry = TRY(wire::decode_log_record(*record, index));
   if (entry.kind != raft::EntryKind::config) {
@@ -53,16 +60,16 @@ Result<std::optional<raft::ConfigAt>> stored_config(Space space, LogIndex index,
 
 Result<std::vector<raft::Entry>> StoredLog::page(LogIndex from, std::size_t bytes_max) {
   const auto range = wire::log_range(space_.partition, space_.group, from, LogIndex(~std::uint64_t{0}));
-  const auto records = TRY(turn_.scan(env::Table::log, range, page_entries_max, bytes_max));
+  auto records = TRY(turn_.scan(env::Table::log, range, page_entries_max, bytes_max));
   std::vector<raft::Entry> entries;
   entries.reserve(records.size());
   LogIndex expected = from;
-  for (const auto& record : records) {
+  for (auto& record : records) {
     const LogIndex found = TRY(wire::parse_log_key(record.key));
     if (found != expected) {
       return fail(Code::corruption, fmt::format("found log entry {}, expected {}", found.value(), expected.value()));
     }
-    entries.push_back(TRY(wire::decode_log_record(record.value, expected)));
+    entries.push_back(TRY(decode_record(turn_, env::Table::log, record.key, record.value, entry_decoder(expected))));
     expected = next(expected);
   }
   return entries;
@@ -73,9 +80,9 @@ Result<std::vector<raft::Entry>> StoredLog::read(LogIndex from, LogIndex to, std
   std::size_t bytes = 0;
   for (LogIndex index = from; index <= to; index = next(index)) {
     const auto key = wire::log_key(space_.partition, space_.group, index);
-    const auto record = TRY(turn_.get(env::Table::log, key));
+    auto record = TRY(read_record(turn_, env::Table::log, key, entry_decoder(index)));
     if (!record) return fail(Code::corruption, fmt::format("entry {} is missing from the log", index.value()));
-    auto entry = TRY(wire::decode_log_record(*record, index));
+    raft::Entry& entry = *record;
     bytes += entry.payload.size();
     if (bytes > bytes_max && !entries.empty()) break;
     entries.push_back(std::move(entry));
@@ -86,9 +93,9 @@ Result<std::vector<raft::Entry>> StoredLog::read(LogIndex from, LogIndex to, std
 Result<raft::ConfigAt> StoredLog::config(LogIndex index) { return read_config(space_, index, turn_); }
 
 Result<std::optional<Term>> StoredLog::term(LogIndex index) {
-  const auto record = TRY(turn_.get(env::Table::log, wire::log_key(space_.partition, space_.group, index)));
-  if (!record) return std::optional<Term>();
-  return std::optional(TRY(wire::decode_log_record(*record, index)).term);
+  const auto key = wire::log_key(space_.partition, space_.group, index);
+  const auto entry = TRY(read_record(turn_, env::Table::log, key, entry_decoder(index)));
+  return entry ? std::optional(entry->term) : std::nullopt;
 }
 
 void LogWriter::write(const raft::Effects& effects, Turn& turn) {

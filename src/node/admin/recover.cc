@@ -5,12 +5,61 @@
 #include <fmt/format.h>
 
 #include "base/node_list.h"
+#include "cp/members/quorum_recovery.h"
+#include "cp/repair/repair.h"
 #include "node/node.h"
 
 namespace rift::node {
 
 void Node::recover(topology::AcceptedLoss loss, Done<topology::Catalog> done) {
   if (!ready_ || !map_.catalog()) return done(fail(Code::not_ready, "this node is not part of a cluster yet"));
+  if (loss.lost.empty() && !loss.survivors.empty()) return recover_damaged(std::move(loss), std::move(done));
+  recover_groups(std::move(loss), std::move(done));
+}
+
+// No member is lost. The operator has chosen this node's damaged replica of one partition.
+void Node::recover_damaged(topology::AcceptedLoss loss, Done<topology::Catalog> done) {
+  if (loss.survivors.size() != 1 || loss.survivors.begin()->second != options_.self)
+    return done(
+        fail(Code::invalid, "without lost nodes, a recovery must name one replica of the node that receives it"));
+  loop_.run([this, loss = std::move(loss), done = std::move(done)](Turn& turn) {
+    const auto mode = accept_damage(loss, turn);
+    turn.begin(PartitionId());  // the job goes on for the node itself
+    if (!mode) return done(tl::unexpected<Error>(mode.error()));
+    loop_.when_durable(
+        [this, loss, done, is_ap = *mode == Mode::ap] { is_ap ? done(*map_.catalog()) : recover_groups(loss, done); });
+  });
+}
+
+Result<Mode> Node::accept_damage(const topology::AcceptedLoss& loss, Turn& turn) {
+  const PartitionId id = loss.survivors.begin()->first;
+  const topology::Partition* partition = map_.catalog()->partition(id);
+  if (partition == nullptr) return fail(Code::invalid, "the recovery plan refers to a partition that does not exist");
+  const Replica* replica = loop_.replica(id);
+  const ReplicaStatus status = replica != nullptr ? replica->status() : ReplicaStatus();
+  if (status.mode == Mode::ap) {
+    LOG_WARN(env_.log, "node.gaps_accepted", "{}: keys that were lost in corrupt blocks now count as absent",
+             status.name);
+    loop_.for_each(turn, [replica](Replica& each, Turn& round) {
+      if (&each == replica) accept_gaps(each, round);
+    });
+    return Mode::ap;
+  }
+  TRY(topology::accept_loss(*map_.catalog(), loss));
+  const std::uint32_t times = partition->refounded + 1;
+  if (times_refounded(TRY(group_generation(id, turn))) >= times) return Mode::cp;  // repeated
+  if (status.role == "leader") return fail(Code::invalid, status.name + " needs no recovery: it has a leader");
+  turn.begin(id);
+  // A trial first: once the map names this survivor, the other replicas stop.
+  cp::put_damage_accepted(id, times, turn);
+  const auto tried = cp::recover_quorum({.partition = id, .survivor = options_.self, .times = times}, turn);
+  turn.abandon();
+  if (!tried) return fail(Code::invalid, tried.error().detail);
+  cp::put_damage_accepted(id, times, turn);
+  return Mode::cp;
+}
+
+void Node::recover_groups(topology::AcceptedLoss loss, Done<topology::Catalog> done) {
   if (auto next = topology::accept_loss(*map_.catalog(), loss); !next) return done(std::move(next));
   const auto survivor = loss.survivors.find(topology::system_partition);
   if (survivor == loss.survivors.end()) return write_loss(std::move(loss), std::move(done));
@@ -39,7 +88,8 @@ Result<void> Node::recover_system(Turn& turn) {
   const std::uint32_t times = partition.refounded + 1;
   if (times_refounded(TRY(group_generation(partition.id, turn))) >= times) return {};
   const Replica* replica = loop_.replica(partition.id);
-  if (replica != nullptr && replica->status().leader != NodeId())
+  const bool is_damaged = TRY(cp::is_damage_accepted(partition.id, times, turn));
+  if (!is_damaged && replica != nullptr && replica->status().leader != NodeId())
     return fail(Code::invalid, "the keyspace _system needs no recovery: it has a quorum and a leader");
   TRY(recover_quorum_here(partition, times, turn));
   start_replica(system, partition, turn);
@@ -85,7 +135,8 @@ void Node::follow_recoveries(Turn& turn) {
 // replica at once.
 Result<void> Node::follow_recovery(const topology::Partition& partition, Turn& turn) {
   if (!TRY(is_superseded(partition, turn))) return {};
-  if (partition.survivor == options_.self && !TRY(is_recovering(partition.id, turn))) {
+  const bool is_accepted = TRY(cp::is_damage_accepted(partition.id, partition.refounded, turn));
+  if (partition.survivor == options_.self && (is_accepted || !TRY(is_recovering(partition.id, turn)))) {
     const auto founded = recover_quorum_here(partition, partition.refounded, turn);
     if (!founded) drop_replica(partition.id, Code::no_leader, "quorum recovery of the Raft group failed on this node");
     return founded;

@@ -410,6 +410,8 @@ std::optional<topology::Arrival> arrival(const topology::Partition& partition, c
   return topology::Arrival{.partition = partition.id, .placement = moving.placement()};
 }
 
+void accept_gaps(Replica& replica, Turn& turn) { static_cast<ap::ApReplica&>(replica).accept_gaps(turn); }
+
 Result<void> transfer(Mode mode, Replica& replica, NodeId to, Turn& turn) {
   if (mode != Mode::cp) return fail(Code::invalid, "an ap partition has no leader");
   return static_cast<cp::CpReplica&>(replica).transfer(to, turn);

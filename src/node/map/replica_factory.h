@@ -132,5 +132,6 @@ std::optional<topology::Arrival> arrival(const topology::Partition& partition, c
 // cp leader: starts a leadership transfer to `to`. Errors: not_leader, invalid (not a voter),
 // overloaded (a transfer is under way).
 Result<void> transfer(Mode mode, Replica& replica, NodeId to, Turn& turn);
+void accept_gaps(Replica& replica, Turn& turn);  // of an ap partition
 
 }  // namespace rift::node

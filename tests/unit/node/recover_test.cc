@@ -63,6 +63,69 @@ TEST_F(Loss, AGroupGoesOnFromItsSurvivorAndSaysSoEverAfter) {
   EXPECT_EQ(read("after").receipt.refounded, 1U);
 }
 
+TEST_F(Loss, AGroupWithAKeyThatIsCorruptEverywhereGoesOnWithoutIt) {
+  Request leased = kit::put("bad", "v");
+  leased.operands.emplace().ttl = seconds(10);
+  ASSERT_EQ(world.call(in("bank", leased)).code, Code::ok);
+  ASSERT_TRUE(put("good"));
+  world.pass(seconds(1));
+  EXPECT_FALSE(recover({.epoch = {}, .lost = {}, .survivors = {{bank, leader(bank)}}}, leader(bank).value()));
+  for (std::uint32_t n = 1; n <= 3; ++n) {
+    world.kill(n);
+    world.seat(n).store.poke(env::Table::state_cp, wire::cp_data_key(bank, Generation(1), "bad"), Bytes("damaged"));
+    MUST(world.start(n));
+  }
+  world.pass(seconds(3));
+  for (std::uint32_t n = 1; n <= 3; ++n) world.call(in("bank", kit::with_level(kit::get("bad"), Level::one)), n);
+  ASSERT_NE(read("good").code, Code::ok);
+  EXPECT_FALSE(recover({.epoch = {}, .lost = {}, .survivors = {{bank, n2}}}, 1));
+  MUST(recover({.epoch = {}, .lost = {}, .survivors = {{bank, n1}}}));
+  world.pass(seconds(12));
+  EXPECT_EQ(voters(bank).size(), 3U);
+  EXPECT_EQ(read("good").value.to_string(), "value of good");
+  EXPECT_TRUE(put("bad"));
+}
+
+// Earlier releases left this mark after an unreadable record, and erased the vote.
+TEST_F(Loss, GroupsWhoseReplicasMayAllHaveLostWritesGoOnFromOneOfThem) {
+  ASSERT_TRUE(put("k"));
+  world.pass(seconds(1));
+  for (std::uint32_t n = 1; n <= 3; ++n) {
+    world.kill(n);
+    for (const PartitionId partition : {system, bank})
+      world.seat(n).store.poke(env::Table::meta, wire::partition_meta_key(partition, "repair"), wire::encode_u64(2));
+    MUST(world.start(n));
+  }
+  world.pass(seconds(3));
+  ASSERT_EQ(leader(bank), NodeId());
+  for (const PartitionId partition : {system, bank})
+    MUST(recover({.epoch = {}, .lost = {}, .survivors = {{partition, n1}}}));
+  ASSERT_TRUE(world.pass_until([&] { return voters(bank).size() == 3 && voters(system).size() == 3; }));
+  EXPECT_EQ(read("k").value.to_string(), "value of k");
+}
+
+TEST_F(Loss, AGapOnAllReplicasFailsDumpsUntilItIsAccepted) {
+  const auto map = MUST(create_keyspace({.name = "carts", .mode = Mode::ap, .copies = 3, .partitions = 1}));
+  const PartitionId carts = NodeWorld::partition_of(map, "carts");
+  world.pass(seconds(1));
+  for (std::uint32_t n = 1; n <= 3; ++n) {
+    world.kill(n);
+    const env::Range gap = wire::partition_range(carts);
+    world.seat(n).store.poke(env::Table::meta, gap_prefix() + gap.first, Bytes(gap.last));
+    MUST(world.start(n));
+  }
+  world.pass(seconds(5));
+  ASSERT_EQ(replica(carts, 1)->role, "owner");
+  const auto expect_pages = [&](bool has_pages) {
+    world.node(1).dump({.keyspace = "carts", .partition = carts},
+                       [&](const auto& page) { EXPECT_EQ(page.has_value(), has_pages); });
+    world.node(1).inspect("carts", "", 10, [&](const auto& page) { EXPECT_EQ(page.has_value(), has_pages); });
+  };
+  expect_pages(false);
+  MUST(recover({.epoch = {}, .lost = {}, .survivors = {{carts, n1}}}));
+  expect_pages(true);
+}
+
 // A new member that replayed the old log would take itself for a voter of the old group. It must
 // get a snapshot instead.
 TEST_F(Loss, NewcomersGetNothingOfTheOldConfigurations) {
