@@ -97,24 +97,36 @@ void SimDisk::wipe() {
   if (store_) store_ = options_.make_store(live_);
 }
 
+void SimDisk::garble(env::Table table, ByteView key, Bytes& value, Read read) const {
+  if (garbles_ && garbles_(table, key, value, read)) value = Bytes(std::string(value.size(), '?'));
+}
+
 Result<std::optional<Bytes>> SimDisk::get(env::Table table, ByteView key) {
-  if (store_) return store_->get(table, key);
-  return live_.get(table, key);
+  auto value = store_ ? TRY(store_->get(table, key)) : live_.get(table, key);
+  if (value) garble(table, key, *value, Read::get);
+  return value;
 }
 
 Result<std::optional<Bytes>> SimDisk::reread(env::Table table, ByteView key) {
-  if (store_) return store_->reread(table, key);
-  return live_.get(table, key);
+  auto value = store_ ? TRY(store_->reread(table, key)) : live_.get(table, key);
+  if (value) garble(table, key, *value, Read::reread);
+  return value;
 }
 
 std::vector<env::Fetched> SimDisk::get_many(env::Table table, std::vector<std::string> keys) {
-  return store_ ? store_->get_many(table, std::move(keys)) : Reader::get_many(table, std::move(keys));
+  if (!store_) return Reader::get_many(table, std::move(keys));
+  auto fetched = store_->get_many(table, std::move(keys));
+  for (env::Fetched& record : fetched) {
+    if (record.value) garble(table, record.key, *record.value, Read::get);
+  }
+  return fetched;
 }
 
 Result<std::vector<env::KeyValue>> SimDisk::scan(env::Table table, const env::Range& range, std::size_t keys_max,
                                                  std::size_t bytes_max) {
   auto page =
       store_ ? TRY(store_->scan(table, range, keys_max, bytes_max)) : live_.scan(table, range, keys_max, bytes_max);
+  for (env::KeyValue& row : page) garble(table, row.key, row.value, Read::scan);
   if (!on_tombstones_) return page;
   const bool is_cut_off = !page.empty() && (page.size() >= keys_max || bytes_of(page) > bytes_max);
   const std::size_t rows = tombstones_.count(table, range.first, is_cut_off ? page.back().key : range.last);

@@ -44,6 +44,11 @@ class SimDisk final : public env::Engine {
   void wipe();
   // Flips one bit of a stored record, behind the node's back.
   void rot(env::Table table, const std::string& key);
+  // Reads return garbage for the records that `garbles` chooses. The disk and its pinned snapshots
+  // stay sound.
+  enum class Read { get, reread, scan };
+  using Garbles = std::function<bool(env::Table, ByteView key, const Bytes& value, Read)>;
+  void misread(Garbles garbles) { garbles_ = std::move(garbles); }
   // From now on a sync takes this much longer; zero ends it.
   void stall(Duration extra) { stall_ = extra; }
   // From now on, sync reports success too early: the data becomes durable only after this delay, as
@@ -80,6 +85,7 @@ class SimDisk final : public env::Engine {
  private:
   void make_durable(const env::WriteBatch& batch);
   void undo_in_store();
+  void garble(env::Table table, ByteView key, Bytes& value, Read read) const;
   void start_sync();
   void finish_sync(std::uint64_t life, std::uint64_t batches);
   void make_durable_up_to(std::uint64_t batches);
@@ -102,6 +108,7 @@ class SimDisk final : public env::Engine {
   std::uint64_t life_ = 0;     // drops the syncs from before an attach() or crash()
   Tombstones tombstones_;
   TombstoneObserver on_tombstones_;
+  Garbles garbles_;
   Lineage lineage_;
   std::uint64_t batches_durable_ = 0;  // how many have become durable so far
 };
