@@ -7,6 +7,7 @@
 #include "chaos/load/load.h"
 #include "chaos/run/judge.h"
 #include "chaos/run/sim_store.h"
+#include "chaos/storm/faults/misreader.h"
 #include "chaos/storm/faults/mover.h"
 #include "chaos/storm/faults/storm.h"
 #include "chaos/storm/loads/backup_load.h"
@@ -72,6 +73,7 @@ std::string await_rest(sim::Cluster& cluster, Mover& mover, MergeLoad& merges,
                        const std::vector<std::string>& keyspaces) {
   const Time end = cluster.world().now() + rest_time;
   while (true) {
+    mover.mend_last_copies();
     std::string why = mover.unfinished();
     for (auto name = keyspaces.begin(); why.empty() && name != keyspaces.end(); ++name) {
       why = run::find_disagreement(cluster, *name);
@@ -132,6 +134,9 @@ RunResult run_mixed(const RunOptions& options) {
   Mover mover(cluster, keyspaces, node_down);
   storm.start(end);
   mover.start(end);
+  // Not beside the loss of a disk, and not in `carts`, whose judge follows each version.
+  Misreader misreader(cluster, options.seed, node_down);
+  misreader.start({mover.may_harm() ? keyspaces.end() : keyspaces.begin() + 1, keyspaces.end()}, end);
   merges.start(end + mixed_calm_time);
   redis.start(end + mixed_calm_time);
   while (world.now() < end) {
@@ -139,6 +144,7 @@ RunResult run_mixed(const RunOptions& options) {
     backups.act();
   }
   storm.calm();
+  misreader.calm();
   run::run_load(world, *carts, start, end + mixed_calm_time);
   if (!cluster.wait([&] { return carts->open_count() + merges.open_count() == 0; }, mixed_drain_time))
     result.failures.push_back("operations got no response long after their deadline");

@@ -11,6 +11,7 @@
 #include "chaos/run/observer.h"
 #include "chaos/run/sim_store.h"
 #include "chaos/sim/cluster.h"
+#include "chaos/storm/faults/misreader.h"
 #include "chaos/storm/faults/storm.h"
 #include "chaos/storm/loads/lease_load.h"
 #include "chaos/storm/loads/lives.h"
@@ -292,12 +293,18 @@ RunResult run_seed(const RunOptions& options) {
   run::Observer observer(world, cluster, {});
   observer.start();
   storm.start(start + options.storm);
+  Misreader misreader(cluster, options.seed, node_down);
+  // A group that has given up is spared the rest of the storm, so only some seeds have that.
+  const bool rejects_records = !extra && options.seed % 4 == 3;
+  misreader.start(rejects_records ? std::vector<std::string>{"bank"} : std::vector<std::string>(),
+                  start + options.storm);
   objects.start(start + options.storm + calm_time);
   if (extras.is(Extra::rebirths)) extras.recreated.start(start + options.storm + calm_time);
   // Nobody judges the answers to this load, so it need not go on in the calm.
   if (extras.is(Extra::expiries)) extras.leases.start(start + options.storm);
   run::run_load(world, load, start, start + options.storm);
   storm.calm();
+  misreader.calm();
   run::run_load(world, load, start, start + options.storm + calm_time);
   const auto open_count = [&] {
     return load.open_count() + objects.open_count() + extras.recreated.open_count() + extras.leases.open_count();

@@ -8,6 +8,7 @@
 #include "topology/moves.h"
 #include "topology/owners.h"
 #include "wire/keys.h"
+#include "wire/records.h"
 
 namespace rift::chaos::storm {
 namespace {
@@ -154,7 +155,7 @@ bool Mover::can_spare_a_copy() {
 }
 
 void Mover::harm() {
-  if (copies_min_ < 3 || !harmed_.empty() || is_membership_changing_ || !can_spare_a_copy()) return;
+  if (!may_harm() || !harmed_.empty() || is_membership_changing_ || !can_spare_a_copy()) return;
   const std::vector<NodeId> all = members();
   const NodeId id = all[random().below(all.size())];
   harmed_[id] = Time::max();
@@ -187,6 +188,22 @@ void Mover::rot(NodeId id) {
       for (const env::KeyValue& row : rows) {
         note("record_rotten");
         disk.rot(env::Table::state_ap, row.key);
+      }
+    }
+  }
+}
+
+void Mover::mend_last_copies() {
+  for (const auto& [id, since] : harmed_) {
+    sim::SimDisk& disk = cluster_.node(id).disk();
+    for (const ReplicaStatus& replica : cluster_.status(id).replicas) {
+      const auto last_copies = replica.counters.find("unreadable_last_copies");
+      if (last_copies == replica.counters.end() || last_copies->second == 0) continue;
+      note("last_copy_rotten");
+      const auto range = wire::ap_data_range(replica.partition, Generation(1));
+      const auto rows = MUST(disk.scan(env::Table::state_ap, range, SIZE_MAX, SIZE_MAX));
+      for (const env::KeyValue& row : rows) {
+        if (!wire::decode_envelope(row.value)) disk.rot(env::Table::state_ap, row.key);
       }
     }
   }

@@ -18,6 +18,9 @@ class Mover {
   void start(Time end);
   // Why the cluster has not come to rest; empty if it has.
   std::string unfinished();
+  bool may_harm() const { return copies_min_ >= 3; }
+  // Undoes the rot where a replica reports that nobody has a sound copy: it would wait for ever.
+  void mend_last_copies();
   const Harmed& harmed() const { return harmed_; }
   const std::map<std::string, std::uint64_t>& counts() const { return counts_; }
 
