@@ -154,6 +154,20 @@ TEST(ApUnreadable, ATombstoneThatTheOthersHavePurgedIsLetGo) {
   EXPECT_FALSE(c.must(1, get("k"), Level::all).found);
 }
 
+// Below the horizon, the others would take the element for one that was removed.
+TEST(ApUnreadable, TheHorizonWaitsForTheRecord) {
+  Cluster c(Merge::set);
+  c.split(nodes_of({1}), nodes_of({2, 3}));
+  c.must(1, to_set(Verb::add, {"milk"}));
+  c.reject({1});
+  c.heal_and_see();
+  c.run_for(purge_time);
+  kit::accept_records(c.at(1).store());
+  c.must(2, to_set(Verb::add, {"tea"}));
+  c.run_for(purge_time);
+  EXPECT_EQ(c.values(3), (std::vector<std::string>{"milk", "tea"}));
+}
+
 TEST(ApUnreadable, AMoveWaitsForTheRecord) {
   Cluster c(Merge::lww, 4);
   c.must(1, put("k", "precious"), Level::all);
