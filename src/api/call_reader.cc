@@ -9,6 +9,9 @@ namespace rift::api {
 namespace {
 
 constexpr Duration cancel_patience = std::chrono::milliseconds(500);
+// The client may read all of its calls but this one.
+constexpr int extensions_max = 30;
+constexpr std::uint64_t extension_bytes_min = 256 * limits::kibi;
 
 bool is_write_result(const Response& response) {
   return response.results && !response.more && !may_be_refused(response);
@@ -53,6 +56,7 @@ void CallReader::end_write() {
   ASSERT(writing_.unreserved <= unsent_.unreserved);
   unsent_.all -= writing_.all;
   unsent_.unreserved -= writing_.unreserved;
+  extensions_ = 0;
   writing_ = {};
   writing_places_.clear();
   reader_.note_progress();
@@ -65,9 +69,18 @@ void CallReader::report() {
   reader_.set_unsent(std::max(unsent_.all, unsent_.unreserved));
 }
 
+// The calls of a connection take turns, so none of them may finish for long although the client
+// reads. The first look only begins the measurement.
+bool CallReader::waits_behind_other_calls() {
+  if (context_.answers->is_exceeded() || ++extensions_ > extensions_max) return false;
+  const std::uint64_t before = std::exchange(delivered_bytes_, context_.sockets->delivered_bytes(peer_));
+  return extensions_ == 1 || delivered_bytes_ >= before + extension_bytes_min;
+}
+
 void CallReader::drop_if_too_slow() {
   if (!reader_.is_too_slow()) return;
   if (!cancelled_at_) {
+    if (waits_behind_other_calls()) return reader_.note_progress();
     cancelled_at_ = steady_now();
     context_.answers->count_refusal();
     call_.TryCancel();

@@ -29,6 +29,7 @@ class CallReader {
 
  private:
   void report();
+  bool waits_behind_other_calls();
   void drop_if_too_slow();
 
   const Context& context_;
@@ -42,7 +43,9 @@ class CallReader {
   Sizes unsent_;
   Sizes writing_;  // a part of unsent_
   std::vector<AnswerReservation> writing_places_;
-  ReplyBudget::Share share_;  // for unsent_.unreserved
+  ReplyBudget::Share share_;           // for unsent_.unreserved
+  std::uint64_t delivered_bytes_ = 0;  // of the connection, at the last extension
+  int extensions_ = 0;                 // of the patience, since the last written message
   std::optional<Time> cancelled_at_;
   // A notification may arrive after the call has ended.
   const std::shared_ptr<CallReader*> self_ = std::make_shared<CallReader*>(this);

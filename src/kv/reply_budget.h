@@ -2,8 +2,7 @@
 //
 // A port asks for room before it builds a large reply, and holds that memory until the reply is
 // sent. Each connection or call is a Reader. While replies fill over half of the budget, sweep()
-// has the ports drop the readers that have waited longest. A client that keeps reading is never
-// dropped, so a burst costs it refusals at worst. Callable from any thread.
+// has the ports drop the readers that have waited longest. Callable from any thread.
 #pragma once
 
 #include <atomic>

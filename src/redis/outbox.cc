@@ -5,6 +5,8 @@ namespace {
 
 // A piece of this size only fills its buffer. A larger buffer would hold memory that nobody counts.
 constexpr std::size_t piece_bytes_soft = 64 * limits::kibi;
+// This much of a larger reply counts like a whole one.
+constexpr std::size_t progress_bytes = 256 * limits::kibi;
 
 }  // namespace
 
@@ -46,6 +48,7 @@ void Outbox::add(EncodedReply counted) {
 void Outbox::pop(std::size_t bytes) {
   ASSERT(!pieces_.empty());
   ASSERT(bytes <= front().size());
+  if ((sent_ + bytes) / progress_bytes > sent_ / progress_bytes) reader_.note_progress();
   sent_ += bytes;
   size_ -= bytes;
   if (!front().empty()) return;

@@ -2,9 +2,11 @@
 
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
+
+#include <array>
 
 #include "rpc/connection_limit.h"
-#include "rpc/socket.h"
 
 namespace rift::rpc {
 namespace {
@@ -33,17 +35,29 @@ void AcceptedSockets::add(int descriptor) {
   by_descriptor_[descriptor] = std::move(accepted);
 }
 
-void AcceptedSockets::shut_down(const std::string& peer) {
+Socket AcceptedSockets::find(const std::string& peer) {
   const std::size_t colon = peer.rfind(':');
-  if (colon == std::string::npos) return;
+  if (colon == std::string::npos) return Socket(-1);
   const std::string wanted = bare_host(peer.substr(0, colon)) + peer.substr(colon);
   const Lock lock(mutex_);
   for (const auto& [descriptor, accepted] : by_descriptor_) {
     if (accepted.peer != wanted || accepted.cookie == 0 || cookie_of(descriptor) != accepted.cookie) continue;
     // gRPC may close the descriptor at any time, and another socket may get it. A copy is stable.
-    const Socket copy(::fcntl(descriptor, F_DUPFD_CLOEXEC, 0));
-    if (cookie_of(copy.get()) == accepted.cookie) ::shutdown(copy.get(), SHUT_RDWR);
+    Socket copy(::fcntl(descriptor, F_DUPFD_CLOEXEC, 0));
+    if (cookie_of(copy.get()) == accepted.cookie) return copy;
   }
+  return Socket(-1);
+}
+
+void AcceptedSockets::shut_down(const std::string& peer) { ::shutdown(find(peer).get(), SHUT_RDWR); }
+
+// glibc's tcp_info ends before tcpi_bytes_acked, and <linux/tcp.h> conflicts with glibc's header.
+std::uint64_t AcceptedSockets::delivered_bytes(const std::string& peer) {
+  constexpr std::size_t bytes_acked_offset = 120;
+  std::array<std::uint64_t, bytes_acked_offset / sizeof(std::uint64_t) + 1> info{};
+  socklen_t size = sizeof info;
+  ::getsockopt(find(peer).get(), IPPROTO_TCP, TCP_INFO, info.data(), &size);
+  return info.back();
 }
 
 }  // namespace rift::rpc

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/mutex.h"
+#include "rpc/socket.h"
 
 namespace rift::rpc {
 
@@ -16,8 +17,13 @@ class AcceptedSockets {
   void add(int descriptor);
   // Ends the connection, if it is still open. `peer` is what grpc::ServerContext::peer() returns.
   void shut_down(const std::string& peer);
+  // How many bytes the peer's kernel has received. 0: the connection is closed.
+  std::uint64_t delivered_bytes(const std::string& peer);
 
  private:
+  // Returns a copy of the descriptor, or -1.
+  Socket find(const std::string& peer);
+
   struct Accepted {
     std::string peer;  // host and port
     std::uint64_t cookie = 0;
