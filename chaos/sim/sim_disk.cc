@@ -37,15 +37,13 @@ void SimDisk::attach(env::Executor& executor) {
   executor_ = &executor;
   refuses_ = has_refused_ = false;
   ++life_;
-  waiting_.clear();
-  running_.clear();
+  syncs_ = {};
 }
 
 void SimDisk::crash(Crash kind) {
   ++life_;
   executor_ = nullptr;
-  waiting_.clear();
-  running_.clear();
+  syncs_ = {};
   if (store_) store_->restart();
   if (kind == Crash::kill) return;
   ASSERT(options_.can_lose_power);
@@ -155,13 +153,13 @@ void SimDisk::make_durable(const env::WriteBatch& batch) {
 void SimDisk::sync(Task done) {
   if (fuse_ != nullptr && !fuse_->step()) return;
   ASSERT(executor_ != nullptr);
-  waiting_.push_back(std::move(done));
-  if (waiting_.size() > 1) MARK(&world_.recorder(), "sim.syncs_shared");
-  if (running_.empty()) start_sync();
+  syncs_.waiting.push_back(std::move(done));
+  if (syncs_.waiting.size() > 1) MARK(&world_.recorder(), "sim.syncs_shared");
+  if (syncs_.running.empty()) start_sync();
 }
 
 void SimDisk::start_sync() {
-  running_ = std::exchange(waiting_, {});
+  syncs_.running = std::exchange(syncs_.waiting, {});
   const Duration takes = world_.random().between(options_.sync_min, options_.sync_max) + stall_;
   world_.after(takes,
                [this, life = life_, batches = batches_durable_ + unsynced_.size()] { finish_sync(life, batches); });
@@ -185,9 +183,9 @@ void SimDisk::finish_sync(std::uint64_t life, std::uint64_t batches) {
       if (life == life_) make_durable_up_to(batches);
     });
   }
-  for (Task& task : running_) executor_->post(std::move(task));
-  running_.clear();
-  if (!waiting_.empty()) start_sync();
+  for (Task& task : syncs_.running) executor_->post(std::move(task));
+  syncs_.running.clear();
+  if (!syncs_.waiting.empty()) start_sync();
 }
 
 std::unique_ptr<env::Snapshot> SimDisk::pin() { return store_ ? store_->pin() : std::make_unique<Pinned>(live_); }

@@ -103,9 +103,11 @@ class SimDisk final : public env::Engine {
   Tables durable_;
   std::unique_ptr<RealStore> store_;  // may be null
   std::deque<env::WriteBatch> unsynced_;
-  std::vector<Task> waiting_;  // syncs requested while one runs; they share the next one
-  std::vector<Task> running_;  // by the sync that runs; empty if there is none
-  std::uint64_t life_ = 0;     // drops the syncs from before an attach() or crash()
+  struct Syncs {
+    std::vector<Task> running;  // empty if no sync runs
+    std::vector<Task> waiting;  // requested meanwhile; they share the next one
+  } syncs_;
+  std::uint64_t life_ = 0;  // drops the syncs from before an attach() or crash()
   Tombstones tombstones_;
   TombstoneObserver on_tombstones_;
   Garbles garbles_;

@@ -40,7 +40,8 @@ def read_units(build: Path) -> list[Unit]:
 def unit_of(path: Path, units: list[Unit]) -> Unit:
     """A header goes with a file that includes it, and anything else with the nearest file."""
     files = [(file, unit) for unit in units for file in unit.files]
-    files.sort(key=lambda pair: -len(os.path.commonpath([pair[0], path])))
+    home = TOP / "src/sdk" if TOP / "include" in path.parents else path
+    files.sort(key=lambda pair: -len(os.path.commonpath([pair[0], home])))
     if path.suffix == ".cc":
         return files[0][1]
     name = re.sub("^(src|include)/", "", str(path.relative_to(TOP)))

@@ -106,10 +106,19 @@ std::vector<Diagnosis> diagnose_damage(const Group& group) {
                                    fmt::format("{} is repairing corrupt records on {}", group.name, names_of(waiting)),
                                    "keep its other replicas running, and check the disks"));
   }
+  const auto hit = nodes_where(group, [](const ReplicaStatus& it) { return counter(it, "damaged_records") > 0; });
+  if (found.empty() && !hit.empty()) {
+    found.push_back(
+        damage_finding(Diagnosis::Severity::warning,
+                       fmt::format("{} had corrupt records on {}, and has none left", group.name, names_of(hit)),
+                       "check the disks; a restart of the node ends this warning"));
+  }
   return found;
 }
 
-Result<std::vector<DamagedReplica>> plan_damage(const Survey& survey) {
+Result<std::vector<DamagedReplica>> plan_damage(const Survey& survey, NodeId preferred) {
+  if (preferred != NodeId() && survey.catalog.member(preferred) == nullptr)
+    return rift::fail(Code::invalid, to_string(preferred) + " is not a member of this cluster");
   for (const auto& [node, reply] : survey.nodes) {
     if (!reply && survey.catalog.member(node)->state != topology::MemberState::lost)
       return rift::fail(
@@ -125,14 +134,18 @@ Result<std::vector<DamagedReplica>> plan_damage(const Survey& survey) {
                                     to_string(owner))});
     }
     if (!is_stuck(group)) continue;
-    const NodeId best =
-        std::ranges::max_element(group.replicas, {}, [](const auto& it) { return damage_rank(it.second); })->first;
+    const NodeId best = group.replicas.contains(preferred)
+                            ? preferred
+                            : std::ranges::max_element(group.replicas, {}, [](const auto& it) {
+                                return damage_rank(it.second);
+                              })->first;
     plan.insert(
         group.partition == topology::system_partition ? plan.begin() : plan.end(),
         {group.partition, best,
          fmt::format("{0}: recovery uses the replica on {1}; keys that {1} cannot read are deleted, and its log "
-                     "names them (cp.record_given_up); writes that it lacks are lost; the other replicas are "
-                     "replaced, so back up their data directories first",
+                     "names them (cp.record_given_up); the last writes to them may end otherwise than reported "
+                     "(cp.write_in_doubt); writes that it lacks are lost; the other replicas are "
+                     "replaced, so back up their data directories first; --from chooses another replica",
                      group.name, to_string(best))});
   }
   if (plan.empty()) return rift::fail(Code::invalid, "no partition needs this recovery; see `rift doctor`");

@@ -18,7 +18,8 @@ struct DamagedReplica {
 };
 
 // `_system` comes first. Errors: invalid, if a member is unreachable or no partition needs this.
-Result<std::vector<DamagedReplica>> plan_damage(const Survey& survey);
+// A cp group goes on from its replica on `preferred`, or else from that with the newest log.
+Result<std::vector<DamagedReplica>> plan_damage(const Survey& survey, NodeId preferred = {});
 Result<topology::Catalog> accept_damage(topology::Catalog map, const std::vector<DamagedReplica>& plan);
 
 }  // namespace rift::admin

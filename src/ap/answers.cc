@@ -57,7 +57,11 @@ Result<bool> Answers::on_store(const wire::Store& store, Turn& turn) {
     acks_wait_ = acks_wait_ || !core_.synced(store.key);
     return false;
   }
-  if (overwrites) TRY(core_.clear_for_write(turn, slot));
+  if (overwrites) {
+    const bool deletes = store.envelope.is_state && core_.is_beyond_repair(slot) &&
+                         TRY(wire::decode_state(store.envelope.payload)).entries.empty();
+    TRY(core_.clear_for_write(turn, slot, deletes ? Core::OldEntries::discard : Core::OldEntries::keep));
+  }
   const bool stored = TRY(core_.take(turn, store.key, slot, store.envelope));
   if (stored) {
     ++core_.counters.copies_stored;

@@ -8,6 +8,7 @@
 #include "ap/write/quorum.h"
 #include "base/quoted_key.h"
 #include "kv/full_disk.h"
+#include "wire/keys.h"
 
 namespace rift::ap {
 namespace {
@@ -90,8 +91,14 @@ Damage::Record Core::on_unreadable(ByteView key, const Error& error, Turn& turn)
   const causal::Hlc due = records.sums().leaf(leaf).due;
   const bool is_due = due != causal::Hlc() && (placement.keyspace().grace || due <= horizon.standing().complete);
   const bool is_former_owner = !placement.owner() && placement.number() > 0;
+  // A hint says that an owner may never have had the record.
+  const bool is_hinted = std::ranges::any_of(*placement.owners(), [&](NodeId owner) {
+    const auto hint = turn.get(env::Table::hint, wire::hint_key(owner, options.partition, key));
+    return !hint || hint->has_value();
+  });
   return {.found_at = options.stamper->latest(),
-          .may_be_purged = is_due || leaf >= records.sums().counted() || catching_up() || is_former_owner};
+          .may_be_purged =
+              is_due || (!is_hinted && (leaf >= records.sums().counted() || catching_up() || is_former_owner))};
 }
 
 bool Core::lose_writes(Turn& turn) {
@@ -104,10 +111,12 @@ bool Core::lose_writes(Turn& turn) {
 }
 
 // Under last-writer-wins the write would have replaced the record anyway.
-Result<void> Core::clear_for_write(Turn& turn, Slot& slot) {
+Result<void> Core::clear_for_write(Turn& turn, Slot& slot, OldEntries old) {
   MARK(turn.recorder(), "ap.damage_overwritten");
   if (placement.keyspace().merge != topology::Merge::lww) lose_writes(turn);
-  return records.set_aside(turn, slot);
+  TRY(records.set_aside(turn, slot));
+  if (old == OldEntries::discard) turn.erase(env::Table::meta, records.damage().aside_range().first.append(slot.key()));
+  return {};
 }
 
 // With this code, clients and routers try the other owners once.

@@ -124,7 +124,9 @@ struct Core {
   // supply them.
   bool lose_writes(Turn& turn);
   // Empties an unreadable slot for a client's write that is newer than the record.
-  Result<void> clear_for_write(Turn& turn, Slot& slot);
+  // A delete cannot name the entries of an unreadable state, so it must discard them.
+  enum class OldEntries : std::uint8_t { keep, discard };
+  Result<void> clear_for_write(Turn& turn, Slot& slot, OldEntries old);
   // The key is damaged here, and no other owner has a sound copy of it.
   bool is_beyond_repair(const Slot& slot) const {
     return slot.is_unreadable ? records.damage().is_last_copy(slot.key()) : slot.is_in_gap && !catching_up();

@@ -353,9 +353,9 @@ class RocksEngine::Impl {
     const auto now = std::chrono::steady_clock::now();
     if (now < disk_look_due_ && bytes_since_look_ + coming < disk_look_bytes) return;
     disk_look_due_ = now + disk_look_interval;
-    [[maybe_unused]] const bool is_idle = std::exchange(bytes_since_look_, 0) + coming < idle_bytes_max;
+    const bool is_idle = std::exchange(bytes_since_look_, 0) + coming < idle_bytes_max;
     Room& room = database_->room;
-    bytes_left_ = room.look({.unflushed = database_->unflushed_bytes(), .coming = coming});
+    bytes_left_ = room.look({.unflushed = database_->unflushed_bytes(), .coming = coming, .is_idle = is_idle});
     const bool was_full = space_.is_full();
     space_ = env::Space{.free_bytes = room.free(), .reserve_bytes = room.reserve()};
     if (was_full && !space_.is_full()) reclaimer_.end_search();

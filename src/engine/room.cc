@@ -77,8 +77,8 @@ std::uint64_t Room::look(const Load& load) {
   const std::uint64_t held = ballast_.size();
   if (held < wanted) {
     ballast_.grow_to(std::min(wanted + ballast_step, difference(free_bytes, ballast_step)));
-  } else if (held > wanted + 2 * ballast_step && free_bytes < reserve()) {
-    ballast_.give(held - wanted);  // for compactions
+  } else if ((held > wanted + 2 * ballast_step && free_bytes < reserve()) || (held > 2 * wanted && load.is_idle)) {
+    ballast_.give(held - wanted);  // for compactions, or because the writes have ended
   }
   // Other stores on the disk count the same free space. If it is short, this store can rely only
   // on what it has reserved.

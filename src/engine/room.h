@@ -38,6 +38,7 @@ class Room {
   struct Load {
     std::uint64_t unflushed = 0;  // what the next flush must write
     std::uint64_t coming = 0;     // size of the next batch
+    bool is_idle = false;         // little was written since the last look
   };
   // Adjusts the reserved space. The shard's thread calls this at intervals and before a large
   // write. Returns how many more bytes the store can accept, including `coming`, and still flush

@@ -147,7 +147,8 @@ void Sweeper::finish() {
   std::string why = done.is_held_up ? "a backup or a transfer to another node still reads the old data" : "";
   if (done.failure) {
     why = database_.directory->readable(done.failure->detail);
-    LOG_WARN(log_, "engine.not_reclaimed", "cannot reclaim the disk space of deleted data: {}", why);
+    const LogLevel level = done.failure->code == Code::corruption ? LogLevel::error : LogLevel::warn;
+    log_event(log_, level, "engine.not_reclaimed", "cannot reclaim the disk space of deleted data: {}", why);
   }
   if (why.empty()) database_.paths.count(Path::sweep);
   // Another attempt would meet the same damage.

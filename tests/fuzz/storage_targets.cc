@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/coding.h"
 #include "base/hash.h"
+#include "engine/garbage.h"
 #include "engine/journal.h"
 #include "engine/settings.h"
 #include "engine/sync_record.h"
@@ -101,6 +102,19 @@ Seeds journal_seeds() {
   return seeds;
 }
 
+bool garbage_lists(ByteView bytes) {
+  const auto garbage = engine::Garbage::decode(bytes);
+  ASSERT(!garbage || engine::Garbage::decode(garbage->encode()));
+  return garbage.has_value();
+}
+
+Seeds garbage_list_seeds() {
+  engine::Garbage garbage;
+  garbage.add({.table = env::Table::state_ap, .keys = {"a", std::string(70, 'z')}, .bytes = 5});
+  garbage.add({.table = env::Table::log, .is_erased_range = true, .keys = {"first", "last"}});
+  return {garbage.encode()};
+}
+
 bool sync_records(ByteView bytes) {
   const auto marker = engine::decode_marker(bytes);
   ASSERT(!marker || engine::encode(*marker) == bytes);
@@ -117,6 +131,7 @@ std::vector<Target> storage_targets() {
   return {{"pages", row_pages, row_page_seeds},
           {"splices", row_splices, row_splice_seeds},
           {"journal", journal_records, journal_seeds},
+          {"garbage", garbage_lists, garbage_list_seeds},
           {"sync_records", sync_records, sync_record_seeds}};
 }
 

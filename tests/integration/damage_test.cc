@@ -309,7 +309,9 @@ TEST_F(Damaged, StoresAreRefusedOrRightAndTheClusterLosesNothing) {
       EXPECT_TRUE(was_noticed) << "a damaged log was taken for whole";
     }
   }
-  EXPECT_GT(noticed, all.size() / 2) << "of " << all.size();
+  // The store works without its list of garbage, so there is nothing to notice in that file.
+  const auto harmful = std::ranges::count_if(all, [](const Damage& it) { return it.file.filename() != "garbage"; });
+  EXPECT_GT(noticed, static_cast<std::size_t>(harmful) / 2) << "of " << harmful;
 
   // From here on, the node's own folder is damaged and the node returns to the cluster. If its log
   // has lost the end, it must start and get its data from the others.

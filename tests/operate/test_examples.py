@@ -18,7 +18,7 @@ add; remove; put; cas; get; mget; scan; incr; txn; export; del; import
 $ rift put --ks bank acct:1 1; backup create; backup ls; backup verify; backup restore
 $ echo true > nightly.sh && chmod +x nightly.sh; lock; $ rift lock --ks bank jobs/nightly --holder me; unlock
 $ seq 1000 | xargs printf 'k%s=1 ' | xargs rift mput --ks bank; compact
-shell; status; why-leader; doctor; hints; converge; tombstones; advise; conflicts; inspect
+shell; status; why-leader; doctor; hints; converge; tombstones; reclaim; advise; conflicts; inspect
 keyspace ls; keyspace rebalance; keyspace alter; $ rift keyspace rebalance bank; members list; members transfer
 keyspace drop; $ rift keyspace create carts --mode ap; mput
 net cut; net show; net heal; net delay; net loss; net reset; net limit; $ rift net heal

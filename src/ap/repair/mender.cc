@@ -29,6 +29,11 @@ Result<void> Mender::restore(ByteView key, const env::KeyValue& aside, Turn& tur
   if (!envelope) return {};
   Slot slot = TRY(core_.records.load(turn, key));
   const bool is_late = !slot.held && envelope->stamp.hlc <= core_.horizon.known();
+  if (is_late && envelope->kind == causal::Kind::value) {
+    LOG_WARN(turn.log(), "ap.not_restored",
+             "partition={} key={}: the record decodes again, but may have been deleted since",
+             core_.options.partition.value(), quoted_key(key));
+  }
   if (is_late || !core_.has_room_for(slot, *envelope, turn)) return {};
   core_.options.stamper->observe(envelope->stamp.hlc, core_.placement.time(turn.now()));
   if (TRY(core_.take(turn, key, slot, *envelope))) TRY(pass_on(slot, turn));
@@ -75,6 +80,9 @@ Result<void> Mender::choose_questions(Turn& turn) {
   if (keys_.empty() && !damage.marks().empty() && !damage.is_last_copy(last_key_)) due_ = turn.now().steady;
   // A node that is no owner never claims that a key is absent.
   if (!core_.placement.owner() && !damage.gaps().empty()) {
+    LOG_ERROR(turn.log(), "ap.damaged",
+              "partition={}: writes that this node held for other nodes may be lost in corrupt blocks",
+              core_.options.partition.value());
     damage.close_all_gaps(turn);
     hints_.offer_records(turn);
   }

@@ -53,6 +53,16 @@ bool Damage::is_last_copy(ByteView key) const {
   return found != marks_.end() && found->second.is_last_copy;
 }
 
+bool Damage::take_reread(ByteView key, Time now) {
+  constexpr Duration pause_max = std::chrono::minutes(5);
+  Record* record = find(key);
+  if (record == nullptr || record->is_readable) return true;
+  if (now < record->reread_due) return false;
+  record->reread_due = now + record->reread_pause;
+  record->reread_pause = std::min(2 * record->reread_pause, pause_max);
+  return true;
+}
+
 void Damage::mark(Turn& turn, ByteView key, const Record& record) {
   marks_[std::string(key)] = record;
   turn.put(env::Table::meta, mark_list(partition_).first.append(key),

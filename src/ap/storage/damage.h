@@ -27,6 +27,8 @@ class Damage {
     // In memory only.
     bool is_readable = false;   // it has decoded since
     bool is_last_copy = false;  // every other owner has answered, and none has a sound copy
+    Time reread_due = Time::min();
+    Duration reread_pause = std::chrono::milliseconds(100);
   };
   using Marks = std::map<std::string, Record, std::less<>>;  // by the user's key
 
@@ -37,6 +39,9 @@ class Damage {
   const Marks& marks() const { return marks_; }
   Record* find(ByteView key);
   bool is_last_copy(ByteView key) const;
+  // Whether to read a record that does not decode from the disk again. That empties the store's
+  // cache, so the pauses grow once the record is marked.
+  bool take_reread(ByteView key, Time now);
   void mark(Turn& turn, ByteView key, const Record& record);
   void unmark(Turn& turn, ByteView key);
 

@@ -41,7 +41,9 @@ Result<Slot> Records::read(Turn& turn, const env::KeyValue& row) {
 }
 
 Result<Slot> Records::decode(Turn& turn, Slot slot, Bytes bytes) {
-  auto envelope = decode_record(turn, env::Table::state_ap, slot.disk_key, bytes, wire::decode_envelope);
+  auto envelope = wire::decode_envelope(bytes);
+  if (!envelope && damage_.take_reread(slot.key(), turn.now().steady))
+    envelope = decode_record(turn, env::Table::state_ap, slot.disk_key, bytes, wire::decode_envelope);
   if (!envelope && envelope.error().code != Code::corruption) return tl::unexpected(envelope.error());
   Damage::Record* known = damage_.find(slot.key());
   if (envelope) {

@@ -199,7 +199,8 @@ Result<void> Writes::submit(const Request& request, const causal::Stamp& newest_
     }
     update = std::move(*prepared);
   }
-  if (slot.is_unreadable) TRY(core_.clear_for_write(turn, slot));
+  if (slot.is_unreadable)
+    TRY(core_.clear_for_write(turn, slot, needs_state ? Core::OldEntries::discard : Core::OldEntries::keep));
   return begin(request, std::move(slot), above.hlc, std::move(update), turn);
 }
 

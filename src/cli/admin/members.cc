@@ -31,6 +31,7 @@ struct MembersOptions {
   std::string to;
   std::string instead_of;
   std::vector<std::string> lost;
+  std::string from;
   bool damaged = false;
   bool accept_loss = false;
   bool rebalance = false;
@@ -177,7 +178,9 @@ Exit recover_damaged(const Context& context, const MembersOptions& options, cons
   const std::string hint = "rift doctor" + options.target.flag();
   const auto survey = members.survey();
   if (!survey) return show_error(context.format, survey.error(), hint);
-  const auto plan = admin::plan_damage(*survey);
+  const auto from = options.from.empty() ? Result<NodeId>(NodeId()) : chaos::live::parse_node(options.from);
+  if (!from) return show_error(context.format, from.error(), hint);
+  const auto plan = admin::plan_damage(*survey, *from);
   if (!plan) return show_error(context.format, plan.error(), hint);
   for (const admin::DamagedReplica& replica : *plan) say(stderr, replica.consequence + "\n");
   if (!options.accept_loss) return end_dry_run(context);
@@ -252,9 +255,10 @@ void add_members(CLI::App& app, Context& context) {
   const auto [recover_it, recovered] =
       add_verb("recover", " --lost n3,n4",
                "Recover from permanent loss of quorum, using the data on the surviving nodes", recover);
-  CLI::Option* lost = recover_it->add_option("--lost", recovered->lost, "Permanently lost members, such as n3,n4")
-                          ->delimiter(',')
-                          ->required();
+  CLI::Option* lost =
+      recover_it->add_option("--lost", recovered->lost, "Permanently lost members, such as n3,n4; not with --damaged")
+          ->delimiter(',')
+          ->required();
   recover_it
       ->add_flag_callback(
           "--damaged",
@@ -264,6 +268,8 @@ void add_members(CLI::App& app, Context& context) {
           },
           "Instead of --lost: recover partitions whose data is corrupt on too many running nodes")
       ->excludes(lost);
+  recover_it->add_option("--from", recovered->from, "With --damaged: use the replicas of this node, not the newest")
+      ->needs("--damaged");
   recover_it->add_flag("--accept-loss", recovered->accept_loss,
                        "Run the recovery, losing any writes that only the lost nodes had (default: dry run)");
   recover_it->add_option("--limit", recovered->limit, limit_without_progress)->capture_default_str();

@@ -108,6 +108,7 @@ void add_reclaim(CLI::App& app, Context& context) {
   verb->footer(
       "Nodes free most of that space by themselves within a minute. This command rewrites all data of\n"
       "each node, one node at a time, while the nodes serve. After Ctrl-C, the current node still finishes.\n"
+      "The sizes leave out the store's reserved space and its folder `damaged`.\n"
       "The watch history of cp keyspaces stays; `rift compact` discards it.\n"
       "Example:  rift reclaim n2");
   refuse_empty(verb->add_option("node", *only, "Only this member, such as n2; default: all"), "all members");

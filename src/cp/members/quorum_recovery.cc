@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/quoted_key.h"
 #include "cp/repair/repair.h"
 #include "cp/repair/state_scan.h"
 #include "cp/storage/recovery.h"
@@ -19,14 +20,36 @@ Number far_beyond(Number last, std::uint64_t least) {
   return Number(std::max(last.value() / recovery_stride + 1, least) * recovery_stride);
 }
 
+// A command finds a lost key absent, so it may end otherwise than its client was told.
+void log_doubtful_commands(const raft::Entry& entry, const std::set<std::string>& lost, Turn& turn) {
+  for (const wire::Command& command : wire::decode_commands(entry.payload).value_or(std::vector<wire::Command>())) {
+    std::set<std::string> keys = {command.key.to_string()};
+    if (command.operands) {
+      for (const Compare& compare : command.operands->compares) keys.insert(compare.key.to_string());
+      for (const Step& step : command.operands->then_steps) keys.insert(step.key.to_string());
+      for (const Step& step : command.operands->else_steps) keys.insert(step.key.to_string());
+    }
+    keys.erase("");
+    if (std::ranges::none_of(keys, [&](const std::string& key) { return lost.contains(key); })) continue;
+    for (const std::string& key : keys) {
+      LOG_ERROR(turn.log(), "cp.write_in_doubt",
+                "index={} key={}: the write is applied as if the lost keys were absent", entry.index.value(),
+                quoted_key(key));
+    }
+  }
+}
+
 // Applies the rest of the log: all of it counts as committed.
-Result<Applier> apply_rest(Space space, Turn& turn) {
+Result<Applier> apply_rest(Space space, const std::set<std::string>& lost, Turn& turn) {
   StoredLog log(space, turn);
   auto applier = TRY(load_applier(space, DedupTable::Limits(), turn));
   while (true) {
     const auto page = TRY(log.page(next(applier.index()), log_page_bytes_max));
     if (page.empty()) break;
-    for (const raft::Entry& entry : page) TRY(applier.apply(entry, turn));
+    for (const raft::Entry& entry : page) {
+      if (!lost.empty()) log_doubtful_commands(entry, lost, turn);
+      TRY(applier.apply(entry, turn));
+    }
   }
   applier.finish(turn);
   return applier;
@@ -50,8 +73,8 @@ Result<RecoveredGroup> recover_quorum(const QuorumRecoveryOptions& options, Turn
   Space space = TRY(find_space(partition, turn));
   const Recovered found = TRY(recover(space, turn));
   if (found.raft.configs.empty()) return fail(Code::invalid, to_string(survivor) + " has no data for this Raft group");
-  if (accepts_damage) TRY(set_unreadable_aside(space, turn));
-  const Applier applier = TRY(apply_rest(space, turn));
+  const auto lost = accepts_damage ? TRY(set_unreadable_aside(space, turn)) : std::set<std::string>();
+  const Applier applier = TRY(apply_rest(space, lost, turn));
 
   const auto old_log = wire::log_range(partition, space.group, LogIndex(0), LogIndex(~std::uint64_t{0}));
   turn.erase_range(env::Table::log, old_log.first, old_log.last);

@@ -39,7 +39,8 @@ Result<void> check_row(Space space, env::KeyValue& row, Turn& turn) {
 Result<void> check_subtrees(Space space, std::uint64_t tree, const rows::Page& parent, Turn& turn) {
   for (const rows::Link& link : parent.links) {
     const std::string key = wire::cp_page_key(space.partition, space.generation, rows::page_name(tree, link.id));
-    const auto stored = TRY(turn.reread(env::Table::state_cp, key));
+    auto stored = TRY(turn.get(env::Table::state_cp, key));
+    if (!stored || xxh3_64(*stored) != link.hash) stored = TRY(turn.reread(env::Table::state_cp, key));
     if (!stored || xxh3_64(*stored) != link.hash) return fail(Code::corruption, "a page is missing or corrupt");
     const rows::Page page = TRY(rows::decode_page(*stored));
     TRY(check_subtrees(space, tree, page, turn));
@@ -106,15 +107,15 @@ Result<std::optional<std::string>> check_state_page(Space space, const std::stri
   env::Range rest = wire::state_range(space.partition, space.generation);
   rest.first = std::max(rest.first, from);
   auto page = TRY(turn.scan(env::Table::state_cp, rest, checked_keys_max, checked_bytes_max));
-  for (env::KeyValue& row : page) TRY(check_row(space, row, turn));
+  for (env::KeyValue& row : page) TRY(check_row_and_pages(space, row, turn));
   return page.empty() ? std::nullopt : std::optional(page.back().key + '\0');
 }
 
-Result<void> set_unreadable_aside(Space space, Turn& turn) {
+Result<std::set<std::string>> set_unreadable_aside(Space space, Turn& turn) {
   std::set<std::string> lost;
   for (env::Range rest = wire::state_range(space.partition, space.generation);;) {
     auto page = TRY(turn.scan(env::Table::state_cp, rest, checked_keys_max, checked_bytes_max));
-    if (page.empty()) return {};
+    if (page.empty()) return lost;
     for (env::KeyValue& row : page) TRY(set_aside_if_unreadable(space, row, lost, turn));
     rest.first = page.back().key + '\0';
   }

@@ -2,6 +2,8 @@
 // before a snapshot passes them on, and when an operator gives them up.
 #pragma once
 
+#include <set>
+
 #include "cp/storage/space.h"
 
 namespace rift::cp {
@@ -13,8 +15,8 @@ Result<void> check_record(Space space, const std::string& key, const Bytes& valu
 // nothing at the end.
 Result<std::optional<std::string>> check_state_page(Space space, const std::string& from, Turn& turn);
 
-// Moves every unreadable record out of the state, and logs the keys that are lost. It reads the
+// Moves every unreadable record out of the state, and returns the lost keys. It reads the
 // whole state in one Turn. The state then differs from all others: only for quorum recovery.
-Result<void> set_unreadable_aside(Space space, Turn& turn);
+Result<std::set<std::string>> set_unreadable_aside(Space space, Turn& turn);
 
 }  // namespace rift::cp

@@ -21,6 +21,16 @@ TEST(DamagePlan, ChoosesTheLongestLogOnceAMajorityHasGivenUp) {
 
   group.replicas.at(n2).counters.insert({{"kept_term", 2}, {"kept_index", 9}});
   EXPECT_EQ(MUST(plan_damage(cluster.survey)).at(0).node, n2);
+  EXPECT_EQ(MUST(plan_damage(cluster.survey, n1)).at(0).node, n1);
+}
+
+TEST(DamagePlan, TheDoctorNamesTheNodeOfARepairedRecord) {
+  Cluster cluster({n1, n2, n3});
+  cluster.holds({.node = 2});
+  Group& group = cluster.survey.groups.front();
+  EXPECT_TRUE(diagnose_damage(group).empty());
+  group.replicas.at(n2).counters["damaged_records"] = 1;
+  EXPECT_TRUE(diagnose_damage(group).at(0).cause.ends_with("on n2, and has none left"));
 }
 
 TEST(DamagePlan, WaitsForAnUnreachableMember) {

@@ -94,7 +94,7 @@ TEST(ApUnreadable, ASetOrCounterTakesOnlyADelete) {
     c.expect_errors();
     EXPECT_EQ(c.call(NodeId(1), change)->outcome, Outcome::not_done);
     c.must(1, del("k"), Level::all);
-    c.run_for(purge_time);
+    c.correct_the_decoder();
     EXPECT_EQ(c.must(2, get("k"), Level::all).value, Bytes(merge == Merge::set ? "" : "0"));
     EXPECT_TRUE(c.values(2).empty());
     c.must(1, change, Level::all);
@@ -114,6 +114,21 @@ TEST(ApUnreadable, TheOnlyCopyOfAWriteWaitsOnAnOwnerOrAFallback) {
     EXPECT_EQ(c.values(2), std::vector<std::string>{"milk"}) << node;
     EXPECT_TRUE(c.contents(4).empty());
   }
+}
+
+TEST(ApUnreadable, TheOnlyCopyAlsoWaitsWhileItsOwnerResyncs) {
+  Cluster c;
+  c.must(1, put("other", "v"), Level::all);
+  c.split(nodes_of({1}), nodes_of({2, 3}));
+  c.must(1, put("k", "precious"), Level::one);
+  c.run_for(seconds(2));
+  c.reject({1});
+  c.drop_block(1, "other");
+  c.restart_all();
+  c.heal_and_see();
+  c.run_for(purge_time);
+  c.correct_the_decoder();
+  EXPECT_EQ(c.must(2, get("k"), Level::all).value, Bytes("precious"));
 }
 
 TEST(ApUnreadable, APartOfACounterDoesNotReplaceTheWhole) {
@@ -194,6 +209,16 @@ TEST(ApUnreadable, MoreRecordsThanMarksAreAllRepaired) {
   c.run_for(purge_time);
   ASSERT_EQ(c.counter(1, "unreadable"), 0U);
   EXPECT_TRUE(c.contents(1) == all);
+}
+
+TEST(ApUnreadable, AMarkedRecordIsSeldomReadAgain) {
+  Cluster c;
+  Damage damage(c.partition());
+  c.at(1).round([&](Replica&, Turn& turn) { damage.mark(turn, "k", {}); });
+  int rereads = 0;
+  for (int i = 0; i < 3600; ++i) rereads += damage.take_reread("k", Time(seconds(i))) ? 1 : 0;
+  EXPECT_GT(rereads, 12);
+  EXPECT_LT(rereads, 30);
 }
 
 TEST(ApGaps, InDifferentPlacesAreFilledAndClosed) {

@@ -2,6 +2,8 @@
 // seed decides the thresholds and the operations, but not the timing of RocksDB's threads.
 #include "tests/unit/engine/model.h"
 
+#include <algorithm>
+#include <deque>
 #include <fstream>
 
 #include "base/assert_note.h"
