@@ -199,6 +199,11 @@ Result<void> TextFile::rewind() {
   return {};
 }
 
+Result<std::string> TextFile::head() {
+  TRY(rewind());
+  return has_block() ? block_ : std::string();
+}
+
 Result<void> TextFile::check(std::string_view text) const {
   if (options_.takes_bytes) return {};
   for (std::size_t at = 0; at < text.size();) {

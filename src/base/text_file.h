@@ -40,6 +40,8 @@ class TextFile {
   // line has one; otherwise it stays in the text.
   Result<std::optional<Line>> next();
   Result<void> rewind();
+  // Rewinds, and returns up to 64 KiB from the beginning, even if they are not text.
+  Result<std::string> head();
 
   const std::string& name() const { return name_; }
   std::uint64_t lines() const { return lines_; }  // read since the beginning
