@@ -51,9 +51,9 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   // or to become hints. If nothing is pending then, it stores the mark of a clean stop. Calls
   // `done` in any case, even if the disk hangs.
   void stop(Task done);
-  // Sends the message once to each other member (Env::on_publication). It is lost for those that
-  // are out of reach.
-  void publish(const Bytes& channel, const Bytes& message);
+  // Sends the message once to the member `to`, or else to each other member (Env::on_publication).
+  // It is lost for those that are out of reach.
+  void publish(const Bytes& channel, const Bytes& message, NodeId to = NodeId());
 
   // RequestHandler
   void attach(SinkId id, std::unique_ptr<ReplySink> sink) override { router_.attach(id, std::move(sink)); }

@@ -18,6 +18,7 @@ namespace rift::redis {
 struct Publication {
   Bytes channel;
   Bytes message;
+  NodeId to{};  // none: all other nodes
 };
 
 // What the session lends to a job, as far as its commands need it.

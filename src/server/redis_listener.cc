@@ -173,7 +173,7 @@ class RedisListener::Impl {
           [this, requests = std::move(output.requests), all = std::move(output.publications)]() mutable {
             backend_->handler.submit(redis_sink, std::move(requests));
             for (const redis::Publication& publication : all) {
-              backend_->publish(publication.channel, publication.message);
+              backend_->publish(publication.channel, publication.message, publication.to);
               passing_bytes_ -= size_of(publication);
             }
           });

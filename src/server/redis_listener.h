@@ -35,7 +35,7 @@ class RedisListener {
   // The node, for the shard's thread.
   struct Backend {
     RequestHandler& handler;
-    std::function<void(const Bytes& channel, const Bytes& message)> publish;
+    std::function<void(const Bytes& channel, const Bytes& message, NodeId to)> publish;
   };
   // Takes the port, but accepts nobody before start().
   static Result<std::unique_ptr<RedisListener>> create(const Options& options);

@@ -269,10 +269,10 @@ Result<void> make_servers(const Config& config, Process& process) {
   advertise(process);
   if (!config.http.empty()) process.http = TRY(Http::create(http_options(config, process, post_admin)));
   if (!process.redis) return {};
-  process.redis->start(
-      {.handler = *process.node, .publish = [&node = *process.node](const Bytes& channel, const Bytes& message) {
-         node.publish(channel, message);
-       }});
+  process.redis->start({.handler = *process.node,
+                        .publish = [&node = *process.node](const Bytes& channel, const Bytes& message, NodeId to) {
+                          node.publish(channel, message, to);
+                        }});
   return {};
 }
 

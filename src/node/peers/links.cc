@@ -128,11 +128,12 @@ void Node::on_node_message(env::ConnectionId connection, NodeId from, const Byte
   }
 }
 
-void Node::publish(const Bytes& channel, const Bytes& message) {
+void Node::publish(const Bytes& channel, const Bytes& message, NodeId to) {
   if (!map_.catalog() || stopping_) return;
   const Bytes encoded = wire::encode_message(wire::Publication{.channel = channel, .message = message});
   const std::vector<NodeId> older = peers_.without_merges(*map_.catalog());
   for (const auto& [node, member] : map_.catalog()->members) {
+    if (to != NodeId() && node != to) continue;
     if (node != options_.self && !holds(older, node)) loop_.outbox().add(node, env::Lane::data, PartitionId(), encoded);
   }
   loop_.schedule_round();
