@@ -37,6 +37,7 @@ rift_module(rows)
 rift_module(kv         DEPS env topology)
 rift_module(access     DEPS topology PRIVATE OpenSSL::Crypto)
 rift_module(history    DEPS env topology kv)
+rift_module(health     COLD DEPS topology kv)
 rift_module(replica    DEPS env topology kv)
 rift_module(wire       DEPS env raft causal topology kv)
 rift_module(cp         DEPS env topology kv replica raft rows wire)
@@ -53,11 +54,11 @@ rift_module(client     DEPS topology kv caller rpc history PRIVATE rift_proto_st
 add_library(rift_public_headers INTERFACE)
 target_include_directories(rift_public_headers INTERFACE include)
 rift_module(sdk        DEPS topology kv caller client PUBLIC rift_public_headers)
-rift_module(server     DEPS env topology kv access wire rpc ap node engine reactor transport api redis
+rift_module(server     DEPS env topology kv access health wire rpc ap node engine reactor transport api redis
                        PRIVATE tomlplusplus::tomlplusplus prometheus-cpp::core rift_asio OpenSSL::SSL)
 target_compile_definitions(rift_server PRIVATE RIFT_VERSION="${PROJECT_VERSION}")
 
-rift_module(admin        COLD DEPS topology access client)
+rift_module(admin        COLD DEPS topology kv access health client)
 rift_module(cluster      COLD DIR cluster DEPS env PRIVATE rift_asio nlohmann_json::nlohmann_json)
 rift_module(backup       COLD HOT layer_file records
                          DEPS topology causal rows kv wire ap caller client PRIVATE nlohmann_json::nlohmann_json)
@@ -75,7 +76,7 @@ rift_module(chaos_run    DIR chaos/run
                          DEPS topology causal kv wire cp caller history chaos_sim chaos_load chaos_check chaos_fault
                               chaos_experiment)
 rift_module(chaos_storm  DIR chaos/storm
-                         DEPS topology causal kv wire caller history redis backup chaos_sim chaos_load chaos_check chaos_fault
+                         DEPS topology causal kv health wire caller history redis backup chaos_sim chaos_load chaos_check chaos_fault
                               chaos_run)
 rift_module(chaos_record COLD DIR chaos/record
                          DEPS topology access history redis rpc client chaos_check PRIVATE rift_asio rift_proto_stubs)
@@ -96,7 +97,7 @@ rift_module(chaos_lab_host COLD DIR chaos/lab_host
                          PRIVATE nlohmann_json::nlohmann_json)
 rift_module(cli COLD HOT import_export/csv_row import_export/json_pair import_export/pair_file import_export/pair_table
                          common/read_text
-                DEPS rows env topology kv access caller client transport server admin cluster backup bench history
+                DEPS rows env topology kv access health caller client transport server admin cluster backup bench history
                      chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_storm
                      chaos_lab_host chaos_stores
                 PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json rift_edit)

@@ -35,14 +35,14 @@ void GroupWatch::observe(Time now, const Statuses& statuses, const std::optional
     if (replica == nullptr) continue;
     highest_ = std::max(highest_, replica->term);
     committed = std::max(committed, replica->commit);
-    if (replica->role == "leader" && replica->term >= term) leads = node, term = replica->term;
+    if (replica->role == ReplicaRole::leader && replica->term >= term) leads = node, term = replica->term;
   }
   if (leads && leads != leader_) changes_.push_back({now, *leads});
   leader_ = leads;
   if (!fault_began_) return;
   if (leads && leads != first_leader_) facts_.leader_changed = true;
   const ReplicaStatus* first = first_leader_ ? replica_of(statuses, *first_leader_) : nullptr;
-  const bool has_stepped_down = first_leader_ && (first == nullptr || first->role != "leader");
+  const bool has_stepped_down = first_leader_ && (first == nullptr || first->role != ReplicaRole::leader);
   if (has_stepped_down && !facts_.stepped_down_after) facts_.stepped_down_after = now - *fault_began_;
   if (!healed_) return;
   if (!committed_at_heal_) committed_at_heal_ = committed;

@@ -81,7 +81,7 @@ std::string replicas_json(const Scene& scene, NodeId node, const ReadRows& read_
       hints.push_back({{"owner", to_string(owner)}, {"key", report::printable(key)}});
     replicas.push_back({{"keyspace", keyspace.name},
                         {"mode", to_string(keyspace.mode)},
-                        {"role", replica->role},
+                        {"role", to_string(replica->role)},
                         {"term", replica->term.value()},
                         {"commit", replica->commit.value()},
                         {"last", replica->last.value()},

@@ -91,7 +91,7 @@ std::optional<NodeId> Scene::leader(const std::string& keyspace) const {
   std::optional<NodeId> leads;
   for (const NodeId node : desk.situation.nodes) {
     const ReplicaStatus* its = replica(keyspace, node);
-    if (its != nullptr && its->role == "leader" && (!leads || its->term > replica(keyspace, *leads)->term))
+    if (its != nullptr && its->role == ReplicaRole::leader && (!leads || its->term > replica(keyspace, *leads)->term))
       leads = node;
   }
   return leads;
@@ -117,7 +117,7 @@ Totals Scene::totals(const std::string& keyspace) const {
 bool Scene::do_copies_agree() const {
   const std::size_t nodes = desk.situation.nodes.size();
   const auto is_level = [this](const ReplicaStatus& replica) {
-    if (replica.mode == Mode::ap) return replica.hints == 0 && replica.role == "owner";
+    if (replica.mode == Mode::ap) return replica.hints == 0 && replica.role == ReplicaRole::owner;
     const auto committed = earlier_commits.find(replica.partition);
     return replica.leader != NodeId() && (committed == earlier_commits.end() || replica.applied >= committed->second);
   };

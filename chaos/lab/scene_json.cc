@@ -49,7 +49,7 @@ json node_json(const Scene& scene, NodeId node) {
     for (const ReplicaStatus& one : status->second.replicas) hints += one.hints;
   }
   return {{"name", to_string(node)},
-          {"role", replica != nullptr ? replica->role : ""},
+          {"role", to_string(replica != nullptr ? replica->role : ReplicaRole::none)},
           {"term", replica != nullptr ? replica->term.value() : 0},
           {"hints", hints}};
 }

@@ -129,7 +129,7 @@ bool has_fallback(sim::Cluster& cluster, const std::string& keyspace) {
     if (map && map->member(id) == nullptr) return false;
     const auto replicas = cluster.status(id).replicas;
     return std::any_of(replicas.begin(), replicas.end(), [&](const ReplicaStatus& replica) {
-      return replica.role == stand_in_role && replica.name.starts_with(keyspace + "/");
+      return replica.role == ReplicaRole::fallback && replica.name.starts_with(keyspace + "/");
     });
   });
 }

@@ -33,7 +33,8 @@ void Cluster::make_node(NodeId id) {
                                                                 .cp = options_.cp,
                                                                 .ap = options_.ap,
                                                                 .shards = options_.shards,
-                                                                .check_invariants = options_.check_invariants}));
+                                                                .check_invariants = options_.check_invariants,
+                                                                .tests_disk = options_.tests_disks}));
 }
 
 SimNode& Cluster::add_node(NodeId id) {

@@ -27,6 +27,7 @@ class Cluster {
     std::chrono::milliseconds wall_offset_max{20};
     ap::Tuning ap{};
     bool check_invariants = true;
+    bool tests_disks = false;  // see node::Options
   };
   Cluster(World& world, const Options& options);
   Cluster(const Cluster&) = delete;

@@ -60,6 +60,7 @@ Result<void> SimNode::start_in_1970() {
 Result<void> SimNode::start() {
   ASSERT(node_ == nullptr);
   ++life_;
+  started_protocol_ = options_.protocol;
   counted_task_ = 0;
   fuse_.renew();
   executor_ = std::make_unique<SimExecutor>(world_, options_.executor);
@@ -71,7 +72,9 @@ Result<void> SimNode::start() {
                                   .dial = {},
                                   .cp = options_.cp,
                                   .check_invariants = options_.check_invariants,
-                                  .ap = options_.ap},
+                                  .ap = options_.ap,
+                                  .protocol = options_.protocol,
+                                  .tests_disk = options_.tests_disk},
                                  node::Env{.clock = *executor_,
                                            .executor = *executor_,
                                            .storage = disk_,

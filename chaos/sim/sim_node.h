@@ -26,6 +26,8 @@ class SimNode {
     ap::Tuning ap{};
     std::size_t shards = 1;
     bool check_invariants = true;
+    bool tests_disk = false;
+    std::uint32_t protocol = wire::protocol_newest;
   };
   SimNode(World& world, SimNetwork& network, const Options& options);
 
@@ -45,6 +47,10 @@ class SimNode {
   // Call this in a task of the node's executor. Calls `stopped` when the node is down, unless it
   // crashes first.
   void stop_cleanly(std::function<void()> stopped);
+
+  // From its next start on, the node speaks no later version than this.
+  void set_protocol(std::uint32_t protocol) { options_.protocol = protocol; }
+  std::uint32_t protocol() const { return started_protocol_; }
 
   bool is_up() const { return node_ != nullptr && !fuse_.is_burnt(); }
   NodeId id() const { return options_.id; }
@@ -74,6 +80,7 @@ class SimNode {
   SimDisk disk_;
   std::unique_ptr<Log> log_;
   std::uint64_t life_ = 0;
+  std::uint32_t started_protocol_ = wire::protocol_newest;
   Time wiped_at_{};
   std::uint64_t counted_task_ = 0;  // the task that task_rows_ counts for
   std::size_t task_rows_ = 0;

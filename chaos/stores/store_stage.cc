@@ -61,7 +61,7 @@ void StoreStage::report_leaders() {
   for (const NodeId node : members_) {
     const NodeState state = cluster_->state_of(node);
     ReplicaStatus& replica = statuses[node].replicas.emplace_back();
-    replica.role = state.is_leader ? "leader" : "follower";
+    replica.role = state.is_leader ? ReplicaRole::leader : ReplicaRole::follower;
     replica.term = Term(state.term);
   }
   watch_(now(), statuses);

@@ -22,6 +22,7 @@ enum class Extra : std::uint8_t {
   open_questions,  // clients leave an operation with an unknown outcome behind and go on
   // Another kind of run (mixed_run.h): merges, deletes, moves, new disks and bit rot in ap.
   mixed,
+  rolling,  // another kind of run (rolling_run.h): nodes stop whenever that is said to be safe
 };
 
 struct ExtraSwitch {
@@ -42,11 +43,12 @@ constexpr ExtraSwitch extra_switches[] = {
     {Extra::far_clocks, "far-clocks", true},
     {Extra::open_questions, "open-questions", true},
     {Extra::mixed, "mixed", false},
+    {Extra::rolling, "rolling", false},
 };
 
 // Whether the storm starts with this extra, on a healthy cluster, before the everyday faults.
 constexpr bool opens_the_storm(Extra extra) {
-  return extra != Extra::expiries && extra != Extra::open_questions && extra != Extra::mixed;
+  return extra != Extra::expiries && extra != Extra::open_questions && extra != Extra::mixed && extra != Extra::rolling;
 }
 // Whether this extra needs nodes that own nothing of the ap keyspace, or a majority of the nodes
 // that remains connected while most owners of one keyspace are cut off.

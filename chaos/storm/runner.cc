@@ -12,6 +12,7 @@
 #include "chaos/run/sim_store.h"
 #include "chaos/sim/cluster.h"
 #include "chaos/storm/faults/misreader.h"
+#include "chaos/storm/faults/mixed_versions.h"
 #include "chaos/storm/faults/storm.h"
 #include "chaos/storm/loads/lease_load.h"
 #include "chaos/storm/loads/lives.h"
@@ -19,6 +20,7 @@
 #include "chaos/storm/loads/sim_watcher.h"
 #include "chaos/storm/loads/trials.h"
 #include "chaos/storm/mixed_run.h"
+#include "chaos/storm/rolling_run.h"
 
 namespace rift::chaos::storm {
 namespace {
@@ -247,6 +249,7 @@ bool have_caught_up(const std::vector<std::unique_ptr<SimWatcher>>& watching, co
 
 RunResult run_seed(const RunOptions& options) {
   if (options.extra == Extra::mixed) return run_mixed(options);
+  if (options.extra == Extra::rolling) return run_rolling(options);
   RunResult result;
   result.seed = options.seed;
   const AssertNote note(fmt::format("seed {}", options.seed));
@@ -256,6 +259,10 @@ RunResult run_seed(const RunOptions& options) {
   if (extra) world.tell(fmt::format("storm with {}", to_string(*extra)));
   const Shape shape = draw_shape(world, options, extra);
   sim::Cluster cluster(world, shape.cluster);
+  // The storm moves partitions, which nodes of still older versions refuse.
+  const bool is_upgrading = !extra && options.seed % 4 == 1;
+  MixedVersions versions(cluster, Rng(options.seed),
+                         is_upgrading ? first_protocol_with(wire::Feature::merges) : wire::protocol_newest);
   load::Recorder recorder;
 
   ObjectLoad objects(cluster, {});
@@ -286,6 +293,7 @@ RunResult run_seed(const RunOptions& options) {
     store.node_down(id);
     for (const auto& watcher : watching) watcher->node_down(id);
     objects.node_down(id);
+    versions.node_down(id);
     extras.recreated.node_down(id);
     extras.leases.node_down(id);
   };
@@ -332,6 +340,7 @@ RunResult run_seed(const RunOptions& options) {
   }
   if (extras.is(Extra::expiries)) extras.leases.judge(result.failures);
   objects.judge(result.failures);
+  versions.judge(result.failures);
   observer.compare_logs();
   result.failures.insert(result.failures.end(), observer.broken().begin(), observer.broken().end());
   run::judge_cp(cluster, "bank", recorder.history(), store.answers(), result.failures);

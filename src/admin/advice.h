@@ -9,6 +9,7 @@
 #include "admin/members.h"
 #include "admin/upkeep.h"
 #include "client/client.h"
+#include "health/tolerance.h"
 
 namespace rift::admin {
 
@@ -27,7 +28,7 @@ struct Advice {
   topology::Keyspace keyspace;
   Duration within{};  // the staleness that the user tolerates
   Probe one, majority, all;
-  Margins margins;
+  health::Margins margins;
   Staleness staleness;  // ap
 };
 

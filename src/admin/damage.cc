@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/node_list.h"
+#include "health/symptoms.h"
 
 namespace rift::admin {
 namespace {
@@ -22,18 +23,20 @@ std::vector<NodeId> nodes_where(const Group& group, bool (*test)(const ReplicaSt
   return nodes;
 }
 
-bool casts_no_vote(const ReplicaStatus& replica) { return replica.role == "repair" || replica.role == "stopped"; }
+bool casts_no_vote(const ReplicaStatus& replica) { return is_damaged(replica.role) && !knows_its_log(replica.role); }
 
 bool has_given_up(const ReplicaStatus& replica) {
-  return casts_no_vote(replica) || (replica.role == "quarantined" && counter(replica, "checking") == 0);
+  return casts_no_vote(replica) || (replica.role == ReplicaRole::quarantined && counter(replica, "checking") == 0);
 }
 
 // The replica has resynced, and no other owner has closed the gap.
-bool has_open_gap(const ReplicaStatus& replica) { return replica.role == "owner" && counter(replica, "gaps") > 0; }
+bool has_open_gap(const ReplicaStatus& replica) {
+  return replica.role == ReplicaRole::owner && counter(replica, "gaps") > 0;
+}
 
 // Orders replicas as an election would, except that a diverged state comes last.
 auto damage_rank(const ReplicaStatus& replica) {
-  const bool has_diverged = replica.role == "quarantined" && counter(replica, "unreadable") == 0;
+  const bool has_diverged = replica.role == ReplicaRole::quarantined && counter(replica, "unreadable") == 0;
   return std::tuple(counter(replica, "refounded"), !has_diverged,
                     std::max(counter(replica, "last_term"), counter(replica, "kept_term")),
                     std::max(replica.last.value(), counter(replica, "kept_index")), !has_given_up(replica));
@@ -99,14 +102,14 @@ std::vector<Diagnosis> diagnose_damage(const Group& group) {
     found.push_back(damage_finding(problem, group.name + " has lost keys in corrupt blocks on all its replicas",
                                    "restore a backup, or give those keys up: rift members recover --damaged"));
   }
-  const auto waiting =
-      nodes_where(group, [](const ReplicaStatus& it) { return counter(it, "unreadable") + counter(it, "gaps") > 0; });
+  const auto waiting = nodes_where(group, health::has_unreadable);
   if (found.empty() && !waiting.empty()) {
     found.push_back(damage_finding(Diagnosis::Severity::warning,
                                    fmt::format("{} is repairing corrupt records on {}", group.name, names_of(waiting)),
                                    "keep its other replicas running, and check the disks"));
   }
-  const auto hit = nodes_where(group, [](const ReplicaStatus& it) { return counter(it, "damaged_records") > 0; });
+  const auto hit = nodes_where(
+      group, [](const ReplicaStatus& it) { return counter(it, "damaged_records") + counter(it, "healed") > 0; });
   if (found.empty() && !hit.empty()) {
     found.push_back(
         damage_finding(Diagnosis::Severity::warning,

@@ -8,7 +8,12 @@
 
 #include "access/certificates.h"
 #include "admin/damage.h"
+#include "admin/network_findings.h"
+#include "admin/replica_findings.h"
 #include "base/node_list.h"
+#include "base/text.h"
+#include "health/symptoms.h"
+#include "kv/health_limits.h"
 
 namespace rift::admin {
 namespace {
@@ -30,7 +35,14 @@ class Examination {
   void report(Severity severity, std::string cause, std::string remedy) {
     all_.push_back({.topic = topic_, .severity = severity, .cause = std::move(cause), .remedy = std::move(remedy)});
   }
+  void report(const std::vector<Diagnosis>& findings) {
+    for (const Diagnosis& found : findings) report(found.severity, found.cause, found.remedy);
+  }
+  // A silent node was not examined, so `ok` must not speak for it.
   void otherwise(std::string fine) {
+    if (nodes.empty()) return report(Severity::warning, "not checked, because no node answered", "");
+    if (nodes.size() < survey.nodes.size())
+      fine += fmt::format(" ({} of {} nodes answered)", nodes.size(), survey.nodes.size());
     if (all_.empty() || all_.back().topic != topic_) report(Severity::ok, std::move(fine), "");
   }
 
@@ -42,30 +54,39 @@ class Examination {
   std::vector<Diagnosis>& all_;
 };
 
+void report_unreachable(Examination& it, const topology::Member& member, const Error& error) {
+  const bool runs =
+      std::ranges::any_of(it.nodes, [&](const auto& other) { return holds(other.second->reachable, member.node); });
+  it.report(Severity::problem,
+            fmt::format("{} is unreachable at {}: {}", to_string(member.node), member.client_address, error.detail),
+            runs ? "its peers reach it, so check the way from this machine to that port"
+                 : "start the node, or check its network; if its data is lost, see docs/guides/operate.md");
+}
+
 void examine_ports(Examination it) {
   for (const auto& [node, reply] : it.survey.nodes) {
     const topology::Member& member = *it.survey.catalog.member(node);
     if (!reply) {
-      it.report(
-          Severity::problem,
-          fmt::format("{} is unreachable at {}: {}", to_string(node), member.client_address, reply.error().detail),
-          "start the node, or open that port; if its data is lost, see docs/guides/operate.md");
-      continue;
-    }
-    if (!reply->status.ready)
+      report_unreachable(it, member, reply.error());
+    } else if (!reply->status.ready && !health::disk_hangs(reply->status)) {
       it.report(
           Severity::problem, fmt::format("{} is not ready: {}", to_string(node), reply->status.not_ready_because),
           member.state == topology::MemberState::leaving ? "let `rift members remove` finish" : "check the node's log");
-    std::vector<NodeId> cut_off;
-    for (const auto& [other, answer] : it.survey.nodes) {
-      if (answer && other != node && std::ranges::count(answer->status.reachable, node) == 0) cut_off.push_back(other);
     }
-    if (!cut_off.empty())
-      it.report(Severity::problem,
-                fmt::format("{} is running, but is unreachable from {}", to_string(node), names_of(cut_off)),
-                fmt::format("check the network and firewall for its peer address {}", member.peer_address));
   }
-  it.otherwise(fmt::format("all {} nodes respond and can reach each other", it.nodes.size()));
+  it.otherwise(it.nodes.size() == 1 ? "the node responds" : fmt::format("all {} nodes respond", it.nodes.size()));
+}
+
+void examine_network(Examination it) {
+  it.report(diagnose_network(it.survey));
+  std::vector<NodeId> flapping;
+  for (const auto& [name, status] : it.nodes) {
+    if (health::has_flapping_link(*status)) flapping.push_back(status->identity.node);
+  }
+  if (!flapping.empty())
+    it.report(Severity::warning, "connections kept breaking in the last minute, on " + names_of(flapping),
+              "check the network, and any proxy or firewall between the nodes");
+  it.otherwise(it.nodes.size() == 1 ? "there is no link to check" : "the nodes reach each other");
 }
 
 void examine_clocks(Examination it) {
@@ -79,8 +100,19 @@ void examine_clocks(Examination it) {
   it.otherwise("no node reports clock skew");
 }
 
+void examine_sync(Examination& it, const std::string& name, const NodeStatus& status) {
+  if (!status.sync) return;
+  const bool hangs = health::disk_hangs(status);
+  if (!hangs && status.sync->wait < limits::sync_slow_from) return;
+  it.report(
+      hangs ? Severity::problem : Severity::warning,
+      fmt::format("the disk of {} {}: {}", name, hangs ? "hangs" : "is slow", health::describe_sync(*status.sync)),
+      "check that disk, its other users and the kernel's log");
+}
+
 void examine_disks(Examination it) {
   for (const auto& [name, status] : it.nodes) {
+    examine_sync(it, name, *status);
     if (!status->disk || *status->disk == env::Space{}) continue;
     const std::string room = fmt::format("{} has {} MB free, and reserves {} MB for internal use", name,
                                          status->disk->free_bytes / 1'000'000, status->disk->reserve_bytes / 1'000'000);
@@ -90,7 +122,9 @@ void examine_disks(Examination it) {
       it.report(Severity::warning, room, "add disk space before the node refuses puts");
     }
   }
-  it.otherwise("every disk has enough free space");
+  const bool are_tested = std::ranges::all_of(it.nodes, [](const auto& node) { return node.second->sync.has_value(); });
+  it.otherwise(are_tested ? "every disk syncs, and has enough free space"
+                          : "every disk has enough free space; an earlier release does not test its syncs");
 }
 
 void examine_limits(Examination it) {
@@ -143,7 +177,8 @@ void examine_certificates(Examination it) {
         failed != status->counters.end() && failed->second > 1)
       it.report(
           Severity::problem,
-          fmt::format("the files in node.tls of {} are invalid: the node would fail to restart", name),
+          fmt::format("the files in node.tls of {} are invalid: the node would fail to restart{}", name,
+                      process.certificate_trouble.empty() ? "" : " (" + process.certificate_trouble + ")"),
           fmt::format("look for server.certificate in its log, or issue new files with rift certs node {}", name));
     if (const std::string warning = access::expiry_warning(process.certificate_end, process.now); !warning.empty())
       it.report(process.certificate_end <= process.now ? Severity::problem : Severity::warning,
@@ -157,29 +192,9 @@ void examine_certificates(Examination it) {
                    : "no certificates are needed: the nodes listen on loopback only");
 }
 
-void find_lagging_nodes(Examination& it) {
-  constexpr std::uint64_t lag_max = 1000;  // log entries
-  std::set<NodeId> lagging;
-  for (const auto& [name, status] : it.nodes) {
-    for (const ReplicaStatus& replica : status->replicas) {
-      if (replica.role == "catching up") lagging.insert(status->identity.node);
-      for (const PeerProgress& peer : replica.peers) {
-        if (peer.lives && peer.match.value() + lag_max < replica.commit.value()) lagging.insert(peer.node);
-      }
-    }
-  }
-  for (const NodeId node : lagging)
-    it.report(Severity::warning, to_string(node) + " is catching up",
-              "wait until it has caught up before you stop another node");
-}
-
 void examine_data(Examination it) {
-  find_lagging_nodes(it);
-  for (const Group& group : it.survey.groups) {
-    for (const Diagnosis& found : diagnose_damage(group)) it.report(found.severity, found.cause, found.remedy);
-    if (group.mode == Mode::cp && group.leader == NodeId())
-      it.report(Severity::problem, group.name + " has no leader", "rift why-leader " + group.keyspace);
-  }
+  for (const Group& group : it.survey.groups) it.report(diagnose_damage(group));
+  it.report(diagnose_replicas(it.survey));
   for (const auto& [name, keyspace] : it.survey.catalog.keyspaces) {
     if (keyspace.is_restoring)
       it.report(Severity::warning, name + " is unavailable because its restore has not finished",
@@ -188,7 +203,7 @@ void examine_data(Examination it) {
       it.report(Severity::warning, name + " has only one replica",
                 fmt::format("rift keyspace alter {} --replication-factor 3", name));
   }
-  it.otherwise("every cp partition has a leader");
+  it.otherwise(fmt::format("all replicas of {} have caught up", counted(it.survey.groups.size(), "partition")));
 }
 
 }  // namespace
@@ -196,6 +211,7 @@ void examine_data(Examination it) {
 std::vector<Diagnosis> diagnose(const Survey& survey) {
   std::vector<Diagnosis> all;
   examine_ports({survey, "ports", all});
+  examine_network({survey, "network", all});
   examine_clocks({survey, "clocks", all});
   examine_disks({survey, "disks", all});
   examine_limits({survey, "limits", all});

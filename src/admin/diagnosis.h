@@ -10,7 +10,7 @@ namespace rift::admin {
 
 struct Diagnosis {
   enum class Severity : std::uint8_t { ok, warning, problem };
-  std::string topic;  // ports, clocks, disks, limits, versions, certificates or data
+  std::string topic;  // ports, network, clocks, disks, limits, versions, certificates or data
   Severity severity = Severity::ok;
   std::string cause;
   std::string remedy{};

@@ -9,6 +9,7 @@
 
 #include "admin/members.h"
 #include "base/node_list.h"
+#include "health/replica_state.h"
 
 namespace rift::admin {
 namespace {
@@ -23,8 +24,8 @@ using Nodes = std::vector<NodeId>;
 // count in it the writes that lost their place in the log. But it is the only mark that nodes of
 // the first release give to a copy that is quarantined.
 bool awaits_successor(const ReplicaStatus& replica, const topology::Partition& partition) {
-  if (replica.role == "superseded" || counter(replica, "awaits_successor") > 0) return true;
-  return replica.role == "quarantined" && counter(replica, "superseded") > 0 &&
+  if (replica.role == ReplicaRole::superseded || counter(replica, "awaits_successor") > 0) return true;
+  return replica.role == ReplicaRole::quarantined && counter(replica, "superseded") > 0 &&
          counter(replica, "refounded") < partition.refounded;
 }
 
@@ -34,14 +35,13 @@ bool awaits_successor(const ReplicaStatus& replica, const topology::Partition& p
 // cut may have made two groups with the same number. The one that still runs is the newer one.
 // Among equal logs an owner comes first, because its data need not move.
 auto rank_of(NodeId node, const ReplicaStatus& replica, const topology::Partition& partition) {
-  return std::tuple(counter(replica, "refounded"), !awaits_successor(replica, partition), replica.role != "quarantined",
-                    counter(replica, "last_term"), replica.last, holds(partition.owners, node), replica.commit);
+  return std::tuple(counter(replica, "refounded"), !awaits_successor(replica, partition),
+                    replica.role != ReplicaRole::quarantined, counter(replica, "last_term"), replica.last,
+                    holds(partition.owners, node), replica.commit);
 }
 
-// True if the replica can report its log and state. A recovering one has the role `repair`.
-bool has_reported(const ReplicaStatus& replica) {
-  return replica.role != "stopped" && replica.role != "repair" && !replica.voters.empty();
-}
+// True if the replica can report its log and state.
+bool has_reported(const ReplicaStatus& replica) { return knows_its_log(replica.role) && !replica.voters.empty(); }
 
 // One group, with the reports of its nodes and the nodes that did not report.
 class GroupReports {
@@ -77,6 +77,16 @@ class GroupReports {
     const Nodes nodes = silent();
     if (nodes.empty()) return {};
     return fmt::format(" ({} {} unreachable)", names_of(nodes), nodes.size() == 1 ? "is" : "are");
+  }
+  // "; n2 is catching up: 4.2 MB and 9 s behind"
+  std::string lagging(const Nodes& voters) const {
+    std::string text;
+    for (const NodeId node : voters) {
+      const health::ReplicaState state = state_of(survey_, group_, node);
+      if (state == health::ReplicaState::behind || state == health::ReplicaState::disk_hangs)
+        text += fmt::format("; {} {}", to_string(node), describe_state(survey_, group_, node));
+    }
+    return text;
   }
   std::size_t count_lost(const Nodes& nodes) const {
     return static_cast<std::size_t>(std::count_if(nodes.begin(), nodes.end(), [&](NodeId n) { return is_lost(n); }));
@@ -193,7 +203,7 @@ std::string what_is_left(const Group& group, const GroupReports& reports, const 
   const std::size_t heard = reports.count_voters_heard(voters);
   const std::string left =
       fmt::format("{}: {} of {} voters are left{}", group.name, heard, voters.size(), reports.aside());
-  if (heard >= voters.size() / 2 + 1) return left + ", which is a quorum: nothing is lost";
+  if (heard >= voters.size() / 2 + 1) return left + ", which is a quorum: nothing is lost" + reports.lagging(voters);
   return left + ", too few for a quorum: the Raft group waits for the other voters, and no data is discarded";
 }
 
@@ -272,6 +282,17 @@ Result<void> plan_cp(const Survey& survey, const Group& group, LossPlan& plan) {
   return {};
 }
 
+// The other replicas delete their data, so the survivor must be able to carry the group alone.
+Result<void> check_survivor(const Survey& survey, const Group& group, const LossPlan& plan) {
+  const auto survivor = plan.loss.survivors.find(group.partition);
+  if (survivor == plan.loss.survivors.end()) return {};
+  if (state_of(survey, group, survivor->second) != health::ReplicaState::disk_hangs) return {};
+  return rift::fail(
+      Code::not_ready,
+      fmt::format("{0}: {1} has the newest data, but {2}; repair that disk, or stop {1} and add it to --lost",
+                  group.name, to_string(survivor->second), describe_state(survey, group, survivor->second)));
+}
+
 // Joins lines that differ only in the partition: "carts/0: X" and "carts/2: X" become
 // "carts (partitions 0, 2): X".
 std::vector<std::string> join_partitions(const Survey& survey, const std::vector<std::string>& lines) {
@@ -335,6 +356,7 @@ Result<LossPlan> plan_loss(const Survey& survey, const Nodes& lost) {
       plan_ap(survey, group, plan);
     } else {
       TRY(plan_cp(survey, group, plan));
+      TRY(check_survivor(survey, group, plan));
     }
   }
   plan.consequences = join_partitions(survey, plan.consequences);

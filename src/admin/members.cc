@@ -5,14 +5,12 @@
 #include <iterator>
 #include <optional>
 #include <thread>
-#include <tuple>
 
 #include <fmt/format.h>
 
 #include "admin/kept_connections.h"
 #include "admin/moves.h"
 #include "base/address.h"
-#include "base/limits.h"
 #include "base/node_list.h"
 #include "topology/changes.h"
 #include "topology/owners.h"
@@ -73,19 +71,6 @@ Result<topology::Catalog> ask_any(const std::vector<std::string>& endpoints, Ask
   return last;
 }
 
-void add_report(Group& group, NodeId node, const ReplicaStatus& replica) {
-  group.replicas[node] = replica;
-  const bool leads = replica.role == "leader";
-  const auto known = group.replicas.find(group.leader);
-  if (!leads || (known != group.replicas.end() && known->second.term > replica.term)) return;
-  group.leader = node;
-  group.settled = replica.settled;
-  group.voters = replica.voters;
-  group.learners = replica.learners;
-  group.peers.clear();
-  for (const PeerProgress& peer : replica.peers) group.peers[peer.node] = peer;
-}
-
 }  // namespace
 
 Result<void> check_identity(const NodeIdentity& identity, const topology::Member& member, const ClusterId& cluster) {
@@ -123,52 +108,6 @@ Result<topology::Catalog> Members::change(const MemberChange& request) const {
 Result<topology::Catalog> Members::alter(const topology::KeyspaceAlteration& request) const {
   return ask_any(endpoints_,
                  [&](const std::string& at) { return AdminClient(at, call_limit).alter_keyspace(request); });
-}
-
-Result<Survey> Members::survey() const { return survey_of(TRY(catalog())); }
-
-// The first endpoint may be cut off, or leaving. So go by the newest map that any member reports.
-Result<Survey> Members::survey_since(const topology::Catalog& changed) const {
-  const topology::Catalog first = TRY(catalog());
-  Survey seen = TRY(survey_of(first.epoch < changed.epoch ? changed : first));
-  for (const auto& [node, reply] : seen.nodes) {
-    if (!reply || reply->status.epoch <= seen.catalog.epoch) continue;
-    if (auto newer = for_statuses_->ask(seen.catalog.member(node)->client_address, &AdminClient::catalog))
-      return survey_of(std::move(*newer));
-  }
-  return seen;
-}
-
-Result<Survey> Members::survey_of(topology::Catalog map) const {
-  Survey survey;
-  survey.catalog = std::move(map);
-  std::map<PartitionId, std::size_t> positions;  // in survey.groups
-  for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
-    for (const topology::Partition& partition : keyspace.partitions) {
-      positions[partition.id] = survey.groups.size();
-      Group group;
-      group.partition = partition.id;
-      group.keyspace = name;
-      group.name = topology::partition_name(keyspace, partition);
-      group.mode = keyspace.mode;
-      group.owners = partition.owners;
-      survey.groups.push_back(std::move(group));
-    }
-  }
-  for (const auto& [node, member] : survey.catalog.members) {
-    auto asked = for_statuses_->ask(member.client_address, &AdminClient::status);
-    if (asked) {
-      if (const auto known = check_identity(asked->status.identity, member, survey.catalog.cluster); !known)
-        asked = tl::unexpected<Error>(known.error());
-    }
-    const Result<StatusReply>& reply = survey.nodes.emplace(node, std::move(asked)).first->second;
-    if (!reply) continue;
-    for (const ReplicaStatus& replica : reply->status.replicas) {
-      const auto position = positions.find(replica.partition);
-      if (position != positions.end()) add_report(survey.groups[position->second], node, replica);
-    }
-  }
-  return survey;
 }
 
 Result<IdentityReply> Members::identity_of(const std::string& address) const {
@@ -376,124 +315,13 @@ std::vector<std::string> groups_with(const Survey& survey, NodeId node) {
   return names;
 }
 
-std::uint64_t counter(const ReplicaStatus& replica, const std::string& name) {
-  const auto it = replica.counters.find(name);
-  return it == replica.counters.end() ? 0 : it->second;
-}
-
-std::vector<NodeId> next_owners_of(const Survey& survey, const Group& group) {
-  const topology::Partition* partition = survey.catalog.partition(group.partition);
-  return partition == nullptr ? std::vector<NodeId>() : partition->next_owners;
-}
-
-bool takes_part(const ReplicaStatus& replica) {
-  for (const std::string_view role : {"leader", "follower", "candidate", "pre_candidate", "owner"}) {
-    if (replica.role == role) return true;
-  }
-  return false;
-}
-
 bool has_lost_vote(const Survey& survey, const Group& group, NodeId node) {
   const auto reply = survey.nodes.find(node);
   if (reply == survey.nodes.end()) return true;
   if (!reply->second || reply->second->status.epoch < survey.catalog.epoch) return false;
   const auto replica = group.replicas.find(node);
-  return replica == group.replicas.end() || (replica->second.role == "learner" && replica->second.voters.empty());
-}
-
-namespace {
-
-// The copies of a group: the voters in cp, the owners in ap. `up` counts those that take part, on
-// the side with the most if the network is divided, because the others cannot help.
-struct Health {
-  std::size_t copies = 0;
-  std::size_t up = 0;
-  bool is_led = true;
-  std::size_t majority() const { return copies / 2 + 1; }
-  // The number of failures that leave a majority. Negative if the majority is already lost.
-  std::ptrdiff_t spare() const { return static_cast<std::ptrdiff_t>(up) - static_cast<std::ptrdiff_t>(majority()); }
-};
-
-Health health_of(const Survey& survey, const Group& group, const std::vector<NodeId>& members) {
-  Health health{.copies = members.size(), .up = 0, .is_led = group.mode == Mode::ap || group.leader != NodeId()};
-  std::vector<NodeId> up;
-  for (const NodeId node : members) {
-    const auto known = survey.nodes.find(node);
-    const auto replica = group.replicas.find(node);
-    const bool answers = known != survey.nodes.end() && known->second && replica != group.replicas.end();
-    if (answers && (takes_part(replica->second) || replica->second.role == joining_role)) up.push_back(node);
-  }
-  const auto heard_by = [&](NodeId node) {
-    const auto& reachable = survey.nodes.at(node)->status.reachable;
-    return static_cast<std::size_t>(
-        std::count_if(up.begin(), up.end(), [&](NodeId other) { return other == node || holds(reachable, other); }));
-  };
-  if (group.mode == Mode::cp && holds(up, group.leader)) {
-    health.up = heard_by(group.leader);
-  } else {
-    for (const NodeId node : up) health.up = std::max(health.up, heard_by(node));
-  }
-  return health;
-}
-
-Health health_of(const Survey& survey, const Group& group) {
-  const Health now =
-      health_of(survey, group, group.mode == Mode::cp && !group.voters.empty() ? group.voters : group.owners);
-  const std::vector<NodeId> next_owners = next_owners_of(survey, group);
-  if (next_owners.empty()) return now;
-  const Health next = health_of(survey, group, next_owners);
-  return std::tuple(next.spare(), next.up) < std::tuple(now.spare(), now.up) ? next : now;
-}
-
-std::string failures(std::ptrdiff_t count) {
-  if (count == 0) return "no more failures";
-  return count == 1 ? "1 more failure" : fmt::format("{} more failures", count);
-}
-
-std::string tolerance_of(const topology::Keyspace& keyspace, const Health& health) {
-  const bool serves_one = keyspace.mode == Mode::ap && !keyspace.atomic;
-  if (health.spare() >= 0) {
-    if (!health.is_led) return "a leader election is in progress";
-    return "tolerates " + failures(health.spare()) +
-           (serves_one ? fmt::format(" at MAJORITY, {} at ONE", health.up - 1) : "");
-  }
-  if (serves_one)
-    return health.up == 0 ? "QUORUM LOST: requests fail at MAJORITY and at ONE"
-                          : "QUORUM LOST: requests fail at MAJORITY, but succeed at ONE";
-  return fmt::format("QUORUM LOST: writes and {}reads fail until {} more {}", keyspace.atomic ? "" : "linearizable ",
-                     -health.spare(), health.spare() == -1 ? "replica returns" : "replicas return");
-}
-
-}  // namespace
-
-Margins margins_of(const Survey& survey, const topology::Keyspace& keyspace) {
-  constexpr auto most = static_cast<std::ptrdiff_t>(limits::members_max);
-  Margins margins{.one = most, .majority = most, .all = 0};
-  for (const Group& group : survey.groups) {
-    if (group.keyspace != keyspace.name) continue;
-    const Health health = health_of(survey, group);
-    const auto up = static_cast<std::ptrdiff_t>(health.up);
-    margins.one = std::min(margins.one, up - 1);
-    margins.majority = std::min(margins.majority, health.spare());
-    margins.all = std::min(margins.all, up - static_cast<std::ptrdiff_t>(health.copies));
-  }
-  return margins;
-}
-
-std::string what_can_fail(const Survey& survey, const topology::Keyspace& keyspace) {
-  const auto rank = [](const Health& s) { return std::tuple(s.is_led, s.spare(), s.up); };
-  std::vector<Health> all;
-  for (const Group& group : survey.groups) {
-    if (group.keyspace == keyspace.name) all.push_back(health_of(survey, group));
-  }
-  if (all.empty()) return keyspace.name + ": no partition";
-  const auto worst =
-      std::min_element(all.begin(), all.end(), [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
-  const auto alike = std::count_if(all.begin(), all.end(), [&](const Health& s) { return rank(s) == rank(*worst); });
-  const bool is_part = static_cast<std::size_t>(alike) < all.size();
-  const std::string where = is_part ? fmt::format(" {} of {} partitions have", alike, all.size()) : "";
-  return fmt::format("{}:{} {} of {} replicas available; {}", keyspace.name, where, worst->up, worst->copies,
-                     tolerance_of(keyspace, *worst));
+  return replica == group.replicas.end() ||
+         (replica->second.role == ReplicaRole::learner && replica->second.voters.empty());
 }
 
 }  // namespace rift::admin

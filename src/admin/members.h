@@ -15,40 +15,12 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "client/admin.h"
+#include "health/survey.h"
 
 namespace rift::admin {
 
-// One group, as reported by its leader; if several nodes claim to lead, by the one with the highest
-// term.
-struct Group {
-  PartitionId partition;
-  std::string keyspace;
-  std::string name;  // "bank/0"
-  Mode mode = Mode::cp;
-  std::vector<NodeId> owners;  // as specified in the cluster map
-  NodeId leader;               // 0: no node reports that it leads
-  bool settled = false;        // its configuration is committed, and no change is under way
-  std::vector<NodeId> voters;
-  std::vector<NodeId> learners;
-  std::map<NodeId, ReplicaStatus> replicas;  // by node, for the nodes that answered
-  std::map<NodeId, PeerProgress> peers;      // as the leader sees them
-};
-
-// Returns a counter that the replica reports, or 0 if it does not report that one.
-std::uint64_t counter(const ReplicaStatus& replica, const std::string& name);
-
-// False for replicas that answer but do not count: learners, and stopped, quarantined or recovering
-// ones.
-bool takes_part(const ReplicaStatus& replica);
-
-struct Survey {
-  topology::Catalog catalog;
-  std::map<NodeId, Result<StatusReply>> nodes;  // all members
-  std::vector<Group> groups;                    // in the order of the cluster map
-};
-
-// The owners to which an ap partition is moving; empty: it is not moving.
-std::vector<NodeId> next_owners_of(const Survey& survey, const Group& group);
+using health::Group;
+using health::Survey;
 
 // True if the node has nothing with which it could vote in the group: it is no member any more, or
 // it follows the cluster map and has no copy. A log that names it as a voter is outdated, unless
@@ -83,9 +55,12 @@ class Members {
   Result<topology::Catalog> catalog() const;
   Result<topology::Catalog> change(const topology::MemberChange& change) const;
   Result<topology::Catalog> alter(const topology::KeyspaceAlteration& change) const;
-  // Asks all members, one after the other. One that does not answer takes up to two seconds
+  // Asks all members at the same time. One that does not answer takes up to two seconds
   // (status_limit in members.cc), and twice that if it had answered the last time.
   Result<Survey> survey() const;
+  // Repeats the survey until its evidence is newer than `question`, a time of the steady clock
+  // (health/fresh_survey.h).
+  Result<Survey> fresh_survey(Time question) const;
 
   // Adds the node at `address`, which belongs to no cluster yet. If a member answers there, records
   // its new addresses.
@@ -113,7 +88,9 @@ class Members {
  private:
   Result<topology::Catalog> accept(const LossPlan& plan) const;
   Result<Survey> survey_since(const topology::Catalog& changed) const;
-  Result<Survey> survey_of(topology::Catalog map) const;
+  // Does not ask the nodes of `known`.
+  Survey survey_of(topology::Catalog map, health::Reports known = {}) const;
+  Survey with_newest_map(Survey seen) const;
   Result<void> wait_until_free(NodeId node, const topology::Catalog& changed, const Tell& show) const;
   Result<topology::Catalog> forget_when_free(NodeId node, const topology::Catalog& changed, const Tell& show) const;
   Result<IdentityReply> identity_of(const std::string& address) const;
@@ -139,7 +116,7 @@ Result<std::vector<Group>> groups_to_transfer(const Survey& survey, const std::s
 
 // Errors: invalid, if a lost node is not a member or still answers, or if a node that is not named
 // lost does not answer and may hold more than the survivor; not_ready, if a group is changing its
-// members; overloaded, from check_not_overloaded().
+// members, or the disk of its survivor hangs; overloaded, from check_not_overloaded().
 Result<LossPlan> plan_loss(const Survey& survey, const std::vector<NodeId>& lost);
 
 // Checks that every write that a majority has acknowledged in the partitions of `node` outlives its
@@ -151,20 +128,5 @@ Result<void> check_replacement(const Survey& survey, NodeId node);
 // Returns the groups for which the removal of `node` must wait: cp groups that may still include
 // it, ap groups that are moving away from it, and those for whose owners it may still keep writes.
 std::vector<std::string> groups_with(const Survey& survey, NodeId node);
-
-// The failures that each level survives in the partition with the fewest copies up. Negative: the
-// level is not served there now.
-struct Margins {
-  std::ptrdiff_t one = 0;
-  std::ptrdiff_t majority = 0;
-  std::ptrdiff_t all = 0;
-};
-Margins margins_of(const Survey& survey, const topology::Keyspace& keyspace);
-
-// Returns text such as "bank: 3 of 3 replicas available; tolerates 1 more failure". It describes
-// the partitions with the fewest spare copies, and tells how many these are. If the network is
-// divided, the leader's side counts, or else the side with the most copies. A partition that is
-// moving needs each level on its owners and on its next owners, so the weaker of the two counts.
-std::string what_can_fail(const Survey& survey, const topology::Keyspace& keyspace);
 
 }  // namespace rift::admin

@@ -7,6 +7,7 @@
 
 #include "admin/members.h"
 #include "base/node_list.h"
+#include "health/replica_state.h"
 
 namespace rift::admin {
 namespace {
@@ -16,15 +17,8 @@ namespace {
 // learner may still lack most of it.
 bool is_complete(const Survey& survey, const Group& group, NodeId node) {
   const auto found = group.replicas.find(node);
-  if (found == group.replicas.end() || !takes_part(found->second)) return false;
-  // A node that runs on a disk which was replaced still answers, but every member refuses it.
-  if (survey.nodes.at(node)->status.identity.disk != survey.catalog.member(node)->disk) return false;
-  // It may not have heard of a loss that was accepted.
-  if (group.mode == Mode::ap && survey.nodes.at(node)->status.epoch < survey.catalog.epoch) return false;
-  // The replica has not heard yet that a quorum recovery has ended its group.
-  if (counter(found->second, "refounded") < survey.catalog.partition(group.partition)->refounded) return false;
-  // Other owners were given up for lost, and this one has yet to get what they owed it.
-  if (counter(found->second, "awaited_after_loss") > 0) return false;
+  if (found == group.replicas.end() || !takes_part(found->second.role)) return false;
+  if (is_outdated(survey, group, node) || health::disk_hangs(*survey.status(node))) return false;
   // The group may have moved on while this node was away.
   const auto& voters = found->second.voters;
   return std::none_of(voters.begin(), voters.end(), [&](NodeId n) { return has_lost_vote(survey, group, n); });

@@ -109,16 +109,6 @@ Upkeep upkeep_of(const Survey& survey, const std::string& keyspace) {
   return upkeep;
 }
 
-std::string short_time(Duration time) {
-  using namespace std::chrono_literals;
-  if (time < 10ms) return fmt::format("{:.2g} ms", to_milliseconds(time));
-  if (time < 1s) return fmt::format("{} ms", time / 1ms);
-  if (time < 10s) return fmt::format("{:.2g} s", to_seconds(time));
-  if (time < 2min) return fmt::format("{} s", time / 1s);
-  if (time < 2h) return fmt::format("{} min", time / 1min);
-  return fmt::format("{} h", time / 1h);
-}
-
 std::string time_ago(WallTime at, WallTime now) {
   return short_time(std::max(now - at, WallTime::duration::zero())) + " ago";
 }
@@ -129,12 +119,12 @@ std::string describe_comparisons(const Upkeep& upkeep, WallTime now) {
   const Pairing& oldest = *std::ranges::min_element(upkeep.pairings, {}, at);
   std::uint64_t differed = 0;
   for (const Pairing& pairing : upkeep.pairings) differed += pairing.last ? pairing.last->keys_differed : 0;
-  const std::string where =
-      fmt::format("{}, {} with {}", oldest.partition, to_string(oldest.node), to_string(oldest.peer));
-  const std::string when = oldest.last ? "anti-entropy: least recent run " + time_ago(oldest.last->at, now)
-                                       : "anti-entropy: first run pending";
-  if (!oldest.last && differed == 0) return fmt::format("{} ({})", when, where);
-  return fmt::format("{} ({}), {} {} differed", when, where, differed, differed == 1 ? "key" : "keys");
+  const std::string when = oldest.last ? "all replicas were compared within the last " +
+                                             short_time(std::max(now - oldest.last->at, WallTime::duration::zero()))
+                                       : fmt::format("{} has not yet compared {} with {}", to_string(oldest.node),
+                                                     oldest.partition, to_string(oldest.peer));
+  if (!oldest.last && differed == 0) return "anti-entropy: " + when;
+  return fmt::format("anti-entropy: {}, and {} {} differed", when, differed, differed == 1 ? "key" : "keys");
 }
 
 std::string describe(const Staleness& staleness) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "admin/members.h"
+#include "health/wording.h"
 
 namespace rift::admin {
 
@@ -54,8 +55,7 @@ struct Upkeep {
 
 Upkeep upkeep_of(const Survey& survey, const std::string& keyspace);
 
-// Returns "0.25 ms", "3.2 s", "5 min" or "26 h".
-std::string short_time(Duration time);
+using health::short_time;
 // Returns "3.2 s ago". `at` may be slightly after `now`, because clocks differ.
 std::string time_ago(WallTime at, WallTime now);
 // One short line each, for `rift status`.

@@ -12,12 +12,12 @@ ReplicaStatus ApReplica::status() const {
   status.name = core_.options.name;
   status.mode = Mode::ap;
   // To tools, a queued move looks like one that has fetched nothing yet.
-  status.role = stopped_                               ? "stopped"
-                : core_.placement.awaits_queued_move() ? joining_role
-                : !core_.placement.owner()             ? stand_in_role
-                : core_.placement.joins(core_.self())  ? joining_role
-                : core_.catching_up()                  ? "catching up"
-                                                       : "owner";
+  status.role = stopped_                               ? ReplicaRole::stopped
+                : core_.placement.awaits_queued_move() ? ReplicaRole::joining
+                : !core_.placement.owner()             ? ReplicaRole::fallback
+                : core_.placement.joins(core_.self())  ? ReplicaRole::joining
+                : core_.catching_up()                  ? ReplicaRole::catching_up
+                                                       : ReplicaRole::owner;
   status.pending = writes_.size() + queries_.size() + reads_.size();
   status.hints = hints_.total();
   status.debts = hints_.pending();

@@ -134,7 +134,7 @@ bool has_all_copies(NodeId node, const std::vector<ReplicaStatus>& replicas, con
   return std::ranges::all_of(keyspace.partitions, [&](const topology::Partition& partition) {
     const auto replica = std::ranges::find(replicas, partition.id, &ReplicaStatus::partition);
     const bool is_owner = std::ranges::count(partition.owners, node) > 0;
-    return !is_owner || (replica != replicas.end() && replica->role == "owner");
+    return !is_owner || (replica != replicas.end() && replica->role == ReplicaRole::owner);
   });
 }
 

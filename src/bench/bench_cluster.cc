@@ -71,7 +71,7 @@ Result<ClusterState> read_rift_state(const BenchOptions& options) {
     for (const ReplicaStatus& replica : reply.status.replicas) {
       if (!is_of(*keyspace, replica.partition)) continue;
       terms[replica.partition] = std::max(terms[replica.partition], replica.term.value());
-      if (replica.partition == first.id && replica.role == "leader") state.leader = member.client_address;
+      if (replica.partition == first.id && replica.role == ReplicaRole::leader) state.leader = member.client_address;
     }
   }
   for (const auto& [partition, term] : terms) state.term += term;

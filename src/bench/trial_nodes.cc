@@ -69,7 +69,7 @@ Result<TrialNodes::Leader> TrialNodes::leader() const {
   for (const Time give_up = now() + start_limit; now() < give_up; std::this_thread::sleep_for(poll_period)) {
     Leader best;
     for (const auto& [node, replica] : replicas()) {
-      if (replica.role == "leader" && replica.term >= best.term) best = {.node = node, .term = replica.term};
+      if (replica.role == ReplicaRole::leader && replica.term >= best.term) best = {.node = node, .term = replica.term};
     }
     if (best.node != NodeId()) return best;
   }
@@ -84,8 +84,8 @@ Result<void> TrialNodes::wait_until_caught_up(Duration limit) const {
     bool has_leader = false;
     bool caught_up = all.size() == count;
     for (const auto& [node, replica] : all) {
-      if (replica.role == "leader" && target == LogIndex()) target = replica.commit;
-      has_leader = has_leader || replica.role == "leader";
+      if (replica.role == ReplicaRole::leader && target == LogIndex()) target = replica.commit;
+      has_leader = has_leader || replica.role == ReplicaRole::leader;
     }
     for (const auto& [node, replica] : all) caught_up = caught_up && replica.applied >= target;
     if (has_leader && caught_up) return {};

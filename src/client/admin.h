@@ -22,12 +22,6 @@ struct IdentityReply {
   std::string peer_address;
 };
 
-struct StatusReply {
-  NodeStatus status;
-  std::string client_address;
-  std::string peer_address;
-};
-
 class AdminClient {
  public:
   // Does not connect yet. `deadline` applies to each call.

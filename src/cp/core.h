@@ -10,6 +10,7 @@
 
 #include "cp/apply/applier.h"
 #include "cp/apply/log_clock.h"
+#include "cp/members/lag_meter.h"
 #include "cp/members/role_log.h"
 #include "cp/options.h"
 #include "cp/repair/repair.h"
@@ -76,6 +77,7 @@ struct Core {
   Applier applier;
   RoleLog roles;
   LogClock log_clock{};
+  LagMeter lag{};
   UnappliedEntries unapplied{};
   topology::ViewPtr view{};  // null: the node has told none yet
   Health health = Health::good;

@@ -12,6 +12,13 @@ namespace {
 
 constexpr int settle_passes_max = 8;
 
+// A heartbeat does not tell, because it names only what its receiver already has.
+LogIndex committed_by(const wire::CpMessage& message) {
+  if (const auto* offer = std::get_if<wire::SnapshotOffer>(&message)) return offer->meta.index;
+  const auto* append = std::get_if<raft::Append>(std::get_if<raft::Message>(&message));
+  return append != nullptr ? append->commit : LogIndex();
+}
+
 }  // namespace
 
 Result<std::unique_ptr<CpReplica>> CpReplica::create(Options options, Turn& turn) {
@@ -70,6 +77,8 @@ void CpReplica::run(Turn& turn, Verb verb) {
   Result<void> done = verb(round);
   if (done) done = settle(round);
   if (!done && !become_recovering(done.error(), turn)) return stop(done.error(), turn);
+  core_.lag.heard_commit(core_.raft.commit());
+  core_.lag.update(core_.applier.index(), round.context.now);
   request_wake(turn);
   if (core_.options.check_invariants) check_invariants();
 }
@@ -124,7 +133,9 @@ void CpReplica::receive(NodeId from, env::Lane, const Bytes& bytes, Turn& turn) 
     return;
   }
   run(turn, [&](Round& round) -> Result<void> {
+    const LogIndex committed = committed_by(*message);
     auto done = handle(from, *message, round);
+    if (done && from == core_.raft.leader()) core_.lag.heard_commit(committed);
     if (from == core_.raft.leader()) core_.roles.heard_leader(round.context.now);
     if (done || done.error().code != Code::invalid) return done;
     ++core_.counters.messages_dropped;  // a peer may not say this; it has changed nothing

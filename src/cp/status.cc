@@ -21,12 +21,12 @@ ReplicaStatus CpReplica::status() const {
   status.name = core_.options.name;
   status.mode = Mode::cp;
   const bool learns = core_.raft.config() == nullptr || !core_.raft.config()->is_voter(core_.options.self);
-  status.role = stopped_                              ? "stopped"
-                : core_.health == Health::quarantined ? "quarantined"
-                : core_.health == Health::recovering  ? "repair"
-                : hash_check_.is_disputed()           ? "disputed"
-                : learns                              ? "learner"
-                                                      : std::string(raft::to_string(core_.raft.role()));
+  status.role = stopped_                              ? ReplicaRole::stopped
+                : core_.health == Health::quarantined ? ReplicaRole::quarantined
+                : core_.health == Health::recovering  ? ReplicaRole::repair
+                : hash_check_.is_disputed()           ? ReplicaRole::disputed
+                : learns                              ? ReplicaRole::learner
+                                                      : role_of(core_.raft.role());
   // The core of a stopped replica hears nothing more, and would name its last leader for ever.
   status.leader = stopped_ ? NodeId() : core_.raft.leader();
   status.term = core_.raft.term();
@@ -44,8 +44,10 @@ ReplicaStatus CpReplica::status() const {
     status.settled = core_.raft.config_settled();
   }
   for (const auto& peer : core_.raft.peers()) {
-    status.peers.push_back(
-        {.node = peer.node, .match = peer.match, .lives = core_.view && core_.view->reaches(peer.node)});
+    status.peers.push_back({.node = peer.node,
+                            .match = peer.match,
+                            .lives = core_.view && core_.view->reaches(peer.node),
+                            .lag = core_.lag.lag_behind(peer.match)});
   }
   status.history.assign(core_.roles.events().begin(), core_.roles.events().end());
   status.counters = {
@@ -77,6 +79,8 @@ ReplicaStatus CpReplica::status() const {
       {"watches", watches_.size()},
       {"writes", core_.counters.writes},
   };
+  if (core_.lag.lags() || incoming_.is_receiving()) status.counters["lags"] = 1;
+  if (incoming_.is_receiving()) status.counters["snapshot_bytes"] = incoming_.received_bytes();
   if (core_.unreadable.is_found) {
     status.counters.insert({{"unreadable", 1},
                             {"checking", core_.unreadable.checked_to ? 1 : 0},

@@ -6,6 +6,8 @@ namespace rift::engine {
 namespace {
 constexpr auto sync_record_interval = std::chrono::milliseconds(50);
 constexpr auto directory_check_interval = std::chrono::seconds(1);
+// Under load, a sync request often finds its batches covered by the sync that has just ended.
+constexpr auto disk_test_after = std::chrono::milliseconds(100);
 }  // namespace
 
 DiskThread::DiskThread(Options options)
@@ -71,15 +73,26 @@ bool DiskThread::make_durable(const Round& round) {
   if (options_.failure.failed()) return false;
   const std::uint64_t target = options_.applied.load(std::memory_order_acquire);
   const bool is_awaited = !round.tasks.empty() || round.last;
-  if (!is_awaited || target == durable_.load(std::memory_order_relaxed)) return is_in_place();
+  if (!is_awaited || target == durable_.load(std::memory_order_relaxed))
+    return (round.tasks.empty() || test_disk()) && is_in_place();
   if (const auto synced = options_.sync_log(); !synced) {
     options_.failure.report(synced.error());
     return false;
   }
   if (!is_in_place()) return false;
+  synced_at_ = std::chrono::steady_clock::now();
   syncs_.fetch_add(1, std::memory_order_relaxed);
   durable_.store(target, std::memory_order_release);
   return true;
+}
+
+// The node takes a finished sync as proof that the disk works, even if there was nothing to sync.
+// Rewriting the sync record proves it, and needs no free space.
+bool DiskThread::test_disk() {
+  if (std::chrono::steady_clock::now() - synced_at_ < disk_test_after) return true;
+  const auto written = options_.sync_record->write(recorded_);
+  if (!written) options_.failure.report(written.error());
+  return written.has_value();
 }
 
 // Checked after each sync, because syncing a deleted file succeeds too.

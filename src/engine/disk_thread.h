@@ -57,6 +57,7 @@ class DiskThread {
   void run();
   Round next_round();
   bool make_durable(const Round& round);
+  bool test_disk();
   bool is_in_place();
   bool write_sync_record(const Round& round);
   Result<void> record_durable(std::uint64_t batch);
@@ -74,6 +75,7 @@ class DiskThread {
   // Used by the disk thread only.
   DurableMark recorded_;  // what the sync record says
   std::chrono::steady_clock::time_point sync_record_due_{};
+  std::chrono::steady_clock::time_point synced_at_{};  // the end of the last sync of the log
   std::thread thread_;
 };
 

@@ -44,6 +44,20 @@ struct ProcessStatus {
   std::uint64_t open_files_max = 0;
   std::uint64_t resident_bytes = 0;
   WallTime now{};
+  std::string certificate_trouble{};  // why the last reload of node.tls failed; empty: it did not
+};
+
+// What a node's own test syncs say about its disk.
+struct SyncStatus {
+  Duration age{};   // since the start of the newest one that has finished
+  Duration wait{};  // how long that one took, or the open one has waited, if that is longer
+};
+
+// What a node knows of the network between another member and itself.
+struct LinkStatus {
+  NodeId peer;
+  bool is_heard = false;  // the peer's pings arrive, so that direction works
+  Duration round_trip{};  // of the last ping that the peer has answered
 };
 
 struct NodeStatus {
@@ -63,6 +77,14 @@ struct NodeStatus {
   std::map<std::string, std::uint64_t> counters;
   Latencies latencies{};
   ProcessStatus process{};
+  std::optional<SyncStatus> sync{};  // absent: an earlier release
+  std::vector<LinkStatus> links{};   // one for each other member; empty in earlier releases
+};
+
+struct StatusReply {
+  NodeStatus status;
+  std::string client_address;
+  std::string peer_address;
 };
 
 // One key of a node's local state, for convergence checks and for people.
@@ -106,12 +128,12 @@ struct LossPage {
 // Everything that one node knows of one key.
 struct KeyView {
   PartitionId partition;
-  std::vector<NodeId> owners;  // by this node's cluster map
-  std::string role;            // of this node's replica, as in ReplicaStatus; empty: none
-  NodeId leader;               // cp
-  LogIndex applied;            // cp
-  std::uint64_t pending = 0;   // requests under way in the partition
-  bool found = false;          // a version is stored, possibly a tombstone
+  std::vector<NodeId> owners;            // by this node's cluster map
+  ReplicaRole role = ReplicaRole::none;  // of this node's replica
+  NodeId leader;                         // cp
+  LogIndex applied;                      // cp
+  std::uint64_t pending = 0;             // requests under way in the partition
+  bool found = false;                    // a version is stored, possibly a tombstone
   Version version;
   bool deleted = false;
   std::uint64_t value_bytes = 0;

@@ -3,12 +3,14 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/ids.h"
 #include "base/time.h"
+#include "kv/replica_role.h"
 #include "kv/request.h"
 
 namespace rift {
@@ -16,18 +18,27 @@ namespace rift {
 // One change of role, term or leader, as this node saw it.
 struct RoleEvent {
   WallTime at{};
-  std::string role;
+  ReplicaRole role = ReplicaRole::none;
   Term term;
   NodeId leader;  // 0: unknown
   std::string reason;
   friend bool operator==(const RoleEvent&, const RoleEvent&) = default;
 };
 
+// The committed log entries that a replica lacks.
+struct Lag {
+  Duration time{};  // since the oldest of them was committed
+  std::uint64_t bytes = 0;
+  bool is_more = false;  // it also lacks older entries, whose size and age the leader does not know
+  friend bool operator==(const Lag&, const Lag&) = default;
+};
+
 // What a leader knows of another replica of its group.
 struct PeerProgress {
   NodeId node;
-  LogIndex match;      // the last entry known to be durable there
-  bool lives = false;  // answers the pings of the leader
+  LogIndex match;            // the last entry known to be durable there
+  bool lives = false;        // answers the pings of the leader
+  std::optional<Lag> lag{};  // absent: the leader runs an earlier release
   friend bool operator==(const PeerProgress&, const PeerProgress&) = default;
 };
 
@@ -64,13 +75,6 @@ struct Holdup {
   friend bool operator==(const Holdup&, const Holdup&) = default;
 };
 
-// The role of a new owner of an ap partition while the partition moves.
-constexpr std::string_view joining_role = "joining";
-
-// The role of a fallback replica: ap, on a node that is no owner. Reported only while the replica
-// holds something.
-constexpr std::string_view stand_in_role = "stand-in";
-
 // Counters of an ap replica that say how stale its sampled reads at ONE were. A stale read counts
 // under the first bound that its age does not exceed, and under the first for the versions that it
 // had missed.
@@ -96,11 +100,7 @@ struct ReplicaStatus {
   PartitionId partition;
   std::string name;  // "bank/0"
   Mode mode = Mode::cp;
-  // cp: leader, follower, pre_candidate, candidate, learner; repair: recovering; quarantined: its
-  // state is not that of the majority; disputed: the voters' state hashes differ, and no majority
-  // shows which is right; superseded: its group was founded again elsewhere. ap: owner, catching
-  // up, joining, stand-in. Both: stopped.
-  std::string role;
+  ReplicaRole role = ReplicaRole::none;
   NodeId leader;  // 0: none is known, or this replica has stopped
   Term term;
   LogIndex commit;
@@ -121,5 +121,11 @@ struct ReplicaStatus {
   std::vector<Comparison> comparisons{};  // one for each other owner, once it has been compared
   std::vector<Holdup> holdups{};
 };
+
+// Returns a counter that the replica reports, or 0 if it does not report that one.
+inline std::uint64_t counter(const ReplicaStatus& replica, const std::string& name) {
+  const auto it = replica.counters.find(name);
+  return it == replica.counters.end() ? 0 : it->second;
+}
 
 }  // namespace rift

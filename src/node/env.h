@@ -18,6 +18,7 @@
 #include "env/shards.h"
 #include "env/storage.h"
 #include "kv/admin.h"
+#include "wire/protocol.h"
 
 namespace rift::node {
 
@@ -35,8 +36,8 @@ struct Env {
   // Adds to each status() what only the process knows, such as the state of its ports.
   std::function<void(NodeStatus&)> complete_status{};
   env::Shards* shards = nullptr;  // null: the node has one shard
-  // Gets the cluster map, the members that may run a release before protocol version 4, and
-  // whether bulk requests are allowed, whenever one of these may have changed.
+  // Gets the cluster map, the members that may lack wire::Feature::redis, and whether bulk requests
+  // are allowed, whenever one of these may have changed.
   std::function<void(std::shared_ptr<const topology::Catalog>, std::vector<NodeId> older, bool has_bulk)> on_map{};
   std::function<void(Bytes channel, Bytes message)> on_publication{};  // see Node::publish()
 };
@@ -50,6 +51,10 @@ struct Options {
   bool check_invariants = false;  // after every verb; tests and simulator
   ap::Tuning ap{};
   Duration slow_after = Duration::max();  // a request that takes this long is logged
+  // The newest version that this node speaks. The simulator lowers it to imitate earlier releases.
+  std::uint32_t protocol = wire::protocol_newest;
+  // See disk_probe.h. Most simulations leave it off, so that reading a status changes no run.
+  bool tests_disk = false;
 };
 
 }  // namespace rift::node

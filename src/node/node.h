@@ -20,6 +20,7 @@
 #include "node/admin/dumps.h"
 #include "node/env.h"
 #include "node/identity.h"
+#include "node/loop/disk_probe.h"
 #include "node/loop/shard_loop.h"
 #include "node/map/map_follower.h"
 #include "node/map/replica_host.h"
@@ -199,7 +200,6 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
     NodeId by;
     Time at;
   };
-  std::optional<Claim> claim_;
   std::optional<std::string> why_claimed() const;
   const std::vector<std::uint64_t> starts_;  // numbers of the starts from this disk, this one first
   bool ready_ = false;
@@ -212,6 +212,7 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   Peers peers_;
   ReplicaHost replicas_;
   Liveness liveness_;
+  DiskProbe disk_probe_{env_};
   Dumps dumps_{loop_, env_.storage, identity_.incarnation};
   // A newer map that join() was given. This node also listens to its members (members.cc).
   struct OfferedMap {
@@ -223,6 +224,7 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
     Done<void> done;
   };
   struct Joins {
+    std::optional<Claim> claim;
     std::optional<OfferedMap> offered_map;
     std::deque<WaitingJoin> waiting;  // unanswered calls, oldest first
   };

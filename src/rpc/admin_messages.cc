@@ -153,10 +153,48 @@ void take_repair(const v1::ReplicaStatus& message, ReplicaStatus& status) {
   }
 }
 
+void fill_progress(const PeerProgress& peer, v1::PeerProgress& message) {
+  message.set_node(peer.node.value());
+  message.set_match(peer.match.value());
+  message.set_lives(peer.lives);
+  if (!peer.lag) return;
+  message.mutable_lag()->set_time_ms(whole_milliseconds(peer.lag->time));
+  message.mutable_lag()->set_bytes(peer.lag->bytes);
+  message.mutable_lag()->set_more(peer.lag->is_more);
+}
+
+PeerProgress to_progress(const v1::PeerProgress& message) {
+  PeerProgress peer{.node = NodeId(message.node()), .match = LogIndex(message.match()), .lives = message.lives()};
+  if (const v1::Lag& lag = message.lag(); message.has_lag())
+    peer.lag = Lag{.time = to_duration(lag.time_ms()), .bytes = lag.bytes(), .is_more = lag.more()};
+  return peer;
+}
+
+void fill_probes(const NodeStatus& status, v1::StatusResponse& message) {
+  for (const LinkStatus& link : status.links) {
+    v1::LinkStatus& made = *message.add_links();
+    made.set_peer(link.peer.value());
+    made.set_heard(link.is_heard);
+    made.set_round_trip_ms(whole_milliseconds(link.round_trip));
+  }
+  if (!status.sync) return;
+  message.mutable_sync()->set_age_ms(whole_milliseconds(status.sync->age));
+  message.mutable_sync()->set_wait_ms(whole_milliseconds(status.sync->wait));
+}
+
+void take_probes(const v1::StatusResponse& message, NodeStatus& status) {
+  for (const v1::LinkStatus& link : message.links()) {
+    status.links.push_back(
+        {.peer = NodeId(link.peer()), .is_heard = link.heard(), .round_trip = to_duration(link.round_trip_ms())});
+  }
+  if (const v1::SyncStatus& sync = message.sync(); message.has_sync())
+    status.sync = SyncStatus{.age = to_duration(sync.age_ms()), .wait = to_duration(sync.wait_ms())};
+}
+
 void fill_replica(const ReplicaStatus& status, v1::ReplicaStatus& message) {
   message.set_partition(status.partition.value());
   message.set_mode(static_cast<v1::Mode>(status.mode));
-  message.set_role(status.role);
+  message.set_role(std::string(to_string(status.role)));
   message.set_leader(status.leader.value());
   message.set_term(status.term.value());
   message.set_commit(status.commit.value());
@@ -169,16 +207,11 @@ void fill_replica(const ReplicaStatus& status, v1::ReplicaStatus& message) {
   for (const NodeId node : status.voters) message.add_voters(node.value());
   for (const NodeId node : status.learners) message.add_learners(node.value());
   message.set_settled(status.settled);
-  for (const PeerProgress& peer : status.peers) {
-    v1::PeerProgress& p = *message.add_peers();
-    p.set_node(peer.node.value());
-    p.set_match(peer.match.value());
-    p.set_lives(peer.lives);
-  }
+  for (const PeerProgress& peer : status.peers) fill_progress(peer, *message.add_peers());
   for (const RoleEvent& event : status.history) {
     v1::RoleEvent& e = *message.add_history();
     e.set_wall_ms(static_cast<std::uint64_t>(event.at.time_since_epoch().count()));
-    e.set_role(event.role);
+    e.set_role(std::string(to_string(event.role)));
     e.set_term(event.term.value());
     e.set_leader(event.leader.value());
     e.set_reason(event.reason);
@@ -199,7 +232,7 @@ ReplicaStatus to_replica(const v1::ReplicaStatus& message) {
   ReplicaStatus status;
   status.partition = PartitionId(message.partition());
   status.mode = message.mode() == v1::MODE_AP ? Mode::ap : Mode::cp;
-  status.role = message.role();
+  status.role = parse_replica_role(message.role());
   status.leader = NodeId(message.leader());
   status.term = Term(message.term());
   status.commit = LogIndex(message.commit());
@@ -212,11 +245,10 @@ ReplicaStatus to_replica(const v1::ReplicaStatus& message) {
   for (const std::uint32_t node : message.voters()) status.voters.emplace_back(node);
   for (const std::uint32_t node : message.learners()) status.learners.emplace_back(node);
   status.settled = message.settled();
-  for (const v1::PeerProgress& peer : message.peers())
-    status.peers.push_back({.node = NodeId(peer.node()), .match = LogIndex(peer.match()), .lives = peer.lives()});
+  for (const v1::PeerProgress& peer : message.peers()) status.peers.push_back(to_progress(peer));
   for (const v1::RoleEvent& event : message.history()) {
     status.history.push_back({.at = WallTime(std::chrono::milliseconds(event.wall_ms())),
-                              .role = event.role(),
+                              .role = parse_replica_role(event.role()),
                               .term = Term(event.term()),
                               .leader = NodeId(event.leader()),
                               .reason = event.reason()});
@@ -263,6 +295,7 @@ Latencies to_latencies(const v1::StatusResponse& message) {
 
 void fill_process(const ProcessStatus& process, v1::Process& message) {
   message.set_release(process.release);
+  message.set_certificate_trouble(process.certificate_trouble);
   message.set_exposure(static_cast<v1::Exposure>(process.exposure));
   message.set_certificate_end_ms(static_cast<std::uint64_t>(process.certificate_end.time_since_epoch().count()));
   message.set_ca_expires_first(process.ca_expires_first);
@@ -279,7 +312,8 @@ ProcessStatus to_process(const v1::Process& message) {
           .ca_expires_first = message.ca_expires_first(),
           .open_files_max = message.open_files_max(),
           .resident_bytes = message.resident_bytes(),
-          .now = WallTime(std::chrono::milliseconds(message.now_ms()))};
+          .now = WallTime(std::chrono::milliseconds(message.now_ms())),
+          .certificate_trouble = message.certificate_trouble()};
 }
 
 }  // namespace
@@ -299,6 +333,7 @@ void fill(const NodeStatus& status, v1::StatusResponse& message) {
   if (status.map_age) message.set_map_age_ms(whole_milliseconds(*status.map_age));
   if (status.reachable_age) message.set_reachable_age_ms(whole_milliseconds(*status.reachable_age));
   fill_latencies(status.latencies, message);
+  fill_probes(status, message);
   fill_process(status.process, *message.mutable_process());
   if (!status.clock_skew) return;
   v1::ClockSkew& skew = *message.mutable_clock_skew();
@@ -325,6 +360,7 @@ NodeStatus to_node_status(const v1::StatusResponse& message) {
         env::Space{.free_bytes = message.disk().free_bytes(), .reserve_bytes = message.disk().reserve_bytes()};
   }
   status.latencies = to_latencies(message);
+  take_probes(message, status);
   status.process = to_process(message.process());
   if (message.has_map_age_ms()) status.map_age = to_duration(message.map_age_ms());
   if (message.has_reachable_age_ms()) status.reachable_age = to_duration(message.reachable_age_ms());

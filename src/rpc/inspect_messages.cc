@@ -35,7 +35,7 @@ InspectPage to_page(const v1::InspectResponse& message) {
 void fill(const KeyView& view, v1::InspectKeyResponse& message) {
   message.set_partition(view.partition.value());
   for (const NodeId owner : view.owners) message.add_owners(owner.value());
-  message.set_role(view.role);
+  message.set_role(std::string(to_string(view.role)));
   message.set_leader(view.leader.value());
   message.set_applied(view.applied.value());
   message.set_pending(view.pending);
@@ -66,7 +66,7 @@ KeyView to_key_view(const v1::InspectKeyResponse& message) {
   KeyView view;
   view.partition = PartitionId(message.partition());
   for (const std::uint32_t owner : message.owners()) view.owners.emplace_back(owner);
-  view.role = message.role();
+  view.role = parse_replica_role(message.role());
   view.leader = NodeId(message.leader());
   view.applied = LogIndex(message.applied());
   view.pending = message.pending();

@@ -13,6 +13,7 @@
 
 #include "access/token.h"
 #include "base/address.h"
+#include "health/readiness.h"
 #include "rpc/connection_limit.h"
 #include "rpc/open_files.h"
 #include "server/advertise.h"
@@ -29,6 +30,16 @@ constexpr std::size_t request_bytes_max = 8 * 1024;
 constexpr std::size_t leftover_bytes_max = 8 * request_bytes_max;
 constexpr std::chrono::seconds connection_time_max{5};
 constexpr std::chrono::milliseconds accept_backoff{200};
+
+void require_keyspaces(const std::vector<std::string>& names, const topology::Catalog& map, NodeStatus& status) {
+  for (const std::string& name : names) {
+    const auto served = health::check_serves(status, map, name);
+    if (served) continue;
+    status.ready = false;
+    status.not_ready_because = served.error().detail;
+    return;
+  }
+}
 
 }  // namespace
 
@@ -63,6 +74,7 @@ class Http::Impl {
     AnswerReservation place{};  // of `out`
     std::unique_ptr<ReplyBudget::Reader> reader{};
     bool is_head = false;
+    std::vector<std::string> keyspaces{};  // that the node must serve to be ready
     std::size_t leftover_bytes = 0;
   };
   using Number = std::uint64_t;
@@ -137,8 +149,9 @@ class Http::Impl {
     const std::string& head = connection.head;
     const auto parsed = parse_http_request(std::string_view(head).substr(0, head.find("\r\n")));
     if (const auto* refusal = std::get_if<HttpAnswer>(&parsed)) return write(number, *refusal);
-    const auto& [path, is_head] = std::get<HttpRequest>(parsed);
+    const auto& [path, is_head, keyspaces] = std::get<HttpRequest>(parsed);
     connection.is_head = is_head;
+    if (path == "/readyz") connection.keyspaces = keyspaces;
     if (path == "/livez") return write(number, HttpAnswer{.body = "alive\n"});
     if (path != "/readyz" && path != "/metrics" && path != "/status")
       return write(number, HttpAnswer{.status = 404, .body = "try /livez, /readyz, /metrics or /status\n"});
@@ -152,9 +165,10 @@ class Http::Impl {
   }
 
   void answer(Number number, const std::string& path, const Result<topology::Catalog>& catalog,
-              const Result<NodeStatus>& status) {
+              Result<NodeStatus> status) {
     const auto found = connections_.find(number);
     if (found == connections_.end()) return;  // it has timed out
+    if (status && catalog) require_keyspaces(found->second.keyspaces, *catalog, *status);
     if (!gate_.is_closed()) return write(number, answer_of(path, status));
     if (catalog) gate_.on_map(std::make_shared<const topology::Catalog>(*catalog));
     const access::Caller caller =

@@ -39,6 +39,18 @@ std::string_view without_server(std::string_view target) {
   return target.substr(std::min(target.find('/', scheme.size()), target.size()));
 }
 
+// Names of keyspaces need no percent-encoding.
+std::vector<std::string> keyspaces_in(std::string_view query) {
+  constexpr std::string_view prefix = "keyspace=";
+  std::vector<std::string> names;
+  for (const std::string_view parameter : split_list(query, '&')) {
+    if (!parameter.starts_with(prefix)) continue;
+    const std::string_view name = parameter.substr(prefix.size());
+    if (std::ranges::count(names, name) == 0) names.emplace_back(name);
+  }
+  return names;
+}
+
 }  // namespace
 
 std::optional<RequestLine> parse_request_line(std::string_view line) {
@@ -57,7 +69,9 @@ std::variant<HttpRequest, HttpAnswer> parse_http_request(std::string_view line) 
   if (!request) return HttpAnswer{.status = 400, .body = "malformed HTTP/1.1 request\n"};
   if (request->method != "GET" && request->method != "HEAD")
     return HttpAnswer{.status = 405, .body = "only GET and HEAD are supported\n"};
-  return HttpRequest{.path = std::string(request->path), .is_head = request->method == "HEAD"};
+  return HttpRequest{.path = std::string(request->path),
+                     .is_head = request->method == "HEAD",
+                     .keyspaces = keyspaces_in(request->query)};
 }
 
 std::string_view reason_of(int status) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 namespace rift::server {
 
@@ -22,8 +23,9 @@ std::optional<RequestLine> parse_request_line(std::string_view line);
 std::string_view reason_of(int status);
 
 struct HttpRequest {
-  std::string path;      // without the query
-  bool is_head = false;  // otherwise GET
+  std::string path;                      // without the query
+  bool is_head = false;                  // otherwise GET
+  std::vector<std::string> keyspaces{};  // the values of the parameter `keyspace`
 };
 
 struct HttpAnswer {

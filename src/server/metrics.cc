@@ -7,6 +7,9 @@
 #include <prometheus/registry.h>
 #include <prometheus/text_serializer.h>
 
+#include "base/node_list.h"
+#include "health/symptoms.h"
+
 namespace rift::server {
 namespace {
 
@@ -34,7 +37,8 @@ void add_total(prometheus::Registry& registry, const std::string& name, const st
 // Whether a counter of the node (node/admin/admin.cc) can fall, because it counts what exists at
 // present.
 bool is_level(std::string_view name) {
-  return name == "open_requests" || name == "timers" || name == "shards" || name == "certificate_failures";
+  return name == "open_requests" || name == "timers" || name == "shards" || name == "certificate_failures" ||
+         name == "recent_reconnects";
 }
 
 void add_node_counter(prometheus::Registry& registry, const std::string& name, std::uint64_t value) {
@@ -45,8 +49,11 @@ void add_node_counter(prometheus::Registry& registry, const std::string& name, s
             static_cast<double>(value));
 }
 
+// `partition` is the internal id. Commands take `partition_name`.
 Labels labels_of(const ReplicaStatus& replica) {
-  return {{"partition", std::to_string(replica.partition.value())}, {"mode", std::string(to_string(replica.mode))}};
+  return {{"keyspace", replica.name.substr(0, replica.name.rfind('/'))},
+          {"partition", std::to_string(replica.partition.value())},
+          {"partition_name", replica.name}};
 }
 
 Labels with(Labels labels, const std::string& name, std::string_view value) {
@@ -55,8 +62,7 @@ Labels with(Labels labels, const std::string& name, std::string_view value) {
 }
 
 double counter_of(const ReplicaStatus& replica, std::string_view name) {
-  const auto found = replica.counters.find(std::string(name));
-  return found == replica.counters.end() ? 0 : static_cast<double>(found->second);
+  return static_cast<double>(counter(replica, std::string(name)));
 }
 
 // A counter of ap replicas. The metric is a gauge unless its name ends with _total.
@@ -109,8 +115,7 @@ void add_staleness(prometheus::Registry& registry, const ReplicaStatus& replica,
 }
 
 void add_ap_replica(prometheus::Registry& registry, const ReplicaStatus& replica) {
-  const Labels labels = {{"keyspace", replica.name.substr(0, replica.name.rfind('/'))},
-                         {"partition", std::to_string(replica.partition.value())}};
+  const Labels labels = labels_of(replica);
   for (const auto& [counter, name, help] : ap_metrics) {
     const auto add = name.ends_with("_total") ? add_total : add_gauge;
     add(registry, std::string(name), std::string(help), labels, counter_of(replica, counter));
@@ -118,7 +123,7 @@ void add_ap_replica(prometheus::Registry& registry, const ReplicaStatus& replica
   add_gauge(registry, "rift_ap_purged_until_timestamp_seconds",
             "Unix time up to which tombstones are purged, or 0 before the first purge.", labels,
             counter_of(replica, "horizon_ms") / 1000);
-  if (replica.role == joining_role) {
+  if (replica.role == ReplicaRole::joining) {
     add_gauge(registry, "rift_ap_move_filled_ratio",
               "Fraction of a moving partition that this new replica has fetched.", labels,
               counter_of(replica, "filled_percent") / 100);
@@ -168,10 +173,40 @@ void add_machine(prometheus::Registry& registry, const NodeStatus& status) {
     add("rift_certificate_expiry_timestamp_seconds",
         "Unix time at which the node certificate or the CA certificate expires, whichever is earlier.",
         process.certificate_end.time_since_epoch().count() / 1000);
+  if (status.sync)
+    add("rift_disk_sync_seconds", "How long the last test sync took, or the open one has waited if that is longer.",
+        to_seconds(status.sync->wait));
   if (!status.disk) return;
   add("rift_disk_free_bytes", "Free bytes on the disk that holds the data directory.", status.disk->free_bytes);
   add("rift_disk_reserve_bytes", "Reserved disk space in bytes. Puts are rejected when less than this is free.",
       status.disk->reserve_bytes);
+}
+
+void add_links(prometheus::Registry& registry, const NodeStatus& status) {
+  for (const LinkStatus& link : status.links) {
+    const Labels labels = {{"from", to_string(link.peer)}, {"to", to_string(status.identity.node)}};
+    add_gauge(registry, "rift_link_up", "1 if the messages of a peer (from) reach this node (to).", labels,
+              link.is_heard ? 1 : 0);
+    if (!holds(status.reachable, link.peer)) continue;
+    add_gauge(registry, "rift_link_round_trip_seconds", "Round trip of the last ping that the peer (from) answered.",
+              labels, to_seconds(link.round_trip));
+  }
+}
+
+void add_damage(prometheus::Registry& registry, const ReplicaStatus& replica, const Labels& labels) {
+  add_gauge(registry, "rift_replica_damaged", "1 while this replica has corrupt or doubtful data.", labels,
+            is_damaged(replica.role) || health::has_unreadable(replica) ? 1 : 0);
+  add_total(registry, "rift_replica_damage_total", "Corrupt records found (ap), or states replaced after damage (cp).",
+            labels, counter_of(replica, "damaged_records") + counter_of(replica, "healed"));
+}
+
+void add_lag(prometheus::Registry& registry, const Lag& lag, const Labels& labels) {
+  add_gauge(registry, "rift_raft_peer_lag_seconds",
+            "Age of the oldest committed entry that the peer lacks. Reported by the leader.", labels,
+            to_seconds(lag.time));
+  add_gauge(registry, "rift_raft_peer_lag_bytes",
+            "Size of the committed entries that the peer lacks. Reported by the leader.", labels,
+            static_cast<double>(lag.bytes));
 }
 
 void add_cp_replica(prometheus::Registry& registry, const ReplicaStatus& replica, const Labels& labels) {
@@ -182,7 +217,7 @@ void add_cp_replica(prometheus::Registry& registry, const ReplicaStatus& replica
   add_gauge(registry, "rift_raft_commit_index", "Index of the last committed Raft log entry.", labels,
             static_cast<double>(replica.commit.value()));
   add_gauge(registry, "rift_raft_is_leader", "1 if this replica is the leader of its Raft group.", labels,
-            replica.role == "leader" ? 1 : 0);
+            replica.role == ReplicaRole::leader ? 1 : 0);
   add_gauge(registry, "rift_raft_has_leader", "1 if this replica knows the leader of its Raft group.", labels,
             replica.leader == NodeId() ? 0 : 1);
   add_gauge(registry, "rift_raft_apply_lag_entries", "Raft log entries that are committed but not yet applied.", labels,
@@ -193,6 +228,7 @@ void add_cp_replica(prometheus::Registry& registry, const ReplicaStatus& replica
     add_gauge(registry, "rift_raft_peer_lag_entries",
               "Raft log entries by which the peer lags behind. Reported by the leader.",
               with(labels, "peer", to_string(peer.node)), behind(peer.match, replica.last));
+    if (peer.lag) add_lag(registry, *peer.lag, with(labels, "peer", to_string(peer.node)));
   }
 }
 
@@ -231,10 +267,12 @@ std::string metrics_text(const NodeStatus& status) {
             "within the allowed limit.",
             {}, status.clock_skew ? to_seconds(status.clock_skew->ahead) : 0);
   add_machine(registry, status);
+  add_links(registry, status);
   add_latencies(registry, status.latencies);
   for (const auto& [name, value] : status.counters) add_node_counter(registry, name, value);
   for (const ReplicaStatus& replica : status.replicas) {
-    const auto labels = labels_of(replica);
+    const auto labels = with(labels_of(replica), "mode", to_string(replica.mode));
+    add_damage(registry, replica, labels);
     add_gauge(registry, "rift_replica_pending", "Requests or writes in flight in this replica.", labels,
               static_cast<double>(replica.pending));
     add_gauge(registry, "rift_replica_hints", "Pending hints: keys waiting for hinted handoff to other replicas.",
@@ -253,7 +291,7 @@ std::string status_json(const NodeStatus& status) {
   for (const ReplicaStatus& replica : status.replicas) {
     replicas += fmt::format(
         R"({}{{"partition":{},"mode":"{}","role":"{}","leader":"{}","term":"{}","commit":"{}","applied":"{}","pending":"{}","hints":"{}"}})",
-        replicas.empty() ? "" : ",", replica.partition.value(), to_string(replica.mode), escape(replica.role),
+        replicas.empty() ? "" : ",", replica.partition.value(), to_string(replica.mode), to_string(replica.role),
         replica.leader == NodeId() ? "" : to_string(replica.leader), replica.term.value(), replica.commit.value(),
         replica.applied.value(), replica.pending, replica.hints);
   }

@@ -17,6 +17,7 @@
 #include "base/address.h"
 #include "base/memory.h"
 #include "engine/engine.h"
+#include "health/health_log.h"
 #include "node/data_loss.h"
 #include "node/node.h"
 #include "reactor/reactor.h"
@@ -188,7 +189,8 @@ Result<void> make_node(const Config& config, Process& process) {
        .dial = config.dial,
        .cache_bytes_max = caches_of(config, usable_memory()).records,
        .ap = config.ap,
-       .slow_after = config.slow_after},
+       .slow_after = config.slow_after,
+       .tests_disk = true},
       node::Env{.clock = clock_of(process),
                 .executor = process.reactor->executor(),
                 .storage = *process.engine,
@@ -325,6 +327,15 @@ void follow_addresses(Process& process) {
   advertise(process);
 }
 
+// Reading the status also makes the node test its disk.
+void log_health(Process& process, const std::shared_ptr<health::HealthLog>& faults) {
+  process.reactor->executor().post([&process, faults] {
+    process.node->status([&process, faults](const Result<NodeStatus>& status) {
+      if (status) faults->note(*status, process.reactor->clock().now().steady, *process.log);
+    });
+  });
+}
+
 // From now on, a node whose own ports do not answer reports itself as not ready.
 void watch_ports(const Config& config, Process& process) {
   process.watch = std::make_unique<PortWatch>(PortWatch::Options{
@@ -339,7 +350,8 @@ void watch_ports(const Config& config, Process& process) {
             process.reactor->executor().post([&process, ports] { process.ports = ports; });
           },
       .before_each =
-          [&process] {
+          [&process, faults = std::make_shared<health::HealthLog>()] {
+            log_health(process, faults);
             follow_addresses(process);
             process.certificate->look(process.reactor->clock().now().wall);
           },

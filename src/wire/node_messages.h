@@ -12,12 +12,10 @@
 #include "base/time.h"
 #include "kv/request.h"
 #include "wire/codec.h"
+#include "wire/protocol.h"
 
 namespace rift::wire {
 
-// The oldest version, which every node speaks. A new field in a message needs a later one: raise
-// protocol_newest in node/peers/peers.h, not this.
-constexpr std::uint32_t protocol_version = 1;
 constexpr std::size_t hello_starts_max = 64;
 
 // The first message on every connection, so it needs no kind. The receiver refuses a node whose

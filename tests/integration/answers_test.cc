@@ -47,8 +47,9 @@ class Answers : public testing::Test {
     const auto status = node(id).status();
     if (!status) return false;
     const auto& replicas = status->status.replicas;
-    return std::any_of(replicas.begin(), replicas.end(),
-                       [](const ReplicaStatus& it) { return it.name == "_system/0" && it.role == "leader"; });
+    return std::any_of(replicas.begin(), replicas.end(), [](const ReplicaStatus& it) {
+      return it.name == "_system/0" && it.role == ReplicaRole::leader;
+    });
   }
   bool knows_no_leader_of_bank(NodeId id) const {
     const auto status = node(id).status();

@@ -141,8 +141,8 @@ class Damaged : public testing::Test {
       roles.clear();
       bool is_each_owner = true;
       for (const ReplicaStatus& replica : status->status.replicas) {
-        roles[replica.name] = replica.role;
-        is_each_owner = is_each_owner && (replica.mode == Mode::cp || replica.role == "owner");
+        roles[replica.name] = to_string(replica.role);
+        is_each_owner = is_each_owner && (replica.mode == Mode::cp || replica.role == ReplicaRole::owner);
       }
       const auto takes_part = [](const std::string& role) { return role == "follower" || role == "leader"; };
       return takes_part(roles["_system/0"]) && takes_part(roles["bank/0"]) && is_each_owner;
@@ -215,10 +215,10 @@ class Damaged : public testing::Test {
     const auto status = AdminClient(address).status();
     if (!status) return true;
     for (const ReplicaStatus& replica : status->status.replicas) {
-      if (replica.role == "repair") return expect_silence(address);
+      if (replica.role == ReplicaRole::repair) return expect_silence(address);
     }
     for (const ReplicaStatus& replica : status->status.replicas) {
-      if (replica.role == "stopped") {
+      if (replica.role == ReplicaRole::stopped) {
         noticed = true;
       } else {
         EXPECT_GE(replica.last, last_.at(replica.partition))
@@ -251,7 +251,7 @@ class Damaged : public testing::Test {
     if (!status) return true;
     for (const ReplicaStatus& replica : status->status.replicas) {
       const std::string expected = replica.mode == Mode::cp ? "repair" : "catching up";
-      EXPECT_EQ(replica.role, expected) << replica.name;
+      EXPECT_EQ(to_string(replica.role), expected) << replica.name;
       EXPECT_EQ(replica.leader, NodeId()) << replica.name;
     }
     EXPECT_EQ(status->status.replicas.size(), last_.size());

@@ -113,7 +113,7 @@ class Far {
   std::optional<NodeId> leader(const std::string& keyspace) const {
     for (const auto& node : cluster_->plan().nodes) {
       const auto status = replica(keyspace, node.node);
-      if (status && status->role == "leader") return node.node;
+      if (status && status->role == ReplicaRole::leader) return node.node;
     }
     return std::nullopt;
   }

@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "admin/members.h"
+#include "health/tolerance.h"
 #include "tests/integration/load.h"
 #include "tests/integration/program.h"
 
@@ -40,7 +41,7 @@ class Grown : public testing::Test {
   }
   std::string why(const std::string& keyspace) {
     const auto survey = members.survey();
-    return survey ? admin::what_can_fail(*survey, *survey->catalog.find(keyspace)) : survey.error().detail;
+    return survey ? health::what_can_fail(*survey, *survey->catalog.find(keyspace)) : survey.error().detail;
   }
   void expect_voters(const std::string& group, const std::vector<NodeId>& wanted) {
     EXPECT_TRUE(eventually([&] { return voters(group) == wanted; })) << group << ": " << why("_system");

@@ -66,7 +66,8 @@ class NodeFaults : public ::testing::Test {
       const auto* bank = catalog ? catalog->find("bank") : nullptr;
       if (bank == nullptr || !status) continue;
       for (const ReplicaStatus& replica : status->status.replicas) {
-        if (replica.partition != bank->partitions.front().id || replica.role != "leader" || replica.term < term)
+        if (replica.partition != bank->partitions.front().id || replica.role != ReplicaRole::leader ||
+            replica.term < term)
           continue;
         term = replica.term;
         result = id;

@@ -9,6 +9,7 @@
 #include "admin/members.h"
 #include "base/node_list.h"
 #include "bench/trial_load.h"
+#include "health/tolerance.h"
 #include "tests/integration/load.h"
 #include "tests/integration/program.h"
 
@@ -66,7 +67,7 @@ class Operated : public testing::Test {
   }
   bool is_every_owner_up() {
     const auto survey = admin::Members({nodes->node(n1).listen}).survey();
-    return survey && admin::margins_of(*survey, *survey->catalog.find("carts")).all == 0;
+    return survey && health::margins_of(*survey, *survey->catalog.find("carts")).all == 0;
   }
 
   std::unique_ptr<test::Nodes> nodes;

@@ -66,7 +66,8 @@ TEST_F(Rot, T37ADamagedBlockIsFoundByTheScrubAndMendedFromTheOthers) {
   flip_a_bit(victim);
   const int pid = nodes_->node(victim).pid;
   ASSERT_TRUE(comes_to(victim, "carts/0", [](const ReplicaStatus& replica) {
-    return replica.role == "owner" && replica.counters.at("damaged_records") > 0 && replica.counters.at("scrubs") > 0;
+    return replica.role == ReplicaRole::owner && replica.counters.at("damaged_records") > 0 &&
+           replica.counters.at("scrubs") > 0;
   }));
   EXPECT_EQ(nodes_->node(victim).pid, pid);
   ASSERT_TRUE(nodes_->supervisor().kill(NodeId(1)));
@@ -83,7 +84,8 @@ TEST_F(Rot, AnOnlyCopyStopsAndKeepsItsFiles) {
     std::ifstream log(cluster::node_folder(nodes_->plan(), owner) + "/log");
     return std::string(std::istreambuf_iterator<char>(log), {}).find("engine.not_salvaged") != std::string::npos;
   }));
-  ASSERT_TRUE(comes_to(owner, "solo/0", [](const ReplicaStatus& replica) { return replica.role == "stopped"; }));
+  ASSERT_TRUE(
+      comes_to(owner, "solo/0", [](const ReplicaStatus& replica) { return replica.role == ReplicaRole::stopped; }));
   EXPECT_FALSE(nodes_->client_of(owner)->get("solo", "key1", {.deadline = std::chrono::seconds(1)}).is_done());
 }
 

@@ -233,7 +233,7 @@ std::vector<NodeId> ReplicaCluster::others(NodeId node) const {
   return rest;
 }
 
-std::optional<NodeId> ReplicaCluster::with_role(std::string_view role) const {
+std::optional<NodeId> ReplicaCluster::with_role(ReplicaRole role) const {
   for (const auto& [node, harness] : harnesses_) {
     if (harness->running() && harness->replica().status().role == role) return node;
   }

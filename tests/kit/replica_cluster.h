@@ -93,7 +93,7 @@ class ReplicaCluster {
   std::vector<NodeId> nodes() const;
   std::vector<NodeId> others(NodeId node) const;
   // The first running replica whose status has this role.
-  std::optional<NodeId> with_role(std::string_view role) const;
+  std::optional<NodeId> with_role(ReplicaRole role) const;
   const topology::Catalog& catalog() const { return catalog_; }
   const topology::Keyspace& keyspace() const { return *catalog_.find("k"); }
   PartitionId partition() const { return keyspace().partitions.front().id; }

@@ -42,6 +42,7 @@ bool Storm::strike_extra() {
     case Extra::expiries:
     case Extra::open_questions:
     case Extra::mixed:
+    case Extra::rolling:
       return true;  // not faults: run_seed() starts their load or trial
   }
   return false;
@@ -57,7 +58,8 @@ bool Storm::is_quiescent() {
     const auto replicas = cluster_.status(id).replicas;
     return !replicas.empty() && std::all_of(replicas.begin(), replicas.end(), [](const ReplicaStatus& replica) {
       if (replica.mode == Mode::cp) return replica.settled && replica.learners.empty();
-      return replica.hints == 0 && replica.debts.empty() && (replica.role == "owner" || replica.role == stand_in_role);
+      return replica.hints == 0 && replica.debts.empty() &&
+             (replica.role == ReplicaRole::owner || replica.role == ReplicaRole::fallback);
     });
   });
 }

@@ -67,7 +67,8 @@ void Misreader::reject_a_record(const std::string& name) {
 void Misreader::calm() {
   if (!std::exchange(is_on_, false)) return;
   const auto has_given_up = [](const ReplicaStatus& replica) {
-    return replica.mode == Mode::cp && (replica.role == "stopped" || replica.counters.contains("unreadable"));
+    return replica.mode == Mode::cp &&
+           (replica.role == ReplicaRole::stopped || replica.counters.contains("unreadable"));
   };
   for (const NodeId id : cluster_.ids()) {
     cluster_.node(id).disk().misread({});

@@ -149,7 +149,7 @@ bool Mover::can_spare_a_copy() {
   return std::all_of(all.begin(), all.end(), [this](NodeId id) {
     const auto replicas = cluster_.status(id).replicas;
     return !replicas.empty() && std::all_of(replicas.begin(), replicas.end(), [](const ReplicaStatus& replica) {
-      return replica.mode == Mode::cp ? replica.settled : replica.role != "catching up";
+      return replica.mode == Mode::cp ? replica.settled : replica.role != ReplicaRole::catching_up;
     });
   });
 }
@@ -223,8 +223,9 @@ std::string Mover::unfinished() {
   for (const NodeId id : members()) {
     for (const ReplicaStatus& replica : cluster_.status(id).replicas) {
       if (replica.mode == Mode::cp) continue;
-      if (replica.role != "owner")
-        return fmt::format("{} is {} on {}: {}", replica.name, replica.role, to_string(id), replica.last_change);
+      if (replica.role != ReplicaRole::owner)
+        return fmt::format("{} is {} on {}: {}", replica.name, to_string(replica.role), to_string(id),
+                           replica.last_change);
       if (replica.counters.at("tombstones") > 0)
         return fmt::format("{} still has tombstones on {}; {} members block the purge", replica.name, to_string(id),
                            replica.holdups.size());

@@ -75,7 +75,7 @@ bool Trials::leads(NodeId node, const std::string& keyspace) {
   const PartitionId partition = cluster_.keyspace(keyspace)->partitions.front().id;
   const auto replicas = cluster_.status(node).replicas;
   return std::any_of(replicas.begin(), replicas.end(),
-                     [&](const auto& it) { return it.partition == partition && it.role == "leader"; });
+                     [&](const auto& it) { return it.partition == partition && it.role == ReplicaRole::leader; });
 }
 
 void Trials::slow_syncs(const std::string& keyspace, std::vector<std::string>& failures) {

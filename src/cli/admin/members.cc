@@ -9,6 +9,7 @@
 #include "admin/members.h"
 #include "chaos/live/network.h"
 #include "cli/admin/rebalance.h"
+#include "cli/admin/safe_to_stop.h"
 #include "cli/commands.h"
 #include "cli/common/empty_word.h"
 #include "cli/common/json_parts.h"
@@ -223,6 +224,7 @@ void add_members(CLI::App& app, Context& context) {
   };
   add_verb("list", "", "List members with their role in the _system Raft group, addresses, replica count and disk ID",
            list_members);
+  add_restart_checks(*members, context);
   const auto [add_it, added] = add_verb("add", " 127.0.0.1:7006 --rebalance",
                                         "Add a running node to the cluster, or update a member's address", add);
   add_it->add_option("address", added->address, "Client address of the node, host:port")->required();

@@ -26,13 +26,13 @@ constexpr OtherName command_aliases[] = {
 
 // Names from other tools. They are only suggested, because the commands differ or destroy data.
 constexpr OtherName related_commands[] = {
-    {"user", "auth"},       {"users", "auth"},      {"role", "auth"},       {"node", "status"},   {"node", "members"},
-    {"nodes", "status"},    {"nodes", "members"},   {"endpoint", "status"}, {"info", "status"},   {"health", "doctor"},
-    {"snapshot", "backup"}, {"save", "create"},     {"keys", "scan"},       {"ls", "scan"},       {"list", "scan"},
-    {"mset", "mput"},       {"start", "up"},        {"start", "serve"},     {"stop", "down"},     {"status", "show"},
-    {"add", "create"},      {"create", "add"},      {"rm", "del"},          {"rm", "drop"},       {"rm", "remove"},
-    {"remove", "drop"},     {"remove", "rm"},       {"delete", "drop"},     {"delete", "remove"}, {"delete", "rm"},
-    {"ring", "status"},     {"repair", "converge"}, {"lease", "lock"}};
+    {"user", "auth"},       {"users", "auth"},    {"role", "auth"},       {"node", "status"},   {"node", "members"},
+    {"nodes", "status"},    {"nodes", "members"}, {"endpoint", "status"}, {"info", "status"},   {"health", "doctor"},
+    {"snapshot", "backup"}, {"save", "create"},   {"keys", "scan"},       {"ls", "scan"},       {"list", "scan"},
+    {"mset", "mput"},       {"start", "up"},      {"start", "serve"},     {"stop", "down"},     {"status", "show"},
+    {"add", "create"},      {"create", "add"},    {"rm", "del"},          {"rm", "drop"},       {"rm", "remove"},
+    {"remove", "drop"},     {"remove", "rm"},     {"delete", "drop"},     {"delete", "remove"}, {"delete", "rm"},
+    {"ring", "status"},     {"lease", "lock"}};
 
 std::vector<const CLI::App*> commands_below(const CLI::App& parent) {
   return parent.get_subcommands([](const CLI::App*) { return true; });
@@ -78,6 +78,8 @@ std::vector<std::string> suggested_commands(const CLI::App& parent, const std::s
 std::string why_unknown_command(const CLI::App& parent, const std::string& word) {
   std::string why = fmt::format("unknown command '{}'", chaos::report::printable(word, 64));
   if (parent.get_parent() != nullptr) why += fmt::format(" for `{}`", command_of(parent));
+  if (ascii_lower(word) == "repair")
+    return why + "; replicas repair each other automatically, and `rift doctor` says if they need help";
   const std::vector<std::string> suggested = suggested_commands(parent, ascii_lower(word));
   return suggested.empty() ? why : fmt::format("{}; did you mean `{}`?", why, fmt::join(suggested, "` or `"));
 }

@@ -5,6 +5,7 @@
 #include <map>
 #include <thread>
 
+#include "admin/members.h"
 #include "client/admin.h"
 
 namespace rift::cli {
@@ -40,6 +41,11 @@ std::vector<std::string> await_fresh_view(const std::vector<std::string>& endpoi
   std::vector<std::string> sorted;
   for (const auto& [epoch, endpoint] : by_epoch) sorted.push_back(endpoint);
   return sorted;
+}
+
+Result<health::Survey> fresh_survey(const std::vector<std::string>& endpoints) {
+  const Time question(steady_clock::now().time_since_epoch());
+  return admin::Members(await_fresh_view(endpoints)).fresh_survey(question);
 }
 
 }  // namespace rift::cli

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "health/survey.h"
+
 namespace rift::cli {
 
 // Waits until each node's knowledge of the others is newer than this call: a third of a second in a
@@ -13,5 +15,8 @@ namespace rift::cli {
 // all endpoints, newest cluster map first, because a node that is cut off has an old one. Silent
 // nodes come last: they may only be slow.
 std::vector<std::string> await_fresh_view(const std::vector<std::string>& endpoints);
+
+// The state of all members, from pings and syncs that are newer than this call.
+Result<health::Survey> fresh_survey(const std::vector<std::string>& endpoints);
 
 }  // namespace rift::cli

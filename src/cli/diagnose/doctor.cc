@@ -15,9 +15,8 @@ namespace rift::cli {
 namespace {
 
 Exit examine_cluster(const Context& context, const Target& target) {
-  const auto survey = wait_for(context.format, "the nodes", [&]() -> Result<admin::Survey> {
-    return admin::Members(await_fresh_view(TRY(endpoints_of(target)))).survey();
-  });
+  const auto survey = wait_for(context.format, "the nodes",
+                               [&]() -> Result<admin::Survey> { return fresh_survey(TRY(endpoints_of(target))); });
   if (!survey) return show_connect_error(context, target, survey.error());
   for (const auto& [node, reply] : survey->nodes) {
     if (!reply && reply.error().code == Code::denied)
@@ -44,7 +43,7 @@ Exit examine_cluster(const Context& context, const Target& target) {
 void add_doctor(CLI::App& app, Context& context) {
   const auto target = std::make_shared<Target>();
   CLI::App* verb =
-      app.add_subcommand("doctor", "Check ports, clocks, disks, limits, versions and certificates, and suggest fixes");
+      app.add_subcommand("doctor", "Check nodes, network, disks, clocks, certificates and replicas, and suggest fixes");
   verb->footer("Example:  rift doctor   (exits with 2 if it finds a problem)");
   add_survey_target(*verb, *target);
   add_format(*verb, context);

@@ -105,7 +105,7 @@ Result<HintReport> look(const HintsOptions& options, const std::vector<std::stri
     }
     for (const auto& [node, replica] : group.replicas) {
       report.under_way += replica.pending;
-      if (replica.role == stand_in_role && replica.debts.empty()) ++report.handing_over[{group.keyspace, node}];
+      if (replica.role == ReplicaRole::fallback && replica.debts.empty()) ++report.handing_over[{group.keyspace, node}];
       for (const PendingHints& pending : replica.debts)
         add({.keyspace = group.keyspace, .from = node, .pending = pending}, report.entries);
     }

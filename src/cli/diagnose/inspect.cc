@@ -140,7 +140,7 @@ void print(const InspectOptions& options, const KeyCopies& copies) {
     // Two merged states may differ although their newest write is the same.
     const bool is_newest = newest != nullptr && view.found && view.version == newest->version &&
                            (!merges || view.value_hash == newest->value_hash);
-    const bool is_owner = view.role != stand_in_role && view.role != joining_role;
+    const bool is_owner = view.role != ReplicaRole::fallback && view.role != ReplicaRole::joining;
     holders += is_newest && is_owner ? 1U : 0U;
     owners += is_owner ? 1U : 0U;
     const std::string mark = newest == nullptr || is_newest ? " " : "!";
@@ -192,7 +192,7 @@ json to_json(NodeId node, const KeyView& view) {
                     {"sequence", json_number(actor.sequence)}});
   }
   return {{"node", node.value()},
-          {"role", view.role},
+          {"role", to_string(view.role)},
           {"leader", view.leader.value()},
           {"applied", json_number(view.applied.value())},
           {"pending", json_number(view.pending)},

@@ -18,10 +18,10 @@ std::string moment_text(WallTime at) {
   return fmt::format("{:%F %T}.{:03}Z", fmt::gmtime(static_cast<std::time_t>(ms / 1000)), ms % 1000);
 }
 
-std::string role_text(const std::string& role) {
-  if (role.empty()) return "no replica";
-  if (role == stand_in_role) return "fallback";
-  return role == "owner" ? "replica" : role;
+std::string role_text(ReplicaRole role) {
+  if (role == ReplicaRole::none) return "no replica";
+  if (role == ReplicaRole::fallback) return "fallback";
+  return role == ReplicaRole::owner ? "replica" : std::string(to_string(role));
 }
 
 // The lower 16 bits of an hlc are a counter (causal/version.h).
@@ -42,7 +42,7 @@ json silent_json(const std::map<NodeId, std::string>& silent) {
 
 json json_role_event(const RoleEvent& event) {
   return {{"wall_ms", json_number(static_cast<std::uint64_t>(event.at.time_since_epoch().count()))},
-          {"role", event.role},
+          {"role", to_string(event.role)},
           {"term", json_number(event.term.value())},
           {"leader", event.leader.value()},
           {"reason", event.reason}};

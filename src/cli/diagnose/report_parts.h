@@ -15,7 +15,7 @@ inline constexpr std::size_t shown_bytes_max = 60;
 
 std::string moment_text(WallTime at);
 // The role of a replica, for people. JSON keeps the names that the nodes report.
-std::string role_text(const std::string& role);
+std::string role_text(ReplicaRole role);
 WallTime written_at(const Version& version);
 // Quotes and escapes at most shown_bytes_max bytes. `part` is taken from a value of `size` bytes.
 std::string quoted_start(std::string_view part, std::size_t size);

@@ -21,6 +21,8 @@
 #include "cli/diagnose/why_leader.h"
 #include "cli/local/supervise.h"
 #include "client/admin.h"
+#include "health/symptoms.h"
+#include "health/tolerance.h"
 #include "kv/full_disk.h"
 #include "kv/map_age.h"
 #include "server/metrics.h"
@@ -49,7 +51,7 @@ json to_json(const ReplicaStatus& replica) {
   json value = {{"partition", replica.partition.value()},
                 {"name", replica.name},
                 {"mode", std::string(to_string(replica.mode))},
-                {"role", replica.role},
+                {"role", to_string(replica.role)},
                 {"leader", replica.leader.value()},
                 {"term", json_number(replica.term.value())},
                 {"commit", json_number(replica.commit.value())},
@@ -137,6 +139,7 @@ void add_other_members(const admin::Survey& survey, std::vector<NodeRow>& rows) 
       rows.push_back(row);
     } else {
       listed->name = row.name;
+      if (listed->reply && row.reply) listed->reply = row.reply;  // the survey is newer
     }
   }
 }
@@ -167,6 +170,8 @@ void print_node(const NodeRow& row) {
     write_out("     clock {}: this node refuses ap writes until its clock is corrected\n",
               topology::to_string(*status.clock_skew));
   }
+  if (status.ready && health::disk_hangs(status))
+    write_out("     disk  hangs: {}\n", health::describe_sync(*status.sync));
   if (status.disk && status.disk->is_full()) {
     write_out("     disk  {}; this node refuses puts: {}\n", describe_full_disk(status.identity.node, *status.disk),
               full_disk_hint);
@@ -184,7 +189,9 @@ std::string cell_of(const admin::Survey& survey, const std::string& keyspace, No
   for (const admin::Group& group : survey.groups) {
     const auto replica = group.replicas.find(node);
     if (group.keyspace != keyspace || replica == group.replicas.end()) continue;
-    ++(replica->second.role == stand_in_role ? stands_in : replica->second.role == joining_role ? joining : copies);
+    ++(replica->second.role == ReplicaRole::fallback  ? stands_in
+       : replica->second.role == ReplicaRole::joining ? joining
+                                                      : copies);
     led += group.leader == node ? 1U : 0U;
     role = role_text(replica->second.role);
     if (group.leader == node) role = "leader";
@@ -195,11 +202,6 @@ std::string cell_of(const admin::Survey& survey, const std::string& keyspace, No
   if (joining > 0) text += fmt::format("{}{} joining", text.empty() ? "" : ", ", joining);
   if (stands_in > 0) text += fmt::format("{}{} as fallback", text.empty() ? "" : ", ", stands_in);
   return text;
-}
-
-bool answers(const admin::Survey& survey, NodeId node) {
-  const auto reply = survey.nodes.find(node);
-  return reply != survey.nodes.end() && reply->second;
 }
 
 // One line, and one more for each thing that is out of the ordinary.
@@ -227,26 +229,46 @@ void print_partitions(const admin::Survey& survey, const std::string& keyspace) 
     write_out("{:<16} is moving {}, {} % copied\n", move.partition, route_of(move), move.filled_percent.value_or(0));
 }
 
-void print_table(const admin::Survey& survey) {
-  std::map<std::string, std::size_t> widths;
+using ColumnWidths = std::map<std::string, std::size_t>;  // by keyspace
+
+// Divides the keyspaces among tables that fit a terminal.
+std::vector<ColumnWidths> role_tables(const admin::Survey& survey) {
+  constexpr std::size_t cells_width_max = 94;
+  std::vector<ColumnWidths> tables;
+  std::size_t used = cells_width_max;
   for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
-    std::size_t& width = widths[name] = std::max<std::size_t>(name.size(), 14);
+    std::size_t width = std::max<std::size_t>(name.size(), 14);
     for (const auto& [node, member] : survey.catalog.members)
       width = std::max(width, cell_of(survey, name, node).size());
+    if (used + 1 + width > cells_width_max) {
+      tables.emplace_back();
+      used = 0;
+    }
+    tables.back()[name] = width;
+    used += 1 + width;
   }
+  return tables;
+}
+
+void print_roles(const admin::Survey& survey, const ColumnWidths& widths) {
   write_out("\n{:<6}", "");
   for (const auto& [name, width] : widths) write_out(" {:<{}}", name, width);
   for (const auto& [node, member] : survey.catalog.members) {
     write_out("\n{:<6}", to_string(node));
-    if (!answers(survey, node)) {
+    if (survey.status(node) == nullptr) {
       write_out(" unreachable");
       continue;
     }
     for (const auto& [name, width] : widths) write_out(" {:<{}}", cell_of(survey, name, node), width);
   }
-  write_out("\n\n");
+  write_out("\n");
+}
+
+void print_table(const admin::Survey& survey) {
+  for (const ColumnWidths& widths : role_tables(survey)) print_roles(survey, widths);
+  write_out("\n");
   for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
-    write_out("{}\n", admin::what_can_fail(survey, keyspace));
+    write_out("{}\n", health::what_can_fail(survey, keyspace));
     if (keyspace.mode == Mode::ap) print_upkeep(survey, name);
   }
 }
@@ -277,7 +299,8 @@ json to_json(const admin::Survey& survey) {
                          {"mode", std::string(to_string(keyspace.mode))},
                          {"copies", keyspace.copies},
                          {"leaders", leaders},
-                         {"what_can_fail", admin::what_can_fail(survey, keyspace)}});
+                         {"tolerated_failures", std::max<std::ptrdiff_t>(margins_of(survey, keyspace).majority, 0)},
+                         {"what_can_fail", health::what_can_fail(survey, keyspace)}});
     if (keyspace.mode == Mode::ap) keyspaces.back().update(upkeep_json(survey, name));
   }
   return keyspaces;
@@ -292,6 +315,7 @@ Exit status(const Context& context, const StatusOptions& options) {
   const Target& target = options.target;
   const auto endpoints = endpoints_of(target);
   if (!endpoints) return show_error(context.format, endpoints.error(), unreachable_hint(target, endpoints.error()));
+  const Time question(std::chrono::steady_clock::now().time_since_epoch());
   // The same endpoints, newest cluster map first: Members takes the map of the first that answers.
   const auto fresh_endpoints = await_fresh_view(*endpoints);
   std::size_t reached = 0;
@@ -306,7 +330,7 @@ Exit status(const Context& context, const StatusOptions& options) {
   }
   // The state of the whole cluster, as all its members report it. With --via, the user asked only
   // for what one node reports.
-  const auto survey = target.via.empty() && reached > 0 ? admin::Members(fresh_endpoints).survey()
+  const auto survey = target.via.empty() && reached > 0 ? admin::Members(fresh_endpoints).fresh_survey(question)
                                                         : Result<admin::Survey>(rift::fail(Code::not_ready, ""));
   // Scripts rely on one JSON entry for each endpoint.
   if (survey && context.format == Format::text) add_other_members(*survey, rows);

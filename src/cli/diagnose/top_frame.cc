@@ -49,7 +49,7 @@ TopFrame::Node row_of(NodeId id, const NodeStatus& status) {
   for (const ReplicaStatus& replica : status.replicas) {
     row.pending += replica.pending;
     row.hints += replica.hints;
-    row.leads += replica.role == "leader" ? 1U : 0U;
+    row.leads += replica.role == ReplicaRole::leader ? 1U : 0U;
   }
   return row;
 }

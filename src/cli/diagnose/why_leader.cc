@@ -42,7 +42,7 @@ void print_why(const admin::Group& group) {
   for (const Remembered& memory : memories_of(group)) {
     const RoleEvent& event = memory.event;
     write_out("  {}  {:<4} term {:<5} {:<13} leader {:<5} {}\n", moment_text(event.at), to_string(memory.node),
-              event.term.value(), event.role, event.leader == NodeId() ? "none" : to_string(event.leader),
+              event.term.value(), to_string(event.role), event.leader == NodeId() ? "none" : to_string(event.leader),
               event.reason);
   }
 }

@@ -7,10 +7,24 @@ constexpr std::size_t events_max = 32;
 
 }  // namespace
 
+ReplicaRole role_of(raft::Role role) {
+  switch (role) {
+    case raft::Role::follower:
+      return ReplicaRole::follower;
+    case raft::Role::pre_candidate:
+      return ReplicaRole::pre_candidate;
+    case raft::Role::candidate:
+      return ReplicaRole::candidate;
+    case raft::Role::leader:
+      return ReplicaRole::leader;
+  }
+  return ReplicaRole::unknown;
+}
+
 void RoleLog::record(const raft::RoleChange& change, const Now& now) {
   last_reason_ = raft::to_string(change.reason);
   events_.push_back({.at = now.wall,
-                     .role = std::string(raft::to_string(change.role)),
+                     .role = role_of(change.role),
                      .term = change.term,
                      .leader = change.leader,
                      .reason = last_reason_});

@@ -10,6 +10,8 @@
 
 namespace rift::cp {
 
+ReplicaRole role_of(raft::Role role);
+
 class RoleLog {
  public:
   explicit RoleLog(Time start) : no_leader_since_(start), leader_heard_(start) {}

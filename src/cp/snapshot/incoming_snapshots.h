@@ -32,6 +32,7 @@ class IncomingSnapshots {
   void erase_leftovers(Turn& turn);
 
   bool is_receiving() const { return receiver_.is_receiving(); }
+  std::uint64_t received_bytes() const { return receiver_.received_bytes(); }
   NodeId from() const { return receiver_.from(); }
   const wire::SnapshotOffer& offer() const { return receiver_.offer(); }
   Space target() const { return receiver_.target(); }

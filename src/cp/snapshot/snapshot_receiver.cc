@@ -54,6 +54,7 @@ Result<void> SnapshotReceiver::begin(NodeId from, const wire::SnapshotOffer& off
 Result<void> SnapshotReceiver::restart(Turn& turn) {
   next_ = 1;
   sum_ = 0;
+  received_bytes_ = 0;
   unsynced_bytes_ = 0;
   pulled_number_ = 0;
   drop_early();
@@ -98,6 +99,7 @@ Result<SnapshotReceiver::Took> SnapshotReceiver::write(const wire::SnapshotChunk
     key.append(record.key);
     sum_ = add_to_sum(sum_, record);
     unsynced_bytes_ += key.size() + record.value.size();
+    received_bytes_ += key.size() + record.value.size();
     turn.put(env::Table::state_cp, key, record.value.is_whole() ? record.value : Bytes(record.value.view()));
   }
   if (sum_ != chunk.sum) return Took::damaged;

@@ -26,6 +26,7 @@ class SnapshotReceiver {
 
   bool is_receiving() const { return slot_ != nullptr; }
   bool is_current(NodeId from, std::uint64_t id) const { return is_receiving() && from == from_ && id == offer_.id; }
+  std::uint64_t received_bytes() const { return received_bytes_; }
   NodeId from() const { return from_; }
   const wire::SnapshotOffer& offer() const { return offer_; }
   Space target() const { return target_; }
@@ -70,6 +71,7 @@ class SnapshotReceiver {
   std::map<std::uint64_t, wire::SnapshotChunk> early_;  // by number; they wait for chunk next_
   std::size_t early_bytes_ = 0;
   std::uint64_t sum_ = 0;
+  std::uint64_t received_bytes_ = 0;
   std::size_t unsynced_bytes_ = 0;
   Time pulled_at_{};  // the last pull, and which chunk it asked for
   std::uint64_t pulled_number_ = 0;

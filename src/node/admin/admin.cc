@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/node_list.h"
+#include "kv/health_limits.h"
 #include "kv/map_age.h"
 #include "node/map/replica_factory.h"
 #include "node/node.h"
@@ -32,6 +33,13 @@ bool is_worth_retrying(Code code) {
 bool is_leaving_or_gone(const topology::Catalog& catalog, NodeId node) {
   const topology::Member* member = catalog.member(node);
   return member == nullptr || member->state != topology::MemberState::active;
+}
+
+void add_sync(const SyncStatus& sync, NodeStatus& status) {
+  status.sync = sync;
+  if (!status.ready || sync.wait < limits::sync_unready_from) return;
+  status.ready = false;
+  status.not_ready_because = fmt::format("the disk hangs: a sync has taken {:.0f} s", to_seconds(sync.wait));
 }
 
 }  // namespace
@@ -76,6 +84,8 @@ void Node::status(Done<NodeStatus> done) {
         to_string(options_.self));
   }
   if (stopping_) status.not_ready_because = "stopping";
+  if (options_.tests_disk) add_sync(disk_probe_.report(), status);
+  status.links = liveness_.links(loop_.now().steady);
   for (ReplicaStatus& replica : replicas_.not_running()) status.replicas.push_back(std::move(replica));
   status.disk = env_.storage.space();
   status.latencies = router_.meter().latencies();
@@ -94,6 +104,7 @@ void Node::status(Done<NodeStatus> done) {
   status.counters["messages_dropped"] = loop.messages_dropped;
   status.counters["open_requests"] = router_.open_requests();
   status.counters["timers"] = loop_.timers();
+  status.counters["recent_reconnects"] = peers_.reconnects().recent(loop_.now().steady);
   status.counters["slow_rounds"] = loop.slow_rounds;
   status.counters["stopped_replicas"] = loop.stopped_replicas;
   status.counters["cache_hits"] = loop_.cache().hits();
@@ -105,11 +116,11 @@ void Node::status(Done<NodeStatus> done) {
 }
 
 std::optional<std::string> Node::why_claimed() const {
-  if (!claim_ || loop_.now().steady - claim_->at > claim_patience) return std::nullopt;
+  if (!joins_.claim || loop_.now().steady - joins_.claim->at > claim_patience) return std::nullopt;
   return fmt::format(
       "not bootstrapped, but {0} of cluster {1} expects this node to be member {2}. If its old data is lost, run `rift "
       "members replace {2}`; if it was being added, repeat `rift members add`",
-      to_string(claim_->by), to_string(claim_->cluster), to_string(options_.self));
+      to_string(joins_.claim->by), to_string(joins_.claim->cluster), to_string(options_.self));
 }
 
 void Node::found(topology::Catalog first, Done<void> done) {
@@ -174,12 +185,12 @@ void Node::change_catalog(CatalogChange change, Done<topology::Catalog> done) {
 Result<topology::Catalog> Node::readable_by_all(Result<topology::Catalog> changed) const {
   if (!changed) return changed;
   if (topology::names_users_or_restores(*changed) && !topology::names_users_or_restores(*map_.catalog())) {
-    if (const auto older = peers_.without_users(*changed); !older.empty())
+    if (const auto older = peers_.lacking(wire::Feature::users, *changed); !older.empty())
       return fail(Code::invalid,
                   names_of(older) + " must be upgraded first: earlier releases do not support users or restores");
   }
   if (!topology::names_merges_or_moves(*changed) || topology::names_merges_or_moves(*map_.catalog())) return changed;
-  const std::vector<NodeId> older = peers_.without_merges(*changed);
+  const std::vector<NodeId> older = peers_.lacking(wire::Feature::merges, *changed);
   if (older.empty()) return changed;
   return fail(Code::invalid, fmt::format("{} must be upgraded first: earlier releases do not support merge policies "
                                          "other than lww, Redis databases, or moving ap partitions",

@@ -17,12 +17,6 @@ constexpr std::size_t dumps_max = 64;
 constexpr std::size_t keyspace_dumps_max = 8;
 constexpr Duration dump_idle_max = std::chrono::seconds(30);
 
-// Other roles mean that the copy is incomplete, or not trusted. A joining owner is incomplete too,
-// but it may hold the only copy of a write within reach.
-bool is_sound(std::string_view role) {
-  return role == "leader" || role == "follower" || role == "owner" || role == joining_role;
-}
-
 // A cursor is a storage key, followed by the position of the next row of that key.
 struct DumpCursor {
   std::string key{};
@@ -70,8 +64,8 @@ Result<void> check_no_gaps(const Replica& replica) {
 Result<std::uint64_t> Dumps::begin(const topology::Keyspace& keyspace, PartitionId partition) {
   const Replica* replica = loop_.replica(partition);
   if (replica == nullptr) return fail(Code::wrong_node, "this node has no replica of the partition");
-  if (const std::string role = replica->status().role; !is_sound(role))
-    return fail(Code::wrong_node, fmt::format("the replica on this node is incomplete ({})", role));
+  if (const ReplicaRole role = replica->status().role; !may_be_dumped(role))
+    return fail(Code::wrong_node, fmt::format("the replica on this node is incomplete ({})", to_string(role)));
   TRY(check_no_gaps(*replica));
   const auto is_of_keyspace = [&](const auto& dump) { return dump.second.keyspace == keyspace.id; };
   if (open_.size() >= dumps_max || std::ranges::count_if(open_, is_of_keyspace) >= std::ptrdiff_t{keyspace_dumps_max})

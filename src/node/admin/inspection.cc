@@ -89,7 +89,7 @@ void Node::inspect_key(std::string keyspace, Bytes key, Done<KeyView> done) {
       view->applied = replica.applied;
       view->pending = replica.pending;
     }
-    if (replicas_.has_failed(partition.id)) view->role = "stopped";
+    if (replicas_.has_failed(partition.id)) view->role = ReplicaRole::stopped;
   }
   done(std::move(view));
 }

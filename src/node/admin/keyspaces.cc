@@ -44,7 +44,7 @@ struct Node::DroppedKeyspace {
 void Node::create_keyspace(topology::KeyspaceSpec spec, Done<topology::Catalog> done) {
   const auto change = [this, spec = std::move(spec)](const topology::Catalog& catalog) {
     topology::KeyspaceSpec adjusted = spec;
-    adjusted.has_older_members = peers_.has_older(catalog);
+    adjusted.has_older_members = !peers_.lacking(wire::Feature::eras, catalog).empty();
     return topology::create_keyspace(catalog, adjusted);
   };
   change_catalog(change, once_heard(std::move(done)));
@@ -117,7 +117,8 @@ void Node::drop_keyspace(std::string name, Done<topology::Catalog> done) {
     auto changed = topology::drop_keyspace(catalog, dropped->name);
     // Members of an older release cannot read a map with eras (topology::Partition::era). A drop
     // writes the first such map if the group went through quorum recovery.
-    if (changed && topology::names_eras(*changed) && !topology::names_eras(catalog) && peers_.has_older(catalog))
+    if (changed && topology::names_eras(*changed) && !topology::names_eras(catalog) &&
+        !peers_.lacking(wire::Feature::eras, catalog).empty())
       return fail(Code::invalid, "'" + dropped->name +
                                      "' went through quorum recovery, and members that run an older release " +
                                      "could not read the cluster map after this drop: upgrade them first");

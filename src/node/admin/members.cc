@@ -229,7 +229,7 @@ void Node::finish_moves() {
 }
 
 topology::Catalog Node::pace_moves(topology::Catalog changed) const {
-  const std::set<NodeId> upgraded = peers_.with_batches();
+  const std::set<NodeId> upgraded = peers_.having(wire::Feature::queued_moves);
   const topology::ViewPtr& view = map_.view();
   return topology::pace_moves(*map_.catalog(), std::move(changed), [&](NodeId node) {
     if (!view || view->full.contains(node)) return false;

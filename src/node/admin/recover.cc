@@ -48,7 +48,8 @@ Result<Mode> Node::accept_damage(const topology::AcceptedLoss& loss, Turn& turn)
   TRY(topology::accept_loss(*map_.catalog(), loss));
   const std::uint32_t times = partition->refounded + 1;
   if (times_refounded(TRY(group_generation(id, turn))) >= times) return Mode::cp;  // repeated
-  if (status.role == "leader") return fail(Code::invalid, status.name + " needs no recovery: it has a leader");
+  if (status.role == ReplicaRole::leader)
+    return fail(Code::invalid, status.name + " needs no recovery: it has a leader");
   turn.begin(id);
   // A trial first: once the map names this survivor, the other replicas stop.
   cp::put_damage_accepted(id, times, turn);

@@ -112,10 +112,10 @@ std::vector<ReplicaStatus> ShardLoop::statuses() const {
   std::vector<ReplicaStatus> result;
   for (const auto& [partition, hosted] : hosted_) {
     ReplicaStatus status = hosted.replica->status();
-    const bool is_idle_fallback = status.role == stand_in_role && status.hints == 0 && status.pending == 0;
+    const bool is_idle_fallback = status.role == ReplicaRole::fallback && status.hints == 0 && status.pending == 0;
     if (is_idle_fallback && !hosted.stopped) continue;
     result.push_back(std::move(status));
-    if (hosted.stopped) result.back().role = "stopped";
+    if (hosted.stopped) result.back().role = ReplicaRole::stopped;
   }
   return result;
 }

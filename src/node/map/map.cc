@@ -81,13 +81,13 @@ void Node::report_map() {
     loop_.run(
         [](Turn& turn) { turn.put(env::Table::meta, wire::node_meta_key(Peers::bulk_name), wire::encode_u64(1)); });
   }
-  if (peers_.has_bulk()) router_.allow_bulk();
+  if (peers_.demands(wire::Feature::bulk)) router_.allow_bulk();
   if (!env_.on_map) return;
-  std::vector<NodeId> older = peers_.without_merges(*map_.catalog());
-  if (!peers_.has_bulk() && !topology::names_merges_or_moves(*map_.catalog())) {
+  std::vector<NodeId> older = peers_.lacking(wire::Feature::redis, *map_.catalog());
+  if (!peers_.demands(wire::Feature::bulk) && !topology::names_merges_or_moves(*map_.catalog())) {
     for (const NodeId node : peers_.unheard(*map_.catalog())) older.push_back(node);
   }
-  env_.on_map(map_.catalog(), std::move(older), peers_.has_bulk());
+  env_.on_map(map_.catalog(), std::move(older), peers_.demands(wire::Feature::bulk));
 }
 
 void Node::start_missing_replicas(Turn& turn) {

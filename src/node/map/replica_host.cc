@@ -109,7 +109,7 @@ Result<ReplicaHost::Opened> ReplicaHost::open(const topology::Keyspace& keyspace
     status.partition = partition.id;
     status.name = partition_name(keyspace, partition);
     status.mode = keyspace.mode;
-    status.role = "stopped";
+    status.role = ReplicaRole::stopped;
     status.last_change = opened.error().detail;
   }
   return opened;
@@ -172,8 +172,8 @@ std::vector<ReplicaStatus> ReplicaHost::not_running() const {
   std::vector<ReplicaStatus> statuses;
   for (const auto& [partition, replica] : failed_) statuses.push_back(replica);
   for (auto [partition, replica] : superseded_) {
-    const bool is_sound = replica.role != "repair" && replica.role != "quarantined";
-    if (is_sound) replica.role = "superseded";
+    const bool is_sound = replica.role != ReplicaRole::repair && replica.role != ReplicaRole::quarantined;
+    if (is_sound) replica.role = ReplicaRole::superseded;
     replica.leader = NodeId();
     replica.last_change = "another node recovered this Raft group; waiting for the new leader";
     replica.counters["awaits_successor"] = 1;

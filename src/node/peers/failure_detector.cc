@@ -65,6 +65,23 @@ FailureDetector::Heard FailureDetector::on_ack(const Ack& ack, Time now) {
   return Heard{.changed = !std::exchange(peer.reachable, true), .round_trip = round_trip};
 }
 
+void FailureDetector::on_ping(NodeId from, Time now) {
+  if (const auto found = peers_.find(from); found != peers_.end()) found->second.pinged = now;
+}
+
+// The last ping of a peer may follow its last answer by an interval. So a ping expires that much
+// earlier: otherwise each cut would look like a one-way cut at first.
+std::vector<LinkStatus> FailureDetector::links(Time now) const {
+  std::vector<LinkStatus> links;
+  links.reserve(peers_.size());
+  for (const auto& [node, peer] : peers_) {
+    const bool pings = peer.pinged && now - *peer.pinged < options_.down_after - options_.interval;
+    links.push_back(
+        {.peer = node, .is_heard = peer.reachable || pings, .round_trip = peer.round_trip.value_or(Duration())});
+  }
+  return links;
+}
+
 std::vector<NodeId> FailureDetector::reachable() const {
   std::vector<NodeId> nodes{options_.self};
   for (const auto& [node, peer] : peers_) {

@@ -12,6 +12,7 @@
 
 #include "base/ids.h"
 #include "base/time.h"
+#include "kv/admin.h"
 
 namespace rift::node {
 
@@ -53,11 +54,13 @@ class FailureDetector {
   Time next_tick() const { return next_tick_; }
   // Ignores acknowledgements that answer no open ping.
   Heard on_ack(const Ack& ack, Time now);
+  void on_ping(NodeId from, Time now);  // only for links()
 
   std::vector<NodeId> reachable() const;  // sorted, self included
   // How old the evidence for reachable() is: each peer in it has answered a ping that was sent no
   // longer ago than this.
   Duration reachable_age(Time now) const;
+  std::vector<LinkStatus> links(Time now) const;
 
  private:
   // For each peer. An answer that takes longer than this many intervals is ignored.
@@ -71,6 +74,7 @@ class FailureDetector {
     Time heard{};                          // the last answer, moved forward by this node's pauses
     Time asked{};                          // when the newest ping that was answered was sent
     std::optional<Duration> round_trip{};  // of the last answer
+    std::optional<Time> pinged{};          // when its own last ping arrived
     std::array<OpenPing, open_pings_max> open{};
   };
   void forgive_own_pause(Time now);

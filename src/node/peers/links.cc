@@ -20,7 +20,7 @@ bool Node::accept(env::ConnectionId connection, env::Lane lane, ByteView hello) 
   }
   auto verdict = judge(*decoded);
   if (identity_.cluster.is_zero() && !decoded->cluster.is_zero())
-    claim_ = Claim{.cluster = decoded->cluster, .by = decoded->node, .at = loop_.now().steady};
+    joins_.claim = Claim{.cluster = decoded->cluster, .by = decoded->node, .at = loop_.now().steady};
   if (!verdict.peer) {
     ++counters_["hellos_refused"];
     if (const auto times = peers_.count_refusal(decoded->node, verdict.why, loop_.now().steady)) {
@@ -30,8 +30,8 @@ bool Node::accept(env::ConnectionId connection, env::Lane lane, ByteView hello) 
     return false;
   }
   if (peers_.bind(connection, lane, *decoded)) on_disconnect(*verdict.peer, lane);
-  replicas_.set_older_members(peers_.without_merges(*map_.catalog()));
-  replicas_.set_batching_members(peers_.with_batches());
+  replicas_.set_older_members(peers_.lacking(wire::Feature::anti_entropy, *map_.catalog()));
+  replicas_.set_batching_members(peers_.having(wire::Feature::copy_batches));
   report_map();
   if (verdict.raised) {
     follow_members();  // the address known from its last start may be out of date
@@ -103,14 +103,15 @@ void Node::on_node_message(env::ConnectionId connection, NodeId from, const Byte
   }
   if (auto* ping = std::get_if<wire::Ping>(&*decoded)) {
     const Now now = loop_.now();
+    liveness_.on_ping(from, now.steady);
     wire::PingAck ack{.sequence = ping->sequence, .sent = ping->sent, .wall = now.wall};
-    if (peers_.protocol(connection) >= 2) {  // an older node would drop the whole message
+    if (peers_.speaks(connection, wire::Feature::ping_times)) {
       const auto report = liveness_.own_stamp_time(now);
       ack.reached = report.reached;
       ack.settled = report.settled;
       ack.full = env_.storage.pressure() == env::Pressure::disk_full;
     }
-    if (peers_.protocol(connection) >= 3) ack.unreached = liveness_.unreached();
+    if (peers_.speaks(connection, wire::Feature::ping_reach)) ack.unreached = liveness_.unreached();
     loop_.outbox().add(from, env::Lane::control, PartitionId(), wire::encode_message(ack));
     loop_.schedule_round();
   } else if (auto* ack = std::get_if<wire::PingAck>(&*decoded)) {
@@ -131,7 +132,7 @@ void Node::on_node_message(env::ConnectionId connection, NodeId from, const Byte
 void Node::publish(const Bytes& channel, const Bytes& message, NodeId to) {
   if (!map_.catalog() || stopping_) return;
   const Bytes encoded = wire::encode_message(wire::Publication{.channel = channel, .message = message});
-  const std::vector<NodeId> older = peers_.without_merges(*map_.catalog());
+  const std::vector<NodeId> older = peers_.lacking(wire::Feature::redis, *map_.catalog());
   for (const auto& [node, member] : map_.catalog()->members) {
     if (to != NodeId() && node != to) continue;
     if (node != options_.self && !holds(older, node)) loop_.outbox().add(node, env::Lane::data, PartitionId(), encoded);
@@ -170,6 +171,7 @@ void Node::ping() {
   map_.note_leader(now.steady);
   if (ticked.changed) publish_view();
   store_stamp_time(now);
+  disk_probe_.tick();
   remove_released_replicas();
   clear_finished_evictions();
   finish_moves();

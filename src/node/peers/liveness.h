@@ -25,11 +25,13 @@ class Liveness {
   topology::View view(std::shared_ptr<const topology::Catalog> map) const;
   const std::optional<topology::ClockSkew>& clock_skew() const { return clock_watch_.verdict(); }
   Duration reachable_age(Time now) const { return detector_.reachable_age(now); }
+  std::vector<LinkStatus> links(Time now) const { return detector_.links(now); }
   std::vector<NodeId> unreached() const;  // the members that do not answer
 
   // Returns the pings to send, and whether view() has changed. Call it at next_ping().
   FailureDetector::Ticked ping(const Now& now);
   Time next_ping() const { return detector_.next_tick(); }
+  void on_ping(NodeId from, Time now) { detector_.on_ping(from, now); }
   // Returns true if view() has changed.
   bool on_ack(NodeId from, const wire::PingAck& ack, const Now& now);
   // Looks whether this node's clock has jumped. Returns true if view() has changed.

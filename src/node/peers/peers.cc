@@ -12,11 +12,6 @@ namespace rift::node {
 
 namespace {
 
-constexpr std::uint32_t protocol_of_eras = 2;
-constexpr std::uint32_t protocol_of_merges = 4;
-constexpr std::uint32_t protocol_of_users = 5;
-constexpr std::uint32_t protocol_of_batches = 6;
-constexpr std::uint32_t protocol_of_bulk = 7;
 constexpr Duration refusal_pause_min = std::chrono::minutes(1);
 constexpr Duration refusal_pause_max = std::chrono::hours(1);
 
@@ -36,7 +31,8 @@ std::string Peers::start_name(NodeId peer, const DiskId& disk) {
 }
 
 Result<void> Peers::load(env::Reader& reader) {
-  has_bulk_ = TRY(reader.get(env::Table::meta, wire::node_meta_key(bulk_name))).has_value();
+  if (TRY(reader.get(env::Table::meta, wire::node_meta_key(bulk_name))))
+    demanded_ = first_protocol_with(wire::Feature::bulk);
   const std::string first = wire::node_meta_key("peer_start/");
   const std::size_t prefix = wire::node_meta_key("").size();
   std::string last = first;
@@ -52,14 +48,13 @@ Result<void> Peers::load(env::Reader& reader) {
 
 void Peers::set_identity(const NodeIdentity& identity, const std::vector<std::uint64_t>& starts, MapEpoch epoch) {
   identity_ = identity;
-  env_.network.set_hello(
-      wire::encode_hello(wire::Hello{.cluster = identity.cluster,
-                                     .node = identity.node,
-                                     .disk = identity.disk,
-                                     .protocol_min = has_bulk_ ? protocol_of_bulk : wire::protocol_version,
-                                     .protocol_max = protocol_newest,
-                                     .epoch = epoch,
-                                     .starts = starts}));
+  env_.network.set_hello(wire::encode_hello(wire::Hello{.cluster = identity.cluster,
+                                                        .node = identity.node,
+                                                        .disk = identity.disk,
+                                                        .protocol_min = demanded_,
+                                                        .protocol_max = options_.protocol,
+                                                        .epoch = epoch,
+                                                        .starts = starts}));
 }
 
 void Peers::follow(const topology::Catalog& catalog) {
@@ -99,9 +94,10 @@ bool Peers::bind(env::ConnectionId connection, env::Lane lane, const wire::Hello
                               .disk = hello.disk,
                               .start = start,
                               .lane = lane,
-                              .protocol = std::min(hello.protocol_max, protocol_newest)};
-  protocols_[hello.node] = hello.protocol_max;
-  is_bulk_demanded_ = is_bulk_demanded_ || hello.protocol_min >= protocol_of_bulk;
+                              .protocol = std::min(hello.protocol_max, options_.protocol)};
+  protocols_[hello.node] = connections_[connection].protocol;
+  is_bulk_demanded_ = is_bulk_demanded_ || has_feature(hello.protocol_min, wire::Feature::bulk);
+  if (lane == env::Lane::control) reconnects_.connected(hello.node, start, env_.clock.now().steady);
   return replaces;
 }
 
@@ -111,16 +107,9 @@ std::optional<Peers::Ended> Peers::unbind(env::ConnectionId connection) {
   return Ended{.peer = node.mapped().peer, .lane = node.mapped().lane};
 }
 
-std::uint32_t Peers::protocol(env::ConnectionId connection) const {
+bool Peers::speaks(env::ConnectionId connection, wire::Feature feature) const {
   const auto it = connections_.find(connection);
-  return it == connections_.end() ? wire::protocol_version : it->second.protocol;
-}
-
-bool Peers::has_older(const topology::Catalog& catalog) const {
-  return std::any_of(protocols_.begin(), protocols_.end(), [&](const auto& announced) {
-    const topology::Member* member = catalog.member(announced.first);
-    return member != nullptr && member->state != topology::MemberState::lost && announced.second < protocol_of_eras;
-  });
+  return it != connections_.end() && has_feature(it->second.protocol, feature);
 }
 
 std::vector<NodeId> Peers::unheard(const topology::Catalog& catalog) const {
@@ -132,33 +121,28 @@ std::vector<NodeId> Peers::unheard(const topology::Catalog& catalog) const {
   return nodes;
 }
 
-std::vector<NodeId> Peers::without_merges(const topology::Catalog& catalog) const {
-  return older_than(protocol_of_merges, catalog);
-}
-
-std::vector<NodeId> Peers::without_users(const topology::Catalog& catalog) const {
-  return older_than(protocol_of_users, catalog);
-}
-
-std::set<NodeId> Peers::with_batches() const {
+std::set<NodeId> Peers::having(wire::Feature feature) const {
   std::set<NodeId> nodes;
   for (const auto& [node, protocol] : protocols_) {
-    if (protocol >= protocol_of_batches) nodes.insert(node);
+    if (has_feature(protocol, feature)) nodes.insert(node);
   }
   return nodes;
 }
 
 bool Peers::notice_bulk(const topology::Catalog& catalog) {
-  if (has_bulk_) return false;
-  has_bulk_ = older_than(protocol_of_bulk, catalog).empty() && (is_bulk_demanded_ || unheard(catalog).empty());
-  return has_bulk_;
+  constexpr auto bulk = wire::Feature::bulk;
+  if (demands(bulk) || !lacking(bulk, catalog).empty()) return false;
+  if (!is_bulk_demanded_ && !unheard(catalog).empty()) return false;
+  demanded_ = first_protocol_with(bulk);
+  return true;
 }
 
-std::vector<NodeId> Peers::older_than(std::uint32_t wanted, const topology::Catalog& catalog) const {
+std::vector<NodeId> Peers::lacking(wire::Feature feature, const topology::Catalog& catalog) const {
   std::vector<NodeId> older;
   for (const auto& [node, protocol] : protocols_) {
     const topology::Member* member = catalog.member(node);
-    if (member != nullptr && member->state != topology::MemberState::lost && protocol < wanted) older.push_back(node);
+    if (member != nullptr && member->state != topology::MemberState::lost && !has_feature(protocol, feature))
+      older.push_back(node);
   }
   return older;
 }
@@ -201,7 +185,7 @@ Peers::Verdict Peers::judge(const wire::Hello& hello, const topology::Catalog* c
     return {.peer = std::nullopt, .why = "this node is not bootstrapped yet"};
   if (hello.cluster != identity_.cluster)
     return {.peer = std::nullopt, .why = "the peer belongs to cluster " + to_string(hello.cluster)};
-  if (hello.protocol_min > protocol_newest || hello.protocol_max < wire::protocol_version) {
+  if (hello.protocol_min > options_.protocol || hello.protocol_max < wire::protocol_oldest) {
     return {
         .peer = std::nullopt,
         .why = fmt::format("the peer supports only protocol versions {}-{}", hello.protocol_min, hello.protocol_max)};

@@ -13,21 +13,11 @@
 #include "env/storage.h"
 #include "kv/admin.h"
 #include "node/env.h"
+#include "node/peers/reconnects.h"
 #include "topology/catalog.h"
 #include "wire/node_messages.h"
 
 namespace rift::node {
-
-// Every node speaks wire::protocol_version. This one also speaks the later versions, up to
-// protocol_newest. A receiver drops a whole message if it has an unknown field, so a new field
-// needs a new version, and is left out for older nodes. Version 2 adds times and a full disk to
-// PingAck, and eras (topology::Partition::era) to the map. Version 3 adds PingAck::unreached.
-// Version 4 adds merge policies and moves of ap partitions to the map, and the messages of
-// comparisons. Other new fields of ap stay zero until every member has taken part in those.
-// Version 5 adds users and Keyspace::is_restoring to the map.
-// Version 6 adds batches of ap copies, and Partition::is_move_queued to the map.
-// Version 7 adds bulk requests, rows, and TTLs above 366 days.
-constexpr std::uint32_t protocol_newest = 7;
 
 class Peers {
  public:
@@ -63,21 +53,18 @@ class Peers {
     env::Lane lane = env::Lane::control;
   };
   std::optional<Ended> unbind(env::ConnectionId connection);
-  // The newest protocol that both ends of the connection speak.
-  std::uint32_t protocol(env::ConnectionId connection) const;
-  // Ask this before the map gets eras, which older members cannot read. True if a member last
-  // connected with protocol version 1. A member that has not connected since this node's start
-  // counts as up to date: otherwise one that is down would keep eras out of the map.
-  bool has_older(const topology::Catalog& catalog) const;
-  // The same for merge policies and moves: the members that last connected with version 3 or less.
-  std::vector<NodeId> without_merges(const topology::Catalog& catalog) const;
-  std::vector<NodeId> without_users(const topology::Catalog& catalog) const;  // version 4 or less
-  std::set<NodeId> with_batches() const;  // the peers that have announced version 6 or later
-  // True for good once every member has announced version 7. The log may then hold entries that
-  // earlier releases would skip. So this node's Hello demands that version: they refuse it, and
-  // other nodes learn of the upgrade without hearing every member.
-  bool has_bulk() const { return has_bulk_; }
-  // Returns true once, when has_bulk() becomes true. The caller must store `bulk_name` then.
+  const Reconnects& reconnects() const { return reconnects_; }
+  // The next four answer by the table in wire/protocol.h.
+  bool speaks(env::ConnectionId connection, wire::Feature feature) const;  // both ends do
+  // The members that last connected without the feature. One that has not connected since this
+  // node's start is not listed: otherwise a member that is down would keep the feature from all.
+  std::vector<NodeId> lacking(wire::Feature feature, const topology::Catalog& catalog) const;
+  std::set<NodeId> having(wire::Feature feature) const;  // the peers that have announced it
+  // True if this node's Hello demands the feature, so that earlier releases refuse it. That begins
+  // for good once every member has announced Feature::bulk: the log may then hold entries that they
+  // would skip. Other nodes learn of the upgrade from the demand, without hearing every member.
+  bool demands(wire::Feature feature) const { return has_feature(demanded_, feature); }
+  // Returns true once, when that demand begins. The caller must store `bulk_name` then.
   bool notice_bulk(const topology::Catalog& catalog);
   static constexpr std::string_view bulk_name = "bulk";
   // The other members that have not connected since this node's start.
@@ -100,25 +87,23 @@ class Peers {
   std::uint64_t start_of(NodeId peer, const DiskId& disk) const;
 
  private:
-  std::vector<NodeId> older_than(std::uint32_t wanted, const topology::Catalog& catalog) const;
-
   Env& env_;
   const Options& options_;
   NodeIdentity identity_;
-  bool has_bulk_ = false;
+  std::uint32_t demanded_ = wire::protocol_oldest;
   bool is_bulk_demanded_ = false;  // by a peer
   struct Bound {
     NodeId peer;
     DiskId disk;
     std::uint64_t start = 0;  // the peer's newest start when it connected
     env::Lane lane = env::Lane::control;
-    std::uint32_t protocol = wire::protocol_version;
+    std::uint32_t protocol = wire::protocol_oldest;
     bool is_given_up = false;  // the peer has opened another one for this lane
     bool is_outlived = false;  // the peer has restarted: late messages are ignored
   };
   std::map<env::ConnectionId, Bound> connections_;
   std::map<std::string, std::uint64_t> starts_;  // the newest seen, by start_name
-  std::map<NodeId, std::uint32_t> protocols_;    // as each has last announced it
+  std::map<NodeId, std::uint32_t> protocols_;    // the newest that this node shares with each
   std::map<NodeId, std::string> dialled_;
   struct Located {
     DiskId disk;
@@ -133,6 +118,7 @@ class Peers {
     Time tell_at{};
   };
   std::map<NodeId, Refused> refused_;
+  Reconnects reconnects_;
 };
 
 }  // namespace rift::node

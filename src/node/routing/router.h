@@ -23,7 +23,7 @@ class Router {
   // Requests are refused before start() and after stop().
   void start() { has_started_ = true; }
   void stop() { is_stopping_ = true; }
-  void allow_bulk() { has_bulk_ = true; }  // see Peers::has_bulk()
+  void allow_bulk() { has_bulk_ = true; }  // see Peers::demands()
   // Call it several times a second. A long time without a call means that the process has stood
   // still, and that the requests which it reads next may be just as old.
   void note_awake(Time now);

@@ -11,10 +11,10 @@ TEST(DamagePlan, ChoosesTheLongestLogOnceAMajorityHasGivenUp) {
   Cluster cluster({n1, n2, n3});
   cluster.holds({.node = 1, .last_term = 2, .last = 8});
   cluster.holds({.node = 2, .last_term = 2, .last = 8});
-  cluster.holds({.node = 3, .last_term = 2, .last = 8, .role = "repair"});
+  cluster.holds({.node = 3, .last_term = 2, .last = 8, .role = ReplicaRole::repair});
   EXPECT_FALSE(plan_damage(cluster.survey)) << "the others can still elect a leader";
 
-  cluster.holds({.node = 2, .role = "repair"});
+  cluster.holds({.node = 2, .role = ReplicaRole::repair});
   Group& group = cluster.survey.groups.front();
   EXPECT_TRUE(diagnose_damage(group).at(0).remedy.ends_with("rift members recover --damaged"));
   EXPECT_EQ(MUST(plan_damage(cluster.survey)).at(0).node, n1) << "of equal logs, the sound one";
@@ -35,8 +35,8 @@ TEST(DamagePlan, TheDoctorNamesTheNodeOfARepairedRecord) {
 
 TEST(DamagePlan, WaitsForAnUnreachableMember) {
   Cluster cluster({n1, n2});
-  cluster.holds({.node = 1, .role = "repair"});
-  cluster.holds({.node = 2, .role = "repair"});
+  cluster.holds({.node = 1, .role = ReplicaRole::repair});
+  cluster.holds({.node = 2, .role = ReplicaRole::repair});
   EXPECT_FALSE(plan_damage(cluster.survey));
 }
 

@@ -1,24 +1,70 @@
 #include "admin/diagnosis.h"
 
-#include <algorithm>
+#include <gmock/gmock.h>
 
-#include <gtest/gtest.h>
+#include "base/rng.h"
+#include "health/quorum.h"
+#include "tests/unit/health/reported.h"
 
 namespace rift::admin {
 namespace {
 
-TEST(Diagnosis, NamesAFollowerThatIsFarBehind) {
-  StatusReply leader;
-  ReplicaStatus& replica = leader.status.replicas.emplace_back();
-  replica.commit = LogIndex(5000);
-  replica.peers = {{.node = NodeId(2), .match = LogIndex(4990), .lives = true},
-                   {.node = NodeId(3), .match = LogIndex(10), .lives = true}};
-  Survey survey;
-  survey.catalog.members[NodeId(1)].node = NodeId(1);
-  survey.nodes.emplace(NodeId(1), leader);
-  const auto found = diagnose(survey);
-  EXPECT_EQ(std::ranges::count(found, "n2 is catching up", &Diagnosis::cause), 0);
-  EXPECT_EQ(std::ranges::count(found, "n3 is catching up", &Diagnosis::cause), 1);
+using health::Reported;
+
+std::string problems_of(const Reported& cluster) {
+  std::string text;
+  for (const Diagnosis& found : diagnose(cluster.survey())) {
+    if (found.severity == Diagnosis::Severity::problem) text += (text.empty() ? "" : " | ") + found.cause;
+  }
+  return text;
+}
+
+TEST(Diagnosis, NamesOneCauseOnce) {
+  Reported cluster(Mode::cp);
+  EXPECT_EQ(problems_of(cluster), "");
+  cluster.lag(n3, Lag{.time = std::chrono::seconds(40), .bytes = 20'000'000});
+  EXPECT_EQ(problems_of(cluster), "n3 is catching up: 20.0 MB and 40 s behind (bank/0)");
+  cluster.cut(n1, n3);
+  EXPECT_EQ(problems_of(cluster), "one-way cut: no message passes from n1 to n3");
+  cluster.cut(n2, n3);
+  EXPECT_EQ(problems_of(cluster), "n3 has a one-way cut: it receives nothing from n1, n2");
+  cluster.isolate(n3);
+  EXPECT_EQ(problems_of(cluster), "n3 is isolated: it runs, but no message passes between it and n1, n2");
+  cluster.isolate(n2);
+  EXPECT_EQ(problems_of(cluster), "the network is partitioned: n1 / n2 / n3");
+}
+
+// Scripts wait with `until rift doctor`, and then stop any node.
+TEST(Diagnosis, FindsAProblemWheneverSomeNodeMayNotStop) {
+  Rng random(1);
+  for (int run = 0; run < 2000; ++run) {
+    Reported cluster(run % 2 == 0 ? Mode::cp : Mode::ap);
+    for (const NodeId node : {n1, n2, n3}) {
+      const NodeId other(1 + (node.value() + static_cast<std::uint32_t>(random.below(2))) % 3);
+      if (random.chance(0.1)) cluster.replica(node).role = static_cast<ReplicaRole>(random.below(16));
+      if (random.chance(0.1)) cluster.cut(node, other);
+      if (random.chance(0.05)) std::erase(cluster.status(node).reachable, other);
+      if (random.chance(0.05)) cluster.replica(node).debts = {{.target = other}};
+      if (random.chance(0.05)) cluster.replica(node).counters = {{"lags", 1}, {"gaps", 1}};
+      if (random.chance(0.05)) cluster.replica(node).settled = false;
+      if (random.chance(0.05)) cluster.replica(node).leader = other;
+      if (random.chance(0.05)) cluster.status(node).sync->wait = std::chrono::seconds(3);
+      if (random.chance(0.05)) cluster.status(node).ready = false;
+    }
+    if (!problems_of(cluster).empty()) continue;
+    for (const NodeId node : {n1, n2, n3}) ASSERT_TRUE(obstacles_to_stop(cluster.survey(), node).empty()) << run;
+  }
+}
+
+TEST(Diagnosis, ARecoveryRefusesASurvivorWhoseDiskHangs) {
+  Reported cluster(Mode::cp);
+  cluster.kill(n1);
+  cluster.kill(n2);
+  EXPECT_TRUE(plan_loss(cluster.survey(), {n1, n2}));
+  cluster.status(n3).sync->wait = std::chrono::seconds(30);
+  const auto plan = plan_loss(cluster.survey(), {n1, n2});
+  ASSERT_FALSE(plan);
+  EXPECT_THAT(plan.error().detail, testing::HasSubstr("n3 has the newest data, but has a disk that hangs"));
 }
 
 }  // namespace

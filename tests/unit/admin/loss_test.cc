@@ -67,17 +67,17 @@ TEST(PlanLoss, PrefersLaterTermsThenLongerLogsAndSoundStates) {
   EXPECT_EQ(survivor(), n2) << "in the midst of a change of members nothing can be counted";
   cluster.holds({.node = 2, .last_term = 3, .last = 91}, false);
   EXPECT_EQ(survivor(), n2);
-  cluster.holds({.node = 2, .last_term = 3, .last = 91, .role = "quarantined"}, false);
+  cluster.holds({.node = 2, .last_term = 3, .last = 91, .role = ReplicaRole::quarantined}, false);
   EXPECT_EQ(survivor(), n1);
-  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = "repair"}, false);
+  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = ReplicaRole::repair}, false);
   EXPECT_EQ(survivor(), n2);
-  cluster.holds({.node = 2, .last_term = 3, .last = 91, .role = "stopped"}, false);
+  cluster.holds({.node = 2, .last_term = 3, .last = 91, .role = ReplicaRole::stopped}, false);
   EXPECT_EQ(survivor(), NodeId()) << "nobody";
 }
 
 TEST(PlanLoss, WaitsForAGroupThatIsLedAndChanges) {
   Cluster cluster({n1, n2});
-  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = "leader"}, false);
+  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = ReplicaRole::leader}, false);
   cluster.survey.groups.front().leader = n1;
   const auto plan = plan_loss(cluster.survey, {n3});
   ASSERT_FALSE(plan.has_value());
@@ -129,7 +129,7 @@ TEST(PlanLoss, RefusesForWhoVotesAndOwnsNothingAnyMore) {
 
 TEST(PlanLoss, RefusesForAnInterruptedRecoveryToo) {
   Cluster cluster({n1});
-  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = "leader", .refounded = 1});
+  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = ReplicaRole::leader, .refounded = 1});
   EXPECT_THAT(plan_loss(cluster.survey, {n3}).error().detail, HasSubstr("n2 is unreachable and may have newer data"));
 }
 
@@ -138,7 +138,7 @@ TEST(PlanLoss, CountsOnlyWhoAnswered) {
   for (const std::uint32_t node : {1U, 2U, 4U}) cluster.holds({.node = node, .last_term = 3, .last = 90});
   EXPECT_THAT(plan_loss(cluster.survey, {n3})->consequences,
               ElementsAre("bank/0: 3 of 5 voters are left (n5 is unreachable), which is a quorum: nothing is lost"));
-  cluster.holds({.node = 4, .last_term = 3, .last = 90, .role = "stopped"});
+  cluster.holds({.node = 4, .last_term = 3, .last = 90, .role = ReplicaRole::stopped});
   const auto waits = plan_loss(cluster.survey, {n3});
   ASSERT_TRUE(waits.has_value());
   EXPECT_TRUE(waits->loss.survivors.empty()) << "four of five are not lost";
@@ -153,7 +153,7 @@ TEST(PlanLoss, CountsOnlyWhoAnswered) {
 // recovery must not count.
 TEST(PlanLoss, GoesOnWithARecoveryThatWasInterrupted) {
   Cluster cluster({n1});
-  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = "leader", .refounded = 1});
+  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = ReplicaRole::leader, .refounded = 1});
   cluster.survey.groups.front().leader = n1;
   const auto plan = plan_loss(cluster.survey, {n2, n3});
   ASSERT_TRUE(plan.has_value());
@@ -169,7 +169,7 @@ TEST(PlanLoss, GoesOnWithARecoveryThatWasInterrupted) {
 TEST(PlanLoss, GoesOnFromWhatWasKeptOfTheOldGroup) {
   Cluster cluster({n1, n2});
   cluster.partition().refounded = 1;
-  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = "superseded", .superseded = 1});
+  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = ReplicaRole::superseded, .superseded = 1});
   cluster.holds({.node = 2, .last_term = 4, .last = 95});
   const auto plan = plan_loss(cluster.survey, {n3});
   ASSERT_TRUE(plan.has_value()) << plan.error().detail;
@@ -227,7 +227,7 @@ TEST(PlanLoss, GoesOnFromAnOutdatedCopyIfTheOtherVotersHaveNone) {
   EXPECT_THAT(plan().consequences, ElementsAre("bank/0: 1 of 3 voters are left; recovery uses the replica on n3, whose "
                                                "log ends at entry 90; later writes stored only on n1 are lost"));
   cluster.voters = {};
-  cluster.holds({.node = 2, .role = "learner"});
+  cluster.holds({.node = 2, .role = ReplicaRole::learner});
   EXPECT_EQ(plan().loss.survivors, (std::map<PartitionId, NodeId>{{bank, n3}})) << "n2 has begun anew, with nothing";
   cluster.survey.groups.front().leader = n3;
   EXPECT_TRUE(plan().loss.survivors.empty()) << "the group can still decide";
@@ -269,10 +269,15 @@ TEST(PlanLoss, KeepsAGroupWithAMajorityWhoseReplicaHasLostWrites) {
   for (const std::uint32_t refounded : {0U, 1U}) {
     Cluster cluster({n1, n2, n3, n4}, {n1, n2, n3, n4, n5});
     cluster.partition().refounded = refounded;
-    cluster.holds({.node = 1, .last_term = 4, .last = 90, .role = "follower", .refounded = refounded, .superseded = 1});
-    cluster.holds({.node = 2, .last_term = 4, .last = 90, .role = "leader", .refounded = refounded});
+    cluster.holds({.node = 1,
+                   .last_term = 4,
+                   .last = 90,
+                   .role = ReplicaRole::follower,
+                   .refounded = refounded,
+                   .superseded = 1});
+    cluster.holds({.node = 2, .last_term = 4, .last = 90, .role = ReplicaRole::leader, .refounded = refounded});
     for (const std::uint32_t node : {3U, 4U})
-      cluster.holds({.node = node, .last_term = 4, .last = 90, .role = "follower", .refounded = refounded});
+      cluster.holds({.node = node, .last_term = 4, .last = 90, .role = ReplicaRole::follower, .refounded = refounded});
     cluster.survey.groups.front().leader = n2;
     const auto plan = plan_loss(cluster.survey, {n5});
     ASSERT_TRUE(plan.has_value()) << plan.error().detail;
@@ -286,7 +291,7 @@ TEST(PlanLoss, KeepsAGroupWithAMajorityWhoseReplicaHasLostWrites) {
 TEST(PlanLoss, TakesNoRunningReplicaForOneThatWasKept) {
   Cluster cluster({n1, n2});
   cluster.partition().refounded = 1;
-  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = "follower", .superseded = 1});
+  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = ReplicaRole::follower, .superseded = 1});
   const auto plan = plan_loss(cluster.survey, {n3});
   ASSERT_TRUE(plan.has_value()) << plan.error().detail;
   EXPECT_TRUE(plan->loss.survivors.empty());
@@ -298,8 +303,12 @@ TEST(PlanLoss, GoesOnFromAQuarantinedCopyIfNothingElseWasKept) {
   for (const std::uint64_t mark : {0U, 1U}) {
     Cluster cluster({n1, n2});
     cluster.partition().refounded = 1;
-    cluster.holds(
-        {.node = 1, .last_term = 3, .last = 90, .role = "quarantined", .superseded = 1, .awaits_successor = mark});
+    cluster.holds({.node = 1,
+                   .last_term = 3,
+                   .last = 90,
+                   .role = ReplicaRole::quarantined,
+                   .superseded = 1,
+                   .awaits_successor = mark});
     const auto plan = plan_loss(cluster.survey, {n3});
     ASSERT_TRUE(plan.has_value()) << plan.error().detail;
     EXPECT_EQ(plan->loss.survivors, (std::map<PartitionId, NodeId>{{bank, n1}}));
@@ -311,11 +320,11 @@ TEST(PlanLoss, GoesOnFromAQuarantinedCopyIfNothingElseWasKept) {
 TEST(PlanLoss, PrefersTheGroupThatRunsToOneThatWasRecoveredAsOften) {
   Cluster cluster({n1, n2});
   cluster.partition().refounded = 1;
-  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = "leader", .refounded = 1});
+  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = ReplicaRole::leader, .refounded = 1});
   cluster.holds({.node = 2,
                  .last_term = 4,
                  .last = 95,
-                 .role = "superseded",
+                 .role = ReplicaRole::superseded,
                  .refounded = 1,
                  .superseded = 1,
                  .awaits_successor = 1});

@@ -5,6 +5,7 @@
 
 #include "admin/agreement.h"
 #include "admin/rebalance.h"
+#include "health/tolerance.h"
 #include "tests/unit/admin/surveyed.h"
 
 namespace rift::admin::test {
@@ -27,7 +28,7 @@ struct Moving : Cluster {
     for (const NodeId node : answer) {
       follows_the_map(node);
       survey.nodes.at(node)->status.reachable = answer;
-      holds({.node = node.value(), .role = node == n4 ? "joining" : "owner"});
+      holds({.node = node.value(), .role = node == n4 ? ReplicaRole::joining : ReplicaRole::owner});
     }
   }
   topology::Keyspace& keyspace() { return survey.catalog.keyspaces.at("bank"); }
@@ -69,7 +70,7 @@ TEST(Departure, WaitsForTheMoveAndThenForTheHandOver) {
   Moving cluster;
   EXPECT_EQ(departure_of(cluster.survey, n3).progress, "bank/0 is moving, 0 % copied");
   cluster.finish();
-  cluster.replica(n3).role = stand_in_role;
+  cluster.replica(n3).role = ReplicaRole::fallback;
   EXPECT_EQ(departure_of(cluster.survey, n3).progress, "n3 is handing off its writes for bank/0");
   cluster.survey.groups.front().replicas.erase(n3);
   EXPECT_THAT(departure_of(cluster.survey, n3).groups, IsEmpty());
@@ -105,7 +106,7 @@ TEST(Patience, LastsWhileThereIsProgress) {
   cluster.replica(n4).counters["filled_percent"] = 1;
   EXPECT_FALSE(is_over_after(11s)) << "the move has begun again";
   cluster.finish();
-  cluster.replica(n3).role = stand_in_role;
+  cluster.replica(n3).role = ReplicaRole::fallback;
   EXPECT_FALSE(is_over_after(11s));
   ++cluster.replica(n3).counters["hints_delivered"];
   EXPECT_FALSE(is_over_after(11s));

@@ -23,11 +23,11 @@ TEST(CheckReplacement, NeedsAnotherVoterThatAnswers) {
   Cluster cluster({n1, n2});
   cluster.voters = {n1};
   EXPECT_THAT(why_not_replaced(cluster, n1), HasSubstr("(missing: n2, n3)"));
-  cluster.holds({.node = 2, .last_term = 3, .last = 50, .role = "learner"});
+  cluster.holds({.node = 2, .last_term = 3, .last = 50, .role = ReplicaRole::learner});
   EXPECT_THAT(why_not_replaced(cluster, n1), HasSubstr("(missing: n2, n3)"));
   EXPECT_EQ(why_not_replaced(cluster, n4), "") << "it has nothing to do with the group";
   cluster.voters = {n1, n2};
-  cluster.holds({.node = 2, .last_term = 3, .last = 90, .role = "follower"});
+  cluster.holds({.node = 2, .last_term = 3, .last = 90, .role = ReplicaRole::follower});
   EXPECT_EQ(why_not_replaced(cluster, n1), "");
   cluster.survey.catalog.members.at(n2).disk = {.high = 1, .low = 2};
   EXPECT_THAT(why_not_replaced(cluster, n1), HasSubstr("(missing: n2, n3)")) << "n2 runs on a replaced disk";
@@ -37,8 +37,8 @@ TEST(CheckReplacement, NeedsAnotherVoterThatAnswers) {
 TEST(CheckReplacement, CountsNoCopyOnTheDiskThatIsReplaced) {
   Cluster cluster({n1, n2, n3});
   cluster.voters = {n1};
-  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = "leader"});
-  cluster.holds({.node = 2, .last_term = 3, .last = 50, .role = "learner"});
+  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = ReplicaRole::leader});
+  cluster.holds({.node = 2, .last_term = 3, .last = 50, .role = ReplicaRole::learner});
   EXPECT_THAT(why_not_replaced(cluster, n1), HasSubstr("(missing: n2, n3)"));
   EXPECT_EQ(why_not_replaced(cluster, n2), "");
 }
@@ -47,10 +47,10 @@ TEST(CheckReplacement, CountsNoCopyOnTheDiskThatIsReplaced) {
 TEST(CheckReplacement, CountsNoCopyOfAnEndedGroup) {
   Cluster cluster({n1, n2, n3});
   cluster.partition().refounded = 1;
-  cluster.holds({.node = 2, .last_term = 3, .last = 90, .role = "superseded", .awaits_successor = 1});
-  cluster.holds({.node = 3, .last_term = 3, .last = 90, .role = "follower"});
+  cluster.holds({.node = 2, .last_term = 3, .last = 90, .role = ReplicaRole::superseded, .awaits_successor = 1});
+  cluster.holds({.node = 3, .last_term = 3, .last = 90, .role = ReplicaRole::follower});
   EXPECT_THAT(why_not_replaced(cluster, n1), HasSubstr("(missing: n2, n3)"));
-  cluster.holds({.node = 3, .last_term = 3, .last = 90, .role = "follower", .refounded = 1});
+  cluster.holds({.node = 3, .last_term = 3, .last = 90, .role = ReplicaRole::follower, .refounded = 1});
   EXPECT_EQ(why_not_replaced(cluster, n1), "");
 }
 
@@ -61,7 +61,7 @@ TEST(CheckReplacement, CountsNoCopyThatMissedAChangeOfVoters) {
   cluster.own({n1, n2});
   cluster.holds({.node = 3, .last_term = 3, .last = 90});
   cluster.voters = {};
-  cluster.holds({.node = 2, .role = "learner"});
+  cluster.holds({.node = 2, .role = ReplicaRole::learner});
   cluster.follows_the_map(n2);
   EXPECT_THAT(why_not_replaced(cluster, n1), HasSubstr("(missing: n2)"));
 }
@@ -71,7 +71,7 @@ TEST(CheckReplacement, CountsAVoterThatTheMapDoesNotName) {
   Cluster cluster({n1, n2, n3});
   cluster.voters = {n1};
   cluster.own({n3});
-  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = "leader"});
+  cluster.holds({.node = 1, .last_term = 3, .last = 90, .role = ReplicaRole::leader});
   EXPECT_EQ(why_not_replaced(cluster, n3), "");
 }
 
@@ -106,19 +106,19 @@ struct EmptyDisk : Cluster {
 // may have gone with the old disk of n2.
 TEST(CheckReplacement, NeedsBothOtherOwnersOfThree) {
   EmptyDisk cluster;
-  cluster.holds({.node = 1, .role = "owner"});
-  for (const char* role : {"catching up", "stopped"}) {
+  cluster.holds({.node = 1, .role = ReplicaRole::owner});
+  for (const ReplicaRole role : {ReplicaRole::catching_up, ReplicaRole::stopped}) {
     cluster.holds({.node = 2, .role = role});
     cluster.expect_refused("(missing: n2)");
   }
-  cluster.holds({.node = 2, .role = "owner"});
+  cluster.holds({.node = 2, .role = ReplicaRole::owner});
   EXPECT_TRUE(check_replacement(cluster.survey, n3).has_value());
 }
 
 // n2 was cut off while a loss was accepted, so it does not know what it lacks.
 TEST(CheckReplacement, CountsNoOwnerWithAnOlderMap) {
   EmptyDisk cluster;
-  for (const std::uint32_t n : {1U, 2U}) cluster.holds({.node = n, .role = "owner"});
+  for (const std::uint32_t n : {1U, 2U}) cluster.holds({.node = n, .role = ReplicaRole::owner});
   EXPECT_TRUE(check_replacement(cluster.survey, n3).has_value());
   cluster.survey.nodes.at(n2)->status.epoch = MapEpoch(8);
   cluster.expect_refused("(missing: n2)");
@@ -127,18 +127,18 @@ TEST(CheckReplacement, CountsNoOwnerWithAnOlderMap) {
 // Three of five owners have acknowledged each write, and only two may lack it.
 TEST(CheckReplacement, OneMoreOfFiveOwnersMayBeAway) {
   EmptyDisk cluster({n1, n2, n3, n4}, {n1, n2, n3, n4, n5});
-  for (const std::uint32_t n : {1U, 2U, 4U}) cluster.holds({.node = n, .role = "owner"});
+  for (const std::uint32_t n : {1U, 2U, 4U}) cluster.holds({.node = n, .role = ReplicaRole::owner});
   EXPECT_TRUE(check_replacement(cluster.survey, n3).has_value());
-  cluster.holds({.node = 4, .role = "catching up"});
+  cluster.holds({.node = 4, .role = ReplicaRole::catching_up});
   cluster.expect_refused();
 }
 
 TEST(CheckReplacement, CountsNoOwnerThatIsSilentOrRunsOnAReplacedDisk) {
   EmptyDisk silent({n2, n3});
-  silent.holds({.node = 2, .role = "owner"});
+  silent.holds({.node = 2, .role = ReplicaRole::owner});
   silent.expect_refused();
   EmptyDisk outdated;
-  for (const std::uint32_t n : {1U, 2U}) outdated.holds({.node = n, .role = "owner"});
+  for (const std::uint32_t n : {1U, 2U}) outdated.holds({.node = n, .role = ReplicaRole::owner});
   outdated.survey.catalog.members.at(n1).disk = {.high = 1, .low = 2};
   outdated.expect_refused();
 }
@@ -147,9 +147,9 @@ TEST(CheckReplacement, CountsNoOwnerThatIsSilentOrRunsOnAReplacedDisk) {
 TEST(CheckReplacement, CountsNoOwnerThatAwaitsOthersAfterALoss) {
   EmptyDisk cluster;
   cluster.survey.groups.front().owners = {n1, n3};
-  cluster.holds({.node = 1, .role = "owner", .awaited_after_loss = 1});
+  cluster.holds({.node = 1, .role = ReplicaRole::owner, .awaited_after_loss = 1});
   cluster.expect_refused();
-  cluster.holds({.node = 1, .role = "owner"});
+  cluster.holds({.node = 1, .role = ReplicaRole::owner});
   EXPECT_TRUE(check_replacement(cluster.survey, n3).has_value());
 }
 

@@ -18,7 +18,7 @@ struct Hold {
   std::uint32_t node = 0;
   std::uint64_t last_term = 0;
   std::uint64_t last = 0;
-  std::string role = "candidate";
+  ReplicaRole role = ReplicaRole::candidate;
   std::uint64_t refounded = 0;
   std::uint64_t superseded = 0;
   std::uint64_t awaits_successor = 0;
@@ -62,6 +62,7 @@ struct Cluster {
   // The node answers, and has heard of the newest map.
   void follows_the_map(NodeId node) {
     StatusReply reply;
+    reply.status.ready = true;
     reply.status.epoch = survey.catalog.epoch;
     survey.nodes.at(node) = reply;
   }

@@ -18,7 +18,7 @@ using Count = Staleness::Count;
 struct Owned : Cluster {
   Owned() : Cluster({n1, n2}) {
     survey.groups.front().mode = Mode::ap;
-    for (const std::uint32_t n : {1U, 2U}) holds({.node = n, .role = "owner"});
+    for (const std::uint32_t n : {1U, 2U}) holds({.node = n, .role = ReplicaRole::owner});
   }
   ReplicaStatus& replica(NodeId node) { return survey.groups.front().replicas.at(node); }
   Upkeep upkeep() const { return upkeep_of(survey, "bank"); }
@@ -52,10 +52,10 @@ TEST(Upkeep, NamesTheOldestComparison) {
                                      {.peer = n3, .at = WallTime(70s)}};
   cluster.replica(n2).comparisons = {{.peer = n1, .at = WallTime(98s), .keys_differed = 1}};
   EXPECT_EQ(describe_comparisons(cluster.upkeep(), WallTime(100s)),
-            "anti-entropy: first run pending (bank/0, n2 with n3), 3 keys differed");
+            "anti-entropy: n2 has not yet compared bank/0 with n3, and 3 keys differed");
   cluster.replica(n2).comparisons.push_back({.peer = n3, .at = WallTime(80s)});
   EXPECT_EQ(describe_comparisons(cluster.upkeep(), WallTime(100s)),
-            "anti-entropy: least recent run 30 s ago (bank/0, n1 with n3), 3 keys differed");
+            "anti-entropy: all replicas were compared within the last 30 s, and 3 keys differed");
 }
 
 Staleness some_stale() {

@@ -166,7 +166,7 @@ TEST(ApScrub, T37FindsWhatNobodyReadsAndMendsItFromTheOthers) {
     c.at(2).store().poke(env::Table::state_ap, c.disk_key("k"), damage);
     c.run_for(seconds(70));
     EXPECT_EQ(c.counter(2, "damaged_records"), 1U);
-    EXPECT_EQ(c.ap(2).status().role, "owner");
+    EXPECT_EQ(c.ap(2).status().role, ReplicaRole::owner);
     for (const std::uint32_t node : {1U, 2U, 3U}) EXPECT_EQ(c.must(node, get("k")).value, Bytes("good"));
   }
 }
@@ -184,7 +184,7 @@ TEST(ApScrub, T37CopiesThatAreAllDamagedInDifferentPlacesMendEachOther) {
   c.run_for(purge_time);
   for (node = 1; node <= 3; ++node) {
     EXPECT_EQ(c.contents(node), whole);
-    EXPECT_EQ(c.ap(node).status().role, "owner");
+    EXPECT_EQ(c.ap(node).status().role, ReplicaRole::owner);
   }
 }
 

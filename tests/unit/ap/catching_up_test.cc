@@ -41,7 +41,7 @@ struct Forgetful : testing::Test {
       return is<wire::HintOffer>(message) && std::find(from.begin(), from.end(), sender) != from.end();
     });
   }
-  std::string role(std::uint32_t n) { return c.ap(n).status().role; }
+  ReplicaRole role(std::uint32_t n) { return c.ap(n).status().role; }
   std::optional<Response> read(std::uint32_t n, Level level) {
     return c.call(NodeId(n), kit::with_budget(at_level(get("k"), level), milliseconds(900)));
   }
@@ -69,7 +69,7 @@ TEST_F(ApCatchingUp, T39AnEmptyOwnerProvesNoAbsence) {
   c.heal_and_see();
   ASSERT_TRUE(c.rest_within(seconds(10)));
   c.run_for(seconds(5));
-  EXPECT_EQ(role(1), "owner");
+  EXPECT_EQ(role(1), ReplicaRole::owner);
   c.cut_both(NodeId(2), NodeId(1));
   c.cut_both(NodeId(2), NodeId(3));
   EXPECT_EQ(read(3, Level::majority)->value, Bytes("v")) << "it counts again, and holds the write";
@@ -82,12 +82,12 @@ TEST_F(ApCatchingUp, T39ItIsOverWhenEveryOtherOwnerIsThrough) {
   c.heal_and_see();
   c.run_for(seconds(10));
   ASSERT_TRUE(c.contents(1).contains("k")) << "n2 has brought it";
-  EXPECT_EQ(role(1), "catching up") << "n3 may hold more";
+  EXPECT_EQ(role(1), ReplicaRole::catching_up) << "n3 may hold more";
   EXPECT_THAT(c.ap(1).status().last_change, testing::HasSubstr("n3"));
   EXPECT_THAT(c.ap(1).status().last_change, testing::Not(testing::HasSubstr("n2")));
   c.set_filter({});
   c.run_for(seconds(5));
-  EXPECT_EQ(role(1), "owner");
+  EXPECT_EQ(role(1), ReplicaRole::owner);
   EXPECT_EQ(c.ap(1).status().last_change, "");
 }
 
@@ -110,7 +110,7 @@ TEST_F(ApCatchingUp, T39WhatItTakesIsDurableAndCountsForWrites) {
   hold(nodes_of({2, 3}));
   lose_disk(1);
   c.split(nodes_of({1, 2}), nodes_of({3}));
-  ASSERT_EQ(role(1), "catching up");
+  ASSERT_EQ(role(1), ReplicaRole::catching_up);
   EXPECT_EQ(c.call(NodeId(2), at_level(put("k", "v"), Level::majority))->outcome, Outcome::done);
   EXPECT_EQ(c.call(NodeId(1), at_level(put("k", "w"), Level::majority))->outcome, Outcome::done);
   c.heal_and_see();
@@ -195,7 +195,7 @@ TEST_F(ApCatchingUp, T39TwoThatHaveLostTheirDisksCatchUpFromEachOtherAndTheThird
   ASSERT_TRUE(c.rest_within(seconds(10)));
   c.run_for(seconds(5));
   for (const std::uint32_t n : {1U, 2U, 3U}) {
-    EXPECT_EQ(role(n), "owner");
+    EXPECT_EQ(role(n), ReplicaRole::owner);
     EXPECT_EQ(read(n, Level::all)->value, Bytes("v"));
   }
 }
@@ -212,15 +212,15 @@ TEST_F(ApCatchingUp, T39StopsOfBothSidesDoNotEndIt) {
     c.crash(NodeId(n));
     ASSERT_TRUE(c.restart(NodeId(n)));
     c.run_for(seconds(3));
-    ASSERT_EQ(role(1), "catching up") << n;
+    ASSERT_EQ(role(1), ReplicaRole::catching_up) << n;
     EXPECT_THAT(c.ap(1).status().last_change, testing::Not(testing::HasSubstr("n2"))) << "that is not asked for twice";
   }
   c.set_filter({});
   c.run_for(seconds(5));
-  EXPECT_EQ(role(1), "owner");
+  EXPECT_EQ(role(1), ReplicaRole::owner);
   c.crash(NodeId(1));
   ASSERT_TRUE(c.restart(NodeId(1)));
-  EXPECT_EQ(role(1), "owner") << "that is kept as well";
+  EXPECT_EQ(role(1), ReplicaRole::owner) << "that is kept as well";
 }
 
 TEST_F(ApCatchingUp, T39ALostWordOfTheEndIsSaidAgain) {
@@ -228,10 +228,10 @@ TEST_F(ApCatchingUp, T39ALostWordOfTheEndIsSaidAgain) {
   c.set_filter([&](NodeId, const Outgoing& message) { return is<wire::ResyncDone>(message) && lost-- > 0; });
   lose_disk(1);
   c.run_for(seconds(4));
-  EXPECT_EQ(role(1), "catching up");
+  EXPECT_EQ(role(1), ReplicaRole::catching_up);
   c.run_for(seconds(10));
   EXPECT_LE(lost, 0);
-  EXPECT_EQ(role(1), "owner");
+  EXPECT_EQ(role(1), ReplicaRole::owner);
 }
 
 // The late end of a resync that an earlier incarnation requested proves nothing about what has been
@@ -251,7 +251,7 @@ TEST_F(ApCatchingUp, T39TheEndOfAnEarlierDebtIsNone) {
   hold(nodes_of({2, 3}));
   lose_disk(1);
   for (const std::uint32_t from : {2U, 3U}) c.at(1).receive(NodeId(from), env::Lane::data, wire::encode_message(*late));
-  EXPECT_EQ(role(1), "catching up");
+  EXPECT_EQ(role(1), ReplicaRole::catching_up);
 }
 
 TEST_F(ApCatchingUp, T28AnOwnerThatLeftIsAwaitedNoMore) {
@@ -259,9 +259,9 @@ TEST_F(ApCatchingUp, T28AnOwnerThatLeftIsAwaitedNoMore) {
   hold(nodes_of({3}));
   lose_disk(1);
   c.run_for(seconds(5));
-  ASSERT_EQ(role(1), "catching up");
+  ASSERT_EQ(role(1), ReplicaRole::catching_up);
   c.take_ownership(NodeId(3));
-  EXPECT_EQ(role(1), "owner");
+  EXPECT_EQ(role(1), ReplicaRole::owner);
 }
 
 // An unclean stop on a sound disk loses nothing that was acknowledged, so the owner goes on
@@ -270,7 +270,7 @@ TEST_F(ApCatchingUp, AnUncleanStopOnASoundDiskIsNone) {
   hold(nodes_of({2, 3}));
   c.crash(NodeId(1));
   ASSERT_TRUE(c.restart(NodeId(1)));
-  EXPECT_EQ(role(1), "owner");
+  EXPECT_EQ(role(1), ReplicaRole::owner);
   EXPECT_EQ(read(1, Level::all)->outcome, Outcome::done);
 }
 

@@ -118,7 +118,7 @@ TEST(ApPurge, T45ADiskThatLostTheDeleteBringsNoZombie) {
   restart_from(image, c, 3);
   for (const std::uint32_t node : {3U, 1U}) EXPECT_FALSE(c.must(node, get("k"), Level::majority).found);
   c.run_for(purge_time);
-  EXPECT_EQ(c.ap(3).status().role, "owner");
+  EXPECT_EQ(c.ap(3).status().role, ReplicaRole::owner);
   EXPECT_EQ(c.contents(3).size(), 1U);
   EXPECT_TRUE(c.converged());
 }
@@ -183,7 +183,7 @@ TEST(ApPurge, ARemovedElementStaysRemovedAfterAStandInHasWrittenItsKeyAgain) {
     } else {
       has_lost = true;
       restart_from(image, c, 3);
-      ASSERT_TRUE(c.run_until([&] { return c.ap(3).status().role == "owner"; }));
+      ASSERT_TRUE(c.run_until([&] { return c.ap(3).status().role == ReplicaRole::owner; }));
       EXPECT_EQ(c.values(3), std::vector<std::string>{"y"});
     }
     c.run_for(purge_time);

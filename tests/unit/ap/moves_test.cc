@@ -21,10 +21,10 @@ TEST(ApMove, BringsEverythingAndLeavesNothingBehind) {
   c.run_for(purge_time);
   const auto whole = c.contents(1);
   c.begin_move({1, 4, 3});
-  EXPECT_EQ(c.ap(4).status().role, joining_role);
+  EXPECT_EQ(c.ap(4).status().role, ReplicaRole::joining);
   c.finish_move();
   EXPECT_EQ(c.contents(4), whole);
-  EXPECT_EQ(c.ap(4).status().role, "owner");
+  EXPECT_EQ(c.ap(4).status().role, ReplicaRole::owner);
   int copies = 0;
   c.set_filter([&](NodeId, const Outgoing& message) { return copies += is<wire::Store>(message), false; });
   c.run_for(seconds(3));
@@ -40,7 +40,7 @@ TEST(ApMove, AQueuedOneCostsNothingAndLaterBringsEverything) {
   });
   EXPECT_EQ(c.must(1, put("k", "v"), Level::all).receipt.acknowledged_by.size(), 3U);
   c.run_for(seconds(5));
-  EXPECT_EQ(c.ap(4).status().role, joining_role);
+  EXPECT_EQ(c.ap(4).status().role, ReplicaRole::joining);
   EXPECT_TRUE(c.contents(4).empty());
   EXPECT_FALSE(c.may_finish_move());
   c.change([](topology::Keyspace& k) {

@@ -62,10 +62,10 @@ TEST(ApReplica, T37ACorruptCopyIsNeverSpreadAndComesBackFromTheOthers) {
   c.call(NodeId(1), at_level(put("k", "good"), Level::all));
   c.at(1).store().poke(env::Table::state_ap, data_key(c, "k"), Bytes("rot"));
   EXPECT_EQ(c.call(NodeId(1), get("k"))->value, Bytes("good"));
-  EXPECT_EQ(c.ap(1).status().role, "catching up");
+  EXPECT_EQ(c.ap(1).status().role, ReplicaRole::catching_up);
   EXPECT_EQ(c.counter(1, "damaged_records"), 1U);
   c.run_for(seconds(2));
-  EXPECT_EQ(c.ap(1).status().role, "owner");
+  EXPECT_EQ(c.ap(1).status().role, ReplicaRole::owner);
   EXPECT_TRUE(c.rested());
 }
 
@@ -302,7 +302,7 @@ TEST(ApReplica, TheLargestLegalWriteReachesEveryOwner) {
 TEST(ApReplica, StatusTellsWhatItIsAndWhatItOwes) {
   ApCluster c;
   EXPECT_EQ(c.ap(1).status().name, "k/0");
-  EXPECT_EQ(c.ap(1).status().role, "owner");
+  EXPECT_EQ(c.ap(1).status().role, ReplicaRole::owner);
   EXPECT_EQ(c.ap(1).status().mode, Mode::ap);
   c.split(nodes_of({1}), nodes_of({2, 3}));
   c.call(NodeId(1), put("k", "v"));

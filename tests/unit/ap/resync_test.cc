@@ -231,7 +231,7 @@ TEST(ApAcceptedLoss, T60UntilThenAReadHearsTheMajorityOfTheFormerOwners) {
 
 TEST(ApResync, AnOnlyCopyAwaitsNobody) {
   ApCluster c(1, 1, [](NodeId, Options& options) { options.recovering = true; });
-  EXPECT_EQ(c.ap(1).status().role, "owner");
+  EXPECT_EQ(c.ap(1).status().role, ReplicaRole::owner);
   EXPECT_EQ(records_of_request(c), 0U);
 }
 

@@ -92,7 +92,7 @@ TEST_F(ApStandIn, AnyIsTakenWhereNoOwnerIsInReachAndComesHomeAfterTheHeal) {
   EXPECT_THAT(reply.receipt.acknowledged_by, ElementsAre(s1));
   EXPECT_THAT(reply.receipt.stand_ins, ElementsAre(s1));
   EXPECT_THAT(reply.receipt.hinted, UnorderedElementsAreArray(owners));
-  EXPECT_EQ(c.ap(s1.value()).status().role, stand_in_role);
+  EXPECT_EQ(c.ap(s1.value()).status().role, ReplicaRole::fallback);
   c.run_for(seconds(5));
   EXPECT_EQ(c.contents(s1).size(), 1U);
   c.heal_and_see();
@@ -326,7 +326,7 @@ TEST_F(ApStandIn, WhatAnOwnerHasLostSinceItWasGivenComesFromTheOthers) {
   c.observe(s1, {s1, s2});
   c.set_filter({});
   c.run_for(seconds(5));
-  ASSERT_EQ(c.ap(o1.value()).status().role, "owner") << "the other owners had nothing more for it";
+  ASSERT_EQ(c.ap(o1.value()).status().role, ReplicaRole::owner) << "the other owners had nothing more for it";
   ASSERT_FALSE(c.contents(o1).contains("k"));
   c.heal_and_see();
   EXPECT_TRUE(comes_home("k", "v"));

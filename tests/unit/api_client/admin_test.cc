@@ -25,7 +25,7 @@ TEST(AdminClient, AsksForIdentityStatusAndState) {
   EXPECT_EQ(status.status.reachable_age, milliseconds(250));
   EXPECT_EQ(status.status.counters.at("rounds"), 42U);
   ASSERT_EQ(status.status.replicas.size(), 1U);
-  EXPECT_EQ(status.status.replicas[0].role, "leader");
+  EXPECT_EQ(status.status.replicas[0].role, ReplicaRole::leader);
   EXPECT_EQ(status.status.replicas[0].term, Term(9));
   EXPECT_EQ(status.client_address, cluster.address());
 
@@ -53,7 +53,7 @@ TEST(AdminClient, AKeyAndALossSurviveTheWay) {
   const auto view = MUST(admin.inspect_key("carts", "abc"));
   EXPECT_EQ(view.partition, PartitionId(3));
   EXPECT_EQ(view.owners, (std::vector{NodeId(1), NodeId(2)}));
-  EXPECT_EQ(view.role, "owner");
+  EXPECT_EQ(view.role, ReplicaRole::owner);
   EXPECT_EQ(view.leader, NodeId(7));
   EXPECT_EQ(view.applied, LogIndex(8));
   EXPECT_EQ(view.pending, 9U);

@@ -233,7 +233,7 @@ class MapAdmin final : public Admin {
     status.counters["rounds"] = 42;
     ReplicaStatus replica;
     replica.partition = PartitionId(2);
-    replica.role = "leader";
+    replica.role = ReplicaRole::leader;
     replica.term = Term(9);
     status.replicas.push_back(replica);
     done(std::move(status));
@@ -320,7 +320,7 @@ class MapAdmin final : public Admin {
     KeyView view;
     view.partition = PartitionId(3);
     view.owners = {NodeId(1), NodeId(2)};
-    view.role = "owner";
+    view.role = ReplicaRole::owner;
     view.leader = NodeId(7);
     view.applied = LogIndex(8);
     view.pending = 9;

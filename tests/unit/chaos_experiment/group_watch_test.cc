@@ -18,7 +18,7 @@ Statuses statuses(const std::map<std::uint32_t, std::uint64_t>& leaders,
   for (std::uint32_t n = 1; n <= 3; ++n) {
     ReplicaStatus& replica = all[NodeId(n)].replicas.emplace_back();
     replica.partition = watched_partition;
-    replica.role = leaders.contains(n) ? "leader" : "follower";
+    replica.role = leaders.contains(n) ? ReplicaRole::leader : ReplicaRole::follower;
     replica.term = Term(leaders.contains(n) ? leaders.at(n) : 1);
     replica.commit = replica.applied = LogIndex(applied[n - 1]);
     replica.voters = owners;

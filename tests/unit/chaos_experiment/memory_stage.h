@@ -140,7 +140,7 @@ class MemoryStage final : public Stage {
         if (keyspace.mode != Mode::cp) continue;
         ReplicaStatus& replica = status.replicas.emplace_back();
         replica.partition = keyspace.partitions.front().id;
-        replica.role = node == leader ? "leader" : "follower";
+        replica.role = node == leader ? ReplicaRole::leader : ReplicaRole::follower;
         replica.term = Term(1);
         replica.voters = keyspace.partitions.front().owners;
         replica.settled = true;

@@ -61,8 +61,8 @@ TEST(CpIdle, AnIdleGroupReplacesItsDeadLeader) {
   ASSERT_TRUE(group.replica(dead).is_leader());
   ASSERT_EQ(group.replica(dead).status().term, before);
   group.crash(dead, kit::TurnHarness::Crash::kill);
-  ASSERT_TRUE(group.run_until([&] { return group.with_role("leader").has_value(); }, 3s));
-  const NodeId next = *group.with_role("leader");
+  ASSERT_TRUE(group.run_until([&] { return group.with_role(ReplicaRole::leader).has_value(); }, 3s));
+  const NodeId next = *group.with_role(ReplicaRole::leader);
   EXPECT_EQ(group.must_call(next, put("k", "w")).outcome, Outcome::done);
   EXPECT_EQ(group.read(next, "k"), "w");
 }

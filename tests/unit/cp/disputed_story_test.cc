@@ -30,7 +30,7 @@ class Disputed : public HealthStory {
     const auto last = MUST(store(judge).scan(env::Table::log, env::Range{}, 10'000, 1 << 24)).back();
     store(judge).poke(env::Table::log, last.key, Bytes("\x7f???"));
   }
-  bool is_disputed(NodeId node) { return group.replica(node).status().role == "disputed"; }
+  bool is_disputed(NodeId node) { return group.replica(node).status().role == ReplicaRole::disputed; }
   NodeId leader;
   NodeId odd;
   NodeId judge;
@@ -90,7 +90,7 @@ TEST_F(Disputed, TheStateIsGivenToNobody) {
   ASSERT_TRUE(group.run_until([&] { return is_disputed(leader) && is_disputed(odd); }, 5s));
   MUST(group.restart(judge));
   group.run_for(20s);
-  EXPECT_EQ(group.replica(judge).status().role, "repair");
+  EXPECT_EQ(group.replica(judge).status().role, ReplicaRole::repair);
   EXPECT_TRUE(is_disputed(leader) && is_disputed(odd));
   EXPECT_EQ(counter(leader, "snapshots_sent") + counter(odd, "snapshots_sent"), 0U);
 }
@@ -115,7 +115,7 @@ TEST_F(Disputed, ATransferThatHasBegunIsNotFinished) {
   EXPECT_TRUE(has_begun);
   ASSERT_TRUE(group.run_until([&] { return is_disputed(leader) && is_disputed(odd); }, 5s));
   group.run_for(20s);
-  EXPECT_EQ(group.replica(judge).status().role, "repair");
+  EXPECT_EQ(group.replica(judge).status().role, ReplicaRole::repair);
   EXPECT_TRUE(is_disputed(leader) && is_disputed(odd));
 }
 
@@ -131,7 +131,7 @@ TEST_F(Disputed, ARestartOfBothSettlesNothing) {
   for (const NodeId node : {leader, odd}) EXPECT_EQ(group.must_call(node, get("k1")).code, Code::not_ready);
   group.run_for(20s);
   EXPECT_TRUE(is_disputed(leader) && is_disputed(odd));
-  EXPECT_EQ(group.replica(judge).status().role, "repair");
+  EXPECT_EQ(group.replica(judge).status().role, ReplicaRole::repair);
   EXPECT_EQ(counter(leader, "snapshots_sent") + counter(odd, "snapshots_sent"), 0U);
 }
 
@@ -173,7 +173,7 @@ class DisputedUnderLoad : public Disputed {
   }
   // Does not wait for the answers.
   void write_on(int writes, Duration pace = 100us) {
-    const NodeId leads = group.with_role("leader").value();
+    const NodeId leads = group.with_role(ReplicaRole::leader).value();
     for (int i = 0; i < writes; ++i) {
       group.submit(leads, put("k" + std::to_string(i % 20), "v" + std::to_string(i)));
       group.run_for(pace);
@@ -256,7 +256,7 @@ TEST_F(Undisputed, ALearnersQuestionBeginsNoInquiry) {
   const auto role_after_question_of = [&](NodeId asker) {
     group.at(leader).receive(asker, env::Lane::data, wire::encode_message(question));
     group.run_for(dispute_patience + 1s);
-    return group.replica(leader).status().role;
+    return std::string(to_string(group.replica(leader).status().role));
   };
   EXPECT_EQ(role_after_question_of(NodeId(9)), "leader");
   EXPECT_EQ(role_after_question_of(group.follower_of(leader)), "disputed") << "a voter's does";

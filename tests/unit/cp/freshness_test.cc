@@ -147,7 +147,7 @@ class Storm {
     if (dice >= 25 && dice < 28) group_.cut(any(), any());
   }
   void write() {
-    const NodeId to = group_.with_role("leader").value_or(any());
+    const NodeId to = group_.with_role(ReplicaRole::leader).value_or(any());
     open_ = std::pair(to, group_.submit(to, with_budget(put("k", std::to_string(++last_value_)), 500ms)));
   }
   void collect() {

@@ -37,7 +37,7 @@ class Group : public kit::ReplicaCluster {
   // Runs until exactly one running replica leads and the others follow it.
   NodeId elect() {
     EXPECT_TRUE(run_until([&] {
-      const auto leader = with_role("leader");
+      const auto leader = with_role(ReplicaRole::leader);
       if (!leader) return false;
       const auto status = at(*leader).replica().status();
       return status.commit > LogIndex(1) && status.applied == status.last &&
@@ -45,7 +45,7 @@ class Group : public kit::ReplicaCluster {
                return !at(n).running() || is_cut_off(n) || at(n).replica().status().leader == *leader;
              });
     }));
-    return with_role("leader").value_or(NodeId(0));
+    return with_role(ReplicaRole::leader).value_or(NodeId(0));
   }
   NodeId follower_of(NodeId leader) { return others(leader).front(); }
   void move_leadership(NodeId successor) {
@@ -107,7 +107,7 @@ class Group : public kit::ReplicaCluster {
   // are equal.
   void expect_convergence() {
     const bool converged = run_until([&] {
-      const auto leader = with_role("leader");
+      const auto leader = with_role(ReplicaRole::leader);
       if (!leader) return false;
       return std::all_of(all().begin(), all().end(), [&](NodeId n) {
         return replica(n).applied() == replica(*leader).applied() &&
@@ -115,7 +115,7 @@ class Group : public kit::ReplicaCluster {
       });
     });
     EXPECT_TRUE(converged);
-    const auto leader = with_role("leader");
+    const auto leader = with_role(ReplicaRole::leader);
     ASSERT_TRUE(leader.has_value());
     for (const NodeId n : all()) EXPECT_EQ(replica(n).applied(), replica(*leader).applied()) << to_string(n);
     for (const NodeId n : all()) EXPECT_EQ(state(n), state(*leader)) << to_string(n);

@@ -103,12 +103,12 @@ TEST_F(Health, AQuarantinedReplicaServesNothingAndStaysSoAfterARestart) {
     return decoded && std::holds_alternative<wire::SnapshotOffer>(*decoded);
   });
   write(20, 40);
-  ASSERT_TRUE(group.run_until([&] { return group.replica(odd).status().role == "quarantined"; }));
+  ASSERT_TRUE(group.run_until([&] { return group.replica(odd).status().role == ReplicaRole::quarantined; }));
   EXPECT_EQ(group.must_call(odd, kit::with_level(get("k1"), Level::one)).code, Code::not_ready);
   EXPECT_EQ(group.must_call(odd, get("k1")).code, Code::not_ready);
   group.crash(odd, Crash::kill);
   MUST(group.restart(odd));
-  EXPECT_EQ(group.replica(odd).status().role, "quarantined");
+  EXPECT_EQ(group.replica(odd).status().role, ReplicaRole::quarantined);
   EXPECT_EQ(group.must_call(odd, kit::with_level(get("k1"), Level::one)).code, Code::not_ready);
   write(40, 50);
   group.set_filter(nullptr);
@@ -121,7 +121,7 @@ TEST_F(Health, WithoutAMajorityTheGroupStops) {
   change_hash(followers[0], 1);
   change_hash(followers[1], 2);
   for (int i = 0; i < 40; ++i) {
-    if (const auto leader = group.with_role("leader")) group.call(*leader, put("k", "v"), 500ms);
+    if (const auto leader = group.with_role(ReplicaRole::leader)) group.call(*leader, put("k", "v"), 500ms);
     group.run_for(10ms);
   }
   for (const NodeId n : group.all()) {
@@ -134,7 +134,7 @@ TEST_F(Health, AValueThatCannotBeReadIsRestored) {
   const NodeId damaged = group.follower_of(group.elect());
   damage_value(damaged, "k7");
   group.submit(damaged, kit::with_level(get("k7"), Level::one));
-  EXPECT_EQ(group.replica(damaged).status().role, "repair");
+  EXPECT_EQ(group.replica(damaged).status().role, ReplicaRole::repair);
   ASSERT_TRUE(group.run_until([&] { return is_healed(damaged); }));
   expect_same_state();
 }
@@ -191,7 +191,7 @@ TEST_F(LastAnswers, OfReadsThatCameWithTheOneOfADamagedKey) {
     ask(kit::with_level(get("k7"), Level::one));
     const RequestId after = ask(kit::with_level(get("k2"), Level::one));
     submit_together(damaged);
-    EXPECT_EQ(group.replica(damaged).status().role, "repair");
+    EXPECT_EQ(group.replica(damaged).status().role, ReplicaRole::repair);
     EXPECT_EQ(group.take_reply(damaged, first)->outcome, Outcome::done);
     const auto refused = group.take_reply(damaged, after);
     ASSERT_TRUE(refused.has_value());
@@ -238,7 +238,7 @@ TEST_F(LastAnswers, OfAWriteThatWasDoneInTheSameRound) {
     for (const auto& [from, message] : acks) replica.receive(from, env::Lane::data, message, turn);
     replica.submit(read, turn);
   });
-  EXPECT_EQ(group.replica(leader).status().role, "repair");
+  EXPECT_EQ(group.replica(leader).status().role, ReplicaRole::repair);
   group.set_filter(nullptr);
   const auto answer = group.take_reply(leader, written);
   ASSERT_TRUE(answer.has_value());
@@ -278,7 +278,7 @@ TEST_F(Health, ARecoveringReplicaAsksTheOwnersOfNowToo) {
   });
   damage_value(damaged, "k7");
   group.submit(damaged, kit::with_level(get("k7"), Level::one));
-  ASSERT_EQ(group.replica(damaged).status().role, "repair");
+  ASSERT_EQ(group.replica(damaged).status().role, ReplicaRole::repair);
   topology::Catalog later = kit::catalog_of(4, Mode::cp, 3);
   topology::Partition& partition = later.keyspaces.at("k").partitions.front();
   ASSERT_EQ(partition.id, group.partition());

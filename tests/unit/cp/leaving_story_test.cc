@@ -91,10 +91,10 @@ TEST(CpLeaving, OnlyWhoTheGroupHasLetGoIsSaidToHaveLeft) {
   ASSERT_TRUE(replica.is_leader());
   EXPECT_TRUE(replica.departed(group.at(leader).now().steady).empty());
 
-  const auto next_leader = [&] { return group.with_role("leader").value_or(leader) != leader; };
+  const auto next_leader = [&] { return group.with_role(ReplicaRole::leader).value_or(leader) != leader; };
   group.isolate(replaced);
   ASSERT_TRUE(group.run_until(next_leader, 5s));
-  const NodeId successor = *group.with_role("leader");
+  const NodeId successor = *group.with_role(ReplicaRole::leader);
   replace_disk(group, replaced, successor);
   const auto departed = [&] { return group.replica(successor).departed(group.at(successor).now().steady); };
   ASSERT_TRUE(group.run_until([&] { return departed() == std::vector{replaced}; }, 5s));

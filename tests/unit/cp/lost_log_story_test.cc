@@ -29,8 +29,8 @@ TEST_F(ManyProposals, OfALostLogDoNotCountWhenTheReplicaLeadsAgain) {
   for (int i = 0; i < 600; ++i) group.submit(damaged, put("k1", std::string(100, 'v')));
   damage_value(damaged, "k7");
   group.submit(damaged, kit::with_level(get("k7"), Level::one));
-  ASSERT_EQ(group.replica(damaged).status().role, "repair");
-  ASSERT_TRUE(group.run_until([&] { return group.with_role("leader").has_value(); }));
+  ASSERT_EQ(group.replica(damaged).status().role, ReplicaRole::repair);
+  ASSERT_TRUE(group.run_until([&] { return group.with_role(ReplicaRole::leader).has_value(); }));
   group.heal();
   ASSERT_TRUE(group.run_until([&] { return is_healed(damaged); }));
   group.expect_convergence();
@@ -72,15 +72,15 @@ TEST_F(Forgetful, IsSilentUntilItIsResyncedAndThenCounts) {
   group.run_for(5s);
   // The leader and the recovering replica are no majority: nothing is committed, and the vote of
   // the recovering replica elects nobody.
-  EXPECT_EQ(group.replica(lost).status().role, "repair");
-  EXPECT_EQ(group.replica(leader).status().role == "leader", false);
+  EXPECT_EQ(group.replica(lost).status().role, ReplicaRole::repair);
+  EXPECT_EQ(group.replica(leader).status().role == ReplicaRole::leader, false);
   const auto refused = group.call(leader, put("k", "v"), 3s);
   ASSERT_TRUE(refused.has_value());
   EXPECT_NE(refused->outcome, Outcome::done);
   MUST(group.restart(other));
   group.elect();
   ASSERT_TRUE(group.run_until([&] { return is_healed(lost); }));
-  EXPECT_EQ(group.replica(lost).status().role, "follower");
+  EXPECT_EQ(group.replica(lost).status().role, ReplicaRole::follower);
   // The healed replica counts again: the group works without the other follower.
   group.crash(other, Crash::kill);
   write(20, 30);
@@ -98,7 +98,7 @@ TEST_F(Forgetful, ADisputeAboutTheLostStateIsOver) {
   group.run_for(100ms);
   group.crash(lost, Crash::kill);
   MUST(group.restart(lost));
-  EXPECT_EQ(group.replica(lost).status().role, "follower");
+  EXPECT_EQ(group.replica(lost).status().role, ReplicaRole::follower);
 }
 
 // Only the leader and one follower hold an acknowledged write, and that follower loses it. Its vote
@@ -116,7 +116,7 @@ TEST_F(Forgetful, AForgottenAcknowledgementElectsNobodyWithoutTheWrite) {
   MUST(group.restart(followers[0]));
   group.run_for(10s);
   // followers[1] lacks the write, so it must not be elected.
-  EXPECT_FALSE(group.with_role("leader").has_value());
+  EXPECT_FALSE(group.with_role(ReplicaRole::leader).has_value());
   MUST(group.restart(leader));
   group.elect();
   ASSERT_TRUE(group.run_until([&] { return is_healed(followers[0]); }));

@@ -19,7 +19,7 @@ TEST(CpWrites, AFullDiskTakesDeletesOnlyAndHandsOver) {
   ASSERT_TRUE(group.run_until([&] { return (deleted = group.take_reply(leader, ids[1])).has_value(); }));
   EXPECT_EQ(group.take_reply(leader, ids[0])->code, Code::disk_full);
   EXPECT_EQ(deleted->outcome, Outcome::done);
-  EXPECT_TRUE(group.run_until([&] { return group.with_role("leader").value_or(leader) != leader; }, 1s));
+  EXPECT_TRUE(group.run_until([&] { return group.with_role(ReplicaRole::leader).value_or(leader) != leader; }, 1s));
 }
 
 // Tells `node` which other disks are full.
@@ -43,7 +43,8 @@ TEST(CpWrites, AFullLeaderHandsOverToOneWithRoom) {
     const NodeId well = is_first_full ? others.back() : others.front();
     tell_full(group, leader, {full}, group.all());
     group.at(leader).store().set_pressure(env::Pressure::disk_full);
-    EXPECT_TRUE(group.run_until([&] { return group.with_role("leader") == well; }, 400ms)) << to_string(full);
+    EXPECT_TRUE(group.run_until([&] { return group.with_role(ReplicaRole::leader) == well; }, 400ms))
+        << to_string(full);
   }
 }
 
@@ -93,16 +94,16 @@ class Pressed : public ::testing::TestWithParam<env::Pressure> {
  protected:
   void press(NodeId node, env::Pressure pressure) { group.at(node).store().set_pressure(pressure); }
   bool leads_another_than(NodeId old) {
-    const auto leader = group.with_role("leader");
+    const auto leader = group.with_role(ReplicaRole::leader);
     return leader && *leader != old;
   }
   // Counts how often the leader changes.
   int count_moves(Duration time) {
     int moves = 0;
-    std::optional<NodeId> last = group.with_role("leader");
+    std::optional<NodeId> last = group.with_role(ReplicaRole::leader);
     for (Duration spent{}; spent < time; spent += 1ms) {
       group.run_for(1ms);
-      const auto leader = group.with_role("leader");
+      const auto leader = group.with_role(ReplicaRole::leader);
       if (leader && last && *leader != *last) ++moves;
       if (leader) last = leader;
     }
@@ -147,7 +148,7 @@ TEST_P(Pressed, ALeaderThatIsAskedNothingHandsOver) {
 TEST_P(Pressed, TheLeadershipFindsTheOneThatIsNot) {
   for (const NodeId well : group.all()) {
     for (const NodeId node : group.all()) press(node, node == well ? env::Pressure::none : GetParam());
-    EXPECT_TRUE(group.run_until([&] { return group.with_role("leader") == well; }, 2s)) << to_string(well);
+    EXPECT_TRUE(group.run_until([&] { return group.with_role(ReplicaRole::leader) == well; }, 2s)) << to_string(well);
     EXPECT_LE(count_moves(30s), 0) << "it rests there";
     EXPECT_EQ(group.write(put("k", "v")).outcome, Outcome::done);
   }
@@ -165,10 +166,10 @@ TEST_P(Pressed, TheLeadershipFindsTheOneThatIsNotAtTheEndOfALongerLine) {
   group.run_for(50ms);
   for (const NodeId near : {NodeId(1), NodeId(2)}) press(near, GetParam());
   for (int i = 0; i < 2000; ++i) {
-    if (const auto leader = group.with_role("leader")) group.submit(*leader, del("k"));
+    if (const auto leader = group.with_role(ReplicaRole::leader)) group.submit(*leader, del("k"));
     group.run_for(1ms);
   }
-  EXPECT_EQ(group.with_role("leader"), well);
+  EXPECT_EQ(group.with_role(ReplicaRole::leader), well);
   EXPECT_EQ(group.write(put("k", "v")).outcome, Outcome::done);
 }
 

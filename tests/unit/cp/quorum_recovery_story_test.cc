@@ -46,11 +46,11 @@ struct Survivor {
     MUST(harness.start());
   }
   void lead() {
-    for (int i = 0; i < 20 && status().role != "leader"; ++i) {
+    for (int i = 0; i < 20 && status().role != ReplicaRole::leader; ++i) {
       harness.advance(200ms);
       harness.settle();
     }
-    ASSERT_EQ(status().role, "leader");
+    ASSERT_EQ(status().role, ReplicaRole::leader);
   }
   ReplicaStatus status() { return harness.replica().status(); }
   Response call(Request request) {
@@ -99,7 +99,7 @@ TEST_F(QuorumRecovery, WhoReadsTheStateAnewWatchesFromTheNextRevisionOn) {
     for (const Event& event : reply.results->events) told.push_back(event.value.to_string());
   }
   EXPECT_THAT(told, testing::ElementsAre("new"));
-  EXPECT_EQ(status().role, "leader");
+  EXPECT_EQ(status().role, ReplicaRole::leader);
 }
 
 // The survivor of the first recovery has led the new group for a while, and is then lost too. The

@@ -70,7 +70,7 @@ class Chaos {
   }
 
   void submit() {
-    const auto leader = group_.with_role("leader");
+    const auto leader = group_.with_role(ReplicaRole::leader);
     const NodeId node = leader && random_.chance(0.8) ? *leader : any_node();
     if (!group_.at(node).running()) return;
     const std::string key = "k" + std::to_string(random_.below(key_count));

@@ -238,8 +238,8 @@ TEST(CpReads, RightAfterAnElectionSeeEverythingAcknowledged) {
     const NodeId first = group.elect();
     ASSERT_EQ(group.must_call(first, put("k", "acknowledged")).outcome, Outcome::done);
     group.crash(first);
-    ASSERT_TRUE(group.run_until([&] { return group.with_role("leader").has_value(); }));
-    EXPECT_EQ(group.read(*group.with_role("leader"), "k"), "acknowledged");
+    ASSERT_TRUE(group.run_until([&] { return group.with_role(ReplicaRole::leader).has_value(); }));
+    EXPECT_EQ(group.read(*group.with_role(ReplicaRole::leader), "k"), "acknowledged");
   }
 }
 

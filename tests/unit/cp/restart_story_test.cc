@@ -50,11 +50,11 @@ void lose_power_after(int writes, std::size_t kept) {
     return std::unique_ptr<Replica>(TRY(CpReplica::create(options, turn)));
   });
   const auto lead = [&] {
-    for (int i = 0; i < 20 && harness.replica().status().role != "leader"; ++i) {
+    for (int i = 0; i < 20 && harness.replica().status().role != ReplicaRole::leader; ++i) {
       harness.advance(200ms);
       harness.settle();
     }
-    ASSERT_EQ(harness.replica().status().role, "leader");
+    ASSERT_EQ(harness.replica().status().role, ReplicaRole::leader);
   };
   MUST(harness.start());
   lead();
@@ -164,7 +164,7 @@ TEST(CpRestart, AReplicaWithoutRecordsNeitherVotesNorCampaigns) {
   kit::TurnHarness harness({}, make_without_records);
   MUST(harness.start());
   harness.advance(30s);
-  EXPECT_EQ(harness.replica().status().role, "learner");
+  EXPECT_EQ(harness.replica().status().role, ReplicaRole::learner);
   const RequestId asked = harness.submit(kit::with_level(kit::get("k"), Level::one));
   harness.settle();
   const auto told = harness.take_reply(asked);

@@ -311,7 +311,7 @@ TEST(CpWatchOfALearner, EndsWhenItHearsOfNothing) {
   std::iter_swap(owners.begin(), std::find(owners.begin(), owners.end(), leader));
   const NodeId learner = owners.back();
   for (const NodeId n : group.all()) group.at(n).observe(kit::view_of(catalog, n, group.all()));
-  ASSERT_TRUE(group.run_until([&] { return group.replica(learner).status().role == "learner"; }));
+  ASSERT_TRUE(group.run_until([&] { return group.replica(learner).status().role == ReplicaRole::learner; }));
   Request request = with_budget(kit::get(""), 1s);
   request.verb = Verb::watch;
   const RequestId watching = group.submit(learner, request);
@@ -457,7 +457,7 @@ TEST(CpTokens, AReadThatWaitsForItsTokenSurvivesAChangeOfLeader) {
   const RequestId waiting =
       group.submit(follower, with_budget(with_token(with_level(kit::get("k"), Level::one), last.value() + 2), 20s));
   ASSERT_TRUE(group.run_until([&] {
-    const auto next = group.with_role("leader");
+    const auto next = group.with_role(ReplicaRole::leader);
     return next && *next != leader && group.replica(*next).status().commit > last;
   }));
   group.rejoin();

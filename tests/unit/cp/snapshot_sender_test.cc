@@ -124,7 +124,7 @@ TEST(SenderStory, WhatIsOnItsWayToWhoLeavesIsLetGo) {
   });
   MUST(group.restart(away));
   ASSERT_TRUE(group.run_until([&] { return offers > 1; }));
-  const NodeId leader = *group.with_role("leader");
+  const NodeId leader = *group.with_role(ReplicaRole::leader);
   topology::Catalog catalog = group.catalog();
   catalog.epoch = MapEpoch(catalog.epoch.value() + 1);
   catalog.keyspaces.at("k").partitions.front().evicted = {away};

@@ -106,7 +106,7 @@ TEST_F(Snapshots, LocksAndTimesToLiveTravelAlong) {
            (std::holds_alternative<raft::PreVote>(*raft) || std::holds_alternative<raft::Vote>(*raft));
   });
   MUST(group.restart(other));
-  ASSERT_TRUE(group.run_until([&] { return group.with_role("leader") == away; }));
+  ASSERT_TRUE(group.run_until([&] { return group.with_role(ReplicaRole::leader) == away; }));
   EXPECT_EQ(group.read(away, "early"), "<absent>");
   const Response next = lock("early", "two", 30s);
   EXPECT_EQ(next.outcome, Outcome::done);
@@ -170,9 +170,9 @@ TEST(SnapshotsAndLeaders, TheLeadershipIsNotSpreadWhileOneIsOnItsWay) {
   group.hold_disk(away);
   group.observe_all(group.all());
   group.run_for(10s);
-  EXPECT_EQ(group.with_role("leader"), leader);
+  EXPECT_EQ(group.with_role(ReplicaRole::leader), leader);
   group.release_disk(away);
-  EXPECT_TRUE(group.run_until([&] { return group.with_role("leader") == preferred; }, 20s));
+  EXPECT_TRUE(group.run_until([&] { return group.with_role(ReplicaRole::leader) == preferred; }, 20s));
   EXPECT_EQ(group.replica(away).status().counters.at("snapshots_installed"), 1U);
 }
 
@@ -214,8 +214,8 @@ TEST(SnapshotsAndLeaders, TheLeadershipIsNotSpreadWhileTheReceiverCatchesUp) {
   ASSERT_EQ(installed(), 1U);
   group.observe_all(group.all());
   write(1500);
-  EXPECT_EQ(group.with_role("leader"), leader);
-  EXPECT_TRUE(group.run_until([&] { return group.with_role("leader") == preferred; }, 20s));
+  EXPECT_EQ(group.with_role(ReplicaRole::leader), leader);
+  EXPECT_TRUE(group.run_until([&] { return group.with_role(ReplicaRole::leader) == preferred; }, 20s));
   group.expect_convergence();
   EXPECT_EQ(installed(), 1U);
 }
@@ -241,7 +241,7 @@ TEST_F(Snapshots, AReceiverLetsGoOfWhatItsFormerLeaderWasSending) {
   };
   EXPECT_FALSE(is_free());
   group.at(sender).round([](Replica& replica, Turn& turn) { static_cast<CpReplica&>(replica).hand_over(turn); });
-  ASSERT_TRUE(group.run_until([&] { return group.with_role("leader").value_or(sender) != sender; }));
+  ASSERT_TRUE(group.run_until([&] { return group.with_role(ReplicaRole::leader).value_or(sender) != sender; }));
   EXPECT_TRUE(group.run_until(is_free, 200ms));
 }
 

@@ -15,7 +15,7 @@ class Unreadable : public HealthStory {
   void give_up(NodeId node) {
     reject(node);
     group.submit(node, kit::with_level(kit::get("k7"), Level::one));
-    ASSERT_EQ(role(node), "repair");
+    ASSERT_EQ(role(node), ReplicaRole::repair);
   }
   void restart(const std::vector<NodeId>& nodes) {
     for (const NodeId node : nodes) {
@@ -24,14 +24,14 @@ class Unreadable : public HealthStory {
     }
     group.run_for(5s);
   }
-  std::string role(NodeId node) { return group.replica(node).status().role; }
+  ReplicaRole role(NodeId node) { return group.replica(node).status().role; }
 };
 
 TEST_F(Unreadable, OnAllReplicasLosesNothingOnceItDecodesAgain) {
   for (const NodeId node : group.all()) give_up(node);
   restart(group.all());
   for (const NodeId node : group.all()) {
-    EXPECT_EQ(role(node), "quarantined");
+    EXPECT_EQ(role(node), ReplicaRole::quarantined);
     kit::accept_records(store(node));
   }
   restart(group.all());
@@ -45,7 +45,7 @@ TEST_F(Unreadable, OnAMajorityIsRepairedFromTheLastSoundReplica) {
   for (const NodeId node : damaged) reject(node);
   group.submit(group.elect(), kit::put("k7", "new"));
   group.run_for(5s);
-  for (const NodeId node : damaged) ASSERT_EQ(role(node), "repair");
+  for (const NodeId node : damaged) ASSERT_EQ(role(node), ReplicaRole::repair);
   restart(damaged);
   for (const NodeId node : damaged) EXPECT_EQ(group.read(node, "k7"), "new");
   expect_same_state();
@@ -58,7 +58,7 @@ TEST_F(Unreadable, InAllLogsAtTheStartLosesNothing) {
   }
   restart(group.all());
   for (const NodeId node : group.all()) {
-    EXPECT_EQ(role(node), "repair");
+    EXPECT_EQ(role(node), ReplicaRole::repair);
     kit::accept_records(store(node));
   }
   restart(group.all());
@@ -83,7 +83,7 @@ TEST_F(Unreadable, AReplicaWhoseLogHasShrunkStaysSilent) {
   kit::accept_records(store(leader));
   store(leader).poke(env::Table::log, wire::log_key(group.partition(), space(leader).group, last), std::nullopt);
   restart({leader});
-  EXPECT_EQ(role(leader), "repair");
+  EXPECT_EQ(role(leader), ReplicaRole::repair);
 }
 
 TEST_F(Unreadable, IsNotPassedOnInASnapshot) {

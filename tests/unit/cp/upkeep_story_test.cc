@@ -134,7 +134,7 @@ TEST(Upkeep, NoScheduleEndsAKeyEarly) {
     const Time written = group.now();
     bool is_gone = false;
     while (!is_gone && group.now() < written + 60s) {
-      const auto leader = group.with_role("leader");
+      const auto leader = group.with_role(ReplicaRole::leader);
       const auto what = random.below(4);
       const Duration lasts = random.between(Duration(1ms), Duration(2500ms));
       if (leader && what == 0) group.crash(*leader, kit::TurnHarness::Crash::power_loss);
@@ -329,7 +329,7 @@ TEST_F(Spreading, OverALongLineTheLeaderStays) {
   const NodeId leader = group->elect();
   const Term term = group->replica(leader).status().term;
   group->run_for(120s);
-  EXPECT_EQ(group->with_role("leader"), leader);
+  EXPECT_EQ(group->with_role(ReplicaRole::leader), leader);
   EXPECT_EQ(group->replica(leader).status().term, term);
 }
 
@@ -339,9 +339,9 @@ TEST_F(Spreading, ALeaderThatIsAskedToLeadStaysForAWholeCalmTime) {
   for (int i = 0; i < 10; ++i) {
     group->move_leadership(leader);
     group->run_for(900ms);
-    ASSERT_EQ(group->with_role("leader"), leader) << "after request " << i;
+    ASSERT_EQ(group->with_role(ReplicaRole::leader), leader) << "after request " << i;
   }
-  EXPECT_TRUE(group->run_until([&] { return group->with_role("leader") == preferred(*group); }, 1s));
+  EXPECT_TRUE(group->run_until([&] { return group->with_role(ReplicaRole::leader) == preferred(*group); }, 1s));
 }
 
 TEST_F(Spreading, ALeaderThatIsHandingOverDoesNotPromiseToStay) {
@@ -361,7 +361,7 @@ TEST_F(Spreading, OneSlowWriteOfAQuietGroupIsNotHeldAgainstItForEver) {
   group->submit(leader, put("k", "v"));
   group->run_for(300ms);
   group->release_disk(leader);
-  EXPECT_TRUE(group->run_until([&] { return group->with_role("leader") == preferred(*group); }, 30s));
+  EXPECT_TRUE(group->run_until([&] { return group->with_role(ReplicaRole::leader) == preferred(*group); }, 30s));
 }
 
 }  // namespace

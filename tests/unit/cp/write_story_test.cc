@@ -156,7 +156,7 @@ TEST(CpWrites, ADeposedLeadersWriteThatSurvivesIsDone) {
   group.run_for(20ms);
   group.split({old_leader});
   ASSERT_TRUE(group.run_until([&] {
-    const auto leader = group.with_role("leader");
+    const auto leader = group.with_role(ReplicaRole::leader);
     return leader && *leader != old_leader;
   }));
   group.rejoin();
@@ -237,7 +237,7 @@ TEST(CpWrites, HandOverMovesTheLeadershipAtOnce) {
   Group group;
   const NodeId leader = group.elect();
   group.at(leader).round([](Replica& replica, Turn& turn) { static_cast<CpReplica&>(replica).hand_over(turn); });
-  EXPECT_TRUE(group.run_until([&] { return group.with_role("leader").value_or(leader) != leader; }, 400ms));
+  EXPECT_TRUE(group.run_until([&] { return group.with_role(ReplicaRole::leader).value_or(leader) != leader; }, 400ms));
 }
 
 TEST(CpWrites, HandOverPassesADeadPeerBy) {

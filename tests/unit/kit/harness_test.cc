@@ -46,7 +46,7 @@ class Toy final : public Replica {
   void cancel(std::span<const RequestId> requests, Turn&) override { cancelled_ += requests.size(); }
   ReplicaStatus status() const override {
     ReplicaStatus status;
-    status.role = "toy";
+    status.role = ReplicaRole::owner;
     status.last_change = heard_;
     status.pending = reachable_;
     status.hints = found_;
@@ -204,8 +204,8 @@ TEST_F(ClusterTest, ShowsEachNodeItsOwnView) {
   cluster_.observe(NodeId(3), nodes_of({3}));
   EXPECT_EQ(cluster_.at(3).replica().status().pending, 1U);
   EXPECT_EQ(cluster_.at(1).replica().status().pending, 3U);
-  EXPECT_EQ(cluster_.with_role("toy"), NodeId(1));
-  EXPECT_EQ(cluster_.with_role("leader"), std::nullopt);
+  EXPECT_EQ(cluster_.with_role(ReplicaRole::owner), NodeId(1));
+  EXPECT_EQ(cluster_.with_role(ReplicaRole::leader), std::nullopt);
 }
 
 TEST(ReplicaClusterRuns, AreTheSameForTheSameSeed) {

@@ -30,8 +30,8 @@ TEST(Founding, IsNotAdvisedWhereAClusterCountsOnTheNode) {
   const wire::Hello hello{.cluster = {.high = 1, .low = 2},
                           .node = NodeId(2),
                           .disk = {.high = 3, .low = 4},
-                          .protocol_min = wire::protocol_version,
-                          .protocol_max = wire::protocol_version,
+                          .protocol_min = wire::protocol_oldest,
+                          .protocol_max = wire::protocol_oldest,
                           .epoch = MapEpoch(),
                           .starts = {std::uint64_t{1} << 32}};
   EXPECT_FALSE(world.say_hello(NodeId(2), hello, env::ConnectionId(70)));

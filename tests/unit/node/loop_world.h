@@ -153,7 +153,7 @@ class ObedientReplica final : public Replica {
   ReplicaStatus status() const override {
     ReplicaStatus status;
     status.partition = partition_;
-    status.role = "owner";
+    status.role = ReplicaRole::owner;
     status.leader = leader;
     return status;
   }

@@ -101,11 +101,12 @@ TEST_F(Members, T39AReplacedOwnerCountsForNothingUntilItIsResynced) {
   ASSERT_TRUE(create_keyspace({.name = "carts", .mode = Mode::ap, .copies = 3, .partitions = 1}).has_value());
   const auto role = [&](std::uint32_t n, const char* keyspace = "carts") {
     const auto map = catalog(1);
-    if (map.find(keyspace) == nullptr) return std::string("unknown");
+    if (map.find(keyspace) == nullptr) return ReplicaRole::none;
     const auto status = replica(NodeWorld::partition_of(map, keyspace), n);
-    return status ? status->role : "absent";
+    return status ? status->role : ReplicaRole::none;
   };
-  ASSERT_TRUE(world.pass_until([&] { return role(1) == "owner" && role(2) == "owner" && role(3) == "owner"; }));
+  ASSERT_TRUE(world.pass_until(
+      [&] { return role(1) == ReplicaRole::owner && role(2) == ReplicaRole::owner && role(3) == ReplicaRole::owner; }));
   const auto call = [&](Request request, std::uint32_t n) {
     return world.call(in("carts", kit::with_budget(kit::with_level(std::move(request), Level::majority), seconds(1))),
                       n);
@@ -126,15 +127,15 @@ TEST_F(Members, T39AReplacedOwnerCountsForNothingUntilItIsResynced) {
   world.cut(1, 2);
   world.cut(1, 3);
   ASSERT_TRUE(join(3, *map).has_value());
-  ASSERT_TRUE(world.pass_until([&] { return role(3) == "catching up"; }));
+  ASSERT_TRUE(world.pass_until([&] { return role(3) == ReplicaRole::catching_up; }));
   ASSERT_TRUE(world.pass_until([&] { return world.status(2).reachable == std::vector<NodeId>{n2, n3}; }));
   for (const std::uint32_t n : {2U, 3U}) {
     const Response read = call(kit::get("k"), n);
     EXPECT_EQ(read.code, Code::level_unreachable) << describe(read);
   }
-  EXPECT_EQ(role(3), "catching up") << "n2 alone has brought what it has";
+  EXPECT_EQ(role(3), ReplicaRole::catching_up) << "n2 alone has brought what it has";
   world.heal();
-  ASSERT_TRUE(world.pass_until([&] { return role(3) == "owner"; }));
+  ASSERT_TRUE(world.pass_until([&] { return role(3) == ReplicaRole::owner; }));
   world.cut(1, 2);
   world.cut(1, 3);
   for (const std::uint32_t n : {2U, 3U}) EXPECT_EQ(call(kit::get("k"), n).value, Bytes("v"));
@@ -142,8 +143,8 @@ TEST_F(Members, T39AReplacedOwnerCountsForNothingUntilItIsResynced) {
   world.heal();
   ASSERT_TRUE(world.pass_until(
       [&] { return create_keyspace({.name = "late", .mode = Mode::ap, .copies = 3, .partitions = 1}).has_value(); }));
-  ASSERT_TRUE(world.pass_until([&] { return role(3, "late") != "absent" && role(3, "late") != "unknown"; }));
-  EXPECT_EQ(role(3, "late"), "owner");
+  ASSERT_TRUE(world.pass_until([&] { return role(3, "late") != ReplicaRole::none; }));
+  EXPECT_EQ(role(3, "late"), ReplicaRole::owner);
 }
 
 TEST_F(Members, TheOldDiskOfAReplacedNodeIsRefused) {
@@ -273,7 +274,7 @@ TEST_F(FiveSeats, WhoWasAwayWhileAllItKnewWereReplacedIsBroughtTheMap) {
   const auto follows = [&](PartitionId partition) {
     const auto mine = replica(partition, 3);
     const NodeId leads = leader(partition);
-    return mine && leads != NodeId() && mine->role != "stopped" &&
+    return mine && leads != NodeId() && mine->role != ReplicaRole::stopped &&
            mine->applied == replica(partition, leads.value())->applied;
   };
   ASSERT_TRUE(world.pass_until([&] { return follows(bank) && follows(system); }));
@@ -365,7 +366,7 @@ TEST_F(Members, TheLeadershipMovesToWhoIsAskedFor) {
   ASSERT_TRUE(world.pass_until([&] { return leader(bank) == to; }, seconds(1)));
   const auto status = replica(bank, to.value());
   ASSERT_FALSE(status->history.empty());
-  EXPECT_EQ(status->history.back().role, "leader");
+  EXPECT_EQ(status->history.back().role, ReplicaRole::leader);
   EXPECT_EQ(status->history.back().leader, to);
   EXPECT_THAT(status->history, testing::Contains(testing::Field(&RoleEvent::reason, "transfer")));
   EXPECT_THAT(replica(bank, from.value())->history, testing::Contains(testing::Field(&RoleEvent::reason, "asked")));

@@ -72,7 +72,7 @@ class Members : public testing::Test {
     Term term;
     for (std::uint32_t n = 1; n <= seats_; ++n) {
       const auto status = replica(partition, n);
-      if (!status || status->role != "leader" || status->term < term) continue;
+      if (!status || status->role != ReplicaRole::leader || status->term < term) continue;
       result = NodeId(n);
       term = status->term;
     }

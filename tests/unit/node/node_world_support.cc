@@ -245,8 +245,8 @@ wire::Hello NodeWorld::hello_of(NodeId peer) const {
   return {.cluster = catalog_->cluster,
           .node = peer,
           .disk = catalog_->member(peer)->disk,
-          .protocol_min = wire::protocol_version,
-          .protocol_max = wire::protocol_version,
+          .protocol_min = wire::protocol_oldest,
+          .protocol_max = wire::protocol_oldest,
           .epoch = MapEpoch(),
           .starts = {(std::uint64_t{1} << 32) | peer.value()}};
 }

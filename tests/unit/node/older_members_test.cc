@@ -91,7 +91,7 @@ TEST(OlderMembers, ReadTheMapAfterKeyspacesWereDroppedAndCreated) {
   EXPECT_THAT(unknown_in(world.drop("bank")), IsEmpty());
 
   wire::Hello upgraded = world.hello_of(n3);
-  upgraded.protocol_max = protocol_newest;
+  upgraded.protocol_max = wire::protocol_newest;
   ASSERT_TRUE(world.say_hello(n3, upgraded, env::ConnectionId(1000)));
   EXPECT_EQ(world.create("bank").find("bank")->partitions.front().era, 1U) << "no fence of an earlier life counts";
 }
@@ -122,7 +122,7 @@ TEST(OlderMembers, HoldUpMergePoliciesAndMovesUntilTheyAreUpgraded) {
   EXPECT_THAT(refusal(), ::testing::StartsWith("n3 must be upgraded first"));
 
   wire::Hello upgraded = world.hello_of(n3);
-  upgraded.protocol_max = protocol_newest;
+  upgraded.protocol_max = wire::protocol_newest;
   ASSERT_TRUE(world.say_hello(n3, upgraded, env::ConnectionId(1000)));
   world.node().create_keyspace(sets, tell);
   EXPECT_EQ(refusal(), "");

@@ -20,8 +20,8 @@ struct PeersFixture {
     return {.cluster = catalog.cluster,
             .node = NodeId(2),
             .disk = catalog.member(NodeId(2))->disk,
-            .protocol_min = wire::protocol_version,
-            .protocol_max = wire::protocol_version,
+            .protocol_min = wire::protocol_oldest,
+            .protocol_max = wire::protocol_oldest,
             .epoch = MapEpoch(),
             .starts = {incarnation_of(4, 44), incarnation_of(3, 33), incarnation_of(2, 22)}};
   }
@@ -170,7 +170,7 @@ TEST(PeersJudge, BelievesADiskThatRemembersLaterStartsOnly) {
 TEST(PeersJudge, RefusesAProtocolItDoesNotSpeak) {
   PeersFixture f;
   wire::Hello newer = f.hello();
-  newer.protocol_min = newer.protocol_max = protocol_newest + 1;
+  newer.protocol_min = newer.protocol_max = wire::protocol_newest + 1;
   EXPECT_THAT(f.refusal(newer), testing::HasSubstr("protocol versions"));
   wire::Hello older = f.hello();
   older.protocol_min = older.protocol_max = 0;

@@ -115,7 +115,7 @@ TEST_F(Loss, AGapOnAllReplicasFailsDumpsUntilItIsAccepted) {
     MUST(world.start(n));
   }
   world.pass(seconds(5));
-  ASSERT_EQ(replica(carts, 1)->role, "owner");
+  ASSERT_EQ(replica(carts, 1)->role, ReplicaRole::owner);
   const auto expect_pages = [&](bool has_pages) {
     world.node(1).dump({.keyspace = "carts", .partition = carts},
                        [&](const auto& page) { EXPECT_EQ(page.has_value(), has_pages); });
@@ -167,8 +167,8 @@ TEST_F(Loss, TheOldGroupAndTheNewOneDoNotTouchEachOther) {
   lose_two();
   MUST(world.start(2));
   MUST(world.start(3));
-  ASSERT_TRUE(
-      world.pass_until([&] { return replica(bank, 2)->role == "leader" || replica(bank, 3)->role == "leader"; }));
+  ASSERT_TRUE(world.pass_until(
+      [&] { return replica(bank, 2)->role == ReplicaRole::leader || replica(bank, 3)->role == ReplicaRole::leader; }));
   ASSERT_TRUE(put("new", 1));
   EXPECT_EQ(leader(bank), n1) << "of the higher term";
   EXPECT_EQ(voters(bank), std::vector<NodeId>{n1});
@@ -315,7 +315,7 @@ TEST_F(Loss, AFailingSurvivorCostsNoOtherItsCopy) {
     EXPECT_TRUE(has_meta(1, bank, "create"));
     EXPECT_FALSE(has_meta(1, bank, "tombstone"));
     ASSERT_TRUE(replica(bank, 1).has_value());
-    EXPECT_EQ(replica(bank, 1)->role, "superseded");
+    EXPECT_EQ(replica(bank, 1)->role, ReplicaRole::superseded);
     EXPECT_EQ(replica(bank, 1)->counters.at("awaits_successor"), 1U);
     EXPECT_EQ(replica(bank, 1)->counters.at("superseded"), 1U) << "for programs of the first release";
     EXPECT_FALSE(replica(bank, 1)->voters.empty()) << "it can be counted";

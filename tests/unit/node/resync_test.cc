@@ -39,11 +39,11 @@ struct Resync : ::testing::Test {
   Generation generation(std::uint32_t n, PartitionId partition) {
     return MUST(cp::find_space(partition, world.seat(n).store)).generation;
   }
-  std::string role(std::uint32_t n, PartitionId partition) {
+  ReplicaRole role(std::uint32_t n, PartitionId partition) {
     for (const ReplicaStatus& replica : world.status(n).replicas) {
       if (replica.partition == partition) return replica.role;
     }
-    return "absent";
+    return ReplicaRole::none;
   }
 
   NodeWorld world;
@@ -84,8 +84,10 @@ TEST_F(Resync, AStoreThatHasLostDataIsRestoredGroupByGroup) {
   world.node(3).catalog([&](Result<topology::Catalog> told) { map = MUST(std::move(told)); });
   const PartitionId bank = NodeWorld::partition_of(map, "bank");
   for (const PartitionId partition : {topology::system_partition, bank}) {
-    ASSERT_TRUE(world.pass_until([&] { return role(3, partition) == "follower" || role(3, partition) == "leader"; }))
-        << partition.value() << " " << role(3, partition);
+    ASSERT_TRUE(world.pass_until([&] {
+      return role(3, partition) == ReplicaRole::follower || role(3, partition) == ReplicaRole::leader;
+    })) << partition.value()
+        << " " << to_string(role(3, partition));
     EXPECT_EQ(generation(3, partition), Generation(2));
   }
   Request request = kit::with_level(kit::get("k"), Level::one);
@@ -116,7 +118,7 @@ TEST_F(Resync, AReplicaCreatedAfterTheResyncIsSound) {
     world.seat(n).store.poke(env::Table::meta, data_loss_key(), Bytes("1"));
     MUST(world.start(n));
     ASSERT_TRUE(world.pass_until([&] {
-      const std::string now = role(n, topology::system_partition);
+      const std::string_view now = to_string(role(n, topology::system_partition));
       return now == "follower" || now == "leader";
     }));
   }
@@ -130,7 +132,7 @@ TEST_F(Resync, AReplicaCreatedAfterTheResyncIsSound) {
   EXPECT_TRUE(world.pass_until([&] { return world.call(write).outcome == Outcome::done; }));
   for (const std::uint32_t n : {2U, 3U}) {
     EXPECT_EQ(generation(n, later), Generation(1)) << "it was not refilled";
-    EXPECT_NE(role(n, later), "repair");
+    EXPECT_NE(role(n, later), ReplicaRole::repair);
   }
 }
 
@@ -151,9 +153,10 @@ TEST_F(Resync, WhatWasBornInTheForgottenPartIsBornInDoubt) {
   lost.put(env::Table::meta, data_loss_key(), wire::encode_u64(1));
   MUST(store.apply(lost));
   MUST(world.start(3));
-  ASSERT_TRUE(world.pass_until([&] { return role(3, bank) != "absent"; }));
-  EXPECT_EQ(role(3, bank), "repair");
-  EXPECT_TRUE(world.pass_until([&] { return role(3, bank) == "follower" || role(3, bank) == "leader"; }));
+  ASSERT_TRUE(world.pass_until([&] { return role(3, bank) != ReplicaRole::none; }));
+  EXPECT_EQ(role(3, bank), ReplicaRole::repair);
+  EXPECT_TRUE(
+      world.pass_until([&] { return role(3, bank) == ReplicaRole::follower || role(3, bank) == ReplicaRole::leader; }));
 }
 
 // Nothing tells which writes an ap replica has lost. Until the resync has ended it must not count
@@ -178,7 +181,7 @@ TEST_F(Resync, T39AnApReplicaThatHasLostDataCountsForNothingUntilItIsResynced) {
   world.cut(1, 3);
   world.cut(2, 3);
   MUST(world.start(3));
-  ASSERT_TRUE(world.pass_until([&] { return role(3, carts) == "catching up"; }));
+  ASSERT_TRUE(world.pass_until([&] { return role(3, carts) == ReplicaRole::catching_up; }));
   const auto read = [&](Level level, std::uint32_t n) {
     Request request = kit::with_budget(kit::with_level(kit::get("k"), level), std::chrono::seconds(1));
     request.keyspace = "carts";
@@ -191,9 +194,9 @@ TEST_F(Resync, T39AnApReplicaThatHasLostDataCountsForNothingUntilItIsResynced) {
   // The replica is still catching up after another restart.
   world.kill(3);
   MUST(world.start(3));
-  ASSERT_TRUE(world.pass_until([&] { return role(3, carts) == "catching up"; }));
+  ASSERT_TRUE(world.pass_until([&] { return role(3, carts) == ReplicaRole::catching_up; }));
   world.heal();
-  ASSERT_TRUE(world.pass_until([&] { return role(3, carts) == "owner"; }));
+  ASSERT_TRUE(world.pass_until([&] { return role(3, carts) == ReplicaRole::owner; }));
   EXPECT_EQ(read(Level::all, 1).value, Bytes("v")) << "it counts again";
   const Response here = read(Level::one, 3);
   EXPECT_EQ(here.value, Bytes("v"));
@@ -201,8 +204,8 @@ TEST_F(Resync, T39AnApReplicaThatHasLostDataCountsForNothingUntilItIsResynced) {
   EXPECT_FALSE(here.receipt.degraded);
   world.kill(3);
   MUST(world.start(3));
-  EXPECT_TRUE(world.pass_until([&] { return role(3, carts) != "absent"; }));
-  EXPECT_EQ(role(3, carts), "owner") << "once";
+  EXPECT_TRUE(world.pass_until([&] { return role(3, carts) != ReplicaRole::none; }));
+  EXPECT_EQ(role(3, carts), ReplicaRole::owner) << "once";
 }
 
 }  // namespace

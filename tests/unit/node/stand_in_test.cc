@@ -30,7 +30,7 @@ class StandIn : public Members {
   std::vector<std::string> roles(std::uint32_t n) {
     std::vector<std::string> found;
     for (const ReplicaStatus& replica : world.status(n).replicas) {
-      if (replica.name == "carts/0") found.push_back(replica.role);
+      if (replica.name == "carts/0") found.emplace_back(to_string(replica.role));
     }
     return found;
   }
@@ -48,7 +48,7 @@ TEST_F(StandIn, AWriteAtAnyIsTakenWhereNoOwnerIsInReachAndComesToItAfterTheHeal)
   EXPECT_EQ(written.outcome, Outcome::done) << describe(written);
   EXPECT_EQ(written.receipt.reached, Level::any);
   EXPECT_EQ(written.receipt.stand_ins, std::vector<NodeId>{NodeId(other)});
-  EXPECT_EQ(roles(other), std::vector<std::string>{std::string(stand_in_role)});
+  EXPECT_EQ(roles(other), std::vector<std::string>{"stand-in"});
   world.heal();
   ASSERT_TRUE(world.pass_until([&] { return ask(kit::get("k"), owner, Level::one).value == Bytes("v"); }));
   ASSERT_TRUE(world.pass_until([&] { return roles(other).empty(); }));
@@ -95,7 +95,7 @@ TEST_F(StandIn, AMemberThatLeavesTakesNothingMore) {
   ASSERT_TRUE(world.pass_until([&] { return !topology::is_active(catalog(other), NodeId(other)); }));
   EXPECT_EQ(ask(kit::put("k", "w"), other, Level::any).code, Code::level_unreachable);
   EXPECT_EQ(ask(kit::put("k", "w"), third, Level::any).outcome, Outcome::done);
-  EXPECT_EQ(roles(other), std::vector<std::string>{std::string(stand_in_role)}) << "what it has it keeps";
+  EXPECT_EQ(roles(other), std::vector<std::string>{"stand-in"}) << "what it has it keeps";
   world.heal();
   EXPECT_TRUE(world.pass_until([&] { return ask(kit::get("k"), owner, Level::one).value == Bytes("w"); }));
   EXPECT_TRUE(world.pass_until([&] { return roles(other).empty(); }));

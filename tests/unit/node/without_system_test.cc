@@ -113,7 +113,7 @@ TEST(WithoutOwnCopyOfSystem, TheMapGrowsOld) {
   world.seat().store.poke(env::Table::state_cp, wire::cp_data_key(topology::system_partition, Generation(1), "damaged"),
                           Bytes("no record"));
   world.call(in("_system", kit::with_level(kit::get("damaged"), Level::one)));
-  ASSERT_EQ(world.status().replicas.front().role, "stopped");
+  ASSERT_EQ(world.status().replicas.front().role, ReplicaRole::stopped);
   world.pass(seconds(5));
   const Response refused = world.call(in("late", kit::get("a")));
   EXPECT_EQ(refused.code, Code::unknown_keyspace);

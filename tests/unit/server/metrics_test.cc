@@ -28,8 +28,9 @@ NodeStatus full_status() {
   status.counters = {{"rounds", 12}, {"open_requests", 5}, {"timers", 2}, {"frames_sent", 0}};
   ReplicaStatus cp;
   cp.partition = PartitionId(4);
+  cp.name = "bank/0";
   cp.mode = Mode::cp;
-  cp.role = "leader";
+  cp.role = ReplicaRole::leader;
   cp.leader = NodeId(3);
   cp.term = Term(9);
   cp.commit = LogIndex(100);
@@ -38,7 +39,7 @@ NodeStatus full_status() {
   ReplicaStatus ap;
   ap.partition = PartitionId(5);
   ap.mode = Mode::ap;
-  ap.role = "owner";
+  ap.role = ReplicaRole::owner;
   ap.hints = 8;
   ap.name = "carts/0";
   ap.counters = {{"tombstones", 3},      {"horizon_ms", 1'800'000'000'250},
@@ -49,7 +50,8 @@ NodeStatus full_status() {
   ap.holdups = {{.node = NodeId(2), .why = Holdup::Why::keeps_writes}};
   ReplicaStatus follower = cp;
   follower.partition = PartitionId(6);
-  follower.role = "follower";
+  follower.name = "bank/2";
+  follower.role = ReplicaRole::follower;
   follower.leader = NodeId();
   status.replicas = {cp, ap, follower};
   return status;
@@ -125,13 +127,15 @@ TEST(MetricsText, SaysWhatTheStatusSays) {
   EXPECT_EQ(Exposition(metrics_text(NodeStatus())).samples.at("rift_clock_skew_seconds"), 0);
   EXPECT_EQ(samples.at("rift_node_rounds_total"), 12);
   EXPECT_EQ(samples.at("rift_node_frames_sent_total"), 0);
-  EXPECT_EQ(samples.at(R"(rift_replica_pending{mode="cp",partition="4"})"), 6);
-  EXPECT_EQ(samples.at(R"(rift_replica_hints{mode="ap",partition="5"})"), 8);
-  EXPECT_EQ(samples.at(R"(rift_raft_term{mode="cp",partition="4"})"), 9);
-  EXPECT_EQ(samples.at(R"(rift_raft_commit_index{mode="cp",partition="4"})"), 100);
-  EXPECT_EQ(samples.at(R"(rift_raft_is_leader{mode="cp",partition="4"})"), 1);
-  EXPECT_EQ(samples.at(R"(rift_raft_is_leader{mode="cp",partition="6"})"), 0);
-  EXPECT_FALSE(samples.contains(R"(rift_raft_term{mode="ap",partition="5"})")) << "ap has no terms";
+  EXPECT_EQ(samples.at(R"(rift_replica_pending{keyspace="bank",mode="cp",partition="4",partition_name="bank/0"})"), 6);
+  EXPECT_EQ(samples.at(R"(rift_replica_hints{keyspace="carts",mode="ap",partition="5",partition_name="carts/0"})"), 8);
+  EXPECT_EQ(samples.at(R"(rift_raft_term{keyspace="bank",mode="cp",partition="4",partition_name="bank/0"})"), 9);
+  EXPECT_EQ(samples.at(R"(rift_raft_commit_index{keyspace="bank",mode="cp",partition="4",partition_name="bank/0"})"),
+            100);
+  EXPECT_EQ(samples.at(R"(rift_raft_is_leader{keyspace="bank",mode="cp",partition="4",partition_name="bank/0"})"), 1);
+  EXPECT_EQ(samples.at(R"(rift_raft_is_leader{keyspace="bank",mode="cp",partition="6",partition_name="bank/2"})"), 0);
+  EXPECT_FALSE(samples.contains(R"(rift_raft_term{keyspace="carts",mode="ap",partition="5",partition_name="carts/0"})"))
+      << "ap has no terms";
   NodeStatus starting = full_status();
   starting.ready = false;
   EXPECT_EQ(Exposition(metrics_text(starting)).samples.at("rift_ready"), 0);
@@ -140,7 +144,7 @@ TEST(MetricsText, SaysWhatTheStatusSays) {
 TEST(MetricsText, TellsOfTheUpkeepOfApCopies) {
   NodeStatus status = full_status();
   const auto samples = Exposition(metrics_text(status)).samples;
-  const std::string copy = R"({keyspace="carts",partition="5")";
+  const std::string copy = R"({keyspace="carts",partition="5",partition_name="carts/0")";
   EXPECT_EQ(samples.at("rift_ap_tombstones" + copy + "}"), 3);
   EXPECT_EQ(samples.at("rift_ap_purged_until_timestamp_seconds" + copy + "}"), 1'800'000'000.25);
   EXPECT_EQ(samples.at("rift_ap_damaged_records_total" + copy + "}"), 1);
@@ -148,9 +152,12 @@ TEST(MetricsText, TellsOfTheUpkeepOfApCopies) {
   EXPECT_EQ(samples.at("rift_ap_last_comparison_differing_keys" + copy + R"(,peer="n1"})"), 4);
   EXPECT_EQ(samples.at("rift_ap_reads_stale_by_age_total" + copy + R"(,up_to="0.1"})"), 2);
   EXPECT_EQ(samples.at("rift_ap_reads_stale_by_versions_total" + copy + R"(,up_to="+Inf"})"), 2);
-  EXPECT_EQ(samples.at(R"(rift_ap_purge_held_up{by="n2",keyspace="carts",partition="5",why="keeps_writes"})"), 1);
+  EXPECT_EQ(
+      samples.at(
+          R"(rift_ap_purge_held_up{by="n2",keyspace="carts",partition="5",partition_name="carts/0",why="keeps_writes"})"),
+      1);
   EXPECT_FALSE(samples.contains("rift_ap_move_filled_ratio" + copy + "}"));
-  status.replicas[1].role = joining_role;
+  status.replicas[1].role = ReplicaRole::joining;
   status.replicas[1].counters["filled_percent"] = 25;
   EXPECT_EQ(Exposition(metrics_text(status)).samples.at("rift_ap_move_filled_ratio" + copy + "}"), 0.25);
 }
@@ -190,13 +197,9 @@ TEST(StatusJson, SaysWhatTheStatusSays) {
 TEST(StatusJson, StaysJsonWhateverAReasonContains) {
   NodeStatus status;
   status.not_ready_because = "a \"quoted\" \\ reason\nover two lines\t";
-  ReplicaStatus replica;
-  replica.role = "\"\\\x01";
-  status.replicas = {replica};
   const json value = json::parse(status_json(status), nullptr, false);
   ASSERT_FALSE(value.is_discarded());
   EXPECT_EQ(value["not_ready_because"], "a \"quoted\" \\ reasonover two lines");
-  EXPECT_EQ(value["replicas"][0]["role"], "\"\\");
   EXPECT_EQ(value["ready"], false);
   EXPECT_TRUE(value["reachable"].is_array());
 }

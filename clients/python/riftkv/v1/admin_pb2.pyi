@@ -502,6 +502,16 @@ class Keyspace(_message.Message):
     write: _kv_pb2.Level
     def __init__(self, id: _Optional[int] = ..., name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., partitions: _Optional[_Iterable[_Union[Partition, _Mapping]]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ..., redis_db: _Optional[int] = ..., restoring: bool = ...) -> None: ...
 
+class Lag(_message.Message):
+    __slots__ = ["bytes", "more", "time_ms"]
+    BYTES_FIELD_NUMBER: _ClassVar[int]
+    MORE_FIELD_NUMBER: _ClassVar[int]
+    TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    bytes: int
+    more: bool
+    time_ms: int
+    def __init__(self, time_ms: _Optional[int] = ..., bytes: _Optional[int] = ..., more: bool = ...) -> None: ...
+
 class Latency(_message.Message):
     __slots__ = ["buckets", "level", "mode", "outcomes", "sum_ns", "verb"]
     BUCKETS_FIELD_NUMBER: _ClassVar[int]
@@ -517,6 +527,16 @@ class Latency(_message.Message):
     sum_ns: int
     verb: int
     def __init__(self, verb: _Optional[int] = ..., mode: _Optional[_Union[Mode, str]] = ..., level: _Optional[_Union[_kv_pb2.Level, str]] = ..., buckets: _Optional[_Iterable[int]] = ..., sum_ns: _Optional[int] = ..., outcomes: _Optional[_Iterable[int]] = ...) -> None: ...
+
+class LinkStatus(_message.Message):
+    __slots__ = ["heard", "peer", "round_trip_ms"]
+    HEARD_FIELD_NUMBER: _ClassVar[int]
+    PEER_FIELD_NUMBER: _ClassVar[int]
+    ROUND_TRIP_MS_FIELD_NUMBER: _ClassVar[int]
+    heard: bool
+    peer: int
+    round_trip_ms: int
+    def __init__(self, peer: _Optional[int] = ..., heard: bool = ..., round_trip_ms: _Optional[int] = ...) -> None: ...
 
 class Member(_message.Message):
     __slots__ = ["client_address", "disk", "first_partition", "node", "peer_address", "state"]
@@ -579,19 +599,22 @@ class Partition(_message.Message):
     def __init__(self, id: _Optional[int] = ..., owners: _Optional[_Iterable[int]] = ..., founders: _Optional[_Iterable[int]] = ..., evicted: _Optional[_Iterable[int]] = ..., refounded: _Optional[int] = ..., survivor: _Optional[int] = ..., era: _Optional[int] = ..., next_owners: _Optional[_Iterable[int]] = ..., placement: _Optional[int] = ..., full_copies: _Optional[int] = ...) -> None: ...
 
 class PeerProgress(_message.Message):
-    __slots__ = ["lives", "match", "node"]
+    __slots__ = ["lag", "lives", "match", "node"]
+    LAG_FIELD_NUMBER: _ClassVar[int]
     LIVES_FIELD_NUMBER: _ClassVar[int]
     MATCH_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
+    lag: Lag
     lives: bool
     match: int
     node: int
-    def __init__(self, node: _Optional[int] = ..., match: _Optional[int] = ..., lives: bool = ...) -> None: ...
+    def __init__(self, node: _Optional[int] = ..., match: _Optional[int] = ..., lives: bool = ..., lag: _Optional[_Union[Lag, _Mapping]] = ...) -> None: ...
 
 class Process(_message.Message):
-    __slots__ = ["ca_expires_first", "certificate_end_ms", "exposure", "now_ms", "open_files_max", "release", "resident_bytes"]
+    __slots__ = ["ca_expires_first", "certificate_end_ms", "certificate_trouble", "exposure", "now_ms", "open_files_max", "release", "resident_bytes"]
     CA_EXPIRES_FIRST_FIELD_NUMBER: _ClassVar[int]
     CERTIFICATE_END_MS_FIELD_NUMBER: _ClassVar[int]
+    CERTIFICATE_TROUBLE_FIELD_NUMBER: _ClassVar[int]
     EXPOSURE_FIELD_NUMBER: _ClassVar[int]
     NOW_MS_FIELD_NUMBER: _ClassVar[int]
     OPEN_FILES_MAX_FIELD_NUMBER: _ClassVar[int]
@@ -599,12 +622,13 @@ class Process(_message.Message):
     RESIDENT_BYTES_FIELD_NUMBER: _ClassVar[int]
     ca_expires_first: bool
     certificate_end_ms: int
+    certificate_trouble: str
     exposure: Exposure
     now_ms: int
     open_files_max: int
     release: str
     resident_bytes: int
-    def __init__(self, release: _Optional[str] = ..., exposure: _Optional[_Union[Exposure, str]] = ..., certificate_end_ms: _Optional[int] = ..., open_files_max: _Optional[int] = ..., resident_bytes: _Optional[int] = ..., now_ms: _Optional[int] = ..., ca_expires_first: bool = ...) -> None: ...
+    def __init__(self, release: _Optional[str] = ..., exposure: _Optional[_Union[Exposure, str]] = ..., certificate_end_ms: _Optional[int] = ..., open_files_max: _Optional[int] = ..., resident_bytes: _Optional[int] = ..., now_ms: _Optional[int] = ..., ca_expires_first: bool = ..., certificate_trouble: _Optional[str] = ...) -> None: ...
 
 class ReclaimRequest(_message.Message):
     __slots__ = ["start"]
@@ -729,7 +753,7 @@ class StatusRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class StatusResponse(_message.Message):
-    __slots__ = ["clock_skew", "counters", "disk", "epoch", "identity", "latencies", "map_age_ms", "not_ready_because", "process", "reachable", "reachable_age_ms", "ready", "replicas"]
+    __slots__ = ["clock_skew", "counters", "disk", "epoch", "identity", "latencies", "links", "map_age_ms", "not_ready_because", "process", "reachable", "reachable_age_ms", "ready", "replicas", "sync"]
     class CountersEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -743,6 +767,7 @@ class StatusResponse(_message.Message):
     EPOCH_FIELD_NUMBER: _ClassVar[int]
     IDENTITY_FIELD_NUMBER: _ClassVar[int]
     LATENCIES_FIELD_NUMBER: _ClassVar[int]
+    LINKS_FIELD_NUMBER: _ClassVar[int]
     MAP_AGE_MS_FIELD_NUMBER: _ClassVar[int]
     NOT_READY_BECAUSE_FIELD_NUMBER: _ClassVar[int]
     PROCESS_FIELD_NUMBER: _ClassVar[int]
@@ -750,12 +775,14 @@ class StatusResponse(_message.Message):
     REACHABLE_FIELD_NUMBER: _ClassVar[int]
     READY_FIELD_NUMBER: _ClassVar[int]
     REPLICAS_FIELD_NUMBER: _ClassVar[int]
+    SYNC_FIELD_NUMBER: _ClassVar[int]
     clock_skew: ClockSkew
     counters: _containers.ScalarMap[str, int]
     disk: Disk
     epoch: int
     identity: IdentityResponse
     latencies: _containers.RepeatedCompositeFieldContainer[Latency]
+    links: _containers.RepeatedCompositeFieldContainer[LinkStatus]
     map_age_ms: int
     not_ready_because: str
     process: Process
@@ -763,7 +790,16 @@ class StatusResponse(_message.Message):
     reachable_age_ms: int
     ready: bool
     replicas: _containers.RepeatedCompositeFieldContainer[ReplicaStatus]
-    def __init__(self, identity: _Optional[_Union[IdentityResponse, _Mapping]] = ..., ready: bool = ..., not_ready_because: _Optional[str] = ..., epoch: _Optional[int] = ..., reachable: _Optional[_Iterable[int]] = ..., replicas: _Optional[_Iterable[_Union[ReplicaStatus, _Mapping]]] = ..., counters: _Optional[_Mapping[str, int]] = ..., clock_skew: _Optional[_Union[ClockSkew, _Mapping]] = ..., disk: _Optional[_Union[Disk, _Mapping]] = ..., map_age_ms: _Optional[int] = ..., reachable_age_ms: _Optional[int] = ..., latencies: _Optional[_Iterable[_Union[Latency, _Mapping]]] = ..., process: _Optional[_Union[Process, _Mapping]] = ...) -> None: ...
+    sync: SyncStatus
+    def __init__(self, identity: _Optional[_Union[IdentityResponse, _Mapping]] = ..., ready: bool = ..., not_ready_because: _Optional[str] = ..., epoch: _Optional[int] = ..., reachable: _Optional[_Iterable[int]] = ..., replicas: _Optional[_Iterable[_Union[ReplicaStatus, _Mapping]]] = ..., counters: _Optional[_Mapping[str, int]] = ..., clock_skew: _Optional[_Union[ClockSkew, _Mapping]] = ..., disk: _Optional[_Union[Disk, _Mapping]] = ..., map_age_ms: _Optional[int] = ..., reachable_age_ms: _Optional[int] = ..., latencies: _Optional[_Iterable[_Union[Latency, _Mapping]]] = ..., process: _Optional[_Union[Process, _Mapping]] = ..., sync: _Optional[_Union[SyncStatus, _Mapping]] = ..., links: _Optional[_Iterable[_Union[LinkStatus, _Mapping]]] = ...) -> None: ...
+
+class SyncStatus(_message.Message):
+    __slots__ = ["age_ms", "wait_ms"]
+    AGE_MS_FIELD_NUMBER: _ClassVar[int]
+    WAIT_MS_FIELD_NUMBER: _ClassVar[int]
+    age_ms: int
+    wait_ms: int
+    def __init__(self, age_ms: _Optional[int] = ..., wait_ms: _Optional[int] = ...) -> None: ...
 
 class TransferRequest(_message.Message):
     __slots__ = ["partition", "to"]

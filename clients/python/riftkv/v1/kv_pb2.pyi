@@ -23,6 +23,11 @@ READ_PATH_QUORUM: ReadPath
 READ_PATH_QUORUM_REPAIRED: ReadPath
 READ_PATH_READ_INDEX: ReadPath
 READ_PATH_UNSPECIFIED: ReadPath
+RETRY_IF_IDEMPOTENT: Retry
+RETRY_SAFE: Retry
+RETRY_SETTLED: Retry
+RETRY_UNSPECIFIED: Retry
+RETRY_USELESS: Retry
 
 class Absent(_message.Message):
     __slots__ = []
@@ -345,7 +350,7 @@ class RemoveOperation(_message.Message):
     def __init__(self, elements: _Optional[_Iterable[bytes]] = ...) -> None: ...
 
 class Reply(_message.Message):
-    __slots__ = ["code", "collection", "found", "hint", "more", "outcome", "receipt", "results", "trace", "value", "version", "why"]
+    __slots__ = ["code", "collection", "found", "hint", "more", "outcome", "receipt", "results", "retry", "trace", "value", "version", "why"]
     CODE_FIELD_NUMBER: _ClassVar[int]
     COLLECTION_FIELD_NUMBER: _ClassVar[int]
     FOUND_FIELD_NUMBER: _ClassVar[int]
@@ -354,6 +359,7 @@ class Reply(_message.Message):
     OUTCOME_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     RESULTS_FIELD_NUMBER: _ClassVar[int]
+    RETRY_FIELD_NUMBER: _ClassVar[int]
     TRACE_FIELD_NUMBER: _ClassVar[int]
     VALUE_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
@@ -366,11 +372,12 @@ class Reply(_message.Message):
     outcome: Outcome
     receipt: Receipt
     results: Results
+    retry: Retry
     trace: Trace
     value: bytes
     version: Version
     why: str
-    def __init__(self, code: _Optional[str] = ..., outcome: _Optional[_Union[Outcome, str]] = ..., found: bool = ..., value: _Optional[bytes] = ..., version: _Optional[_Union[Version, _Mapping]] = ..., why: _Optional[str] = ..., hint: _Optional[str] = ..., receipt: _Optional[_Union[Receipt, _Mapping]] = ..., more: bool = ..., results: _Optional[_Union[Results, _Mapping]] = ..., collection: _Optional[_Union[Collection, _Mapping]] = ..., trace: _Optional[_Union[Trace, _Mapping]] = ...) -> None: ...
+    def __init__(self, code: _Optional[str] = ..., outcome: _Optional[_Union[Outcome, str]] = ..., found: bool = ..., value: _Optional[bytes] = ..., version: _Optional[_Union[Version, _Mapping]] = ..., why: _Optional[str] = ..., hint: _Optional[str] = ..., receipt: _Optional[_Union[Receipt, _Mapping]] = ..., more: bool = ..., results: _Optional[_Union[Results, _Mapping]] = ..., collection: _Optional[_Union[Collection, _Mapping]] = ..., trace: _Optional[_Union[Trace, _Mapping]] = ..., retry: _Optional[_Union[Retry, str]] = ...) -> None: ...
 
 class ResolveOperation(_message.Message):
     __slots__ = []
@@ -501,6 +508,9 @@ class Level(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class Outcome(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class Retry(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class ReadPath(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):

@@ -1,0 +1,116 @@
+#include "admin/replica_findings.h"
+
+#include <set>
+
+#include <fmt/format.h>
+
+#include "base/text.h"
+#include "health/quorum.h"
+#include "health/wording.h"
+
+namespace rift::admin {
+namespace {
+
+using health::ReplicaState;
+
+Diagnosis replica_problem(std::string cause, std::string remedy) {
+  return {
+      .topic = {}, .severity = Diagnosis::Severity::problem, .cause = std::move(cause), .remedy = std::move(remedy)};
+}
+
+Diagnosis replica_warning(std::string cause, std::string remedy) {
+  return {
+      .topic = {}, .severity = Diagnosis::Severity::warning, .cause = std::move(cause), .remedy = std::move(remedy)};
+}
+
+bool needs_own_finding(const Survey& survey, const Group& group, NodeId node) {
+  switch (state_of(survey, group, node)) {
+    case ReplicaState::caught_up:
+    case ReplicaState::disk_full:
+    case ReplicaState::not_ready:
+    case ReplicaState::disk_hangs:
+    case ReplicaState::unreachable:
+      return false;
+    case ReplicaState::has_damage:
+      return true;
+    case ReplicaState::behind:
+    case ReplicaState::no_leader:
+    case ReplicaState::outdated:
+    case ReplicaState::no_part:
+      break;
+  }
+  if (group.mode == Mode::cp) return survey.are_connected(node, group.leader);
+  return survey.status(node)->reachable.size() > 1 || survey.nodes.size() == 1;
+}
+
+// One finding for each node, with the figures of its first partition.
+void find_lagging_nodes(const Survey& survey, std::vector<Diagnosis>& found) {
+  for (const auto& [node, reply] : survey.nodes) {
+    std::string state;
+    std::vector<std::string> names;
+    for (const Group& group : survey.groups) {
+      if (!is_in_replica_set(survey, group, node) || !needs_own_finding(survey, group, node)) continue;
+      if (names.empty()) state = describe_state(survey, group, node);
+      names.push_back(group.name);
+    }
+    if (names.empty()) continue;
+    found.push_back(replica_problem(
+        fmt::format("{} {} ({})", to_string(node), state, health::short_list(names, 1)),
+        fmt::format("stop no other node yet; rift members caught-up {} --wait shows the progress", to_string(node))));
+  }
+}
+
+void find_unsettled_groups(const Survey& survey, std::vector<Diagnosis>& found) {
+  std::vector<std::string> leaderless;
+  std::vector<std::string> changing;
+  for (const Group& group : survey.groups) {
+    if (group.mode == Mode::cp && group.leader == NodeId()) leaderless.push_back(group.name);
+    if (is_changing_voters(group)) changing.push_back(group.name);
+  }
+  if (!leaderless.empty())
+    found.push_back(replica_problem(
+        fmt::format("{} {} no leader", health::short_list(leaderless), leaderless.size() == 1 ? "has" : "have"),
+        "rift why-leader " + leaderless.back()));
+  if (!changing.empty())
+    found.push_back(replica_problem("the voters are changing in " + health::short_list(changing), "stop no node yet"));
+}
+
+void find_hints(const Survey& survey, std::vector<Diagnosis>& found) {
+  std::uint64_t hints = 0;
+  std::set<NodeId> holders;
+  for (const Group& group : survey.groups) {
+    for (const auto& [node, replica] : group.replicas) {
+      hints += replica.hints;
+      if (replica.hints > 0) holders.insert(node);
+    }
+  }
+  if (hints == 0) return;
+  found.push_back(replica_warning(
+      fmt::format("hinted handoff has a backlog of {} on {}", counted(hints, "hint"), counted(holders.size(), "node")),
+      "rift hints names the replicas that lack these writes"));
+}
+
+// What the faults mean for the data. Without this finding, the topic would say `ok`.
+void find_weakened_groups(const Survey& survey, std::vector<Diagnosis>& found) {
+  const auto weakened = std::ranges::count_if(survey.groups, [&](const Group& group) {
+    return std::ranges::any_of(replica_sets(survey, group),
+                               [&](const auto& set) { return reliable_among(survey, group, set).size() < set.size(); });
+  });
+  if (weakened == 0) return;
+  found.push_back(replica_warning(
+      fmt::format("not all replicas count in {} of {}", weakened, counted(survey.groups.size(), "partition")),
+      "rift status shows how many more failures each keyspace tolerates"));
+}
+
+}  // namespace
+
+std::vector<Diagnosis> diagnose_replicas(const Survey& survey) {
+  std::vector<Diagnosis> found;
+  find_unsettled_groups(survey, found);
+  find_lagging_nodes(survey, found);
+  if (found.empty()) find_weakened_groups(survey, found);
+  find_hints(survey, found);
+  return found;
+}
+
+}  // namespace rift::admin

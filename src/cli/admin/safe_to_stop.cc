@@ -1,0 +1,201 @@
+// `rift members safe-to-stop|caught-up`: the checks before and after the restart of a node. The
+// rule is in health/quorum.h.
+#include "cli/admin/safe_to_stop.h"
+
+#include <algorithm>
+#include <thread>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "base/node_list.h"
+#include "base/units.h"
+#include "chaos/live/network.h"
+#include "cli/common/fresh_view.h"
+#include "cli/common/json_parts.h"
+#include "cli/common/target.h"
+#include "cli/data/data_hints.h"
+#include "health/quorum.h"
+#include "health/wording.h"
+
+namespace rift::cli {
+namespace {
+
+constexpr auto recheck_pause = std::chrono::milliseconds(500);
+constexpr auto progress_line_period = std::chrono::seconds(2);
+constexpr std::size_t reasons_shown_max = 10;
+
+struct RestartCheck {
+  enum class Kind : std::uint8_t { safe_to_stop, caught_up };
+  Kind kind = Kind::safe_to_stop;
+  Target target;
+  std::string node;
+  std::vector<std::string> except;
+  bool waits = false;
+  std::string limit;  // empty: none
+};
+
+struct RestartAnswer {
+  NodeId node;
+  std::vector<health::Obstacle> obstacles{};
+  std::vector<std::string> notes{};  // what a yes does not cover
+  bool is_lasting() const { return std::ranges::any_of(obstacles, &health::Obstacle::is_lasting); }
+};
+
+Result<NodeId> member_named(const std::string& name, const topology::Catalog& map) {
+  const auto stranger = rift::fail(Code::invalid, name + " is not a member of this cluster");
+  if (name.find(':') == std::string::npos) {
+    const NodeId node = TRY(chaos::live::parse_node(name));
+    return map.member(node) != nullptr ? Result<NodeId>(node) : stranger;
+  }
+  for (const auto& [node, member] : map.members) {
+    if (member.client_address == name) return node;
+  }
+  const NodeIdentity identity = TRY(AdminClient(name).identity()).identity;
+  const bool is_member = identity.cluster == map.cluster && map.member(identity.node) != nullptr;
+  return is_member ? Result<NodeId>(identity.node) : stranger;
+}
+
+std::vector<std::string> notes_on_stop(const health::Survey& survey, NodeId node) {
+  std::vector<std::string> at_all;
+  for (const health::Group& group : survey.groups) {
+    const topology::Keyspace& keyspace = *survey.catalog.find(group.keyspace);
+    const bool is_new = at_all.empty() || at_all.back() != group.keyspace;
+    if (is_new && (keyspace.read == Level::all || keyspace.write == Level::all) && holds(group.owners, node))
+      at_all.push_back(group.keyspace);
+  }
+  std::vector<NodeId> untested;
+  for (const auto& [other, reply] : survey.nodes) {
+    if (other != node && reply && !reply->status.sync) untested.push_back(other);
+  }
+  std::vector<std::string> notes;
+  if (!at_all.empty())
+    notes.push_back("requests at ALL will fail meanwhile, and ALL is a default level of " + health::short_list(at_all));
+  if (!untested.empty())
+    notes.push_back(fmt::format("the earlier release on {} does not test its disk", names_of(untested)));
+  return notes;
+}
+
+Result<RestartAnswer> check_once(const RestartCheck& check) {
+  const auto endpoints = TRY(endpoints_of(check.target));
+  const health::Survey survey = TRY(fresh_survey(endpoints));
+  RestartAnswer answer{.node = TRY(member_named(check.node, survey.catalog))};
+  for (const auto& [node, reply] : survey.nodes) {
+    if (!reply && reply.error().code == Code::denied)
+      return rift::fail(Code::denied, to_string(node) + ": " + reply.error().detail);
+  }
+  const bool is_stop = check.kind == RestartCheck::Kind::safe_to_stop;
+  answer.obstacles = is_stop ? obstacles_to_stop(survey, answer.node) : obstacles_to_count(survey, answer.node);
+  if (is_stop) answer.notes = notes_on_stop(survey, answer.node);
+  for (const std::string& name : check.except) {
+    if (survey.catalog.find(name) == nullptr)
+      return rift::fail(Code::invalid, fmt::format("--except: there is no keyspace '{}'", name));
+    if (std::erase_if(answer.obstacles, [&](const health::Obstacle& it) { return it.keyspace == name; }) > 0)
+      answer.notes.push_back(name + " will lose its quorum, which --except allows");
+  }
+  return answer;
+}
+
+// One line for each reason, with the partitions that share it.
+std::vector<std::string> reasons_of(std::vector<health::Obstacle> obstacles) {
+  std::ranges::stable_partition(obstacles, &health::Obstacle::is_lasting);
+  std::map<std::string, std::vector<std::string>> partitions;
+  for (const health::Obstacle& it : obstacles) partitions[it.why].push_back(it.partition);
+  std::vector<std::string> lines;
+  for (const health::Obstacle& it : obstacles) {
+    if (const auto shared = partitions.extract(it.why))
+      lines.push_back(health::short_list(shared.mapped()) + ": " + it.why);
+  }
+  return lines;
+}
+
+bool is_worth_waiting(const Result<RestartAnswer>& answer) {
+  if (!answer) return answer.error().code != Code::invalid && answer.error().code != Code::denied;
+  return !answer->obstacles.empty() && !answer->is_lasting();
+}
+
+// Progress comes in whole lines, because most waits end up in the log of a script.
+Result<RestartAnswer> check_until_passed(const RestartCheck& check) {
+  const Duration limit = check.limit.empty() ? Duration::max() : TRY(parse_duration(check.limit));
+  const auto begun = std::chrono::steady_clock::now();
+  auto shown_at = begun;
+  std::string shown;
+  while (true) {
+    auto answer = check_once(check);
+    const auto now = std::chrono::steady_clock::now();
+    if (!check.waits || !is_worth_waiting(answer) || now - begun >= limit) return answer;
+    const std::string progress = answer ? reasons_of(answer->obstacles).front() : answer.error().detail;
+    if (now - shown_at >= progress_line_period && std::exchange(shown, progress) != progress) {
+      say(stderr, fmt::format("waiting ({}): {}\n", health::short_time(now - begun), progress));
+      shown_at = now;
+    }
+    std::this_thread::sleep_for(recheck_pause);
+  }
+}
+
+void print_restart_answer(const RestartCheck& check, const RestartAnswer& answer) {
+  const bool is_stop = check.kind == RestartCheck::Kind::safe_to_stop;
+  if (answer.obstacles.empty()) {
+    write_out("{} {}\n", to_string(answer.node),
+              is_stop ? "is safe to stop: its partitions keep a quorum of caught-up replicas" : "has caught up");
+    for (const std::string& note : answer.notes) write_out("  note  {}\n", note);
+    return;
+  }
+  write_out("{} {}\n", to_string(answer.node), is_stop ? "is NOT safe to stop" : "has NOT caught up");
+  const std::vector<std::string> reasons = reasons_of(answer.obstacles);
+  for (std::size_t i = 0; i < std::min(reasons.size(), reasons_shown_max); ++i) write_out("  why   {}\n", reasons[i]);
+  if (reasons.size() > reasons_shown_max)
+    write_out("        -o json lists all {} partitions\n", answer.obstacles.size());
+  write_out("  try   {}\n", answer.is_lasting()
+                                ? "use at least 3 nodes and replicas, or accept the outage with --except KEYSPACE"
+                            : check.waits ? "rift doctor"
+                                          : "repeat the command with --wait, or see rift doctor");
+}
+
+void write_restart_answer(const RestartCheck& check, const RestartAnswer& answer) {
+  auto obstacles = nlohmann::ordered_json::array();
+  for (const health::Obstacle& it : answer.obstacles)
+    obstacles.push_back({{"partition", it.partition}, {"why", it.why}, {"lasting", it.is_lasting}});
+  write_json({{"schema", "rift.restart_check/1"},
+              {"check", check.kind == RestartCheck::Kind::safe_to_stop ? "safe-to-stop" : "caught-up"},
+              {"node", answer.node.value()},
+              {"passed", answer.obstacles.empty()},
+              {"obstacles", obstacles},
+              {"notes", answer.notes}});
+}
+
+Exit run_restart_check(const Context& context, const RestartCheck& check) {
+  const auto answer = check_until_passed(check);
+  if (!answer) return show_connect_error(context, check.target, answer.error());
+  (context.format == Format::json ? write_restart_answer : print_restart_answer)(check, *answer);
+  return answer->obstacles.empty() ? Exit::done : Exit::not_done;
+}
+
+RestartCheck& add_restart_check(CLI::App& verb, RestartCheck::Kind kind, Context& context) {
+  const auto check = std::make_shared<RestartCheck>();
+  check->kind = kind;
+  verb.add_option("node", check->node, "Node, such as n3, or its client address")->required();
+  verb.add_flag("--wait", check->waits, "Repeat the check until it passes, and show the progress");
+  verb.add_option("--limit", check->limit, "Give up waiting after this time (default: never)")->needs("--wait");
+  add_survey_target(verb, check->target);
+  add_format(verb, context);
+  verb.callback([&context, check] { context.exit = run_restart_check(context, *check); });
+  return *check;
+}
+
+}  // namespace
+
+void add_restart_checks(CLI::App& members, Context& context) {
+  CLI::App* stop =
+      members.add_subcommand("safe-to-stop", "Check that every partition keeps its quorum if a node stops");
+  stop->footer("Example:  rift members safe-to-stop n3 --wait   (exits with 2 if it is not safe)");
+  RestartCheck& check = add_restart_check(*stop, RestartCheck::Kind::safe_to_stop, context);
+  stop->add_option("--except", check.except, "Keyspaces that may lose their quorum, separated by commas")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  CLI::App* caught_up = members.add_subcommand("caught-up", "Check that a node's own replicas have caught up");
+  caught_up->footer("Example:  rift members caught-up n3 --wait   (exits with 2 if they have not)");
+  add_restart_check(*caught_up, RestartCheck::Kind::caught_up, context);
+}
+
+}  // namespace rift::cli

@@ -1,0 +1,57 @@
+#include "health/fresh_survey.h"
+
+#include <algorithm>
+
+#include "health/replica_state.h"
+#include "kv/health_limits.h"
+
+namespace rift::health {
+namespace {
+
+// By then a node reports a silent peer as unreachable, and an open sync as hanging.
+constexpr Duration evidence_wait_max = limits::sync_hangs_from + std::chrono::seconds(1);
+
+bool is_fresh(const NodeStatus& status, Duration age_max) {
+  const bool knows_disk = !status.sync || status.sync->age < age_max || status.sync->wait >= limits::sync_hangs_from;
+  return knows_disk && (!status.reachable_age || *status.reachable_age < age_max);
+}
+
+// A hiccup or a change of leader is over in a moment, and must not decide the verdict.
+bool may_catch_up(const Survey& survey, const Group& group) {
+  return std::ranges::any_of(group.owners, [&](NodeId node) {
+    const ReplicaState state = state_of(survey, group, node);
+    return state == ReplicaState::behind || state == ReplicaState::no_leader || state == ReplicaState::outdated;
+  });
+}
+
+}  // namespace
+
+bool FreshSurvey::accepts(Survey& survey, const Span& span) {
+  add_lags(survey, span);
+  if (!first_ended_) first_ended_ = span.ended;
+  const Duration waited = span.begun - *first_ended_;
+  const bool has_evidence = std::ranges::all_of(survey.nodes, [&](const auto& report) {
+    return !report.second || is_fresh(report.second->status, span.begun - question_);
+  });
+  if (!has_evidence) return waited >= evidence_wait_max;
+  return waited >= limits::lag_time_max ||
+         std::ranges::none_of(survey.groups, [&](const Group& group) { return may_catch_up(survey, group); });
+}
+
+// A peer that has all that was committed at an earlier survey lags by at most the time since then.
+void FreshSurvey::add_lags(Survey& survey, const Span& span) {
+  while (!earlier_.empty() && span.ended - earlier_.front().at > limits::lag_time_max) earlier_.pop_front();
+  Commits commits{.at = span.begun, .of = {}};
+  for (Group& group : survey.groups) {
+    if (group.leader == NodeId()) continue;
+    commits.of[group.partition] = group.replicas.at(group.leader).commit;
+    if (earlier_.empty() || !earlier_.front().of.contains(group.partition)) continue;
+    for (auto& [node, peer] : group.peers) {
+      if (!peer.lag && peer.match >= earlier_.front().of.at(group.partition))
+        peer.lag = Lag{.time = span.ended - earlier_.front().at};
+    }
+  }
+  earlier_.push_back(std::move(commits));
+}
+
+}  // namespace rift::health

@@ -1,0 +1,38 @@
+// Tells a caller how long to repeat its survey. For about two seconds after a fault, nodes still
+// report what they knew before it. So a verdict needs pings and syncs from after the question.
+// Pure: the caller passes the time.
+#pragma once
+
+#include <deque>
+
+#include "health/survey.h"
+
+namespace rift::health {
+
+class FreshSurvey {
+ public:
+  static constexpr Duration period = std::chrono::milliseconds(100);  // the pause between surveys
+
+  explicit FreshSurvey(Time question) : question_(question) {}
+
+  struct Span {
+    Time begun;
+    Time ended;
+  };
+  // Takes the next survey, and returns true if it is the one to judge. Adds the lags that leaders
+  // of an earlier release do not measure.
+  bool accepts(Survey& survey, const Span& span);
+
+ private:
+  struct Commits {
+    Time at;
+    std::map<PartitionId, LogIndex> of;
+  };
+  void add_lags(Survey& survey, const Span& span);
+
+  Time question_;
+  std::optional<Time> first_ended_;
+  std::deque<Commits> earlier_;  // within limits::lag_time_max, oldest first
+};
+
+}  // namespace rift::health

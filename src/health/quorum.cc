@@ -1,0 +1,132 @@
+#include "health/quorum.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/node_list.h"
+#include "base/text.h"
+
+namespace rift::health {
+namespace {
+
+using Nodes = std::vector<NodeId>;
+
+// Unlike topology::group_spec(), this includes a node with a replaced disk, which will join again.
+Nodes wanted_voters(const Survey& survey, const Group& group) {
+  const std::size_t voters = std::min<std::size_t>(survey.catalog.find(group.keyspace)->copies, group.owners.size());
+  return {group.owners.begin(), group.owners.begin() + static_cast<std::ptrdiff_t>(voters)};
+}
+
+Nodes current_voters(const Survey& survey, const Group& group) {
+  if (!group.voters.empty()) return group.voters;
+  const ReplicaStatus* newest = nullptr;
+  for (const auto& [node, replica] : group.replicas) {
+    if (takes_part(replica.role) && (newest == nullptr || replica.last > newest->last)) newest = &replica;
+  }
+  return newest == nullptr || newest->voters.empty() ? wanted_voters(survey, group) : newest->voters;
+}
+
+std::string why_unreliable(const Survey& survey, const Group& group, const Nodes& others) {
+  const Nodes reliable = reliable_among(survey, group, others);
+  std::vector<std::string> reasons;
+  for (const NodeId node : others) {
+    if (holds(reliable, node)) continue;
+    Nodes cut_off = others;
+    std::erase_if(cut_off, [&](NodeId it) { return survey.status(it) == nullptr || survey.are_connected(it, node); });
+    const bool is_cut = state_of(survey, group, node) == ReplicaState::caught_up;
+    reasons.push_back(
+        fmt::format("{} {}", to_string(node),
+                    is_cut ? "is cut off from " + names_of(cut_off) : describe_state(survey, group, node)));
+  }
+  return fmt::format("{}", fmt::join(reasons, "; "));
+}
+
+std::optional<Obstacle> obstacle_to_stop(const Survey& survey, const Group& group, NodeId node) {
+  const auto obstacle = [&](std::string why, bool is_lasting = false) {
+    return Obstacle{
+        .keyspace = group.keyspace, .partition = group.name, .why = std::move(why), .is_lasting = is_lasting};
+  };
+  const std::vector<Nodes> sets = replica_sets(survey, group);
+  if (const Nodes& goal = sets.back(); goal.size() < 3 && holds(goal, node))
+    return obstacle(
+        fmt::format("with only {}, every quorum needs {}", counted(goal.size(), "replica"), to_string(node)),
+        /*is_lasting=*/true);
+  for (Nodes others : sets) {
+    const std::size_t needed = others.size() / 2 + 1;
+    std::erase(others, node);
+    if (reliable_among(survey, group, others).size() >= needed) continue;
+    if (others.size() >= needed) return obstacle(why_unreliable(survey, group, others));
+    const std::string why = why_unreliable(survey, group, sets.back());
+    return obstacle(why.empty() ? "its new replicas are still copying the data" : why);
+  }
+  if (is_changing_voters(group)) return obstacle("its voters are changing");
+  return std::nullopt;
+}
+
+bool can_have_leader(const Survey& survey, const Group& group) {
+  const Nodes voters = current_voters(survey, group);
+  const auto is_up = [&](NodeId node) { return is_available(state_of(survey, group, node)); };
+  return 2 * std::ranges::count_if(voters, is_up) > std::ssize(voters);
+}
+
+}  // namespace
+
+std::vector<Nodes> replica_sets(const Survey& survey, const Group& group) {
+  std::vector<Nodes> sets = {group.mode == Mode::cp ? current_voters(survey, group) : group.owners};
+  Nodes goal = group.mode == Mode::cp ? wanted_voters(survey, group) : next_owners_of(survey, group);
+  if (!goal.empty() && !std::ranges::is_permutation(goal, sets.front())) sets.push_back(std::move(goal));
+  return sets;
+}
+
+bool is_in_replica_set(const Survey& survey, const Group& group, NodeId node) {
+  return std::ranges::any_of(replica_sets(survey, group), [&](const Nodes& set) { return holds(set, node); });
+}
+
+// Drops the worst connected replica until the rest are all connected. That may find fewer than the
+// largest such set, which errs on the safe side.
+Nodes reliable_among(const Survey& survey, const Group& group, Nodes replicas) {
+  std::erase_if(replicas, [&](NodeId node) { return state_of(survey, group, node) != ReplicaState::caught_up; });
+  const auto links_of = [&](NodeId node) {
+    return std::ranges::count_if(replicas, [&](NodeId other) { return survey.are_connected(node, other); });
+  };
+  while (!replicas.empty()) {
+    const auto worst = std::ranges::min_element(replicas, {}, links_of);
+    if (links_of(*worst) == std::ssize(replicas)) break;
+    replicas.erase(worst);
+  }
+  return replicas;
+}
+
+bool is_changing_voters(const Group& group) { return group.leader != NodeId() && !group.settled; }
+
+std::vector<Obstacle> obstacles_to_stop(const Survey& survey, NodeId node) {
+  std::vector<Obstacle> obstacles;
+  for (const Group& group : survey.groups) {
+    if (!is_in_replica_set(survey, group, node)) continue;
+    if (auto found = obstacle_to_stop(survey, group, node)) obstacles.push_back(std::move(*found));
+  }
+  return obstacles;
+}
+
+std::vector<Obstacle> obstacles_to_count(const Survey& survey, NodeId node) {
+  std::vector<Obstacle> obstacles;
+  const NodeStatus* status = survey.status(node);
+  for (const Group& group : survey.groups) {
+    // Every member has a replica of `_system`, so a node without partitions must run too.
+    const bool is_concerned = is_in_replica_set(survey, group, node) ||
+                              (group.partition == topology::system_partition && (status == nullptr || !status->ready));
+    const ReplicaState state = state_of(survey, group, node);
+    if (!is_concerned || state == ReplicaState::caught_up) continue;
+    if (state == ReplicaState::no_leader && group.partition != topology::system_partition &&
+        !can_have_leader(survey, group))
+      continue;
+    obstacles.push_back({.keyspace = group.keyspace,
+                         .partition = group.name,
+                         .why = to_string(node) + " " + describe_state(survey, group, node)});
+  }
+  return obstacles;
+}
+
+}  // namespace rift::health

@@ -1,0 +1,162 @@
+#include "health/replica_state.h"
+
+#include <fmt/format.h>
+
+#include "base/node_list.h"
+#include "base/text.h"
+#include "health/wording.h"
+#include "kv/health_limits.h"
+
+namespace rift::health {
+namespace {
+
+// Nothing: the leader has not measured it.
+std::optional<Lag> lag_of(const Group& group, NodeId node) {
+  if (node == group.leader) return Lag{};
+  const auto peer = group.peers.find(node);
+  if (peer == group.peers.end()) return std::nullopt;
+  return peer->second.match >= group.replicas.at(group.leader).commit ? Lag{} : peer->second.lag;
+}
+
+bool is_small(const Lag& lag) {
+  return !lag.is_more && lag.time <= limits::lag_time_max && lag.bytes <= limits::lag_bytes_max;
+}
+
+ReplicaState cp_state(const Group& group, NodeId node) {
+  const ReplicaStatus& replica = group.replicas.at(node);
+  if (group.leader == NodeId() || replica.leader != group.leader) return ReplicaState::no_leader;
+  const auto lag = lag_of(group, node);
+  return lag && is_small(*lag) && counter(replica, "lags") == 0 ? ReplicaState::caught_up : ReplicaState::behind;
+}
+
+struct AwaitedHints {
+  std::vector<NodeId> holders;
+  std::uint64_t keys = 0;  // a bulk hint has no count
+};
+
+// Leaves out holders that cannot deliver. Otherwise one faulty node would make all others look bad.
+AwaitedHints hints_for(const Survey& survey, const Group& group, NodeId node) {
+  AwaitedHints hints;
+  for (const auto& [holder, replica] : group.replicas) {
+    const auto debt = std::ranges::find(replica.debts, node, &PendingHints::target);
+    if (debt == replica.debts.end() || !takes_part(replica.role)) continue;
+    if (!survey.are_connected(holder, node) || disk_hangs(*survey.status(holder))) continue;
+    hints.holders.push_back(holder);
+    hints.keys += debt->keys;
+  }
+  return hints;
+}
+
+ReplicaState ap_state(const Survey& survey, const Group& group, NodeId node) {
+  if (has_unreadable(group.replicas.at(node))) return ReplicaState::has_damage;
+  return hints_for(survey, group, node).holders.empty() ? ReplicaState::caught_up : ReplicaState::behind;
+}
+
+std::string describe_hints(const AwaitedHints& hints) {
+  if (hints.holders.empty()) return {};
+  return fmt::format(": it waits for {} from {}", hints.keys == 0 ? "a resync" : counted(hints.keys, "hint"),
+                     names_of(hints.holders));
+}
+
+std::string describe_lag(const Group& group, NodeId node) {
+  if (const std::uint64_t received = counter(group.replicas.at(node), "snapshot_bytes"); received > 0)
+    return fmt::format(": it has received {} of a snapshot", short_size(received));
+  const auto peer = group.peers.find(node);
+  if (peer == group.peers.end()) return {};
+  const auto lag = lag_of(group, node);
+  if (lag && is_small(*lag)) return {};
+  if (lag && !lag->is_more) return fmt::format(": {} and {} behind", short_size(lag->bytes), short_time(lag->time));
+  return fmt::format(": it has {} of {} log entries", grouped(peer->second.match.value()),
+                     grouped(group.replicas.at(group.leader).commit.value()));
+}
+
+std::string describe_progress(const Survey& survey, const Group& group, NodeId node) {
+  return "is catching up" +
+         (group.mode == Mode::cp ? describe_lag(group, node) : describe_hints(hints_for(survey, group, node)));
+}
+
+std::string describe_role(const Survey& survey, const Group& group, NodeId node) {
+  const auto found = group.replicas.find(node);
+  if (found == group.replicas.end()) return "has no replica yet";
+  const ReplicaStatus& replica = found->second;
+  if (replica.role == ReplicaRole::learner) return describe_progress(survey, group, node);
+  if (replica.role == ReplicaRole::catching_up)
+    return fmt::format("is catching up: it has {} so far", counted(counter(replica, "keys"), "key"));
+  return fmt::format("has a replica that {} (role: {})", is_damaged(replica.role) ? "is damaged" : "does not count",
+                     to_string(replica.role));
+}
+
+}  // namespace
+
+bool is_available(ReplicaState state) {
+  switch (state) {
+    case ReplicaState::caught_up:
+    case ReplicaState::behind:
+    case ReplicaState::no_leader:
+    case ReplicaState::outdated:
+    case ReplicaState::has_damage:
+    case ReplicaState::disk_full:
+    case ReplicaState::not_ready:
+      return true;
+    case ReplicaState::no_part:
+    case ReplicaState::disk_hangs:
+    case ReplicaState::unreachable:
+      break;
+  }
+  return false;
+}
+
+bool is_outdated(const Survey& survey, const Group& group, NodeId node) {
+  const ReplicaStatus& replica = group.replicas.at(node);
+  // A node that runs on a disk which was replaced still answers, but every member refuses it.
+  if (survey.status(node)->identity.disk != survey.catalog.member(node)->disk) return true;
+  // It may not have heard of a loss that was accepted.
+  if (group.mode == Mode::ap && survey.status(node)->epoch < survey.catalog.epoch) return true;
+  // The replica has not heard yet that a quorum recovery has ended its group.
+  if (counter(replica, "refounded") < survey.catalog.partition(group.partition)->refounded) return true;
+  // Other owners were given up for lost, and this one has yet to get what they owed it.
+  return counter(replica, "awaited_after_loss") > 0;
+}
+
+ReplicaState state_of(const Survey& survey, const Group& group, NodeId node) {
+  const NodeStatus* status = survey.status(node);
+  if (status == nullptr) return ReplicaState::unreachable;
+  if (disk_hangs(*status)) return ReplicaState::disk_hangs;
+  const auto replica = group.replicas.find(node);
+  if (replica == group.replicas.end()) return ReplicaState::no_part;
+  // While a partition moves, its next owners need only the new writes.
+  const bool joins = replica->second.role == ReplicaRole::joining && !holds(group.owners, node);
+  if (!takes_part(replica->second.role) && !joins) return ReplicaState::no_part;
+  if (!status->ready) return ReplicaState::not_ready;
+  if (status->disk && status->disk->is_full()) return ReplicaState::disk_full;
+  if (is_outdated(survey, group, node)) return ReplicaState::outdated;
+  return group.mode == Mode::cp ? cp_state(group, node) : ap_state(survey, group, node);
+}
+
+std::string describe_state(const Survey& survey, const Group& group, NodeId node) {
+  switch (state_of(survey, group, node)) {
+    case ReplicaState::caught_up:
+      return "has caught up";
+    case ReplicaState::behind:
+      return describe_progress(survey, group, node);
+    case ReplicaState::no_leader:
+      return group.leader == NodeId() ? "has no leader" : "does not follow the leader " + to_string(group.leader);
+    case ReplicaState::outdated:
+      return "is catching up with a change of the cluster map";
+    case ReplicaState::has_damage:
+      return "has corrupt records";
+    case ReplicaState::disk_full:
+      return "has a full disk";
+    case ReplicaState::not_ready:
+      return "is not ready: " + survey.status(node)->not_ready_because;
+    case ReplicaState::no_part:
+      return describe_role(survey, group, node);
+    case ReplicaState::disk_hangs:
+      return "has a disk that hangs: " + describe_sync(*survey.status(node)->sync);
+    case ReplicaState::unreachable:
+      break;
+  }
+  return "is unreachable";
+}
+
+}  // namespace rift::health

@@ -1,0 +1,35 @@
+// Decides from a survey whether a quorum can rely on one replica. The replica is caught up only if
+// the survey proves it: a missing report counts against it.
+#pragma once
+
+#include "health/survey.h"
+#include "health/symptoms.h"
+
+namespace rift::health {
+
+enum class ReplicaState : std::uint8_t {
+  caught_up,
+  // The replica answers requests, but the loss of another one may stop its partition.
+  behind,      // it lacks committed entries, or hints wait for it
+  no_leader,   // cp: it does not follow the group's leader, so its lag is unknown
+  outdated,    // see is_outdated()
+  has_damage,  // ap: it cannot read some keys
+  disk_full,
+  not_ready,  // its node is stopping or leaving, or a port of it is stuck
+  // The replica is of no use now.
+  no_part,  // by its role, or because it does not exist yet
+  disk_hangs,
+  unreachable,  // its node has not answered
+};
+
+bool is_available(ReplicaState state);
+
+ReplicaState state_of(const Survey& survey, const Group& group, NodeId node);
+// The state with its figures, as in "is catching up: 42.0 MB and 35 s behind".
+std::string describe_state(const Survey& survey, const Group& group, NodeId node);
+
+// True if the replica may lack acknowledged writes because of a recovery or a replaced disk.
+// Precondition: the node has reported a replica of the group.
+bool is_outdated(const Survey& survey, const Group& group, NodeId node);
+
+}  // namespace rift::health

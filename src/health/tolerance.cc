@@ -1,0 +1,108 @@
+#include "health/tolerance.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include <fmt/format.h>
+
+#include "base/limits.h"
+#include "base/node_list.h"
+#include "health/quorum.h"
+
+namespace rift::health {
+namespace {
+
+struct Tolerance {
+  bool is_led = true;
+  std::ptrdiff_t spare = 0;  // failures that leave a quorum; negative: it lacks this many replicas
+  std::ptrdiff_t available = 0;
+  std::ptrdiff_t reliable = 0;
+  std::ptrdiff_t copies = 0;
+  friend auto operator<=>(const Tolerance&, const Tolerance&) = default;  // the weakest first
+};
+
+// Replicas beyond a cut cannot help.
+std::ptrdiff_t count_available(const Survey& survey, const Group& group, std::vector<NodeId> up) {
+  std::erase_if(up, [&](NodeId node) { return !is_available(state_of(survey, group, node)); });
+  const auto heard_by = [&](NodeId node) {
+    return std::ranges::count_if(up, [&](NodeId other) { return survey.are_connected(node, other); });
+  };
+  if (holds(up, group.leader)) return heard_by(group.leader);
+  return up.empty() ? 0 : heard_by(std::ranges::max(up, {}, heard_by));
+}
+
+Tolerance tolerance_of(const Survey& survey, const Group& group, const std::vector<NodeId>& replicas) {
+  Tolerance it{.is_led = group.mode == Mode::ap || group.leader != NodeId(),
+               .available = count_available(survey, group, replicas),
+               .reliable = std::ssize(reliable_among(survey, group, replicas)),
+               .copies = std::ssize(replicas)};
+  const std::ptrdiff_t needed = it.copies / 2 + 1;
+  const std::ptrdiff_t spare = is_changing_voters(group) ? 0 : std::max<std::ptrdiff_t>(it.reliable - needed, 0);
+  it.spare = std::min(it.available - needed, spare);
+  return it;
+}
+
+// A moving ap partition needs each level on both sets now. A cp group needs its goal only later.
+Tolerance tolerance_of(const Survey& survey, const Group& group) {
+  const auto sets = replica_sets(survey, group);
+  Tolerance now = tolerance_of(survey, group, sets.front());
+  if (sets.size() == 1) return now;
+  const Tolerance goal = tolerance_of(survey, group, sets.back());
+  if (group.mode == Mode::ap) return std::min(now, goal);
+  now.spare = std::min(now.spare, std::max<std::ptrdiff_t>(goal.spare, 0));
+  return now;
+}
+
+std::vector<Tolerance> tolerances_of(const Survey& survey, const topology::Keyspace& keyspace) {
+  std::vector<Tolerance> all;
+  for (const Group& group : survey.groups) {
+    if (group.keyspace == keyspace.name) all.push_back(tolerance_of(survey, group));
+  }
+  return all;
+}
+
+std::string failures(std::ptrdiff_t count) {
+  if (count == 0) return "no more failures";
+  return count == 1 ? "1 more failure" : fmt::format("{} more failures", count);
+}
+
+std::string describe_tolerance(const topology::Keyspace& keyspace, const Tolerance& it) {
+  const bool serves_one = keyspace.mode == Mode::ap && !keyspace.atomic;
+  if (it.spare >= 0) {
+    if (!it.is_led) return "a leader election is in progress";
+    return "tolerates " + failures(it.spare) +
+           (serves_one ? fmt::format(" at MAJORITY, {} at ONE", it.available - 1) : "");
+  }
+  if (serves_one)
+    return it.available == 0 ? "QUORUM LOST: requests fail at MAJORITY and at ONE"
+                             : "QUORUM LOST: requests fail at MAJORITY, but succeed at ONE";
+  return fmt::format("QUORUM LOST: writes and {}reads fail until {} more {}", keyspace.atomic ? "" : "linearizable ",
+                     -it.spare, it.spare == -1 ? "replica returns" : "replicas return");
+}
+
+}  // namespace
+
+Margins margins_of(const Survey& survey, const topology::Keyspace& keyspace) {
+  constexpr auto most = static_cast<std::ptrdiff_t>(limits::members_max);
+  Margins margins{.one = most, .majority = most, .all = 0};
+  for (const Tolerance& it : tolerances_of(survey, keyspace)) {
+    margins.one = std::min(margins.one, it.available - 1);
+    margins.majority = std::min(margins.majority, it.spare);
+    margins.all = std::min(margins.all, it.available - it.copies);
+  }
+  return margins;
+}
+
+std::string what_can_fail(const Survey& survey, const topology::Keyspace& keyspace) {
+  const std::vector<Tolerance> all = tolerances_of(survey, keyspace);
+  if (all.empty()) return keyspace.name + ": no partition";
+  const Tolerance worst = std::ranges::min(all);
+  const auto alike = std::ranges::count(all, worst);
+  const std::string where = alike < std::ssize(all) ? fmt::format(" {} of {} partitions have", alike, all.size()) : "";
+  const bool has_unreliable = worst.is_led && worst.spare >= 0 && worst.reliable < worst.available;
+  return fmt::format("{}:{} {} of {} replicas available{}; {}", keyspace.name, where, worst.available, worst.copies,
+                     has_unreliable ? fmt::format(", {} healthy", worst.reliable) : "",
+                     describe_tolerance(keyspace, worst));
+}
+
+}  // namespace rift::health

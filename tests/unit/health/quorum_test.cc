@@ -1,0 +1,118 @@
+#include "health/quorum.h"
+
+#include <gmock/gmock.h>
+
+#include "health/fresh_survey.h"
+#include "health/tolerance.h"
+#include "kv/health_limits.h"
+#include "tests/unit/health/reported.h"
+
+namespace rift::health {
+namespace {
+
+using namespace std::chrono_literals;
+
+std::string why_not_stop(const Reported& cluster, NodeId node) {
+  const auto obstacles = obstacles_to_stop(cluster.survey(), node);
+  return obstacles.empty() ? "" : obstacles.front().why;
+}
+
+TEST(SafeToStop, MeasuresLagInTimeAndBytes) {
+  Reported cluster(Mode::cp);
+  cluster.lag(n3, Lag{.time = limits::lag_time_max, .bytes = limits::lag_bytes_max});
+  EXPECT_EQ(why_not_stop(cluster, n2), "");
+  cluster.lag(n3, Lag{.time = 5ms, .bytes = limits::lag_bytes_max + 1});
+  EXPECT_EQ(why_not_stop(cluster, n2), "n3 is catching up: 4.2 MB and 5 ms behind");
+  cluster.lag(n3, Lag{.time = limits::lag_time_max + 1ms, .bytes = 10});
+  EXPECT_EQ(why_not_stop(cluster, n1), "n3 is catching up: 10 B and 1 s behind");
+  EXPECT_EQ(why_not_stop(cluster, n3), "");
+  EXPECT_EQ(what_can_fail(cluster.survey(), cluster.keyspace()),
+            "bank: 3 of 3 replicas available, 2 healthy; tolerates no more failures");
+}
+
+TEST(SafeToStop, CountsNoReplicaWithoutEvidence) {
+  const std::vector<std::function<void(Reported&)>> flaws = {
+      [](Reported& it) { it.lag(n3, std::nullopt); },
+      [](Reported& it) { it.lag(n3, Lag{.is_more = true}); },
+      [](Reported& it) { it.replica(n1).peers.pop_back(); },
+      [](Reported& it) { it.replica(n3).counters["lags"] = 1; },
+      [](Reported& it) { it.replica(n3).leader = NodeId(); },
+      [](Reported& it) { it.replica(n3).role = parse_replica_role("witness"); },
+      [](Reported& it) { it.replica(n3).role = ReplicaRole::disputed; },
+      [](Reported& it) { it.status(n3).replicas.clear(); },
+      [](Reported& it) { it.status(n3).ready = false; },
+      [](Reported& it) { it.status(n3).sync->wait = limits::sync_hangs_from; },
+      [](Reported& it) { it.status(n3).sync->age = limits::sync_age_max + 1ms; },
+      [](Reported& it) { it.status(n3).disk = env::Space{.free_bytes = 1, .reserve_bytes = 2}; },
+      [](Reported& it) { it.status(n3).identity.disk.low = 7; },
+      [](Reported& it) { it.kill(n3); }};
+  for (std::size_t i = 0; i < flaws.size(); ++i) {
+    Reported cluster(Mode::cp);
+    flaws[i](cluster);
+    EXPECT_THAT(why_not_stop(cluster, n2), testing::StartsWith("n3 ")) << i;
+    EXPECT_EQ(margins_of(cluster.survey(), cluster.keyspace()).majority, 0) << i;
+    EXPECT_EQ(obstacles_to_count(cluster.survey(), n3).size(), 1U) << i;
+    EXPECT_EQ(obstacles_to_count(cluster.survey(), n2).size(), 0U) << i;
+  }
+}
+
+TEST(SafeToStop, KeepsTheNodeThatConnectsTheOthers) {
+  Reported cluster(Mode::cp);
+  cluster.cut(n2, n3);
+  EXPECT_EQ(why_not_stop(cluster, n1), "n2 is cut off from n3");
+  EXPECT_EQ(why_not_stop(cluster, n2), "");
+}
+
+TEST(SafeToStop, WaitsForHintsThatCanBeDelivered) {
+  Reported cluster(Mode::ap);
+  cluster.replica(n1).debts = {{.target = n3, .keys = 1200}};
+  EXPECT_EQ(why_not_stop(cluster, n2), "n3 is catching up: it waits for 1,200 hints from n1");
+  cluster.isolate(n1);
+  EXPECT_EQ(why_not_stop(cluster, n1), "");
+}
+
+TEST(SafeToStop, NeedsAQuorumBeforeAndAfterAMove) {
+  Reported cluster(Mode::cp, {n1, n2, n3, n4});
+  cluster.keyspace().partitions.front().owners = {n1, n2, n4};
+  cluster.replica(n1).voters = {n1, n2, n3};
+  cluster.replica(n4).role = ReplicaRole::learner;
+  EXPECT_EQ(why_not_stop(cluster, n2), "n4 is catching up");
+  EXPECT_EQ(why_not_stop(cluster, n3), "");
+  cluster.replica(n1).settled = false;
+  EXPECT_EQ(why_not_stop(cluster, n3), "its voters are changing");
+}
+
+TEST(FreshSurvey, WaitsForPingsAndSyncsThatFollowTheQuestion) {
+  Reported cluster(Mode::cp);
+  FreshSurvey fresh{Time()};
+  const auto accepts = [&](Duration at, Duration sync_age, Duration ping_age) {
+    cluster.status(n3).sync->age = sync_age;
+    cluster.status(n2).reachable_age = ping_age;
+    Survey survey = cluster.survey();
+    return fresh.accepts(survey, {.begun = Time(at), .ended = Time(at)});
+  };
+  EXPECT_FALSE(accepts(100ms, 101ms, 99ms));
+  EXPECT_FALSE(accepts(200ms, 199ms, 201ms));
+  EXPECT_TRUE(accepts(300ms, 299ms, 299ms));
+}
+
+// The leader commits 10 entries between two surveys, and the follower never has the newest.
+TEST(FreshSurvey, MeasuresTheLagUnderALeaderOfAnEarlierRelease) {
+  for (const std::uint64_t behind : {30U, 150U}) {
+    Reported cluster(Mode::cp);
+    FreshSurvey fresh{Time()};
+    Survey survey;
+    Time now{};
+    do {
+      now += FreshSurvey::period;
+      const auto commit = static_cast<std::uint64_t>(1000 + now.time_since_epoch() / 10ms);
+      cluster.replica(n1).commit = cluster.progress(n2).match = LogIndex(commit);
+      cluster.progress(n3) = {.node = n3, .match = LogIndex(commit - behind)};
+      survey = cluster.survey();
+    } while (!fresh.accepts(survey, {.begun = now, .ended = now}));
+    EXPECT_EQ(obstacles_to_stop(survey, n2).empty(), behind == 30);
+  }
+}
+
+}  // namespace
+}  // namespace rift::health
