@@ -60,6 +60,7 @@ nav:
   - Results:
       - Performance: results/performance.md
       - Faults: results/faults.md
+      - Alerts: results/alerts.md
       - Other stores: results/stores.md
   - Design:
       - Architecture: architecture.md

@@ -58,7 +58,7 @@ def test_every_recipe_works(tmp_path: Path) -> None:
                 machines.kill_programs(name)
                 machines.run(name, "rm -rf /var/lib/riftkv /etc/riftkv")
             if title == "Recover from quorum loss":
-                machines.run("kv1", ". /etc/riftkv/env; until rift doctor | grep '_system/0 has no leader'; do sleep 1; done")
+                machines.run("kv1", ". /etc/riftkv/env; until rift doctor | grep '_system/0.* no leader'; do sleep 1; done")
             printed = follow(machines, section)
             if "rift get" in section:
                 assert "100\n" in printed, printed

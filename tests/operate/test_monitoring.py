@@ -6,28 +6,16 @@ import contextlib
 import json
 import re
 import signal
-import socket
-import subprocess
-import urllib.parse
-import urllib.request
 from pathlib import Path
-from typing import Any
 
 import grpc
 import pytest
-from conftest import TOP, Cluster, eventually
+from conftest import Cluster, eventually
+from prometheus import DEPLOY, TOOLS, fetch, prometheus
 from riftkv.v1 import kv_pb2
 
-#: scripts/setup puts Prometheus into one of these.
-TOOLS = TOP / ("build/env/bin" if (TOP / "build/env").exists() else "build/tools/usr/bin")
-DEPLOY = TOP / "cluster/deploy"
 TRACE = "4bf92f3577b34da6a3ce929d0e0e4736"
 PARENT = f"00-{TRACE}-00f067aa0ba902b7-01"
-
-
-def fetch(url: str) -> str:
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=10) as answer:
-        return str(answer.read().decode())
 
 
 def work(cluster: Cluster) -> None:
@@ -46,30 +34,8 @@ def test_promtool_finds_nothing(closed: Cluster) -> None:
 
 
 def test_prometheus_loads_the_rules_and_answers_every_panel(closed: Cluster, tmp_path: Path) -> None:
-    targets = [node.settings["http"] for node in closed.nodes]
-    (tmp_path / "prometheus.yml").write_text(
-        json.dumps(
-            {
-                "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
-                "rule_files": [str(DEPLOY / "alerts.yaml")],
-                "scrape_configs": [{"job_name": "rift", "static_configs": [{"targets": targets}]}],
-            }
-        )
-    )
-    log = tmp_path / "log"
-    # Not every Prometheus logs the port that it chose.
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        address = f"127.0.0.1:{probe.getsockname()[1]}"
-    prometheus = subprocess.Popen(
-        [TOOLS / "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data", f"--web.listen-address={address}"],
-        cwd=tmp_path,
-        stderr=log.open("w"),
-    )
-    try:
-        eventually(lambda: "Server is ready" in log.read_text(), "Prometheus starts")
-
-        def api(path: str, **query: str) -> Any:
-            return json.loads(fetch(f"http://{address}/api/v1/{path}?{urllib.parse.urlencode(query)}"))["data"]
+    with prometheus(tmp_path, [node.settings["http"] for node in closed.nodes]) as api, contextlib.ExitStack() as later:
+        later.callback(closed.rift, "certs node n3")
 
         def has_numbers(expression: str) -> bool:
             work(closed)  # a rate needs requests between two scrapes
@@ -79,7 +45,8 @@ def test_prometheus_loads_the_rules_and_answers_every_panel(closed: Cluster, tmp
             for target in panel["targets"]:
                 eventually(lambda: has_numbers(target["expr"]), target["expr"])
         rules = api("rules")["groups"][0]["rules"]
-        assert {rule["health"] for rule in rules} == {"ok"} and not [rule["name"] for rule in rules if rule["state"] == "firing"]
+        assert {rule["health"] for rule in rules} == {"ok"}
+        assert not [rule["name"] for rule in rules if rule.get("state") == "firing"]
         for name in {name for rule in rules for name in re.findall(r"rift_\w+", rule["query"])}:
             assert has_numbers(name), name
         closed.rift("certs node n3 --days 10")
@@ -91,10 +58,6 @@ def test_prometheus_loads_the_rules_and_answers_every_panel(closed: Cluster, tmp
             ],
             "the alert fires",
         )
-    finally:
-        prometheus.kill()
-        prometheus.wait()
-        closed.rift("certs node n3")
 
 
 def test_explain_shows_each_replica_with_its_time(closed: Cluster) -> None:

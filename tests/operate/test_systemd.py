@@ -33,7 +33,7 @@ rift keyspace create bank --mode cp
 rift put --ks bank acct:ann 100
 {between}
 systemctl restart riftkv
-until rift doctor; do sleep 1; done
+rift members caught-up n1 --wait
 test "$(rift get --ks bank acct:ann -o raw)" = 100
 test -d '{data}/store'
 touch /passed

@@ -1,40 +1,77 @@
-"""From an earlier release to this one, one node after the other, under load. scripts/upgrade runs it."""
-
-from __future__ import annotations
+"""From the last release to this one by the lines of the guide, under load. scripts/upgrade runs it."""
 
 import contextlib
+import json
 import os
+import re
+import shutil
 import time
-from pathlib import Path
 
-from conftest import running
+from conftest import RIFT, TOP
+from local_cluster import local_cluster
 from steady import SteadyLoad
 
+LINK_MBIT = 40
+KEYSPACES = ("bank", "carts")
 
-def test_no_request_is_refused(tmp_path: Path) -> None:
-    with (
-        running(tmp_path, program=Path(os.environ["RIFT_EARLIER"]), http="0.0.0.0:0") as cluster,
-        contextlib.ExitStack() as stack,
-    ):
-        cluster.rift("keyspace create bank --mode cp")
-        cluster.rift("keyspace create carts --mode ap --read majority --write majority")
-        cluster.await_health()
-        loads = [stack.enter_context(SteadyLoad(cluster, name, 250)) for name in ("bank", "carts")]
-        for phase, node in [("before", None), *(("upgrade", node) for node in cluster.nodes)]:
-            time.sleep(2)
+
+def guide_commands():
+    section = (TOP / "docs/guides/operate.md").read_text().partition("\n## Upgrade\n")[2]
+    return re.split(r"\n| && ", re.search(r"```sh\n# on .*?\n(.*?)\n```", section, re.S)[1])
+
+
+def large_value(node, number):
+    return f"{node}{number:08}" * 10_000
+
+
+def restart_late(cluster, node):
+    """The node misses 100 MB in each keyspace. Only their import has a fast link."""
+    others = [other for other in cluster.nodes if other != node]
+    cluster.control("stop", node=node)
+    cluster.set_links("limit", among=others, mbit=0)
+    for keyspace in KEYSPACES:
+        for first in range(0, 1000, 50):
+            pairs = "".join(f"large/{node}/{number}={large_value(node, number)}\n" for number in range(first, first + 50))
+            cluster.rift(f"import --ks {keyspace} --file -", input=pairs)
+    cluster.set_links("limit", mbit=LINK_MBIT)
+    cluster.control("start", node=node)
+    print(cluster.rift.refused(f"members safe-to-stop {others[0]}"))
+
+
+def upgrade(cluster, node, program):
+    for command in guide_commands():
+        if command.startswith("apt-get install"):
+            program.unlink()
+            program.symlink_to(RIFT)
+        elif command == "systemctl restart riftkv":
+            restart_late(cluster, node)
+        elif command != ". /etc/riftkv/env":
+            done = cluster.rift.call("sh", "-c", command.replace("127.0.0.1:7001", cluster.nodes[node]["listen"]))
+            print(done.stderr + done.stdout)
+            assert done.returncode == 0, command
+
+
+def test_no_request_is_refused_and_nothing_is_lost(tmp_path):
+    program = tmp_path / "rift"
+    shutil.copy(os.environ["RIFT_OLD"], program)
+    with local_cluster(program=program) as cluster, contextlib.ExitStack() as stack:
+        cluster.set_links("limit", mbit=LINK_MBIT)
+        cluster.set_links("delay", ms=10)
+        loads = [stack.enter_context(SteadyLoad(cluster, name, 100)) for name in KEYSPACES]
+        for phase in ("before", "n3", "n2", "n1"):
             for load in loads:
                 load.begin(phase)
-            if node is not None:
-                node.stop()
-                node.start()
-                cluster.await_health()
-            if node is cluster.nodes[0]:
-                assert "must be upgraded first" in cluster.rift.refused("auth add early")
-                assert "finish the upgrade" in cluster.rift("doctor")
-        cluster.rift("auth add late")
-        cluster.rift("backup create backups")
-        for load in loads:
-            found = load.end()
-            print(found["during"])
+            time.sleep(2) if phase == "before" else upgrade(cluster, phase, program)
+        for found in [load.end() for load in loads]:
+            print(found)
             assert found["during"]["operations"] > 1000
             assert found["during"]["refused"] + found["during"]["unknown"] + found["lost"] + found["stale"] == 0, found
+        for node in cluster.rift.json("cluster status")["nodes"]:
+            assert os.path.samefile(f"/proc/{node['pid']}/exe", RIFT)
+        cluster.set_links("limit", mbit=0)
+        for keyspace in KEYSPACES:
+            cluster.rift(f"converge {keyspace}")
+            for node in cluster.nodes:
+                rows = map(json.loads, cluster.rift(f"export --ks {keyspace} --prefix large/{node}/").splitlines())
+                intact = {row["key"] for row in rows if row["value"] == large_value(node, int(row["key"].split("/")[2]))}
+                assert len(intact) == 1000
