@@ -78,7 +78,7 @@ class GroupReports {
     if (nodes.empty()) return {};
     return fmt::format(" ({} {} unreachable)", names_of(nodes), nodes.size() == 1 ? "is" : "are");
   }
-  // "; n2 is catching up: 4.2 MB and 9 s behind"
+  // "; n2 is catching up in bank/0: 4.2 MB and 9 s behind"
   std::string lagging(const Nodes& voters) const {
     std::string text;
     for (const NodeId node : voters) {

@@ -28,6 +28,7 @@ bool may_catch_up(const Survey& survey, const Group& group) {
 
 bool FreshSurvey::accepts(Survey& survey, const Span& span) {
   add_lags(survey, span);
+  find_catch_ups(survey);
   if (!first_ended_) first_ended_ = span.ended;
   const Duration waited = span.begun - *first_ended_;
   const bool has_evidence = std::ranges::all_of(survey.nodes, [&](const auto& report) {

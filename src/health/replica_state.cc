@@ -22,11 +22,15 @@ bool is_small(const Lag& lag) {
   return !lag.is_more && lag.time <= limits::lag_time_max && lag.bytes <= limits::lag_bytes_max;
 }
 
-ReplicaState cp_state(const Group& group, NodeId node) {
-  const ReplicaStatus& replica = group.replicas.at(node);
-  if (group.leader == NodeId() || replica.leader != group.leader) return ReplicaState::no_leader;
+bool follows_leader(const Group& group, NodeId node) {
+  return group.leader != NodeId() && group.replicas.at(node).leader == group.leader &&
+         (node == group.leader || group.peers.contains(node));
+}
+
+bool lacks_entries(const Group& group, NodeId node) {
+  if (!follows_leader(group, node)) return false;
   const auto lag = lag_of(group, node);
-  return lag && is_small(*lag) && counter(replica, "lags") == 0 ? ReplicaState::caught_up : ReplicaState::behind;
+  return !lag || !is_small(*lag) || counter(group.replicas.at(node), "lags") > 0;
 }
 
 struct AwaitedHints {
@@ -40,16 +44,12 @@ AwaitedHints hints_for(const Survey& survey, const Group& group, NodeId node) {
   for (const auto& [holder, replica] : group.replicas) {
     const auto debt = std::ranges::find(replica.debts, node, &PendingHints::target);
     if (debt == replica.debts.end() || !takes_part(replica.role)) continue;
-    if (!survey.are_connected(holder, node) || disk_hangs(*survey.status(holder))) continue;
+    const NodeStatus& status = *survey.status(holder);
+    if (!survey.are_connected(holder, node) || disk_hangs(status) || status.clock_skew) continue;
     hints.holders.push_back(holder);
     hints.keys += debt->keys;
   }
   return hints;
-}
-
-ReplicaState ap_state(const Survey& survey, const Group& group, NodeId node) {
-  if (has_unreadable(group.replicas.at(node))) return ReplicaState::has_damage;
-  return hints_for(survey, group, node).holders.empty() ? ReplicaState::caught_up : ReplicaState::behind;
 }
 
 std::string describe_hints(const AwaitedHints& hints) {
@@ -71,7 +71,7 @@ std::string describe_lag(const Group& group, NodeId node) {
 }
 
 std::string describe_progress(const Survey& survey, const Group& group, NodeId node) {
-  return "is catching up" +
+  return "is catching up in " + group.name +
          (group.mode == Mode::cp ? describe_lag(group, node) : describe_hints(hints_for(survey, group, node)));
 }
 
@@ -81,7 +81,7 @@ std::string describe_role(const Survey& survey, const Group& group, NodeId node)
   const ReplicaStatus& replica = found->second;
   if (replica.role == ReplicaRole::learner) return describe_progress(survey, group, node);
   if (replica.role == ReplicaRole::catching_up)
-    return fmt::format("is catching up: it has {} so far", counted(counter(replica, "keys"), "key"));
+    return fmt::format("is catching up in {}: it has {} so far", group.name, counted(counter(replica, "keys"), "key"));
   return fmt::format("has a replica that {} (role: {})", is_damaged(replica.role) ? "is damaged" : "does not count",
                      to_string(replica.role));
 }
@@ -118,6 +118,18 @@ bool is_outdated(const Survey& survey, const Group& group, NodeId node) {
   return counter(replica, "awaited_after_loss") > 0;
 }
 
+void find_catch_ups(Survey& survey) {
+  survey.catch_ups.clear();
+  for (std::size_t position = 0; position < survey.groups.size(); ++position) {
+    const Group& group = survey.groups[position];
+    for (const auto& [node, replica] : group.replicas) {
+      const bool lags =
+          group.mode == Mode::cp ? lacks_entries(group, node) : !hints_for(survey, group, node).holders.empty();
+      if (lags && replica.role != ReplicaRole::stopped) survey.catch_ups.try_emplace(node, position);
+    }
+  }
+}
+
 ReplicaState state_of(const Survey& survey, const Group& group, NodeId node) {
   const NodeStatus* status = survey.status(node);
   if (status == nullptr) return ReplicaState::unreachable;
@@ -130,7 +142,9 @@ ReplicaState state_of(const Survey& survey, const Group& group, NodeId node) {
   if (!status->ready) return ReplicaState::not_ready;
   if (status->disk && status->disk->is_full()) return ReplicaState::disk_full;
   if (is_outdated(survey, group, node)) return ReplicaState::outdated;
-  return group.mode == Mode::cp ? cp_state(group, node) : ap_state(survey, group, node);
+  if (has_unreadable(replica->second)) return ReplicaState::has_damage;
+  if (group.mode == Mode::cp && !follows_leader(group, node)) return ReplicaState::no_leader;
+  return survey.catch_ups.contains(node) ? ReplicaState::behind : ReplicaState::caught_up;
 }
 
 std::string describe_state(const Survey& survey, const Group& group, NodeId node) {
@@ -138,7 +152,7 @@ std::string describe_state(const Survey& survey, const Group& group, NodeId node
     case ReplicaState::caught_up:
       return "has caught up";
     case ReplicaState::behind:
-      return describe_progress(survey, group, node);
+      return describe_progress(survey, survey.groups[survey.catch_ups.at(node)], node);
     case ReplicaState::no_leader:
       return group.leader == NodeId() ? "has no leader" : "does not follow the leader " + to_string(group.leader);
     case ReplicaState::outdated:

@@ -10,7 +10,7 @@ namespace rift::health {
 enum class ReplicaState : std::uint8_t {
   caught_up,
   // The replica answers requests, but the loss of another one may stop its partition.
-  behind,      // it lacks committed entries, or hints wait for it
+  behind,      // its node lacks committed entries, or hints wait for it, in any partition
   no_leader,   // cp: it does not follow the group's leader, so its lag is unknown
   outdated,    // see is_outdated()
   has_damage,  // ap: it cannot read some keys
@@ -24,8 +24,12 @@ enum class ReplicaState : std::uint8_t {
 
 bool is_available(ReplicaState state);
 
+// Sets Survey::catch_ups. A node that catches up in one partition counts in none, because the
+// requests of the others queue behind that transfer.
+void find_catch_ups(Survey& survey);
+
 ReplicaState state_of(const Survey& survey, const Group& group, NodeId node);
-// The state with its figures, as in "is catching up: 42.0 MB and 35 s behind".
+// The state with its figures, as in "is catching up in bank/0: 42.0 MB and 35 s behind".
 std::string describe_state(const Survey& survey, const Group& group, NodeId node);
 
 // True if the replica may lack acknowledged writes because of a recovery or a replaced disk.

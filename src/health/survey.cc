@@ -1,6 +1,7 @@
 #include "health/survey.h"
 
 #include "base/node_list.h"
+#include "health/replica_state.h"
 
 namespace rift::health {
 namespace {
@@ -52,6 +53,7 @@ Survey make_survey(topology::Catalog map, Reports reports) {
       if (position != positions.end()) add_report(survey.groups[position->second], node, replica);
     }
   }
+  find_catch_ups(survey);
   return survey;
 }
 

@@ -33,6 +33,9 @@ struct Survey {
   topology::Catalog catalog;
   Reports nodes;              // all members
   std::vector<Group> groups;  // in the order of the cluster map
+  // The nodes that are fetching missed writes, each with the position of one such group. Set by
+  // find_catch_ups() in replica_state.h.
+  std::map<NodeId, std::size_t> catch_ups{};
 
   const NodeStatus* status(NodeId node) const;   // null: the node has not answered
   bool are_connected(NodeId a, NodeId b) const;  // each answers the pings of the other

@@ -23,7 +23,7 @@ TEST(Diagnosis, NamesOneCauseOnce) {
   Reported cluster(Mode::cp);
   EXPECT_EQ(problems_of(cluster), "");
   cluster.lag(n3, Lag{.time = std::chrono::seconds(40), .bytes = 20'000'000});
-  EXPECT_EQ(problems_of(cluster), "n3 is catching up: 20.0 MB and 40 s behind (bank/0)");
+  EXPECT_EQ(problems_of(cluster), "n3 is catching up in bank/0: 20.0 MB and 40 s behind; it does not count in bank/0");
   cluster.cut(n1, n3);
   EXPECT_EQ(problems_of(cluster), "one-way cut: no message passes from n1 to n3");
   cluster.cut(n2, n3);

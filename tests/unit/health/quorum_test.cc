@@ -22,9 +22,9 @@ TEST(SafeToStop, MeasuresLagInTimeAndBytes) {
   cluster.lag(n3, Lag{.time = limits::lag_time_max, .bytes = limits::lag_bytes_max});
   EXPECT_EQ(why_not_stop(cluster, n2), "");
   cluster.lag(n3, Lag{.time = 5ms, .bytes = limits::lag_bytes_max + 1});
-  EXPECT_EQ(why_not_stop(cluster, n2), "n3 is catching up: 4.2 MB and 5 ms behind");
+  EXPECT_EQ(why_not_stop(cluster, n2), "n3 is catching up in bank/0: 4.2 MB and 5 ms behind");
   cluster.lag(n3, Lag{.time = limits::lag_time_max + 1ms, .bytes = 10});
-  EXPECT_EQ(why_not_stop(cluster, n1), "n3 is catching up: 10 B and 1 s behind");
+  EXPECT_EQ(why_not_stop(cluster, n1), "n3 is catching up in bank/0: 10 B and 1 s behind");
   EXPECT_EQ(why_not_stop(cluster, n3), "");
   EXPECT_EQ(what_can_fail(cluster.survey(), cluster.keyspace()),
             "bank: 3 of 3 replicas available, 2 healthy; tolerates no more failures");
@@ -66,9 +66,18 @@ TEST(SafeToStop, KeepsTheNodeThatConnectsTheOthers) {
 TEST(SafeToStop, WaitsForHintsThatCanBeDelivered) {
   Reported cluster(Mode::ap);
   cluster.replica(n1).debts = {{.target = n3, .keys = 1200}};
-  EXPECT_EQ(why_not_stop(cluster, n2), "n3 is catching up: it waits for 1,200 hints from n1");
+  EXPECT_EQ(why_not_stop(cluster, n2), "n3 is catching up in bank/0: it waits for 1,200 hints from n1");
   cluster.isolate(n1);
   EXPECT_EQ(why_not_stop(cluster, n1), "");
+}
+
+TEST(SafeToStop, CountsANodeThatCatchesUpInNoPartition) {
+  Reported cluster(Mode::cp);
+  cluster.keyspace().partitions.push_back({.id = PartitionId(3), .owners = {n1, n2, n3}});
+  for (const NodeId node : {n1, n2, n3})
+    cluster.status(node).replicas.emplace_back(cluster.replica(node)).partition = PartitionId(3);
+  cluster.lag(n3, Lag{.time = 9s});
+  EXPECT_EQ(obstacles_to_stop(cluster.survey(), n2).size(), 2U);
 }
 
 TEST(SafeToStop, NeedsAQuorumBeforeAndAfterAMove) {
@@ -76,7 +85,7 @@ TEST(SafeToStop, NeedsAQuorumBeforeAndAfterAMove) {
   cluster.keyspace().partitions.front().owners = {n1, n2, n4};
   cluster.replica(n1).voters = {n1, n2, n3};
   cluster.replica(n4).role = ReplicaRole::learner;
-  EXPECT_EQ(why_not_stop(cluster, n2), "n4 is catching up");
+  EXPECT_EQ(why_not_stop(cluster, n2), "n4 is catching up in bank/0");
   EXPECT_EQ(why_not_stop(cluster, n3), "");
   cluster.replica(n1).settled = false;
   EXPECT_EQ(why_not_stop(cluster, n3), "its voters are changing");
