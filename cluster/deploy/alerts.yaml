@@ -64,12 +64,12 @@ groups:
           remedy: "Run `rift doctor`, and check any proxy or firewall between the nodes."
       # Raise the limit if your nodes are farther apart.
       - alert: RiftLinkSlow
-        expr: avg_over_time(rift_link_round_trip_seconds[3m]) > 0.1
+        expr: max by (job) (quantile_over_time(0.9, rift_link_round_trip_seconds[5m])) > 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A round trip between {{ $labels.from }} and {{ $labels.to }} takes more than 100 ms."
-          remedy: "Check that link for congestion and packet loss."
+          summary: "On a link between nodes, at least a tenth of the round trips take more than 100 ms."
+          remedy: "Find the link in rift_link_round_trip_seconds, and check it for congestion and packet loss."
       # The leader may run an earlier release, whose metrics have no partition_name.
       - alert: RiftNoLeader
         expr: >-
@@ -136,7 +136,7 @@ groups:
           summary: "The disk of {{ $labels.instance }} hangs, so its replicas do not count towards any quorum."
           remedy: "Check that disk and the kernel's log. Stop no other node meanwhile."
       - alert: RiftDiskSlow
-        expr: rift_disk_sync_seconds >= 0.25 < 2
+        expr: rift_disk_sync_seconds >= 0.25 unless min_over_time(rift_disk_sync_seconds[1m]) >= 2
         for: 5m
         labels: {severity: warning}
         annotations:

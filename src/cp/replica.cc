@@ -77,7 +77,7 @@ void CpReplica::run(Turn& turn, Verb verb) {
   Result<void> done = verb(round);
   if (done) done = settle(round);
   if (!done && !become_recovering(done.error(), turn)) return stop(done.error(), turn);
-  core_.lag.heard_commit(core_.raft.commit());
+  if (core_.raft.is_leader()) core_.lag.heard_commit(core_.raft.commit());
   core_.lag.update(core_.applier.index(), round.context.now);
   request_wake(turn);
   if (core_.options.check_invariants) check_invariants();

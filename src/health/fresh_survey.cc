@@ -40,8 +40,9 @@ bool FreshSurvey::accepts(Survey& survey, const Span& span) {
 }
 
 // A peer that has all that was committed at an earlier survey lags by at most the time since then.
+// If surveys are slow, the last one must do: otherwise no peer would ever pass under load.
 void FreshSurvey::add_lags(Survey& survey, const Span& span) {
-  while (!earlier_.empty() && span.ended - earlier_.front().at > limits::lag_time_max) earlier_.pop_front();
+  while (earlier_.size() > 1 && span.ended - earlier_.front().at > limits::lag_time_max) earlier_.pop_front();
   Commits commits{.at = span.begun, .of = {}};
   for (Group& group : survey.groups) {
     if (group.leader == NodeId()) continue;
@@ -49,7 +50,7 @@ void FreshSurvey::add_lags(Survey& survey, const Span& span) {
     if (earlier_.empty() || !earlier_.front().of.contains(group.partition)) continue;
     for (auto& [node, peer] : group.peers) {
       if (!peer.lag && peer.match >= earlier_.front().of.at(group.partition))
-        peer.lag = Lag{.time = span.ended - earlier_.front().at};
+        peer.lag = Lag{.time = std::min(span.ended - earlier_.front().at, limits::lag_time_max)};
     }
   }
   earlier_.push_back(std::move(commits));

@@ -32,7 +32,7 @@ class FreshSurvey {
 
   Time question_;
   std::optional<Time> first_ended_;
-  std::deque<Commits> earlier_;  // within limits::lag_time_max, oldest first
+  std::deque<Commits> earlier_;  // oldest first
 };
 
 }  // namespace rift::health

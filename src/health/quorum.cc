@@ -65,10 +65,41 @@ std::optional<Obstacle> obstacle_to_stop(const Survey& survey, const Group& grou
   return std::nullopt;
 }
 
-bool can_have_leader(const Survey& survey, const Group& group) {
+// Nobody can tell what the replica lacks until other voters return.
+bool awaits_quorum(const Survey& survey, const Group& group, NodeId node) {
+  const ReplicaStatus& replica = group.replicas.at(node);
+  if (replica.leader != NodeId() || counter(replica, "lags") > 0) return false;
   const Nodes voters = current_voters(survey, group);
-  const auto is_up = [&](NodeId node) { return is_available(state_of(survey, group, node)); };
-  return 2 * std::ranges::count_if(voters, is_up) > std::ssize(voters);
+  const auto is_up = [&](NodeId it) { return is_available(state_of(survey, group, it)); };
+  return 2 * std::ranges::count_if(voters, is_up) <= std::ssize(voters);
+}
+
+// The next three return an empty text if there is no objection.
+std::string why_hints_are_stuck(const Survey& survey, const Group& group, NodeId node) {
+  for (const auto& [holder, replica] : group.replicas) {
+    const bool is_isolated = survey.status(holder)->reachable.size() < 2;
+    if (!is_isolated && !survey.are_connected(holder, node) &&
+        std::ranges::count(replica.debts, node, &PendingHints::target) > 0)
+      return fmt::format("is not connected to {}, which holds hints for it", to_string(holder));
+  }
+  return {};
+}
+
+// Every member has a replica of `_system`. That of a learner shows that its node is connected.
+std::string why_not_learning(const Survey& survey, const Group& system, NodeId node) {
+  const NodeStatus* status = survey.status(node);
+  if (status == nullptr) return describe_state(survey, system, node);
+  if (!status->ready) return "is not ready: " + status->not_ready_because;
+  return survey.are_connected(node, system.leader) ? "" : "reaches no leader";
+}
+
+std::string why_not_counted(const Survey& survey, const Group& group, NodeId node) {
+  const bool is_system = group.partition == topology::system_partition;
+  if (!is_in_replica_set(survey, group, node)) return is_system ? why_not_learning(survey, group, node) : "";
+  const ReplicaState state = state_of(survey, group, node);
+  if (state == ReplicaState::caught_up) return why_hints_are_stuck(survey, group, node);
+  if (state == ReplicaState::no_leader && !is_system && awaits_quorum(survey, group, node)) return {};
+  return describe_state(survey, group, node);
 }
 
 }  // namespace
@@ -112,19 +143,9 @@ std::vector<Obstacle> obstacles_to_stop(const Survey& survey, NodeId node) {
 
 std::vector<Obstacle> obstacles_to_count(const Survey& survey, NodeId node) {
   std::vector<Obstacle> obstacles;
-  const NodeStatus* status = survey.status(node);
   for (const Group& group : survey.groups) {
-    // Every member has a replica of `_system`, so a node without partitions must run too.
-    const bool is_concerned = is_in_replica_set(survey, group, node) ||
-                              (group.partition == topology::system_partition && (status == nullptr || !status->ready));
-    const ReplicaState state = state_of(survey, group, node);
-    if (!is_concerned || state == ReplicaState::caught_up) continue;
-    if (state == ReplicaState::no_leader && group.partition != topology::system_partition &&
-        !can_have_leader(survey, group))
-      continue;
-    obstacles.push_back({.keyspace = group.keyspace,
-                         .partition = group.name,
-                         .why = to_string(node) + " " + describe_state(survey, group, node)});
+    if (const std::string why = why_not_counted(survey, group, node); !why.empty())
+      obstacles.push_back({.keyspace = group.keyspace, .partition = group.name, .why = to_string(node) + " " + why});
   }
   return obstacles;
 }

@@ -27,7 +27,7 @@ struct Obstacle {
 // Empty if the node may stop.
 std::vector<Obstacle> obstacles_to_stop(const Survey& survey, NodeId node);
 // The partitions in which the node itself has not caught up. Leaves out cp groups with too few
-// available voters for a leader: they cannot commit anything that the node could lack.
+// available voters for a leader, so that a node can pass while another one is down.
 std::vector<Obstacle> obstacles_to_count(const Survey& survey, NodeId node);
 
 }  // namespace rift::health

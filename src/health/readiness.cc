@@ -43,6 +43,7 @@ std::string why_not_served(const NodeStatus& status, const topology::Keyspace& k
   const ReplicaRole role = replica == status.replicas.end() ? ReplicaRole::none : replica->role;
   if (keyspace.mode == Mode::cp && role != ReplicaRole::none) return why_not_cp(status, keyspace, *replica);
   if (is_damaged(role)) return "this node's replica has stopped";
+  if (keyspace.sloppy && status.reachable.size() >= replicas_needed(keyspace, partition.owners.size())) return {};
   std::vector<NodeId> usable = status.reachable;
   if (!takes_part(role)) std::erase(usable, status.identity.node);
   const std::string why = why_too_few(keyspace, partition.owners, usable);

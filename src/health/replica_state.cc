@@ -43,9 +43,10 @@ AwaitedHints hints_for(const Survey& survey, const Group& group, NodeId node) {
   AwaitedHints hints;
   for (const auto& [holder, replica] : group.replicas) {
     const auto debt = std::ranges::find(replica.debts, node, &PendingHints::target);
-    if (debt == replica.debts.end() || !takes_part(replica.role)) continue;
-    const NodeStatus& status = *survey.status(holder);
-    if (!survey.are_connected(holder, node) || disk_hangs(status) || status.clock_skew) continue;
+    if (debt == replica.debts.end() || is_damaged(replica.role)) continue;
+    // A former owner offers all its records once more, although the owners have them.
+    if (replica.role == ReplicaRole::fallback && debt->keys == 0) continue;
+    if (!survey.are_connected(holder, node) || disk_hangs(*survey.status(holder))) continue;
     hints.holders.push_back(holder);
     hints.keys += debt->keys;
   }

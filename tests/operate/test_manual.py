@@ -18,6 +18,7 @@ def follow(machines: Machines, section: str) -> str:
     printed = ""
     for names, script in re.findall(r"^```sh\n# on (.*?)\n(.*?)^```", section, re.S | re.M):
         for name in re.split(", | and ", names):
+            script = script.replace("&&\n", "&&")
             lines = [
                 f"set +e; {line}\n[ $? = {2 if line.endswith('# exits 2') else 0} ] || exit 1" for line in script.splitlines()
             ]

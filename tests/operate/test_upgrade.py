@@ -17,7 +17,7 @@ KEYSPACES = ("bank", "carts")
 
 def guide_commands():
     section = (TOP / "docs/guides/operate.md").read_text().partition("\n## Upgrade\n")[2]
-    return re.split(r"\n| && ", re.search(r"```sh\n# on .*?\n(.*?)\n```", section, re.S)[1])
+    return re.split(r"(?: &&)?\n *", re.search(r"```sh\n# on .*?\n(.*?)\n```", section, re.S)[1])
 
 
 def large_value(node, number):
@@ -71,7 +71,6 @@ def test_no_request_is_refused_and_nothing_is_lost(tmp_path):
         cluster.set_links("limit", mbit=0)
         for keyspace in KEYSPACES:
             cluster.rift(f"converge {keyspace}")
+            stored = {row["key"]: row["value"] for row in map(json.loads, cluster.rift(f"export --ks {keyspace}").splitlines())}
             for node in cluster.nodes:
-                rows = map(json.loads, cluster.rift(f"export --ks {keyspace} --prefix large/{node}/").splitlines())
-                intact = {row["key"] for row in rows if row["value"] == large_value(node, int(row["key"].split("/")[2]))}
-                assert len(intact) == 1000
+                assert all(stored[f"large/{node}/{number}"] == large_value(node, number) for number in range(1000))

@@ -76,6 +76,15 @@ std::vector<std::string> notes_on_stop(const health::Survey& survey, NodeId node
   return notes;
 }
 
+std::vector<std::string> notes_on_catch_up(const health::Survey& survey, NodeId node) {
+  std::vector<std::string> unchecked;
+  for (const health::Group& group : survey.groups) {
+    if (state_of(survey, group, node) == health::ReplicaState::no_leader) unchecked.push_back(group.name);
+  }
+  if (unchecked.empty()) return {};
+  return {"not checked, for lack of a quorum: " + health::short_list(unchecked)};
+}
+
 Result<RestartAnswer> check_once(const RestartCheck& check) {
   const auto endpoints = TRY(endpoints_of(check.target));
   const health::Survey survey = TRY(fresh_survey(endpoints));
@@ -86,7 +95,7 @@ Result<RestartAnswer> check_once(const RestartCheck& check) {
   }
   const bool is_stop = check.kind == RestartCheck::Kind::safe_to_stop;
   answer.obstacles = is_stop ? obstacles_to_stop(survey, answer.node) : obstacles_to_count(survey, answer.node);
-  if (is_stop) answer.notes = notes_on_stop(survey, answer.node);
+  answer.notes = (is_stop ? notes_on_stop : notes_on_catch_up)(survey, answer.node);
   for (const std::string& name : check.except) {
     if (survey.catalog.find(name) == nullptr)
       return rift::fail(Code::invalid, fmt::format("--except: there is no keyspace '{}'", name));

@@ -30,7 +30,8 @@ void LagMeter::merge_old_spans() {
   spans_.erase(spans_.begin() + static_cast<std::ptrdiff_t>(smallest));
 }
 
-// A goal that was reached late proves nothing, because the log has grown meanwhile.
+// A goal that was reached late proves nothing, because the log has grown meanwhile. After a start,
+// the replica lags until it has reached its first goal.
 void LagMeter::update(LogIndex applied, Time now) {
   if (applied != applied_) spans_.clear();
   applied_ = applied;
@@ -40,7 +41,7 @@ void LagMeter::update(LogIndex applied, Time now) {
     lags_ = lags_ || is_late;
     return;
   }
-  lags_ = lags_ && is_late && applied < heard_;
+  lags_ = applied < heard_ && (goal_ == LogIndex() || (lags_ && is_late));
   goal_ = heard_;
   goal_since_ = now;
 }

@@ -55,10 +55,11 @@ TEST(LagMeter, AReplicaLagsUntilItKeepsPace) {
     meter.update(LogIndex(applied), Time(at));
     return meter.lags();
   };
-  EXPECT_FALSE(lags(10s, 0, 100));
+  EXPECT_TRUE(lags(10s, 0, 100));
   EXPECT_TRUE(lags(12s, 50, 120));
   EXPECT_TRUE(lags(14s, 100, 140));
   EXPECT_FALSE(lags(14800ms, 140, 148));
+  EXPECT_TRUE(lags(16s, 145, 160));
 }
 
 }  // namespace

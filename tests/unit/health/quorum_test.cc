@@ -91,6 +91,24 @@ TEST(SafeToStop, NeedsAQuorumBeforeAndAfterAMove) {
   EXPECT_EQ(why_not_stop(cluster, n3), "its voters are changing");
 }
 
+TEST(CaughtUp, NeedsTheHintsOfNodesThatAreNotConnectedYet) {
+  Reported cluster(Mode::ap);
+  cluster.replica(n1).debts = {{.target = n3, .keys = 5}};
+  cluster.replica(n3).debts = {{.target = n1, .keys = 5}};
+  cluster.isolate(n3);
+  EXPECT_FALSE(obstacles_to_count(cluster.survey(), n3).empty());
+  EXPECT_TRUE(obstacles_to_count(cluster.survey(), n1).empty());
+}
+
+TEST(CaughtUp, SkipsAGroupOnlyIfTheNodeItselfKnowsNoLeader) {
+  Reported cluster(Mode::cp);
+  cluster.kill(n1);
+  cluster.kill(n2);
+  EXPECT_FALSE(obstacles_to_count(cluster.survey(), n3).empty());
+  cluster.replica(n3).leader = NodeId();
+  EXPECT_TRUE(obstacles_to_count(cluster.survey(), n3).empty());
+}
+
 TEST(FreshSurvey, WaitsForPingsAndSyncsThatFollowTheQuestion) {
   Reported cluster(Mode::cp);
   FreshSurvey fresh{Time()};
