@@ -106,12 +106,12 @@ groups:
           remedy: "Keep the other replicas running, and run `rift doctor`."
       # A node may repair its data at its start, before the first scrape. So this is no rate.
       - alert: RiftDamageFound
-        expr: rift_replica_damage_total > 0
+        expr: rift_replica_damage_total > 0 or on (job, instance) rift_node_corrupt_reads_total > 0
         for: 0m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has found corrupt data in {{ $labels.partition_name }} since its start."
-          remedy: "Check its disk. A restart of the node ends this alert."
+          summary: "{{ $labels.instance }} has found corrupt data in {{ or $labels.partition_name `its store` }} since its start."
+          remedy: "Run `rift doctor`, and check that disk. A restart of the node ends this alert."
       - alert: RiftHintsGrow
         expr: >-
           sum by (job, instance) (delta(rift_replica_hints[3m])) > 0

@@ -113,6 +113,10 @@ void examine_sync(Examination& it, const std::string& name, const NodeStatus& st
 void examine_disks(Examination it) {
   for (const auto& [name, status] : it.nodes) {
     examine_sync(it, name, *status);
+    if (const auto found = status->counters.find("corrupt_reads"); found != status->counters.end() && found->second > 0)
+      it.report(Severity::warning,
+                name + " has read a corrupt block from its disk; a compaction of that file can end the node",
+                "check that disk; if rift reclaim fails on that node, replace its data directory");
     if (!status->disk || *status->disk == env::Space{}) continue;
     const std::string room = fmt::format("{} has {} MB free, and reserves {} MB for internal use", name,
                                          status->disk->free_bytes / 1'000'000, status->disk->reserve_bytes / 1'000'000);

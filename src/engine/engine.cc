@@ -294,7 +294,8 @@ class RocksEngine::Impl {
                  .syncs = disk_.syncs(),
                  .syncs_requested = syncs_requested_.load(std::memory_order_relaxed),
                  .last_batch = applied_.load(std::memory_order_relaxed),
-                 .durable_batch = disk_.durable()};
+                 .durable_batch = disk_.durable(),
+                 .corrupt_reads = database_->salvage.notes()};
   }
 
  private:

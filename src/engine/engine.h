@@ -93,6 +93,7 @@ struct Stats {
   std::uint64_t syncs_requested = 0;  // several may share one sync
   std::uint64_t last_batch = 0;       // number of the last applied batch
   std::uint64_t durable_batch = 0;
+  std::uint64_t corrupt_reads = 0;  // reads and compactions that met a corrupt block
 };
 
 class RocksEngine final : public env::Engine {

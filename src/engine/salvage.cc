@@ -229,6 +229,7 @@ Salvage::Salvage(const Options& options, const StoreDirectory& directory, ReadWa
     : options_(options.salvage), directory_(directory), watches_(watches), log_(options.log) {}
 
 void Salvage::note(const std::string& table, const std::string& why) {
+  ++notes_;
   if (!options_ || !options_->reopen || table != table_name(options_->table) || is_noted_.exchange(true)) return;
   LOG_ERROR(log_, "engine.damaged", "table {}: {}; reopening the store to salvage the readable data", table,
             directory_.readable(why));

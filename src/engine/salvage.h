@@ -34,6 +34,7 @@ class Salvage {
   // Call it from any thread when a table has a damaged block.
   void note(const std::string& table, const std::string& why);
   bool is_noted() const { return is_noted_; }
+  std::uint64_t notes() const { return notes_; }  // also of tables that cannot be salvaged
 
   // The table that this start must salvage. Open it without compactions, then call run().
   std::optional<env::Table> due() const;
@@ -51,6 +52,7 @@ class Salvage {
   ReadWatches& watches_;
   Log& log_;
   std::atomic<bool> is_noted_{false};
+  std::atomic<std::uint64_t> notes_{0};
 };
 
 }  // namespace rift::engine

@@ -156,6 +156,7 @@ std::uint64_t resident_bytes() {
 // Adds what the node itself cannot know. Runs on the shard's thread.
 void complete_status(const Process& process, NodeStatus& status) {
   status = with_ports(std::move(status), process.ports);
+  status.counters["corrupt_reads"] = process.engine->stats().corrupt_reads;
   status.counters.merge(process.gate.refusals->counters());
   status.counters["refused_slow_reader"] += process.replies->refusals();
   if (process.api_of_shard != nullptr)

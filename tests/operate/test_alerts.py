@@ -77,7 +77,7 @@ def corrupt(cluster, keyspace, node="n2"):
             content[len(content) // 3] ^= 1
             table.write_bytes(content)
     cluster.control("start", node=node)
-    cluster.rift.attempt(f"export --ks {keyspace} --via {node} -c one")
+    cluster.rift.attempt(f"scan --ks {keyspace} --via {node} -c one --limit 5000")
 
 
 def corrupt_only_replica(cluster):
