@@ -52,7 +52,19 @@ Result<Chain> parse_chain(const std::string& pem, const char* what) {
   Chain chain(sk_X509_new_null());
   const Bio reader = reader_of(pem);
   while (X509* one = PEM_read_bio_X509(reader.get(), nullptr, no_password, nullptr)) sk_X509_push(chain.get(), one);
+  const unsigned long error = ERR_peek_last_error();
   ERR_clear_error();
+  // OpenSSL reports the end of the text as this error.
+  if (ERR_GET_LIB(error) != ERR_LIB_PEM || ERR_GET_REASON(error) != PEM_R_NO_START_LINE) {
+    const char* reason = ERR_reason_error_string(error);
+    return fail(Code::invalid, fmt::format("certificate {} in {} is damaged: {}", sk_X509_num(chain.get()) + 1, what,
+                                           reason != nullptr ? reason : "no reason given"));
+  }
+  // A block whose first line is damaged looks like a comment to OpenSSL.
+  int ends = 0;
+  for (std::size_t at = 0; (at = pem.find("-END CERTIFICATE-", at)) != pem.npos; ++at) ++ends;
+  if (ends > sk_X509_num(chain.get()))
+    return fail(Code::invalid, fmt::format("a certificate in {} is damaged: bad begin line", what));
   if (sk_X509_num(chain.get()) <= 0)
     return fail(Code::invalid, fmt::format("{} contains no certificate in PEM format", what));
   return chain;
@@ -113,7 +125,9 @@ Result<KeyPair> sign(const Draft& draft, X509* issuer, EVP_PKEY* issuer_key) {
   }
   const Bio certificate_text(BIO_new(BIO_s_mem()));
   const Bio key_text(BIO_new(BIO_s_mem()));
-  if (X509_sign(made.get(), issuer != nullptr ? issuer_key : key.get(), EVP_sha256()) <= 0 ||
+  EVP_PKEY* const signing_key = issuer != nullptr ? issuer_key : key.get();
+  const bool has_own_digest = EVP_PKEY_is_a(signing_key, "ED25519") == 1 || EVP_PKEY_is_a(signing_key, "ED448") == 1;
+  if (X509_sign(made.get(), signing_key, has_own_digest ? nullptr : EVP_sha256()) <= 0 ||
       PEM_write_bio_X509(certificate_text.get(), made.get()) != 1 ||
       PEM_write_bio_PrivateKey(key_text.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr) != 1)
     return openssl_failed();
@@ -216,7 +230,12 @@ Result<void> check_renewal(const TlsFolder& folder, const Identity& renewed) {
     return fail(Code::invalid, folder.path +
                                    " belongs to a different CA. Pass that CA with --ca. To rotate the CA, first append "
                                    "the new ca.crt to the old one on every node and client");
-  if (X509_NAME_cmp(subject_of(*old_chain), subject_of(new_chain)) != 0)
+  // The user n7 and the node n7 have the same subject.
+  const auto is_node = [](const Chain& chain) {
+    return X509_check_host(sk_X509_value(chain.get(), 0), any_node_name, 0, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT,
+                           nullptr) == 1;
+  };
+  if (X509_NAME_cmp(subject_of(*old_chain), subject_of(new_chain)) != 0 || is_node(*old_chain) != is_node(new_chain))
     return fail(Code::invalid,
                 folder.path + " contains the certificate of another node or user; choose a different --out");
   return {};
@@ -233,6 +252,11 @@ Result<void> write_identity(const TlsFolder& folder, const Identity& identity) {
 }
 
 Result<Identity> read_identity(const TlsFolder& folder) {
+  for (const std::string& path : {folder.authority(), folder.certificate(), folder.key()}) {
+    // Reading a pipe or a device may never end.
+    if (std::error_code ignored; std::filesystem::is_other(path, ignored))
+      return fail(Code::invalid, path + " is not a regular file");
+  }
   Identity identity;
   identity.authority = TRY(read_text(folder.authority(), pem_bytes_max));
   identity.own.certificate = TRY(read_text(folder.certificate(), pem_bytes_max));

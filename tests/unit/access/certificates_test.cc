@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "access/sealed_key.h"
 #include "base/assert.h"
 
 namespace rift::access {
@@ -25,6 +26,23 @@ TEST(Certificates, ANodeChecksKeyAuthorityNameAndTime) {
   EXPECT_THAT(trouble({good.authority, {good.own.certificate, authority.key}}), HasSubstr("another certificate"));
   EXPECT_THAT(trouble({MUST(make_authority(days(1))).certificate, good.own}), HasSubstr("not valid"));
   EXPECT_THAT(trouble({"", good.own}), HasSubstr("no certificate"));
+}
+
+TEST(Certificates, ADamagedCertificateAfterASoundOneIsAnError) {
+  const std::string sound = MUST(make_authority(days(1))).certificate;
+  EXPECT_TRUE(end_of("# old\n" + sound + "\n# new\n" + sound + "the end\n"));
+  for (const std::string& damaged :
+       {sound.substr(0, sound.find("-----END")), sound.substr(1), std::string(sound).erase(100, 65)})
+    EXPECT_FALSE(end_of(sound + damaged)) << damaged;
+}
+
+TEST(Certificates, OnlyTheWholeSecretOpensASealedKey) {
+  const std::string key = MUST(make_authority(days(1))).key;
+  const std::string secret("\0ab", 3);
+  const std::string sealed = MUST(seal_key(key, secret));
+  EXPECT_EQ(MUST(unseal_key(sealed, secret)), key);
+  EXPECT_FALSE(unseal_key(sealed, secret.substr(0, 2)));
+  EXPECT_FALSE(unseal_key(sealed, ""));
 }
 
 TEST(Certificates, AHostCannotSmuggleInAnotherName) {
