@@ -187,7 +187,7 @@ class TypedCall final : public AdminCall {
     owner_.template accept<Self>(accept_, run_);
     grpc::ByteBuffer received;
     received.Swap(&request_);  // the answer may wait for a client that does not read
-    caller_ = identify(owner_.gate(), context_);
+    caller_ = identify(owner_.context(), context_);
     if (const auto known = owner_.gate().admit(caller_); !known) return fail(known.error());
     RequestMessage asked;
     if (const grpc::Status decoded = decode_request(received, asked); !decoded.ok())

@@ -27,7 +27,9 @@ std::string_view header_of(const grpc::ServerContext& call, const char* name) {
   return found == call.client_metadata().end() ? "" : std::string_view(found->second.data(), found->second.size());
 }
 
-access::Caller identify(const access::Gate& gate, const grpc::ServerContext& call) {
+access::Caller identify(const Context& context, const grpc::ServerContext& call) {
+  if (context.expiry != nullptr && !context.expiry->admit(call)) return {};
+  const access::Gate& gate = *context.gate;
   access::Proof proof{.token = access::bearer_token(header_of(call, "authorization"))};
   if (proof.token.empty() && gate.is_closed()) proof.certified_names = rpc::certified_names(call);
   if (gate.limits_rate()) proof.host = host_of(call.peer());

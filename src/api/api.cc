@@ -32,6 +32,7 @@ class Api::Impl {
     TRY(listen());
     const std::string& advertised = options_.client_address.empty() ? options_.listen : options_.client_address;
     const Addresses addresses{.client = with_port(advertised, port()), .peer = options_.peer_address};
+    if (options_.tls) expiry_ = std::make_unique<rpc::ExpiryWatch>(options_.tls, sockets_);
     access::Gate gate(options_.gate);
     gate.on_map(options_.catalog);
     for (std::uint64_t number = 0; number < server_count; ++number) {
@@ -40,6 +41,7 @@ class Api::Impl {
                             .log = options_.log,
                             .answers = options_.replies,
                             .sockets = &sockets_,
+                            .expiry = expiry_.get(),
                             .usage = &usage_,
                             .sink_offset = number << sink_bits};
       servers_.push_back(TRY(Server::create({.context = context,
@@ -93,7 +95,7 @@ class Api::Impl {
     auto acceptor = rpc::Acceptor::create({.address = options_.listen,
                                            .descriptors_end = descriptors_end,
                                            .per_address_max = options_.per_address_max,
-                                           .has_tls = options_.tls.is_set()});
+                                           .has_tls = options_.tls != nullptr});
     if (!acceptor) {
       return fail(acceptor.error().code,
                   fmt::format("cannot listen on {}: {}", options_.listen, acceptor.error().detail));
@@ -105,6 +107,7 @@ class Api::Impl {
   const Options options_;
   Usage usage_;  // outlives the servers
   rpc::AcceptedSockets sockets_;
+  std::unique_ptr<rpc::ExpiryWatch> expiry_;
   std::unique_ptr<rpc::Acceptor> acceptor_;
   std::vector<std::unique_ptr<Server>> servers_;
   bool is_running_ = false;

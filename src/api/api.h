@@ -15,10 +15,13 @@
 #include "access/gate.h"
 #include "base/log.h"
 #include "base/result.h"
-#include "base/tls_folder.h"
 #include "kv/admin.h"
 #include "kv/reply_budget.h"
 #include "kv/request_handler.h"
+
+namespace rift::rpc {
+class NodeTls;
+}
 
 namespace rift::api {
 
@@ -32,7 +35,7 @@ struct Options {
   Log* log = nullptr;               // required; must outlive the Api
   // The memory for the unsent answers of all clients together.
   std::shared_ptr<ReplyBudget> replies = std::make_shared<ReplyBudget>();
-  TlsFolder tls{};
+  std::shared_ptr<rpc::NodeTls> tls{};  // null: plain text
   bool requires_client_certificate = false;
   access::Gate::Options gate{};
   std::shared_ptr<const topology::Catalog> catalog{};  // until the first on_map()

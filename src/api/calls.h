@@ -15,6 +15,7 @@
 #include "kv/reply_budget.h"
 #include "kv/request_handler.h"
 #include "rpc/accepted_sockets.h"
+#include "rpc/expiry_watch.h"
 #include "rpc/loop.h"
 
 namespace grpc {
@@ -37,6 +38,7 @@ struct Usage {
   std::atomic<std::size_t> pipes{0};
   std::atomic<std::size_t> watches{0};
   std::atomic<std::size_t> health_watches{0};
+  std::atomic<std::size_t> reflections{0};
 };
 
 struct Context {
@@ -48,6 +50,7 @@ struct Context {
   access::Gate* gate = nullptr;
   std::shared_ptr<ReplyBudget> answers;  // shared by all ports
   rpc::AcceptedSockets* sockets = nullptr;
+  rpc::ExpiryWatch* expiry = nullptr;  // null without TLS
   Usage* usage = nullptr;
   std::uint64_t sink_offset = 0;  // keeps the sinks of this server apart from another's
   // Used by the polling thread only. Zero: the node belongs to no cluster, or it is not known
@@ -89,6 +92,10 @@ struct Addresses {
 // `addresses` is read at each call, because Api::set_addresses() may change it. It must outlive the
 // services.
 std::unique_ptr<Services> make_admin_calls(const Context& context, const Addresses& addresses);
+
+// gRPC's reflection protocol has two versions, which differ only in their names.
+enum class ReflectionVersion : std::uint8_t { v1alpha, v1 };
+std::unique_ptr<Services> make_reflection_calls(const Context& context, ReflectionVersion version);
 
 class Health : public Services {
  public:

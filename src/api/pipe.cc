@@ -114,7 +114,7 @@ class PipeCall final : public StreamCall<PipeCall, PipeGrpc> {
 };
 
 void PipeCall::begin() {
-  caller_ = identify(owner_.gate(), context_);
+  caller_ = identify(owner_.context(), context_);
   if (const auto known = owner_.gate().admit(caller_); !known) return finish(to_status(known.error()));
   owner_.find_cluster(id_);
 }

@@ -6,7 +6,6 @@
 #include <array>
 
 #include <absl/synchronization/mutex.h>
-#include <grpcpp/ext/proto_server_reflection_plugin.h>
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
 
@@ -30,13 +29,12 @@ class Server::Impl {
   Result<void> start() {
     // Debian's absl checks the order of locks. That costs 5 % of a busy polling thread.
     absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
-    grpc::reflection::InitProtoReflectionServerBuilderPlugin();  // idempotent
     grpc::ServerBuilder builder;
     configure(builder);
     if (options_.gate.is_closed()) close_to_strangers(builder);
     using enum rpc::ClientCertificate;
     connections_ =
-        rpc::connections_for(builder, options_.tls, options_.requires_client_certificate ? required : optional);
+        rpc::connections_for(builder, options_.tls.get(), options_.requires_client_certificate ? required : optional);
     auto queue = builder.AddCompletionQueue();
     Context& context = options_.context;
     context.queue = queue.get();
@@ -48,6 +46,9 @@ class Server::Impl {
     builder.RegisterService(&kv_);
     builder.RegisterService(&admin_->service());
     builder.RegisterService(&health_->service());
+    reflections_ = {make_reflection_calls(context, ReflectionVersion::v1alpha),
+                    make_reflection_calls(context, ReflectionVersion::v1)};
+    for (const auto& reflection : reflections_) builder.RegisterService(&reflection->service());
     server_ = builder.BuildAndStart();
     if (server_ == nullptr) {
       loop_->stop();
@@ -105,7 +106,10 @@ class Server::Impl {
 
  private:
   void post(Task task) { loop_->mailbox()->post(std::move(task)); }
-  std::array<Calls*, 5> all() { return {unary_.get(), pipe_.get(), watch_.get(), admin_.get(), health_.get()}; }
+  std::array<Calls*, 7> all() {
+    return {unary_.get(),  pipe_.get(),           watch_.get(),         admin_.get(),
+            health_.get(), reflections_[0].get(), reflections_[1].get()};
+  }
 
   void flush() {
     for (Calls* calls : all()) {
@@ -123,6 +127,7 @@ class Server::Impl {
   std::unique_ptr<Loop> loop_;
   std::unique_ptr<Services> admin_;
   std::unique_ptr<Health> health_;
+  std::array<std::unique_ptr<Services>, 2> reflections_;
   std::unique_ptr<Calls> unary_;
   std::unique_ptr<Calls> pipe_;
   std::unique_ptr<Calls> watch_;

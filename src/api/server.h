@@ -6,7 +6,6 @@
 #include <memory>
 
 #include "api/calls.h"
-#include "base/tls_folder.h"
 
 namespace rift::api {
 
@@ -16,7 +15,7 @@ class Server {
     Context context;  // the server sets `loop`, `queue` and `gate`
     access::Gate gate;
     Addresses addresses;
-    TlsFolder tls;
+    std::shared_ptr<rpc::NodeTls> tls;  // null: plain text
     bool requires_client_certificate = false;
   };
   // Errors: io.

@@ -19,6 +19,7 @@ constexpr int idle_ms_max = 60'000;       // without a call
 // memory, whoever has used it up. So the servers must not share it.
 constexpr std::size_t receiving_bytes_max = 256 * limits::mebi;
 
+// gRPC's own reflection adds itself to every server, and would answer strangers too.
 class WithoutReflection final : public grpc::ServerBuilderOption {
   void UpdateArguments(grpc::ChannelArguments*) override {}
   void UpdatePlugins(std::vector<std::unique_ptr<grpc::ServerBuilderPlugin>>* plugins) override {
@@ -45,11 +46,11 @@ void configure(grpc::ServerBuilder& builder) {
   // limit sizes, and free the answers of a client that has stalled.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);  // see raw_messages.h
+  builder.SetOption(std::make_unique<WithoutReflection>());
   rpc::set_keepalive(builder);
 }
 
 void close_to_strangers(grpc::ServerBuilder& builder) {
-  builder.SetOption(std::make_unique<WithoutReflection>());
   builder.AddChannelArgument(GRPC_ARG_MAX_CONNECTION_IDLE_MS, idle_ms_max);
 }
 

@@ -8,7 +8,7 @@ class ServerBuilder;
 namespace rift::api {
 
 void configure(grpc::ServerBuilder& builder);
-// Turns off reflection, which would show everybody the release, and ends idle connections.
+// Ends idle connections, which anybody can open.
 void close_to_strangers(grpc::ServerBuilder& builder);
 
 }  // namespace rift::api

@@ -3,8 +3,8 @@
 // pending. StreamCall manages the lifetime of one call; the derived class reads and writes its
 // messages.
 //
-// Used by pipe.cc, watch_rpc.cc and health.cc on the polling thread. `Grpc` {Context, Stream,
-// Status, overloaded} stands for gRPC's names, because no header of this folder includes gRPC.
+// Used on the polling thread. `Grpc` {Context, Stream, Status, overloaded} stands for gRPC's names,
+// because no header of this folder includes gRPC.
 #pragma once
 
 #include <algorithm>

@@ -159,7 +159,7 @@ void UnaryCall::accepted(bool ok) {
   if (!ok) return;  // the server is shutting down
   owner_.slot_taken();
   id_ = (++generation_ << slot_bits) | slot_;
-  const access::Caller caller = identify(owner_.gate(), *context_);
+  const access::Caller caller = identify(owner_.context(), *context_);
   if (!owner_.gate().knows(caller)) {
     received_.Clear();
   } else if (const grpc::Status decoded = decode_request(received_, request_); !decoded.ok()) {

@@ -66,7 +66,7 @@ class WatchCall final : public StreamCall<WatchCall, WatchGrpc> {
 void WatchCall::begin() {
   grpc::ByteBuffer received;
   received.Swap(&request_);  // a call that stays open must not keep it
-  caller_ = identify(owner_.gate(), context_);
+  caller_ = identify(owner_.context(), context_);
   if (const auto known = owner_.gate().admit(caller_); !known) {
     // A message keeps the call open until the stranger reads it. A status does not.
     return owner_.is_half_full() ? finish(to_status(known.error())) : end(Code::denied, known.error().detail);

@@ -26,27 +26,61 @@ std::uint16_t peer_port(int descriptor) {
   return ntohs(address.sin6_port);
 }
 
+std::string bare_peer(std::string_view peer) {
+  const std::size_t colon = peer.rfind(':');
+  return colon == peer.npos ? "" : bare_host(peer.substr(0, colon)).append(peer.substr(colon));
+}
+
+// gRPC may close the descriptor at any time, and another socket may get it. A copy is stable.
+Socket copy_if_open(int descriptor, std::uint64_t cookie) {
+  if (cookie == 0 || cookie_of(descriptor) != cookie) return Socket(-1);
+  Socket copy(::fcntl(descriptor, F_DUPFD_CLOEXEC, 0));
+  return cookie_of(copy.get()) == cookie ? std::move(copy) : Socket(-1);
+}
+
 }  // namespace
 
 void AcceptedSockets::add(int descriptor) {
   Accepted accepted{.peer = bare_host(peer_host(descriptor)) + ":" + std::to_string(peer_port(descriptor)),
                     .cookie = cookie_of(descriptor)};
   const Lock lock(mutex_);
+  by_peer_.erase({by_descriptor_[descriptor].peer, descriptor});
+  by_peer_.emplace(accepted.peer, descriptor);
   by_descriptor_[descriptor] = std::move(accepted);
 }
 
 Socket AcceptedSockets::find(const std::string& peer) {
-  const std::size_t colon = peer.rfind(':');
-  if (colon == std::string::npos) return Socket(-1);
-  const std::string wanted = bare_host(peer.substr(0, colon)) + peer.substr(colon);
+  const std::string wanted = bare_peer(peer);
   const Lock lock(mutex_);
-  for (const auto& [descriptor, accepted] : by_descriptor_) {
-    if (accepted.peer != wanted || accepted.cookie == 0 || cookie_of(descriptor) != accepted.cookie) continue;
-    // gRPC may close the descriptor at any time, and another socket may get it. A copy is stable.
-    Socket copy(::fcntl(descriptor, F_DUPFD_CLOEXEC, 0));
-    if (cookie_of(copy.get()) == accepted.cookie) return copy;
+  for (auto it = by_peer_.lower_bound({wanted, 0}); it != by_peer_.end() && it->first == wanted; ++it) {
+    if (Socket copy = copy_if_open(it->second, by_descriptor_[it->second].cookie); copy.get() >= 0) return copy;
   }
   return Socket(-1);
+}
+
+// One peer may have a connection to each address of this machine.
+void AcceptedSockets::expire_at(const std::string& peer, WallTime end) {
+  const std::string wanted = bare_peer(peer);
+  const Lock lock(mutex_);
+  for (auto it = by_peer_.lower_bound({wanted, 0}); it != by_peer_.end() && it->first == wanted; ++it) {
+    Accepted& accepted = by_descriptor_[it->second];
+    accepted.end = std::min(accepted.end, end);
+  }
+}
+
+WallTime AcceptedSockets::shut_down_expired(WallTime now) {
+  WallTime next = WallTime::max();
+  const Lock lock(mutex_);
+  for (const auto& [descriptor, accepted] : by_descriptor_) {
+    if (accepted.end > now) {
+      next = std::min(next, accepted.end);
+    } else if (const Socket copy = copy_if_open(descriptor, accepted.cookie); copy.get() >= 0) {
+      ::shutdown(copy.get(), SHUT_RDWR);
+    } else if (cookie_of(descriptor) == accepted.cookie) {  // no descriptor was free for the copy
+      next = std::min(next, now + std::chrono::milliseconds(100));
+    }
+  }
+  return next;
 }
 
 void AcceptedSockets::shut_down(const std::string& peer) { ::shutdown(find(peer).get(), SHUT_RDWR); }

@@ -4,9 +4,11 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "base/mutex.h"
+#include "base/time.h"
 #include "rpc/socket.h"
 
 namespace rift::rpc {
@@ -19,6 +21,10 @@ class AcceptedSockets {
   void shut_down(const std::string& peer);
   // How many bytes the peer's kernel has received. 0: the connection is closed.
   std::uint64_t delivered_bytes(const std::string& peer);
+  // Sets the time from which shut_down_expired() ends the connection. An earlier time stays.
+  void expire_at(const std::string& peer, WallTime end);
+  // Returns when the next connection expires.
+  WallTime shut_down_expired(WallTime now);
 
  private:
   // Returns a copy of the descriptor, or -1.
@@ -27,9 +33,11 @@ class AcceptedSockets {
   struct Accepted {
     std::string peer;  // host and port
     std::uint64_t cookie = 0;
+    WallTime end = WallTime::max();
   };
   Mutex mutex_;  // the accepting thread adds, the polling threads search
   std::map<int, Accepted> by_descriptor_ GUARDED_BY(mutex_);
+  std::set<std::pair<std::string, int>> by_peer_ GUARDED_BY(mutex_);  // with the descriptor
 };
 
 }  // namespace rift::rpc

@@ -159,10 +159,11 @@ void Acceptor::accept(int listener) {
   ::setsockopt(connection.get(), SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
 }
 
-Acceptor::Take connections_for(grpc::ServerBuilder& builder, const TlsFolder& tls, ClientCertificate wanted) {
+Acceptor::Take connections_for(grpc::ServerBuilder& builder, const NodeTls* tls, ClientCertificate wanted) {
   const std::shared_ptr<grpc::experimental::ExternalConnectionAcceptor> server =
       builder.experimental().AddExternalConnectionAcceptor(
-          grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD, server_credentials(tls, wanted));
+          grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
+          tls != nullptr ? server_credentials(tls->paths(), wanted) : grpc::InsecureServerCredentials());
   return [server](int descriptor) {
     grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
     connection.fd = descriptor;

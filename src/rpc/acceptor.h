@@ -13,8 +13,8 @@
 
 #include "rpc/connection_limit.h"
 #include "rpc/handshake_pace.h"
+#include "rpc/node_tls.h"
 #include "rpc/socket.h"
-#include "rpc/tls.h"
 
 namespace grpc {
 class ServerBuilder;
@@ -75,7 +75,7 @@ class Acceptor {
 };
 
 // Call this before builder.BuildAndStart(). Once the server runs, pass the result to start().
-Acceptor::Take connections_for(grpc::ServerBuilder& builder, const TlsFolder& tls = {},
+Acceptor::Take connections_for(grpc::ServerBuilder& builder, const NodeTls* tls = nullptr,
                                ClientCertificate wanted = ClientCertificate::optional);
 
 }  // namespace rift::rpc

@@ -8,32 +8,14 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
-#include "base/steady.h"
+#include "base/assert.h"
+#include "base/wall.h"
+#include "rpc/node_tls.h"
 
 namespace rift::server {
 namespace {
 
 using State = ByteStream::Progress::State;
-
-constexpr Duration reread_interval = std::chrono::seconds(2);
-
-Result<std::shared_ptr<SSL_CTX>> load_context(const TlsFolder& folder) {
-  std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
-  SSL_CTX* const made = context.get();
-  const bool is_loaded = made != nullptr && SSL_CTX_set_min_proto_version(made, TLS1_3_VERSION) == 1 &&
-                         SSL_CTX_use_certificate_chain_file(made, folder.certificate().c_str()) == 1 &&
-                         SSL_CTX_use_PrivateKey_file(made, folder.key().c_str(), SSL_FILETYPE_PEM) == 1 &&
-                         SSL_CTX_check_private_key(made) == 1 &&
-                         SSL_CTX_load_verify_file(made, folder.authority().c_str()) == 1;
-  ERR_clear_error();
-  if (!is_loaded) return fail(Code::invalid, "OpenSSL cannot use the files in " + folder.path);
-  SSL_CTX_set_verify(made, SSL_VERIFY_PEER, nullptr);  // a client need not have a certificate
-  SSL_CTX_set_num_tickets(made, 0);
-  SSL_CTX_set_options(made, SSL_OP_IGNORE_UNEXPECTED_EOF);  // both protocols mark their own ends
-  SSL_CTX_set_mode(made,
-                   SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
-  return context;
-}
 
 ByteStream::Progress progress_of(ssize_t result) {
   if (result > 0) return {.bytes = static_cast<std::size_t>(result)};
@@ -60,11 +42,15 @@ ByteStream::Progress ByteStream::read(std::span<char> buffer) {
     progress.state = state_after_failure(tls_.get(), SSL_ERROR_WANT_READ);
     break;
   }
+  if (!is_secured() && (progress.bytes > 0 || SSL_is_init_finished(tls_.get()) == 1))
+    certificate_end_ = rpc::chain_end(SSL_get0_verified_chain(tls_.get()));
+  if (certificate_end() <= wall_now()) return {.state = State::broken};
   return progress;
 }
 
 ByteStream::Progress ByteStream::write(ByteView bytes) {
   if (!tls_) return progress_of(::send(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL));
+  if (certificate_end() <= wall_now()) return {.state = State::broken};
   Progress progress;
   for (std::size_t more = 0; progress.bytes < bytes.size(); progress.bytes += more) {
     if (SSL_write_ex(tls_.get(), bytes.data() + progress.bytes, bytes.size() - progress.bytes, &more) == 1) continue;
@@ -96,20 +82,15 @@ std::vector<std::string> ByteStream::certified_names() const {
   return names;
 }
 
-Result<StreamMaker> StreamMaker::create(TlsFolder folder) {
-  StreamMaker maker;
-  if (folder.is_set()) maker.context_ = TRY(load_context(folder));
-  maker.folder_ = std::move(folder);
-  return maker;
+void StreamMaker::use(TlsContext context) {
+  const Lock lock(current_->mutex);
+  current_->context = std::move(context);
 }
 
 Result<ByteStream> StreamMaker::accept(int descriptor) {
-  if (!context_) return ByteStream(descriptor, nullptr);
-  if (steady_now() >= next_reading_) {
-    next_reading_ = steady_now() + reread_interval;
-    context_ = load_context(folder_).value_or(context_);  // a renewal may be half done
-  }
-  std::shared_ptr<SSL> tls(SSL_new(context_.get()), SSL_free);
+  const Lock lock(current_->mutex);
+  if (!current_->context) return ByteStream(descriptor, nullptr);
+  std::shared_ptr<SSL> tls(SSL_new(current_->context.get()), SSL_free);
   if (!tls || SSL_set_fd(tls.get(), descriptor) != 1)
     return fail(Code::io, "cannot allocate memory for a TLS connection");
   SSL_set_accept_state(tls.get());

@@ -1,18 +1,20 @@
 // Reads and writes a non-blocking socket, in plain text or by TLS 1.3. The Redis and HTTP listeners
-// use it, each on its own thread, and wait for the socket themselves.
+// use it, each on its own thread, and wait for the socket themselves. The stream breaks when the
+// client's certificate expires.
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/mutex.h"
 #include "base/result.h"
 #include "base/time.h"
-#include "base/tls_folder.h"
+#include "server/tls_context.h"
 
-struct ssl_ctx_st;
 struct ssl_st;
 
 namespace rift::server {
@@ -30,8 +32,11 @@ class ByteStream {
   // After 0 bytes, call it again with the same bytes.
   Progress write(ByteView bytes);
   void end_output();
-  // The names in the client's certificate. Known once bytes have been read.
-  std::vector<std::string> certified_names() const;
+  // Whether read() has completed a TLS handshake. Only then are the next two known.
+  bool is_secured() const { return certificate_end_.has_value(); }
+  std::vector<std::string> certified_names() const;  // in the client's certificate
+  // The earliest end in the client's chain; WallTime::max() without a certificate.
+  WallTime certificate_end() const { return certificate_end_.value_or(WallTime::max()); }
 
  private:
   friend class StreamMaker;
@@ -39,19 +44,23 @@ class ByteStream {
 
   int descriptor_;
   std::shared_ptr<ssl_st> tls_;  // null: plain text
+  std::optional<WallTime> certificate_end_;
 };
 
+// Makes streams in plain text, or with the context of the last use(). Copies share that context,
+// and may be on any thread.
 class StreamMaker {
  public:
-  static Result<StreamMaker> create(TlsFolder folder);  // plain text if the folder is not set
-
-  // The caller keeps the descriptor. Renewed files take effect here, a few seconds late at most.
+  void use(TlsContext context);
+  // The caller keeps the descriptor.
   Result<ByteStream> accept(int descriptor);
 
  private:
-  TlsFolder folder_;
-  std::shared_ptr<ssl_ctx_st> context_;
-  Time next_reading_{};
+  struct Current {
+    Mutex mutex;  // the certificate's watch replaces it, the listeners use it
+    TlsContext context GUARDED_BY(mutex);
+  };
+  std::shared_ptr<Current> current_ = std::make_shared<Current>();
 };
 
 }  // namespace rift::server

@@ -1,34 +1,45 @@
-// Reads a node's TLS folder again and again. It logs a renewal, files that do not fit, and once a
-// day that the certificate ends soon. One thread calls look(); any may call the getters.
+// Reads a node's TLS folder again and again, for all its ports. They get new files only if these
+// pass every check, and else keep the last good ones. It logs a reload, a failure, and once a day
+// that the certificate ends soon. One thread calls look(); any may call the getters.
 #pragma once
 
-#include <atomic>
-
-#include "server/config.h"
+#include "rpc/node_tls.h"
+#include "server/byte_stream.h"
+#include "server/preflight.h"
 
 namespace rift::server {
 
 class CertificateWatch {
  public:
-  CertificateWatch(const Config& config, Log& log, WallTime end) : config_(config), log_(log), end_(end) {
-    note_who_expires();
-  }
+  struct Report {
+    WallTime end{};  // of the files in use; 0: no TLS
+    bool ca_expires_first = false;
+    std::uint64_t failures = 0;  // of reloads, in a row
+    std::string trouble{};       // why the last one failed
+  };
+
+  // `first` is ignored without node.tls. Errors: io.
+  static Result<std::unique_ptr<CertificateWatch>> create(const Config& config, Log& log, const CheckedTls& first);
 
   void look(WallTime now);
-  WallTime end() const { return end_; }                 // of the last sound files; 0: no TLS
-  std::uint64_t failures() const { return failures_; }  // the looks since then
-  bool ca_expires_first() const { return ca_expires_first_; }
+  Report report() const;
+  const std::shared_ptr<rpc::NodeTls>& grpc() const { return grpc_; }  // null without TLS
+  const StreamMaker& streams() const { return streams_; }              // for Redis and HTTP
 
  private:
-  void note_who_expires();
+  CertificateWatch(const Config& config, Log& log) : config_(config), log_(log) {}
+  Result<void> reload();
+  void adopt(const CheckedTls& tls);
+  void warn_of_expiry(WallTime now);
 
   const Config& config_;
   Log& log_;
-  std::atomic<WallTime> end_;
-  std::atomic<std::uint64_t> failures_{0};
-  std::atomic<bool> ca_expires_first_{false};
-  std::string trouble_;
+  std::shared_ptr<rpc::NodeTls> grpc_;
+  StreamMaker streams_;
+  rpc::NodeTls::Pem in_use_;
   WallTime next_warning_{};
+  mutable Mutex mutex_;  // the shard's thread reads the report
+  Report report_ GUARDED_BY(mutex_);
 };
 
 }  // namespace rift::server

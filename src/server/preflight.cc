@@ -41,14 +41,20 @@ Result<void> check_ports_differ(const Config& config) {
   return {};
 }
 
+Result<CheckedTls> read_tls(const Config& config) {
+  CheckedTls tls;
+  tls.identity = TRY(access::read_identity(config.tls));
+  tls.end = TRY(access::check_node_identity(tls.identity, config.node));
+  tls.context = TRY(make_tls_context(tls.identity));
+  return tls;
+}
+
 }  // namespace
 
-Result<WallTime> check_certificate(const Config& config) {
-  const auto identity = access::read_identity(config.tls);
-  const auto end = identity ? access::check_node_identity(*identity, config.node) : tl::unexpected(identity.error());
-  if (end) return end;
-  return fail(Code::invalid, fmt::format("node.tls {}: {}; create the files with `rift certs node {}`", config.tls.path,
-                                         end.error().detail, to_string(config.node)));
+Result<CheckedTls> check_certificate(const Config& config) {
+  auto tls = read_tls(config);
+  if (tls) return tls;
+  return fail(Code::invalid, fmt::format("node.tls {}: {}", config.tls.path, tls.error().detail));
 }
 
 Result<Preflight> check_before_start(const Config& config) {
@@ -62,8 +68,12 @@ Result<Preflight> check_before_start(const Config& config) {
                                            "to {}. Start the node with the newer release",
                                            config.data, mark.format, RIFT_VERSION, stored_format));
   }
-  if (config.tls.is_set())
-    return Preflight{.exposure = Exposure::closed, .certificate_end = TRY(check_certificate(config))};
+  if (config.tls.is_set()) {
+    auto tls = check_certificate(config);
+    if (tls) return Preflight{.exposure = Exposure::closed, .tls = std::move(*tls)};
+    return fail(Code::invalid, fmt::format("{}; repair the files, or create them with `rift certs node {}`",
+                                           tls.error().detail, to_string(config.node)));
+  }
   const std::vector<std::string> exposed = exposed_listeners(config);
   if (exposed.empty()) return Preflight{};
   if (config.is_insecure) return Preflight{.exposure = Exposure::insecure};

@@ -16,6 +16,7 @@
 
 #include "base/address.h"
 #include "base/limits.h"
+#include "base/wall.h"
 #include "kv/weight.h"
 #include "redis/gateway.h"
 #include "rpc/connection_limit.h"
@@ -32,6 +33,7 @@ using redis::SessionId;
 constexpr SinkId redis_sink{std::uint64_t{1} << 63};  // far from those of the gRPC services
 constexpr std::size_t read_bytes = 64 * limits::kibi;
 constexpr std::chrono::milliseconds redis_accept_backoff{200};
+constexpr WallTime::duration expiry_wait_max = std::chrono::seconds(10);  // the wall clock may jump
 // Published messages on their way between this thread and the shard's. More are dropped.
 constexpr std::size_t passing_bytes_max = 32 * limits::mebi;
 // The same for values that the store has read. More reads are refused, and repeated later.
@@ -99,7 +101,8 @@ class RedisListener::Impl {
     ByteStream stream;
     bool awaits_input = false;
     bool awaits_room = false;
-    bool has_spoken = false;
+    bool is_identified = false;
+    std::unique_ptr<asio::steady_timer> expiry{};  // of the client's certificate
   };
 
   struct Sink final : ReplySink {
@@ -208,10 +211,24 @@ class RedisListener::Impl {
     const auto [bytes, state] = connection.stream.read(buffer_);
     if (state == ByteStream::Progress::State::broken) return close(id);
     redis::Session& session = gateway_.session(id);
-    if (bytes > 0 && !std::exchange(connection.has_spoken, true))
+    if ((bytes > 0 || connection.stream.is_secured()) && !std::exchange(connection.is_identified, true)) {
       session.meet_certified(connection.stream.certified_names());
+      await_expiry(id, connection);
+    }
     session.receive(ByteView(buffer_.data(), bytes));
     if (state == ByteStream::Progress::State::ended) session.end_input();
+  }
+
+  // A blocked command would otherwise still take an element, which nobody receives.
+  void await_expiry(SessionId id, Connection& connection) {
+    const WallTime end = connection.stream.certificate_end();
+    if (end == WallTime::max()) return;
+    connection.expiry = std::make_unique<asio::steady_timer>(context_, std::min(end - wall_now(), expiry_wait_max));
+    connection.expiry->async_wait([this, id, end](const std::error_code& cancelled) {
+      if (cancelled || !connections_.contains(id)) return;
+      if (end <= wall_now()) return close(id);
+      await_expiry(id, connections_.at(id));
+    });
   }
 
   // If this thread was busy, the client may have read everything long ago. So it gets a last try.
@@ -272,9 +289,8 @@ Result<std::unique_ptr<RedisListener>> RedisListener::create(const Options& opti
   try {
     const Address address = TRY(parse_address(options.listen));
     const tcp::endpoint endpoint(asio::ip::make_address(dual_stack_host(address.host)), address.port);
-    StreamMaker streams = TRY(StreamMaker::create(options.tls));
     return std::unique_ptr<RedisListener>(
-        new RedisListener(std::make_unique<Impl>(options, endpoint, std::move(streams))));
+        new RedisListener(std::make_unique<Impl>(options, endpoint, options.streams)));
   } catch (const std::exception& e) {
     return fail(Code::io, fmt::format("cannot listen for Redis clients on {}: {}; change node.redis_listen",
                                       options.listen, e.what()));

@@ -10,11 +10,11 @@
 
 #include "access/gate.h"
 #include "base/result.h"
-#include "base/tls_folder.h"
 #include "env/clock.h"
 #include "env/executor.h"
 #include "kv/reply_budget.h"
 #include "kv/request_handler.h"
+#include "server/byte_stream.h"
 #include "topology/catalog.h"
 
 namespace rift::server {
@@ -27,7 +27,7 @@ class RedisListener {
     env::Clock& clock;
     env::Executor& shard;
     std::uint64_t seed = 0;
-    TlsFolder tls{};
+    StreamMaker streams{};
     access::Gate::Options gate{};
     std::shared_ptr<ReplyBudget> replies = std::make_shared<ReplyBudget>();
     std::size_t per_address_max = 0;  // connections from one IP address; 0: no limit

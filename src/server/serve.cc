@@ -26,6 +26,7 @@
 #include "server/advertise.h"
 #include "server/certificate_watch.h"
 #include "server/config.h"
+#include "server/endpoints_file.h"
 #include "server/http.h"
 #include "server/port_watch.h"
 #include "server/posted_request_handler.h"
@@ -85,6 +86,7 @@ struct Process {
   Advertised clients, peers;                      // used by the watch's thread once it runs
   Preflight preflight;
   std::unique_ptr<CertificateWatch> certificate;
+  EndpointsFile endpoints;
   access::Gate::Options gate;
   std::shared_ptr<ReplyBudget> replies = std::make_shared<ReplyBudget>();
   PortReport ports;                              // used by the shard's thread only
@@ -139,7 +141,7 @@ Result<void> make_redis_listener(const Config& config, Process& process) {
                                              .clock = clock_of(process),
                                              .shard = process.reactor->executor(),
                                              .seed = random_seed(),
-                                             .tls = config.tls,
+                                             .streams = process.certificate->streams(),
                                              .gate = process.gate,
                                              .replies = process.replies,
                                              .per_address_max = config.client_connections}));
@@ -161,14 +163,16 @@ void complete_status(const Process& process, NodeStatus& status) {
   status.counters["refused_slow_reader"] += process.replies->refusals();
   if (process.api_of_shard != nullptr)
     status.counters["refused_client_connections"] += process.api_of_shard->refused_by_address();
-  if (process.gate.is_closed) status.counters["certificate_failures"] = process.certificate->failures();
+  const CertificateWatch::Report certificate = process.certificate->report();
+  if (process.gate.is_closed) status.counters["certificate_failures"] = certificate.failures;
   status.process = {.release = RIFT_VERSION,
                     .exposure = process.preflight.exposure,
-                    .certificate_end = process.certificate->end(),
-                    .ca_expires_first = process.certificate->ca_expires_first(),
+                    .certificate_end = certificate.end,
+                    .ca_expires_first = certificate.ca_expires_first,
                     .open_files_max = static_cast<std::uint64_t>(rpc::open_files_limit()),
                     .resident_bytes = resident_bytes(),
                     .now = clock_of(process).now().wall};
+  status.process.certificate_trouble = certificate.trouble;
 }
 
 NodeId sender_of(ByteView hello) {
@@ -181,7 +185,7 @@ Result<void> make_node(const Config& config, Process& process) {
                                                         .listen = config.peer_listen,
                                                         .executor = process.reactor->executor(),
                                                         .log = *process.log,
-                                                        .tls = config.tls,
+                                                        .tls = process.certificate->grpc(),
                                                         .sender_of = sender_of,
                                                         .per_address_max = config.client_connections}));
   // When the store fails, memory and disk differ. So `fatal` ends the process at once.
@@ -209,6 +213,7 @@ Result<void> make_node(const Config& config, Process& process) {
                 .on_map =
                     [&process](auto catalog, auto older, bool has_bulk) {
                       process.map = catalog;
+                      process.endpoints.on_map(catalog);
                       if (process.api_of_shard != nullptr) process.api_of_shard->on_map(catalog);
                       if (process.redis) process.redis->on_map(std::move(catalog), std::move(older), has_bulk);
                     },
@@ -244,7 +249,7 @@ Http::Options http_options(const Config& config, const Process& process, const P
   return {.listen = config.http,
           .post_admin = post_admin,
           .replies = process.replies,
-          .tls = config.tls,
+          .streams = process.certificate->streams(),
           .gate = process.gate};
 }
 
@@ -260,7 +265,7 @@ Result<void> make_servers(const Config& config, Process& process) {
                                       .post_admin = post_admin,
                                       .log = process.log.get(),
                                       .replies = process.replies,
-                                      .tls = config.tls,
+                                      .tls = process.certificate->grpc(),
                                       .requires_client_certificate = config.requires_client_certificate,
                                       .gate = process.gate,
                                       .catalog = map_of(process),
@@ -351,10 +356,11 @@ void watch_ports(const Config& config, Process& process) {
             process.reactor->executor().post([&process, ports] { process.ports = ports; });
           },
       .before_each =
-          [&process, faults = std::make_shared<health::HealthLog>()] {
+          [&config, &process, faults = std::make_shared<health::HealthLog>()] {
             log_health(process, faults);
             follow_addresses(process);
             process.certificate->look(process.reactor->clock().now().wall);
+            process.endpoints.update(config);
           },
       .has_tls = config.tls.is_set()});
 }
@@ -416,7 +422,7 @@ void log_open_files(Log& log) {
 
 Result<void> decide_access(const Config& config, Process& process) {
   process.preflight = TRY(check_before_start(config));
-  process.certificate = std::make_unique<CertificateWatch>(config, *process.log, process.preflight.certificate_end);
+  process.certificate = TRY(CertificateWatch::create(config, *process.log, process.preflight.tls));
   process.gate = {.is_closed = config.tls.is_set(), .requests_per_second_max = config.client_rate};
   if (process.preflight.exposure != Exposure::insecure) return {};
   LOG_WARN(*process.log, "server.insecure",
@@ -488,6 +494,7 @@ Result<std::optional<Start>> run(const Start& start, const sigset_t& signals) {
   LOG_INFO(*process.log, "server.stopping", "signal={}", signal);
   Start again{.config = with_same_ports(config, process), .salvages = start.salvages + 1};
   stop(process);
+  process.endpoints.update(config);
   if (signal != reopen_signal) return std::optional<Start>();
   if (process.map) again.only_copies = node::only_copies(*process.map, config.node);
   return std::optional(std::move(again));
@@ -508,6 +515,7 @@ int serve(const ServeOptions& options) {
   const sigset_t signals = block_stop_signals();
   choose_grpc_polling();  // before gRPC and the first thread start
   refuse_tls_1_2();
+  refuse_resumed_sessions();
   rpc::raise_open_files_limit();
   const auto config =
       load_config({.path = options.config_path, .overrides = options.overrides, .environment = rift_environment()});

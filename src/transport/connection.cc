@@ -84,6 +84,8 @@ class StreamConnection final : public Connection {
       finish({grpc::StatusCode::UNIMPLEMENTED, "this port is for other nodes: clients use the node's client address"});
     } else if (options_.sender_of && !is_certified(any_node_name)) {
       finish({grpc::StatusCode::PERMISSION_DENIED, "the peer's certificate is not a node certificate"});
+    } else if (options_.expiry != nullptr && !options_.expiry->admit(context_)) {
+      finish({grpc::StatusCode::PERMISSION_DENIED, "the peer's certificate has expired"});
     } else if (!lane) {
       finish({grpc::StatusCode::INVALID_ARGUMENT, "the peer requested an unknown connection type"});
     } else if (options_.self != NodeId() && !expected_node.empty() && expected_node != to_string(options_.self)) {

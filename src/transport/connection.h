@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 
+#include "rpc/expiry_watch.h"
 #include "rpc/loop.h"
 #include "transport/delivery.h"
 
@@ -45,6 +46,7 @@ class Connection {
     Duration hello_patience{};
     // If set, the peer's certificate must name the node that this finds in its hello.
     std::function<NodeId(ByteView)> sender_of{};
+    rpc::ExpiryWatch* expiry = nullptr;  // null without TLS
     // A peer has opened the connection, so the owner should wait for the next one. Returns false
     // if there are too many connections.
     std::function<bool()> on_opened;

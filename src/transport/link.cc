@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "base/steady.h"
+#include "base/wall.h"
 #include "transport/channel.h"
 #include "transport/codec.h"
 #include "transport/completion.h"
@@ -38,6 +39,9 @@ class StreamLink final : public Link {
 
   void pump() override {
     if (!up_ || written_.is_pending()) return;
+    // A new handshake shows whether the peer has renewed it. The control lane is never idle, so it
+    // acts for the others too.
+    if (has_certificate_expired()) return is_control() ? options_.on_silent() : reconnect();
     if (const auto message = packer_.next(steady_now())) write(*message);
   }
 
@@ -60,6 +64,8 @@ class StreamLink final : public Link {
   }
 
  private:
+  bool has_certificate_expired() const { return options_.certificates && peer_.certificate_end <= wall_now(); }
+
   void cancel_stream() {
     if (context_) context_->TryCancel();
     break_stream();
@@ -121,9 +127,13 @@ class StreamLink final : public Link {
   void come_up() {
     up_ = true;
     patience_.connected();
+    if (options_.certificates) {
+      const auto peer = context_->auth_context();
+      peer_.certificate_end = peer ? options_.certificates->end_of(*peer) : WallTime();
+    }
     // Older nodes send no echoes.
-    peer_echoes_ = context_->GetServerInitialMetadata().count(parts_key) > 0;
-    packer_.restart(peer_echoes_ && !is_control());  // the frames of the control lane are small
+    peer_.echoes = context_->GetServerInitialMetadata().count(parts_key) > 0;
+    packer_.restart(peer_.echoes && !is_control());  // the frames of the control lane are small
     options_.queue->open();
     LOG_INFO(options_.log, "transport.link_up", "peer={} lane={} address={}", to_string(options_.peer),
              lane_name(options_.lane), options_.address);
@@ -153,7 +163,7 @@ class StreamLink final : public Link {
     patience_.resume(now);  // does not count time in which this process was stopped
     arm_watch_timer();
     if (up_) {
-      if (is_control() && peer_echoes_) check_peer(now);
+      if (is_control() && peer_.echoes) check_peer(now);
     } else if (patience_.end_attempt(now)) {
       // While the control lane is down, nobody watches the other lanes, whose connections may be
       // dead too.
@@ -228,13 +238,18 @@ class StreamLink final : public Link {
   grpc::ByteBuffer incoming_;
   grpc::Status status_;
   std::string last_refusal_;  // not logged again until the reason changes
+  // What the peer has shown on this connection.
+  struct Handshake {
+    bool echoes = false;  // and joins the parts of frames
+    WallTime certificate_end{};
+  };
+  Handshake peer_;
   Patience patience_;
   Packer packer_{*options_.queue};
 
-  bool peer_echoes_ = false;  // and joins the parts of frames
-  bool up_ = false;           // the peer has accepted the connection
-  bool broken_ = false;       // the stream must end
-  bool closing_ = false;      // do not dial again
+  bool up_ = false;       // the peer has accepted the connection
+  bool broken_ = false;   // the stream must end
+  bool closing_ = false;  // do not dial again
   bool closed_ = false;
   Timer redial_timer_{[this] { on_redial_due(); }};
   Timer watch_timer_{[this] { on_watch_due(); }};

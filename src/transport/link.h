@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "rpc/loop.h"
+#include "rpc/node_tls.h"
 #include "transport/channel.h"
 #include "transport/delivery.h"
 #include "transport/lane_queue.h"
@@ -23,6 +24,7 @@ class Link {
     env::Lane lane = env::Lane::control;
     std::string address;
     std::shared_ptr<grpc::ChannelCredentials> tls{};  // null: plain text
+    std::shared_ptr<rpc::NodeTls> certificates{};     // set with `tls`
     std::shared_ptr<LaneQueue> queue;
     std::shared_ptr<Delivery> delivery;
     rpc::Loop& loop;

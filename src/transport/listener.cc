@@ -30,19 +30,20 @@ Result<std::unique_ptr<Listener>> Listener::create(const Options& options, std::
   auto acceptor = rpc::Acceptor::create({.address = options.listen,
                                          .descriptors_end = descriptors_end,
                                          .per_address_max = options.per_address_max,
-                                         .has_tls = options.tls.is_set()});
+                                         .has_tls = options.tls != nullptr});
   if (!acceptor) return cannot_listen(options.listen, acceptor.error().detail);
   std::unique_ptr<Listener> listener(new Listener());
   listener->delivery_ = std::move(delivery);
   listener->hello_patience_ = options.hello_patience;
   listener->self_ = options.self;
-  if (options.tls.is_set()) {
+  if (options.tls) {
     ASSERT(options.sender_of != nullptr);
     listener->sender_of_ = options.sender_of;
+    listener->expiry_ = std::make_unique<rpc::ExpiryWatch>(options.tls, listener->sockets_);
   }
   grpc::ServerBuilder builder;
   configure(builder);
-  auto connections = rpc::connections_for(builder, options.tls, rpc::ClientCertificate::required);
+  auto connections = rpc::connections_for(builder, options.tls.get(), rpc::ClientCertificate::required);
   builder.RegisterAsyncGenericService(listener->service_.get());
   auto queue = builder.AddCompletionQueue();
   listener->queue_ = queue.get();
@@ -53,7 +54,10 @@ Result<std::unique_ptr<Listener>> Listener::create(const Options& options, std::
     return cannot_listen(options.listen, "cannot start the gRPC server");
   }
   listener->acceptor_ = std::move(*acceptor);
-  listener->acceptor_->start(std::move(connections));
+  listener->acceptor_->start([&sockets = listener->sockets_, take = std::move(connections)](int descriptor) {
+    sockets.add(descriptor);
+    take(descriptor);
+  });
   return listener;
 }
 
@@ -74,6 +78,7 @@ void Listener::await_next() {
       .counters = counters_,
       .hello_patience = hello_patience_,
       .sender_of = sender_of_,
+      .expiry = expiry_.get(),
       .on_opened = [this] { return opened(); },
       .on_closed = [this, id] { closed(id); },
       .with_self =

@@ -50,6 +50,8 @@ class Listener {
   bool opened();
   void closed(env::ConnectionId id);
 
+  rpc::AcceptedSockets sockets_;
+  std::unique_ptr<rpc::ExpiryWatch> expiry_;  // null without TLS
   std::unique_ptr<grpc::AsyncGenericService> service_;
   std::unique_ptr<rpc::Loop> loop_;
   grpc::ServerCompletionQueue* queue_ = nullptr;  // the queue of `loop_`

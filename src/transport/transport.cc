@@ -4,7 +4,7 @@
 
 #include <map>
 
-#include "rpc/tls.h"
+#include "rpc/node_tls.h"
 #include "transport/delivery.h"
 #include "transport/lane_queue.h"
 #include "transport/link.h"
@@ -16,7 +16,8 @@ class Transport::Impl {
  public:
   Impl(const Options& options, std::shared_ptr<Delivery> delivery, std::unique_ptr<Listener> listener)
       : log_(options.log),
-        tls_(options.tls.is_set() ? rpc::channel_credentials(options.tls) : nullptr),
+        tls_(options.tls ? rpc::channel_credentials(options.tls->paths()) : nullptr),
+        certificates_(options.tls),
         delivery_(std::move(delivery)),
         listener_(std::move(listener)),
         loop_(listener_->loop()) {
@@ -145,6 +146,7 @@ class Transport::Impl {
                                           .lane = lane,
                                           .address = address,
                                           .tls = tls_,
+                                          .certificates = certificates_,
                                           .queue = std::move(queue),
                                           .delivery = delivery_,
                                           .loop = loop_,
@@ -190,6 +192,7 @@ class Transport::Impl {
 
   Log& log_;
   const std::shared_ptr<grpc::ChannelCredentials> tls_;  // null: plain text
+  const std::shared_ptr<rpc::NodeTls> certificates_;
   std::shared_ptr<Delivery> delivery_;
   std::unique_ptr<Listener> listener_;
   rpc::Loop& loop_;

@@ -14,9 +14,12 @@
 
 #include "base/log.h"
 #include "base/result.h"
-#include "base/tls_folder.h"
 #include "env/executor.h"
 #include "env/network.h"
+
+namespace rift::rpc {
+class NodeTls;
+}
 
 namespace rift::transport {
 
@@ -28,7 +31,7 @@ struct Options {
   // The time limit for a new connection to send its first message and be accepted.
   Duration hello_patience = std::chrono::seconds(5);
   // With TLS, the certificate of a peer must name the node that `sender_of` finds in its hello.
-  TlsFolder tls{};
+  std::shared_ptr<rpc::NodeTls> tls{};
   std::function<NodeId(ByteView hello)> sender_of{};
   std::size_t per_address_max = 0;  // connections from one IP address; 0: no limit
 };
