@@ -252,8 +252,7 @@ Result<std::unique_ptr<Http>> Http::create(const Options& options) {
   try {
     const Address address = TRY(parse_address(options.listen));
     const tcp::endpoint endpoint(asio::ip::make_address(dual_stack_host(address.host)), address.port);
-    StreamMaker streams = TRY(StreamMaker::create(options.tls));
-    return std::unique_ptr<Http>(new Http(std::make_unique<Impl>(endpoint, options, std::move(streams))));
+    return std::unique_ptr<Http>(new Http(std::make_unique<Impl>(endpoint, options, options.streams)));
   } catch (const std::exception& e) {
     return fail(Code::io, fmt::format("cannot listen for HTTP on {}: {}", options.listen, e.what()));
   }

@@ -9,9 +9,9 @@
 
 #include "access/gate.h"
 #include "base/result.h"
-#include "base/tls_folder.h"
 #include "kv/admin.h"
 #include "kv/reply_budget.h"
+#include "server/byte_stream.h"
 
 namespace rift::server {
 
@@ -21,7 +21,7 @@ class Http {
     std::string listen;  // an IP address and a port; names are not resolved
     PostAdmin post_admin;
     std::shared_ptr<ReplyBudget> replies = std::make_shared<ReplyBudget>();
-    TlsFolder tls{};
+    StreamMaker streams{};
     // If it is closed, a stranger learns only whether the node is alive and ready.
     access::Gate::Options gate{};
   };
