@@ -83,6 +83,7 @@ Result<Dialer> Dialer::create(Credentials credentials) {
   if (::access(folder.certificate().c_str(), F_OK) == 0) {
     TRY(check_readable(folder.certificate(), "the certificate in the TLS directory"));
     TRY(check_readable(folder.key(), "the certificate's private key"));
+    TRY(rpc::check_key(folder));
   }
   if (rpc::has_expired(folder.authority()))
     return fail(Code::invalid, "the CA certificate " + folder.authority() + " has expired");

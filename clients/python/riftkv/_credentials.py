@@ -6,6 +6,7 @@ import contextlib
 import ipaddress
 import os
 import re
+import ssl
 import time
 from pathlib import Path
 from typing import Any, Sequence
@@ -15,6 +16,7 @@ import grpc
 from riftkv._errors import NotDone
 
 NODE_NAME = "riftkv"  # in the certificate of every node, whatever its address
+REREAD_AFTER = 2.0  # seconds
 
 
 def _read(path: Path) -> bytes:
@@ -35,6 +37,23 @@ def _has_expired(pem: bytes) -> bool:
     return bool(ends) and max(ends) <= time.strftime("%y%m%d%H%M%S", time.gmtime())
 
 
+def _read_folder(folder: Path) -> list[bytes]:
+    own = ("tls.key", "tls.crt") if (folder / "tls.crt").exists() else ()
+    return [_read(folder / name) for name in ("ca.crt", *own)]
+
+
+def _check_folder(folder: Path) -> None:
+    certificate, key = folder / "tls.crt", folder / "tls.key"
+    for what, path in (("the CA certificate", folder / "ca.crt"), ("the certificate", certificate)):
+        if path.exists() and _has_expired(_read(path)):
+            raise NotDone("invalid", f"{what} {path} has expired")
+    try:
+        if certificate.exists():
+            ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_cert_chain(certificate, key, password="")
+    except OSError as error:
+        raise NotDone("invalid", f"{key} is not the unencrypted key of {certificate}: {error}") from None
+
+
 def _is_loopback(address: str) -> bool:
     host = address.rpartition(":")[0].strip("[]")
     try:
@@ -53,13 +72,30 @@ class Credentials:
         # A token is ASCII. So this removes line ends, a byte order mark and the zeros of UTF-16.
         self._token = "".join(letter for letter in token if " " < letter <= "~")
         self._tls = None
-        if tls := tls or environment.get("RIFT_TLS"):
-            folder = Path(tls)
-            own = [_read(folder / name) for name in ("tls.key", "tls.crt") if (folder / "tls.crt").exists()]
-            for what, path in (("the CA certificate", folder / "ca.crt"), ("the certificate", folder / "tls.crt")):
-                if path.exists() and _has_expired(_read(path)):
-                    raise NotDone("invalid", f"{what} {path} has expired")
-            self._tls = grpc.ssl_channel_credentials(_read(folder / "ca.crt"), *own)
+        self._files: list[bytes] = []
+        self._read_at = time.monotonic()
+        tls = tls or environment.get("RIFT_TLS")
+        self._folder = Path(tls).absolute() if tls else None
+        if self._folder:
+            self._load(self._folder)
+
+    def _load(self, folder: Path) -> bool:
+        files = _read_folder(folder)
+        if files == self._files or len(files) < len(self._files):
+            return False
+        _check_folder(folder)
+        self._files, self._tls = files, grpc.ssl_channel_credentials(*files)
+        return True
+
+    def reload(self) -> bool:
+        """Whether the files were renewed. A channel keeps the files with which it was made."""
+        if self._folder is None or time.monotonic() < self._read_at + REREAD_AFTER:
+            return False
+        self._read_at = time.monotonic()
+        try:
+            return self._load(self._folder)
+        except NotDone:  # a renewal may be half done
+            return False
 
     def channel(self, address: str, options: Sequence[tuple[str, Any]]) -> Any:
         if self._tls is None:

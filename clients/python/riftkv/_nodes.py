@@ -124,6 +124,7 @@ class Nodes:
         self._endpoints = list(endpoints)
         self.is_pinned = pinned
         self._channels: dict[str, Any] = {}
+        self._old_channels: list[Any] = []  # from before the last renewal; they may still have calls
         self._favourites: dict[str, str] = {}  # by keyspace
         self._avoided_until: dict[str, float] = {}  # by address
         self._left: set[str] = set()  # the addresses of members that are leaving or have left
@@ -251,6 +252,10 @@ class Nodes:
     def _channel(self, address: str) -> Any:
         if self.is_closed:
             raise closing()
+        if self._credentials.reload():
+            for channel in self._old_channels:
+                channel.close()
+            self._old_channels, self._channels = list(self._channels.values()), {}
         if address not in self._channels:
             self._channels[address] = self._credentials.channel(address, CHANNEL_OPTIONS)
         return self._channels[address]
@@ -259,7 +264,7 @@ class Nodes:
         self.is_closed = True
         if self._refresh:
             self._refresh.cancel()
-        for channel in self._channels.values():
+        for channel in (*self._channels.values(), *self._old_channels):
             channel.close()
 
 

@@ -90,12 +90,17 @@ void add_fitting_verb(const Target& target, const Client& client, const caller::
 }
 
 std::string try_cluster(const Target& target) {
+  const char* tls = std::getenv("RIFT_TLS");
+  const bool has_tls = tls != nullptr && *tls != '\0';
+  if (!target.is_local()) {
+    std::string tried;
+    for (const std::string& endpoint : target.endpoints) tried += (tried.empty() ? "" : " or ") + endpoint;
+    if (target.via.find(':') != std::string::npos) tried = target.via;
+    return fmt::format("check that a node is running at {}, or name another node with --endpoints{}", tried,
+                       has_tls ? "" : "; if the cluster uses TLS, set RIFT_TLS to the directory with its ca.crt");
+  }
   // A local cluster has no TLS, so starting one would not help.
-  if (const char* tls = std::getenv("RIFT_TLS"); tls != nullptr && *tls != '\0')
-    return "check the endpoints, and that RIFT_TLS is the directory with this cluster's ca.crt";
-  if (!target.is_local())
-    return "check the endpoints, and that the nodes are running; if the cluster uses TLS, set RIFT_TLS to the "
-           "directory with its ca.crt";
+  if (has_tls) return "name the nodes with --endpoints or RIFT_ENDPOINTS";
   return fmt::format("rift cluster up{0}   |   rift cluster status{0}   |   --endpoints host:port",
                      target.cluster.flag());
 }
