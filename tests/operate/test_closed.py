@@ -79,7 +79,7 @@ def test_a_stranger_gets_the_same_refusal_from_every_call(closed: Cluster) -> No
         pipe = channel.stream_stream("/riftkv.v1.KvService/Pipe")(iter([b""]), metadata=metadata)
         assert (pipe.code(), pipe.initial_metadata()) == (grpc.StatusCode.PERMISSION_DENIED, ())
     reflection = channel.stream_stream("/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo")(iter([b""]))
-    assert reflection.code() == grpc.StatusCode.UNIMPLEMENTED
+    assert reflection.code() == grpc.StatusCode.PERMISSION_DENIED
 
 
 def test_a_client_is_told_what_it_lacks(closed: Cluster) -> None:

@@ -68,6 +68,7 @@ def test_a_repeated_join_uses_corrected_flags_until_it_is_a_member(first: Shell)
     assert f"n2 serves at 127.0.0.1:{free}" in first(f"join token {flags(2, free)}")
     assert f":{free}" in first("join token --etc e2")
     assert "e2/node.toml" in first.refused(f"join token {flags(2)}")
+    (first.folder / "token").write_text(first("invite n2 --etc e1"))
     twice = first.refused(f"join token {flags(3)}")
     assert "n2 already runs" in twice and "replace" not in twice
 
@@ -78,6 +79,7 @@ def test_a_refused_join_stops_its_node_and_advises_to_replace(first: Shell) -> N
     healthy = "_system: 3 of 3 replicas available"
     eventually(lambda: healthy in first("status"), "all three vote")
     os.kill(int((first.folder / "d2/serve.pid").read_text()), signal.SIGKILL)
+    (first.folder / "token").write_text(first("invite n2 --etc e1"))
     port = free_port()
     refused = first.refused(f"join token {flags(4, port)}")
     assert "rift join --replace" in refused and "was stopped" in refused
@@ -101,14 +103,67 @@ def test_the_key_of_a_node_counts_only_while_it_is_a_member(first: Shell) -> Non
     assert "is unreachable at" not in first.call("sh", "-c", ". e2/env; rift doctor 2>&1").stdout
 
 
+def holder_of(first: Shell, prefix: str) -> Shell:
+    """A client with one of the three pairs of certificate and key in the token."""
+    token, folder = json.loads((first.folder / "token").read_text()), first.folder / f"{prefix}held"
+    folder.mkdir()
+    for name, key in (("ca.crt", "authority"), ("tls.crt", prefix + "certificate"), ("tls.key", prefix + "key")):
+        (folder / name).write_text(token[key])
+    return first.setting(RIFT_TLS=str(folder))
+
+
 def test_a_token_expires_within_a_day(first: Shell) -> None:
-    token, certificate = json.loads((first.folder / "token").read_text()), first.folder / "root.crt"
-    certificate.write_text(token["root_certificate"])
-    assert "will expire" in first.call("openssl", "x509", "-in", "root.crt", "-checkend", "86401").stdout
-    (first.folder / "root.key").write_text(token["root_key"])
-    expire(first, "root.crt", "e1/ca")
-    (first.folder / "token").write_text(json.dumps({**token, "root_certificate": certificate.read_text()}))
+    for prefix in ("root_", "user_"):
+        holder_of(first, prefix)
+        assert "will expire" in first.call("openssl", "x509", "-in", f"{prefix}held/tls.crt", "-checkend", "86401").stdout
+    expire(first, "user_held/tls.crt", "e1/ca")
+    token, expired = json.loads((first.folder / "token").read_text()), (first.folder / "user_held/tls.crt").read_text()
+    (first.folder / "token").write_text(json.dumps({**token, "root_certificate": expired, "user_certificate": expired}))
     assert "token has expired" in first.refused(f"join token {flags(2)}")
+    first("auth add join-n7-until-1700000000000 --no-token")
+    third = json.loads(first("invite n3 --etc e1"))
+    assert [user["name"] for user in first.json("auth ls")["users"]] == [token["user"], third["user"]]
+
+
+def test_a_used_or_revoked_token_opens_nothing(first: Shell) -> None:
+    user = holder_of(first, "user_")
+    user("keyspace ls")
+    first(f"join token {flags(2)}")
+    eventually(lambda: not first.json("auth ls")["users"], "the token's user is gone")
+    assert "no valid token" in user.refused("keyspace ls")
+    for prefix in ("", "root_"):
+        assert "no unencrypted private key" in holder_of(first, prefix).refused("get --ks bank a", 1)
+    assert "already used or revoked" in first.refused(f"join token {flags(3)}")
+    invited = first.attempt("invite n3 --etc e1")
+    (first.folder / "token").write_text(invited.stdout)
+    first(invited.stderr.partition("To revoke it: rift ")[2].splitlines()[0])
+    assert "already used or revoked" in first.refused(f"join token {flags(3)}")
+
+
+def test_the_doctor_asks_other_nodes_while_its_own_is_down(first: Shell) -> None:
+    first(f"join token {flags(2)}")
+    eventually(lambda: "," in first.call("sh", "-c", ". e1/env; echo $RIFT_ENDPOINTS").stdout, "n1 lists n2")
+    os.kill(int((first.folder / "d1/serve.pid").read_text()), signal.SIGKILL)
+    found = json.loads(first.call("sh", "-c", ". e1/env; rift doctor -o json").stdout)["findings"]
+    assert [one for one in found if one["severity"] == "problem" and "n1" in one["cause"]]
+    alone = first.refused("doctor", 5)
+    assert first.variables["RIFT_ENDPOINTS"] in alone and "RIFT_TLS" not in alone
+
+
+def test_a_machine_joins_while_the_ca_is_rotated(first: Shell) -> None:
+    first("certs init --ca new")
+    with (first.folder / "e1/tls/ca.crt").open("a") as trusted:
+        trusted.write((first.folder / "new/ca.crt").read_text())
+    for words in ("invite n3 --etc e1", "certs node n1 --ca e1/ca --out e1/tls"):
+        assert "has a later CA" in first.attempt(words).stderr
+    shutil.rmtree(first.folder / "e1/ca")
+    (first.folder / "new").rename(first.folder / "e1/ca")
+    invited = first.attempt("invite n2 --etc e1")
+    assert "later CA" not in invited.stderr
+    (first.folder / "token").write_text(invited.stdout)
+    user = holder_of(first, "user_")
+    eventually(lambda: user.attempt("keyspace ls").returncode == 0, "n1 trusts the new CA")
+    first(f"join token {flags(2)}")
 
 
 @pytest.mark.parametrize("name", ["tls.crt", "ca.crt"])
@@ -131,7 +186,7 @@ def test_an_authority_that_expires_first_is_named(tmp_path: Path) -> None:
         assert "change the CA" in rift("status")
         assert rift.json("certs node n2")["end_ms"] == rift.json("status")["nodes"][0]["certificate_end_ms"]
         expire(rift, "n1-tls/tls.crt", "riftkv-ca")
-        eventually(lambda: "node's certificate has expired" in str(rift.attempt("keyspace ls")), "a client tells")
+        eventually(lambda: "certificate has expired" in rift.attempt("doctor").stdout, "the node refuses the new file")
 
 
 def test_del_all_refuses_a_stray_key(closed: Cluster) -> None:

@@ -142,7 +142,9 @@ void add_auth(CLI::App& app, Context& context) {
   add_verb("grant", " shop --write bank", "Set the roles of a user in the named keyspaces", Kind::grant);
   add_verb("revoke", " shop bank", "Revoke the roles of a user in the named keyspaces", Kind::revoke);
   add_verb("rotate", " shop > shop.token", "Issue a new token; the old one stops working immediately", Kind::rotate);
-  add_verb("rm", " shop", "Remove a user; its token and its certificates stop working", Kind::remove);
+  add_verb("rm", " shop",
+           "Remove a user; its token stops working, and so do its certificates unless the name is added again",
+           Kind::remove);
 }
 
 }  // namespace rift::cli

@@ -6,6 +6,7 @@
 
 #include "access/certificates.h"
 #include "chaos/live/network.h"
+#include "cli/admin/old_authority.h"
 #include "cli/commands.h"
 #include "cli/common/empty_word.h"
 #include "cli/common/json_parts.h"
@@ -52,6 +53,7 @@ Result<MadeCertificate> make_certificate(const std::string& kind, const CertsOpt
   const access::Identity identity = TRY(access::issue(*authority, subject));
   TRY(access::check_renewal({folder}, identity));
   TRY(access::write_identity({folder}, identity));
+  warn_of_old_authority({folder}, *authority, options.authority);
   const WallTime own_end = TRY(access::end_of(identity.own.certificate));
   const bool outlasts_authority = TRY(access::end_of(identity.authority)) < own_end;
   if (outlasts_authority) tell("The CA certificate expires first, and this one is valid only until then.\n");

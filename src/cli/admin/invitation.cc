@@ -7,7 +7,8 @@
 namespace rift::cli {
 namespace {
 
-constexpr std::string_view invitation_schema = "rift.invitation/1";
+constexpr std::string_view invitation_schema = "rift.invitation/2";
+constexpr std::string_view unsealed_schema = "rift.invitation/1";
 
 }  // namespace
 
@@ -19,7 +20,10 @@ std::string invitation_text(const Invitation& invitation) {
                                        {"certificate", invitation.identity.own.certificate},
                                        {"key", invitation.identity.own.key},
                                        {"root_certificate", invitation.root.certificate},
-                                       {"root_key", invitation.root.key}};
+                                       {"root_key", invitation.root.key},
+                                       {"user", invitation.user},
+                                       {"user_certificate", invitation.of_user.certificate},
+                                       {"user_key", invitation.of_user.key}};
   return text.dump() + "\n";
 }
 
@@ -27,8 +31,9 @@ Result<Invitation> parse_invitation(const std::string& text) {
   const auto none = rift::fail(Code::invalid, "the join token is invalid or incomplete; create one with `rift invite`");
   try {
     const auto given = nlohmann::ordered_json::parse(text);
-    if (given.at("schema").get<std::string>() != invitation_schema) return none;
-    const Invitation invitation{
+    const auto schema = given.at("schema").get<std::string>();
+    if (schema != invitation_schema && schema != unsealed_schema) return none;
+    Invitation invitation{
         .node = NodeId(given.at("node").get<std::uint32_t>()),
         .endpoints = given.at("endpoints").get<std::vector<std::string>>(),
         .identity = {.authority = given.at("authority"),
@@ -36,6 +41,10 @@ Result<Invitation> parse_invitation(const std::string& text) {
         // A token of an earlier release has only the node's key.
         .root = {.certificate = given.at(given.contains("root_key") ? "root_certificate" : "certificate"),
                  .key = given.at(given.contains("root_key") ? "root_key" : "key")}};
+    if (schema == invitation_schema) {
+      invitation.user = given.at("user").get<std::string>();
+      invitation.of_user = {.certificate = given.at("user_certificate"), .key = given.at("user_key")};
+    }
     for (const std::string& endpoint : invitation.endpoints) {
       if (!check_endpoint(endpoint)) return none;
     }

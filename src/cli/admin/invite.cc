@@ -1,11 +1,18 @@
 #include "cli/admin/invite.h"
 
+#include <cinttypes>
+#include <cstdio>
+
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
+#include "access/sealed_key.h"
+#include "access/token.h"
 #include "base/address.h"
+#include "base/wall.h"
 #include "chaos/live/network.h"
 #include "cli/admin/invitation.h"
+#include "cli/admin/old_authority.h"
 #include "cli/admin/setup_command.h"
 #include "client/admin.h"
 #include "server/config.h"
@@ -16,6 +23,36 @@ namespace {
 
 constexpr std::chrono::hours invitation_life{24};
 
+// The name tells when the token expires.
+std::string temporary_user(NodeId node, WallTime end) {
+  return fmt::format("join-{}-until-{}", to_string(node), end.time_since_epoch().count());
+}
+
+// These users give no access any more. If one stays, the next invitation removes it.
+void remove_expired_invitations(AdminClient& admin, const topology::Catalog& catalog) {
+  for (const auto& [name, user] : catalog.users) {
+    std::uint32_t node = 0;
+    std::int64_t end_ms = 0;
+    if (std::sscanf(name.c_str(), "join-n%9" SCNu32 "-until-%13" SCNd64, &node, &end_ms) != 2) continue;
+    const WallTime end{std::chrono::milliseconds(end_ms)};
+    if (name != temporary_user(NodeId(node), end) || end > wall_now()) continue;
+    if (!admin.change_users({.kind = topology::UserChange::Kind::remove, .user = {.name = name}})) return;
+  }
+}
+
+// Encrypts the keys, and leaves their secret with the cluster.
+Result<Invitation> seal_invitation(Invitation invitation, const access::KeyPair& authority, AdminClient& admin) {
+  const std::string secret = access::hash_token(TRY(access::make_token()));
+  invitation.identity.own.key = TRY(access::seal_key(invitation.identity.own.key, secret));
+  invitation.root.key = TRY(access::seal_key(invitation.root.key, secret));
+  invitation.user = temporary_user(invitation.node, wall_now() + invitation_life);
+  invitation.of_user = TRY(access::issue(authority, {.user = invitation.user, .life = invitation_life})).own;
+  const topology::Grant all{.keyspace = std::string(topology::every_keyspace), .role = topology::Role::admin};
+  const topology::UserChange add{.user = {.name = invitation.user, .token_hash = secret, .grants = {all}}};
+  TRY(admin.change_users(add));
+  return invitation;
+}
+
 Result<void> invite_machine(const SetupOptions& options) {
   const Machine& machine = options.machine;
   const auto authority = access::read_authority(machine.authority_folder());
@@ -24,13 +61,17 @@ Result<void> invite_machine(const SetupOptions& options) {
                       authority.error().detail + "; run this as root on the machine where you ran `rift init`");
   const server::Config config =
       TRY(server::load_config({.path = machine.config_path(), .overrides = {}, .environment = {}}));
-  if (TRY(access::read_identity(config.tls)).authority.find(authority->certificate) == std::string::npos)
-    return rift::fail(Code::invalid, machine.authority_folder() +
-                                         " is not the CA of this node's cluster; run this on the machine that has it");
+  const std::string trusted = TRY(access::read_identity(config.tls)).authority;
+  if (trusted.find(authority->certificate) == std::string::npos)
+    return rift::fail(Code::invalid,
+                      machine.authority_folder() +
+                          " is not the CA of this node's cluster. If you have rotated the CA, replace that directory "
+                          "with the new CA; otherwise run this on the machine that has it");
+  warn_of_old_authority(config.tls, *authority, machine.authority_folder());
   Address own = TRY(parse_address(config.listen));
   if (is_wildcard(own.host)) own.host = "127.0.0.1";
-  const topology::Catalog catalog =
-      TRY(AdminClient(to_string(own), std::chrono::seconds(5), {.tls = config.tls.path}).catalog());
+  AdminClient admin(to_string(own), std::chrono::seconds(5), {.tls = config.tls.path, .uses_environment = false});
+  const topology::Catalog catalog = TRY(admin.catalog());
   Invitation invitation{.node = TRY(chaos::live::parse_node(options.word)), .endpoints = {}, .identity = {}};
   for (const auto& [node, member] : catalog.members) {
     if (node != invitation.node) invitation.endpoints.push_back(member.client_address);
@@ -41,12 +82,15 @@ Result<void> invite_machine(const SetupOptions& options) {
       TRY(access::issue(*authority, {.node = invitation.node, .hosts = options.hosts, .life = node_certificate_life}));
   invitation.root =
       TRY(access::issue(*authority, {.user = std::string(topology::root_user), .life = invitation_life})).own;
+  invitation.identity.authority = trusted;  // during a rotation, the members have either CA
+  remove_expired_invitations(admin, catalog);
+  invitation = TRY(seal_invitation(invitation, *authority, admin));
   make_output_private();
   write_out("{}", invitation_text(invitation));
   tell(
-      "This token gives full access to the cluster for {} hours. After that, it still gives full access as long as {} "
-      "is a member.\n",
-      invitation_life.count(), to_string(invitation.node));
+      "This token gives full access to the cluster until {} has joined with it, for {} hours at most. To revoke it: "
+      "rift auth rm {}\n",
+      to_string(invitation.node), invitation_life.count(), invitation.user);
   tell(
       "Copy this token to the new machine over a secure channel, run `rift join{} FILE` there, and delete both "
       "copies.\n",

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
+#include "access/sealed_key.h"
 #include "admin/bootstrap.h"
 #include "admin/members.h"
 #include "base/text_file.h"
@@ -46,10 +47,54 @@ Result<topology::Catalog> add_or_replace(const Invitation& invitation, const std
                                        " is already a member; if its data is lost, use `rift join --replace`");
 }
 
-// Clients read certificates from files. So the token's key of root lies in a folder meanwhile.
+// Clients read certificates from files. So a key of the token lies here while it is in use.
+TlsFolder token_folder(const Machine& machine) { return {machine.folder + "/.rift-join"}; }
+
+// Asks every member, because one may be down, or may not have heard of the invitation yet.
+Result<std::string> fetch_secret(const Invitation& invitation, const TlsFolder& tls) {
+  TRY(access::write_identity(tls, {.authority = invitation.identity.authority, .own = invitation.of_user}));
+  Error last{Code::unreachable, ""};
+  bool is_denied = false;
+  for (const std::string& endpoint : invitation.endpoints) {
+    const auto map =
+        AdminClient(endpoint, std::chrono::seconds(5), {.tls = tls.path, .uses_environment = false}).catalog();
+    if (map && map->users.contains(invitation.user)) return map->users.at(invitation.user).token_hash;
+    is_denied = is_denied || map.has_value() || map.error().code == Code::denied;
+    if (!map) last = {map.error().code, endpoint + ": " + map.error().detail};
+  }
+  if (!is_denied) return tl::unexpected(last);
+  return rift::fail(Code::denied, "this token was already used or revoked; create a new one: rift invite " +
+                                      to_string(invitation.node));
+}
+
+// Decrypts the token's keys. A machine that has already joined with it needs only its own files.
+Result<Invitation> unseal_invitation(Invitation invitation, const Machine& machine) {
+  if (invitation.user.empty()) return invitation;
+  TRY(make_machine_folder(machine));
+  const auto secret = fetch_secret(invitation, token_folder(machine));
+  std::error_code ignored;
+  std::filesystem::remove_all(token_folder(machine).path, ignored);
+  if (secret) {
+    invitation.identity.own.key = TRY(access::unseal_key(invitation.identity.own.key, *secret));
+    invitation.root.key = TRY(access::unseal_key(invitation.root.key, *secret));
+    return invitation;
+  }
+  const auto held = access::read_identity(machine.tls());
+  if (!held || held->own.certificate != invitation.identity.own.certificate) return tl::unexpected(secret.error());
+  invitation.root = invitation.identity.own = held->own;
+  return invitation;
+}
+
+void revoke_invitation(const Invitation& invitation, const std::string& address) {
+  const auto removed = AdminClient(address).change_users(
+      {.kind = topology::UserChange::Kind::remove, .user = {.name = invitation.user}});
+  if (!removed)
+    tell("The token may still be valid ({}). Revoke it: rift auth rm {}\n", removed.error().detail, invitation.user);
+}
+
 Result<void> become_member(const Machine& machine, const Invitation& invitation, const std::string& address,
                            const SetupOptions& options) {
-  const TlsFolder root{machine.folder + "/.rift-join"};
+  const TlsFolder root = token_folder(machine);
   TRY(access::write_identity(root, {.authority = invitation.identity.authority, .own = invitation.root}));
   ::setenv("RIFT_TLS", root.path.c_str(), /*overwrite=*/1);
   const auto joined = add_or_replace(invitation, address, options);
@@ -68,11 +113,12 @@ Result<void> join_machine(const SetupOptions& options) {
         Code::invalid,
         "a token on the command line is visible to other users; pass a file name, or - to read the token from stdin");
   const std::string text = TRY(read_text(options.word, invitation_bytes_max));
-  const Invitation invitation = TRY(parse_invitation(text));
+  Invitation invitation = TRY(parse_invitation(text));
   if (TRY(access::end_of(invitation.root.certificate)) <= wall_now())
     return rift::fail(Code::invalid, fmt::format("this token has expired; create a new one: rift invite {}",
                                                  to_string(invitation.node)));
   const Machine machine = TRY(prepare_machine(options.machine, invitation.node));
+  invitation = TRY(unseal_invitation(invitation, machine));
   const RunningNode node = TRY(set_up_node(machine, invitation.node, invitation.identity));
   const std::string& address = node.address;
   auto joined = become_member(machine, invitation, address, options);
@@ -86,6 +132,7 @@ Result<void> join_machine(const SetupOptions& options) {
   if (!joined) return joined;
   TRY(admin::wait_until_ready({address}));
   const topology::Catalog catalog = TRY(AdminClient(address).catalog());
+  if (catalog.users.contains(invitation.user)) revoke_invitation(invitation, address);
   write_out("{} serves at {}; the cluster has {} nodes.\nTo administer it from this shell:   . {}\n",
             to_string(invitation.node), address, catalog.members.size(), shell_word(machine.folder + "/env"));
   if (catalog.keyspaces.size() > 1 && !options.replaces)

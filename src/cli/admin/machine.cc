@@ -19,6 +19,7 @@
 #include "client/admin.h"
 #include "server/advertise.h"
 #include "server/config_text.h"
+#include "server/endpoints_file.h"
 
 namespace rift::cli {
 namespace {
@@ -58,11 +59,7 @@ Result<server::Config> config_of(const Machine& machine) {
 
 // The service of the package runs as the user riftkv.
 Result<void> make_tls_folder(const Machine& machine) {
-  std::error_code error;
-  std::filesystem::create_directories(machine.folder, error);
-  if (error)
-    return rift::fail(Code::invalid, fmt::format("cannot create {}: {}; run this as root, or choose another --etc",
-                                                 machine.folder, error.message()));
+  TRY(make_machine_folder(machine));
   TRY(make_private_folder(machine.tls().path));
   const passwd* user = ::geteuid() == 0 && machine.folder == Machine::usual_folder ? ::getpwnam("riftkv") : nullptr;
   if (user == nullptr || ::chown(machine.tls().path.c_str(), user->pw_uid, user->pw_gid) == 0) return {};
@@ -161,6 +158,15 @@ Result<Machine> prepare_machine(Machine machine, NodeId node) {
   return machine;
 }
 
+Result<void> make_machine_folder(const Machine& machine) {
+  std::error_code error;
+  std::filesystem::create_directories(machine.folder, error);
+  if (error)
+    return rift::fail(Code::invalid, fmt::format("cannot create {}: {}; run this as root, or choose another --etc",
+                                                 machine.folder, error.message()));
+  return {};
+}
+
 Result<RunningNode> set_up_node(const Machine& machine, NodeId node, const access::Identity& identity) {
   TRY(access::check_node_identity(identity, node));
   // The service may hold the ports itself, until it is restarted.
@@ -182,7 +188,8 @@ Result<RunningNode> set_up_node(const Machine& machine, NodeId node, const acces
                                                  to_string(running.identity.node)));
   const bool has_authority = is_there(machine.authority_folder());
   TRY(write_durably(machine.folder + "/env",
-                    fmt::format("export RIFT_ENDPOINTS={} RIFT_TLS={}{}\n", shell_word(running.client_address),
+                    fmt::format("export RIFT_ENDPOINTS=\"$(cat {} 2>/dev/null || echo {})\" RIFT_TLS={}{}\n",
+                                shell_word(server::endpoints_path(config)), shell_word(running.client_address),
                                 shell_word(config.tls.path),
                                 has_authority ? " RIFT_CA=" + shell_word(machine.authority_folder()) : ""),
                     Readers::everybody));

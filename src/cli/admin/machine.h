@@ -39,6 +39,7 @@ std::map<std::string, std::string> loopback_settings(const Machine& machine);
 // Checks that set_up_node() would overwrite nothing that somebody has set up, and makes the paths
 // absolute. If an earlier run has written the settings, it keeps those that no flag changes.
 Result<Machine> prepare_machine(Machine machine, NodeId node);
+Result<void> make_machine_folder(const Machine& machine);
 // Writes the node's files, starts it unless it runs, and waits until it answers. From then on,
 // this process uses the node's certificate. May be repeated.
 Result<RunningNode> set_up_node(const Machine& machine, NodeId node, const access::Identity& identity);
