@@ -31,6 +31,7 @@ nav:
       - Testing your program: guides/test-your-program.md
       - Comparing other stores: guides/other-stores.md
       - Running a cluster: guides/operate.md
+      - Containers: guides/containers.md
       - Sizing: guides/sizing.md
       - Upgrading: guides/upgrade.md
   - Application reference:

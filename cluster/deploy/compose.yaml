@@ -4,12 +4,18 @@
 #   docker compose up -d
 #   docker compose exec n1 rift cluster init n1:7001,n2:7001,n3:7001
 #   docker compose exec n1 rift doctor
+# This machine reaches the nodes at 127.0.0.1:7001 to 7003, and their metrics at 8001 to 8003.
+# It cannot resolve their names, so pass `--via 127.0.0.1:7001` to its own `rift`.
 x-node: &node
   image: riftkv:local
   restart: unless-stopped
   read_only: true
   cap_drop: [ALL]
   ulimits: {nofile: 16384}
+  mem_limit: 2g  # a node sizes its caches by this limit
+  healthcheck:
+    test: [CMD, rift, members, caught-up, "127.0.0.1:7001"]
+    interval: 10s
 x-settings: &settings
   RIFT_NODE_TLS: /tls
   RIFT_TLS: /tls
@@ -23,6 +29,7 @@ services:
       RIFT_NODE_ID: "1"
       RIFT_NODE_ADVERTISE: n1:7001
       RIFT_NODE_PEER_ADVERTISE: n1:7101
+    ports: ["127.0.0.1:7001:7001", "127.0.0.1:8001:8001"]
     volumes: ["n1:/var/lib/riftkv", "./n1-tls:/tls:ro"]
   n2:
     <<: *node
@@ -31,6 +38,7 @@ services:
       RIFT_NODE_ID: "2"
       RIFT_NODE_ADVERTISE: n2:7001
       RIFT_NODE_PEER_ADVERTISE: n2:7101
+    ports: ["127.0.0.1:7002:7001", "127.0.0.1:8002:8001"]
     volumes: ["n2:/var/lib/riftkv", "./n2-tls:/tls:ro"]
   n3:
     <<: *node
@@ -39,6 +47,7 @@ services:
       RIFT_NODE_ID: "3"
       RIFT_NODE_ADVERTISE: n3:7001
       RIFT_NODE_PEER_ADVERTISE: n3:7101
+    ports: ["127.0.0.1:7003:7001", "127.0.0.1:8003:8001"]
     volumes: ["n3:/var/lib/riftkv", "./n3-tls:/tls:ro"]
 
 volumes:

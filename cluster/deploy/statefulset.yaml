@@ -45,6 +45,7 @@ spec:
       labels: {app: riftkv}
     spec:
       securityContext: {runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
+      terminationGracePeriodSeconds: 600
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -64,7 +65,6 @@ spec:
               ln -sf /secret/ca.crt /tls/ca.crt
               ln -sf /secret/n$RIFT_NODE_ID.crt /tls/tls.crt
               ln -sf /secret/n$RIFT_NODE_ID.key /tls/tls.key
-              rm -f /tls/caught-up
               exec rift serve
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
@@ -75,24 +75,31 @@ spec:
             - {name: RIFT_NODE_SHARDS, value: "1"}
             - {name: RIFT_TLS, value: /tls}
             - {name: RIFT_ENDPOINTS, value: "127.0.0.1:7001"}
+          ports:
+            - {name: client, containerPort: 7001}
+            - {name: peer, containerPort: 7101}
+            - {name: http, containerPort: 8001}
           resources:
             requests: {cpu: "2", memory: 2Gi}
+            limits: {memory: 2Gi}  # a node sizes its caches by this limit
           startupProbe:  # the port opens after the store, whose salvage can take long
             httpGet: {path: /livez, port: 8001, scheme: HTTPS}
             failureThreshold: 360
+            terminationGracePeriodSeconds: 30
           livenessProbe:
             httpGet: {path: /livez, port: 8001, scheme: HTTPS}
-          # A rolling update stops the next pod only after this one has seen a healthy cluster.
+            timeoutSeconds: 5
+            terminationGracePeriodSeconds: 30
+          # A rolling update or a drain stops the next pod only after this one has caught up.
           readinessProbe:
             exec:
-              command:
-                - sh
-                - -c
-                - |
-                  curl -fsSk https://127.0.0.1:8001/readyz || exit 1
-                  test -e /tls/caught-up && exit 0
-                  rift doctor >/tls/report && ! grep 'is catching up' /tls/report && touch /tls/caught-up
+              command: [rift, members, caught-up, "127.0.0.1:7001"]
             timeoutSeconds: 30
+          # Delays a stop that would cost a quorum, but only until the pod's grace period ends.
+          lifecycle:
+            preStop:
+              exec:
+                command: [rift, members, safe-to-stop, "127.0.0.1:7001", --wait]
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts:
             - {name: data, mountPath: /var/lib/riftkv}

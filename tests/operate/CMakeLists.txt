@@ -2,6 +2,8 @@
 if(NOT RIFT_SANITIZE)
   rift_pytest(operate.closed "test_closed.py;test_monitoring.py" SECONDS 90)
   rift_pytest(operate.setup test_setup.py SECONDS 40)
+  rift_pytest(operate.certificates "test_certificates.py;test_reflection.py" SECONDS 90)
+  rift_pytest(operate.containers test_containers.py LONG)
   rift_pytest(operate.new_disk test_new_disk.py SECONDS 30)
   rift_pytest(operate.admin_commands test_admin_commands.py SECONDS 40)
   rift_pytest(operate.limits "test_limits.py;test_addresses.py" SECONDS 60)
