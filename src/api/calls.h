@@ -19,6 +19,7 @@
 #include "rpc/loop.h"
 
 namespace grpc {
+class ServerBuilder;
 class ServerCompletionQueue;
 class Service;
 }  // namespace grpc
@@ -93,9 +94,8 @@ struct Addresses {
 // services.
 std::unique_ptr<Services> make_admin_calls(const Context& context, const Addresses& addresses);
 
-// gRPC's reflection protocol has two versions, which differ only in their names.
-enum class ReflectionVersion : std::uint8_t { v1alpha, v1 };
-std::unique_ptr<Services> make_reflection_calls(const Context& context, ReflectionVersion version);
+// Registers itself for all methods that no other service has.
+std::unique_ptr<Calls> make_reflection_calls(const Context& context, grpc::ServerBuilder& builder);
 
 class Health : public Services {
  public:

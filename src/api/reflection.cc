@@ -2,9 +2,8 @@
 // messages, and a generated copy would clash with gRPC's own. So fields go by their numbers here.
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/empty.pb.h>
-#include <grpcpp/impl/service_type.h>
-#include <grpcpp/server_context.h>
-#include <grpcpp/support/async_stream.h>
+#include <grpcpp/generic/async_generic_service.h>
+#include <grpcpp/server_builder.h>
 
 #include "api/admission.h"
 #include "api/errors.h"
@@ -85,36 +84,28 @@ std::string answer_to(const pb::UnknownFieldSet& request) {
   return refusal(grpc::StatusCode::UNIMPLEMENTED, "unknown kind of reflection request");
 }
 
-class RawService final : public grpc::Service {
- public:
-  explicit RawService(ReflectionVersion version) {
-    const char* method = version == ReflectionVersion::v1
-                             ? "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo"
-                             : "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo";
-    AddMethod(
-        std::make_unique<grpc::internal::RpcServiceMethod>(method, grpc::internal::RpcMethod::BIDI_STREAMING, nullptr)
-            .release());
-    MarkMethodRaw(0);
-  }
-  using grpc::Service::RequestAsyncBidiStreaming;
-};
+// The two versions of the protocol differ only in their names.
+bool is_reflection(const std::string& method) {
+  return method == "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo" ||
+         method == "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo";
+}
 
 struct Grpc {
-  using Context = grpc::ServerContext;
-  using Stream = grpc::ServerAsyncReaderWriter<grpc::ByteBuffer, grpc::ByteBuffer>;
+  using Context = grpc::GenericServerContext;
+  using Stream = grpc::GenericServerAsyncReaderWriter;
   using Status = grpc::Status;
   static constexpr auto overloaded = grpc::StatusCode::RESOURCE_EXHAUSTED;
 };
 
 // Reads the next question only after it has written the last answer.
-class Call final : public StreamCall<Call, Grpc> {
+class Call final : public StreamCall<Call, Grpc, grpc::AsyncGenericService> {
  public:
   Call(Calls& owner, SinkId id) : StreamCall(owner, id) {
-    static_cast<RawService&>(owner.service())
-        .RequestAsyncBidiStreaming(0, &context_, &stream_, owner.queue(), owner.queue(), accepted_event());
+    owner.service().RequestCall(&context_, &stream_, owner.queue(), owner.queue(), accepted_event());
   }
 
   void begin() {
+    if (!is_reflection(context_.method())) return finish({grpc::StatusCode::UNIMPLEMENTED, ""});
     caller_ = identify(owner_.context(), context_);
     if (const auto known = owner_.gate().admit(caller_); !known) return finish(to_status(known.error()));
     read();
@@ -156,30 +147,30 @@ class Call final : public StreamCall<Call, Grpc> {
   Tag<Call> read_done_{this, &Call::read_done};
 };
 
-class AllCalls final : public Services {
+class AllCalls final : public Calls {
  public:
   // The calls attach no sinks, so their ids may equal those of other streams.
-  AllCalls(const Context& context, ReflectionVersion version)
-      : service_(version),
-        calls_(context, service_,
-               {.first_sink = SinkId(1), .calls = context.usage->reflections, .calls_max = streams_max}) {}
+  AllCalls(const Context& context, grpc::ServerBuilder& builder)
+      : calls_(context, service_,
+               {.first_sink = SinkId(1), .calls = context.usage->reflections, .calls_max = streams_max}) {
+    builder.RegisterAsyncGenericService(&service_);
+  }
 
-  grpc::Service& service() override { return service_; }
   void start() override { calls_.start(); }
   void flush() override { calls_.flush(); }
   void drain() override { calls_.drain(); }
   void stop() override { calls_.stop(); }
 
  private:
-  RawService service_;
-  StreamCalls<Call> calls_;
+  grpc::AsyncGenericService service_;
+  StreamCalls<Call, grpc::AsyncGenericService> calls_;
 };
 
 }  // namespace reflection
 }  // namespace
 
-std::unique_ptr<Services> make_reflection_calls(const Context& context, ReflectionVersion version) {
-  return std::make_unique<reflection::AllCalls>(context, version);
+std::unique_ptr<Calls> make_reflection_calls(const Context& context, grpc::ServerBuilder& builder) {
+  return std::make_unique<reflection::AllCalls>(context, builder);
 }
 
 }  // namespace rift::api

@@ -46,9 +46,7 @@ class Server::Impl {
     builder.RegisterService(&kv_);
     builder.RegisterService(&admin_->service());
     builder.RegisterService(&health_->service());
-    reflections_ = {make_reflection_calls(context, ReflectionVersion::v1alpha),
-                    make_reflection_calls(context, ReflectionVersion::v1)};
-    for (const auto& reflection : reflections_) builder.RegisterService(&reflection->service());
+    reflection_ = make_reflection_calls(context, builder);
     server_ = builder.BuildAndStart();
     if (server_ == nullptr) {
       loop_->stop();
@@ -106,9 +104,8 @@ class Server::Impl {
 
  private:
   void post(Task task) { loop_->mailbox()->post(std::move(task)); }
-  std::array<Calls*, 7> all() {
-    return {unary_.get(),  pipe_.get(),           watch_.get(),         admin_.get(),
-            health_.get(), reflections_[0].get(), reflections_[1].get()};
+  std::array<Calls*, 6> all() {
+    return {unary_.get(), pipe_.get(), watch_.get(), admin_.get(), health_.get(), reflection_.get()};
   }
 
   void flush() {
@@ -127,7 +124,7 @@ class Server::Impl {
   std::unique_ptr<Loop> loop_;
   std::unique_ptr<Services> admin_;
   std::unique_ptr<Health> health_;
-  std::array<std::unique_ptr<Services>, 2> reflections_;
+  std::unique_ptr<Calls> reflection_;
   std::unique_ptr<Calls> unary_;
   std::unique_ptr<Calls> pipe_;
   std::unique_ptr<Calls> watch_;

@@ -20,7 +20,7 @@
 namespace rift::api {
 
 // `Call` derives from StreamCall and adds deliver(answers) and drain().
-template <class Call>
+template <class Call, class Service = grpc::Service>
 class StreamCalls final : public Calls {
  public:
   struct Bounds {
@@ -28,7 +28,7 @@ class StreamCalls final : public Calls {
     std::atomic<std::size_t>& calls;  // of this kind, in all servers
     std::size_t calls_max = 0;        // more calls are ended as `overloaded`
   };
-  StreamCalls(const Context& context, grpc::Service& service, Bounds bounds)
+  StreamCalls(const Context& context, Service& service, Bounds bounds)
       : context_(context),
         service_(service),
         bounds_(bounds),
@@ -91,12 +91,12 @@ class StreamCalls final : public Calls {
   const Context& context() const { return context_; }
   RequestHandler& front() { return *context_.front; }
   access::Gate& gate() { return *context_.gate; }
-  grpc::Service& service() { return service_; }
+  Service& service() { return service_; }
   grpc::ServerCompletionQueue* queue() { return context_.queue; }
 
  private:
   const Context context_;
-  grpc::Service& service_;
+  Service& service_;
   const Bounds bounds_;
   std::map<SinkId, std::unique_ptr<Call>> calls_;
   std::vector<SinkId> ended_;  // to be destroyed by flush()
@@ -108,10 +108,10 @@ class StreamCalls final : public Calls {
 // `Self` derives from this class and has three functions: begin() is called when the call
 // arrives, refuse() if it arrives while the server drains, and wrote() when the next message can
 // be written. Its constructor requests the call from gRPC, with accepted_event().
-template <class Self, class Grpc>
+template <class Self, class Grpc, class Service = grpc::Service>
 class StreamCall {
  public:
-  using Calls = StreamCalls<Self>;
+  using Calls = StreamCalls<Self, Service>;
   using Status = typename Grpc::Status;
 
   // Does not cancel a call that is finishing: it may end within the server's grace period.
