@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "kv/retry.h"
+
 namespace rift::caller {
 namespace {
 
@@ -19,59 +21,31 @@ Next after_unknown(Nature nature) {
   return Next::finish;
 }
 
+bool is_slow_to_pass(Code code) {
+  return code == Code::level_unreachable || code == Code::disk_full || code == Code::clock_skewed ||
+         code == Code::token_not_met;
+}
+
 }  // namespace
 
 bool is_conclusive(Nature nature, const Response& response) {
   if (response.outcome == Outcome::done) return true;
   if (response.outcome == Outcome::unknown || nature == Nature::read) return false;
   if (nature == Nature::counted) return false;  // another owner may have counted an earlier copy
-  // These are committed facts about the operation id, not about one copy of the request. A
-  // duplicate is the recorded result, whatever its code.
-  return response.receipt.duplicate || response.code == Code::condition_failed || response.code == Code::refused;
+  return is_settled(response);
 }
 
 bool is_absent(Code code) { return code == Code::unreachable || code == Code::disconnected || code == Code::not_ready; }
 
 Next judge(Nature nature, const Response& response) {
-  if (is_conclusive(nature, response)) return Next::finish;
-  switch (response.code) {
-    case Code::ok:
-    case Code::invalid:
-    case Code::too_large:
-    case Code::unsupported:
-    case Code::condition_failed:
-    case Code::compacted:
-    case Code::denied:
-    case Code::already_exists:
-    case Code::refused:
-      return Next::finish;
-    case Code::not_leader:
-      return Next::redirect;
-    case Code::wrong_node:
-    case Code::unknown_keyspace:
-      return Next::reload;
-    case Code::level_unreachable:
-    case Code::disk_full:
-    case Code::clock_skewed:
-    case Code::token_not_met:
-      return Next::elsewhere;
-    case Code::no_leader:
-    case Code::overloaded:
-    case Code::not_ready:
-    case Code::superseded_entry:
-    case Code::unreachable:
-      return Next::back_off;
-    case Code::dedup_expired:
-      return response.outcome == Outcome::not_done ? Next::renew : Next::finish;
-    case Code::timeout:
-    case Code::leadership_lost:
-    case Code::level_missed:
-    case Code::disconnected:
-    case Code::corruption:
-    case Code::io:
-      return response.outcome == Outcome::not_done ? Next::back_off : after_unknown(nature);
-  }
-  return Next::finish;
+  const Code code = response.code;
+  if (is_conclusive(nature, response) || is_permanent(code)) return Next::finish;
+  // The client can mend these causes itself.
+  if (code == Code::not_leader) return Next::redirect;
+  if (code == Code::wrong_node || code == Code::unknown_keyspace) return Next::reload;
+  if (code == Code::dedup_expired) return response.outcome == Outcome::not_done ? Next::renew : Next::finish;
+  if (is_slow_to_pass(code)) return Next::elsewhere;
+  return response.outcome == Outcome::not_done || took_no_effect(code) ? Next::back_off : after_unknown(nature);
 }
 
 Response refuse_unasked(RequestId id, Verb verb, Code code, std::string why) {

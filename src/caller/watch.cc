@@ -8,48 +8,12 @@
 #include "base/slow_line.h"
 #include "caller/policy.h"
 #include "kv/map_age.h"
+#include "kv/retry.h"
 
 namespace rift::caller {
 namespace {
 
 constexpr Duration watch_map_retry = std::chrono::milliseconds(500);
-
-// True if every node would give the same answer, now and later.
-bool is_final(Code code) {
-  switch (code) {
-    case Code::invalid:
-    case Code::too_large:
-    case Code::unsupported:
-    case Code::compacted:
-    case Code::denied:
-      return true;
-    case Code::ok:
-    case Code::condition_failed:
-    case Code::not_leader:
-    case Code::no_leader:
-    case Code::level_unreachable:
-    case Code::overloaded:
-    case Code::disk_full:
-    case Code::wrong_node:
-    case Code::unknown_keyspace:
-    case Code::not_ready:
-    case Code::already_exists:
-    case Code::refused:
-    case Code::superseded_entry:
-    case Code::clock_skewed:
-    case Code::token_not_met:
-    case Code::dedup_expired:
-    case Code::timeout:
-    case Code::leadership_lost:
-    case Code::level_missed:
-    case Code::disconnected:
-    case Code::corruption:
-    case Code::io:
-    case Code::unreachable:
-      return false;
-  }
-  return false;
-}
 
 bool has(const topology::Keyspace& keyspace, PartitionId id) {
   return std::any_of(keyspace.partitions.begin(), keyspace.partitions.end(),
@@ -173,7 +137,7 @@ void Watch::receive(Response response, Time now) {
   if (response.results && response.outcome == Outcome::done)
     return deliver(it->first, stream, std::move(response), now);
   const bool has_nowhere_else = options_.pinned && response.code == Code::wrong_node;
-  if (is_final(response.code) || has_nowhere_else) {
+  if (is_permanent(response.code) || has_nowhere_else) {
     if (response.results) response.results->partition = it->first;
     return end(std::move(response));
   }

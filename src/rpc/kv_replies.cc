@@ -1,4 +1,5 @@
 // The part of kv_messages.h for answers.
+#include "kv/retry.h"
 #include "riftkv/v1/kv.pb.h"
 #include "rpc/catalog.h"
 #include "rpc/kv_messages.h"
@@ -46,11 +47,11 @@ Outcome to_outcome(v1::Outcome outcome) {
   return Outcome::unknown;  // also for outcomes that only newer servers know
 }
 
-// A code that only newer servers know becomes one that fits the outcome.
-Code code_of(const v1::Reply& reply, Outcome outcome) {
-  if (const auto code = parse_code(reply.code())) return *code;
+// A code that only newer servers know becomes one that fits the outcome and the retry advice.
+Code nearest_code(const v1::Reply& reply, Outcome outcome) {
   if (outcome == Outcome::done) return Code::ok;
-  return outcome == Outcome::not_done ? Code::invalid : Code::io;
+  if (outcome == Outcome::unknown) return Code::io;
+  return reply.retry() == v1::RETRY_SAFE ? Code::not_ready : Code::invalid;
 }
 
 void fill_receipt(const Receipt& receipt, v1::Receipt& message) {
@@ -204,6 +205,7 @@ void fill(Response&& response, v1::Reply& reply) {
   const std::string_view code = to_string(response.code);
   reply.set_code(code.data(), code.size());
   reply.set_outcome(from_outcome(response.outcome));
+  reply.set_retry(static_cast<v1::Retry>(advise_retry(response)));
   reply.set_found(response.found);
   if (!response.value.empty()) reply.set_value(response.value.data(), response.value.size());
   if (response.version != Version{}) fill(response.version, *reply.mutable_version());
@@ -220,11 +222,13 @@ Response to_response(RequestId id, v1::Reply& reply) {
   Response response;
   response.id = id;
   response.outcome = to_outcome(reply.outcome());
-  response.code = code_of(reply, response.outcome);
+  const std::optional<Code> code = parse_code(reply.code());
+  response.code = code ? *code : nearest_code(reply, response.outcome);
   response.found = reply.found();
   if (!reply.value().empty()) response.value = Bytes(std::move(*reply.mutable_value()));
   if (reply.has_version()) response.version = to_version(reply.version());
   response.why = std::move(*reply.mutable_why());
+  if (!code && response.outcome != Outcome::done) response.why = reply.code() + ": " + response.why;
   response.hint = std::move(*reply.mutable_hint());
   response.receipt = to_receipt(reply.receipt());
   response.more = reply.more();
