@@ -2,6 +2,7 @@
 #include <map>
 #include <thread>
 
+#include <grpcpp/channel.h>
 #include <grpcpp/ext/proto_server_reflection_plugin.h>
 #include <grpcpp/resource_quota.h>
 #include <grpcpp/security/server_credentials.h>
@@ -57,8 +58,7 @@ class CallRecord {
     if (const auto open = open_.extract(id)) answer(open.mapped(), rpc::to_response({}, reply));
   }
 
-  void end(const grpc::Status& status) {
-    const Error error = client::to_error(status);
+  void end(const Error& error) {
     const Code code = error.code == Code::unreachable || error.code == Code::timeout ? error.code : Code::disconnected;
     const Lock lock(mutex_);
     for (const auto& [id, done] : open_) answer(done, refuse({}, code, error.detail));
@@ -81,7 +81,8 @@ class CallRecord {
 class KvProxy final : public v1::KvService::Service {
  public:
   KvProxy(const std::shared_ptr<grpc::Channel>& channel, std::shared_ptr<client::Diary> diary, NodeId node)
-      : node_(v1::KvService::NewStub(channel)),
+      : channel_(channel),
+        node_(v1::KvService::NewStub(channel)),
         diary_(std::move(diary)),
         writer_{.client = diary_->new_writer(false).client, .node = node} {}
 
@@ -89,8 +90,14 @@ class KvProxy final : public v1::KvService::Service {
                        v1::ExecuteResponse* response) override {
     CallRecord record(*diary_, writer_);
     record.begin(0, request->operation());
+    if (channel_->GetState(/*try_to_connect=*/false) != GRPC_CHANNEL_READY) {
+      if (grpc::Status probed = client::probe(channel_, *grpc::ClientContext::FromServerContext(*call)); !probed.ok()) {
+        record.end(client::to_read_error(probed));
+        return probed;
+      }
+    }
     grpc::Status status = node_->Execute(grpc::ClientContext::FromServerContext(*call).get(), *request, response);
-    status.ok() ? record.complete(0, response->reply()) : record.end(status);
+    status.ok() ? record.complete(0, response->reply()) : record.end(client::to_error(status));
     return status;
   }
 
@@ -129,7 +136,7 @@ class KvProxy final : public v1::KvService::Service {
     if (is_reading) call->TryCancel();  // nothing else interrupts a read
     requests.join();
     grpc::Status status = node->Finish();
-    record.end(status);
+    record.end(client::to_error(status));
     return status;
   }
 
@@ -140,6 +147,7 @@ class KvProxy final : public v1::KvService::Service {
     return is_valid;
   }
 
+  const std::shared_ptr<grpc::Channel> channel_;
   const std::unique_ptr<v1::KvService::Stub> node_;
   const std::shared_ptr<client::Diary> diary_;
   const client::Diary::Writer writer_;

@@ -150,11 +150,13 @@ class Writer {
 };
 
 // The node that has given the client its map may be cut off from the others.
-topology::Catalog newest_map(const Client& client) {
+Result<topology::Catalog> newest_map(const Client& client) {
   const auto known = client.catalog();
   topology::Catalog newest = *known;
   for (const auto& [node, member] : known->members) {
     auto other = AdminClient(member.client_address, map_limit).catalog();
+    // The client's own map lacks the keyspaces that only a newer release understands.
+    if (!other && other.error().code == Code::corruption) return fail(Code::unsupported, other.error().detail);
     if (other && other->cluster == newest.cluster && other->epoch > newest.epoch) newest = std::move(*other);
   }
   return newest;
@@ -176,7 +178,7 @@ Result<std::vector<topology::User>> users_of(Client& client, const topology::Cat
 }
 
 Result<Manifest> create_locked(Client& client, const CreateOptions& options, const Reporter& reporter) {
-  const topology::Catalog catalog = newest_map(client);
+  const topology::Catalog catalog = TRY(newest_map(client));
   const auto keyspaces = TRY(choose_keyspaces(catalog, options.keyspaces, reporter));
   const std::vector<std::uint32_t> numbers = numbers_in(options.folder);
   Manifest manifest{

@@ -32,15 +32,28 @@ class AdminClient::Impl {
         address_(with_brackets(endpoint)),
         deadline_(client::bounded(deadline)) {}
 
+  // For calls that change nothing.
   template <class Stub, class RequestMessage, class Answer>
   Result<void> call(Stub& on, grpc::Status (Stub::*method)(grpc::ClientContext*, const RequestMessage&, Answer*),
                     const RequestMessage& request, Answer& answer, Duration elapsed = {}) {
     grpc::ClientContext context;
-    if (!dialer) return tl::unexpected<Error>(dialer.error());
-    dialer->authorize(context, address_);
-    context.set_deadline(std::chrono::system_clock::now() +
-                         std::chrono::duration_cast<std::chrono::microseconds>(deadline_ - elapsed));
+    TRY(prepare(context, elapsed));
     const grpc::Status status = (on.*method)(&context, request, &answer);
+    if (!status.ok()) return tl::unexpected<Error>(client::to_read_error(status));
+    return {};
+  }
+
+  // Fails with `unreachable` only if the change was not sent.
+  template <class Method, class RequestMessage, class Answer>
+  Result<void> change(Method method, const RequestMessage& request, Answer& answer) {
+    const Time begun = steady_now();
+    grpc::ClientContext probing;
+    TRY(prepare(probing, {}));
+    if (const grpc::Status probed = client::probe(channel, probing); !probed.ok())
+      return tl::unexpected<Error>(client::to_read_error(probed));
+    grpc::ClientContext context;
+    TRY(prepare(context, steady_now() - begun));
+    const grpc::Status status = (*stub.*method)(&context, request, &answer);
     if (!status.ok()) return tl::unexpected<Error>(client::to_error(status));
     return {};
   }
@@ -64,6 +77,14 @@ class AdminClient::Impl {
   std::unique_ptr<grpc::health::v1::Health::Stub> health;
 
  private:
+  Result<void> prepare(grpc::ClientContext& context, Duration elapsed) const {
+    if (!dialer) return tl::unexpected<Error>(dialer.error());
+    dialer->authorize(context, address_);
+    context.set_deadline(std::chrono::system_clock::now() +
+                         std::chrono::duration_cast<std::chrono::microseconds>(deadline_ - elapsed));
+    return {};
+  }
+
   std::string address_;
   Duration deadline_;
 };
@@ -102,7 +123,7 @@ Result<void> AdminClient::found(const ClusterId& cluster, const std::vector<topo
   rpc::fill(cluster, *request.mutable_cluster());
   for (const topology::Member& member : members) rpc::fill(member, *request.add_members());
   request.set_allow_teaching(allow_teaching);
-  return impl_->call(*impl_->stub, &v1::AdminService::Stub::Found, request, answer);
+  return impl_->change(&v1::AdminService::Stub::Found, request, answer);
 }
 
 Result<topology::Catalog> AdminClient::catalog() {
@@ -115,7 +136,7 @@ Result<topology::Catalog> AdminClient::create_keyspace(const topology::KeyspaceS
   v1::CreateKeyspaceRequest request;
   v1::CreateKeyspaceResponse answer;
   rpc::fill(spec, request);
-  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::CreateKeyspace, request, answer));
+  TRY(impl_->change(&v1::AdminService::Stub::CreateKeyspace, request, answer));
   return client::to_catalog(answer.catalog());
 }
 
@@ -124,7 +145,7 @@ Result<topology::Catalog> AdminClient::drop_keyspace(const std::string& name, bo
   v1::DropKeyspaceResponse answer;
   request.set_only_if_restoring(only_if_restoring);
   request.set_name(name);
-  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::DropKeyspace, request, answer));
+  TRY(impl_->change(&v1::AdminService::Stub::DropKeyspace, request, answer));
   return client::to_catalog(answer.catalog());
 }
 
@@ -132,7 +153,7 @@ Result<topology::Catalog> AdminClient::alter_keyspace(const topology::KeyspaceAl
   v1::AlterKeyspaceRequest request;
   v1::AlterKeyspaceResponse answer;
   rpc::fill(change, request);
-  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::AlterKeyspace, request, answer));
+  TRY(impl_->change(&v1::AdminService::Stub::AlterKeyspace, request, answer));
   return client::to_catalog(answer.catalog());
 }
 
@@ -140,7 +161,7 @@ Result<topology::Catalog> AdminClient::change_members(const topology::MemberChan
   v1::ChangeMembersRequest request;
   v1::ChangeMembersResponse answer;
   rpc::fill(change, *request.mutable_change());
-  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::ChangeMembers, request, answer));
+  TRY(impl_->change(&v1::AdminService::Stub::ChangeMembers, request, answer));
   return client::to_catalog(answer.catalog());
 }
 
@@ -148,7 +169,7 @@ Result<topology::Catalog> AdminClient::change_users(const topology::UserChange& 
   v1::ChangeUsersRequest request;
   v1::ChangeUsersResponse answer;
   rpc::fill(change, request);
-  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::ChangeUsers, request, answer));
+  TRY(impl_->change(&v1::AdminService::Stub::ChangeUsers, request, answer));
   return client::to_catalog(answer.catalog());
 }
 
@@ -156,7 +177,7 @@ Result<void> AdminClient::join(const topology::Catalog& catalog) {
   v1::JoinRequest request;
   v1::JoinResponse answer;
   rpc::fill(catalog, *request.mutable_catalog());
-  return impl_->call(*impl_->stub, &v1::AdminService::Stub::Join, request, answer);
+  return impl_->change(&v1::AdminService::Stub::Join, request, answer);
 }
 
 Result<void> AdminClient::transfer(PartitionId partition, NodeId to) {
@@ -164,7 +185,7 @@ Result<void> AdminClient::transfer(PartitionId partition, NodeId to) {
   v1::TransferResponse answer;
   request.set_partition(partition.value());
   request.set_to(to.value());
-  return impl_->call(*impl_->stub, &v1::AdminService::Stub::Transfer, request, answer);
+  return impl_->change(&v1::AdminService::Stub::Transfer, request, answer);
 }
 
 Result<topology::Catalog> AdminClient::recover(const topology::AcceptedLoss& loss) {
@@ -174,7 +195,7 @@ Result<topology::Catalog> AdminClient::recover(const topology::AcceptedLoss& los
   for (const NodeId node : loss.lost) request.add_lost(node.value());
   for (const auto& [partition, survivor] : loss.survivors)
     (*request.mutable_survivors())[partition.value()] = survivor.value();
-  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::Recover, request, answer));
+  TRY(impl_->change(&v1::AdminService::Stub::Recover, request, answer));
   return client::to_catalog(answer.catalog());
 }
 
@@ -199,7 +220,7 @@ Result<env::Reclaiming> AdminClient::reclaim(bool starts) {
   v1::ReclaimRequest request;
   v1::ReclaimResponse answer;
   request.set_start(starts);
-  TRY(impl_->call(*impl_->stub, &v1::AdminService::Stub::Reclaim, request, answer));
+  TRY(impl_->change(&v1::AdminService::Stub::Reclaim, request, answer));
   return env::Reclaiming{.stored_bytes = answer.stored_bytes(),
                          .is_running = answer.running(),
                          .failure = answer.failure(),

@@ -43,8 +43,9 @@ void MapFetch::cancel() {
 
 void MapFetch::finished(bool) {
   const auto call = std::move(call_);
-  const v1::CatalogResponse& answer = call->answer;
-  if (!call->status.ok()) return done_(tl::unexpected<Error>(to_error(call->status)), map_age_unknown);
+  v1::CatalogResponse& answer = call->answer;
+  if (!call->status.ok()) return done_(tl::unexpected<Error>(to_read_error(call->status)), map_age_unknown);
+  keep_known_parts(*answer.mutable_catalog());
   done_(to_catalog(answer.catalog()), rpc::to_duration(answer.map_age_ms()));
 }
 

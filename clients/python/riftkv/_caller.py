@@ -13,6 +13,7 @@ from riftkv._errors import ConditionFailed, Failure, NotDone, Unknown
 from riftkv._history import History
 from riftkv._nodes import MESSAGE_BYTES_MAX, Nodes, closing, refusal
 from riftkv._read_own import ReadOwn
+from riftkv._retry import READS, is_settled, may_pass
 from riftkv._values import Item, Receipt, Retry
 from riftkv.v1 import admin_pb2 as admin
 from riftkv.v1 import kv_pb2 as kv
@@ -26,8 +27,6 @@ REMEMBERED_FOR = 110.0  # those two minutes, less what the clocks may differ
 ATTEMPT_TIMEOUT = 1.0  # then an operation that is safe to repeat is sent to another node too
 SLOW_LINE_BYTES_PER_SECOND = 125_000
 REFUSAL_TIME = 0.05  # with less time left, one more copy would only make a known outcome unknown
-READS = {"get", "multi_get", "scan"}
-FINAL = {"invalid", "too_large", "unsupported", "unknown_keyspace", "compacted", "dedup_expired", "denied"}
 # Another ap owner may serve after these.
 ELSEWHERE = {"level_unreachable", "disk_full", "clock_skewed", "token_not_met"}
 ABSENT = {"unreachable", "disconnected", "not_ready", "timeout"}
@@ -49,13 +48,6 @@ class _Lane:
     def next(self) -> kv.OpId:
         self.sequence += 1
         return kv.OpId(client_high=self.high, client_low=self.low, sequence=self.sequence, floor=self.sequence, first=True)
-
-
-def _is_conclusive(reply: kv.Reply) -> bool:
-    """Whether the reply settles the outcome of a write, whatever has become of its other copies."""
-    was_applied = reply.receipt.index > 0 and reply.code in ("invalid", "too_large")
-    is_recorded = reply.receipt.duplicate or reply.code in ("condition_failed", "refused") or was_applied
-    return reply.outcome == kv.OUTCOME_DONE or (reply.outcome == kv.OUTCOME_NOT_DONE and is_recorded)
 
 
 def _is_counted_once(keyspace: admin.Keyspace, operation: kv.Operation) -> bool:
@@ -156,17 +148,18 @@ class _Attempts:
 
     def _judge(self, address: str, reply: kv.Reply) -> kv.Reply | None:
         self._nodes.learn(self._keyspace, address, reply)
-        if _is_conclusive(reply):
+        if is_settled(reply):
             if reply.receipt.read_path != kv.READ_PATH_LOCAL:
                 self._caller.back_offs[self._keyspace.name].served()
             return reply
         if reply.code in ABSENT:
             self._nodes.avoid(self._keyspace.name, address)
         if reply.outcome != kv.OUTCOME_NOT_DONE:
+            reply.outcome = kv.OUTCOME_UNKNOWN  # also for an outcome that only newer nodes know
             self._doubt = reply
         elif reply.code != "unreachable" or self._refusal is None or self._refusal.code == "unreachable":
             self._refusal = reply  # an answer of a node says more than a closed port
-        if reply.code in FINAL or (self._doubt and not self._is_repeatable):
+        if not may_pass(reply) or (self._doubt and not self._is_repeatable):
             return self._verdict(reply)
         if (reply.code in ELSEWHERE and not self._insists) or (reply.code == "unreachable" and self._unable):
             self._unable.add(address)
@@ -282,6 +275,6 @@ class Caller:
             # It cannot have forgotten the lane so soon.
             if reply.code == "dedup_expired" and boot_time() - born < REMEMBERED_FOR:
                 reply = refusal("refused", "the write was not applied, and will be rejected if it arrives later")
-        if not _is_conclusive(reply):
+        if not is_settled(reply):
             reply.outcome = kv.OUTCOME_UNKNOWN
         return reply

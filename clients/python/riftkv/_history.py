@@ -20,6 +20,7 @@ from typing import Any, Callable, Iterator
 
 from riftkv._errors import NotDone
 from riftkv._nodes import Nodes, refusal
+from riftkv._values import to_level
 from riftkv.v1 import kv_pb2 as kv
 
 VALUE_BYTES_MAX = 1024
@@ -123,7 +124,7 @@ def _completion(asked: Line, reply: kv.Reply) -> Line:
     version = _version(reply.version) if is_done or has_failed else ""
     revision = reply.version.create_revision if asked["f"] == "lock" else reply.version.modify_revision
     optional = {"error": reply.why, "version": version, "revision": str(revision) if is_done and revision else "",
-                "held": LEVELS[reply.receipt.reached] if reply.receipt.degraded else ""}
+                "held": LEVELS[to_level(reply.receipt.reached)] if reply.receipt.degraded else ""}
     line.update({name: value for name, value in optional.items() if value})
     if is_done and asked["f"] == "read":
         line["value"] = [asked["value"][0], found]

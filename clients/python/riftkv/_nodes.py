@@ -18,6 +18,7 @@ import grpc
 
 from riftkv._credentials import Credentials
 from riftkv._errors import NotDone
+from riftkv._retry import READS
 from riftkv.v1 import admin_pb2 as admin
 from riftkv.v1 import kv_pb2 as kv
 
@@ -55,14 +56,31 @@ def closing() -> NotDone:
     return NotDone("not_ready", "the client is closed")
 
 
-def reply_of(address: str, error: Any) -> kv.Reply:
-    """What an error of gRPC says about a request. Few of them prove that nothing was done."""
+def _describe_connection_failure(details: str) -> str:
+    """Rewords gRPC's message for people. No code or outcome depends on it."""
+    if re.match("DNS resolution failed|errors resolving", details):
+        return "no such host"
+    if re.search("(?i)verify.failed", details):
+        return "the node's certificate has expired, or is from another CA"
+    return "no connection: nothing listens on this port" if "refused" in details else "no connection"
+
+
+def _is_connected(channel: Any) -> bool:
+    """The public form of this call needs a thread for each channel. Without it, every write is probed."""
+    try:
+        return bool(channel._channel.check_connectivity_state(False) == grpc.ChannelConnectivity.READY.value[0])
+    except AttributeError:
+        return False
+
+
+def reply_of(address: str, error: Any, is_write: bool = False) -> kv.Reply:
+    """What an error of gRPC says about a request. No status proves that a write was not sent."""
     status, details = error.code(), error.details() or ""
-    if status == grpc.StatusCode.UNAVAILABLE and re.match("failed to connect|DNS resolution failed|errors resolving", details):
-        cause = ("no such host" if not details.startswith("failed") else
-                 "the node's certificate has expired, or is from another CA" if re.search("(?i)verify.failed", details) else
-                 "no connection: nothing listens on this port" if "refused" in details else "no connection")
-        return refusal("unreachable", f"{address}: {cause}")
+    if status == grpc.StatusCode.UNAVAILABLE and not is_write:
+        code, _, why = details.partition(": ")  # the form of a node's message
+        if code == "not_ready":
+            return refusal(code, f"{address}: {why}")
+        return refusal("unreachable", f"{address}: {_describe_connection_failure(details)}")
     if status == grpc.StatusCode.PERMISSION_DENIED:
         return refusal("denied", f"{address}: {details.removeprefix('denied: ')}")
     if status == grpc.StatusCode.UNIMPLEMENTED:
@@ -212,7 +230,7 @@ class Nodes:
                 if reply.code != "timeout" or address not in errors:
                     errors[address] = reply
             address = self.after(address)
-        has_answered = any(reply.code == "not_ready" or ": not_ready: " in reply.why for reply in errors.values())
+        has_answered = any(reply.code == "not_ready" for reply in errors.values())
         why = "; ".join(reply.why for reply in errors.values()) or "the deadline passed before any node was contacted"
         raise NotDone("not_ready" if has_answered else "unreachable", why)
 
@@ -235,6 +253,12 @@ class Nodes:
 
     async def send(self, address: str, operation: kv.Operation, timeout: float) -> kv.Reply:
         """One copy of a request. An error of gRPC is returned as a reply too."""
+        is_write = operation.WhichOneof("verb") not in READS
+        if is_write and not self.is_closed and not _is_connected(self._channel(address)):
+            until = time.monotonic() + timeout
+            if (unreachable := await self._probe(address, timeout)) is not None:
+                return unreachable
+            timeout = until - time.monotonic()
         if self.is_closed:
             return refusal(closing().code, closing().why)
         call = self._channel(address).unary_unary("/riftkv.v1.KvService/Execute", *_coders(kv.ExecuteResponse))
@@ -242,8 +266,18 @@ class Nodes:
             asked = call.future(kv.ExecuteRequest(operation=operation), timeout, self._credentials.metadata(address))
             reply: kv.Reply = (await _ended(asked)).reply
         except grpc.RpcError as error:
-            return reply_of(address, error)
+            return reply_of(address, error, is_write)
         return reply
+
+    async def _probe(self, address: str, timeout: float) -> kv.Reply | None:
+        """Connects by a call that changes nothing. If that fails, the write is certainly not sent."""
+        call = self._channel(address).unary_unary("/grpc.health.v1.Health/Check")
+        try:
+            await _ended(call.future(b"", timeout, self._credentials.metadata(address)))
+        except grpc.RpcError as error:
+            if error.code() in (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED):
+                return refusal("unreachable", reply_of(address, error).why)
+        return None
 
     def watch(self, address: str, operation: kv.Operation) -> Stream:
         call = self._channel(address).unary_stream("/riftkv.v1.KvService/Watch", *_coders(kv.ExecuteResponse))

@@ -44,6 +44,14 @@ class Level(enum.IntEnum):
     ANY = 4  # ap writes: one durable write is enough, even on a fallback replica
 
 
+def to_level(number: int) -> Level:
+    """A level that only newer nodes know is UNSPECIFIED."""
+    try:
+        return Level(number)
+    except ValueError:
+        return Level.UNSPECIFIED
+
+
 @dataclass(frozen=True)
 class Retry:
     """The retry policy. With any policy, a write takes effect at most once."""
@@ -84,7 +92,7 @@ class Receipt:
     @staticmethod
     def _of(message: kv.Receipt) -> Receipt:
         bound = message.staleness_bound_ns / 1e9 if message.HasField("staleness_bound_ns") else None
-        return Receipt(Level(message.asked), Level(message.reached), tuple(message.acknowledged_by), message.served_by,
+        return Receipt(to_level(message.asked), to_level(message.reached), tuple(message.acknowledged_by), message.served_by,
                        message.leader, bound, message.hints_left, message.superseded, message.duplicate,
                        message.degraded)
 

@@ -9,6 +9,7 @@ from typing import AsyncIterator, Literal
 
 from riftkv._errors import NotDone
 from riftkv._nodes import Nodes, Stream, closing, refusal
+from riftkv._retry import may_pass
 from riftkv._values import Change, Changes, Item, Range, Receipt, Version
 from riftkv.v1 import kv_pb2 as kv
 
@@ -16,7 +17,6 @@ SILENCE_MAX = 5.0  # nodes report progress every two seconds
 GREETING_PATIENCE = 1.0  # they answer a watch from now at once
 BACK_OFF_MIN = 0.02
 BACK_OFF_MAX = 0.5
-FINAL = {"invalid", "too_large", "unsupported", "compacted", "unknown_keyspace", "denied"}
 KINDS: dict[int, Literal["put", "deleted", "expired"]] = {
     kv.EVENT_KIND_PUT: "put", kv.EVENT_KIND_DELETE: "deleted", kv.EVENT_KIND_EXPIRED: "expired"}
 
@@ -68,8 +68,8 @@ class Watch:
         """
         until = time.monotonic() + wait
         while (reply := await self._reply(until)) is not None:
-            if reply.results.events:
-                return Changes(_changes(reply), self.position)
+            if changes := _changes(reply):
+                return Changes(changes, self.position)
         return Changes([], self.position)
 
     async def _next_from(self, position: str, wait: float) -> Changes:
@@ -111,7 +111,7 @@ class Watch:
                 reply = refusal("timeout", f"{self._address}: no response in time")
             if reply.outcome == kv.OUTCOME_DONE and not reply.results.next_key:
                 return refusal("unsupported", f"{self._address}: the node's version is too old to report watch positions")
-            if reply.outcome == kv.OUTCOME_DONE or reply.code in FINAL:
+            if reply.outcome == kv.OUTCOME_DONE or not may_pass(reply):
                 self._failures = 0
                 return reply
             self._stream.close()

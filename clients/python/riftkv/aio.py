@@ -289,8 +289,8 @@ class Keyspace:
                     deleted += reply.results.deleted
                     if progress:
                         progress(deleted)
-                    # A repeated answer may say that it lacks next_key. Repeat the step.
-                    first = reply.results.next_key or (first if reply.receipt.duplicate and reply.why else None)
+                    # A repeated answer has its next_key too: nodes drop it only if a client id has many open writes.
+                    first = reply.results.next_key or None
         except Failure as failure:
             if isinstance(failure, NotDone) and not deleted:
                 raise

@@ -6,6 +6,7 @@
 #include <atomic>
 
 #include "api/errors.h"
+#include "client/admin.h"
 #include "client/errors.h"
 #include "fake_node.h"
 #include "tests/unit/chaos_live/sockets.h"
@@ -210,10 +211,12 @@ TEST(Client, ConnectingTellsWhatTheNodeThatAnswersSays) {
 }
 
 TEST(Client, KnowsWhatNeverLeftFromWhatMayHave) {
-  const auto code = [](const char* text) { return client::to_error({grpc::StatusCode::UNAVAILABLE, text}).code; };
-  EXPECT_EQ(code("failed to connect to all addresses; last error: refused"), Code::unreachable);
-  EXPECT_EQ(code("DNS resolution failed for foo: C-ares status is not ARES_SUCCESS"), Code::unreachable);
-  EXPECT_EQ(code("Socket closed"), Code::disconnected);
+  for (const char* text : {"failed to connect to all addresses", "Socket closed", "other words"}) {
+    EXPECT_EQ(client::to_error({grpc::StatusCode::UNAVAILABLE, text}).code, Code::disconnected);
+    EXPECT_EQ(client::to_read_error({grpc::StatusCode::UNAVAILABLE, text}).code, Code::unreachable);
+  }
+  const std::string closed = FakeCluster().address();
+  EXPECT_EQ(AdminClient(closed).drop_keyspace("bank").error().code, Code::unreachable);
 }
 
 // These refusals prove that the call had no effect, and must mean the same on both sides.
