@@ -120,3 +120,22 @@ def test_the_owner_of_a_folder_does_not_get_an_export_of_root(rift: Shell, tmp_p
     os.chown(tmp_path, 12345, 12345)
     rift(f"export --ks text --file {tmp_path}/out.csv")
     assert (tmp_path / "out.csv").stat().st_uid == 0
+
+
+def test_rows_that_replace_each_other_are_counted(rift: Shell) -> None:
+    (rift.folder / "towns.csv").write_text("town,people\nSpringfield,114\nSalem,175\nSpringfield,169\nSalem,44\n")
+    words = "--file towns.csv --key town --value people"
+    for merge, expected in (("lww", (2, 4)), ("counter", (0, 0)), ("siblings", (0, 0))):
+        rift(f"keyspace create towns_{merge} --mode ap --merge {merge} --partitions 1")
+        told = rift.json(f"import --ks towns_{merge} {words}")
+        assert (told["replaced"], told["first_replacing_line"]) == expected
+    for command in ("import", "mput"):
+        notice = rift.attempt(f"{command} --ks towns_lww {words}").stderr
+        assert "2 rows replace" in notice and "line 4 ('Springfield')" in notice
+
+
+def test_whole_documents_come_from_a_pipe(rift: Shell) -> None:
+    rift("keyspace create documents --mode cp")
+    document = '{"user": {"id": 7}, "price": 1.50}\n'
+    rift("import --ks documents --file - --key user.id --whole", input=document)
+    assert rift("get --ks documents 7") == document

@@ -42,6 +42,9 @@ Result<Pair> pair_of(const std::string& text, bool is_exact) {
   return Pair{.key = text.substr(0, equals), .value = text.substr(equals + 1), .ttl = {}};
 }
 
+// An export has several rows for a large Redis collection. True for all but the last of them.
+bool is_unfinished(const Pair& pair) { return !pair.rows.empty() && pair.value == rows::incomplete_value; }
+
 // The pairs to put: those of the file, then those of the command line.
 class PairSource {
  public:
@@ -55,7 +58,7 @@ class PairSource {
     bool is_cut = false;
     TRY(source.for_each([&](const Pair& pair) {
       ++source.size_;
-      is_cut = !pair.rows.empty() && pair.value == rows::incomplete_value;
+      is_cut = is_unfinished(pair);
     }));
     if (is_cut)
       return rift::fail(Code::invalid, "the file ends within a Redis collection; keep all lines of a key in one file");
@@ -81,9 +84,20 @@ class PairSource {
   }
 
   // A repeated import would add the same numbers again. So it must not stop half way at a bad row.
-  Result<void> check_for(topology::Merge merge) {
-    merge_ = merge;
-    return for_each([](const Pair&) {});
+  void check_for(topology::Merge merge) { merge_ = merge; }
+
+  // Checks each row, and counts those that replace an earlier one under this merge policy.
+  Result<Repeats> survey(topology::Merge merge) {
+    const bool replaces = file_ && merge == topology::Merge::lww;
+    const std::uint64_t compared = replaces ? size_ - pairs_.size() : 0;
+    RepeatedKeys keys({.rows = compared});
+    while (keys.begin_pass()) {
+      std::uint64_t row = 0;
+      TRY(for_each([&](const Pair& pair) {
+        if (row++ < compared && !is_unfinished(pair)) keys.add(pair.key, file_->lines());
+      }));
+    }
+    return keys.repeats();
   }
 
   const std::optional<PairFile>& file() const { return file_; }
@@ -100,13 +114,16 @@ Exit put_all(const Context& context, const MputOptions& options, PairSource& sou
   const auto client = connect(options.target);
   if (!client) return show_connect_error(context, options.target, client.error());
   const auto catalog = (*client)->catalog();
-  const topology::Keyspace* keyspace = options.is_import ? catalog->find(options.keyspace) : nullptr;
-  const topology::Merge merge = keyspace != nullptr ? keyspace->merge : topology::Merge::lww;
+  const topology::Keyspace* keyspace = catalog->find(options.keyspace);
+  const topology::Merge policy = keyspace != nullptr ? keyspace->merge : topology::Merge::lww;
+  const topology::Merge merge = options.is_import ? policy : topology::Merge::lww;  // mput only puts
   if (keyspace == nullptr && source.size() == 0)
     return show_error(context.format,
                       {Code::unknown_keyspace, fmt::format("there is no keyspace '{}'", options.keyspace)});
-  if (const auto checked = options.is_import ? source.check_for(merge) : Result<void>(); !checked)
-    return show_error(context.format, checked.error(), "correct the file and import it again; nothing was written");
+  if (options.is_import) source.check_for(merge);
+  const auto repeats = source.survey(policy);
+  if (!repeats)
+    return show_error(context.format, repeats.error(), "correct the file and import it again; nothing was written");
   for (const std::string& remark : source.file() ? source.file()->remarks() : std::vector<std::string>())
     tell("{}\n", remark);
   const auto start = std::chrono::steady_clock::now();
@@ -125,7 +142,8 @@ Exit put_all(const Context& context, const MputOptions& options, PairSource& sou
   const Exit exit = report.end({.keyspace = options.keyspace,
                                 .seconds = took.count(),
                                 .lines = source.file() ? source.file()->lines() : 0,
-                                .summary = source.file() ? source.file()->summary() : ""});
+                                .summary = source.file() ? source.file()->summary() : "",
+                                .repeats = *repeats});
   if (merge == topology::Merge::counter && (exit != Exit::done || !read))
     tell("Do not repeat the whole import: the rows that succeeded would be added to the counters twice.\n");
   if (read) return exit;
@@ -170,12 +188,16 @@ void add_loading_options(CLI::App& command, Context& context, const std::shared_
       ->excludes(header);
   refuse_empty(command
                    .add_option("--key", layout.key,
-                               "Column or JSON field that holds the keys: a name, or a column number starting at 1")
+                               "Column or JSON field that holds the keys: a name, a column number starting at 1, or a "
+                               "path such as user.id")
                    ->needs("--file"),
                "the column named 'key'");
   refuse_empty(
       command.add_option("--value", layout.value, "Column or JSON field that holds the values")->needs("--file"),
       "the column named 'value'");
+  command.add_flag("--whole", layout.is_whole, "Store each whole JSON object as the value of its key")
+      ->needs("--file")
+      ->excludes("--value");
   command.add_option("--ttl", options->ttl, "Expire the keys after this time: 10s, 5m");
   command.add_option(
       "-c,--level", options->level,

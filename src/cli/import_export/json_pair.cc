@@ -5,6 +5,7 @@
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include "base/text.h"
@@ -19,18 +20,18 @@ constexpr const char* json_lines_advice = "JSON Lines has one object per line: {
 
 constexpr int nesting_max = 512;
 
-// Returns the source text of an object's names and values, in turn. The library does not keep it,
-// and would print 1.50 as 1.5. The result has a meaning only if the line is a valid object.
+// Returns the source text of an object's names and values, in turn, or of an array's elements. The
+// library does not keep it, and would print 1.50 as 1.5. The result has a meaning only for valid JSON.
 Result<std::vector<std::string_view>> split_members(std::string_view line) {
   std::vector<std::string_view> parts;
   int depth = 0;
   bool is_quoted = false;
-  for (std::size_t at = 0, begin = line.find('{') + 1; at < line.size(); ++at) {
+  for (std::size_t at = 0, begin = line.find_first_of("{[") + 1; at < line.size(); ++at) {
     const char symbol = line[at];
     if (symbol == '"') is_quoted = !is_quoted;
     if (symbol == '\\') ++at;
     if (is_quoted) continue;
-    if (depth == 1 && begin < at && (symbol == ':' || symbol == ',' || symbol == '}')) {
+    if (depth == 1 && begin < at && (symbol == ':' || symbol == ',' || symbol == '}' || symbol == ']')) {
       parts.push_back(trimmed(line.substr(begin, at - begin)));
       begin = at + 1;
     }
@@ -45,6 +46,8 @@ Result<nlohmann::json> object_of(const std::string& line) {
   if (trimmed(line).starts_with('['))
     return rift::fail(Code::invalid,
                       fmt::format("the input is a JSON array; convert it with `jq -c '.[]'`. {}", json_lines_advice));
+  // The library would take it for the end of the line.
+  if (line.find('\0') != std::string::npos) return rift::fail(Code::invalid, json_lines_advice);
   try {
     nlohmann::json object = nlohmann::json::parse(line);
     if (object.is_object()) return object;
@@ -90,9 +93,49 @@ Result<std::string> bytes_of(const std::string& name, std::string text) {
 // "key", "value", "ttl", "rift_rows", or empty for a field that is not read.
 std::string role_of_field(const std::string& name, const PairLayout& layout) {
   if (layout.key.empty() ? name == "key" || name == "key_base64" : name == layout.key) return "key";
+  if (layout.is_whole) return "";
   if (layout.value.empty() ? name == "value" || name == "value_base64" : name == layout.value) return "value";
   if (name == "rift_rows" || name == "rift_rows_base64") return "rift_rows";
   return name == "ttl" ? name : "";
+}
+
+// Returns the source text at a path such as user.emails.0 in valid JSON, or an empty text. A name
+// may contain dots itself.
+Result<std::string_view> source_at(std::string_view source, std::string_view path) {
+  const bool is_array = source.starts_with('[');
+  if (!is_array && !source.starts_with('{')) return std::string_view();
+  const std::vector<std::string_view> parts = TRY(split_members(source));
+  std::string_view found;
+  for (std::size_t i = is_array ? 0 : 1; i < parts.size(); i += is_array ? 1 : 2) {
+    const std::string name = is_array ? std::to_string(i) : nlohmann::json::parse(parts[i - 1]).get<std::string>();
+    std::string_view match = path == name ? parts[i] : std::string_view();
+    if (path.starts_with(name + '.')) match = TRY(source_at(parts[i], path.substr(name.size() + 1)));
+    if (match.empty()) continue;
+    if (!found.empty()) return rift::fail(Code::invalid, fmt::format("'{}' appears twice in this object", path));
+    found = match;
+  }
+  return found;
+}
+
+// For a key or value that is not at the top level. `names` are the fields that are.
+Result<std::string> nested_text(std::string_view line, const std::string& path, bool is_value,
+                                const std::set<std::string>& names) {
+  if (path.empty()) {
+    return rift::fail(Code::invalid,
+                      is_value ? "this object has no field 'value'; use --whole to store the whole object, or --value "
+                                 "to select a field"
+                               : "this object has no field 'key'; use --key to select a field, such as id or user.id");
+  }
+  const std::string_view source = TRY(source_at(line.substr(line.find('{')), path));
+  if (!source.empty()) return text_of(path, nlohmann::json::parse(source), source, is_value);
+  return rift::fail(Code::invalid,
+                    fmt::format("this object has no field '{}' (its top level has: {:.200}); write a nested field as "
+                                "user.id, and an array's first element as emails.0",
+                                path, fmt::format("{}", fmt::join(names, ", "))));
+}
+
+bool is_inside(const std::string& path, const std::string& name) {
+  return path.size() > name.size() && path.starts_with(name) && path[name.size()] == '.';
 }
 
 }  // namespace
@@ -105,7 +148,7 @@ Result<Pair> pair_of_json(const std::string& line, std::set<std::string>& ignore
   for (std::size_t i = 0; i + 1 < parts.size(); i += 2) {
     const auto parsed = nlohmann::json::parse(parts[i], nullptr, /*allow_exceptions=*/false);
     const auto field = parsed.is_string() ? object.find(parsed.get<std::string>()) : object.end();
-    if (field == object.end()) return rift::fail(Code::invalid, json_lines_advice);  // after a NUL
+    if (field == object.end()) return rift::fail(Code::invalid, json_lines_advice);
     const std::string& name = field.key();
     if (!names.insert(name).second)
       return rift::fail(Code::invalid, fmt::format("'{}' appears twice in this object", name));
@@ -119,18 +162,14 @@ Result<Pair> pair_of_json(const std::string& line, std::set<std::string>& ignore
             Code::invalid,
             fmt::format("'{}' conflicts with another field; use either the plain or the _base64 field, not both",
                         name));
-    } else if (ignored.size() < ignored_max) {
+    } else if (!layout.is_whole && ignored.size() < ignored_max && !is_inside(layout.key, name) &&
+               !is_inside(layout.value, name)) {
       ignored.insert(name);
     }
   }
-  for (const auto& [role, asked] : {std::pair{"key", &layout.key}, {"value", &layout.value}}) {
-    if (texts.contains(role)) continue;
-    if (!asked->empty())
-      return rift::fail(Code::invalid, fmt::format("this object has no field '{}' at its top level", *asked));
-    return rift::fail(
-        Code::invalid,
-        fmt::format("key or value is missing; {}. Use --key and --value to select other fields", json_lines_advice));
-  }
+  if (layout.is_whole) texts["value"] = trimmed(std::string_view(line).substr(line.find('{')));
+  if (!texts.contains("key")) texts["key"] = TRY(nested_text(line, layout.key, /*is_value=*/false, names));
+  if (!texts.contains("value")) texts["value"] = TRY(nested_text(line, layout.value, /*is_value=*/true, names));
   Pair pair{.key = std::move(texts["key"]), .value = std::move(texts["value"]), .ttl = {}};
   pair.rows = std::move(texts["rift_rows"]);
   if (!texts.contains("ttl")) return pair;

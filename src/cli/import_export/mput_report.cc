@@ -3,6 +3,8 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
+#include "chaos/report/words.h"
 #include "cli/common/json_parts.h"
 
 namespace rift::cli {
@@ -41,10 +43,18 @@ Exit MputReport::end(const RunInfo& run) const {
   if (format_ == Format::json) {
     write_out(
         "{{\"schema\":\"rift.mput/1\",\"keyspace\":{},\"done\":{},\"not_done\":{},\"unknown\":{},\"lines\":{},"
-        "\"keys\":[{}]}}\n",
-        json_text(run.keyspace), done_, not_done_, unknown_, run.lines, json_);
+        "\"replaced\":{},\"first_replacing_line\":{},\"keys\":[{}]}}\n",
+        json_text(run.keyspace), done_, not_done_, unknown_, run.lines, run.repeats.rows, run.repeats.first_line,
+        json_);
   } else {
     show_text(run);
+  }
+  if (format_ != Format::json && run.repeats.rows > 0) {
+    tell(
+        "{} the value of an earlier row with the same key, first in line {} ('{}'); to keep all rows, use unique "
+        "keys\n",
+        counted(run.repeats.rows, "row replaces", "rows replace"), run.repeats.first_line,
+        chaos::report::printable(run.repeats.first_key, 64));
   }
   return unknown_ > 0 ? Exit::unknown : not_done_ > 0 ? Exit::not_done : Exit::done;
 }

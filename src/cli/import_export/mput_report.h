@@ -4,6 +4,7 @@
 #include <string>
 
 #include "cli/commands.h"
+#include "cli/import_export/repeated_keys.h"
 #include "client/client.h"
 
 namespace rift::cli {
@@ -22,6 +23,7 @@ class MputReport {
     double seconds = 0;
     std::uint64_t lines = 0;  // lines of the file
     std::string summary;      // PairFile::summary()
+    Repeats repeats{};
   };
   // Prints the totals and returns the exit code.
   Exit end(const RunInfo& run) const;

@@ -18,10 +18,11 @@ struct Pair {
 // Where the pairs stand in a table or in JSON Lines, as the flags say.
 struct PairLayout {
   std::optional<bool> has_header{};  // absent: the first row decides
-  // A name, or a column's number from 1. Empty: the default.
+  // A name, a column's number from 1, or a path into a JSON object. Empty: the default.
   std::string key{};
   std::string value{};
   bool only_warns = false;  // of a row that is probably a header or a total
+  bool is_whole = false;    // the value is the whole JSON object
 };
 
 }  // namespace rift::cli

@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "cli/import_export/json_pair.h"
+#include "cli/import_export/redis_file.h"
 
 namespace rift::cli {
 namespace {
@@ -56,6 +57,16 @@ Result<Form> guess_form(TextFile& text) {
   return is_pair ? Form::pairs : named;
 }
 
+// A file with the name of a table may still have KEY=VALUE lines.
+Result<void> refuse_redis_file(TextFile& text, Form form, bool trusts_format) {
+  const bool is_table = form == Form::csv || form == Form::tsv;
+  const std::string head = TRY(text.head());
+  const auto what =
+      describe_redis_file(head, {.separators = is_table ? "=,;\t" : "=", .trusts_format = trusts_format || is_table});
+  if (what) return rift::fail(Code::invalid, text.name() + ' ' + *what);
+  return {};
+}
+
 }  // namespace
 
 bool has_blank_end(std::string_view text) {
@@ -69,8 +80,14 @@ bool has_blank_end(std::string_view text) {
 Result<PairFile> PairFile::open(const TextOptions& options, const std::string& form, const PairLayout& layout) {
   TextFile text = TRY(open_text(options));
   const auto* named = std::find(form_names.begin(), form_names.end(), form);
-  const Form read_as =
-      named != form_names.end() ? static_cast<Form>(named - form_names.begin()) : TRY(guess_form(text));
+  const bool is_named = named != form_names.end();
+  Form read_as = is_named ? static_cast<Form>(named - form_names.begin()) : form_by_name(text.name());
+  TRY(refuse_redis_file(text, read_as, is_named || options.is_exact || layout.only_warns));
+  if (!is_named) read_as = layout.is_whole && read_as == Form::pairs ? Form::jsonl : TRY(guess_form(text));
+  if (layout.is_whole && read_as != Form::jsonl)
+    return rift::fail(Code::invalid, fmt::format("--whole stores JSON objects, but {} is read as {}; use --value, or "
+                                                 "--format jsonl",
+                                                 text.name(), name_of(read_as)));
   if (read_as == Form::pairs && (layout.has_header || !layout.key.empty() || !layout.value.empty()))
     return rift::fail(
         Code::invalid,

@@ -177,7 +177,7 @@ TEST_F(PairFileTest, JsonLinesNameTheLineAndTheCause) {
   expect("\n{\"key\":\"a\",\"key\":\"b\",\"value\":\"1\"}", "t.jsonl:2: 'key' appears twice in this object");
   expect("{\"key\":\"a\",\"key_base64\":\"YQ==\",\"value\":\"1\"}", "conflicts with another field");
   expect("{\"key\":\"a\",\"value_base64\":\"YQ\"}", "'value_base64' is not valid base64");
-  expect("{\"key\":\"a\"}", "key or value is missing; JSON Lines has one object per line");
+  expect("{\"key\":\"a\"}", "this object has no field 'value'; use --whole");
   expect("[{\"key\":\"a\",\"value\":\"1\"}]", "JSON Lines has one object per line");
   expect("{\n", "JSON Lines has one object per line");
 }
@@ -217,6 +217,42 @@ TEST_F(PairFileTest, NoHeaderTitleOrTotalIsStoredInSilence) {
   PairFile file = MUST(open("t.csv", "alpha2,English\naa,Afar\nTotal,1\n"));
   while (MUST(file.next())) continue;
   EXPECT_THAT(file.remarks(), ElementsAre(HasSubstr("'alpha2', 'English' is stored"), HasSubstr("may be a total")));
+}
+
+TEST_F(PairFileTest, APathSelectsANestedFieldAndWholeKeepsTheDocument) {
+  const std::string document =
+      R"({"u": {"id": 7, "a.b": "],", "m": ["x", {"p": 1.50}], "e": [], "d": 1, "d": 2}, "u.e": "top", "value": 0})";
+  const auto got = [&](const PairLayout& layout, const std::string& text) {
+    const auto found = read(PairFile::open({.path = folder_.write("a.jsonl", text + " \r\n")}, "", layout));
+    return found ? found->at(0).first + ' ' + found->at(0).second : found.error().detail;
+  };
+  EXPECT_EQ(got({.key = "u.id", .is_whole = true}, document), "7 " + document);
+  EXPECT_EQ(got({.is_whole = true}, R"({"key":"a","ttl":[]})"), R"(a {"key":"a","ttl":[]})");
+  EXPECT_EQ(got({.key = "u.m.0", .value = "u.m.1.p"}, document), "x 1.50");
+  EXPECT_EQ(got({.key = "u.a.b", .value = "u.e"}, document), "], top");
+  for (const char* path : {"u.none", "u.id.x", "u.m.2", "u.e.0", "u.", ".u"})
+    EXPECT_THAT(got({.key = path}, document), HasSubstr("a.jsonl:1: this object has no field")) << path;
+  EXPECT_THAT(got({.key = "u.d"}, document), HasSubstr("appears twice"));
+  EXPECT_THAT(got({.key = "u.m"}, document), HasSubstr("not allowed"));
+}
+
+TEST_F(PairFileTest, FilesOfRedisAreNamedWithTheWayToLoadThem) {
+  for (const char* name : {"dump", "dump.csv", "dump.json"}) {
+    for (const char* rdb : {"REDIS0011\xFA\tredis-ver=7\n", "VALKEY080\xFA"})
+      EXPECT_THAT(refusal(name, rdb, /*is_exact=*/true), HasSubstr("is a Redis snapshot"));
+    EXPECT_THAT(refusal(name, "file a.aof.1.base.rdb seq 1 type b\n"), HasSubstr("manifest of a Redis AOF"));
+    for (const char* text : {"#TS:1\r\n*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n", "\nhset a b \xFF\n", "FLUSHALL"})
+      EXPECT_THAT(refusal(name, text), HasSubstr("--pipe < FILE`: see \"Move data from Redis\""));
+  }
+  for (const char* text : {"SET a YQ==\n", "set a \"x=1\"\n"})
+    EXPECT_THAT(refusal("load.txt", text), HasSubstr("holds Redis commands"));
+}
+
+TEST_F(PairFileTest, KeysMayBeginLikeRedisCommands) {
+  for (const char* text : {"SET=1", "SET A=1", "Set of 3 tins=1", "REDIS0011=1", "*2=1\n$6=2"})
+    EXPECT_FALSE(pairs("a.txt", text).empty());
+  EXPECT_EQ(pairs("a.csv", "SET OF 3 TINS,1"), (Pairs{{"SET OF 3 TINS", "1"}}));
+  EXPECT_EQ(pairs("a.txt", "SET OF 3 TINS=1", /*is_exact=*/true), (Pairs{{"SET OF 3 TINS", "1"}}));
 }
 
 }  // namespace
