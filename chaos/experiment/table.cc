@@ -64,7 +64,8 @@ Result<void> Table::flag(const std::string& key, bool& out) {
   const Node* node = find(key);
   if (node == nullptr) return {};
   const bool* value = std::get_if<bool>(&node->value);
-  if (value == nullptr) return wrong(*node, "'" + key + "' must be true or false");
+  if (value == nullptr)
+    return wrong(*node, "'" + key + "' must be true or false" + (node->is_text() ? ", without quotes" : ""));
   out = *value;
   return {};
 }

@@ -30,6 +30,7 @@ struct Node {
   std::variant<std::monostate, std::string, bool, double, List, Members> value;
 
   bool is_table() const { return std::holds_alternative<Members>(value); }
+  bool is_text() const { return std::holds_alternative<std::string>(value); }
   bool is_list_of_tables() const;
 };
 struct Member {
@@ -61,8 +62,9 @@ class Table {
     const bool is_good = value != nullptr && *value >= least && *value <= most &&
                          (std::is_floating_point_v<Number> || std::floor(*value) == *value);
     if (!is_good)
-      return wrong(*node, fmt::format("'{}' must be a {}number from {:g} to {:g}", key,
-                                      std::is_floating_point_v<Number> ? "" : "whole ", least, most));
+      return wrong(*node, fmt::format("'{}' must be a {}number from {:.16g} to {:.16g}{}", key,
+                                      std::is_floating_point_v<Number> ? "" : "whole ", least, most,
+                                      node->is_text() ? ", without quotes" : ""));
     out = static_cast<Number>(*value);
     return {};
   }

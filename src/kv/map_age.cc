@@ -5,8 +5,8 @@
 namespace rift {
 
 std::string describe_map_age(Duration age) {
-  if (age == map_age_unknown) return "is of unknown age";
-  return fmt::format("is {:.0f} s old", to_seconds(age));
+  if (age == map_age_unknown) return "has not been confirmed by a quorum since the node started";
+  return fmt::format("has not been confirmed by a quorum for {:.0f} s", to_seconds(age));
 }
 
 Response refuse_unknown_keyspace(RequestId id, std::string_view name, Duration map_age) {

@@ -14,7 +14,7 @@ add_executable(trouble trouble.cc)
 target_compile_options(trouble PRIVATE -O0 ${rift_warnings})
 target_link_libraries(trouble PRIVATE riftkv::client)
 
-foreach(name python discovery fork merges trouble install)
+foreach(name python discovery fork merges replies trouble install)
   rift_pytest(clients.${name} test_${name}.py SECONDS 40)
 endforeach()
 rift_pytest(clients.examples "test_examples.py;-k;today" SECONDS 40)

@@ -120,7 +120,7 @@ TEST_F(Answers, ANodeThatHasNotHeardOfAKeyspaceSaysHowOldItsMapIs) {
   ASSERT_TRUE(test::eventually([&] { return age() > std::chrono::seconds(2); }));
   const Finished put = run({"put", "--ks", "late", "k", "v", "--via", "n3"});
   EXPECT_EQ(put.exit, not_done);
-  EXPECT_THAT(put.err, testing::AllOf(HasSubstr("there is no keyspace 'late'"), HasSubstr(" s old"),
+  EXPECT_THAT(put.err, testing::AllOf(HasSubstr("there is no keyspace 'late'"), HasSubstr("confirmed by a quorum for"),
                                       Not(HasSubstr("--mode cp"))));
 }
 

@@ -50,7 +50,7 @@ TEST_F(CliTest, AReadOfAReplicaThatIsCutOffSaysThatItMayBeStale) {
     const std::vector<std::string> get = {"get", "--ks", keyspace, "news", "-c", "one", "--via", "n1"};
     const Finished text = run(get);
     EXPECT_EQ(text.out, "old\n") << text.err;
-    EXPECT_EQ(text.err.find("may be stale: n1 read only its local replica, "), 0U) << text.err;
+    EXPECT_NE(text.err.find("may be stale"), std::string::npos) << text.err;
     const json receipt = run_json(get, done, "reply").at("receipt");
     EXPECT_EQ(receipt.at("staleness"), receipt.contains("staleness_bound_ms") ? "bounded" : "unbounded");
   }

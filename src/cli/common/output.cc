@@ -268,7 +268,8 @@ void show_results(const Show& show, const Response& response) {
   if (show.verb == "txn" && !results.succeeded && results.items.empty() && results.revision == Revision()) {
     write_out("DONE   nothing was changed: a condition is false   {}\n", took);
   } else if (show.verb == "txn") {
-    write_out("DONE   the '{}' branch ran   {}   {}\n", results.succeeded ? "then" : "else",
+    write_out("DONE   {}   {}   {}\n",
+              results.succeeded ? "the 'then' branch ran" : "the 'else' branch ran: a condition is false",
               results.revision == Revision() ? "nothing changed" : fmt::format("revision {}", results.revision.value()),
               took);
   } else if (show.verb == "del") {

@@ -15,15 +15,16 @@ std::string age_text(const Receipt& receipt) {
   if (receipt.staleness_bound)
     return fmt::format("which is at most {:.1f} s behind", to_seconds(*receipt.staleness_bound));
   if (receipt.map_age == map_age_unknown) return "and has not reached a quorum since it started";
-  if (receipt.map_age >= map_age_fresh)
-    return fmt::format("and has not reached a quorum for {:.0f} s", to_seconds(receipt.map_age));
-  return "whose lag is unknown";
+  return fmt::format("and has not reached a quorum for {:.0f} s", to_seconds(receipt.map_age));
 }
 
 }  // namespace
 
 std::string staleness_text(const Receipt& receipt) {
   if (receipt.read_path != ReadPath::local) return {};
+  // Nothing suggests that the replica lags, and nothing proves that it does not.
+  if (!receipt.staleness_bound && receipt.map_age < map_age_fresh)
+    return fmt::format("{} did not ask the other replicas: any read at ONE may be stale", to_string(receipt.served_by));
   return fmt::format("may be stale: {} read only its local replica, {}", to_string(receipt.served_by),
                      age_text(receipt));
 }

@@ -22,6 +22,7 @@ struct TxnOptions {
   std::string level;
   TextOptions file;
   std::vector<std::string> lines;
+  bool checks = false;
 };
 
 Result<std::vector<Statement>> statements_of(const TxnOptions& options) {
@@ -80,7 +81,10 @@ Exit txn(const Context& context, const TxnOptions& options) {
   const Show show{.format = context.format, .verb = "txn", .took = std::chrono::steady_clock::now() - start};
   const Exit exit = show_response(show, "", answer);
   if (options.lines.empty() && context.format == Format::text) tell("lines read: {}\n", lines);
-  return exit;
+  if (!answer.is_done() || !answer.results || answer.results->succeeded) return exit;
+  if (context.format == Format::text)
+    tell("CONDITION FAILED: the 'then' steps did not run{}\n", options.checks ? "" : "; use --check to exit with 2");
+  return options.checks && exit == Exit::done ? Exit::not_done : exit;
 }
 
 }  // namespace
@@ -98,6 +102,7 @@ void add_txn(CLI::App& app, Context& context) {
       "Example:  rift txn --ks bank 'if {bob}:cash = 10' 'then put {bob}:cash 0' 'then incr {bob}:bank 10'");
   command->add_option("--ks", options->keyspace, "Keyspace")->required();
   command->add_option("statements", options->lines, "Statements (default: from standard input)");
+  command->add_flag("--check", options->checks, "Exit with 2, not 0, if a condition is false; 'else' steps still run");
   add_text_options(*command, options->file, "Read the statements from this file; - is standard input");
   add_level_option(*command, options->level);
   add_target(*command, options->target);

@@ -99,8 +99,7 @@ TEST(Client, ARepeatedAnswerThatWasCutIsNotTheEndOfADeletedRange) {
     Results& results = response.results.emplace();
     results.deleted = page == 4 ? 0 : 3;
     if (page == 1) results.next_key = "d";
-    response.receipt.duplicate = page == 2 || page == 4;  // the last is whole, and is not repeated
-    if (page == 2) response.why = "it was done before; what it read was too large to be kept";
+    response.receipt.duplicate = page == 2 || page == 3;  // the third has its next_key
     if (page == 3) results.next_key = "g";
     if (page == 4) all.set_value(begun);
     return response;
@@ -165,7 +164,7 @@ TEST(Client, AKeyspaceThatAnOldMapLacksMayExistAllTheSame) {
     FakeCluster cluster;
     cluster.admin().set_map_age(age);
     const auto client = cluster.connect();
-    const std::string wanted = age == map_age_unknown ? "of unknown age" : "12 s old";
+    const std::string wanted = age == map_age_unknown ? "since the node started" : "by a quorum for 12 s";
     const Answer put = client->put("late", "k", "v");
     EXPECT_EQ(put.code, Code::unknown_keyspace);
     EXPECT_GE(put.receipt.map_age, age);

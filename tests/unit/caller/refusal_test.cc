@@ -84,7 +84,7 @@ TEST(Refusals, OfAnUnknownKeyspaceNameTheAgeOfAnOldMap) {
   w.put(1, "late");
   w.caller.observe(three_nodes(), w.now, std::chrono::seconds(12));
   const Response old = w.ended().response;
-  EXPECT_NE(old.why.find("12 s old"), std::string::npos) << old.why;
+  EXPECT_NE(old.why.find("by a quorum for 12 s"), std::string::npos) << old.why;
   EXPECT_FALSE(old.hint.empty());
   EXPECT_EQ(old.receipt.map_age, std::chrono::seconds(12));
   w.put(2, "late");

@@ -210,6 +210,7 @@ TEST(ExperimentFileError, NamesLineColumnAndTheNearestWord) {
 
 TEST(ExperimentFileError, OfTheClusterAndItsLength) {
   EXPECT_EQ(error_of("nodes = 10"), "tea.toml:1:9: 'nodes' must be a whole number from 1 to 9");
+  EXPECT_THAT(error_of("seed = \"7\""), HasSubstr("from 0 to 4294967295, without quotes"));
   EXPECT_EQ(error_of("nodes = 2.5"), "tea.toml:1:9: 'nodes' must be a whole number from 1 to 9");
   EXPECT_THAT(error_of("nodes = 5\nspares = 5"), HasSubstr("'spares' must be a whole number from 0 to 4"));
   EXPECT_THAT(error_of("retries = 1"), HasSubstr("'retries' must be true or false"));

@@ -112,7 +112,7 @@ TEST(Receipt, TextSaysWhatTheAnswerIsWorth) {
   EXPECT_EQ(text.out, "tea\n") << "the value alone, for scripts";
   for (const Printed& both : {write, text}) {
     for (const char* part :
-         {"degraded", "teaching keyspace: --sloppy", "teaching keyspace: --durability none", "12 s old"})
+         {"degraded", "teaching keyspace: --sloppy", "teaching keyspace: --durability none", "by a quorum for 12 s"})
       EXPECT_NE(both.err.find(part), std::string::npos) << part << " in " << both.err;
   }
   EXPECT_EQ(printed(Format::text, "put", Response()).err, "");
@@ -123,7 +123,7 @@ TEST(Receipt, OfLaterPagesRepeatsNoRemark) {
   page.results.emplace();
   page.receipt.read_path = ReadPath::local;
   const std::string first = printed({.verb = "scan"}, page).err;
-  for (const char* part : {"may be stale", "teaching keyspace: --sloppy", "12 s old"})
+  for (const char* part : {"may be stale", "teaching keyspace: --sloppy", "by a quorum for 12 s"})
     EXPECT_NE(first.find(part), std::string::npos) << part << " in " << first;
   EXPECT_EQ(printed({.verb = "scan", .is_next_page = true}, page).err, "");
 }
@@ -143,7 +143,8 @@ TEST(ReadOfOneCopy, SaysThatItMayBeStaleAndSinceWhen) {
   const std::string start = "may be stale: n3 read only its local replica, ";
   const auto said = [&](std::string_view verb = "get") { return printed(Format::text, verb, read); };
   EXPECT_EQ(said().out, "old\n");
-  EXPECT_EQ(said().err, start + "whose lag is unknown; use -c majority for a quorum read\n");
+  EXPECT_EQ(said().err,
+            "n3 did not ask the other replicas: any read at ONE may be stale; use -c majority for a quorum read\n");
   read.receipt.map_age = 12s;
   EXPECT_EQ(said().err.find(start + "and has not reached a quorum for 12 s"), 0U) << said().err;
   read.receipt.map_age = Duration::max();
@@ -199,7 +200,7 @@ TEST(Receipt, AnAgeThatIsNotKnownIsNoNumber) {
   std::ifstream file(places::source_dir() + "/docs/schemas/reply.json");
   EXPECT_EQ(test::JsonSchema(nlohmann::json::parse(file)).check(value), "");
   const std::string text = printed(Format::text, "put", response).err;
-  EXPECT_NE(text.find("cluster map is of unknown age"), std::string::npos) << text;
+  EXPECT_NE(text.find("cluster map has not been confirmed by a quorum since"), std::string::npos) << text;
   const auto unanswered = nlohmann::json::parse(printed(Format::json, "get", refuse({}, Code::unreachable, "")).out);
   EXPECT_TRUE(unanswered.at("receipt").at("map_age_ms").is_null()) << "no node has told one";
 }

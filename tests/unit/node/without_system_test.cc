@@ -100,7 +100,7 @@ TEST_F(WithoutSystem, WhoLacksAKeyspaceSaysHowOldItsMapIs) {
   ASSERT_TRUE(create_keyspace({.name = "late", .mode = Mode::ap, .copies = 2, .partitions = 1}).has_value());
   const Response old = refusal();
   EXPECT_EQ(old.code, Code::unknown_keyspace);
-  EXPECT_NE(old.why.find(" s old"), std::string::npos) << old.why;
+  EXPECT_NE(old.why.find("confirmed by a quorum for"), std::string::npos) << old.why;
   EXPECT_GT(old.receipt.map_age, seconds(3));
   EXPECT_FALSE(old.hint.empty());
 }
