@@ -27,6 +27,7 @@ nav:
   - Guides:
       - Installing: guides/install.md
       - Clients: guides/clients.md
+      - Any language: guides/grpc.md
       - Redis clients: guides/redis.md
       - Testing your program: guides/test-your-program.md
       - Comparing other stores: guides/other-stores.md

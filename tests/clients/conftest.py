@@ -29,9 +29,9 @@ def run(*command: object, **options: Any) -> str:
     return str(done.stdout)
 
 
-def guide(language: str, index: int = 0) -> str:
-    """A block of code in docs/guides/clients.md."""
-    return str(re.findall(rf"^```{language}\n(.*?)^```", (TOP / "docs/guides/clients.md").read_text(), re.S | re.M)[index])
+def guide(language: str, index: int = 0, page: str = "clients") -> str:
+    """A block of code on a page of docs/guides."""
+    return str(re.findall(rf"^```{language}\n(.*?)^```", (TOP / f"docs/guides/{page}.md").read_text(), re.S | re.M)[index])
 
 
 class Cluster:
