@@ -127,13 +127,14 @@ Seeds dialogue_seeds() {
   return seeds;
 }
 
-// The first byte chooses the format and --exact.
+// The first byte chooses the format, --exact, and a nested key with --whole.
 bool pair_files(ByteView bytes) {
   if (bytes.empty()) return false;
   constexpr std::array forms = {"", "csv", "tsv", "jsonl"};
   const std::size_t choice = static_cast<unsigned char>(bytes.front());
+  const auto layout = (choice & 8U) != 0 ? cli::PairLayout{.key = "a.0.b", .is_whole = true} : cli::PairLayout();
   auto file = cli::PairFile::open({.path = file_with(bytes.substr(1)), .is_exact = (choice & 4U) != 0},
-                                  forms.at(choice % forms.size()));
+                                  forms.at(choice % forms.size()), layout);
   if (!file) return false;
   auto pair = file->next();
   while (pair && *pair) pair = file->next();
@@ -144,6 +145,8 @@ bool pair_files(ByteView bytes) {
 Seeds pair_file_seeds() {
   using namespace std::string_literals;
   return {"0a=1\r\nb=2\r\n",
+          "0SET a=1\n",
+          R"(8{"a":[{"b":7},[]],"a.1":{}})",
           "1sep=;\nkey;value;ttl\n\"a\n\"\"b\";1;5s\n",
           "1item,count\na,1\nb,2.5\ntotal,3.5\n",
           "6a\t1\nb\t\"2\n",
