@@ -16,7 +16,8 @@ import jsonschema
 import pytest
 
 os.environ.setdefault("GRPC_ENABLE_FORK_SUPPORT", "0")  # see "fork" in docs/guides/clients.md
-for variable in [name for name in os.environ if name.startswith("RIFT_") and name not in ("RIFT_BUILD", "RIFT_EARLIER")]:
+KEPT = ("RIFT_BUILD", "RIFT_EARLIER", "RIFT_OLD", "RIFT_OLD_SOURCE")
+for variable in [name for name in os.environ if name.startswith("RIFT_") and name not in KEPT]:
     del os.environ[variable]
 
 TOP = Path(__file__).resolve().parents[2]
