@@ -33,8 +33,8 @@ def call(cluster: Cluster, method: str, request: bytes = b"") -> bytes:
 
 
 def test_a_reply_says_whether_a_retry_can_help(cluster: Cluster) -> None:
-    def execute(**fields: Any) -> tuple[str, int, bool]:
-        operation = kv.Operation(**{"keyspace": "bank", "key": b"text", **fields})
+    def execute(keyspace: str = "bank", **fields: Any) -> tuple[str, int, bool]:
+        operation = kv.Operation(keyspace=keyspace, key=b"text", **fields)
         operation.MergeFromString(NEW_FIELD)
         request = kv.ExecuteRequest(operation=operation).SerializeToString()
         reply = kv.ExecuteResponse.FromString(call(cluster, "KvService/Execute", request)).reply

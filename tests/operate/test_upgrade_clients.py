@@ -39,7 +39,7 @@ def test_clients_and_nodes_may_be_one_release_apart(tmp_path: Path) -> None:
         cluster.rift("keyspace create bank --mode cp")
         for merge in ("lww", "set", "counter", "siblings"):
             cluster.rift(f"keyspace create {merge} --mode ap --merge {merge} --partitions 1")
-        for phase, upgraded in (("old", []), ("mixed", cluster.nodes[:1]), ("new", cluster.nodes[1:])):
+        for phase, upgraded in (("old", cluster.nodes[:0]), ("mixed", cluster.nodes[:1]), ("new", cluster.nodes[1:])):
             for node in upgraded:
                 node.stop()
                 node.start()
