@@ -9,11 +9,14 @@ namespace {
 
 constexpr std::size_t seen_bytes_max = 200;
 
+using Tenths = std::chrono::duration<std::int64_t, std::deci>;
+
 // Without a proved bound, the age of the node's cluster map says most: it grows while the node
 // reaches no majority.
 std::string age_text(const Receipt& receipt) {
   if (receipt.staleness_bound)
-    return fmt::format("which is at most {:.1f} s behind", to_seconds(*receipt.staleness_bound));
+    return fmt::format("which is at most {:.1f} s behind",
+                       to_seconds(std::chrono::ceil<Tenths>(*receipt.staleness_bound)));
   if (receipt.map_age == map_age_unknown) return "and has not reached a quorum since it started";
   return fmt::format("and has not reached a quorum for {:.0f} s", to_seconds(receipt.map_age));
 }

@@ -53,14 +53,14 @@ bool is_inline_command(std::string_view line, const RedisFileGuess& guess) {
 std::optional<std::string> describe_redis_file(std::string_view head, const RedisFileGuess& guess) {
   if (is_rdb(head)) {
     return fmt::format(
-        "is a Redis snapshot (RDB), or an AOF that begins with one; send it to the Redis port with RedisShake: {}",
+        "is a Redis snapshot (RDB), or an AOF that begins with one; start a local Redis on it, and copy from there: {}",
         redis_guide);
   }
   const std::string_view first = take_command_line(head);
   const std::string_view second = take_command_line(head);
   const bool has_separator = first.find_first_of(guess.separators) != std::string_view::npos;
   if (!has_separator && first.starts_with("file ") && first.find(" seq ") != std::string_view::npos)
-    return fmt::format("is the manifest of a Redis AOF; send the files that it lists to the Redis port: {}", redis_guide);
+    return fmt::format("is the manifest of a Redis AOF; let Redis rewrite the AOF as commands: {}", redis_guide);
   const bool is_resp = first.starts_with('*') && is_digits(first.substr(1)) && second.starts_with('$');
   if (!is_resp && !is_inline_command(first, guess)) return std::nullopt;
   return fmt::format("holds Redis commands{}; send it to the Redis port with `redis-cli -p PORT --pipe < FILE`: {}{}",

@@ -149,7 +149,7 @@ TEST(ReadOfOneCopy, SaysThatItMayBeStaleAndSinceWhen) {
   EXPECT_EQ(said().err.find(start + "and has not reached a quorum for 12 s"), 0U) << said().err;
   read.receipt.map_age = Duration::max();
   EXPECT_EQ(said().err.find(start + "and has not reached a quorum since it started"), 0U) << said().err;
-  read.receipt.staleness_bound = 3400ms;
+  read.receipt.staleness_bound = 3310ms;  // a bound is rounded up
   EXPECT_EQ(said().err.find(start + "which is at most 3.4 s behind"), 0U) << said().err;
   read.receipt.read_path = ReadPath::read_index;
   read.receipt.map_age = 0s;
