@@ -92,7 +92,7 @@ class KvProxy final : public v1::KvService::Service {
     record.begin(0, request->operation());
     if (channel_->GetState(/*try_to_connect=*/false) != GRPC_CHANNEL_READY) {
       if (grpc::Status probed = client::probe(channel_, *grpc::ClientContext::FromServerContext(*call)); !probed.ok()) {
-        record.end(client::to_read_error(probed));
+        record.end({Code::unreachable, client::to_read_error(probed).detail});
         return probed;
       }
     }

@@ -16,6 +16,7 @@
 #include "base/node_list.h"
 #include "base/private_folder.h"
 #include "base/wall.h"
+#include "topology/join_user.h"
 
 namespace rift::backup {
 namespace {
@@ -173,7 +174,9 @@ Result<std::vector<topology::User>> users_of(Client& client, const topology::Cat
     return users;
   }
   if (!read.is_done()) return fail(read.code, read.why);
-  for (const auto& [name, user] : catalog.users) users.push_back(user);
+  for (const auto& [name, user] : catalog.users) {
+    if (!topology::JoinUser::named(name)) users.push_back(user);
+  }
   return users;
 }
 

@@ -50,7 +50,7 @@ class AdminClient::Impl {
     grpc::ClientContext probing;
     TRY(prepare(probing, {}));
     if (const grpc::Status probed = client::probe(channel, probing); !probed.ok())
-      return tl::unexpected<Error>(client::to_read_error(probed));
+      return fail(Code::unreachable, client::to_read_error(probed).detail);
     grpc::ClientContext context;
     TRY(prepare(context, steady_now() - begun));
     const grpc::Status status = (*stub.*method)(&context, request, &answer);

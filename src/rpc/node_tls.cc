@@ -104,7 +104,7 @@ WallTime NodeTls::end_of(const grpc::AuthContext& other) {
   }
   if (shown.empty()) return WallTime::max();
   const Lock lock(mutex_);
-  if (ends_.size() >= known_chains_max) ends_.clear();
+  if (ends_.size() >= known_chains_max && !ends_.contains(shown)) ends_.erase(ends_.begin());
   WallTime& end = ends_[shown];
   // A renewed CA certificate may give the same certificate another chain.
   if (end <= wall_now()) end = verified_end(shown, authority_);

@@ -23,9 +23,12 @@ std::string EndpointsFile::text_for(NodeId self) {
 // After a failure, as on a full disk, the next call tries again.
 void EndpointsFile::update(const Config& config) {
   if (!config.tls.is_set()) return;
+  if (writing_.valid() && writing_.wait_for(Duration::zero()) != std::future_status::ready) return;
   const std::string text = text_for(config.node);
-  if (!text.empty() && text != written_ && write_durably(endpoints_path(config), text, Readers::everybody))
-    written_ = text;
+  if (text.empty() || text == written_) return;
+  writing_ = std::async(std::launch::async, [this, text, path = endpoints_path(config)] {
+    if (write_durably(path, text, Readers::everybody)) written_ = text;
+  });
 }
 
 }  // namespace rift::server

@@ -3,6 +3,7 @@
 // finds the cluster while this node is down.
 #pragma once
 
+#include <future>
 #include <memory>
 #include <string>
 
@@ -17,7 +18,8 @@ inline std::string endpoints_path(const Config& config) { return config.data + "
 class EndpointsFile {
  public:
   void on_map(std::shared_ptr<const topology::Catalog> map);  // any thread
-  // Writes the file if it is outdated. Blocks; one thread at a time.
+  // Begins to write the file if it is outdated. Does not wait, because the disk may hang. One thread
+  // at a time.
   void update(const Config& config);
 
  private:
@@ -26,6 +28,7 @@ class EndpointsFile {
   Mutex mutex_;  // the shard's thread brings the map, but must not wait for the disk
   std::shared_ptr<const topology::Catalog> map_ GUARDED_BY(mutex_);
   std::string written_;
+  std::future<void> writing_;  // uses written_; the destructor waits for it
 };
 
 }  // namespace rift::server

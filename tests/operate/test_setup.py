@@ -128,6 +128,10 @@ def test_a_token_expires_within_a_day(first: Shell) -> None:
 def test_a_used_or_revoked_token_opens_nothing(first: Shell) -> None:
     user = holder_of(first, "user_")
     user("keyspace ls")
+    first("invite n2 --etc e1")
+    first("keyspace create bank --mode cp")
+    first("backup create saved")
+    assert first.call("grep", "-r", "join-n2", "saved").returncode == 1
     first(f"join token {flags(2)}")
     eventually(lambda: not first.json("auth ls")["users"], "the token's user is gone")
     assert "no valid token" in user.refused("keyspace ls")

@@ -36,6 +36,7 @@ CHANNEL_OPTIONS = [
     ("grpc.enable_http_proxy", 0),
 ]
 MAP_PATIENCE = 0.7  # for one node; then the next is asked
+CALLS_END_WITHIN = 120.0  # longer than the largest budget
 MAP_RETRY = 0.05
 AVOIDED_FOR = 30.0  # as a shortcut to the leader, after it has failed
 ADDRESS = re.compile(r"(\[[0-9A-Fa-f:.]+(%\w+)?\]|[^\s:/\[\]]+):(?P<port>[0-9]{1,5})|(dns|ipv4|ipv6|unix):.+")
@@ -143,6 +144,7 @@ class Nodes:
         self.is_pinned = pinned
         self._channels: dict[str, Any] = {}
         self._old_channels: list[Any] = []  # from before the last renewal; they may still have calls
+        self._renewed_at = 0.0
         self._favourites: dict[str, str] = {}  # by keyspace
         self._avoided_until: dict[str, float] = {}  # by address
         self._left: set[str] = set()  # the addresses of members that are leaving or have left
@@ -256,7 +258,7 @@ class Nodes:
         is_write = operation.WhichOneof("verb") not in READS
         if is_write and not self.is_closed and not _is_connected(self._channel(address)):
             until = time.monotonic() + timeout
-            if (unreachable := await self._probe(address, timeout)) is not None:
+            if (unreachable := await self._probe(address, timeout if self.is_pinned else timeout / 2)) is not None:
                 return unreachable
             timeout = until - time.monotonic()
         if self.is_closed:
@@ -287,9 +289,10 @@ class Nodes:
         if self.is_closed:
             raise closing()
         if self._credentials.reload():
-            for channel in self._old_channels:
-                channel.close()
-            self._old_channels, self._channels = list(self._channels.values()), {}
+            while self._old_channels and time.monotonic() > self._renewed_at + CALLS_END_WITHIN:
+                self._old_channels.pop().close()
+            self._old_channels += self._channels.values()
+            self._channels, self._renewed_at = {}, time.monotonic()
         if address not in self._channels:
             self._channels[address] = self._credentials.channel(address, CHANNEL_OPTIONS)
         return self._channels[address]

@@ -1,8 +1,5 @@
 #include "cli/admin/invite.h"
 
-#include <cinttypes>
-#include <cstdio>
-
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
@@ -16,6 +13,7 @@
 #include "cli/admin/setup_command.h"
 #include "client/admin.h"
 #include "server/config.h"
+#include "topology/join_user.h"
 #include "topology/users.h"
 
 namespace rift::cli {
@@ -23,19 +21,10 @@ namespace {
 
 constexpr std::chrono::hours invitation_life{24};
 
-// The name tells when the token expires.
-std::string temporary_user(NodeId node, WallTime end) {
-  return fmt::format("join-{}-until-{}", to_string(node), end.time_since_epoch().count());
-}
-
 // These users give no access any more. If one stays, the next invitation removes it.
 void remove_expired_invitations(AdminClient& admin, const topology::Catalog& catalog) {
   for (const auto& [name, user] : catalog.users) {
-    std::uint32_t node = 0;
-    std::int64_t end_ms = 0;
-    if (std::sscanf(name.c_str(), "join-n%9" SCNu32 "-until-%13" SCNd64, &node, &end_ms) != 2) continue;
-    const WallTime end{std::chrono::milliseconds(end_ms)};
-    if (name != temporary_user(NodeId(node), end) || end > wall_now()) continue;
+    if (const auto invited = topology::JoinUser::named(name); !invited || invited->end > wall_now()) continue;
     if (!admin.change_users({.kind = topology::UserChange::Kind::remove, .user = {.name = name}})) return;
   }
 }
@@ -45,11 +34,13 @@ Result<Invitation> seal_invitation(Invitation invitation, const access::KeyPair&
   const std::string secret = access::hash_token(TRY(access::make_token()));
   invitation.identity.own.key = TRY(access::seal_key(invitation.identity.own.key, secret));
   invitation.root.key = TRY(access::seal_key(invitation.root.key, secret));
-  invitation.user = temporary_user(invitation.node, wall_now() + invitation_life);
+  invitation.user = topology::JoinUser{.node = invitation.node, .end = wall_now() + invitation_life}.name();
   invitation.of_user = TRY(access::issue(authority, {.user = invitation.user, .life = invitation_life})).own;
   const topology::Grant all{.keyspace = std::string(topology::every_keyspace), .role = topology::Role::admin};
   const topology::UserChange add{.user = {.name = invitation.user, .token_hash = secret, .grants = {all}}};
-  TRY(admin.change_users(add));
+  if (const auto added = admin.change_users(add); !added)
+    return rift::fail(added.error().code,
+                      added.error().detail + "; an invitation adds a user, which needs a quorum: see `rift doctor`");
   return invitation;
 }
 

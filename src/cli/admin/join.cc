@@ -14,6 +14,7 @@
 #include "cli/admin/invitation.h"
 #include "cli/admin/invite.h"
 #include "cli/admin/setup_command.h"
+#include "topology/join_user.h"
 #include "topology/owners.h"
 
 namespace rift::cli {
@@ -60,9 +61,12 @@ Result<std::string> fetch_secret(const Invitation& invitation, const TlsFolder& 
         AdminClient(endpoint, std::chrono::seconds(5), {.tls = tls.path, .uses_environment = false}).catalog();
     if (map && map->users.contains(invitation.user)) return map->users.at(invitation.user).token_hash;
     is_denied = is_denied || map.has_value() || map.error().code == Code::denied;
-    if (!map) last = {map.error().code, endpoint + ": " + map.error().detail};
+    if (!map && map.error().code != Code::denied) last = {map.error().code, endpoint + ": " + map.error().detail};
   }
   if (!is_denied) return tl::unexpected(last);
+  if (!last.detail.empty())
+    return rift::fail(Code::denied,
+                      "this token was already used or revoked, or only unreachable members know it: " + last.detail);
   return rift::fail(Code::denied, "this token was already used or revoked; create a new one: rift invite " +
                                       to_string(invitation.node));
 }
@@ -85,11 +89,17 @@ Result<Invitation> unseal_invitation(Invitation invitation, const Machine& machi
   return invitation;
 }
 
-void revoke_invitation(const Invitation& invitation, const std::string& address) {
-  const auto removed = AdminClient(address).change_users(
-      {.kind = topology::UserChange::Kind::remove, .user = {.name = invitation.user}});
-  if (!removed)
-    tell("The token may still be valid ({}). Revoke it: rift auth rm {}\n", removed.error().detail, invitation.user);
+// Every token for this node would open a key of a member.
+Result<topology::Catalog> revoke_invitations(NodeId node, const std::string& address) {
+  TRY(admin::wait_until_ready({address}));
+  AdminClient admin(address);
+  topology::Catalog catalog = TRY(admin.catalog());
+  for (const auto& [name, user] : catalog.users) {
+    if (const auto invited = topology::JoinUser::named(name); !invited || invited->node != node) continue;
+    const auto removed = admin.change_users({.kind = topology::UserChange::Kind::remove, .user = {.name = name}});
+    if (!removed) tell("A token may still be valid ({}). Revoke it: rift auth rm {}\n", removed.error().detail, name);
+  }
+  return catalog;
 }
 
 Result<void> become_member(const Machine& machine, const Invitation& invitation, const std::string& address,
@@ -130,9 +140,9 @@ Result<void> join_machine(const SetupOptions& options) {
     report_process(machine, node);
   }
   if (!joined) return joined;
-  TRY(admin::wait_until_ready({address}));
-  const topology::Catalog catalog = TRY(AdminClient(address).catalog());
-  if (catalog.users.contains(invitation.user)) revoke_invitation(invitation, address);
+  auto revoked = revoke_invitations(invitation.node, address);
+  if (!revoked) tell("The token is still valid. Repeat this command to finish, which revokes it.\n");
+  const topology::Catalog catalog = TRY(std::move(revoked));
   write_out("{} serves at {}; the cluster has {} nodes.\nTo administer it from this shell:   . {}\n",
             to_string(invitation.node), address, catalog.members.size(), shell_word(machine.folder + "/env"));
   if (catalog.keyspaces.size() > 1 && !options.replaces)

@@ -57,14 +57,15 @@ Result<Form> guess_form(TextFile& text) {
   return is_pair ? Form::pairs : named;
 }
 
-// A file with the name of a table may still have KEY=VALUE lines.
-Result<void> refuse_redis_file(TextFile& text, Form form, bool trusts_format) {
+// A file with the name of a table may still have KEY=VALUE lines. Returns a warning if the first
+// line can be both a command and a pair.
+Result<std::string> refuse_redis_file(TextFile& text, Form form, bool trusts_format) {
   const bool is_table = form == Form::csv || form == Form::tsv;
   const std::string head = TRY(text.head());
-  const auto what =
-      describe_redis_file(head, {.separators = is_table ? "=,;\t" : "=", .trusts_format = trusts_format || is_table});
+  const auto what = describe_redis_file(head, {.separators = is_table ? "=,;\t" : "=", .trusts_format = true});
   if (what) return rift::fail(Code::invalid, text.name() + ' ' + *what);
-  return {};
+  const auto doubt = trusts_format || is_table ? std::nullopt : describe_redis_file(head, {.separators = "="});
+  return doubt ? text.name() + " is read as KEY=VALUE pairs, but perhaps it " + *doubt : std::string();
 }
 
 }  // namespace
@@ -82,7 +83,7 @@ Result<PairFile> PairFile::open(const TextOptions& options, const std::string& f
   const auto* named = std::find(form_names.begin(), form_names.end(), form);
   const bool is_named = named != form_names.end();
   Form read_as = is_named ? static_cast<Form>(named - form_names.begin()) : form_by_name(text.name());
-  TRY(refuse_redis_file(text, read_as, is_named || options.is_exact || layout.only_warns));
+  std::string redis_doubt = TRY(refuse_redis_file(text, read_as, is_named || options.is_exact || layout.only_warns));
   if (!is_named) read_as = layout.is_whole && read_as == Form::pairs ? Form::jsonl : TRY(guess_form(text));
   if (layout.is_whole && read_as != Form::jsonl)
     return rift::fail(Code::invalid, fmt::format("--whole stores JSON objects, but {} is read as {}; use --value, or "
@@ -92,7 +93,9 @@ Result<PairFile> PairFile::open(const TextOptions& options, const std::string& f
     return rift::fail(
         Code::invalid,
         text.name() + " is read as KEY=VALUE lines, which have no columns; add --format csv, tsv or jsonl");
-  return PairFile(read_as, options.is_exact, layout, std::move(text));
+  PairFile file(read_as, options.is_exact, layout, std::move(text));
+  file.redis_doubt_ = std::move(redis_doubt);
+  return file;
 }
 
 PairFile::PairFile(Form form, bool is_exact, PairLayout layout, TextFile text)
@@ -116,6 +119,7 @@ Result<std::optional<Pair>> PairFile::next() {
 
 std::vector<std::string> PairFile::doubts(bool is_likely) const {
   std::vector<std::string> found;
+  if (!is_likely && !redis_doubt_.empty()) found.push_back(redis_doubt_);
   // An export, which has a ttl column, may hold any keys.
   const bool may_refuse = !layout_.only_warns && !table_.has_ttl();
   const auto add = [&](const std::optional<TableEdges::Doubt>& doubt, const char* refusal, const char* warning) {

@@ -50,6 +50,7 @@ class PairFile {
   Form form_;
   bool is_exact_;  // --exact: accept what is a mistake in most files
   PairLayout layout_;
+  std::string redis_doubt_;
   TextFile text_;
   TableEdges edges_;
   PairTable table_;

@@ -244,12 +244,10 @@ TEST_F(PairFileTest, FilesOfRedisAreNamedWithTheWayToLoadThem) {
     for (const char* text : {"#TS:1\r\n*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n", "\nhset a b \xFF\n", "FLUSHALL"})
       EXPECT_THAT(refusal(name, text), HasSubstr("--pipe < FILE`: see \"Move data from Redis\""));
   }
-  for (const char* text : {"SET a YQ==\n", "set a \"x=1\"\n"})
-    EXPECT_THAT(refusal("load.txt", text), HasSubstr("holds Redis commands"));
 }
 
 TEST_F(PairFileTest, KeysMayBeginLikeRedisCommands) {
-  for (const char* text : {"SET=1", "SET A=1", "Set of 3 tins=1", "REDIS0011=1", "*2=1\n$6=2"})
+  for (const char* text : {"SET=1", "SET A=1", "SET OF 3=5", "Set of 3 tins=1", "REDIS0011=1", "*2=1\n$6=2"})
     EXPECT_FALSE(pairs("a.txt", text).empty());
   EXPECT_EQ(pairs("a.csv", "SET OF 3 TINS,1"), (Pairs{{"SET OF 3 TINS", "1"}}));
   EXPECT_EQ(pairs("a.txt", "SET OF 3 TINS=1", /*is_exact=*/true), (Pairs{{"SET OF 3 TINS", "1"}}));
