@@ -28,8 +28,10 @@ void Gateway::on_responses(std::vector<Response> responses, const Now& now) {
 }
 
 void Gateway::on_publication(const Publication& publication, const Now& now) {
-  if (publication.channel.view() == Claims::channel) return shared_.claims.receive(publication.message, now.steady);
-  Session::deliver(shared_, publication);
+  if (publication.channel.view() != Claims::channel) return Session::deliver(shared_, publication);
+  shared_.store.set_now(now);
+  if (const auto message = CensusMessage::decode(publication.message)) return shared_.census.receive(*message);
+  shared_.claims.receive(publication.message, now.steady);
 }
 
 // The sessions go first, so that all their jobs can share a group. A queue may answer at once.
@@ -46,10 +48,11 @@ Gateway::Output Gateway::advance(const Now& now) {
     }
     for (auto& [options, queue] : shared_.queues) queue.advance();
     shared_.hot_keys.send(shared_.store, shared_.random, *shared_.replies.budget);
+    shared_.census.advance();
   } while (!shared_.awake.empty());
   output.requests = shared_.store.take_requests();
   output.publications = std::exchange(shared_.published, {});
-  output.wake_at = shared_.store.next_timer();
+  output.wake_at = std::min(shared_.store.next_timer(), shared_.census.next_wake());
   for (const auto& [options, queue] : shared_.queues)
     output.wake_at = std::min(output.wake_at, std::max(queue.next_wake(), now.steady));
   output.cancelled = shared_.store.take_cancelled();

@@ -48,6 +48,39 @@ Result<std::size_t> count_receivers(Shared& shared, const access::Caller& caller
   return receivers;
 }
 
+Result<Census::Query> to_census_query(const Words& words) {
+  Census::Query query;
+  for (const Bytes& word : words) query.bytes += word.size() + Census::name_overhead_bytes;
+  if (is_word(words[1], "numsub")) {
+    for (const Bytes& name : std::span(words).subspan(2)) {
+      if (check_channel(name)) query.names.emplace(name.view(), 0);
+    }
+  } else if (is_word(words[1], "numpat") && words.size() == 2) {
+    query.kind = CensusMessage::Kind::numpat;
+  } else if (is_word(words[1], "channels") && words.size() <= 3) {
+    query.kind = CensusMessage::Kind::channels;
+    if (words.size() == 3) query.pattern = words[2].view();
+    TRY(check_pattern(query.pattern));
+  } else {
+    return error("PUBSUB supports CHANNELS [pattern], NUMSUB [channel ...] and NUMPAT");
+  }
+  return query;
+}
+
+Reply census_reply(CensusMessage::Kind kind, std::span<const Bytes> asked, const SubscriberCounts& found) {
+  if (kind == CensusMessage::Kind::numpat) return Reply::integer(found.size());
+  std::vector<Reply> parts;
+  if (kind == CensusMessage::Kind::channels) {
+    for (const auto& [name, subscribers] : found) parts.push_back(Reply::bulk(name));
+    return Reply::array(std::move(parts));
+  }
+  for (const Bytes& name : asked) {
+    const auto sum = found.find(name.view());
+    parts.insert(parts.end(), {Reply::bulk(name), Reply::integer(sum == found.end() ? 0 : sum->second)});
+  }
+  return Reply::array(std::move(parts));
+}
+
 }  // namespace
 
 void Session::deliver(Shared& shared, const Publication& publication) {
@@ -131,21 +164,12 @@ Session::Answer Session::publish(const Words& words) {
 
 Session::Answer Session::pubsub(const Words& words) {
   TRY(check_role(access::Role::read, channels_name));
-  if (is_word(words[1], "numpat") && words.size() == 2) return Reply::integer(shared_.by_pattern.size());
-  std::vector<Reply> found;
-  if (is_word(words[1], "numsub")) {
-    for (const Bytes& name : std::span(words).subspan(2))
-      found.insert(found.end(), {Reply::bulk(name), Reply::integer(count_in(shared_.by_channel, name))});
-    return Reply::array(std::move(found));
-  }
-  if (!is_word(words[1], "channels") || words.size() > 3)
-    return error("PUBSUB supports CHANNELS [pattern], NUMSUB [channel ...] and NUMPAT");
-  const ByteView pattern = words.size() == 3 ? words[2].view() : "*";
-  TRY(check_pattern(pattern));
-  for (const auto& [name, sessions] : shared_.by_channel) {
-    if (matches(pattern, name)) found.push_back(Reply::bulk(name));
-  }
-  return Reply::array(std::move(found));
+  Census::Query query = TRY(to_census_query(words));
+  query.done = [done = reserve_alone(), kind = query.kind, words](const Result<SubscriberCounts>& found) {
+    done(found ? census_reply(kind, std::span(words).subspan(2), *found) : Reply::error(found.error().detail));
+  };
+  shared_.census.add(std::move(query));
+  return std::nullopt;
 }
 
 }  // namespace rift::redis

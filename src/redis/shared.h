@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "access/gate.h"
+#include "redis/census.h"
 #include "redis/claims.h"
 #include "redis/cp_queue.h"
 #include "redis/hot_keys.h"
@@ -50,6 +51,7 @@ struct Shared {
   Subscribers by_channel;
   Subscribers by_pattern;
   std::vector<Publication> published;  // here, and yet to be sent to the other nodes
+  Census census{*this};
 
   std::vector<SessionId> awake;  // sessions that have something to do
   std::map<SessionId, Session*> sessions;

@@ -305,6 +305,23 @@ bool redis_port(ByteView bytes) {
 }
 
 // Each line of the file is one connection, and a semicolon ends a command.
+bool redis_census(ByteView bytes) {
+  const auto message = redis::CensusMessage::decode(bytes);
+  ASSERT(!message || redis::CensusMessage::decode(message->encode()).value() == *message);
+  redis::Port port;
+  const redis::SessionId id = port.open();
+  port.ask(id, "subscribe a b\npsubscribe *");
+  port.gateway.on_publication({.channel = Bytes(redis::Claims::channel), .message = Bytes(bytes)}, port.now);
+  ASSERT(port.ask(id, "").empty());
+  return message.has_value();
+}
+
+Seeds census_seeds() {
+  using Message = redis::CensusMessage;
+  return {Message{.kind = Message::Kind::channels, .pattern = "[a-c]*", .cursor = "b"}.encode(),
+          Message{.kind = Message::Kind::numsub, .pattern = "*", .names = {{"a", 0}, {"news", 0}}}.encode()};
+}
+
 Seeds redis_seeds() {
   Seeds seeds = lines_in(source_file("tests/fuzz/redis_seeds.txt"));
   for (std::string& seed : seeds) std::ranges::replace(seed += ';', ';', '\n');
@@ -379,6 +396,7 @@ std::vector<Target> targets() {
                              {"backups", backups, backup_seeds},
                              {"scripts", scripts, script_seeds},
                              {"imports", imports, import_seeds},
+                             {"census", redis_census, census_seeds},
                              {"redis", redis_port, redis_seeds}};
   for (const auto& more : {lua_targets(), storage_targets(), tool_targets()})
     all.insert(all.end(), more.begin(), more.end());
