@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "redis/lua/decoding.h"
 #include "redis/lua/pattern.h"
+#include "redis/lua/shebang.h"
 #include "tests/fuzz/support.h"
 #include "tests/unit/redis/port.h"
 
@@ -79,13 +80,43 @@ bool cmsgpack(ByteView bytes) {
 
 Seeds cmsgpack_seeds() { return {"\x82\xa1k\x93\x01\xff\xc3\xa1m\x80", "\xc0\xc4\x02xy" + redis::encode_msgpack(0.1)}; }
 
+// The first line is a format, and the rest a record.
+bool structs(ByteView bytes) {
+  const ByteView format = take_until('\n', bytes);
+  return script_succeeds(R"(
+    local format, record = unpack(ARGV)
+    pcall(struct.pack, format, #record, record, -2^#record, record)
+    pcall(struct.unpack, format, record, record:byte())
+    local values = {struct.unpack(format, record)}
+    local used = table.remove(values) - 1
+    local has_size, size = pcall(struct.size, format)
+    if used > #record or has_size and size ~= used then return 0 end
+    return (format:find('c0') or #struct.pack(format, unpack(values)) == used) and 1 or 0)",
+                         {format, bytes});
+}
+
+Seeds struct_seeds() {
+  return {">!4 bHi3xf<d\n" + std::string(40, '\xf1'), "Bc0c2I16lT\n\x03" + std::string(50, 'a'),
+          std::string("sh\ntext") + '\0' + "more"};
+}
+
+bool shebangs(ByteView source) {
+  const auto shebang = redis::shebang_of(source);
+  ASSERT(!shebang || shebang->bytes == 0 || source.at(shebang->bytes) == '\n');
+  return shebang.has_value();
+}
+
+Seeds shebang_seeds() { return {"#!lua flags=no-writes,allow-oom flags='no-cluster'\r\nreturn 1", "#!lua\n"}; }
+
 }  // namespace
 
 std::vector<Target> lua_targets() {
   return {{"patterns", patterns, pattern_seeds},
           {"replacements", replacements, pattern_seeds, slow_target_runs},
           {"cjson", cjson, cjson_seeds, slow_target_runs},
-          {"cmsgpack", cmsgpack, cmsgpack_seeds, slow_target_runs}};
+          {"cmsgpack", cmsgpack, cmsgpack_seeds, slow_target_runs},
+          {"struct", structs, struct_seeds, slow_target_runs},
+          {"shebang", shebangs, shebang_seeds}};
 }
 
 }  // namespace rift::fuzz

@@ -1,8 +1,12 @@
 """One cluster of three nodes for all tests. A test that breaks something mends it again."""
 from __future__ import annotations
 
+import contextlib
 import json
 import os
+import re
+import shutil
+import socket
 import subprocess
 import tempfile
 import time
@@ -44,6 +48,36 @@ def check_manual(heading: str, section: str) -> None:
         assert written == section, "run this test with RIFT_REWRITE_GOLDEN=1"
 
 
+def guide_block(heading: str) -> str:
+    """The first code block under this heading of the guide."""
+    section = (TOP / "docs/guides/redis.md").read_text().partition(f"## {heading}\n")[2]
+    return str(re.findall(r"(?s)```\w+\n(.*?)```", section)[0])
+
+
+def free_port() -> int:
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return int(probe.getsockname()[1])
+
+
+@contextlib.contextmanager
+def real_redis(folder: Path) -> Iterator[int]:
+    """Yields its port."""
+    port = free_port()
+    # Called redis-server, this program of redis-tools is the server.
+    program = shutil.which("redis-check-rdb")
+    assert program, "run scripts/setup --test"
+    log = folder / "log"
+    with log.open("w") as output, subprocess.Popen(["redis-server", "--bind", "127.0.0.1", "--port", str(port), "--save", ""],
+                                                   executable=program, cwd=folder, stdout=output) as server:
+        try:
+            wait_until("Redis has started", lambda: "Ready to accept" in log.read_text() or server.poll() is not None)
+            assert server.poll() is None, log.read_text()
+            yield port
+        finally:
+            server.kill()
+
+
 class Cluster:
     def __init__(self, state: str) -> None:
         self._environment = {**os.environ, "XDG_STATE_HOME": state}
@@ -52,8 +86,8 @@ class Cluster:
     def rift(self, words: str) -> str:
         return run(RIFT, *words.split(), env=self._environment)
 
-    def start(self) -> None:
-        nodes = json.loads(self.rift("cluster up --nodes 3 -o json"))["nodes"]
+    def start(self, count: int = 3) -> None:
+        nodes = json.loads(self.rift(f"cluster up --nodes {count} -o json"))["nodes"]
         self.ports = {node["node"]: int(node["redis"].rpartition(":")[2]) for node in nodes}
 
     def pid(self, name: str) -> int:

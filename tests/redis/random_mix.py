@@ -1,6 +1,7 @@
 """Random commands on a few keys, so that types collide, and collections grow pages and run empty."""
 from __future__ import annotations
 
+import hashlib
 import random
 import re
 
@@ -69,6 +70,21 @@ LIBRARY_CALLS = [
     "bit.tohex(bit.rol(bit.bxor(7^#a, -#b), #b), #a - 6), bit.arshift(-5^#a, #b), bit.bswap(bit.bnot(9^#a))", "redis.sha1hex(a)",
 ]
 PATTERN_PARTS = "a b* .- . %d+ %A? [a-c]+ [^%s1] []/-] (%w+) (.) () (a*(.)) %b() %f[%w] %p %( (.)%1 $ ^".split()
+#: No signed integer above eight bytes: Redis takes its sign from the wrong byte.
+STRUCT_FIELDS = [*"bBhHiIlLTfdxcs<>! ?", *"i0 i1 i3 I5 i7 i8 I9 I16 i33 c0 c3 !2 !4 !16 !3".split()]
+STRUCT_NUMBERS = [*map(str, [0, 1, 2, -1, 127, 128, -129, 65536, 2**31, 2**53, 2**63, -2**63, 0.1, -2.5]), "x"]
+STRUCT_CALLS = """
+local function shown(ok, ...)
+  local values = {...}
+  for i, value in ipairs(values) do
+    if type(value) == 'number' then values[i] = value ~= value and 'nan' or ('%.17g'):format(value) end
+  end
+  return ok and values
+end
+local format = ARGV[1]
+local packed = shown(pcall(struct.pack, format, unpack(ARGV, 4)))
+return {packed, packed and shown(pcall(struct.unpack, format, packed[1])), shown(pcall(struct.size, format)),
+        shown(pcall(struct.unpack, format, ARGV[2], ARGV[3]))}"""
 
 
 class Mix:
@@ -114,6 +130,15 @@ class Mix:
             inner = self.command()
             return [Step(["eval", CALL, "0", *inner.words], inner=(inner.name,))]
         return [self.library_call() if dice < 0.12 else self.command()]
+
+
+def struct_step(rng: random.Random) -> Step:
+    """Packs and unpacks by a random format, which may be malformed. STRUCT_CALLS must be loaded."""
+    fields = rng.choices(STRUCT_FIELDS, k=rng.randrange(7))
+    values = [rng.choice(WORDS["V"] if field[0] in "cs" else STRUCT_NUMBERS) for field in fields if field[0] not in "<>! x"]
+    record = "".join(rng.choices("\0\0\1\2a\x7f\x80\xff", k=rng.randrange(60)))
+    return Step(["evalsha", hashlib.sha1(STRUCT_CALLS.encode()).hexdigest(), "0",
+                 "".join(fields), record, str(rng.randrange(6)), *values])
 
 
 def random_steps(seed: int, count: int, is_cp: bool) -> list[Step]:

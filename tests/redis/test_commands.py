@@ -6,18 +6,16 @@ from __future__ import annotations
 
 import itertools
 import os
-import shutil
-import socket
-import subprocess
+import random
 import time
 from collections import defaultdict
 from typing import Iterator
 
 import pytest
 
-from conftest import HERE, Cluster, check_manual, wait_until
+from conftest import HERE, Cluster, check_manual, real_redis
 from differential import Findings, Step, compare, read_cases
-from random_mix import random_steps
+from random_mix import STRUCT_CALLS, random_steps, struct_step
 from resp import Connection
 
 #: Keyspaces that no other test uses. Each holds the same data as that database of Redis.
@@ -57,22 +55,8 @@ class Pair:
 def pair(cluster: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pair]:
     for policy, db in MIRRORS.items():
         cluster.create(f"mirror-{policy}", policy, db)
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        port = probe.getsockname()[1]
-    # Called redis-server, this program of redis-tools is the server.
-    program = shutil.which("redis-check-rdb")
-    assert program, "run scripts/setup --test"
-    folder = tmp_path_factory.mktemp("redis")
-    log = folder / "log"
-    with log.open("w") as output, subprocess.Popen(["redis-server", "--bind", "127.0.0.1", "--port", str(port), "--save", ""],
-                                                   executable=program, cwd=folder, stdout=output) as server:
-        try:
-            wait_until("Redis has started", lambda: "Ready to accept" in log.read_text() or server.poll() is not None)
-            assert server.poll() is None, log.read_text()
-            yield Pair(cluster.ports["n2"], port)
-        finally:
-            server.kill()
+    with real_redis(tmp_path_factory.mktemp("redis")) as port:
+        yield Pair(cluster.ports["n2"], port)
 
 
 @pytest.fixture(scope="module")
@@ -100,6 +84,14 @@ def test_a_random_mix_is_equal_or_refused(pair: Pair, policy: str) -> None:
     for seed in range(int(os.environ.get("RIFT_REDIS_SEEDS", 8))):
         pair.run(random_steps(seed, 500, policy == "cp"), policy, 2 + seed % 2, found)
     check(found, policy)
+
+
+def test_struct_is_equal_for_random_formats(pair: Pair) -> None:
+    found = Findings()
+    for seed in range(int(os.environ.get("RIFT_REDIS_SEEDS", 8))):
+        rng = random.Random(seed)
+        pair.run([Step(["script", "load", STRUCT_CALLS]), *(struct_step(rng) for _ in range(100))], "cp", 2, found)
+    check(found, "cp")
 
 
 @pytest.mark.usefixtures("findings")

@@ -137,6 +137,32 @@ Result<Reply> xdel(const Call& call) {
   return Reply::integer(std::ranges::count_if(ids, [&](StreamId id) { return stream.erase(id.name()); }));
 }
 
+// The options are checked, but not stored: only XINFO and consumer groups would read them.
+Result<Reply> xsetid(const Call& call) {
+  const StreamId id = TRY(to_stream_id(call.words[2]));
+  std::size_t added = SIZE_MAX;
+  for (auto rest = call.from(3); !rest.empty(); rest = rest.subspan(2)) {
+    if (rest.size() < 2 || (!is_word(rest[0], "entriesadded") && !is_word(rest[0], "maxdeletedid")))
+      return syntax_error();
+    if (is_word(rest[0], "entriesadded")) {
+      TRY(to_integer(rest[1]));
+      added = TRY(to_at_least(rest[1], 0, "entries_added must be positive"));
+    } else if (id < TRY(to_stream_id(rest[1]))) {
+      return error("The ID specified in XSETID is smaller than the provided max_deleted_entry_id");
+    }
+  }
+  const Elements stream = TRY(call.open(Type::stream));
+  if (!stream.exists()) return error("no such key");
+  if (stream.size() > 0 && id < StreamId::of(stream.at(stream.size() - 1).name))
+    return error("The ID specified in XSETID is smaller than the target stream top item");
+  if (added < stream.size())
+    return error("The entries_added specified in XSETID is smaller than the target stream length");
+  Draft::Entry& entry = call.draft.at(call.key());
+  entry.text = id.name();
+  entry.is_changed = true;
+  return Reply::ok();
+}
+
 Result<Reply> xlen(const Call& call) { return Reply::integer(TRY(call.open(Type::stream)).size()); }
 
 Result<std::size_t> position_of_bound(const Elements& stream, ByteView word, bool is_upper) {
@@ -211,6 +237,7 @@ constexpr auto stream_table = std::to_array<Command>({
     {"xadd", -5, xadd, writes},
     {"xtrim", -4, xtrim, writes},
     {"xdel", -3, xdel, writes},
+    {"xsetid", -3, xsetid, writes},
 });
 
 }  // namespace

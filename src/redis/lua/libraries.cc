@@ -17,12 +17,6 @@ extern "C" {
 namespace rift::redis {
 namespace {
 
-ByteView text_argument(lua_State* lua, int index) {
-  std::size_t size = 0;
-  const char* text = luaL_checklstring(lua, index, &size);
-  return {text, size};
-}
-
 // Pushes the value that begins at `token`, and returns the token after it.
 const Token* push_tokens(lua_State* lua, const Token* token) {
   const auto is = [&](Mark mark) { return std::holds_alternative<Mark>(*token) && std::get<Mark>(*token) == mark; };
@@ -155,6 +149,12 @@ const std::string& compiled_prelude() {
 
 }  // namespace
 
+ByteView text_argument(lua_State* lua, int index) {
+  std::size_t size = 0;
+  const char* text = luaL_checklstring(lua, index, &size);
+  return {text, size};
+}
+
 void open_libraries(lua_State* lua) {
   for (const lua_CFunction open : {luaopen_base, luaopen_table, luaopen_string, luaopen_math}) {
     lua_pushcfunction(lua, open);
@@ -165,6 +165,9 @@ void open_libraries(lua_State* lua) {
                                                     {"from_msgpack", decoded<decode_msgpack>},
                                                     {"quote", converted<encode_json>},
                                                     {"pack", packed_scalar},
+                                                    {"struct_pack", struct_pack},
+                                                    {"struct_unpack", struct_unpack},
+                                                    {"struct_size", struct_size},
                                                     {"sha1", converted<sha1_hex>},
                                                     {"band", folded_bits<std::bit_and<>>},
                                                     {"bor", folded_bits<std::bit_or<>>},

@@ -195,6 +195,8 @@ function cmsgpack.pack(...)
   return concat(values)
 end
 
+struct = {pack = native.struct_pack, unpack = native.struct_unpack, size = native.struct_size}
+
 redis.sha1hex = native.sha1
 redis.LOG_DEBUG, redis.LOG_VERBOSE, redis.LOG_NOTICE, redis.LOG_WARNING = 0, 1, 2, 3
 redis.set_repl = refusal('redis.set_repl')

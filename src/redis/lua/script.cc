@@ -17,6 +17,7 @@ extern "C" {
 #include "base/text.h"
 #include "redis/command.h"
 #include "redis/limits.h"
+#include "redis/lua/shebang.h"
 
 namespace rift::redis {
 namespace {
@@ -148,7 +149,8 @@ Result<Reply> run_command(lua_State* lua) {
   if (command == nullptr || (command->flags & Command::is_script) != 0)
     return error("a script cannot call " + in_quotes(words[0]) + ": only PUBLISH and the commands that work on keys");
   const Invocation invocation = TRY(invocation_of(*command, std::move(words)));
-  if ((invocation.flags & Command::writes) != 0 && call.name().ends_with("_ro"))
+  const bool is_write = (invocation.flags & Command::writes) != 0;
+  if (script.forbids_writes ? is_write || command->name == "publish" : is_write && call.name().ends_with("_ro"))
     return error("Write commands are not allowed from read-only scripts.");
   for (const Bytes& key : invocation.keys) {
     if (call.services.is_in_partition && !call.services.is_in_partition(key))
@@ -238,7 +240,13 @@ Result<Reply> eval(const Call& call) {
   TRY(to_integer(call.words[2]));
   const std::size_t keys = TRY(to_at_least(call.words[2], 0, "Number of keys can't be negative"));
   if (keys > call.from(3).size()) return error("Number of keys can't be greater than number of args");
-  Script script{.call = &call, .source = call.words[1], .keys = call.from(3).first(keys)};
+  const Shebang shebang = TRY(shebang_of(call.words[1]));
+  if (shebang.bytes > 0 && !shebang.forbids_writes && call.name().ends_with("_ro"))
+    return error("Can not execute a script with write flag using *_ro command.");
+  Script script{.call = &call,
+                .source = call.words[1].view().substr(shebang.bytes),
+                .keys = call.from(3).first(keys),
+                .forbids_writes = shebang.forbids_writes};
   Reply reply = interpret(script);
   call.effects.script_time_left = script.budget.left();
   if (script.is_over_limit && call.effects.excess.empty())
@@ -271,7 +279,8 @@ void check_limits(lua_State* lua) {
 }
 
 Result<void> check_syntax(ByteView source) {
-  Script script{.source = source};
+  const Shebang shebang = TRY(shebang_of(source));
+  Script script{.source = source.substr(shebang.bytes)};
   const Reply reply = interpret(script);
   return reply.kind == Reply::Kind::error ? fail(Code::invalid, reply.text.to_string()) : Result<void>();
 }

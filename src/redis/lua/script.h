@@ -17,6 +17,7 @@ struct Script {
   const Call* call = nullptr;  // null: it is only compiled
   ByteView source{};
   std::span<const Bytes> keys{};
+  bool forbids_writes = false;  // by its first line
   CpuBudget budget{call != nullptr ? call->effects.script_time_left : script_time_max};
   std::size_t memory = 0;
   std::size_t reply_bytes = 0;
@@ -35,6 +36,13 @@ Script& script_of(lua_State* lua);
 void check_limits(lua_State* lua);
 // Leaves only what a script may use, and forbids new globals. The table `redis` must exist.
 void open_libraries(lua_State* lua);
+// Raises an error unless the argument is a string or a number.
+ByteView text_argument(lua_State* lua, int index);
+
+// The functions of the library `struct`.
+int struct_pack(lua_State* lua);
+int struct_unpack(lua_State* lua);
+int struct_size(lua_State* lua);
 
 Result<void> check_syntax(ByteView source);
 

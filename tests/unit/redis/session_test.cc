@@ -145,6 +145,9 @@ TEST_F(RedisSession, AScriptCannotLeaveItsPartitionOrItsInterpreter) {
 TEST_F(RedisSession, AScriptThatIsStoppedChangesNothing) {
   for (const std::string rest :
        {"while true do end", "while true do pcall(function() while true do end end) end", "pcall(string.rep, 'x', 1e9)",
+        "local s, t = ('x'):rep(1e6), {} for i = 1, 7000 do t[i] = s end pcall(struct.pack, ('s'):rep(7000), "
+        "unpack(t))",
+        "local s = ('x'):rep(1e6) while true do pcall(struct.unpack, s, s) end",
         "string.find(('a'):rep(99), ('a*'):rep(99) .. 'b')",
         "local t = {} for i = 1, 99 do t = {t, t} end cjson.encode(t)",
         "local s, t = 'x', {} for i = 1, 20 do s = s .. s end for i = 1, 99999 do t[i] = s end table.sort(t)",
@@ -159,10 +162,26 @@ TEST_F(RedisSession, ExtremePositionsAndCountsInAScriptCauseNoCrash) {
   EXPECT_THAT(eval("return {unpack({}, 0, 2147483647)}"), HasSubstr("out of bounds"));
   EXPECT_EQ(eval("return {unpack({7, 8, 9}, 2)}"), "*2 :8 :9");
   const std::vector<std::string> numbers = {"0", "-1", "1e9", "-1e9", "2^31-1", "-2^31", "2^63", "0/0", "'2147483647'"};
-  for (const std::string call :
-       {"unpack({1}, ", "select(", "error('x', ", "tonumber(", "next({1}, ", "math.ldexp(", "table.concat({1}, '', ",
-        "table.insert({1}, ", "table.remove({1}, ", "('x'):byte(", "('x'):sub(", "('x'):find(", "('x'):gsub('', ",
-        "bit.tohex(", "bit.rol(", "cmsgpack.pack(", "string.char(", "('%99.99f%c'):format("}) {
+  for (const std::string call : {"unpack({1}, ",
+                                 "select(",
+                                 "error('x', ",
+                                 "tonumber(",
+                                 "next({1}, ",
+                                 "math.ldexp(",
+                                 "table.concat({1}, '', ",
+                                 "table.insert({1}, ",
+                                 "table.remove({1}, ",
+                                 "('x'):byte(",
+                                 "('x'):sub(",
+                                 "('x'):find(",
+                                 "('x'):gsub('', ",
+                                 "bit.tohex(",
+                                 "bit.rol(",
+                                 "cmsgpack.pack(",
+                                 "struct.pack('i32f', ",
+                                 "struct.unpack('bc0', ",
+                                 "string.char(",
+                                 "('%99.99f%c'):format("}) {
     for (const std::string& first : numbers) {
       for (const std::string& second : numbers)
         EXPECT_NE(eval(fmt::format("return {{{}{}, {})}}", call, first, second)), "");
