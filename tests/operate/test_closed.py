@@ -74,7 +74,8 @@ def test_a_stranger_gets_the_same_refusal_from_every_call(closed: Cluster) -> No
             executed = channel.unary_unary("/riftkv.v1.KvService/Execute")(request, metadata=metadata)
             for answer in (executed, *channel.unary_stream("/riftkv.v1.KvService/Watch")(request, metadata=metadata)):
                 assert kv_pb2.ExecuteResponse.FromString(answer).reply == kv_pb2.Reply(
-                    code="denied", outcome=kv_pb2.OUTCOME_NOT_DONE, why=refusal, receipt={}
+                    code="denied", outcome=kv_pb2.OUTCOME_NOT_DONE, why=refusal, receipt={},
+                    retry=kv_pb2.RETRY_USELESS,
                 )
         pipe = channel.stream_stream("/riftkv.v1.KvService/Pipe")(iter([b""]), metadata=metadata)
         assert (pipe.code(), pipe.initial_metadata()) == (grpc.StatusCode.PERMISSION_DENIED, ())
