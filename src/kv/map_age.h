@@ -17,7 +17,7 @@ constexpr Duration map_age_unknown = Duration::max();
 // A map that was confirmed this recently is taken for the newest.
 constexpr Duration map_age_fresh = std::chrono::seconds(1);
 
-// For example "is 12 s old".
+// For example "has not been confirmed by a quorum for 12 s".
 std::string describe_map_age(Duration age);
 
 // Names the age of the map if a newer one may have the keyspace.

@@ -116,7 +116,7 @@ Exit put_all(const Context& context, const MputOptions& options, PairSource& sou
   const auto catalog = (*client)->catalog();
   const topology::Keyspace* keyspace = catalog->find(options.keyspace);
   const topology::Merge policy = keyspace != nullptr ? keyspace->merge : topology::Merge::lww;
-  const topology::Merge merge = options.is_import ? policy : topology::Merge::lww;  // mput only puts
+  const topology::Merge merge = options.is_import ? policy : topology::Merge::lww;
   if (keyspace == nullptr && source.size() == 0)
     return show_error(context.format,
                       {Code::unknown_keyspace, fmt::format("there is no keyspace '{}'", options.keyspace)});

@@ -21,7 +21,7 @@ constexpr const char* json_lines_advice = "JSON Lines has one object per line: {
 constexpr int nesting_max = 512;
 
 // Returns the source text of an object's names and values, in turn, or of an array's elements. The
-// library does not keep it, and would print 1.50 as 1.5. The result has a meaning only for valid JSON.
+// library does not keep it, and would print 1.50 as 1.5. Only valid JSON gives a useful result.
 Result<std::vector<std::string_view>> split_members(std::string_view line) {
   std::vector<std::string_view> parts;
   int depth = 0;
