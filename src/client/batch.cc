@@ -132,8 +132,9 @@ struct RangeDelete : std::enable_shared_from_this<RangeDelete> {
     if (!answer.is_done()) return done(std::move(answer));
     if (batch.on_step) batch.on_step(deleted);
     if (!results.next_key.empty()) return erase_from(results.next_key);
-    // A deduplicated answer may have lost its next_key. Only a new operation shows what is left.
-    if (answer.receipt.duplicate) return erase_from(key);
+    // A deduplicated answer may have lost its next_key, unless `succeeded` says otherwise. Only a
+    // new operation shows what is left.
+    if (answer.receipt.duplicate && !results.succeeded) return erase_from(key);
     if (++finished < partitions.size()) return erase_from(first);
     done(std::move(answer));
   }

@@ -65,6 +65,8 @@ Response Writes::response_to(const Waiter& waiter, const raft::Entry& entry, con
   response.receipt.index = entry.index;
   response.receipt.term = entry.term;
   response.receipt.duplicate = result.duplicate;
+  if (waiter.verb == Verb::del_range && result.duplicate && response.results)
+    response.results->succeeded = !result.seen_omitted;
   if (result.code != Code::ok) {
     response.why = why_not(result);
   } else if (result.seen_omitted) {

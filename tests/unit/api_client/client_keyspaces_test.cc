@@ -99,7 +99,8 @@ TEST(Client, ARepeatedAnswerThatWasCutIsNotTheEndOfADeletedRange) {
     Results& results = response.results.emplace();
     results.deleted = page == 4 ? 0 : 3;
     if (page == 1) results.next_key = "d";
-    response.receipt.duplicate = page == 2 || page == 3;  // the third has its next_key
+    response.receipt.duplicate = page >= 2;
+    results.succeeded = page == 4;  // the last is whole, and is not repeated
     if (page == 3) results.next_key = "g";
     if (page == 4) all.set_value(begun);
     return response;

@@ -182,6 +182,18 @@ TEST(CpWrites, TheMinorityRefusesFastAndExplains) {
       << response.why;
 }
 
+TEST(CpWrites, ARepeatedRangeDeleteSaysThatItsAnswerIsWhole) {
+  Group group;
+  const NodeId leader = group.elect();
+  Request request = with_op(put("a", ""), op_of(1, 1));
+  request.verb = Verb::del_range;
+  request.operands.ensure().range_end = Bytes("b");
+  ASSERT_EQ(group.must_call(leader, request).outcome, Outcome::done);
+  const auto again = group.must_call(leader, request);
+  ASSERT_TRUE(again.receipt.duplicate);
+  EXPECT_TRUE(again.results->succeeded);
+}
+
 TEST(CpWrites, ARetryAfterAFailoverIsAnsweredFromTheWindow) {
   Group group;
   const NodeId first = group.elect();
