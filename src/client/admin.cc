@@ -22,6 +22,15 @@ namespace v1 = riftkv::v1;
 
 constexpr Duration overload_pause = std::chrono::milliseconds(20);
 
+// Not in errors.cc, because the SDK library has no health service.
+grpc::Status client::probe(const std::shared_ptr<grpc::Channel>& channel, grpc::ClientContext& context) {
+  grpc::health::v1::HealthCheckResponse answer;
+  const grpc::Status status = grpc::health::v1::Health::NewStub(channel)->Check(&context, {}, &answer);
+  const bool is_silent =
+      to_read_error(status).code == Code::unreachable || status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED;
+  return is_silent ? status : grpc::Status::OK;
+}
+
 class AdminClient::Impl {
  public:
   Impl(const std::string& endpoint, Duration deadline, const Credentials& credentials)

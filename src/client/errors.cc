@@ -2,10 +2,8 @@
 
 #include <algorithm>
 
-#include <grpcpp/channel.h>
 #include <grpcpp/support/status.h>
 
-#include "grpc/health/v1/health.grpc.pb.h"
 #include "riftkv/v1/admin.pb.h"
 #include "rpc/catalog.h"
 
@@ -56,13 +54,6 @@ Error to_error(const grpc::Status& status) {
 Error to_read_error(const grpc::Status& status) {
   if (is_connection_failure(status)) return {Code::unreachable, describe_connection_failure(status.error_message())};
   return to_error(status);
-}
-
-grpc::Status probe(const std::shared_ptr<grpc::Channel>& channel, grpc::ClientContext& context) {
-  grpc::health::v1::HealthCheckResponse answer;
-  const grpc::Status status = grpc::health::v1::Health::NewStub(channel)->Check(&context, {}, &answer);
-  const bool is_silent = is_connection_failure(status) || status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED;
-  return is_silent ? status : grpc::Status::OK;
 }
 
 void keep_known_parts(riftkv::v1::Catalog& message) {
