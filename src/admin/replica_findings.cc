@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "health/quorum.h"
+#include "health/tolerance.h"
 #include "health/wording.h"
 
 namespace rift::admin {
@@ -75,6 +76,16 @@ void find_unsettled_groups(const Survey& survey, std::vector<Diagnosis>& found) 
     found.push_back(replica_problem("the voters are changing in " + health::short_list(changing), "stop no node yet"));
 }
 
+void find_lost_quorums(const Survey& survey, std::vector<Diagnosis>& found) {
+  std::vector<std::string> names;
+  for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
+    if (margins_of(survey, keyspace).majority < 0) names.push_back(name);
+  }
+  if (!names.empty())
+    found.push_back(
+        replica_problem("the quorum is lost in " + health::short_list(names), "rift status shows which requests fail"));
+}
+
 void find_hints(const Survey& survey, std::vector<Diagnosis>& found) {
   std::uint64_t hints = 0;
   std::set<NodeId> holders;
@@ -97,9 +108,9 @@ void find_weakened_groups(const Survey& survey, std::vector<Diagnosis>& found) {
                                [&](const auto& set) { return reliable_among(survey, group, set).size() < set.size(); });
   });
   if (weakened == 0) return;
-  found.push_back(replica_warning(
-      fmt::format("not all replicas count in {} of {}", weakened, counted(survey.groups.size(), "partition")),
-      "rift status shows how many more failures each keyspace tolerates"));
+  found.push_back(replica_warning(fmt::format("a replica is unhealthy or cut off in {} of {}", weakened,
+                                              counted(survey.groups.size(), "partition")),
+                                  "rift status shows how many more failures each keyspace tolerates"));
 }
 
 }  // namespace
@@ -107,6 +118,7 @@ void find_weakened_groups(const Survey& survey, std::vector<Diagnosis>& found) {
 std::vector<Diagnosis> diagnose_replicas(const Survey& survey) {
   std::vector<Diagnosis> found;
   find_unsettled_groups(survey, found);
+  find_lost_quorums(survey, found);
   find_lagging_nodes(survey, found);
   if (found.empty()) find_weakened_groups(survey, found);
   find_hints(survey, found);

@@ -80,7 +80,9 @@ ReplicaStatus CpReplica::status() const {
       {"writes", core_.counters.writes},
   };
   if (core_.lag.lags() || incoming_.is_receiving()) status.counters["lags"] = 1;
-  if (incoming_.is_receiving()) status.counters["snapshot_bytes"] = incoming_.received_bytes();
+  if (incoming_.is_receiving())
+    status.counters.insert(
+        {{"snapshot_bytes", incoming_.received_bytes()}, {"snapshot_size", incoming_.offer().bytes}});
   if (core_.unreadable.is_found) {
     status.counters.insert({{"unreadable", 1},
                             {"checking", core_.unreadable.checked_to ? 1 : 0},

@@ -13,6 +13,8 @@ namespace rift::health {
 namespace {
 
 constexpr Duration reminder_interval = std::chrono::minutes(1);
+constexpr Duration quiet_time = std::chrono::seconds(10);  // after which a logged fault has ended
+constexpr Duration first_election_time = std::chrono::seconds(2);
 
 using Faults = std::map<std::string_view, std::string>;  // the text for each event
 
@@ -51,7 +53,9 @@ void find_replica_faults(const NodeStatus& status, Faults& faults) {
   const auto find = [&](std::string_view event, const char* text, bool (*test)(const ReplicaStatus&)) {
     std::vector<std::string> names;
     for (const ReplicaStatus& replica : status.replicas) {
-      if (test(replica)) names.push_back(replica.name);
+      const bool is_new = !replica.history.empty() &&
+                          std::chrono::abs(status.process.now - replica.history.front().at) < first_election_time;
+      if (!is_new && test(replica)) names.push_back(replica.name);
     }
     if (!names.empty()) faults[event] = text + short_list(names);
   };
@@ -78,17 +82,22 @@ void find_hints(const NodeStatus& status, Faults& faults) {
 
 void HealthLog::note(const NodeStatus& status, Time now, Log& log) {
   Faults faults;
-  find_network_faults(status, faults);
+  // The members no longer answer a node that was removed.
+  if (status.ready || disk_hangs(status)) find_network_faults(status, faults);
   find_machine_faults(status, faults);
   find_replica_faults(status, faults);
   find_hints(status, faults);
-  for (const auto& [event, open] : open_) {
-    if (open.logged && !faults.contains(event))
-      LOG_INFO(log, "health.ended", "{} after {}", event.substr(event.find('.') + 1), short_time(now - open.since));
-  }
-  std::erase_if(open_, [&](const auto& it) { return !faults.contains(it.first); });
+  std::erase_if(open_, [&](const auto& it) {
+    const auto& [event, open] = it;
+    if (faults.contains(event) || (open.logged && now - open.seen < quiet_time)) return false;
+    if (open.logged)
+      LOG_INFO(log, "health.ended", "{} after {}", event.substr(event.find('.') + 1),
+               short_time(open.seen - open.since));
+    return true;
+  });
   for (const auto& [event, text] : faults) {
     const auto [open, is_new] = open_.try_emplace(event, Open{.since = now});
+    open->second.seen = now;
     if (is_new || (open->second.logged && now - *open->second.logged < reminder_interval)) continue;
     open->second.logged = now;
     LOG_WARN(log, event, "{}", text);

@@ -18,6 +18,7 @@ class HealthLog {
  private:
   struct Open {
     Time since;
+    Time seen{};
     std::optional<Time> logged{};
   };
   std::map<std::string_view, Open> open_;  // by event

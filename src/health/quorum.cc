@@ -123,7 +123,8 @@ Nodes reliable_among(const Survey& survey, const Group& group, Nodes replicas) {
     return std::ranges::count_if(replicas, [&](NodeId other) { return survey.are_connected(node, other); });
   };
   while (!replicas.empty()) {
-    const auto worst = std::ranges::min_element(replicas, {}, links_of);
+    const auto worst = std::ranges::min_element(
+        replicas, {}, [&](NodeId node) { return std::pair(links_of(node), survey.status(node)->reachable.size()); });
     if (links_of(*worst) == std::ssize(replicas)) break;
     replicas.erase(worst);
   }

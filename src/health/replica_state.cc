@@ -60,8 +60,11 @@ std::string describe_hints(const AwaitedHints& hints) {
 }
 
 std::string describe_lag(const Group& group, NodeId node) {
-  if (const std::uint64_t received = counter(group.replicas.at(node), "snapshot_bytes"); received > 0)
-    return fmt::format(": it has received {} of a snapshot", short_size(received));
+  if (const std::uint64_t received = counter(group.replicas.at(node), "snapshot_bytes"); received > 0) {
+    const std::uint64_t size = counter(group.replicas.at(node), "snapshot_size");  // an estimate
+    return fmt::format(": it has received {} of a snapshot{}", short_size(received),
+                       size >= received ? " of about " + short_size(size) : "");
+  }
   const auto peer = group.peers.find(node);
   if (peer == group.peers.end()) return {};
   const auto lag = lag_of(group, node);

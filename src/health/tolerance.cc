@@ -101,7 +101,7 @@ std::string what_can_fail(const Survey& survey, const topology::Keyspace& keyspa
   const std::string where = alike < std::ssize(all) ? fmt::format(" {} of {} partitions have", alike, all.size()) : "";
   const bool has_unreliable = worst.is_led && worst.spare >= 0 && worst.reliable < worst.available;
   return fmt::format("{}:{} {} of {} replicas available{}; {}", keyspace.name, where, worst.available, worst.copies,
-                     has_unreliable ? fmt::format(", {} healthy", worst.reliable) : "",
+                     has_unreliable ? fmt::format(", but only {} healthy", worst.reliable) : "",
                      describe_tolerance(keyspace, worst));
 }
 

@@ -18,8 +18,8 @@ inline std::string endpoints_path(const Config& config) { return config.data + "
 class EndpointsFile {
  public:
   void on_map(std::shared_ptr<const topology::Catalog> map);  // any thread
-  // Begins to write the file if it is outdated. Does not wait, because the disk may hang. One thread
-  // at a time.
+  // Begins to write the file if it is outdated. Does not wait, because the disk may hang. One
+  // thread at a time.
   void update(const Config& config);
 
  private:

@@ -139,3 +139,9 @@ def test_whole_documents_come_from_a_pipe(rift: Shell) -> None:
     document = '{"user": {"id": 7}, "price": 1.50}\n'
     rift("import --ks documents --file - --key user.id --whole", input=document)
     assert rift("get --ks documents 7") == document
+
+
+def test_a_pair_that_may_be_a_redis_command_is_imported_with_a_warning(rift: Shell) -> None:
+    rift("keyspace create doubtful --mode cp")
+    done = rift.attempt("import --ks doubtful --file -", input="SET a YQ==\n")
+    assert done.returncode == 0 and "perhaps it holds Redis commands" in done.stderr

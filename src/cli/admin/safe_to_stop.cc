@@ -43,7 +43,8 @@ struct RestartAnswer {
 };
 
 Result<NodeId> member_named(const std::string& name, const topology::Catalog& map) {
-  const auto stranger = rift::fail(Code::invalid, name + " is not a member of this cluster");
+  const auto stranger = rift::fail(
+      Code::invalid, name + " is not a member of this cluster; a node that was removed may stop at any time");
   if (name.find(':') == std::string::npos) {
     const NodeId node = TRY(chaos::live::parse_node(name));
     return map.member(node) != nullptr ? Result<NodeId>(node) : stranger;
@@ -51,7 +52,9 @@ Result<NodeId> member_named(const std::string& name, const topology::Catalog& ma
   for (const auto& [node, member] : map.members) {
     if (member.client_address == name) return node;
   }
-  const NodeIdentity identity = TRY(AdminClient(name).identity()).identity;
+  const auto reply = AdminClient(name).identity();
+  if (!reply) return rift::fail(reply.error().code, name + ": " + reply.error().detail);
+  const NodeIdentity& identity = reply->identity;
   const bool is_member = identity.cluster == map.cluster && map.member(identity.node) != nullptr;
   return is_member ? Result<NodeId>(identity.node) : stranger;
 }
@@ -175,6 +178,10 @@ void write_restart_answer(const RestartCheck& check, const RestartAnswer& answer
 
 Exit run_restart_check(const Context& context, const RestartCheck& check) {
   const auto answer = check_until_passed(check);
+  if (!answer && answer.error().code == Code::invalid) {
+    show_error(context.format, answer.error(), "rift status" + check.target.flag() + " lists the nodes and keyspaces");
+    return Exit::usage;
+  }
   if (!answer) return show_connect_error(context, check.target, answer.error());
   (context.format == Format::json ? write_restart_answer : print_restart_answer)(check, *answer);
   return answer->obstacles.empty() ? Exit::done : Exit::not_done;

@@ -21,7 +21,7 @@
 #include "cli/diagnose/why_leader.h"
 #include "cli/local/supervise.h"
 #include "client/admin.h"
-#include "health/symptoms.h"
+#include "health/replica_state.h"
 #include "health/tolerance.h"
 #include "kv/full_disk.h"
 #include "kv/map_age.h"
@@ -141,6 +141,9 @@ void add_other_members(const admin::Survey& survey, std::vector<NodeRow>& rows) 
       listed->name = row.name;
       if (listed->reply && row.reply) listed->reply = row.reply;  // the survey is newer
     }
+  }
+  for (NodeRow& row : rows) {
+    if (!row.reply && row.name == "?") row.reply.error().detail += " (no member advertises this address)";
   }
 }
 
@@ -267,6 +270,8 @@ void print_roles(const admin::Survey& survey, const ColumnWidths& widths) {
 void print_table(const admin::Survey& survey) {
   for (const ColumnWidths& widths : role_tables(survey)) print_roles(survey, widths);
   write_out("\n");
+  for (const auto& [node, position] : survey.catch_ups)
+    write_out("{} {}\n", to_string(node), describe_state(survey, survey.groups[position], node));
   for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
     write_out("{}\n", health::what_can_fail(survey, keyspace));
     if (keyspace.mode == Mode::ap) print_upkeep(survey, name);

@@ -65,6 +65,9 @@ Result<std::string> text_of(const std::string& name, const nlohmann::json& field
                             bool is_value) {
   if (field.is_string()) return field.get<std::string>();
   if (field.is_number_integer() || (is_value && !field.is_null())) return std::string(source);
+  if (field.is_object())
+    return rift::fail(Code::invalid,
+                      fmt::format("the field '{0}' is an object; name one of its fields, as in {0}.id", name));
   return rift::fail(Code::invalid,
                     fmt::format("the field '{}' is {}, which is not allowed; put it in quotes to store it as a string",
                                 name, source.substr(0, 64)));

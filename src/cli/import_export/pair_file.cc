@@ -143,7 +143,9 @@ std::vector<std::string> PairFile::doubts(bool is_likely) const {
 
 Result<void> PairFile::rewind() {
   TRY(text_.rewind());
+  std::string doubt = std::move(redis_doubt_);
   *this = PairFile(form_, is_exact_, layout_, std::move(text_));
+  redis_doubt_ = std::move(doubt);
   return {};
 }
 
@@ -154,8 +156,9 @@ Result<std::optional<Pair>> PairFile::next_line() {
     if (!is_exact_) TRY(refuse_cr(text_, text));
     const std::size_t equals = text.find('=');
     if (equals == std::string::npos)
-      return text_.refuse(fmt::format("'{}' is not a KEY=VALUE pair; for other formats, use --format csv, tsv or jsonl",
-                                      text.substr(0, 64)));
+      return text_.refuse(
+          fmt::format("'{}' is not a KEY=VALUE pair; for other formats, use --format csv, tsv or jsonl{}",
+                      text.substr(0, 64), redis_doubt_.empty() ? "" : ". " + redis_doubt_));
     return std::optional(Pair{.key = text.substr(0, equals), .value = text.substr(equals + 1), .ttl = {}});
   }
   return std::optional<Pair>();

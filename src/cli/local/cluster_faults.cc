@@ -80,8 +80,10 @@ void add_cluster_faults(CLI::App& cluster, Context& context) {
   const auto [disk, disk_options] = add("disk", "Inject a disk fault into a node", "n3 full", disturb_disk);
   disk->add_option("trouble", disk_options->trouble, "full, slow or failing-sync; none clears the fault")
       ->required()
-      ->transform(CLI::CheckedTransformer(std::map<std::string, std::string>{
-          {"full", "full"}, {"slow", "slow"}, {"failing-sync", "failing sync"}, {"none", "none"}}));
+      ->transform(CLI::CheckedTransformer(
+                      std::map<std::string, std::string>{
+                          {"full", "full"}, {"slow", "slow"}, {"failing-sync", "failing sync"}, {"none", "none"}})
+                      .description(""));
   disk->add_option("--by", disk_options->delay, "Delay of each sync on a slow disk")->capture_default_str();
   add("power-loss", "Simulate a power loss: kill a node and discard its unsynced data", "n3", lose_power);
 }

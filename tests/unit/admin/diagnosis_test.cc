@@ -31,7 +31,7 @@ TEST(Diagnosis, NamesOneCauseOnce) {
   cluster.isolate(n3);
   EXPECT_EQ(problems_of(cluster), "n3 is isolated: it runs, but no message passes between it and n1, n2");
   cluster.isolate(n2);
-  EXPECT_EQ(problems_of(cluster), "the network is partitioned: n1 / n2 / n3");
+  EXPECT_EQ(problems_of(cluster), "the network is partitioned: n1 / n2 / n3 | the quorum is lost in bank");
 }
 
 // Scripts wait with `until rift doctor`, and then stop any node.

@@ -27,7 +27,7 @@ TEST(SafeToStop, MeasuresLagInTimeAndBytes) {
   EXPECT_EQ(why_not_stop(cluster, n1), "n3 is catching up in bank/0: 10 B and 1 s behind");
   EXPECT_EQ(why_not_stop(cluster, n3), "");
   EXPECT_EQ(what_can_fail(cluster.survey(), cluster.keyspace()),
-            "bank: 3 of 3 replicas available, 2 healthy; tolerates no more failures");
+            "bank: 3 of 3 replicas available, but only 2 healthy; tolerates no more failures");
 }
 
 TEST(SafeToStop, CountsNoReplicaWithoutEvidence) {
