@@ -20,7 +20,7 @@ os.environ.pop("RIFT_ENDPOINTS", None)  # the programs of the guide must find th
 TOP = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("RIFT_BUILD", TOP / "build/release"))
 PATIENCE = 60.0  # for what must happen, on a busy machine
-GUIDE_PRINTS = ["acct:ann 70\nacct:bob 30\n", "done\nnot_done\nput ann 20\n"]  # in C++ and in Python
+GUIDE_PRINTS = ["acct:ann 70\nacct:bob 30\n", "done\nnot_done\nput ann 50\nput ann 20\n"]  # in C++ and in Python
 
 
 def run(*command: object, **options: Any) -> str:
