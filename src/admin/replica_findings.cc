@@ -25,7 +25,8 @@ Diagnosis replica_warning(std::string cause, std::string remedy) {
 }
 
 bool needs_own_finding(const Survey& survey, const Group& group, NodeId node) {
-  switch (state_of(survey, group, node)) {
+  const ReplicaState state = state_of(survey, group, node);
+  switch (state) {
     case ReplicaState::caught_up:
     case ReplicaState::disk_full:
     case ReplicaState::not_ready:
@@ -40,7 +41,8 @@ bool needs_own_finding(const Survey& survey, const Group& group, NodeId node) {
     case ReplicaState::no_part:
       break;
   }
-  if (group.mode == Mode::cp) return survey.are_connected(node, group.leader);
+  const Group& cause = state == ReplicaState::behind ? survey.groups[survey.catch_ups.at(node)] : group;
+  if (cause.mode == Mode::cp) return survey.are_connected(node, cause.leader);
   return survey.status(node)->reachable.size() > 1 || survey.nodes.size() == 1;
 }
 

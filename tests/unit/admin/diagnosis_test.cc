@@ -34,6 +34,18 @@ TEST(Diagnosis, NamesOneCauseOnce) {
   EXPECT_EQ(problems_of(cluster), "the network is partitioned: n1 / n2 / n3 | the quorum is lost in bank");
 }
 
+TEST(Diagnosis, ALagBehindACutIsNoSecondProblemInAnotherPartition) {
+  Reported cluster(Mode::cp);
+  topology::Keyspace& carts = cluster.map.keyspaces["carts"] = Reported(Mode::ap).keyspace();
+  carts.name = "carts";
+  carts.partitions.front().id = PartitionId(3);
+  for (const NodeId node : {n1, n2, n3})
+    cluster.status(node).replicas.emplace_back(Reported(Mode::ap).replica(node)).partition = PartitionId(3);
+  cluster.lag(n3, Lag{.time = std::chrono::seconds(40)});
+  cluster.cut(n3, n1);
+  EXPECT_EQ(problems_of(cluster), "one-way cut: no message passes from n3 to n1");
+}
+
 // Scripts wait with `until rift doctor`, and then stop any node.
 TEST(Diagnosis, FindsAProblemWheneverSomeNodeMayNotStop) {
   Rng random(1);
