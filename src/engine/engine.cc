@@ -11,6 +11,7 @@
 
 #include "base/coding.h"
 #include "engine/database.h"
+#include "engine/directory.h"
 #include "engine/disk_thread.h"
 #include "engine/inspect.h"
 #include "engine/open.h"

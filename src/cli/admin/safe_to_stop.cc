@@ -15,6 +15,7 @@
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
 #include "cli/data/data_hints.h"
+#include "client/admin.h"
 #include "health/quorum.h"
 #include "health/wording.h"
 
@@ -110,7 +111,7 @@ Result<RestartAnswer> check_once(const RestartCheck& check) {
 
 // One line for each reason, with the partitions that share it.
 std::vector<std::string> reasons_of(std::vector<health::Obstacle> obstacles) {
-  std::ranges::stable_partition(obstacles, &health::Obstacle::is_lasting);
+  std::stable_partition(obstacles.begin(), obstacles.end(), [](const health::Obstacle& it) { return it.is_lasting; });
   std::map<std::string, std::vector<std::string>> partitions;
   for (const health::Obstacle& it : obstacles) partitions[it.why].push_back(it.partition);
   std::vector<std::string> lines;

@@ -145,8 +145,7 @@ TEST_F(RedisSession, AScriptCannotLeaveItsPartitionOrItsInterpreter) {
 TEST_F(RedisSession, AScriptThatIsStoppedChangesNothing) {
   for (const std::string rest :
        {"while true do end", "while true do pcall(function() while true do end end) end", "pcall(string.rep, 'x', 1e9)",
-        "local s, t = ('x'):rep(1e6), {} for i = 1, 7000 do t[i] = s end pcall(struct.pack, ('s'):rep(7000), "
-        "unpack(t))",
+        "local s, t = ('x'):rep(1e6), {} for i = 1, 7e3 do t[i] = s end pcall(struct.pack, ('s'):rep(#t), unpack(t))",
         "local s = ('x'):rep(1e6) while true do pcall(struct.unpack, s, s) end",
         "string.find(('a'):rep(99), ('a*'):rep(99) .. 'b')",
         "local t = {} for i = 1, 99 do t = {t, t} end cjson.encode(t)",
