@@ -42,6 +42,15 @@ def transfer(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @needs("go")
+def test_a_go_program_chooses_the_name_of_its_stubs(transfer: Path, tmp_path: Path) -> None:
+    protos = ["riftkv/v1/kv.proto", "riftkv/v1/admin.proto"]
+    run("protoc", f"--plugin={transfer.parent}/bin/protoc-gen-go", f"-I{TOP}/proto", "--go_out=.",
+        *(f"--go_opt=M{proto}=shop/stubs" for proto in protos), *protos, cwd=tmp_path)
+    for name in ("kv.pb.go", "admin.pb.go"):
+        assert "package stubs" in (tmp_path / "shop/stubs" / name).read_text().splitlines()
+
+
+@needs("go")
 def test_go_reports_what_was_not_done(transfer: Path, fresh: Cluster) -> None:
     fresh.rift("mput --ks bank ann=100 text=words --deadline 60s")
     for words in (["ann", "bob", "101"], ["ann", "text", "1"], ["ann", "k" * 70_000, "1"]):
