@@ -73,5 +73,6 @@ nav:
       - Recovery: design/recovery.md
       - Network: design/network.md
       - Redis port: design/redis.md
+      - Test harness: design/harness.md
       - Testing: design/testing.md
   - Glossary: glossary.md

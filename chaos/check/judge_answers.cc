@@ -6,6 +6,8 @@
 namespace rift::chaos::check {
 namespace {
 
+constexpr Duration replication_lag_max = std::chrono::seconds(2);  // of a healthy cluster
+
 // Whether the only copy of the write may have been on a disk that was replaced.
 bool may_have_died_with_disk(const Operation& op, const Evidence& evidence, const RowFacts& facts) {
   return needs_one_copy(op, evidence) && facts.disk_replaced_by && op.invoke <= *facts.disk_replaced_by;
@@ -33,6 +35,17 @@ void judge_counters(Judgement& judgement, const Miscounts& counters, const Evide
   }
   judgement.fail_if(counters.lost > excused, "the counters are missing {} acknowledged increments", counters.lost);
   judgement.fail_if(counters.surplus > 0, "the counters exceed the sum of all increments by {}", counters.surplus);
+}
+
+void judge_healthy_losses(Judgement& judgement, const LostReport& lost, const Evidence& evidence,
+                          const RowFacts& facts) {
+  const Time until = facts.healthy_until - replication_lag_max;
+  const auto count = std::ranges::count_if(evidence.operations, [&](const Operation& op) {
+    return op.complete < until && std::ranges::binary_search(lost.lost, op.index);
+  });
+  // Slow replication explains the loss only if a fault or a failover has followed.
+  judgement.add(until < evidence.timeline.end ? Verdict::inconclusive : Verdict::fail, count > 0,
+                "acknowledged writes lost while the cluster was healthy: {}", count);
 }
 
 void judge_ap_answers(Judgement& judgement, const Row& run, const Demands& demands) {
@@ -86,6 +99,8 @@ void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidenc
   }
   const std::uint64_t increments = evidence.is_other_store ? measured.counters.lost : 0;
   judgement.violation(demands.lost, measured.lost.lost.size() + increments, "acknowledged writes lost");
+  if (demands.lost_while_healthy == Violation::forbidden)
+    judge_healthy_losses(judgement, measured.lost, evidence, facts);
   judgement.fail_if(!measured.staleness.phantoms.empty(), "{} reads returned a value that matches no write",
                     measured.staleness.phantoms.size());
   judgement.fail_if(!measured.foreign.empty(), "{} values in the final state match no write", measured.foreign.size());
@@ -99,11 +114,7 @@ void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidenc
   }
   // Copies that had too little time to agree are no wrong answer.
   const bool do_differ = measured.has_digests && !measured.digests_equal;
-  if (evidence.is_other_store) {  // it has promised no time
-    judgement.need(!do_differ, "the replicas differ at the end");
-  } else {
-    judgement.too_little_if(demands.raft_assumptions_hold && do_differ, "the replicas differ at the end");
-  }
+  judgement.too_little_if(demands.raft_assumptions_hold && do_differ, "the replicas differ at the end");
   if (evidence.mode == Mode::ap) judge_ap_answers(judgement, run, demands);
 }
 

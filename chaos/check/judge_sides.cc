@@ -19,8 +19,8 @@ void judge_service(Judgement& judgement, Service demanded, const SideAvailabilit
       return;
     case Service::none:
       // What began in the first moments after the cut does not count (last_words).
-      judgement.fail_if(seen.late_done > 0, "{}: {} served although they began after the cut, expected none", who,
-                        seen.late_done);
+      judgement.answered_if(seen.late_done > 0, "{}: {} served although they began after the cut, expected none", who,
+                            seen.late_done);
       return;
   }
 }

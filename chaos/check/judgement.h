@@ -17,7 +17,8 @@ std::string show(const std::optional<Duration>& duration);  // "never" for none
 // Collects the findings about a run. The gravest one decides the verdict.
 class Judgement {
  public:
-  explicit Judgement(const Evidence& evidence) : excuse_(evidence.excuse), stall_(evidence.stall) {}
+  Judgement(const Evidence& evidence, const RowFacts& facts)
+      : excuse_(evidence.excuse), stall_(evidence.stall), is_cut_certain_(facts.bypass.empty()) {}
 
   template <class... Args>
   void add(Verdict verdict, bool is_bad, fmt::format_string<Args...> format, Args&&... args) {
@@ -38,6 +39,11 @@ class Judgement {
     missed_ += is_bad ? 1U : 0U;
     add(excuse_.empty() ? Verdict::fail : Verdict::inconclusive, is_bad, format, std::forward<Args>(args)...);
   }
+  // A demand that a side refuses. A side that was not really cut off had no reason to.
+  template <class... Args>
+  void answered_if(bool is_bad, fmt::format_string<Args...> format, Args&&... args) {
+    add(is_cut_certain_ ? Verdict::fail : Verdict::inconclusive, is_bad, format, std::forward<Args>(args)...);
+  }
   void within(const std::optional<Duration>& limit, const std::optional<Duration>& took, std::string_view what);
   void violation(Violation rule, std::uint64_t seen, std::string_view what);
   // Sets the verdict and the reasons.
@@ -47,6 +53,7 @@ class Judgement {
   std::size_t count(Verdict wanted) const;
   const std::string& excuse_;
   const Duration stall_;
+  const bool is_cut_certain_;
   std::vector<std::pair<Verdict, std::string>> notes_;
   std::size_t missed_ = 0;  // demands on the service
 };

@@ -171,7 +171,8 @@ Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& asked)
   const SideAvailability healed = measure_healed(evidence, facts);
   run.healed = healed.all;
 
-  Judgement judgement(evidence);
+  Judgement judgement(evidence, facts);
+  judgement.need(facts.bypass.empty(), "{}", facts.bypass);
   judge_adequacy(judgement, evidence, facts, demands, run.measured);
   const bool do_rules_hold = demands.raft_assumptions_hold && !facts.may_have_forgotten;
   const std::size_t told = std::min(facts.broken.size(), rules_told_max);
@@ -189,6 +190,7 @@ Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& asked)
   judgement.conclude(run, has_broken(run, demands) ? Verdict::expected : Verdict::pass);
   const bool hides_excuse = !evidence.excuse.empty() && std::ranges::count(run.reasons, evidence.excuse) == 0;
   if (evidence.is_other_store && hides_excuse) run.reasons.push_back(evidence.excuse);
+  run.reasons.insert(run.reasons.end(), facts.notes.begin(), facts.notes.end());
   choose_witness(run);
   return run;
 }

@@ -38,6 +38,8 @@ struct Demands {
   Violation elements_lost = Violation::ignored;    // of sets and lists (lost.h)
   Violation additions_lost = Violation::ignored;   // of counters
   Violation zombies = Violation::ignored;          // ap: deleted keys that are back at the end
+  // Writes that were acknowledged well before the first fault or failover.
+  Violation lost_while_healthy = Violation::ignored;
   std::optional<Duration> stale_age_min{};         // the worst stale read must be at least this old
   std::optional<Duration> first_success_within{};  // on the majority side, from the cut
   std::optional<Duration> majority_gap_max{};      // between answers, during the fault
@@ -106,6 +108,9 @@ struct RowFacts {
   std::map<std::string, std::vector<NodeId>, std::less<>> homes{};
   // Violated rules of the protocol: two leaders in a term (cp), a silently lost write (ap).
   std::vector<std::string> broken{};
+  Time healthy_until{};              // nothing explains the loss of a write that was durable before this time
+  std::string bypass{};              // why link faults may have missed traffic; empty if there is no sign of that
+  std::vector<std::string> notes{};  // for the reader; they change no verdict
 };
 
 // The verdict on one keyspace, with its reasons: a row of the report.

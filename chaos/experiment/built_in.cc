@@ -10,17 +10,20 @@
 
 namespace rift::chaos::experiment {
 
-bool is_row(std::string_view name) {
-  return name.size() > 1 && (name[0] == 'C' || name[0] == 'A') && name[1] >= '0' && name[1] <= '9';
+std::vector<std::string> names_of(const std::vector<const BuiltIn*>& some) {
+  std::vector<std::string> names;
+  for (const BuiltIn* one : some) names.insert(names.end(), {one->name, id_of(*one)});
+  return names;
 }
 
 std::vector<const BuiltIn*> find_built_ins(std::string_view name) {
   const std::string wanted = ascii_lower(name);
   std::vector<const BuiltIn*> found;
   for (const BuiltIn& one : built_ins()) {
-    const std::string lower = ascii_lower(one.name);
-    if (lower == wanted) found.insert(found.begin(), &one);
-    if (is_row(one.name) && lower.starts_with(wanted + '-')) found.push_back(&one);
+    if (one.name == wanted || ascii_lower(id_of(one)) == wanted) found.push_back(&one);
+  }
+  for (const BuiltIn* row : matrix_rows()) {
+    if (ascii_lower(id_of(*row)).starts_with(wanted + '-')) found.push_back(row);
   }
   return found;
 }
@@ -32,14 +35,16 @@ Result<Experiment> find_experiment(const std::string& name, const std::vector<st
   if (std::filesystem::is_regular_file(name, ignored) || name.ends_with(".toml") || name == "-")
     return read_experiment(name, stores);
   const auto found = find_built_ins(name);
-  const bool is_exact = !found.empty() && ascii_lower(found.front()->name) == ascii_lower(name);
-  if (found.size() == 1 || is_exact)
-    return parse_experiment(std::string(found.front()->text), found.front()->name, stores);
-  std::vector<std::string> names;
-  for (const BuiltIn& one : built_ins()) names.push_back(one.name);
-  if (found.empty())
+  if (found.empty()) {
+    std::vector<const BuiltIn*> all;
+    for (const BuiltIn& one : built_ins()) all.push_back(&one);
     return rift::fail(Code::invalid, fmt::format("'{}' is neither a file nor a built-in experiment; did you mean '{}'?",
-                                                 name, nearest(name, names)));
+                                                 name, nearest(name, names_of(all))));
+  }
+  const BuiltIn& first = *found.front();
+  if (first.name == ascii_lower(name)) return parse_experiment(std::string(first.text), first.name, stores);
+  if (found.size() == 1 || ascii_lower(id_of(first)) == ascii_lower(name))
+    return parse_experiment(std::string(first.text), id_of(first), stores);
   std::string forms;
   for (const BuiltIn* one : found) forms += (forms.empty() ? "" : ", ") + one->name;
   return rift::fail(Code::invalid, fmt::format("{} has several variants: {}", name, forms));

@@ -1,6 +1,6 @@
-// The experiments that come with the program: the files of the folder `files`. Those called C1 to
-// C20 and A1 to A15 are the rows of the experiment matrix; a row may have several forms, such as
-// C5-halves and C5-shatter.
+// The experiments that come with the program: the files of the folder `files`. The rows of the
+// fault matrix also have short ids, such as C3 for leader-in-minority, which work wherever a name
+// does.
 #pragma once
 
 #include <string>
@@ -17,13 +17,19 @@ struct BuiltIn {
 };
 const std::vector<BuiltIn>& built_ins();  // by name
 
-bool is_row(std::string_view name);  // of the matrix
-// Returns all forms of "C5", or the one experiment "C5-halves". Ignores case. Empty if there is
-// none. An experiment that has just this name comes first.
+std::vector<const BuiltIn*> matrix_rows();  // in the order of the matrix
+bool is_in_matrix(const BuiltIn& built_in);
+bool is_row(const BuiltIn& built_in);                                        // of the matrix, and with one keyspace
+std::string id_of(const BuiltIn& built_in);                                  // its name, if it has no id
+std::vector<std::string> names_of(const std::vector<const BuiltIn*>& some);  // and their ids
+
+// Returns the experiment with this name or id, then the variants of that id: "C5" gives C5-halves
+// and C5-shatter. Ignores case. Empty if there is none.
 std::vector<const BuiltIn*> find_built_ins(std::string_view name);
 Experiment parse(const BuiltIn& built_in);
 
-// Reads `name` as a file, or else as a built-in experiment. For `stores`, see file.h.
+// Reads `name` as a file, or else as a built-in experiment, which takes its id as its name if that
+// was given. For `stores`, see file.h.
 Result<Experiment> find_experiment(const std::string& name, const std::vector<std::string>& stores = {});
 
 }  // namespace rift::chaos::experiment

@@ -28,14 +28,14 @@ Result<Value> told_by(NodeId node, Result<Value> answer) {
   return rift::fail(answer.error().code, fmt::format("{}: {}", to_string(node), answer.error().detail));
 }
 
-Result<Copies> read_copies(Stage& stage, const topology::Keyspace& keyspace) {
+Result<Copies> read_copies(RiftSystem& system, const topology::Keyspace& keyspace) {
   std::map<NodeId, std::map<std::string, InspectedKey>> by_node;
   std::set<std::string> keys;
   std::set<NodeId> owners;
   for (const topology::Partition& partition : keyspace.partitions)
     owners.insert(partition.owners.begin(), partition.owners.end());
   for (const NodeId owner : owners) {
-    for (InspectedKey& key : TRY(told_by(owner, stage.copy_of(owner, keyspace.name)))) {
+    for (InspectedKey& key : TRY(told_by(owner, system.dump_replicas(owner, keyspace.name)))) {
       keys.insert(key.key);
       by_node[owner].emplace(key.key, std::move(key));
     }
@@ -102,8 +102,8 @@ bool keep_majority(Copies& copies, const std::vector<std::string>& digests) {
 // The rest are read: sets, numbers, and what nobody wrote.
 class ValueReader {
  public:
-  ValueReader(Stage& stage, const std::string& keyspace, const history::History& history)
-      : stage_(stage), keyspace_(keyspace) {
+  ValueReader(RiftSystem& system, const std::string& keyspace, const history::History& history)
+      : system_(system), keyspace_(keyspace) {
     for (const history::Operation& op : history.operations) {
       if (op.keyspace == keyspace && history::is_write(op) && op.value)
         written_.emplace(xxh3_64(*op.value), &*op.value);
@@ -140,22 +140,22 @@ class ValueReader {
 
   // The group may just be electing a leader, and the clients of most experiments repeat nothing.
   Result<void> read_values() {
-    const Time deadline = stage_.now() + election_limit;
+    const Time deadline = system_.now() + election_limit;
     while (true) {
       TRY(read_once(std::exchange(to_read_, {})));
       if (to_read_.empty()) return {};
-      if (stage_.now() >= deadline) return rift::fail(Code::timeout, trouble_);
-      stage_.run_until(stage_.now() + end_state_look_again);
+      if (system_.now() >= deadline) return rift::fail(Code::timeout, trouble_);
+      system_.run_until(system_.now() + end_state_look_again);
     }
   }
 
   // Adds the keys that could not be read to to_read_.
   Result<void> read_once(const std::vector<std::string>& keys) {
-    const std::vector<NodeId> nodes = stage_.running();
+    const std::vector<NodeId> nodes = system_.running();
     if (nodes.empty()) return rift::fail(Code::unreachable, "no node is running at the end of the experiment");
     for (std::size_t next = 0; next < keys.size() || open_ > 0;) {
       while (next < keys.size() && open_ < reads_open_max) ask(nodes[next % nodes.size()], keys[next]), ++next;
-      stage_.run_until(stage_.now() + std::chrono::milliseconds(2));
+      system_.run_until(system_.now() + std::chrono::milliseconds(2));
     }
     return {};
   }
@@ -166,21 +166,21 @@ class ValueReader {
     request.key = Bytes(key);
     request.deadline = read_timeout;
     ++open_;
-    stage_.store().submit({.client = reader_client, .node = node, .request = std::move(request)},
-                          [this, key](const Response& response, Time) {
-                            --open_;
-                            if (response.outcome != Outcome::done) {
-                              trouble_ = "final read of " + key + ": " + response.why;
-                              to_read_.push_back(key);
-                            }
-                            if (response.found)
-                              state_[history::recorded_key(key).str()].front().value =
-                                  as_recorded(*history::value_in(response));
-                          });
+    system_.store().submit({.client = reader_client, .node = node, .request = std::move(request)},
+                           [this, key](const Response& response, Time) {
+                             --open_;
+                             if (response.outcome != Outcome::done) {
+                               trouble_ = "final read of " + key + ": " + response.why;
+                               to_read_.push_back(key);
+                             }
+                             if (response.found)
+                               state_[history::recorded_key(key).str()].front().value =
+                                   as_recorded(*history::value_in(response));
+                           });
   }
 
   static constexpr std::uint64_t reader_client = 999'999;  // no load has so many
-  Stage& stage_;
+  RiftSystem& system_;
   const std::string& keyspace_;
   std::unordered_map<std::uint64_t, const history::Text*> written_;  // by hash
   check::FinalState state_;
@@ -189,15 +189,15 @@ class ValueReader {
   std::string trouble_;
 };
 
-Result<std::vector<check::LedgerRow>> read_ledgers(Stage& stage, const std::string& keyspace) {
+Result<std::vector<check::LedgerRow>> read_ledgers(RiftSystem& system, const std::string& keyspace) {
   const auto held = [](const KeptVersion& kept) {
     check::Held version({}, history::version_text(kept.version));
     if (!kept.deleted) version.value = kept.omitted ? history::Text("(too large)") : history::Text(kept.value.view());
     return version;
   };
   std::map<std::pair<std::string, std::string>, check::LedgerRow> rows;  // by key and lost version
-  for (const NodeId node : stage.members()) {
-    for (const ConcurrentLoss& loss : TRY(told_by(node, stage.ledger_of(node, keyspace)))) {
+  for (const NodeId node : system.members()) {
+    for (const ConcurrentLoss& loss : TRY(told_by(node, system.read_lost_write_log(node, keyspace)))) {
       check::LedgerRow& row = rows[{loss.key, history::version_text(loss.loser.version)}];
       if (row.told_by.empty())
         row = {.key = history::recorded_key(loss.key).str(), .loser = held(loss.loser), .winner = held(loss.winner)};
@@ -215,7 +215,8 @@ bool is_moving(const topology::Keyspace& keyspace) {
   return std::ranges::any_of(keyspace.partitions, [](const auto& partition) { return !partition.next_owners.empty(); });
 }
 
-EndState read_end_state(Stage& stage, const std::string& keyspace, const history::History& history, Duration limit) {
+EndState read_end_state(RiftSystem& system, const std::string& keyspace, const history::History& history,
+                        Duration limit) {
   EndState end;
   const auto note = [&](const Error& error) {
     if (end.trouble.empty()) end.trouble = fmt::format("{}: {}", to_string(error.code), error.detail);
@@ -226,41 +227,29 @@ EndState read_end_state(Stage& stage, const std::string& keyspace, const history
     if (model == check::Model::expiring || model == check::Model::lock) expiring.emplace(key);
     if (model != check::Model::expiring && model != check::Model::none) lasting.emplace(key);
   }
-  const Time deadline = stage.now() + limit;
+  const Time deadline = system.now() + limit;
   Result<Copies> copies = rift::fail(Code::not_ready, "no node was queried");
   while (true) {
-    const auto map = stage.keyspace(keyspace);
+    const auto map = system.keyspace(keyspace);
     end.owners = map ? most_owners(*map) : 0;
-    copies = map ? read_copies(stage, *map)
+    copies = map ? read_copies(system, *map)
                  : Result<Copies>(rift::fail(Code::unknown_keyspace, "no node knows the keyspace " + keyspace));
     if (copies && map->mode == Mode::ap) fill_in_purged(*copies, expiring);
     if (copies) end.digests = digests_of(*copies, end.owners);
-    if ((copies && !is_moving(*map) && check::digests_agree(end.digests)) || stage.now() >= deadline) break;
-    stage.run_until(stage.now() + end_state_look_again);
+    if ((copies && !is_moving(*map) && check::digests_agree(end.digests)) || system.now() >= deadline) break;
+    system.run_until(system.now() + end_state_look_again);
   }
   if (copies && keep_majority(*copies, end.digests)) {
-    auto values = ValueReader(stage, keyspace, history).read(*copies, lasting);
+    auto values = ValueReader(system, keyspace, history).read(*copies, lasting);
     values ? void(end.values = std::move(*values)) : note(values.error());
   } else if (!copies) {
     note(copies.error());
   }
-  const auto map = stage.keyspace(keyspace);
+  const auto map = system.keyspace(keyspace);
   if (map && map->mode == Mode::ap) {
-    auto ledger = read_ledgers(stage, keyspace);
+    auto ledger = read_ledgers(system, keyspace);
     ledger ? void(end.ledger = std::move(*ledger)) : note(ledger.error());
   }
-  return end;
-}
-
-EndState read_end_of_store(Stage& stage, const std::string& level) {
-  EndState end;
-  const auto dump = stage.settled_dump(level);
-  if (!dump) end.trouble = dump.error().detail;
-  if (!dump || !*dump) return end;
-  end.owners = stage.members().size();
-  end.digests.assign(end.owners, "equal");
-  end.values.emplace();
-  for (const auto& [key, value] : **dump) (*end.values)[key] = {check::Held(value)};
   return end;
 }
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "chaos/check/verdict.h"
-#include "chaos/experiment/stage.h"
+#include "chaos/experiment/rift_system.h"
 
 namespace rift::chaos::experiment {
 
@@ -27,8 +27,7 @@ struct EndState {
 bool is_moving(const topology::Keyspace& keyspace);
 
 // Waits until no partition moves and the copies agree, at most for `limit`.
-EndState read_end_state(Stage& stage, const std::string& keyspace, const history::History& history, Duration limit);
-// The same for a level of another store.
-EndState read_end_of_store(Stage& stage, const std::string& level);
+EndState read_end_state(RiftSystem& system, const std::string& keyspace, const history::History& history,
+                        Duration limit);
 
 }  // namespace rift::chaos::experiment

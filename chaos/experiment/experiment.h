@@ -1,6 +1,6 @@
 // An experiment as plain values: a cluster, what its clients do, which faults strike when, and what
-// is expected. It comes from a file (file.h; docs/reference/experiments.md) and runs on a stage
-// (stage.h). Defaults are those of a file that has only a title.
+// is expected. It comes from a file (file.h; docs/reference/experiments.md) and runs on a system
+// (system.h). Defaults are those of a file that has only a title.
 #pragma once
 
 #include <map>
@@ -17,7 +17,7 @@ namespace rift::chaos::experiment {
 
 struct LoadPlan {
   load::Workload workload = load::Workload::reg;
-  // A program of the user's, run once for each node: "./bot {endpoint}". A stage that cannot run
+  // A program of the user's, run once for each node: "./bot {endpoint}". A system that cannot run
   // programs runs the workload in its place, if the file names one.
   std::string command;
   bool has_workload = true;

@@ -37,7 +37,6 @@ void GroupWatch::observe(Time now, const Statuses& statuses, const std::optional
     committed = std::max(committed, replica->commit);
     if (replica->role == ReplicaRole::leader && replica->term >= term) leads = node, term = replica->term;
   }
-  if (leads && leads != leader_) changes_.push_back({now, *leads});
   leader_ = leads;
   if (!fault_began_) return;
   if (leads && leads != first_leader_) facts_.leader_changed = true;

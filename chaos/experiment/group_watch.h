@@ -3,14 +3,17 @@
 // the heal. The times are as exact as the statuses are frequent. Pure.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "chaos/check/row.h"
-#include "chaos/experiment/stage.h"
+#include "kv/admin.h"
 
 namespace rift::chaos::experiment {
+
+using Statuses = std::map<NodeId, NodeStatus>;  // of the nodes that answer
 
 class GroupWatch {
  public:
@@ -23,11 +26,6 @@ class GroupWatch {
   // Of the nodes that claim to lead, the one with the highest term.
   std::optional<NodeId> leader() const { return leader_; }
   const std::vector<NodeId>& owners() const { return owners_; }
-  struct Change {
-    Time at{};
-    NodeId leader;
-  };
-  const std::vector<Change>& changes() const { return changes_; }
   // Adds what the group tells: terms, leader, times.
   void add_to(check::RowFacts& facts) const;
 
@@ -39,7 +37,6 @@ class GroupWatch {
   PartitionId partition_;
   std::vector<NodeId> owners_;
   std::optional<NodeId> leader_;
-  std::vector<Change> changes_;
   Term highest_;
   std::optional<Time> fault_began_;
   std::optional<NodeId> first_leader_;  // when the fault began

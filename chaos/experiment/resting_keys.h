@@ -1,4 +1,4 @@
-// Chooses the keys whose replicas a stage compares after the heal (chaos/check/convergence.h).
+// Chooses the keys whose replicas a system compares after the heal (chaos/check/convergence.h).
 #pragma once
 
 #include <string>

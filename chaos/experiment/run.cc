@@ -5,19 +5,15 @@
 
 #include <fmt/core.h>
 
-#include "chaos/experiment/end_state.h"
-#include "chaos/experiment/group_watch.h"
-#include "chaos/experiment/strikes.h"
+#include "chaos/experiment/fault_schedule.h"
 #include "chaos/experiment/traffic_player.h"
 #include "chaos/load/load.h"
 #include "history/ranges.h"
 #include "history/record.h"
-#include "topology/durability.h"
 
 namespace rift::chaos::experiment {
 namespace {
 
-constexpr Duration leader_limit = std::chrono::seconds(20);
 constexpr Duration settle_limit = std::chrono::seconds(15);
 // How long answers may take after the timeout of the last operation.
 constexpr Duration answers_limit = std::chrono::seconds(15);
@@ -28,44 +24,33 @@ constexpr double late_share_max = 0.01;
 constexpr Duration finish_time = std::chrono::seconds(4);
 constexpr Duration stall_min = std::chrono::seconds(1);
 
-class Runner {
+class Driver {
  public:
-  Runner(const Experiment& experiment, Stage& stage, const RunOptions& options)
+  Driver(const Experiment& experiment, System& system, const RunOptions& options)
       : experiment_(experiment),
-        stage_(stage),
+        system_(system),
         options_(options),
         recorder_(options.history, options.first_index),
         rng_(options.seed) {}
 
   Result<Outcome> run() {
     TRY(check_not_stopped());
-    TRY(stage_.set_up(experiment_));
+    TRY(system_.start(experiment_, [this](Time at, const Observation& seen) { observe(at, seen); }));
     TRY(check_not_stopped());
-    for (const auto& spec : experiment_.keyspaces) {
-      const auto map = stage_.keyspace(spec.name);
-      if (map && spec.mode == Mode::cp)
-        groups_.try_emplace(spec.name, map->partitions.front().id, map->partitions.front().owners);
-    }
-    stage_.start([this](Time now, const Statuses& statuses) { observe(now, statuses); });
-    if (!is_other_store()) TRY(await_leaders());  // it may have none
     TRY(make_loads());
     TRY(await_programs());
-    Strikes strikes(experiment_, stage_, recorder_, groups_, rng_.fork());
-    strikes_ = &strikes;
-    stage_.zero_clock();
-    // `rift check` cannot tell the mode by a history without versions. Some levels of other
-    // stores promise no order either.
+    schedule_.emplace(experiment_, system_, recorder_, seen_, rng_.fork());
+    system_.zero_clock();
     for (const auto& spec : experiment_.keyspaces) {
-      const bool is_ordered = experiment_.demands.at(spec.name).not_linearizable == check::Violation::forbidden;
-      if (spec.mode == Mode::ap || (is_other_store() && !is_ordered))
+      if (!system_.is_ordered(spec))
         recorder_.fault({.at = Time(), .name = std::string(history::ap_keyspace), .keyspace = spec.name});
     }
     if (const auto carried = carry_out(); !carried) {
       TRY(check_not_stopped());
-      TRY(stage_.check_programs());
+      TRY(system_.check_programs());
       note_trouble(carried.error().detail);
     }
-    note_trouble(strikes.trouble());
+    note_trouble(schedule_->trouble());
     take_programs();
     report_progress("checking");
     return conclude();
@@ -77,42 +62,30 @@ class Runner {
     return {};
   }
 
-  bool is_other_store() const { return experiment_.protocol == Protocol::recipe; }
-
-  Result<void> await_leaders() {
-    const Time deadline = stage_.now() + leader_limit;
-    const auto has_leader = [](const auto& group) { return group.second.leader().has_value(); };
-    while (!std::all_of(groups_.begin(), groups_.end(), has_leader)) {
-      TRY(check_not_stopped());
-      if (stage_.now() > deadline) return rift::fail(Code::no_leader, "a cp keyspace elected no leader");
-      stage_.run_until(stage_.now() + std::chrono::milliseconds(50));
-    }
-    return {};
-  }
-
-  // The stage limits this wait. Operations before its end get negative times.
+  // The system limits this wait. Operations before its end get negative times.
   Result<void> await_programs() {
     for (bool is_first = true;; is_first = false) {
       TRY(check_not_stopped());
-      const bool have_begun = TRY(stage_.check_programs());
+      const bool have_begun = TRY(system_.check_programs());
       if (have_begun) return {};
       if (is_first && options_.progress)
         options_.progress(
             {.length = experiment_.length, .phase = "waiting for the programs", .history = &recorder_.history()});
-      stage_.run_until(stage_.now() + std::chrono::milliseconds(10));
+      system_.run_until(system_.now() + std::chrono::milliseconds(10));
     }
   }
 
   Result<void> make_loads() {
-    traffic_.emplace(experiment_, recorder_, stage_.store());
+    traffic_.emplace(experiment_, recorder_, system_.store());
     std::uint64_t first_client = experiment_.has_traffic() ? load::traffic_clients : 1;
     for (const LoadPlan& plan : experiment_.loads) {
-      if (!plan.command.empty() && (stage_.why_no_programs().empty() || (plan.on_stores && is_other_store()))) {
-        TRY(stage_.start_programs(plan));
+      const std::string why_not = system_.why_not_program(plan);
+      if (!plan.command.empty() && why_not.empty()) {
+        TRY(system_.start_programs(plan));
         continue;
       }
       if (!plan.has_workload) {
-        skipped_.push_back({.text = "command " + plan.command, .skipped = stage_.why_no_programs()});
+        skipped_.push_back({.text = "command " + plan.command, .skipped = why_not});
         continue;
       }
       load::LoadOptions options{.seed = rng_.next(), .workload = plan.workload};
@@ -134,7 +107,7 @@ class Runner {
       options.first_client = first_client;
       first_client += options.client_count();
       timeout_ = std::max(timeout_, plan.shape.timeout);
-      loads_.push_back(TRY(load::Load::create(options, recorder_, stage_.store())));
+      loads_.push_back(TRY(load::Load::create(options, recorder_, system_.store())));
     }
     // A long run would otherwise need twice its memory whenever the history grows. A run by keys
     // ends when its user wants.
@@ -142,10 +115,10 @@ class Runner {
     return {};
   }
 
-  Time now() const { return stage_.now(); }
+  Time now() const { return system_.now(); }
   std::size_t open_count() const { return recorder_.open_count(); }
   bool is_due_later() const {
-    return now() < Time(experiment_.length) || strikes_->next_due() || traffic_->next_due() ||
+    return now() < Time(experiment_.length) || schedule_->next_due() || traffic_->next_due() ||
            std::any_of(loads_.begin(), loads_.end(), [](const auto& load) { return load->next_due().has_value(); });
   }
 
@@ -153,36 +126,38 @@ class Runner {
     Time last_attempt = now();
     while (is_due_later() || open_count() > 0) {
       TRY(check_not_stopped());
-      TRY(stage_.check_programs());
+      TRY(system_.check_programs());
       if (now() >= Time(experiment_.fault_ends()) && !is_still_) hold_still();
       const Time awake = now();
-      strikes_->run_due();
+      schedule_->run_due();
       longest_stall_ = std::max(longest_stall_, now() - awake);
+      if (const auto began = schedule_->began(); began && !std::exchange(has_fault_, true))
+        system_.note_first_fault(*began);
       if (traffic_->next_due()) last_attempt = now();
       traffic_->run_due(now());
       for (const auto& load : loads_) {
         if (load->next_due()) last_attempt = now();
         load->run_due(now());
       }
-      report_progress(strikes_->phase());
+      report_progress(schedule_->phase());
       if (options_.interact) options_.interact(controls());
       // Counts from the last operation, not from the plan: this process may have stood still.
       if (!is_due_later() && now() > last_attempt + timeout_ + answers_limit)
         return rift::fail(Code::timeout, fmt::format("{} operations never got a response", open_count()));
       const Time wake = next_wake();
-      stage_.run_until(wake);
+      system_.run_until(wake);
       longest_stall_ = std::max(longest_stall_, now() - wake);
     }
     return {};
   }
 
   Controls controls() {
-    return {.strike = [this](Step step) { return strikes_->strike_now(std::move(step)); },
-            .heal = [this] { return strikes_->heal_now(); },
+    return {.strike = [this](Step step) { return schedule_->inject_now(std::move(step)); },
+            .heal = [this] { return schedule_->heal_now(); },
             .finish =
                 [this] {
                   if (is_still_) return;
-                  strikes_->heal_now();
+                  schedule_->heal_now();
                   experiment_.calm = finish_time;
                   experiment_.length = now().time_since_epoch() + finish_time;
                   for (const auto& load : loads_) load->end_at(Time(experiment_.length));
@@ -193,7 +168,7 @@ class Runner {
     Time wake = now() + progress_period;
     if (!is_still_) wake = std::min(wake, std::max(Time(experiment_.fault_ends()), now()));
     if (const auto due = traffic_->next_due()) wake = std::min(wake, *due);
-    if (const auto due = strikes_->next_due()) wake = std::min(wake, *due);
+    if (const auto due = schedule_->next_due()) wake = std::min(wake, *due);
     for (const auto& load : loads_) {
       if (const auto due = load->next_due()) wake = std::min(wake, *due);
     }
@@ -204,29 +179,19 @@ class Runner {
   void hold_still() {
     is_still_ = true;
     for (const auto& load : loads_) load->hold_still();
-    stage_.start_sampling();
-    for (auto& [keyspace, group] : groups_) group.end_fault(now());
+    system_.note_last_heal();
   }
 
-  void observe(Time at, const Statuses& statuses) {
-    const Time since = strikes_ == nullptr ? Time() : at;
-    Moment moment{.at = since};
-    for (const auto& [node, status] : statuses) {
-      for (const ReplicaStatus& replica : status.replicas) {
-        if (replica.mode == Mode::ap) moment.hints += replica.hints;
-      }
+  // Until the load begins, all times are zero.
+  void observe(Time at, const Observation& seen) {
+    const Time since = schedule_ ? at : Time();
+    for (const auto& [keyspace, group] : seen.groups) {
+      if (!group.leader || group.leader == seen_.groups[keyspace].leader) continue;
+      leaders_.push_back({since, keyspace, *group.leader});
+      recorder_.fault({.at = since, .name = "leader", .keyspace = keyspace, .node = *group.leader});
     }
-    const bool begins = strikes_ != nullptr && !has_fault_ && strikes_->began();
-    for (auto& [keyspace, group] : groups_) {
-      const std::size_t before = group.changes().size();
-      group.observe(since, statuses, stage_.keyspace(keyspace));
-      if (begins) group.begin_fault(*strikes_->began());
-      if (group.changes().size() == before) continue;
-      leaders_.push_back({since, keyspace, group.changes().back().leader});
-      recorder_.fault({.at = since, .name = "leader", .keyspace = keyspace, .node = leaders_.back().node});
-    }
-    has_fault_ |= begins;
-    if (strikes_ != nullptr) moments_.push_back(moment);
+    seen_ = seen;
+    if (schedule_) moments_.push_back({.at = at, .hints = seen.hints});
   }
 
   void report_progress(const std::string& phase) {
@@ -235,14 +200,14 @@ class Runner {
     options_.progress({.at = now().time_since_epoch(),
                        .length = experiment_.length,
                        .phase = phase,
-                       .operations = recorder_.history().operations.size() + stage_.count_program_operations(),
+                       .operations = recorder_.history().operations.size() + system_.count_program_operations(),
                        .open = open_count(),
                        .history = &recorder_.history()});
   }
 
   // Empty if every operation belongs to a keyspace of the experiment.
-  std::string why_of_no_keyspace(const std::vector<Stage::Recorded>& recorded) const {
-    for (const Stage::Recorded& one : recorded) {
+  std::string why_of_no_keyspace(const std::vector<ProgramHistory>& recorded) const {
+    for (const ProgramHistory& one : recorded) {
       for (const history::Operation& op : one.history.operations) {
         if (experiment_.find(op.keyspace.str()) != nullptr) continue;
         if (op.keyspace.empty())
@@ -256,11 +221,11 @@ class Runner {
   }
 
   void take_programs() {
-    auto recorded = stage_.stop_programs();
+    auto recorded = system_.stop_programs();
     const std::string why_not = recorded ? why_of_no_keyspace(*recorded) : recorded.error().detail;
     lacks_writes_ = !why_not.empty();
     if (lacks_writes_) return note_trouble(why_not);
-    for (const Stage::Recorded& one : *recorded) recorder_.add(one.history, one.zero);
+    for (const ProgramHistory& one : *recorded) recorder_.add(one.history, one.zero);
     auto deletes = history::deletes_of_ranges(recorder_.history());
     if (!deletes) return note_trouble(deletes.error().detail);
     history::History ranges;
@@ -273,7 +238,7 @@ class Runner {
   }
 
   // A program that stood still, or that left late, says nothing about the cluster.
-  std::string excuse() {
+  std::string why_inconclusive() {
     if (longest_stall_ > stall_min)
       return fmt::format(
           "the experiment runner stalled for {:.1f} s, so missing responses may not be the cluster's fault",
@@ -285,7 +250,7 @@ class Runner {
     if (share > late_share_max)
       return fmt::format("{:.0f} % of the operations were sent more than 0.1 s late: this machine was busy",
                          share * 100);
-    return stage_.excuse();
+    return system_.why_inconclusive();
   }
 
   check::Row unjudged(const topology::KeyspaceSpec& spec, check::Verdict verdict, const std::string& why) const {
@@ -306,47 +271,43 @@ class Runner {
     if (!is_used && trouble_.empty()) return unjudged(spec, check::Verdict::skipped, "no client used this keyspace");
     // Without all writes, a right answer looks like one from nowhere.
     if (lacks_writes_) return unjudged(spec, check::Verdict::error, trouble_);
-    const Duration limit = trouble_.empty() ? settled_by - now() : Duration();
-    EndState end =
-        is_other_store() ? read_end_of_store(stage_, spec.name) : read_end_state(stage_, spec.name, history, limit);
+    const check::Demands& demands = experiment_.demands.at(spec.name);
     check::Evidence evidence;
+    check::RowFacts facts;
+    const Duration limit = trouble_.empty() ? settled_by - now() : Duration();
+    system_.add_evidence({.keyspace = spec, .history = history, .settle_limit = limit}, evidence, facts);
     evidence.id = experiment_.name;
     evidence.keyspace = spec.name;
     evidence.mode = spec.mode;
-    evidence.is_other_store = is_other_store();
-    evidence.atomic = spec.atomic;
-    if (spec.merge != topology::Merge::lww) evidence.merge = to_string(spec.merge);
-    evidence.grace = spec.grace;
-    evidence.partitions = spec.partitions;
-    evidence.read_level = spec.read;
-    evidence.write_level = spec.write;
     evidence.operations = history.operations;
-    evidence.timeline = strikes_->timeline(spec.mode);
-    evidence.links = strikes_->links();
-    evidence.final_state = std::move(end.values);
-    evidence.samples = stage_.samples(spec.name);
-    evidence.owners = end.owners;
-    evidence.digests = std::move(end.digests);
-    evidence.ledger = std::move(end.ledger);
-    evidence.wall_clock = spec.wall_clock;
+    evidence.timeline = schedule_->timeline(spec.mode);
+    evidence.links = schedule_->links();
     evidence.by_tokens = experiment_.tokens;
-    // By hybrid clocks, a write that lost to an earlier one makes no read stale.
-    const bool by_time = spec.mode == Mode::cp || spec.atomic || spec.wall_clock;
-    evidence.newer_by = by_time ? check::NewerBy::time : check::NewerBy::time_and_version;
-    evidence.trouble = trouble_.empty() ? end.trouble : trouble_;
+    if (!trouble_.empty()) evidence.trouble = trouble_;
     evidence.excuse = excuse;
     evidence.stall = longest_stall_;
-    check::RowFacts facts;
-    strikes_->add_to(facts, stage_.keyspace(spec.name).value_or(topology::Keyspace()));
-    if (const auto group = groups_.find(spec.name); group != groups_.end()) group->second.add_to(facts);
+    schedule_->add_to(facts, spec);
     facts.timeout = timeout_;
-    facts.broken = stage_.broken(spec.name);
-    const check::Demands& demands = experiment_.demands.at(spec.name);
+    facts.healthy_until = healthy_until();
     if (demands.owned_keys_only) facts.homes = homes_of(spec.name);
     check::Row row = check::judge(evidence, facts, demands);
     if (experiment_.protocol != Protocol::grpc) note_unsupported(row);
     note_skipped(row);
     return row;
+  }
+
+  // The time of the first fault or failover. A kill or a restart may also take earlier writes,
+  // because a store may keep them in memory.
+  Time healthy_until() const {
+    Time until = Time::max();
+    for (const Struck& one : schedule_->struck()) {
+      if (one.as<fault::Kill>() != nullptr || one.as<fault::Restart>() != nullptr) return Time();
+      if (one.fault) until = std::min(until, one.begin);
+    }
+    for (const Leader& leader : leaders_) {
+      if (leader.node != leaders_.front().node) until = std::min(until, leader.at);
+    }
+    return until;
   }
 
   void note_unsupported(check::Row& row) const {
@@ -370,16 +331,15 @@ class Runner {
         row.reasons.push_back(fmt::format("skipped: {}: {}", one.text, one.skipped));
       }
     };
-    note(strikes_->struck());
+    note(schedule_->struck());
     note(skipped_);
   }
 
   std::map<std::string, std::vector<NodeId>, std::less<>> homes_of(const std::string& keyspace) {
     std::map<std::string, std::vector<NodeId>, std::less<>> homes;
-    const auto map = stage_.keyspace(keyspace);
     for (const history::Operation& op : recorder_.history().operations) {
-      if (map && op.keyspace == keyspace && !homes.contains(op.key.view()))
-        homes.emplace(op.key.str(), topology::place(*map, op.key).owners);
+      if (op.keyspace == keyspace && !homes.contains(op.key.view()))
+        homes.emplace(op.key.str(), system_.replicas_of(keyspace, op.key.str()));
     }
     return homes;
   }
@@ -387,11 +347,11 @@ class Runner {
   Outcome conclude() {
     Outcome outcome;
     outcome.results.seed = options_.seed;
-    const std::string why = excuse();
+    const std::string why = why_inconclusive();
     const Time settled_by = now() + settle_limit;  // all keyspaces settle at the same time
     for (const auto& spec : experiment_.keyspaces) outcome.results.rows.push_back(judge(spec, why, settled_by));
-    outcome.timeline = strikes_->timeline(Mode::cp);
-    outcome.struck = strikes_->struck();
+    outcome.timeline = schedule_->timeline(Mode::cp);
+    outcome.struck = schedule_->struck();
     outcome.struck.insert(outcome.struck.end(), skipped_.begin(), skipped_.end());
     outcome.leaders = std::move(leaders_);
     outcome.moments = std::move(moments_);
@@ -400,14 +360,14 @@ class Runner {
   }
 
   Experiment experiment_;
-  Stage& stage_;
+  System& system_;
   const RunOptions& options_;
   load::Recorder recorder_;
   Rng rng_;
-  Strikes::Groups groups_;
+  Observation seen_;  // the latest
   std::vector<std::unique_ptr<load::Load>> loads_;
   std::optional<TrafficPlayer> traffic_;
-  Strikes* strikes_ = nullptr;  // set while the load runs and afterwards
+  std::optional<FaultSchedule> schedule_;  // from the start of the load on
   Duration timeout_ = std::chrono::seconds(1);
   Duration longest_stall_{};
   bool is_still_ = false;
@@ -422,8 +382,8 @@ class Runner {
 
 }  // namespace
 
-Result<Outcome> run_experiment(const Experiment& experiment, Stage& stage, const RunOptions& options) {
-  return Runner(experiment, stage, options).run();
+Result<Outcome> run_experiment(const Experiment& experiment, System& system, const RunOptions& options) {
+  return Driver(experiment, system, options).run();
 }
 
 }  // namespace rift::chaos::experiment

@@ -1,5 +1,5 @@
-// Runs an experiment on a stage and lets the checkers judge: the same driver for real processes and
-// for the simulator. Blocks, and calls all functions in RunOptions on the caller's thread.
+// The driver: runs an experiment on any system under test, records one history, and lets the judge
+// decide. Blocks, and calls all functions in RunOptions on the caller's thread.
 #pragma once
 
 #include <functional>
@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "chaos/check/row.h"
-#include "chaos/experiment/stage.h"
+#include "chaos/experiment/system.h"
 #include "history/lines.h"
 
 namespace rift::chaos::experiment {
@@ -47,7 +47,7 @@ struct RunOptions {
 struct Struck {
   std::string text;                     // "cut n1 n2 / n3 n4 n5"
   std::optional<fault::Fault> fault{};  // nothing if it was skipped
-  std::string skipped{};                // why the stage could not do it; empty if it did
+  std::string skipped{};                // why the system could not do it; empty if it did
   Time begin{};
   Time end{};
   fault::Nodes minority{};  // the nodes that it left without service
@@ -86,6 +86,6 @@ struct Outcome {
 // verdict. If a fault cannot be injected, a request gets no answer or the final state cannot be
 // read, the result has rows with the verdict ERROR and the reason. The cluster must be new: the
 // checkers know only the writes of this run.
-Result<Outcome> run_experiment(const Experiment& experiment, Stage& stage, const RunOptions& options);
+Result<Outcome> run_experiment(const Experiment& experiment, System& system, const RunOptions& options);
 
 }  // namespace rift::chaos::experiment

@@ -1,4 +1,4 @@
-// Faults as plain values: what happens to which nodes and links. A stage (chaos/experiment) injects
+// Faults as plain values: what happens to which nodes and links. A system (chaos/experiment) injects
 // them: real processes (chaos/live) or the simulator (chaos/run). A fault lasts until it is ended,
 // unless it says otherwise. where.h turns roles, such as the leader of a keyspace, into nodes.
 #pragma once

@@ -1,16 +1,17 @@
+#include "chaos/report/junit.h"
+
 #include <algorithm>
 
 #include <fmt/core.h>
 
-#include "chaos/report/story.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::report {
 namespace {
 
 // What the verdict is to a program that knows only passed, failed, error and skipped.
-std::string_view element_of(check::Verdict verdict) {
-  switch (verdict) {
+std::string_view element_of(const TestCase& test) {
+  switch (test.verdict) {
     case check::Verdict::pass:
     case check::Verdict::expected:
       return "";
@@ -21,36 +22,44 @@ std::string_view element_of(check::Verdict verdict) {
     case check::Verdict::not_shown:
     case check::Verdict::inconclusive:
     case check::Verdict::skipped:
-      return "skipped";
+      return test.is_strict ? "failure" : "skipped";
   }
   return "error";
 }
 
-std::string case_of(const Story& story, const check::Row& row) {
-  std::string text = fmt::format("  <testcase classname='{}' name='{}' time='{:.3f}'>\n", escaped(story.name),
-                                 escaped(row.keyspace), to_seconds(story.timeline.end.time_since_epoch()));
-  const std::string_view element = element_of(row.verdict);
+std::string xml_of(const TestCase& test) {
+  std::string text = fmt::format("  <testcase classname='{}' name='{}' time='{:.3f}'>\n", escaped(test.experiment),
+                                 escaped(test.name), to_seconds(test.length));
+  const std::string_view element = element_of(test);
   if (!element.empty()) {
     std::string why;
-    for (const std::string& reason : row.reasons) why += escaped(reason) + '\n';
-    text += fmt::format("    <{} message='{}'>{}</{}>\n", element, to_string(row.verdict), why, element);
+    for (const std::string& reason : test.reasons) why += escaped(reason) + '\n';
+    text += fmt::format("    <{} message='{}'>{}</{}>\n", element, to_string(test.verdict), why, element);
   }
   return text + "  </testcase>\n";
 }
 
 }  // namespace
 
-std::string junit(const Story& story) {
-  const auto& rows = story.results.rows;
-  const auto count = [&](std::string_view element) {
-    return std::count_if(rows.begin(), rows.end(),
-                         [&](const check::Row& row) { return element_of(row.verdict) == element; });
-  };
+std::vector<TestCase> test_cases(const Story& story) {
+  std::vector<TestCase> cases;
+  for (const check::Row& row : story.results.rows) {
+    cases.push_back({.experiment = story.name,
+                     .name = row.keyspace,
+                     .verdict = row.verdict,
+                     .reasons = row.reasons,
+                     .length = story.timeline.end.time_since_epoch()});
+  }
+  return cases;
+}
+
+std::string junit(const std::string& title, std::span<const TestCase> cases) {
+  const auto count = [&](std::string_view element) { return std::ranges::count(cases, element, element_of); };
   std::string text = fmt::format(
       "<?xml version='1.0' encoding='UTF-8'?>\n<testsuite name='{}' tests='{}' failures='{}' errors='{}' "
       "skipped='{}'>\n",
-      escaped(story.title), rows.size(), count("failure"), count("error"), count("skipped"));
-  for (const check::Row& row : rows) text += case_of(story, row);
+      escaped(title), cases.size(), count("failure"), count("error"), count("skipped"));
+  for (const TestCase& test : cases) text += xml_of(test);
   return text + "</testsuite>\n";
 }
 

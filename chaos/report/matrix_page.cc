@@ -28,8 +28,8 @@ std::string size_text(std::uint64_t bytes) {
 
 std::string line_html(const MatrixLine& line) {
   const std::string name = line.report.empty()
-                               ? escaped(line.row)
-                               : fmt::format("<a href=\"{}\">{}</a>", escaped(line.report), escaped(line.row));
+                               ? escaped(line.experiment)
+                               : fmt::format("<a href=\"{}\">{}</a>", escaped(line.report), escaped(line.experiment));
   std::string reasons;
   for (const std::string& reason : line.reasons) reasons += "<br><small>" + escaped(reason) + "</small>";
   return fmt::format(
@@ -108,6 +108,7 @@ std::string matrix_json(const Matrix& matrix) {
   json rows = json::array();
   for (const MatrixLine& line : matrix.lines) {
     rows.push_back({{"row", line.row},
+                    {"experiment", line.experiment},
                     {"title", line.title},
                     {"keyspace", line.keyspace},
                     {"mode", to_string(line.mode)},

@@ -12,7 +12,8 @@ namespace rift::chaos::report {
 
 // One keyspace of one row of the matrix.
 struct MatrixLine {
-  std::string row;  // "C5-halves"
+  std::string row;           // its id: "C5-halves"
+  std::string experiment{};  // "even-split"
   std::string title{};
   std::string keyspace{};
   Mode mode = Mode::cp;

@@ -80,9 +80,6 @@ std::string table(const Story& story, const TableOptions& options = {});
 std::string results_json(const Story& story);
 std::string results_json(const check::Results& results);
 
-// Returns junit.xml: a test case for each keyspace, for programs that collect test results.
-std::string junit(const Story& story);
-
 // Returns report.html: one self-contained file, safe for any strings in the history.
 std::string html(const Story& story);
 

@@ -1,43 +1,33 @@
-// The links of a simulated cluster, as experiments cut, slow and restore them. Faults may overlap:
-// a link is whole again when the last one ends. It counts what each fault has held back or made
-// late. Used by SimStage.
+// Injects link faults into a simulated network, and counts what each has held back or delayed. Used
+// by SimSystem.
 #pragma once
 
 #include <map>
-#include <vector>
+#include <set>
 
-#include "chaos/check/row.h"
-#include "chaos/fault/fault.h"
+#include "chaos/experiment/system.h"
 #include "chaos/sim/cluster.h"
 
 namespace rift::chaos::run {
 
 class SimLinks {
  public:
-  explicit SimLinks(sim::Cluster& cluster) : cluster_(cluster) {}
+  SimLinks(sim::Cluster& cluster, const fault::ActiveFaults& active) : cluster_(cluster), active_(active) {}
 
-  void cut(std::uint64_t id, const fault::Links& links);
-  // Adds the faults of all living shapes: the longest delay, the largest loss, the lowest limit.
-  void shape(std::uint64_t id, const fault::Links& links, const sim::SimNetwork::LinkQuality& quality);
-  // Ends the fault with this id. Returns what its cut has held on each link.
-  std::vector<check::LinkProof> end(std::uint64_t id);
-  // Frames that were late on each link of the shape between `running` nodes: the least of them, so
-  // that no link is spared.
-  std::uint64_t slowed(std::uint64_t id, const fault::Nodes& running) const;
-
-  bool are_connected(NodeId a, NodeId b) const { return !cuts_.contains({a, b}) && !cuts_.contains({b, a}); }
+  // Call these when `active` has gained or lost the fault.
+  void begin(fault::FaultId id, const fault::Fault& fault);
+  // A slow link counts only between `running` nodes.
+  experiment::Effect end(fault::FaultId id, const fault::Fault& fault, const fault::Nodes& running);
 
  private:
-  struct Fault {
-    bool is_cut = false;
-    std::map<fault::Link, std::uint64_t> before;  // the counter of each link when the fault began
-    sim::SimNetwork::LinkQuality quality{};
-  };
-  void apply(const fault::Link& link);
+  std::uint64_t count(const fault::Fault& fault, const fault::Link& link) const;
+  void set_quality(const fault::Link& link);
 
   sim::Cluster& cluster_;
-  std::map<std::uint64_t, Fault> faults_;
-  std::map<fault::Link, std::size_t> cuts_;  // how many cuts each link has
+  const fault::ActiveFaults& active_;
+  // The counter of each link when the fault began.
+  std::map<fault::FaultId, std::map<fault::Link, std::uint64_t>> before_;
+  std::set<fault::Link> cut_;
 };
 
 }  // namespace rift::chaos::run

@@ -9,7 +9,7 @@
 #include "chaos/experiment/explain.h"
 #include "chaos/experiment/file.h"
 #include "chaos/report/words.h"
-#include "chaos/stores/store_stage.h"
+#include "chaos/stores/recipe_system.h"
 
 namespace rift::chaos::stores {
 namespace {
@@ -23,6 +23,7 @@ void demand_promises(const StoreLevel& level, check::Demands& demands) {
   };
   demands.not_linearizable = demands.stale = demands.objects = rule("linearizable");
   demands.lost = rule("durable");
+  demands.lost_while_healthy = check::Violation::forbidden;
   demands.sessions = check::Violation::ignored;
   demands.answered_within = Duration::max();
 }

@@ -31,7 +31,7 @@ Result<void> read_status(const json& value, NodeState& state) {
   return {};
 }
 
-Result<void> read_dump(const json& value, experiment::Dump& dump) {
+Result<void> read_dump(const json& value, Dump& dump) {
   if (!value.is_object() || !std::all_of(value.begin(), value.end(), [](const json& one) { return one.is_string(); }))
     return rift::fail(Code::invalid, R"(the "value" of a dump must map keys to strings)");
   value.get_to(dump);

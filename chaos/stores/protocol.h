@@ -5,9 +5,11 @@
 #include <string>
 
 #include "caller/operation.h"
-#include "chaos/experiment/stage.h"
+#include "chaos/experiment/system.h"
 
 namespace rift::chaos::stores {
+
+using Dump = std::map<std::string, std::string>;  // the keys and values of one replica
 
 struct Call {
   std::string f;
@@ -30,7 +32,7 @@ struct Reply {
   Response response{};
   bool has_value = false;  // null counts
   NodeState state{};       // of `status`
-  experiment::Dump dump{};
+  Dump dump{};
   bool is_ok() const { return response.outcome == Outcome::done; }
 };
 // `function_of` returns the f of the request with this id, or "" if it needs no reply any more.

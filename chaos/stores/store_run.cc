@@ -5,14 +5,12 @@
 #include <fmt/core.h>
 
 #include "chaos/report/words.h"
-#include "chaos/stores/store_stage.h"
+#include "chaos/stores/recipe_system.h"
 
 namespace rift::chaos::stores {
 namespace {
 
 using check::Verdict;
-
-constexpr Duration replication_lag_max = std::chrono::seconds(2);  // of a healthy cluster
 
 experiment::Outcome unjudged(const experiment::Experiment& experiment, Verdict verdict, const std::string& why) {
   experiment::Outcome outcome;
@@ -27,60 +25,6 @@ experiment::Outcome unjudged(const experiment::Experiment& experiment, Verdict v
   return outcome;
 }
 
-void add_finding(check::Row& row, Verdict verdict, std::string why) {
-  row.verdict = check::judge_seeds(std::array{row.verdict, verdict});  // the graver one
-  row.reasons.push_back(std::move(why));
-}
-
-// No fault and no failover explains the loss of a write that was acknowledged before this time.
-Time calm_until(const experiment::Outcome& outcome) {
-  Time until = Time::max();
-  for (const experiment::Struck& struck : outcome.struck) {
-    // The store may keep everything in memory.
-    if (struck.as<fault::Kill>() != nullptr || struck.as<fault::Restart>() != nullptr) return Time();
-    if (struck.fault) until = std::min(until, struck.begin);
-  }
-  for (const experiment::Leader& leader : outcome.leaders) {
-    if (leader.node != outcome.leaders.front().node) until = std::min(until, leader.at);
-  }
-  return until - replication_lag_max;
-}
-
-void judge_calm_losses(check::Row& row, const experiment::Outcome& outcome) {
-  const Time until = calm_until(outcome);
-  const auto count = std::ranges::count_if(outcome.history.operations, [&](const history::Operation& op) {
-    return op.complete < until && std::ranges::binary_search(row.measured.lost.lost, op.index);
-  });
-  if (count == 0) return;
-  // Slow replication explains the loss only if a fault or a failover has followed.
-  const bool is_excused = until < outcome.timeline.end;
-  add_finding(row, is_excused ? Verdict::inconclusive : Verdict::fail,
-              fmt::format("acknowledged writes lost while the cluster was healthy: {}", count));
-}
-
-bool has_wrong_answers(const check::Row& row, const check::Demands& demands) {
-  const check::Measured& measured = row.measured;
-  return (row.must_be_linearizable && measured.order() == check::Linearizable::no) ||
-         (demands.lost == check::Violation::forbidden && measured.lost.lost.size() + measured.counters.lost > 0) ||
-         !measured.staleness.phantoms.empty() || !measured.foreign.empty();
-}
-
-void judge_traffic(check::Row& row, const check::Demands& demands, StoreStage& stage) {
-  const std::string doubt = stage.traffic().doubt(stage.members());
-  if (doubt.empty()) {
-    row.reasons.push_back(
-        fmt::format("no TCP connection went around the proxies in {} samples", stage.traffic().samples()));
-    return;
-  }
-  // Wrong answers stay wrong, but a side that was not really cut off had no reason to refuse.
-  const auto services = {demands.majority.reads, demands.majority.writes, demands.minority.reads,
-                         demands.minority.writes};
-  const bool is_wrong = has_wrong_answers(row, demands) || !stage.broken(row.keyspace).empty();
-  if (row.verdict == Verdict::fail && !is_wrong && std::ranges::count(services, check::Service::none) > 0)
-    row.verdict = Verdict::inconclusive;
-  add_finding(row, Verdict::inconclusive, doubt);
-}
-
 experiment::Outcome run_installed(const StoreRun& run, const experiment::RunOptions& options) {
   const experiment::Experiment& wanted = run.plan.experiment;
   if (std::ranges::none_of(wanted.loads, [](const auto& load) { return load.has_workload || load.on_stores; }))
@@ -89,19 +33,10 @@ experiment::Outcome run_installed(const StoreRun& run, const experiment::RunOpti
   std::map<std::string, std::string> levels;
   for (std::size_t i = 0; i < wanted.keyspaces.size(); ++i)
     levels[wanted.keyspaces[i].name] = run.plan.recipe->levels[i].name;
-  StoreStage stage(
+  RecipeSystem system(
       {.recipe = *run.plan.recipe, .shell = run.shell, .logs = run.logs, .first = run.plan.first, .levels = levels});
-  auto outcome = experiment::run_experiment(wanted, stage, options);
-  if (!outcome) return unjudged(wanted, Verdict::error, outcome.error().detail);
-  const std::string excuse = stage.excuse();
-  for (check::Row& row : outcome->results.rows) {
-    if (const std::string& why = stage.why_unsettled(row.keyspace); !why.empty()) row.reasons.push_back(why);
-    judge_calm_losses(row, *outcome);
-    // People compare the figures, even if no expectation depends on them.
-    if (!excuse.empty() && std::ranges::count(row.reasons, excuse) == 0) row.reasons.push_back(excuse);
-    judge_traffic(row, wanted.demands.at(row.keyspace), stage);
-  }
-  return std::move(*outcome);
+  auto outcome = experiment::run_experiment(wanted, system, options);
+  return outcome ? std::move(*outcome) : unjudged(wanted, Verdict::error, outcome.error().detail);
 }
 
 }  // namespace

@@ -205,7 +205,7 @@ Seeds toml_seeds() {
   Seeds seeds = {
       "[node]\nid = 1\ndata = \"d\"\ninsecure = true\nrepair_rate = \"1MiB\"\npurge_after = \"7d\"\n[dial]\nn2 = "
       "\"[::1]:1\"\n"};
-  for (const char* name : {"A1", "A10-bridge"})
+  for (const char* name : {"ap-no-fault", "ap-bridge"})
     seeds.push_back(source_file(std::string("chaos/experiment/files/") + name + ".toml"));
   return seeds;
 }

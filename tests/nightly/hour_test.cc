@@ -8,7 +8,7 @@
 
 #include "chaos/experiment/file.h"
 #include "chaos/report/story.h"
-#include "tests/unit/chaos_experiment/memory_stage.h"
+#include "tests/unit/chaos_experiment/memory_system.h"
 
 namespace rift::chaos::experiment {
 namespace {
@@ -31,10 +31,10 @@ constexpr const char* an_hour = R"(
 TEST(AnHour, IsJudgedWithinAMinuteAndAGibibyte) {
   using Clock = std::chrono::steady_clock;
   const Experiment experiment = MUST(parse_experiment(an_hour, "hour"));
-  MemoryStage stage;
+  MemorySystem system;
   Clock::time_point load_ended;
   const auto note_time = [&load_ended](const Progress&) { load_ended = Clock::now(); };
-  const Outcome outcome = MUST(run_experiment(experiment, stage, {.progress = note_time}));
+  const Outcome outcome = MUST(run_experiment(experiment, system, {.progress = note_time}));
   const report::Story story = report::make_story(experiment, outcome);
   EXPECT_FALSE(report::html(story).empty());
   EXPECT_FALSE(report::results_json(story).empty());

@@ -176,7 +176,8 @@ def expect(line, cluster, api, tolerated):
 
 def test_the_table_has_every_row_of_the_matrix(tmp_path):
     row = r"\b[ACT]\d+(?:-[a-z]+)*"
-    assert sorted(re.findall(row, PAGE)) == sorted(re.findall("^" + row, Shell(tmp_path)("chaos list"), re.M))
+    listed = Shell(tmp_path)("chaos list -o json")
+    assert sorted(re.findall(row, PAGE)) == sorted(re.findall(f'"name":"({row})"', listed))
     assert list(TABLE) == list(FAULTS)
 
 

@@ -4,13 +4,13 @@
 #include "chaos/experiment/built_in.h"
 #include "chaos/experiment/file.h"
 #include "chaos/experiment/run.h"
-#include "chaos/run/sim_stage.h"
+#include "chaos/run/sim_system.h"
 
 namespace rift::chaos::sim {
 namespace {
 
-std::vector<check::Row> good_rows(const experiment::Experiment& file, run::SimStage& stage) {
-  std::vector<check::Row> rows = MUST(experiment::run_experiment(file, stage, {})).results.rows;
+std::vector<check::Row> good_rows(const experiment::Experiment& file, run::SimSystem& system) {
+  std::vector<check::Row> rows = MUST(experiment::run_experiment(file, system, {})).results.rows;
   for (const check::Row& row : rows) {
     EXPECT_TRUE(row.verdict == check::Verdict::pass || row.verdict == check::Verdict::expected)
         << row.keyspace << ": " << testing::PrintToString(row.reasons);
@@ -19,8 +19,8 @@ std::vector<check::Row> good_rows(const experiment::Experiment& file, run::SimSt
 }
 
 TEST(ApExperiments, OnlyAGracePeriodMakesZombies) {
-  run::SimStage stage(1);
-  const auto rows = good_rows(MUST(experiment::find_experiment("zombies")), stage);
+  run::SimSystem system(1);
+  const auto rows = good_rows(MUST(experiment::find_experiment("zombies")), system);
   EXPECT_GT(rows.at(0).measured.zombies.judged, 100U);
   EXPECT_TRUE(rows.at(0).measured.zombies.lost.empty());
   EXPECT_FALSE(rows.at(1).measured.zombies.lost.empty());
@@ -32,12 +32,12 @@ TEST(ApExperiments, KeepEverythingWhileOneMemberJoinsAndAnotherLeaves) {
     text += "[[keyspace]]\nname = \"" + merge + "\"\nmode = \"ap\"\npartitions = 2\nmerge = \"" + merge + "\"\n";
   text += "[[step]]\nat = \"2s\"\nmembers = \"add\"\nfor = \"8s\"\n";
   text += "[[step]]\nat = \"11s\"\nmembers = \"remove n1\"\nfor = \"8s\"\n";
-  run::SimStage stage(1);
+  run::SimSystem system(1);
   const auto rows =
-      good_rows(MUST(experiment::parse_experiment("spares = 1\nlength = \"21s\"\n" + text, "moves")), stage);
+      good_rows(MUST(experiment::parse_experiment("spares = 1\nlength = \"21s\"\n" + text, "moves")), system);
   EXPECT_GT(rows.at(2).measured.elements.judged, 500U);
   EXPECT_GT(rows.at(3).measured.counters.judged, 500U);
-  const std::vector<NodeId> owners = stage.keyspace("set")->partitions.front().owners;
+  const std::vector<NodeId> owners = system.keyspace("set")->partitions.front().owners;
   EXPECT_EQ(std::set(owners.begin(), owners.end()), std::set({NodeId(2), NodeId(3), NodeId(4), NodeId(5)}));
 }
 

@@ -10,7 +10,7 @@
 #include "chaos/experiment/built_in.h"
 #include "chaos/experiment/file.h"
 #include "chaos/experiment/run.h"
-#include "chaos/run/sim_stage.h"
+#include "chaos/run/sim_system.h"
 
 namespace rift::chaos::sim {
 namespace {
@@ -28,7 +28,7 @@ class MatrixRows : public ::testing::TestWithParam<const experiment::BuiltIn*> {
 
 TEST_P(MatrixRows, HoldsFromEverySeed) {
   const experiment::Experiment row = experiment::parse(*GetParam());
-  run::SimStage probe(1);
+  run::SimSystem probe(1);
   for (const experiment::Step& step : row.steps) {
     if (!probe.why_not(step).empty()) GTEST_SKIP() << probe.why_not(step);
   }
@@ -38,8 +38,8 @@ TEST_P(MatrixRows, HoldsFromEverySeed) {
     return all == Verdict::expected || (all == Verdict::pass && !check::wants_a_violation(row.demands.begin()->second));
   };
   for (std::uint64_t seed = 1; seed <= seeds_per_row() && (seed <= 2 || !is_shown()); ++seed) {
-    run::SimStage stage(seed);
-    const auto outcome = experiment::run_experiment(row, stage, {.seed = seed});
+    run::SimSystem system(seed);
+    const auto outcome = experiment::run_experiment(row, system, {.seed = seed});
     ASSERT_TRUE(outcome.has_value()) << outcome.error().detail;
     const check::Row& result = outcome->results.rows.front();
     verdicts.push_back(result.verdict);
@@ -56,7 +56,7 @@ TEST_P(MatrixRows, HoldsFromEverySeed) {
 std::vector<const experiment::BuiltIn*> all_rows() {
   std::vector<const experiment::BuiltIn*> rows;
   for (const experiment::BuiltIn& one : experiment::built_ins()) {
-    if (experiment::is_row(one.name)) rows.push_back(&one);
+    if (experiment::is_row(one)) rows.push_back(&one);
   }
   return rows;
 }
@@ -70,9 +70,9 @@ std::string name_of(const ::testing::TestParamInfo<const experiment::BuiltIn*>& 
 INSTANTIATE_TEST_SUITE_P(All, MatrixRows, ::testing::ValuesIn(all_rows()), &name_of);
 
 TEST(Loads, BeginAndEndWhenTheFileSays) {
-  run::SimStage stage(1);
+  run::SimSystem system(1);
   const auto file = MUST(experiment::parse_experiment("length = \"6s\"\n[[load]]\nat = \"2s\"\nfor = \"1s\"", "part"));
-  const auto operations = MUST(experiment::run_experiment(file, stage, {})).history.operations;
+  const auto operations = MUST(experiment::run_experiment(file, system, {})).history.operations;
   ASSERT_EQ(operations.size(), static_cast<std::size_t>(file.operations()));
   EXPECT_GE(operations.front().scheduled, Time(std::chrono::seconds(2)));
   EXPECT_LT(operations.back().scheduled, Time(std::chrono::seconds(3)));
@@ -85,8 +85,8 @@ TEST(Lessons, TheirAnswersAreWhatHappens) {
     const experiment::Experiment lesson = experiment::parse(one);
     if (lesson.lesson.question.empty()) continue;
     ++lessons;
-    run::SimStage stage(1);
-    const experiment::Outcome outcome = MUST(experiment::run_experiment(lesson, stage, {}));
+    run::SimSystem system(1);
+    const experiment::Outcome outcome = MUST(experiment::run_experiment(lesson, system, {}));
     for (const check::Row& row : outcome.results.rows) {
       EXPECT_TRUE(row.verdict == Verdict::pass || row.verdict == Verdict::expected)
           << one.name << ", " << row.keyspace << ": " << ::testing::PrintToString(row.reasons);
@@ -96,13 +96,13 @@ TEST(Lessons, TheirAnswersAreWhatHappens) {
 }
 
 TEST(MatrixRow, TheSameSeedGivesTheSameTrace) {
-  for (const char* name : {"C3", "A2-sticky"}) {
+  for (const char* name : {"leader-in-minority", "ap-sticky-clients"}) {
     const experiment::Experiment row = MUST(experiment::find_experiment(name));
     std::vector<std::uint64_t> traces;
     for (int i = 0; i < 2; ++i) {
-      run::SimStage stage(1);
-      EXPECT_TRUE(experiment::run_experiment(row, stage, {.seed = 1}).has_value());
-      traces.push_back(stage.world().trace_hash());
+      run::SimSystem system(1);
+      EXPECT_TRUE(experiment::run_experiment(row, system, {.seed = 1}).has_value());
+      traces.push_back(system.world().trace_hash());
     }
     EXPECT_EQ(traces[0], traces[1]) << name;
   }

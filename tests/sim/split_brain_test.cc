@@ -6,7 +6,7 @@
 
 #include "chaos/experiment/built_in.h"
 #include "chaos/experiment/run.h"
-#include "chaos/run/sim_stage.h"
+#include "chaos/run/sim_system.h"
 
 namespace rift::chaos::sim {
 namespace {
@@ -18,8 +18,9 @@ std::string reasons(const check::Row& row) {
 }
 
 TEST(SplitBrain, CpStaysRightAndApStaysThere) {
-  run::SimStage stage(20'261'122);
-  const auto outcome = experiment::run_experiment(MUST(experiment::find_experiment("split-brain")), stage, {.seed = 1});
+  run::SimSystem system(20'261'122);
+  const auto outcome =
+      experiment::run_experiment(MUST(experiment::find_experiment("split-brain")), system, {.seed = 1});
   ASSERT_TRUE(outcome.has_value()) << outcome.error().detail;
   ASSERT_EQ(outcome->results.rows.size(), 3U);
 

@@ -9,7 +9,7 @@
 #include "chaos/experiment/file.h"
 #include "chaos/experiment/run.h"
 #include "chaos/lab/course/use_cases.h"
-#include "chaos/run/sim_stage.h"
+#include "chaos/run/sim_system.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -99,7 +99,7 @@ std::string use_cases_json() {
 Result<std::string> score_json(const Body& body) {
   const std::string text = TRY(scoring::file_of(body));
   const experiment::Experiment file = TRY(experiment::parse_experiment(text, "use-cases"));
-  run::SimStage stage(scoring::seed);
+  run::SimSystem stage(scoring::seed);
   const experiment::Outcome outcome = TRY(experiment::run_experiment(file, stage, {.seed = scoring::seed}));
   nlohmann::json score = {{"experiment", text}};
   for (const UseCase& use_case : all_use_cases()) {

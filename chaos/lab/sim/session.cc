@@ -138,7 +138,7 @@ Result<void> Session::Options::validate() const {
   if (!file) return {};
   std::string why = why_not_playable(*file, file->founders(), file->keyspaces);
   for (const experiment::Step& step : file->steps) {
-    if (why.empty()) why = run::SimStage(0).why_not(step);
+    if (why.empty()) why = run::SimSystem(0).why_not(step);
   }
   return why.empty() ? Result<void>() : fail(Code::invalid, file->name + " cannot run in the lab: " + why);
 }

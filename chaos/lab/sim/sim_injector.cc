@@ -6,7 +6,7 @@
 
 namespace rift::chaos::lab {
 
-SimInjector::SimInjector(run::SimStage& stage, Journal& journal, std::function<void()> next_instant)
+SimInjector::SimInjector(run::SimSystem& stage, Journal& journal, std::function<void()> next_instant)
     : stage_(stage), journal_(journal), next_instant_(std::move(next_instant)), situation_{.nodes = stage.members()} {}
 
 // Both directions of a link are one trouble. It replaces an earlier one of its kind.

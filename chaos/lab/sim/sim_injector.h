@@ -4,14 +4,14 @@
 
 #include "chaos/lab/injector.h"
 #include "chaos/lab/journal.h"
-#include "chaos/run/sim_stage.h"
+#include "chaos/run/sim_system.h"
 
 namespace rift::chaos::lab {
 
 class SimInjector final : public Injector {
  public:
   // `next_instant` lets the shortest time pass that the journal can tell apart.
-  SimInjector(run::SimStage& stage, Journal& journal, std::function<void()> next_instant);
+  SimInjector(run::SimSystem& stage, Journal& journal, std::function<void()> next_instant);
 
   const Situation& situation() const { return situation_; }
   Result<Situation> look() const override { return situation_; }
@@ -25,7 +25,7 @@ class SimInjector final : public Injector {
   Result<void> add(const fault::Fault& fault);
   void end_if(const std::function<bool(const fault::Fault&)>& is_meant);
 
-  run::SimStage& stage_;
+  run::SimSystem& stage_;
   Journal& journal_;
   std::function<void()> next_instant_;
   Situation situation_;  // the id of a trouble is its number on the stage

@@ -31,7 +31,7 @@ Result<std::unique_ptr<Simulation>> Simulation::create(const Options& options) {
   journal.note(options.settings, Time());
   const auto saved = TRY(
       experiment::parse_experiment(journal.as_exact_experiment(cp_first(options.file.keyspaces), Time()), "the lab"));
-  auto stage = std::make_unique<run::SimStage>(options.seed);
+  auto stage = std::make_unique<run::SimSystem>(options.seed);
   stage->skip_internal_checks();
   TRY(stage->set_up(saved));
   stage->zero_clock();
@@ -41,7 +41,7 @@ Result<std::unique_ptr<Simulation>> Simulation::create(const Options& options) {
   return made;
 }
 
-Simulation::Simulation(const Options& options, std::unique_ptr<run::SimStage> stage, Journal journal)
+Simulation::Simulation(const Options& options, std::unique_ptr<run::SimSystem> stage, Journal journal)
     : seed_(options.seed),
       stage_(std::move(stage)),
       map_(std::make_shared<topology::Catalog>(*stage_->cluster().catalog())),

@@ -38,7 +38,7 @@ class Simulation {
   std::string digest() const;  // of all operations and messages so far
 
  private:
-  Simulation(const Options& options, std::unique_ptr<run::SimStage> stage, Journal journal);
+  Simulation(const Options& options, std::unique_ptr<run::SimSystem> stage, Journal journal);
   void pass(Time until);
   void next_instant();
   void look();
@@ -54,7 +54,7 @@ class Simulation {
   Result<std::string> show_node(const Body& body);
 
   std::uint32_t seed_;
-  std::unique_ptr<run::SimStage> stage_;
+  std::unique_ptr<run::SimSystem> stage_;
   std::shared_ptr<const topology::Catalog> map_;
   Journal journal_;  // with the exact times, which that of the operator lacks
   SimInjector injector_;

@@ -34,9 +34,8 @@ Exit list_experiments(const Context& context) {
   json all = json::array();
   for (const experiment::BuiltIn& one : experiment::built_ins()) {
     const std::string title = parse(one).title;
-    const bool is_row = experiment::is_row(one.name);
-    if (context.format == Format::text) write_out("{:<16} {}\n", one.name, title);
-    all.push_back({{"name", one.name}, {"title", title}, {"is_row", is_row}});
+    if (context.format == Format::text) write_out("{:<26} {}\n", one.name, title);
+    all.push_back({{"name", id_of(one)}, {"experiment", one.name}, {"title", title}, {"is_row", is_row(one)}});
   }
   if (context.format == Format::json) {
     write_out("{}\n", json({{"schema", "rift.chaos_list/1"}, {"experiments", std::move(all)}}).dump());
@@ -86,6 +85,10 @@ void add_stores(CLI::App& verb, std::vector<std::string>& stores) {
       ->allow_extra_args(false);
 }
 
+void add_strict(CLI::App& verb, bool& strict) {
+  verb.add_flag("--strict", strict, "For CI: INCONCLUSIVE and SKIPPED fail, with exit code 2 and in junit.xml");
+}
+
 void add_run(CLI::App& chaos, Context& context) {
   auto options = std::make_shared<ChaosRunOptions>();
   CLI::App* verb = chaos.add_subcommand("run", "Run an experiment, check its history and write a report");
@@ -105,6 +108,7 @@ void add_run(CLI::App& chaos, Context& context) {
                          ->capture_default_str();
   refuse_empty(out, options->out);
   verb->add_flag("--keep", options->keep, "Keep the nodes' data directories, for use with rift cluster up --dir");
+  add_strict(*verb, options->strict);
   verb->footer(
       "Example:  rift chaos run last-tea --on sim   |   rift chaos run mine.toml --repeat 5\n"
       "In the simulator, the same file and seed give the same run.");
@@ -118,7 +122,7 @@ void add_run(CLI::App& chaos, Context& context) {
 void add_matrix(CLI::App& chaos, Context& context) {
   auto options = std::make_shared<MatrixOptions>();
   CLI::App* verb = chaos.add_subcommand("matrix", "Run the matrix of built-in fault experiments");
-  verb->add_option("--rows", options->rows, "Run only these rows (C1,A2) or variants of a row (C5-halves)")
+  verb->add_option("--rows", options->rows, "Run only these rows, separated by commas (rift sim --list)")
       ->delimiter(',');
   verb->add_option("--on", options->on, "processes (all rows take about 40 minutes) or sim (minutes)")
       ->check(CLI::IsMember({"processes", "sim"}))
@@ -127,7 +131,8 @@ void add_matrix(CLI::App& chaos, Context& context) {
   CLI::Option* out = verb->add_option("--out", options->out, "Directory for index.html and the report of each row")
                          ->capture_default_str();
   refuse_empty(out, options->out);
-  verb->footer("Example:  rift chaos matrix --rows C1,A2 --out matrix");
+  add_strict(*verb, options->strict);
+  verb->footer("Example:  rift chaos matrix --rows leader-isolated,ap-sets --out matrix");
   add_format(*verb, context);
   verb->callback([&context, options] { context.exit = run_matrix(context, *options); });
 }

@@ -10,10 +10,10 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
-#include "chaos/live/live_stage.h"
-#include "chaos/run/sim_stage.h"
+#include "chaos/live/process_system.h"
+#include "chaos/run/sim_system.h"
+#include "chaos/stores/recipe_system.h"
 #include "chaos/stores/store_run.h"
-#include "chaos/stores/store_stage.h"
 #include "cli/local/scratch.h"
 
 namespace rift::cli {
@@ -112,8 +112,8 @@ Result<std::vector<Need>> examine_stores(const std::vector<std::string>& names) 
 Exit doctor(const Context& context, const std::vector<std::string>& stores) {
   const auto examined = examine_stores(stores);
   if (!examined) return show_error(context.format, examined.error()), Exit::usage;
-  const chaos::live::LiveStage live({});
-  const chaos::run::SimStage sim(1);
+  const chaos::live::ProcessSystem live({});
+  const chaos::run::SimSystem sim(1);
   json faults = json::array();
   json machine = json::array();
   const bool is_text = context.format == Format::text;
@@ -131,7 +131,7 @@ Exit doctor(const Context& context, const std::vector<std::string>& stores) {
                       {"other_stores", chaos::stores::why_not_on_stores(fault.step).empty()},
                       {"why", why}});
   }
-  const std::string no_programs = sim.why_no_programs();
+  const std::string no_programs = sim.why_not_program({});
   if (is_text) write_out("{:<30} {:<10} {:<4} {}\n\n", "your own program (command)", "yes", "no", no_programs);
   bool is_fit = true;
   for (const Need& need : needs()) {

@@ -19,6 +19,7 @@ struct ChaosRunOptions {
   std::uint64_t repeat = 1;  // runs, with this many seeds from `seed` on
   std::string out = "rift-chaos";
   bool keep = false;
+  bool strict = false;
 };
 Exit chaos_run(const Context& context, const ChaosRunOptions& options);
 

@@ -6,10 +6,10 @@
 #include <fstream>
 
 #include "base/address.h"
-#include "chaos/live/live_stage.h"
+#include "chaos/live/process_system.h"
 #include "chaos/report/comparison.h"
-#include "chaos/report/story.h"
-#include "chaos/run/sim_stage.h"
+#include "chaos/report/junit.h"
+#include "chaos/run/sim_system.h"
 #include "chaos/stores/store_run.h"
 #include "cli/common/progress.h"
 #include "cli/local/scratch.h"
@@ -47,23 +47,18 @@ class ProgressLine {
   std::string phase_;
 };
 
-Result<void> write_file(const std::string& path, const std::string& text) {
-  std::ofstream file(path, std::ios::trunc);
-  file << text;
-  if (!file.flush()) return rift::fail(Code::io, "cannot write " + path);
-  return {};
-}
-
 Result<void> write_report(const ExperimentRun& wanted, const chaos::report::Story& story) {
-  TRY(write_file(wanted.out + "/results.json", chaos::report::results_json(story)));
-  TRY(write_file(wanted.out + "/junit.xml", chaos::report::junit(story)));
-  TRY(write_file(wanted.out + "/report.html", chaos::report::html(story)));
-  return write_file(wanted.out + "/experiment.toml", wanted.experiment.source);
+  TRY(write_report_file(wanted.out + "/results.json", chaos::report::results_json(story)));
+  std::vector<chaos::report::TestCase> cases = chaos::report::test_cases(story);
+  for (chaos::report::TestCase& one : cases) one.is_strict = wanted.strict;
+  TRY(write_report_file(wanted.out + "/junit.xml", chaos::report::junit(story.title, cases)));
+  TRY(write_report_file(wanted.out + "/report.html", chaos::report::html(story)));
+  return write_report_file(wanted.out + "/experiment.toml", wanted.experiment.source);
 }
 
 // The checkers would take a person's writes for values from nowhere, so these go to keyspaces of
 // their own.
-void invite_redis_cli(std::uint32_t nodes, chaos::live::LiveStage::Options& options) {
+void invite_redis_cli(std::uint32_t nodes, chaos::live::ProcessSystem::Options& options) {
   options.playground = {{.name = "cache", .mode = Mode::cp, .copies = nodes, .partitions = 1, .redis_db = 0},
                         {.name = "seen",
                          .mode = Mode::ap,
@@ -88,12 +83,12 @@ Result<experiment::Outcome> run_on_rift(const ExperimentRun& wanted, const exper
   // A program may change its working directory.
   std::error_code error;
   const std::string programs_dir = std::filesystem::absolute(wanted.out + "/programs", error);
-  chaos::live::LiveStage::Options live{
+  chaos::live::ProcessSystem::Options live{
       .dir = scratch.path(), .programs_dir = programs_dir, .on_down = [] { StopSignal::request(); }};
   if (wanted.invites_redis_cli) invite_redis_cli(ours.nodes, live);
-  auto stage = std::make_unique<chaos::live::LiveStage>(std::move(live));
-  auto finished = experiment::run_experiment(ours, *stage, options);
-  stage.reset();  // ends the nodes
+  auto system = std::make_unique<chaos::live::ProcessSystem>(std::move(live));
+  auto finished = experiment::run_experiment(ours, *system, options);
+  system.reset();  // ends the nodes
   const bool is_good = finished && chaos::check::exit_code(finished->results) == 0;
   const bool stays = wanted.keep || (!is_good && !options.is_stopped());
   if (stays && scratch.remains_unless_empty()) kept = scratch.path();
@@ -115,14 +110,17 @@ Result<experiment::Outcome> run_by_recipe(const ExperimentRun& wanted, const exp
   return chaos::stores::run_on_store({.plan = plan, .shell = *shell, .logs = wanted.out + "/logs"}, options);
 }
 
-Result<experiment::Outcome> run_on_stage(const ExperimentRun& wanted, experiment::RunOptions options,
-                                         std::string& kept) {
+Result<experiment::Outcome> run_on_system(const ExperimentRun& wanted, experiment::RunOptions options,
+                                          ExperimentRan& ran) {
   if (wanted.recipe) return run_by_recipe(wanted, options, {.experiment = wanted.experiment, .recipe = wanted.recipe});
   if (wanted.on == On::sim) {
-    chaos::run::SimStage stage(wanted.seed);
-    return experiment::run_experiment(wanted.experiment, stage, options);
+    chaos::run::SimSystem system(wanted.seed, wanted.narrator);
+    auto outcome = experiment::run_experiment(wanted.experiment, system, options);
+    ran.simulated = system.world().now().time_since_epoch();
+    ran.trace_hash = system.world().trace_hash();
+    return outcome;
   }
-  experiment::Outcome first = TRY(run_on_rift(wanted, options, kept));
+  experiment::Outcome first = TRY(run_on_rift(wanted, options, ran.kept));
   if (wanted.experiment.redis_keyspace.empty()) return first;
   const chaos::stores::Plan redis = TRY(chaos::stores::plan_redis_keyspace(wanted.experiment, first));
   options.first_index = chaos::stores::index_after(first.history);
@@ -137,29 +135,45 @@ chaos::report::TableOptions table_options() { return {.colour = is_terminal(1) &
 std::string_view to_string(On on) { return on == On::processes ? "processes" : "sim"; }
 
 bool Stop::is_asked() {
-  if (number_ == 0) number_ = StopSignal::arrived();
+  if (const int number = number_ == 0 ? StopSignal::arrived() : 0; number != 0) number_ = number;
   return number_ != 0;
 }
 
-Result<ExperimentRan> run(const ExperimentRun& wanted, Stop& stop) {
+Result<void> write_report_file(const std::string& path, const std::string& text) {
   std::error_code error;
-  std::filesystem::create_directories(wanted.out, error);
-  if (error) return rift::fail(Code::io, fmt::format("cannot create {}: {}", wanted.out, error.message()));
-  std::ofstream history(wanted.out + "/history.jsonl", std::ios::trunc);
-  if (!history) return rift::fail(Code::io, "cannot write to " + wanted.out);
+  const std::filesystem::path folder = std::filesystem::path(path).parent_path();
+  std::filesystem::create_directories(folder, error);
+  if (error) return rift::fail(Code::io, fmt::format("cannot create {}: {}", folder.string(), error.message()));
+  std::ofstream file(path, std::ios::trunc);
+  file << text;
+  if (!file.flush()) return rift::fail(Code::io, "cannot write " + path);
+  return {};
+}
+
+Result<ExperimentRan> run_and_report(const ExperimentRun& wanted, Stop& stop) {
+  const auto start = std::chrono::steady_clock::now();
+  const bool has_files = !wanted.out.empty();
+  std::ofstream history;
+  if (has_files) {
+    TRY(write_report_file(wanted.out + "/history.jsonl", ""));
+    history.open(wanted.out + "/history.jsonl");
+  }
   ProgressLine progress;
   experiment::RunOptions options{
       .seed = wanted.seed, .is_stopped = [&stop] { return stop.is_asked(); }, .interact = wanted.interact};
-  options.history = [&history](std::string_view line) { history << line; };
+  if (has_files) options.history = [&history](std::string_view line) { history << line; };
   if (wanted.watch) options.progress = wanted.watch;
   if (!wanted.watch && wanted.shows_progress) options.progress = [&progress](const auto& now) { progress.show(now); };
 
-  std::string kept;
-  auto finished = run_on_stage(wanted, options, kept);
+  ExperimentRan ran{.story = {}};
+  auto finished = run_on_system(wanted, options, ran);
   if (!wanted.watch && wanted.shows_progress) progress.end();
   chaos::experiment::Outcome outcome = TRY(std::move(finished));
   outcome.results.replay = wanted.replay;
-  ExperimentRan ran{.story = chaos::report::make_story(wanted.experiment, outcome), .kept = std::move(kept)};
+  ran.story = chaos::report::make_story(wanted.experiment, outcome);
+  ran.operations = outcome.history.operations.size();
+  ran.took = std::chrono::steady_clock::now() - start;
+  if (!has_files) return ran;
   if (!history.flush()) return rift::fail(Code::io, "cannot write the history to " + wanted.out);
   TRY(write_report(wanted, ran.story));
   return ran;
@@ -167,9 +181,9 @@ Result<ExperimentRan> run(const ExperimentRun& wanted, Stop& stop) {
 
 Result<void> report_comparison(std::span<const chaos::report::Story> stories, const std::string& out, Format format) {
   const std::string results = chaos::report::comparison_json(stories);
-  TRY(write_file(out + "/results.json", results));
-  TRY(write_file(out + "/report.html", chaos::report::comparison_html(stories)));
-  TRY(write_file(out + "/comparison.md", chaos::report::comparison_markdown(stories)));
+  TRY(write_report_file(out + "/results.json", results));
+  TRY(write_report_file(out + "/report.html", chaos::report::comparison_html(stories)));
+  TRY(write_report_file(out + "/comparison.md", chaos::report::comparison_markdown(stories)));
   if (format == Format::json) {
     write_out("{}", results);
   } else {

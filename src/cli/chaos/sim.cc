@@ -1,5 +1,5 @@
 // `rift sim`: runs the deterministic simulator over a range of seeds: storms of random faults
-// (sim_seeds.h), or rows of the experiment matrix, each a planned experiment (sim_rows.h).
+// (sim_seeds.h), or rows of the fault matrix, each a planned experiment (sim_rows.h).
 #include <charconv>
 #include <cstdio>
 #include <set>
@@ -11,6 +11,7 @@
 #include "chaos/storm/runner.h"
 #include "cli/chaos/sim_rows.h"
 #include "cli/chaos/sim_seeds.h"
+#include "cli/chaos/verdict_exit.h"
 #include "cli/commands.h"
 
 namespace rift::cli {
@@ -73,31 +74,30 @@ Exit tell_run(chaos::storm::RunOptions options) {
   return result.passed() ? Exit::done : Exit::violation;
 }
 
-// Prints the events of the row with its first seed, then its verdict.
-Exit tell_run(const chaos::experiment::BuiltIn& row, const Range& range) {
-  const SimRow result = run_sim_row(row, range.first, narrator());
-  for (const std::string& reason : result.row.reasons) write_out("{}\n", reason);
-  write_out("{}\n", chaos::check::to_string(result.row.verdict));
-  return verdict_exit({result.row.verdict});
+// Runs the first seed of the row, and prints its trace hash, or its events and its verdict.
+Result<Exit> tell_run(const chaos::experiment::BuiltIn& row, const SimOptions& options, std::uint64_t seed,
+                      Stop& stop) {
+  ExperimentRun wanted{.experiment = parse(row), .on = On::sim, .seed = seed, .shows_progress = false};
+  if (!options.trace) wanted.narrator = narrator();
+  const ExperimentRan ran = TRY(run_and_report(wanted, stop));
+  if (options.trace) return write_out("{}\n", hash_text(ran.trace_hash)), Exit::done;
+  const chaos::check::Row& judged = ran.story.results.rows.front();
+  for (const std::string& reason : judged.reasons) write_out("{}\n", reason);
+  write_out("{}\n", chaos::check::to_string(judged.verdict));
+  return verdict_exit({judged.verdict});
 }
 
 Exit rows(const Context& context, const SimOptions& options, const Range& range) {
-  RowsOptions rows_options{.rows = options.rows ? all_rows() : chaos::experiment::find_built_ins(options.row),
-                           .first_seed = range.first,
-                           .last_seed = range.last,
-                           .twice = options.twice,
-                           .jobs = options.job_count()};
-  std::erase_if(rows_options.rows, [](const auto* row) { return !chaos::experiment::is_row(row->name); });
-  if (!rows_options.rows.empty() && options.trace) {
-    write_out("{}\n", hash_text(run_sim_row(*rows_options.rows.front(), range.first).trace_hash));
-    return Exit::done;
-  }
-  if (!rows_options.rows.empty() && options.tell) return tell_run(*rows_options.rows.front(), range);
-  if (!rows_options.rows.empty()) return sim_rows(context, rows_options);
-  std::string known;
-  for (const auto* row : all_rows()) known += (known.empty() ? "" : ", ") + row->name;
-  show_error(context.format, Error{Code::invalid, "there is no row '" + options.row + "'"}, "rows: " + known);
-  return Exit::usage;
+  const auto command = [&](Stop& stop) -> Result<Exit> {
+    const Rows selected = TRY(select_rows(all_rows(), std::vector<std::string>(options.rows ? 0 : 1, options.row)));
+    if (options.trace || options.tell) return tell_run(*selected.front(), options, range.first, stop);
+    const Suite suite{.first_seed = range.first,
+                      .seeds = range.last - range.first + 1,
+                      .jobs = options.job_count(),
+                      .twice = options.twice};
+    return sim_rows(context.format, selected, suite, stop);
+  };
+  return run_until_stopped(context.format, command, {.hint = "rift sim --list"});
 }
 
 Exit sim(const Context& context, const SimOptions& options) {
@@ -130,7 +130,7 @@ void add_sim(CLI::App& app, Context& context) {
   CLI::Option* seeds = verb->add_option("--seeds", options->seeds,
                                         "One seed or a range such as 1..200 (default: 1..20, or 1..5 for matrix rows)");
   verb->add_option("--row", options->row,
-                   "Run one row of the experiment matrix (C3) or one variant (C5-halves) instead of random faults");
+                   "Run one row of the fault matrix, such as leader-in-minority, instead of random faults");
   verb->add_flag("--rows", options->rows, "Run all rows of the matrix, which takes minutes, and print a table");
   verb->add_flag("--list", options->list, "List the rows of the matrix without running them");
   verb->add_option("--storm", options->storm, "Virtual time under faults, per seed")->capture_default_str();
@@ -147,9 +147,8 @@ void add_sim(CLI::App& app, Context& context) {
                  "Print the events of the first seed: faults, elections, membership changes, snapshots");
   verb->add_flag("--trace", options->trace, "Print only the trace hash of the first seed (also works with --row)");
   verb->footer(
-      "Example:  rift sim --seeds 1..200   |   rift sim --seeds 17 --storm 20s   |   rift sim --list   |   rift sim "
-      "--row "
-      "C14");
+      "Example:  rift sim --seeds 1..200   |   rift sim --seeds 17 --storm 20s\n"
+      "          rift sim --list   |   rift sim --row leader-paused");
   add_format(*verb, context);
   verb->callback([&context, options, seeds] {
     if (seeds->count() == 0 && (options->rows || !options->row.empty())) options->seeds = "1..5";

@@ -1,18 +1,14 @@
 #include "cli/chaos/sim_rows.h"
 
-#include <unistd.h>
-
 #include <algorithm>
+#include <array>
+#include <atomic>
 #include <chrono>
-#include <map>
-#include <thread>
+#include <cmath>
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
-#include "base/mutex.h"
-#include "chaos/experiment/run.h"
-#include "chaos/run/sim_stage.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/progress.h"
 
@@ -23,125 +19,86 @@ using chaos::check::Verdict;
 using chaos::experiment::BuiltIn;
 using json = nlohmann::ordered_json;
 
-// What the report needs of one run (see chaos/check/row.h). The history is too large to keep.
-struct Run {
-  std::uint64_t seed = 0;
-  Verdict verdict = Verdict::error;
-  std::vector<std::string> reasons;
-  std::uint64_t operations = 0;
-  std::uint64_t stale = 0;
-  std::uint64_t lost = 0;
-  std::uint64_t sequentially_lost = 0;
-  std::uint64_t elements_lost = 0;
-  std::uint64_t sessions_broken = 0;
-  std::uint64_t late_done = 0;    // on the minority side
-  std::uint64_t fault_proof = 0;  // the least effect of the cut on any link; 0: none, or no cut
-  std::uint64_t terms_grown = 0;
-  double majority = 0;  // share of the attempts on this side that were answered during the fault
-  double minority = 0;
-  std::optional<Duration> first_success;  // on the majority side, from the cut
-  Duration gap{};
-  std::optional<Duration> converged;        // from the heal until all copies agreed
-  std::optional<Duration> slowest_refusal;  // on sides that must serve nothing
-  std::optional<double> p99_factor;         // 99th percentile of latency: ratio to before the fault
-  double homes = 1;                         // share of attempts at keys with an owner on their side
-  Duration simulated{};
-  std::uint64_t trace_hash = 0;
-};
+json ms_json(const std::optional<Duration>& duration) {
+  return duration ? json(to_milliseconds(*duration)) : json(nullptr);
+}
 
-Run summary(const SimRow& result) {
-  const chaos::check::Row& row = result.row;
+// One seed of one row, in the form of docs/schemas/sim_rows.json.
+json run_json(const ExperimentRan& ran) {
+  const chaos::check::Row& row = ran.story.results.rows.front();
   const auto& m = row.measured;
-  return {.seed = result.seed,
-          .verdict = row.verdict,
-          .reasons = row.reasons,
-          .operations = result.operations,
-          .stale = m.staleness.stale,
-          .lost = m.lost.lost.size(),
-          .sequentially_lost = row.sequentially_lost.lost.size(),
-          .elements_lost = m.elements.lost.size(),
-          .sessions_broken = row.sessions.broken(),
-          .late_done = m.minority.late_done,
-          .fault_proof = m.fault_proof,
-          .terms_grown = row.terms_grown,
-          .majority = m.majority.all.ratio(),
-          .minority = m.minority.all.ratio(),
-          .first_success = m.majority.first_success,
-          .gap = row.gap,
-          .converged = m.convergence.took,
-          .slowest_refusal = row.slowest_refusal,
-          .p99_factor = row.p99_factor,
-          .homes = row.homes,
-          .simulated = result.simulated,
-          .trace_hash = result.trace_hash};
+  return {{"seed", std::to_string(ran.story.results.seed)},
+          {"verdict", chaos::check::to_string(row.verdict)},
+          {"reasons", row.reasons},
+          {"replay", ran.story.results.replay},
+          {"operations", std::to_string(ran.operations)},
+          {"majority_answered", m.majority.all.ratio()},
+          {"minority_answered", m.minority.all.ratio()},
+          {"minority_done_late", std::to_string(m.minority.late_done)},
+          {"stale", std::to_string(m.staleness.stale)},
+          {"lost", std::to_string(m.lost.lost.size())},
+          {"sequentially_lost", std::to_string(row.sequentially_lost.lost.size())},
+          {"elements_lost", std::to_string(m.elements.lost.size())},
+          {"sessions_broken", std::to_string(row.sessions.broken())},
+          {"converged_ms", ms_json(m.convergence.took)},
+          {"slowest_refusal_ms", ms_json(row.slowest_refusal)},
+          {"p99_factor", row.p99_factor ? json(*row.p99_factor) : json(nullptr)},
+          {"homes", row.homes},
+          {"first_success_ms", ms_json(m.majority.first_success)},
+          {"longest_gap_ms", to_milliseconds(row.gap)},
+          {"terms_grown", std::to_string(row.terms_grown)},
+          {"fault_proof", std::to_string(m.fault_proof)}};
 }
 
-std::string replay_line(const BuiltIn& row, std::uint64_t seed) {
-  return fmt::format("rift sim --row {} --seeds {}", row.name, seed);
-}
-
-class RowRunner {
+// One line of the table: the worst figures of all seeds of a row.
+class WorstFigures {
  public:
-  explicit RowRunner(const RowsOptions& options) : options_(options) {
-    for (const BuiltIn* row : options.rows) {
-      for (std::uint64_t seed = options.first_seed; seed <= options.last_seed; ++seed) todo_.push_back({row, seed});
-    }
+  explicit WorstFigures(const BuiltIn& row) : demands_(parse(row).demands.begin()->second) {}
+
+  void add(const chaos::check::Row& row) {
+    const auto& m = row.measured;
+    majority_ = std::min(majority_, m.majority.all.ratio());
+    minority_min_ = std::min(minority_min_, m.minority.all.ratio());
+    minority_max_ = std::max(minority_max_, m.minority.all.ratio());
+    const Counts counts = {m.minority.late_done,
+                           m.staleness.stale,
+                           m.lost.lost.size(),
+                           m.elements.lost.size(),
+                           row.sequentially_lost.lost.size(),
+                           row.sessions.broken(),
+                           row.terms_grown};
+    for (std::size_t i = 0; i < counts.size(); ++i) counts_[i] = std::max(counts_[i], counts[i]);
+    gap_ = std::max(gap_, row.gap);
+    converged_ = std::max(converged_, m.convergence.took.value_or(Duration::max()));
   }
 
-  std::map<const BuiltIn*, std::vector<Run>> run(Format format) {
-    {
-      const Progress progress(format, [this] { return progress_text(); });
-      std::vector<std::jthread> threads;
-      for (std::size_t i = 0; i < options_.jobs; ++i) threads.emplace_back([this] { work(); });
-    }
-    const Lock lock(mutex_);
-    for (auto& [row, runs] : done_)
-      std::sort(runs.begin(), runs.end(), [](const Run& a, const Run& b) { return a.seed < b.seed; });
-    return done_;
+  std::string text() const {
+    // If the minority must be served, its lowest share is the worst; otherwise the highest.
+    const double minority = demands_.minority.writes == chaos::check::Service::high ? minority_min_ : minority_max_;
+    const std::string agreed = converged_ == Duration::max() ? "never" : fmt::format("{:.1f}", to_seconds(converged_));
+    const auto& [late, stale, lost, edits, sequential, sessions, terms] = counts_;
+    return fmt::format(columns, share(majority_), share(minority), late, stale, lost, edits, sequential, sessions,
+                       fmt::format("{:.2f}", to_seconds(gap_)), terms, demands_.converged_within ? agreed : "");
+  }
+
+  static std::string heads() {
+    return fmt::format(columns, "maj %", "min %", "late", "stale", "lost", "edits", "seq", "sess", "gap s", "terms",
+                       "agree");
   }
 
  private:
-  struct Job {
-    const BuiltIn* row;
-    std::uint64_t seed;
-  };
+  using Counts = std::array<std::uint64_t, 7>;
+  static constexpr const char* columns = "{:>5} {:>5} {:>4} {:>5} {:>5} {:>5} {:>4} {:>4} {:>5} {:>5} {:>5}";
+  // Rounds down, so that only a ratio of 1 is shown as 100 %.
+  static std::string share(double ratio) { return fmt::format("{:.1f}", std::floor(ratio * 1000) / 10); }
 
-  void work() {
-    for (auto job = take(); job; job = take()) {
-      Run ran = run_one(*job);
-      const Lock lock(mutex_);
-      done_[job->row].push_back(std::move(ran));
-      ++finished_;
-    }
-  }
-
-  Run run_one(const Job& job) const {
-    Run ran = summary(options_.run(*job.row, job.seed));
-    if (options_.twice && options_.run(*job.row, job.seed).trace_hash != ran.trace_hash) {
-      ran.verdict = Verdict::fail;
-      ran.reasons.emplace_back("the run is not deterministic: the same seed produced a different trace");
-    }
-    return ran;
-  }
-
-  std::string progress_text() {
-    const Lock lock(mutex_);
-    const Job& last = todo_[next_ - std::min<std::size_t>(next_, 1)];
-    return fmt::format("{} of {} runs finished; row {}, seed {}", finished_, todo_.size(), last.row->name, last.seed);
-  }
-
-  std::optional<Job> take() {
-    const Lock lock(mutex_);
-    if (next_ == todo_.size()) return std::nullopt;
-    return todo_[next_++];
-  }
-
-  const RowsOptions& options_;
-  std::vector<Job> todo_;
-  Mutex mutex_;  // workers share the list of jobs and the results
-  std::size_t next_ GUARDED_BY(mutex_) = 0;
-  std::size_t finished_ GUARDED_BY(mutex_) = 0;
-  std::map<const BuiltIn*, std::vector<Run>> done_ GUARDED_BY(mutex_);
+  chaos::check::Demands demands_;
+  double majority_ = 1;
+  double minority_min_ = 1;
+  double minority_max_ = 0;
+  Counts counts_{};
+  Duration gap_{};
+  Duration converged_{};
 };
 
 // Each column shows the worst value of all seeds.
@@ -157,146 +114,96 @@ constexpr std::string_view rows_legend =
     "terms         new Raft terms\n"
     "agree         seconds from the heal until the replicas converged\n";
 
-Verdict verdict_of(const std::vector<Run>& runs) {
-  std::vector<Verdict> verdicts;
-  for (const Run& ran : runs) verdicts.push_back(ran.verdict);
-  return chaos::check::judge_seeds(verdicts);
-}
+struct RowResult {
+  WorstFigures worst;
+  std::map<std::uint64_t, json> runs{};  // by seed; for text, only those that went wrong
+};
 
-template <class Get>
-auto worst(const std::vector<Run>& runs, Get get) {
-  auto value = get(runs.front());
-  for (const Run& ran : runs) value = std::max(value, get(ran));
-  return value;
-}
-
-template <class Get>
-double least(const std::vector<Run>& runs, Get get) {
-  double value = get(runs.front());
-  for (const Run& ran : runs) value = std::min(value, get(ran));
-  return value;
-}
-
-// Rounds down, so that only a ratio of 1 is shown as 100 %.
-std::string percent(double ratio) {
-  return fmt::format("{:.1f}", static_cast<double>(static_cast<int>(ratio * 1000)) / 10);
-}
-
-chaos::check::Demands demands_of(const BuiltIn& row) { return parse(row).demands.begin()->second; }
-
-std::string converged_text(const BuiltIn& row, const std::vector<Run>& runs) {
-  if (!demands_of(row).converged_within) return "";
-  const bool is_known = std::all_of(runs.begin(), runs.end(), [](const Run& r) { return r.converged.has_value(); });
-  if (!is_known) return "never";
-  return fmt::format("{:.1f}", to_seconds(worst(runs, [](const Run& r) { return *r.converged; })));
-}
-
-void print_row(const BuiltIn& row, const std::vector<Run>& runs) {
-  const auto of_minority = [](const Run& r) { return r.minority; };
-  // If the minority must be served, its lowest share is the worst; otherwise the highest.
-  const bool is_served = demands_of(row).minority.writes == chaos::check::Service::high;
-  write_out("{:<14} {:<12} {:>6} {:>6} {:>5} {:>6} {:>5} {:>5} {:>5} {:>5} {:>7.2f} {:>5} {:>5}  {}\n", row.name,
-            chaos::check::to_string(verdict_of(runs)), percent(least(runs, [](const Run& r) { return r.majority; })),
-            percent(is_served ? least(runs, of_minority) : worst(runs, of_minority)),
-            worst(runs, [](const Run& r) { return r.late_done; }), worst(runs, [](const Run& r) { return r.stale; }),
-            worst(runs, [](const Run& r) { return r.lost; }), worst(runs, [](const Run& r) { return r.elements_lost; }),
-            worst(runs, [](const Run& r) { return r.sequentially_lost; }),
-            worst(runs, [](const Run& r) { return r.sessions_broken; }),
-            to_seconds(worst(runs, [](const Run& r) { return r.gap; })),
-            worst(runs, [](const Run& r) { return r.terms_grown; }), converged_text(row, runs), parse(row).title);
-  for (const Run& ran : runs) {
-    const bool is_good = ran.verdict == Verdict::pass || ran.verdict == Verdict::expected;
-    if (is_good) continue;
-    for (const std::string& reason : ran.reasons) write_out("    seed {}: {}\n", ran.seed, reason);
-    write_out("    replay   {}\n", as_typed(replay_line(row, ran.seed)));
+void print_row(const BuiltIn& row, Verdict verdict, const RowResult& result) {
+  write_out("{:<24} {:<12} {}\n", row.name, chaos::check::to_string(verdict), result.worst.text());
+  for (const auto& [seed, ran] : result.runs) {
+    for (const json& reason : ran["reasons"]) write_out("    seed {}: {}\n", seed, reason.get<std::string>());
+    write_out("    replay   {}\n", as_typed(ran["replay"].get<std::string>()));
   }
 }
 
-json ms_json(const std::optional<Duration>& duration) {
-  return duration ? json(to_milliseconds(*duration)) : json(nullptr);
+json row_json(const BuiltIn& row, Verdict verdict, const RowResult& result) {
+  json value = {{"row", id_of(row)},
+                {"experiment", row.name},
+                {"title", parse(row).title},
+                {"verdict", chaos::check::to_string(verdict)}};
+  for (const auto& [seed, ran] : result.runs) value["runs"].push_back(ran);
+  return value;
 }
 
-json run_json(const BuiltIn& row, const Run& ran) {
-  return {{"seed", std::to_string(ran.seed)},
-          {"verdict", chaos::check::to_string(ran.verdict)},
-          {"reasons", ran.reasons},
-          {"replay", replay_line(row, ran.seed)},
-          {"operations", std::to_string(ran.operations)},
-          {"majority_answered", ran.majority},
-          {"minority_answered", ran.minority},
-          {"minority_done_late", std::to_string(ran.late_done)},
-          {"stale", std::to_string(ran.stale)},
-          {"lost", std::to_string(ran.lost)},
-          {"sequentially_lost", std::to_string(ran.sequentially_lost)},
-          {"elements_lost", std::to_string(ran.elements_lost)},
-          {"sessions_broken", std::to_string(ran.sessions_broken)},
-          {"converged_ms", ms_json(ran.converged)},
-          {"slowest_refusal_ms", ms_json(ran.slowest_refusal)},
-          {"p99_factor", ran.p99_factor ? json(*ran.p99_factor) : json(nullptr)},
-          {"homes", ran.homes},
-          {"first_success_ms", ms_json(ran.first_success)},
-          {"longest_gap_ms", to_milliseconds(ran.gap)},
-          {"terms_grown", std::to_string(ran.terms_grown)},
-          {"fault_proof", std::to_string(ran.fault_proof)}};
-}
+// A row has one keyspace. A run that could not start names none, so its ERROR comes first.
+Verdict verdict_of(const std::map<std::string, Verdict>& keyspaces) { return keyspaces.begin()->second; }
 
 }  // namespace
 
-SimRow run_sim_row(const BuiltIn& row, std::uint64_t seed, std::function<void(Time, std::string_view)> narrator) {
-  SimRow result{.seed = seed, .row = {}};
-  chaos::run::SimStage stage(seed, std::move(narrator));
-  const auto outcome = chaos::experiment::run_experiment(parse(row), stage, {.seed = seed});
-  if (outcome) result.row = outcome->results.rows.front();
-  if (!outcome) result.row.reasons = {outcome.error().detail};
-  if (outcome) result.operations = outcome->history.operations.size();
-  result.simulated = stage.world().now().time_since_epoch();
-  result.trace_hash = stage.world().trace_hash();
-  return result;
-}
-
-std::vector<const BuiltIn*> all_rows() {
-  std::vector<const BuiltIn*> rows;
-  for (const BuiltIn& one : chaos::experiment::built_ins()) {
-    if (chaos::experiment::is_row(one.name)) rows.push_back(&one);
-  }
+Rows all_rows() {
+  Rows rows = chaos::experiment::matrix_rows();
+  std::erase_if(rows, [](const BuiltIn* row) { return !is_row(*row); });
   return rows;
 }
 
-Exit sim_rows(const Context& context, const RowsOptions& options) {
+Result<Exit> sim_rows(Format format, const Rows& rows, Suite suite, Stop& stop) {
   const auto start = std::chrono::steady_clock::now();
-  const bool is_text = context.format == Format::text;
-  auto done = RowRunner(options).run(context.format);
-  const double wall = to_seconds(std::chrono::steady_clock::now() - start);
-  std::vector<Verdict> verdicts;
+  std::vector<RowResult> results;
+  for (const BuiltIn* row : rows) {
+    const auto replay = [row](std::uint64_t seed) {
+      return fmt::format("rift sim --row {} --seeds {}", row->name, seed);
+    };
+    suite.series.push_back({.plans = {{.experiment = parse(*row)}}, .on = On::sim, .replay = replay});
+    results.push_back({.worst = WorstFigures(*row)});
+  }
   Duration simulated{};
-  json rows = json::array();
-  if (is_text) {
-    write_out("{:<14} {:<12} {:>6} {:>6} {:>5} {:>6} {:>5} {:>5} {:>5} {:>5} {:>7} {:>5} {:>5}\n", "row", "verdict",
-              "maj %", "min %", "late", "stale", "lost", "edits", "seq", "sess", "gap s", "terms", "agree");
-  }
-  for (const BuiltIn* row : options.rows) {
-    const std::vector<Run>& runs = done[row];
-    verdicts.push_back(verdict_of(runs));
-    for (const Run& ran : runs) simulated += ran.simulated;
-    if (is_text) {
-      print_row(*row, runs);
-      continue;
-    }
-    json value = {
-        {"row", row->name}, {"title", parse(*row).title}, {"verdict", chaos::check::to_string(verdicts.back())}};
-    for (const Run& ran : runs) value["runs"].push_back(run_json(*row, ran));
-    rows.push_back(std::move(value));
-  }
-  if (is_text) {
+  std::atomic<std::uint64_t> finished = 0;
+  suite.settings.shows_progress = false;
+  suite.on_result = [&](SeedResult& result) {
+    const ExperimentRan& ran = result.runs.front();
+    const chaos::check::Row& row = ran.story.results.rows.front();
+    const bool is_good = row.verdict == Verdict::pass || row.verdict == Verdict::expected;
+    results[result.series].worst.add(row);
+    if (!is_good || format != Format::text) results[result.series].runs[result.seed] = run_json(ran);
+    simulated += ran.simulated;
+    ++finished;
+    return Result<void>();
+  };
+  std::optional<Progress> progress(std::in_place, format, [&] {
+    return fmt::format("{} of {} runs finished", finished.load(), rows.size() * suite.seeds);
+  });
+  const SuiteResult all = TRY(run_suite(suite, stop));
+  progress.reset();
+  const double wall = to_seconds(std::chrono::steady_clock::now() - start);
+  if (format == Format::text) {
+    write_out("{:<24} {:<12} {}\n", "row", "verdict", WorstFigures::heads());
+    for (std::size_t i = 0; i < rows.size(); ++i) print_row(*rows[i], verdict_of(all.verdicts[i]), results[i]);
     write_out("{}{:.1f} simulated hours in {:.0f} s\n", rows_legend, to_seconds(simulated) / 3600, wall);
-  } else {
-    const json value = {{"schema", "rift.sim_rows/1"},
-                        {"rows", rows},
-                        {"simulated_s", fmt::format("{:.1f}", to_seconds(simulated))},
-                        {"wall_s", fmt::format("{:.1f}", wall)}};
-    write_json(value);
+    return all.exit;
   }
-  return verdict_exit(verdicts);
+  json values = json::array();
+  for (std::size_t i = 0; i < rows.size(); ++i)
+    values.push_back(row_json(*rows[i], verdict_of(all.verdicts[i]), results[i]));
+  const json value = {{"schema", "rift.sim_rows/1"},
+                      {"rows", std::move(values)},
+                      {"simulated_s", fmt::format("{:.1f}", to_seconds(simulated))},
+                      {"wall_s", fmt::format("{:.1f}", wall)}};
+  write_json(value);
+  return all.exit;
+}
+
+Exit list_rows(Format format) {
+  json rows = json::array();
+  for (const BuiltIn* row : all_rows()) {
+    const chaos::experiment::Experiment experiment = parse(*row);
+    const std::string mode(to_string(experiment.keyspaces.front().mode));
+    if (format == Format::text) write_out("{:<24} {}  {}\n", row->name, mode, experiment.title);
+    rows.push_back({{"row", id_of(*row)}, {"experiment", row->name}, {"mode", mode}, {"title", experiment.title}});
+  }
+  const json value = {{"schema", "rift.sim_list/1"}, {"rows", std::move(rows)}};
+  if (format == Format::json) write_out("{}\n", value.dump());
+  return Exit::done;
 }
 
 }  // namespace rift::cli

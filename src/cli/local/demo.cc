@@ -84,7 +84,7 @@ Result<Exit> demo(const Context& context, const DemoOptions& options, Stop& stop
     wanted.interact = [&play](const experiment::Controls& controls) { play->interact(controls); };
     wanted.watch = [&play](const experiment::Progress& progress) { play->show(progress); };
   }
-  auto finished = run(wanted, stop);
+  auto finished = run_and_report(wanted, stop);
   const bool wants_lab = play && play->wants_lab();
   play.reset();
   if (wants_lab) return run_lab(context, {.nodes = options.nodes});

@@ -45,9 +45,23 @@ TEST(BuiltIns, AreFoundByNumberAndByForm) {
   EXPECT_THAT(find_built_ins("c5-HALVES"), SizeIs(1));
   EXPECT_THAT(find_built_ins("C99"), IsEmpty());
   EXPECT_THAT(find_built_ins(""), IsEmpty());
-  EXPECT_EQ(find_built_ins("a7").front()->name, "A7");  // and not A7-skew
-  EXPECT_TRUE(is_row("C16-power"));
-  EXPECT_FALSE(is_row("split-brain"));
+  EXPECT_EQ(find_built_ins("a7").front()->name, "ap-atomic");  // and not A7-skew
+  EXPECT_THAT(find_built_ins("ap-atomic"), SizeIs(1));
+  EXPECT_TRUE(is_row(*find_built_ins("C16-power").front()));
+  EXPECT_FALSE(is_row(*find_built_ins("split-brain").front()));
+}
+
+TEST(BuiltIns, AreTheSameByNameAndById) {
+  ASSERT_THAT(matrix_rows(), SizeIs(59));
+  for (const BuiltIn* row : matrix_rows()) {
+    EXPECT_NE(id_of(*row), row->name);
+    EXPECT_EQ(is_row(*row), parse(*row).keyspaces.size() == 1) << row->name;
+    for (const std::string& name : {row->name, id_of(*row)}) {
+      const Experiment found = MUST(find_experiment(name));
+      EXPECT_EQ(found.source, row->text);
+      EXPECT_EQ(found.name, name);
+    }
+  }
 }
 
 // A planted mistake may name the row that finds it.
@@ -67,7 +81,7 @@ TEST(BuiltIns, HaveTheRowsThatFindPlantedMistakes) {
 TEST(FindExperiment, TakesAFileOrAName) {
   EXPECT_EQ(MUST(find_experiment("Split-Brain")).name, "split-brain");
   EXPECT_EQ(MUST(find_experiment("A7")).name, "A7");
-  EXPECT_THAT(find_experiment("C5").error().detail, HasSubstr("C5 has several variants: C5-halves, C5-shatter"));
+  EXPECT_THAT(find_experiment("C5").error().detail, HasSubstr("C5 has several variants: even-split, all-isolated"));
   EXPECT_THAT(find_experiment("split-brian").error().detail,
               HasSubstr("'split-brian' is neither a file nor a built-in experiment; did you mean 'split-brain'?"));
   EXPECT_THAT(find_experiment("none.toml").error().detail, HasSubstr("cannot read none.toml"));

@@ -5,7 +5,7 @@
 
 #include "chaos/check/foreign.h"
 #include "chaos/experiment/file.h"
-#include "memory_stage.h"
+#include "memory_system.h"
 
 namespace rift::chaos::experiment {
 namespace {
@@ -18,13 +18,12 @@ using ::testing::IsEmpty;
 class AtTheEnd : public ::testing::TestWithParam<std::string> {
  protected:
   AtTheEnd() {
-    const Experiment experiment = MUST(parse_experiment("nodes = 3", "tea"));
-    MUST(stage_.set_up(experiment));
-    stage_.start([](Time, const Statuses&) {});
+    MUST(system_.start(experiment_, [](Time, const Observation&) {}));
   }
   void write(const std::string& value) {
     caller::Operation request{.keyspace = GetParam(), .verb = Verb::put, .key = Bytes("k"), .value = Bytes(value)};
-    stage_.memory.submit({.client = 1, .node = NodeId(1), .request = std::move(request)}, [](const Response&, Time) {});
+    system_.memory.submit({.client = 1, .node = NodeId(1), .request = std::move(request)},
+                          [](const Response&, Time) {});
     history::Operation& op = history_.operations.emplace_back();
     op.keyspace = GetParam();
     op.kind = history::Kind::write;
@@ -32,9 +31,10 @@ class AtTheEnd : public ::testing::TestWithParam<std::string> {
     op.value = value;
     op.outcome = Outcome::done;
   }
-  EndState read() { return read_end_state(stage_, GetParam(), history_, seconds(1)); }
+  EndState read() { return read_end_state(system_, GetParam(), history_, seconds(1)); }
 
-  MemoryStage stage_;
+  const Experiment experiment_ = MUST(parse_experiment("nodes = 3", "tea"));
+  MemorySystem system_;
   history::History history_;
 };
 INSTANTIATE_TEST_SUITE_P(Of, AtTheEnd, ::testing::Values("bank", "carts"),
@@ -65,15 +65,15 @@ TEST_P(AtTheEnd, AValueThatNobodyWroteIsReadToo) {
 
 TEST_P(AtTheEnd, AnOwnerThatDoesNotAnswerLeavesTheValuesUnknown) {
   write("a");
-  stage_.unreadable = {NodeId(2)};
+  system_.unreadable = {NodeId(2)};
   const EndState end = read();
   EXPECT_FALSE(end.values.has_value());
   EXPECT_THAT(end.trouble, HasSubstr("n2: it does not answer"));
-  EXPECT_GE(stage_.now(), Time(seconds(1)));  // it might have come back
+  EXPECT_GE(system_.now(), Time(seconds(1)));  // it might have come back
 }
 
 TEST_P(AtTheEnd, AKeyspaceThatIsGoneIsNamed) {
-  stage_.catalog.keyspaces.erase(GetParam());
+  system_.catalog.keyspaces.erase(GetParam());
   EXPECT_THAT(read().trouble, HasSubstr("no node knows the keyspace " + GetParam()));
 }
 

@@ -35,7 +35,6 @@ TEST(GroupWatch, BelievesTheLeaderOfTheHighestTerm) {
   EXPECT_EQ(watch.leader(), NodeId(3));
   watch.observe(Time(seconds(3)), statuses({}), std::nullopt);
   EXPECT_FALSE(watch.leader().has_value());
-  EXPECT_EQ(watch.changes().size(), 2U);
 }
 
 TEST(GroupWatch, TellsWhenTheCutOffLeaderSteppedDown) {

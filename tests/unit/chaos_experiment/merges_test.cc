@@ -5,7 +5,7 @@
 #include "chaos/experiment/end_state.h"
 #include "chaos/experiment/explain.h"
 #include "chaos/experiment/file.h"
-#include "memory_stage.h"
+#include "memory_system.h"
 
 namespace rift::chaos::experiment {
 namespace {
@@ -50,25 +50,24 @@ TEST(MergesInAFile, WrongWordsAreNamed) {
 class ApAtTheEnd : public testing::Test {
  protected:
   ApAtTheEnd() {
-    const Experiment experiment = MUST(parse_experiment("nodes = 3", "mine"));
-    MUST(stage_.set_up(experiment));
-    stage_.start([](Time, const Statuses&) {});
+    MUST(system_.start(experiment_, [](Time, const Observation&) {}));
   }
-  EndState read() { return read_end_state(stage_, "carts", {}, seconds(5)); }
-  MemoryStage stage_;
+  EndState read() { return read_end_state(system_, "carts", {}, seconds(5)); }
+  const Experiment experiment_ = MUST(parse_experiment("nodes = 3", "mine"));
+  MemorySystem system_;
 };
 
 TEST_F(ApAtTheEnd, AnOwnerMayHavePurgedATombstoneButNoValue) {
-  stage_.only_on[NodeId(2)] = {{.partition = {}, .key = "k", .version = {.hlc = 5}, .deleted = true}};
+  system_.only_on[NodeId(2)] = {{.partition = {}, .key = "k", .version = {.hlc = 5}, .deleted = true}};
   EXPECT_TRUE(check::digests_agree(read().digests));
-  stage_.only_on[NodeId(2)].front().deleted = false;
+  system_.only_on[NodeId(2)].front().deleted = false;
   EXPECT_FALSE(check::digests_agree(read().digests));
 }
 
 TEST_F(ApAtTheEnd, TheNextOwnersOfAMoveAreAwaited) {
-  topology::Partition& partition = stage_.catalog.keyspaces.at("carts").partitions.front();
+  topology::Partition& partition = system_.catalog.keyspaces.at("carts").partitions.front();
   partition.next_owners = {NodeId(1), NodeId(2)};
-  stage_.on_time = [&](Time now) {
+  system_.on_time = [&](Time now) {
     if (now == Time(seconds(2))) partition.owners = std::exchange(partition.next_owners, {});
   };
   EXPECT_EQ(read().owners, 2U);

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "chaos/experiment/file.h"
-#include "memory_stage.h"
+#include "memory_system.h"
 
 namespace rift::chaos::experiment {
 namespace {
@@ -35,8 +35,8 @@ Experiment experiment(const std::string& steps, const std::string& length = "15s
                                "tea"));
 }
 
-Outcome run(const Experiment& experiment, MemoryStage& stage, const RunOptions& options = {}) {
-  return MUST(run_experiment(experiment, stage, options));
+Outcome run(const Experiment& experiment, MemorySystem& system, const RunOptions& options = {}) {
+  return MUST(run_experiment(experiment, system, options));
 }
 
 std::string reasons(const Outcome& outcome) {
@@ -47,23 +47,23 @@ std::string reasons(const Outcome& outcome) {
 Verdict verdict(const Outcome& outcome) { return outcome.results.rows.front().verdict; }
 
 TEST(Run, PassesWithoutFaults) {
-  MemoryStage stage;
-  const Outcome outcome = run(experiment(""), stage);
+  MemorySystem system;
+  const Outcome outcome = run(experiment(""), system);
   EXPECT_EQ(verdict(outcome), Verdict::pass) << reasons(outcome);
   EXPECT_EQ(outcome.history.operations.size(), 5U * 5 * 15);
-  EXPECT_THAT(stage.begun, IsEmpty());
-  EXPECT_EQ(stage.sampling_since, Time(seconds(5)));  // the last ten seconds are calm
+  EXPECT_THAT(system.begun, IsEmpty());
+  EXPECT_EQ(system.sampling_since, Time(seconds(5)));  // the last ten seconds are calm
 }
 
 TEST(Run, AcceptsARunThatIsShorterThanTheCalm) {
-  MemoryStage stage;
-  const Outcome outcome = run(experiment("", "5s"), stage);
+  MemorySystem system;
+  const Outcome outcome = run(experiment("", "5s"), system);
   EXPECT_EQ(verdict(outcome), Verdict::pass) << reasons(outcome);
   EXPECT_LE(outcome.timeline.cut, outcome.timeline.heal);
 }
 
 TEST(Run, BeginsAndEndsStepsAtTheirTimes) {
-  MemoryStage stage;
+  MemorySystem system;
   const Outcome outcome = run(experiment(R"(
     [[step]]
     at = "2s"
@@ -74,12 +74,12 @@ TEST(Run, BeginsAndEndsStepsAtTheirTimes) {
     for = "1s"
     pause = "n5"
   )"),
-                              stage);
-  ASSERT_THAT(stage.begun, SizeIs(2));
-  EXPECT_EQ(stage.begun[0].at, Time(seconds(2)));
-  EXPECT_EQ(stage.begun[0].ended, Time(milliseconds(4500)));
-  EXPECT_EQ(stage.begun[1].at, Time(seconds(6)));
-  EXPECT_EQ(stage.begun[1].ended, Time(seconds(7)));
+                              system);
+  ASSERT_THAT(system.begun, SizeIs(2));
+  EXPECT_EQ(system.begun[0].at, Time(seconds(2)));
+  EXPECT_EQ(system.begun[0].ended, Time(milliseconds(4500)));
+  EXPECT_EQ(system.begun[1].at, Time(seconds(6)));
+  EXPECT_EQ(system.begun[1].ended, Time(seconds(7)));
   EXPECT_EQ(verdict(outcome), Verdict::pass) << reasons(outcome);
   ASSERT_THAT(outcome.struck, SizeIs(2));
   EXPECT_EQ(outcome.struck[0].text, "cut n1 n2 / n3 n4 n5");
@@ -93,8 +93,8 @@ TEST(Run, BeginsAndEndsStepsAtTheirTimes) {
 }
 
 TEST(Run, MarksOperationsWithTheirSideWhileACutLasts) {
-  MemoryStage stage;
-  const Outcome outcome = run(experiment("[[step]]\nat = \"2s\"\nfor = \"3s\"\ncut = \"n1, n2 / rest\""), stage);
+  MemorySystem system;
+  const Outcome outcome = run(experiment("[[step]]\nat = \"2s\"\nfor = \"3s\"\ncut = \"n1, n2 / rest\""), system);
   for (const auto& op : outcome.history.operations) {
     const bool is_cut = op.invoke >= Time(seconds(2)) && op.invoke < Time(seconds(5));
     const auto side = op.node <= NodeId(2) ? history::Side::minority : history::Side::majority;
@@ -103,7 +103,7 @@ TEST(Run, MarksOperationsWithTheirSideWhileACutLasts) {
 }
 
 TEST(Run, EndsEverythingThatLastsAtAHeal) {
-  MemoryStage stage;
+  MemorySystem system;
   run(experiment(R"(
     [[step]]
     at = "2s"
@@ -115,39 +115,39 @@ TEST(Run, EndsEverythingThatLastsAtAHeal) {
     at = "4s"
     heal = "all"
   )"),
-      stage);
-  ASSERT_THAT(stage.begun, SizeIs(2));
-  EXPECT_EQ(stage.begun[0].ended, Time(seconds(4)));
-  EXPECT_EQ(stage.begun[1].ended, Time(seconds(4)));
+      system);
+  ASSERT_THAT(system.begun, SizeIs(2));
+  EXPECT_EQ(system.begun[0].ended, Time(seconds(4)));
+  EXPECT_EQ(system.begun[1].ended, Time(seconds(4)));
 }
 
 TEST(Run, WaitsForALeaderWhereAStepNeedsOne) {
-  MemoryStage stage;
-  stage.on_time = [&](Time now) {
-    stage.leader = now > Time(seconds(1)) && now < Time(milliseconds(3500)) ? std::nullopt : std::optional(NodeId(4));
+  MemorySystem system;
+  system.on_time = [&](Time now) {
+    system.leader = now > Time(seconds(1)) && now < Time(milliseconds(3500)) ? std::nullopt : std::optional(NodeId(4));
   };
-  const Outcome outcome = run(experiment("[[step]]\nat = \"2s\"\nfor = \"3s\"\ncut = \"leader / rest\""), stage);
-  ASSERT_THAT(stage.begun, SizeIs(1));
-  EXPECT_GE(stage.begun[0].at, Time(milliseconds(3500)));
-  EXPECT_LE(stage.begun[0].at, Time(milliseconds(3700)));
-  EXPECT_EQ(stage.begun[0].ended, Time(seconds(5)));
+  const Outcome outcome = run(experiment("[[step]]\nat = \"2s\"\nfor = \"3s\"\ncut = \"leader / rest\""), system);
+  ASSERT_THAT(system.begun, SizeIs(1));
+  EXPECT_GE(system.begun[0].at, Time(milliseconds(3500)));
+  EXPECT_LE(system.begun[0].at, Time(milliseconds(3700)));
+  EXPECT_EQ(system.begun[0].ended, Time(seconds(5)));
   EXPECT_EQ(outcome.struck[0].text, "cut n4 / n1 n2 n3 n5");
-  EXPECT_EQ(outcome.timeline.cut, stage.begun[0].at);
+  EXPECT_EQ(outcome.timeline.cut, system.begun[0].at);
 }
 
 TEST(Run, IsAnErrorIfNobodyLeadsForTenSeconds) {
-  MemoryStage stage;
-  stage.on_time = [&](Time now) {
-    if (now > Time(seconds(1))) stage.leader.reset();
+  MemorySystem system;
+  system.on_time = [&](Time now) {
+    if (now > Time(seconds(1))) system.leader.reset();
   };
-  const Outcome outcome = run(experiment("[[step]]\nat = \"2s\"\nfor = \"1s\"\nkill = \"leader\"", "25s"), stage);
+  const Outcome outcome = run(experiment("[[step]]\nat = \"2s\"\nfor = \"1s\"\nkill = \"leader\"", "25s"), system);
   EXPECT_EQ(verdict(outcome), Verdict::error);
   EXPECT_THAT(reasons(outcome), HasSubstr("a fault could not be injected: not_ready: there is currently no leader"));
-  EXPECT_THAT(stage.begun, IsEmpty());
+  EXPECT_THAT(system.begun, IsEmpty());
 }
 
 TEST(Run, CarriesOutCutsThatOverlap) {
-  MemoryStage stage;
+  MemorySystem system;
   const Outcome outcome = run(experiment(R"(
     [[step]]
     at = "2s"
@@ -158,10 +158,10 @@ TEST(Run, CarriesOutCutsThatOverlap) {
     for = "4s"
     cut = "n2 / rest"
   )"),
-                              stage);
-  ASSERT_THAT(stage.begun, SizeIs(2));
-  EXPECT_EQ(stage.begun[0].ended, Time(seconds(6)));
-  EXPECT_EQ(stage.begun[1].ended, Time(seconds(7)));
+                              system);
+  ASSERT_THAT(system.begun, SizeIs(2));
+  EXPECT_EQ(system.begun[0].ended, Time(seconds(6)));
+  EXPECT_EQ(system.begun[1].ended, Time(seconds(7)));
   EXPECT_THAT(outcome.struck[0].minority, ElementsAre(NodeId(1)));
   EXPECT_THAT(outcome.struck[1].minority, ElementsAre(NodeId(1), NodeId(2)));
   EXPECT_THAT(outcome.timeline.minority, ElementsAre(NodeId(1), NodeId(2)));
@@ -169,7 +169,7 @@ TEST(Run, CarriesOutCutsThatOverlap) {
 }
 
 TEST(Run, PutsNewMachinesOnTheSideOfTheMajority) {
-  MemoryStage stage;
+  MemorySystem system;
   const Outcome outcome = run(experiment(R"(
     [[step]]
     at = "2s"
@@ -184,20 +184,20 @@ TEST(Run, PutsNewMachinesOnTheSideOfTheMajority) {
     for = "3s"
     members = "add"
   )"),
-                              stage);
+                              system);
   std::vector<std::string> faults;
-  for (const auto& one : stage.begun) faults.push_back(fault::describe(one.fault));
+  for (const auto& one : system.begun) faults.push_back(fault::describe(one.fault));
   EXPECT_THAT(faults, ElementsAre("cut n1 n2 / n3 n4 n5", "replace n2", "cut n1 / n3 n4 n5 n2", "add n6",
                                   "cut n1 / n3 n4 n5 n2 n6"));
-  for (const auto& one : stage.begun) EXPECT_TRUE(one.ended.has_value());
+  for (const auto& one : system.begun) EXPECT_TRUE(one.ended.has_value());
   for (const auto& link : outcome.results.rows.front().links) EXPECT_LT(std::max(link.from, link.to), NodeId(6));
   EXPECT_THAT(outcome.timeline.minority, ElementsAre(NodeId(1)));
 }
 
 TEST(Run, IsSkippedIfTheStageLacksAFault) {
-  MemoryStage stage;
-  stage.cannot = {Action::pause};
-  const Outcome outcome = run(experiment("[[step]]\nat = \"2s\"\nfor = \"1s\"\npause = \"any\""), stage);
+  MemorySystem system;
+  system.cannot = {Action::pause};
+  const Outcome outcome = run(experiment("[[step]]\nat = \"2s\"\nfor = \"1s\"\npause = \"any\""), system);
   EXPECT_EQ(verdict(outcome), Verdict::skipped);
   EXPECT_THAT(reasons(outcome), HasSubstr("skipped: pause = \"any\": no such fault here"));
   ASSERT_THAT(outcome.struck, SizeIs(1));
@@ -205,51 +205,51 @@ TEST(Run, IsSkippedIfTheStageLacksAFault) {
 }
 
 TEST(Run, FailsToStartWithTheReasonOfTheStage) {
-  MemoryStage stage;
-  stage.set_up_error = "no disk";
-  const auto outcome = run_experiment(experiment(""), stage, {});
+  MemorySystem system;
+  system.set_up_error = "no disk";
+  const auto outcome = run_experiment(experiment(""), system, {});
   ASSERT_FALSE(outcome.has_value());
   EXPECT_EQ(outcome.error().detail, "no disk");
 }
 
 TEST(Run, FailsToStartWithoutALeader) {
-  MemoryStage stage;
-  stage.leader.reset();
-  EXPECT_EQ(run_experiment(experiment(""), stage, {}).error().code, Code::no_leader);
+  MemorySystem system;
+  system.leader.reset();
+  EXPECT_EQ(run_experiment(experiment(""), system, {}).error().code, Code::no_leader);
 }
 
 TEST(Run, IsAnErrorIfAFaultCannotBeInjected) {
-  MemoryStage stage;
-  stage.fault_error = "no such process";
-  const Outcome outcome = run(experiment("[[step]]\nat = \"2s\"\nfor = \"1s\"\nkill = \"any\""), stage);
+  MemorySystem system;
+  system.fault_error = "no such process";
+  const Outcome outcome = run(experiment("[[step]]\nat = \"2s\"\nfor = \"1s\"\nkill = \"any\""), system);
   EXPECT_EQ(verdict(outcome), Verdict::error);
   EXPECT_THAT(reasons(outcome), HasSubstr("a fault could not be injected: io: no such process"));
 }
 
 TEST(Run, IsAnErrorIfAnOperationNeverGetsAnAnswer) {
-  MemoryStage stage;
-  stage.memory.is_silent = true;
-  const Outcome outcome = run(experiment("", "2s"), stage);
+  MemorySystem system;
+  system.memory.is_silent = true;
+  const Outcome outcome = run(experiment("", "2s"), system);
   EXPECT_EQ(verdict(outcome), Verdict::error);
   EXPECT_THAT(reasons(outcome), HasSubstr("operations never got a response"));
 }
 
 TEST(Run, DoesNotPassIfACopyCannotBeRead) {
-  MemoryStage stage;
-  stage.unreadable = {NodeId(3)};
-  const Outcome outcome = run(experiment("", "2s"), stage);
+  MemorySystem system;
+  system.unreadable = {NodeId(3)};
+  const Outcome outcome = run(experiment("", "2s"), system);
   EXPECT_EQ(verdict(outcome), Verdict::error);
   EXPECT_THAT(reasons(outcome), HasSubstr("unreachable: n3: it does not answer"));
 }
 
 TEST(Run, ReadsTheLastValuesAfterAnElectionAtTheEnd) {
   const auto verdict_with_election_until = [](Duration until) {
-    MemoryStage stage;
-    stage.on_time = [&](Time now) {
+    MemorySystem system;
+    system.on_time = [&](Time now) {
       const bool is_electing = now > Time(milliseconds(1800)) && now < Time(until);
-      stage.memory.refusal = is_electing ? refuse({}, Code::no_leader, "") : Response();
+      system.memory.refusal = is_electing ? refuse({}, Code::no_leader, "") : Response();
     };
-    return verdict(run(experiment("workload = \"cart\"", "2s"), stage));
+    return verdict(run(experiment("workload = \"cart\"", "2s"), system));
   };
   EXPECT_EQ(verdict_with_election_until(seconds(4)), Verdict::pass);
   EXPECT_EQ(verdict_with_election_until(seconds(60)), Verdict::error);
@@ -257,13 +257,13 @@ TEST(Run, ReadsTheLastValuesAfterAnElectionAtTheEnd) {
 
 TEST(Run, ExcusesTheClusterIfThisProgramStoodStill) {
   const std::string steps = "[[step]]\nat = \"2s\"\nfor = \"8s\"\npause = \"n5\"\n[expect.bank]\ngap = \"1s\"";
-  MemoryStage busy;
+  MemorySystem busy;
   busy.stands_still_at = Time(seconds(4));
   busy.stands_still_for = seconds(3);
   const Outcome excused = run(experiment(steps, "20s"), busy);
   EXPECT_EQ(verdict(excused), Verdict::inconclusive) << reasons(excused);
   EXPECT_THAT(reasons(excused), HasSubstr("stalled for 3.0"));
-  MemoryStage mute;
+  MemorySystem mute;
   mute.on_time = [&](Time now) {
     mute.memory.refusal =
         now > Time(seconds(4)) && now < Time(seconds(7)) ? refuse({}, Code::overloaded, "") : Response();
@@ -273,17 +273,18 @@ TEST(Run, ExcusesTheClusterIfThisProgramStoodStill) {
 }
 
 TEST(Run, HoldsNoGapAgainstTheClusterThatAShortStallExplains) {
-  MemoryStage stage;
-  stage.stands_still_at = Time(seconds(4));
-  stage.stands_still_for = milliseconds(350);
-  const Outcome outcome = run(
-      experiment("[[step]]\nat = \"2s\"\nfor = \"8s\"\npause = \"n5\"\n[expect.bank]\ngap = \"300ms\"", "120s"), stage);
+  MemorySystem system;
+  system.stands_still_at = Time(seconds(4));
+  system.stands_still_for = milliseconds(350);
+  const Outcome outcome =
+      run(experiment("[[step]]\nat = \"2s\"\nfor = \"8s\"\npause = \"n5\"\n[expect.bank]\ngap = \"300ms\"", "120s"),
+          system);
   EXPECT_EQ(verdict(outcome), Verdict::inconclusive) << reasons(outcome);
   EXPECT_THAT(reasons(outcome), HasSubstr("the experiment runner itself stalled for 0.35 s"));
 }
 
 TEST(Run, KnowsWhenEachNodeWasApart) {
-  MemoryStage stage;
+  MemorySystem system;
   const Outcome outcome = run(experiment(R"(
     [[step]]
     at = "1s"
@@ -294,7 +295,7 @@ TEST(Run, KnowsWhenEachNodeWasApart) {
     for = "3s"
     pause = "n3"
   )"),
-                              stage);
+                              system);
   const auto is_apart = [&](std::uint32_t node, int second) {
     return outcome.timeline.is_apart(NodeId(node), Time(seconds(second)), Time(seconds(second)));
   };
@@ -306,18 +307,18 @@ TEST(Run, KnowsWhenEachNodeWasApart) {
 }
 
 TEST(Run, DemandsNoServiceWhileMostNodesAreDead) {
-  MemoryStage stage;
-  stage.on_time = [&](Time) {
-    stage.memory.refusal = stage.running().size() < 3 ? refuse({}, Code::no_leader, "") : Response();
+  MemorySystem system;
+  system.on_time = [&](Time) {
+    system.memory.refusal = system.running().size() < 3 ? refuse({}, Code::no_leader, "") : Response();
   };
   const Outcome outcome = run(
       experiment("[[step]]\nat = \"2s\"\nfor = \"8s\"\nkill = \"n1, n2, n3\"\n[expect.bank]\nmajority = \"served\""),
-      stage);
+      system);
   EXPECT_EQ(verdict(outcome), Verdict::inconclusive) << reasons(outcome);
 }
 
 TEST(Run, CutsTheLinksOfAPausedNodeToo) {
-  MemoryStage stage;
+  MemorySystem system;
   const Outcome outcome = run(experiment(R"(
     [[step]]
     at = "1s"
@@ -328,39 +329,39 @@ TEST(Run, CutsTheLinksOfAPausedNodeToo) {
     for = "3s"
     cut = "n1 / rest"
   )"),
-                              stage);
+                              system);
   EXPECT_EQ(outcome.struck.at(1).text, "cut n1 / n2 n3 n4 n5");
 }
 
 TEST(Run, IsAnErrorIfThereIsNoLinkToDelay) {
-  MemoryStage stage;
+  MemorySystem system;
   const Outcome outcome =
-      run(experiment("[[step]]\nat = \"1s\"\ndelay = \"all\"\nby = \"50ms\"", "15s", "nodes = 1"), stage);
+      run(experiment("[[step]]\nat = \"1s\"\ndelay = \"all\"\nby = \"50ms\"", "15s", "nodes = 1"), system);
   EXPECT_THAT(reasons(outcome), HasSubstr("a network fault needs at least two nodes"));
 }
 
 TEST(Run, IsAnErrorIfAProgramNamesNoKeyspaceOfTheExperiment) {
   for (const auto& [name, reason] :
        {std::pair("", "does not name a keyspace"), std::pair("bnak", "the keyspace 'bnak'")}) {
-    MemoryStage stage;
-    stage.recorded.emplace_back().history.operations.emplace_back().keyspace = name;
-    const Outcome outcome = run(experiment("", "2s"), stage);
+    MemorySystem system;
+    system.recorded.emplace_back().history.operations.emplace_back().keyspace = name;
+    const Outcome outcome = run(experiment("", "2s"), system);
     EXPECT_EQ(verdict(outcome), Verdict::error);
     EXPECT_THAT(reasons(outcome), HasSubstr(reason));
   }
 }
 
 TEST(Run, StreamsItsHistory) {
-  MemoryStage stage;
+  MemorySystem system;
   std::string lines;
-  const Outcome outcome = run(experiment("", "2s"), stage, {.history = [&](std::string_view line) { lines += line; }});
+  const Outcome outcome = run(experiment("", "2s"), system, {.history = [&](std::string_view line) { lines += line; }});
   EXPECT_EQ(MUST(history::read_history(lines)), outcome.history);
 }
 
 TEST(Run, TellsItsProgress) {
-  MemoryStage stage;
+  MemorySystem system;
   std::vector<std::string> phases;
-  run(experiment("[[step]]\nat = \"2s\"\nfor = \"1s\"\npause = \"n5\""), stage,
+  run(experiment("[[step]]\nat = \"2s\"\nfor = \"1s\"\npause = \"n5\""), system,
       {.progress = [&](const Progress& progress) {
         EXPECT_EQ(progress.length, seconds(15));
         EXPECT_EQ(progress.operations, progress.history->operations.size());
@@ -370,31 +371,31 @@ TEST(Run, TellsItsProgress) {
 }
 
 TEST(Run, EndsWithoutAVerdictIfItIsStopped) {
-  MemoryStage stage;
+  MemorySystem system;
   const auto outcome = run_experiment(
-      experiment(""), stage, {.is_stopped = [&] { return stage.begun.empty() && stage.now() > Time(seconds(3)); }});
+      experiment(""), system, {.is_stopped = [&] { return system.begun.empty() && system.now() > Time(seconds(3)); }});
   ASSERT_FALSE(outcome.has_value());
   EXPECT_EQ(outcome.error().code, Code::refused);
-  EXPECT_LT(stage.now(), Time(seconds(4)));
+  EXPECT_LT(system.now(), Time(seconds(4)));
 }
 
 TEST(Run, StartsTheProgramOfTheUser) {
   const Experiment made = MUST(parse_experiment(
       "length = \"2s\"\n[[keyspace]]\nname = \"bank\"\n[[load]]\ncommand = \"./bot {endpoint}\"", "tea"));
-  MemoryStage stage;
-  stage.runs_programs = true;
-  history::Operation& op = stage.recorded.emplace_back().history.operations.emplace_back();
+  MemorySystem system;
+  system.runs_programs = true;
+  history::Operation& op = system.recorded.emplace_back().history.operations.emplace_back();
   op.keyspace = "bank";
   op.key = "k";
   op.invoke = Time(seconds(101));
   op.complete = Time(seconds(102));
-  stage.recorded.front().zero = Time(seconds(100));
-  const Outcome outcome = run(made, stage);
-  EXPECT_THAT(stage.commands, ElementsAre("./bot {endpoint}"));
+  system.recorded.front().zero = Time(seconds(100));
+  const Outcome outcome = run(made, system);
+  EXPECT_THAT(system.commands, ElementsAre("./bot {endpoint}"));
   ASSERT_THAT(outcome.history.operations, SizeIs(1));
   EXPECT_EQ(outcome.history.operations[0].invoke, Time(seconds(1)));
 
-  MemoryStage without;
+  MemorySystem without;
   const Outcome skipped = run(made, without);
   EXPECT_EQ(verdict(skipped), Verdict::skipped);
   EXPECT_THAT(reasons(skipped), HasSubstr("skipped: command ./bot {endpoint}: no programs here"));
@@ -403,16 +404,16 @@ TEST(Run, StartsTheProgramOfTheUser) {
 // What a person at the keyboard does, by the second at which the key is pressed.
 class Keys {
  public:
-  Keys(MemoryStage& stage, std::map<int, std::function<void(const Controls&)>> keys)
-      : stage_(stage), keys_(std::move(keys)) {}
+  Keys(MemorySystem& system, std::map<int, std::function<void(const Controls&)>> keys)
+      : system_(system), keys_(std::move(keys)) {}
   void operator()(const Controls& controls) {
-    if (keys_.empty() || stage_.now() < Time(seconds(keys_.begin()->first))) return;
+    if (keys_.empty() || system_.now() < Time(seconds(keys_.begin()->first))) return;
     const auto key = keys_.extract(keys_.begin());
     key.mapped()(controls);
   }
 
  private:
-  MemoryStage& stage_;
+  MemorySystem& system_;
   std::map<int, std::function<void(const Controls&)>> keys_;
 };
 
@@ -424,12 +425,12 @@ Step step(Action action, const char* where) {
 }
 
 TEST(Controls, StrikeHealAndFinish) {
-  MemoryStage stage;
+  MemorySystem system;
   std::vector<std::string> told;
   const auto outcome = run(
-      experiment("", "60s"), stage,
+      experiment("", "60s"), system,
       {.interact = Keys(
-           stage,
+           system,
            {{2,
              [&](const Controls& c) {
                told.push_back(c.strike(step(Action::cut, "leader / rest")).value_or("refused"));
@@ -441,34 +442,34 @@ TEST(Controls, StrikeHealAndFinish) {
             {8, [&](const Controls& c) { c.finish(); }}})});
   EXPECT_THAT(told, ElementsAre("cut n1 / n2 n3 n4 n5", "pause n5", "healed: cut n1 / n2 n3 n4 n5, pause n5",
                                 "no fault was active", "kill n4"));
-  ASSERT_THAT(stage.begun, SizeIs(3));
-  EXPECT_GE(stage.begun[2].ended, Time(seconds(8)));
-  EXPECT_LT(stage.begun[2].ended, Time(milliseconds(8500)));
+  ASSERT_THAT(system.begun, SizeIs(3));
+  EXPECT_GE(system.begun[2].ended, Time(seconds(8)));
+  EXPECT_LT(system.begun[2].ended, Time(milliseconds(8500)));
   EXPECT_EQ(verdict(outcome), Verdict::pass) << reasons(outcome);
   EXPECT_LT(outcome.history.operations.back().invoke, Time(milliseconds(12'500)));
   EXPECT_GT(outcome.history.operations.back().invoke, Time(seconds(11)));
 }
 
 TEST(Controls, StrikeNothingLaterIfNobodyLeadsNow) {
-  MemoryStage stage;
-  stage.on_time = [&](Time now) {
-    stage.leader = now > Time(seconds(1)) && now < Time(seconds(3)) ? std::nullopt : std::optional(NodeId(4));
+  MemorySystem system;
+  system.on_time = [&](Time now) {
+    system.leader = now > Time(seconds(1)) && now < Time(seconds(3)) ? std::nullopt : std::optional(NodeId(4));
   };
   std::string told;
-  run(experiment(""), stage,
+  run(experiment(""), system,
       {.interact = Keys(
-           stage, {{2, [&](const Controls& c) { told = c.strike(step(Action::kill, "leader")).error().detail; }}})});
+           system, {{2, [&](const Controls& c) { told = c.strike(step(Action::kill, "leader")).error().detail; }}})});
   EXPECT_EQ(told, "there is currently no leader");
-  EXPECT_THAT(stage.begun, IsEmpty());
+  EXPECT_THAT(system.begun, IsEmpty());
 }
 
 TEST(Controls, SayWhatTheStageLacks) {
-  MemoryStage stage;
-  stage.cannot = {Action::kill};
+  MemorySystem system;
+  system.cannot = {Action::kill};
   std::string told;
-  run(experiment(""), stage,
+  run(experiment(""), system,
       {.interact =
-           Keys(stage, {{2, [&](const Controls& c) { told = c.strike(step(Action::kill, "n1")).error().detail; }}})});
+           Keys(system, {{2, [&](const Controls& c) { told = c.strike(step(Action::kill, "n1")).error().detail; }}})});
   EXPECT_EQ(told, "no such fault here");
 }
 

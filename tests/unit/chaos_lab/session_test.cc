@@ -8,7 +8,7 @@
 
 #include "chaos/experiment/file.h"
 #include "chaos/experiment/run.h"
-#include "chaos/run/sim_stage.h"
+#include "chaos/run/sim_system.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -104,7 +104,7 @@ TEST_P(LabScenario, ItsLinkAndItsExperimentFileGiveTheSameHistory) {
 
   const auto saved = MUST(experiment::parse_experiment(tab.call("experiment")["text"], "saved"));
   std::string history;
-  run::SimStage stage(saved.seed);
+  run::SimSystem stage(saved.seed);
   const auto outcome = MUST(experiment::run_experiment(
       saved, stage, {.seed = saved.seed, .history = [&](std::string_view line) { history += line; }}));
   for (const check::Row& row : outcome.results.rows)
@@ -183,7 +183,7 @@ TEST(LabSession, AFileRepeatsFaultsThatBeganWhileAllNodesWereDown) {
   tab.strike("cut", "n1 / n2");
   EXPECT_THAT(tab.call("follow", {{"node", "n1"}}).value("failed", ""), HasSubstr("n1 is down"));
   const auto saved = MUST(experiment::parse_experiment(tab.call("experiment")["text"], "saved"));
-  run::SimStage stage(saved.seed);
+  run::SimSystem stage(saved.seed);
   EXPECT_EQ(MUST(experiment::run_experiment(saved, stage, {})).struck.size(), 6U);
 }
 

@@ -8,6 +8,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/rng.h"
+#include "chaos/live/link_faults.h"
 #include "tests/unit/chaos_live/sockets.h"
 
 namespace rift::chaos::live {
@@ -44,6 +46,29 @@ struct NetworkTest : testing::Test {
   Network network;
   std::map<LinkId, std::string> addresses;
 };
+
+TEST_F(NetworkTest, TheLongestOfOverlappingDelaysAppliesInAnyOrder) {
+  const LinkId link{NodeId(1), NodeId(2)};
+  fault::ActiveFaults active;
+  LinkFaults faults(network, active, LinkFaults::Traffic::full_mesh);
+  std::map<fault::FaultId, Duration> lasting;
+  Rng rng(1);
+  for (int step = 0; step < 200; ++step) {
+    const fault::FaultId id = rng.below(4);
+    if (lasting.erase(id) > 0) {
+      active.remove(id);
+      MUST(faults.end(id));
+    } else {
+      lasting[id] = std::chrono::milliseconds(1 + rng.below(200));
+      const fault::Delay delay{{{link.from, link.to}}, lasting[id]};
+      active.add(id, delay);
+      MUST(faults.begin(id, delay));
+    }
+    Duration longest{};
+    for (const auto& [other, delay] : lasting) longest = std::max(longest, delay);
+    ASSERT_EQ(state_of(link).delay, longest) << "step " << step;
+  }
+}
 
 TEST_F(NetworkTest, ACutTakesEveryDirectedLinkBetweenTheGroupsAndNoOther) {
   const Cut cut = MUST(network.cut(groups("n1,n2 / n3,n4,n5"), CutKind::both_ways));

@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "chaos/report/comparison.h"
+#include "chaos/report/junit.h"
 #include "example_story.h"
 #include "history/lines.h"
 #include "tests/json_schema.h"
@@ -230,9 +231,9 @@ TEST(HistorySchema, FitsEveryLine) {
 }
 
 TEST(Junit, IsXmlForAnyText) {
-  const std::string text = junit(hostile_story());
+  const std::string text = junit(hostile_story().title, test_cases(hostile_story()));
   for (const char* wrong : {"<script", "\x01", "\xFF", "\xFE"}) EXPECT_THAT(text, Not(HasSubstr(wrong)));
-  EXPECT_THAT(junit(example_story()), HasSubstr("tests='2' failures='0'"));
+  EXPECT_THAT(junit("", test_cases(example_story())), HasSubstr("tests='2' failures='0'"));
 }
 
 TEST(Html, IsOneSmallFileThatNeedsNothingElse) {

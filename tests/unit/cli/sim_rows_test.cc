@@ -22,7 +22,7 @@ std::string list(Format format) {
 TEST(SimRows, AreListedByNameAndTitle) {
   const std::string text = list(Format::text);
   EXPECT_EQ(static_cast<std::size_t>(std::count(text.begin(), text.end(), '\n')), all_rows().size());
-  EXPECT_NE(text.find("\nC4             cp  "), std::string::npos) << text;
+  EXPECT_NE(text.find("\nleader-isolated          cp  "), std::string::npos) << text;
   const auto value = nlohmann::json::parse(list(Format::json), nullptr, false);
   std::ifstream file(places::source_dir() + "/docs/schemas/sim_list.json");
   const std::string schema{std::istreambuf_iterator<char>(file), {}};
@@ -32,16 +32,15 @@ TEST(SimRows, AreListedByNameAndTitle) {
 
 TEST(SimRows, AreAViolationIfASecondRunGivesAnotherTrace) {
   std::uint64_t runs = 0;
-  const auto run = [&runs](const chaos::experiment::BuiltIn&, std::uint64_t seed) {
-    SimRow result;
-    result.seed = seed;
-    result.row.verdict = chaos::check::Verdict::pass;
-    result.trace_hash = runs++;
-    return result;
+  const auto run = [&runs](const ExperimentRun&, Stop&) -> Result<ExperimentRan> {
+    ExperimentRan ran{.story = {}, .trace_hash = runs++};
+    ran.story.results.rows.emplace_back().verdict = chaos::check::Verdict::pass;
+    return ran;
   };
   const auto exit_of = [&run](bool twice) {
+    Stop stop;
     testing::internal::CaptureStdout();
-    const Exit exit = sim_rows({.format = Format::json}, {.rows = {all_rows().front()}, .twice = twice, .run = run});
+    const Exit exit = MUST(sim_rows(Format::json, {all_rows().front()}, {.twice = twice, .run = run}, stop));
     std::fflush(stdout);
     const std::string text = testing::internal::GetCapturedStdout();
     EXPECT_EQ(text.find("a different trace") != std::string::npos, twice) << text;

@@ -46,7 +46,7 @@ std::string describe(const Message& message) {
   return std::visit(body, message);
 }
 
-class Stage {
+class System {
  public:
   // Runs one command line and returns what it prints. Each printed line ends with a newline.
   std::string run(const std::string& line) {
@@ -248,7 +248,7 @@ class Stage {
 
 // Returns the story with its comments and commands unchanged and with the actual output.
 std::string perform(const std::string& story) {
-  Stage stage;
+  System stage;
   std::istringstream lines(story);
   std::ostringstream result;
   std::string output;

@@ -1,4 +1,4 @@
-#include "chaos/experiment/strikes.h"
+#include "chaos/experiment/fault_schedule.h"
 
 #include <algorithm>
 
@@ -11,8 +11,8 @@
 namespace rift::chaos::experiment {
 namespace {
 
-constexpr Duration strike_leader_limit = std::chrono::seconds(10);
-constexpr Duration strike_look_again = std::chrono::milliseconds(50);
+constexpr Duration step_leader_limit = std::chrono::seconds(10);
+constexpr Duration step_look_again = std::chrono::milliseconds(50);
 
 // A node that is away for a shorter time is excused by the grace after each change.
 bool makes_sides(const Step& step, const Experiment& experiment) {
@@ -37,50 +37,51 @@ bool takes_unsynced(const Struck& struck, topology::Durability durability) {
 
 }  // namespace
 
-Strikes::Strikes(const Experiment& experiment, Stage& stage, load::Recorder& recorder, const Groups& groups, Rng rng)
+FaultSchedule::FaultSchedule(const Experiment& experiment, System& system, load::Recorder& recorder,
+                             const Observation& seen, Rng rng)
     : experiment_(experiment),
       steps_(experiment.steps),
-      stage_(stage),
+      system_(system),
       recorder_(recorder),
-      groups_(groups),
+      seen_(seen),
       rng_(std::move(rng)) {
   for (std::size_t i = 0; i < steps_.size(); ++i)
     events_.insert({.at = Time(steps_[i].at), .is_end = false, .step = i});
 }
 
-std::optional<Time> Strikes::next_due() const {
+std::optional<Time> FaultSchedule::next_due() const {
   return events_.empty() ? std::nullopt : std::optional(events_.begin()->at);
 }
 
-void Strikes::run_due() {
-  while (!events_.empty() && events_.begin()->at <= stage_.now()) {
+void FaultSchedule::run_due() {
+  while (!events_.empty() && events_.begin()->at <= system_.now()) {
     const Event event = *events_.begin();
     events_.erase(events_.begin());
     event.is_end ? end(event.step) : begin(event.step);
   }
 }
 
-// The first cp keyspace, if the name is empty.
-const GroupWatch* Strikes::group_of(const std::string& keyspace) const {
+// An empty name means the first keyspace that elects a leader.
+const Observation::Group* FaultSchedule::group_of(const std::string& keyspace) const {
   for (const auto& spec : experiment_.keyspaces) {
-    const auto group = groups_.find(spec.name);
-    if (group != groups_.end() && (keyspace.empty() || keyspace == spec.name)) return &group->second;
+    const auto group = seen_.groups.find(spec.name);
+    if (group != seen_.groups.end() && (keyspace.empty() || keyspace == spec.name)) return &group->second;
   }
   return nullptr;
 }
 
-std::optional<NodeId> Strikes::leader(const std::string& keyspace) {
-  const GroupWatch* group = group_of(keyspace);
-  const auto leads = group == nullptr ? std::nullopt : group->leader();
-  return leads && holds(stage_.running(), *leads) ? leads : std::nullopt;
+std::optional<NodeId> FaultSchedule::leader(const std::string& keyspace) {
+  const Observation::Group* group = group_of(keyspace);
+  const auto leads = group == nullptr ? std::nullopt : group->leader;
+  return leads && holds(system_.running(), *leads) ? leads : std::nullopt;
 }
 
-fault::Facts Strikes::facts(Action action) {
+fault::Facts FaultSchedule::facts(Action action) {
   fault::Facts facts;
-  facts.nodes = stage_.running();
+  facts.nodes = system_.running();
   // A node that comes back while a cut lasts must not be a bridge over it.
   if (is_on_links(action) || action == Action::members) {
-    const fault::Nodes running = std::exchange(facts.nodes, stage_.members());
+    const fault::Nodes running = std::exchange(facts.nodes, system_.members());
     facts.stopped = facts.nodes;
     std::erase_if(facts.stopped, [&running](NodeId node) { return holds(running, node); });
   }
@@ -89,44 +90,43 @@ fault::Facts Strikes::facts(Action action) {
   }
   facts.leader = [this](const std::string& keyspace) { return leader(keyspace); };
   facts.owners = [this](const std::string& keyspace, const std::string& key) {
-    const auto map = stage_.keyspace(keyspace);
-    return map ? topology::place(*map, key).owners : fault::Nodes();
+    return system_.replicas_of(keyspace, key);
   };
   facts.voters = [this](const std::string& keyspace) {
-    const GroupWatch* group = group_of(keyspace);
-    return group == nullptr ? fault::Nodes() : group->owners();
+    const Observation::Group* group = group_of(keyspace);
+    return group == nullptr ? fault::Nodes() : group->voters;
   };
   return facts;
 }
 
-Result<std::vector<fault::Fault>> Strikes::resolve(const Step& step) {
+Result<std::vector<fault::Fault>> FaultSchedule::resolve(const Step& step) {
   auto faults = TRY(faults_of(step, facts(step.action), rng_));
   if (step.action == Action::members && step.move == fault::MemberMove::add)
     std::get<fault::ChangeMembers>(faults.front()).node = NodeId(experiment_.founders() + ++joined_);
   return faults;
 }
 
-void Strikes::begin(std::size_t number) {
+void FaultSchedule::begin(std::size_t number) {
   const Step& step = steps_[number];
-  const Time now = stage_.now();
-  if (const std::string why = stage_.why_not(step); !why.empty()) {
+  const Time now = system_.now();
+  if (const std::string why = system_.why_not(step); !why.empty()) {
     struck_.push_back({.text = step.text, .skipped = why, .begin = now, .end = now});
     return;
   }
   auto faults = resolve(step);
   if (!faults && faults.error().code == Code::not_ready) {  // nobody leads at the moment
     const auto [since, is_new] = waiting_.emplace(number, now);
-    if (now - since->second < strike_leader_limit) {
-      events_.insert({.at = now + strike_look_again, .is_end = false, .step = number});
+    if (now - since->second < step_leader_limit) {
+      events_.insert({.at = now + step_look_again, .is_end = false, .step = number});
       return;
     }
   }
   if (!faults) return note_trouble(faults.error());
   for (fault::Fault& fault : *faults) {
     const FaultId id = next_id_++;
-    if (const auto begun = stage_.begin(id, fault); !begun) return note_trouble(begun.error());
+    if (const auto begun = system_.begin(id, fault); !begun) return note_trouble(begun.error());
     Struck& struck =
-        struck_.emplace_back(Struck{.text = fault::describe(fault), .fault = fault, .begin = stage_.now()});
+        struck_.emplace_back(Struck{.text = fault::describe(fault), .fault = fault, .begin = system_.now()});
     struck.step = number;
     struck.is_felt = step.action != Action::members;
     note_sides(step, fault, struck);
@@ -140,8 +140,8 @@ void Strikes::begin(std::size_t number) {
   events_.insert({.at = std::max(Time(experiment_.end_of(step)), now), .is_end = true, .step = number});
 }
 
-Result<std::string> Strikes::strike_now(Step step) {
-  step.at = stage_.now().time_since_epoch();
+Result<std::string> FaultSchedule::inject_now(Step step) {
+  step.at = system_.now().time_since_epoch();
   const std::size_t before = struck_.size();
   const std::size_t number = steps_.size();
   steps_.push_back(std::move(step));
@@ -156,7 +156,7 @@ Result<std::string> Strikes::strike_now(Step step) {
   return struck_.back().text;
 }
 
-std::string Strikes::heal_now() {
+std::string FaultSchedule::heal_now() {
   std::string text;
   while (!active_.empty()) {
     const std::size_t number = active_.begin()->first;
@@ -168,12 +168,12 @@ std::string Strikes::heal_now() {
   return text.empty() ? "no fault was active" : text;
 }
 
-std::optional<Time> Strikes::began() const {
+std::optional<Time> FaultSchedule::began() const {
   if (steps_.empty()) return Time();
   return struck_.empty() ? std::nullopt : std::optional(struck_.front().begin);
 }
 
-void Strikes::note_sides(const Step& step, const fault::Fault& fault, Struck& struck) {
+void FaultSchedule::note_sides(const Step& step, const fault::Fault& fault, Struck& struck) {
   const fault::Nodes nodes = fault::nodes_of(fault);
   if (const auto* change = std::get_if<fault::ChangeMembers>(&fault)) {
     moved_.insert(nodes.begin(), nodes.end());
@@ -195,7 +195,7 @@ void Strikes::note_sides(const Step& step, const fault::Fault& fault, Struck& st
     fault::Links cut = cut_links();
     const fault::Links links = std::get<fault::Cut>(fault).links();
     cut.insert(cut.end(), links.begin(), links.end());
-    const fault::Sides sides = fault::sides_of(stage_.members(), cut, leader(""));
+    const fault::Sides sides = fault::sides_of(system_.members(), cut, leader(""));
     struck.minority = sides.minority;
     recorder_.set_sides(sides.majority, sides.minority);
   } else if (!nodes.empty()) {
@@ -210,7 +210,7 @@ void Strikes::note_sides(const Step& step, const fault::Fault& fault, Struck& st
   minority_.insert(struck.minority.begin(), struck.minority.end());
 }
 
-fault::Links Strikes::cut_links() const {
+fault::Links FaultSchedule::cut_links() const {
   fault::Links all;
   for (const auto& [number, faults] : active_) {
     for (const auto& [id, active] : faults) {
@@ -222,10 +222,10 @@ fault::Links Strikes::cut_links() const {
   return all;
 }
 
-// Must not ask the stage which nodes run: that may wait for a restart, and the load with it.
-void Strikes::note_phase() {
-  const fault::Nodes members = stage_.members();
-  Phase phase{.from = stage_.now(), .apart = {}, .wrong_clock = {}, .silent = cut_links()};
+// Must not ask the system which nodes run: that may wait for a restart, and the load with it.
+void FaultSchedule::note_phase() {
+  const fault::Nodes members = system_.members();
+  Phase phase{.from = system_.now(), .apart = {}, .wrong_clock = {}, .silent = cut_links()};
   fault::Nodes stopped;
   for (const auto& [number, faults] : active_) {
     for (const auto& [id, active] : faults) {
@@ -235,14 +235,14 @@ void Strikes::note_phase() {
       append(struck.as<fault::StepClock>() != nullptr ? phase.wrong_clock : phase.apart, struck.minority);
     }
   }
-  std::optional<NodeId> leads = group_of("") == nullptr ? std::nullopt : group_of("")->leader();
+  std::optional<NodeId> leads = group_of("") == nullptr ? std::nullopt : group_of("")->leader;
   if (leads && holds(stopped, *leads)) leads.reset();
   append(phase.apart, fault::sides_of(members, phase.silent, leads).minority);
   append(phase.silent, fault::links_between(stopped, members));
   phases_.push_back(std::move(phase));
 }
 
-std::vector<check::NodeSpan> Strikes::spans(const std::function<fault::Nodes(const Phase&)>& nodes_in) const {
+std::vector<check::NodeSpan> FaultSchedule::spans(const std::function<fault::Nodes(const Phase&)>& nodes_in) const {
   std::vector<check::NodeSpan> all;
   for (const Phase& phase : phases_) {
     const fault::Nodes nodes = nodes_in(phase);
@@ -256,7 +256,7 @@ std::vector<check::NodeSpan> Strikes::spans(const std::function<fault::Nodes(con
 }
 
 // A node that joins, or replaces another, is a new machine: it stands on the side of the majority.
-void Strikes::move_to_majority(NodeId node) {
+void FaultSchedule::move_to_majority(NodeId node) {
   for (auto& [number, faults] : active_) {
     std::vector<std::pair<FaultId, Active>> moved;
     for (auto& [id, active] : faults) {
@@ -270,8 +270,8 @@ void Strikes::move_to_majority(NodeId node) {
       std::erase_if(changed.groups, [](const fault::Nodes& group) { return group.empty(); });
       // The new cut begins before the old one ends, so that nothing passes in between.
       const FaultId next = next_id_++;
-      const auto begun = stage_.begin(next, changed);
-      const auto ended = stage_.end(id);
+      const auto begun = system_.begin(next, changed);
+      const auto ended = system_.end(id);
       if (!begun || !ended) return note_trouble(begun ? ended.error() : begun.error());
       moved.emplace_back(next, Active{.struck = active.struck, .fault = changed});
     }
@@ -281,13 +281,13 @@ void Strikes::move_to_majority(NodeId node) {
   }
 }
 
-void Strikes::end(std::size_t number) {
-  const Time before = stage_.now();
+void FaultSchedule::end(std::size_t number) {
+  const Time before = system_.now();
   auto faults = active_.extract(number);
   if (faults.empty()) return;
   note_phase();  // first, because a node may answer as soon as the fault has ended
   for (const auto& [id, active] : faults.mapped()) {
-    auto effect = stage_.end(id);
+    auto effect = system_.end(id);
     if (!effect) note_trouble(effect.error());
     Struck& struck = struck_[active.struck];
     struck.end = before;
@@ -298,12 +298,12 @@ void Strikes::end(std::size_t number) {
   if (cut_links().empty()) recorder_.set_sides({}, {});
 }
 
-void Strikes::note_trouble(const Error& error) {
+void FaultSchedule::note_trouble(const Error& error) {
   if (trouble_.empty())
     trouble_ = fmt::format("a fault could not be injected: {}: {}", to_string(error.code), error.detail);
 }
 
-std::string Strikes::phase() const {
+std::string FaultSchedule::phase() const {
   std::string text;
   for (const auto& [number, faults] : active_) {
     for (const auto& [id, active] : faults) {
@@ -314,7 +314,7 @@ std::string Strikes::phase() const {
   return struck_.empty() ? "calm" : "healed";
 }
 
-check::Timeline Strikes::timeline(Mode mode) const {
+check::Timeline FaultSchedule::timeline(Mode mode) const {
   check::Timeline timeline;
   timeline.cut = Time(experiment_.fault_begins());
   timeline.heal = Time(experiment_.fault_ends());
@@ -347,7 +347,7 @@ check::Timeline Strikes::timeline(Mode mode) const {
   return timeline;
 }
 
-std::vector<check::LinkProof> Strikes::links() const {
+std::vector<check::LinkProof> FaultSchedule::links() const {
   fault::Nodes stopped;
   for (const Struck& struck : struck_) {
     const fault::Nodes nodes = struck.fault ? fault::stopped_by(*struck.fault) : fault::Nodes();
@@ -372,16 +372,13 @@ std::vector<check::LinkProof> Strikes::links() const {
   return all;
 }
 
-void Strikes::add_to(check::RowFacts& facts, const topology::Keyspace& keyspace) const {
+void FaultSchedule::add_to(check::RowFacts& facts, const topology::KeyspaceSpec& keyspace) const {
   facts.jams = jams_;
-  std::set<fault::Nodes> groups;
-  // In a sloppy keyspace, any node may stand in for an owner.
-  for (const topology::Partition& partition : keyspace.partitions)
-    groups.insert(keyspace.sloppy ? stage_.members() : partition.owners);
+  const std::set<fault::Nodes> groups = system_.quorum_groups(keyspace.name);
   facts.without_quorum = spans([&](const Phase& phase) {
     fault::Nodes nodes;
     for (const fault::Nodes& owners : groups)
-      append(nodes, fault::without_quorum(stage_.members(), owners, phase.silent));
+      append(nodes, fault::without_quorum(system_.members(), owners, phase.silent));
     return nodes;
   });
   for (const Struck& struck : struck_) {

@@ -1,4 +1,4 @@
-// A stage without a cluster: a map answers the clients, and faults are only noted. Tests set who
+// A system without a cluster: a map answers the clients, and faults are only noted. Tests set who
 // leads, what fails, and when this program stands still.
 #pragma once
 
@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "base/hash.h"
-#include "chaos/experiment/stage.h"
+#include "chaos/experiment/rift_system.h"
 #include "tests/unit/chaos_load/map_store.h"
 
 namespace rift::chaos::experiment {
 
-class MemoryStage final : public Stage {
+class MemorySystem final : public RiftSystem {
  public:
   struct Begun {
     FaultId id;
@@ -23,11 +23,10 @@ class MemoryStage final : public Stage {
     std::optional<Time> ended{};
   };
 
-  std::string_view name() const override { return "memory"; }
   std::string why_not(const Step& step) const override {
     return cannot.contains(step.action) ? "no such fault here" : "";
   }
-  std::string why_no_programs() const override { return runs_programs ? "" : "no programs here"; }
+  std::string why_not_program(const LoadPlan&) const override { return runs_programs ? "" : "no programs here"; }
 
   Result<void> set_up(const Experiment& experiment) override {
     if (!set_up_error.empty()) return rift::fail(Code::io, set_up_error);
@@ -40,7 +39,7 @@ class MemoryStage final : public Stage {
     for (const auto& spec : experiment.keyspaces) catalog = TRY(topology::create_keyspace(catalog, spec));
     return {};
   }
-  void start(std::function<void(Time, const Statuses&)> watch) override { watch_ = std::move(watch); }
+  void start_watching() override {}
   void zero_clock() override {
     now_ = Time();
     next_look_ = Time();
@@ -54,7 +53,7 @@ class MemoryStage final : public Stage {
     for (; next_look_ <= time; next_look_ += std::chrono::milliseconds(100)) {
       now_ = std::max(now_, next_look_);
       if (on_time) on_time(now_);
-      watch_(now_, statuses());
+      observe(statuses());
     }
     now_ = std::max(now_, time);
     memory.now = now_;
@@ -91,26 +90,23 @@ class MemoryStage final : public Stage {
     const topology::Keyspace* found = catalog.find(name);
     return found == nullptr ? std::nullopt : std::optional(*found);
   }
-  Result<std::vector<InspectedKey>> copy_of(NodeId node, const std::string& keyspace) override {
+  Result<std::vector<InspectedKey>> dump_replicas(NodeId node, const std::string& keyspace) override {
     if (unreadable.contains(node)) return rift::fail(Code::unreachable, "it does not answer");
     std::vector<InspectedKey> keys = only_on[node];
     for (const auto& [key, held] : memory.maps[keyspace])
       keys.push_back({.partition = {}, .key = key, .version = held.version, .value_hash = xxh3_64(held.value)});
     return keys;
   }
-  Result<std::vector<ConcurrentLoss>> ledger_of(NodeId, const std::string&) override {
+  Result<std::vector<ConcurrentLoss>> read_lost_write_log(NodeId, const std::string&) override {
     return std::vector<ConcurrentLoss>();
   }
   void start_sampling() override { sampling_since = now_; }
   std::vector<check::VersionSample> samples(const std::string&) override { return {}; }
-  std::vector<std::string> broken(const std::string&) override { return {}; }
-  std::string excuse() override { return {}; }
   Result<void> start_programs(const LoadPlan& load) override {
     commands.push_back(load.command);
     return {};
   }
-  std::uint64_t count_program_operations() override { return 0; }
-  Result<std::vector<Recorded>> stop_programs() override { return recorded; }
+  Result<std::vector<ProgramHistory>> stop_programs() override { return recorded; }
 
   // The leader of every cp keyspace.
   std::optional<NodeId> leader = NodeId(1);
@@ -127,7 +123,7 @@ class MemoryStage final : public Stage {
   Duration stands_still_for{};
   bool runs_programs = false;
   std::vector<std::string> commands;
-  std::vector<Recorded> recorded;
+  std::vector<ProgramHistory> recorded;
   std::vector<Begun> begun;
   std::optional<Time> sampling_since;
 
@@ -149,7 +145,6 @@ class MemoryStage final : public Stage {
     return statuses;
   }
 
-  std::function<void(Time, const Statuses&)> watch_;
   Time now_{};
   Time next_look_{};
 };

@@ -1,15 +1,13 @@
-// SimStage: runs an experiment (chaos/experiment) on a simulated cluster, in virtual time. The run
-// depends on the experiment and the seed alone. The rules of Raft and the fate of every ap write
-// are checked beside the answers.
+// A simulated cluster as a system under test, in virtual time. A run depends on the experiment and
+// the seed alone. Its invariants are the rules of Raft, and that ap loses no write silently.
 #pragma once
 
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
-#include "chaos/experiment/stage.h"
+#include "chaos/experiment/rift_system.h"
 #include "chaos/run/observer.h"
 #include "chaos/run/sim_links.h"
 #include "chaos/run/sim_store.h"
@@ -17,18 +15,16 @@
 
 namespace rift::chaos::run {
 
-class SimStage final : public experiment::Stage {
+class SimSystem final : public experiment::RiftSystem {
  public:
-  explicit SimStage(std::uint64_t seed, sim::World::Narrator narrator = {});
-  ~SimStage() override;
+  explicit SimSystem(std::uint64_t seed, sim::World::Narrator narrator = {});
+  ~SimSystem() override;
 
-  std::string_view name() const override { return "sim"; }
   std::string why_not(const experiment::Step& step) const override;
-  std::string why_no_programs() const override {
+  std::string why_not_program(const experiment::LoadPlan&) const override {
     return "the simulator runs only built-in workloads, not external programs";
   }
   Result<void> set_up(const experiment::Experiment& experiment) override;
-  void start(std::function<void(Time, const experiment::Statuses&)> watch) override;
   void zero_clock() override;
   Time now() const override { return Time(world_.now() - zero_); }
   void run_until(Time time) override { world_.run_until(zero_ + time.time_since_epoch()); }
@@ -38,41 +34,33 @@ class SimStage final : public experiment::Stage {
   std::vector<NodeId> members() override;
   std::vector<NodeId> running() override;
   std::optional<topology::Keyspace> keyspace(const std::string& name) override { return cluster_->keyspace(name); }
-  Result<std::vector<InspectedKey>> copy_of(NodeId node, const std::string& keyspace) override;
-  Result<std::vector<ConcurrentLoss>> ledger_of(NodeId node, const std::string& keyspace) override;
-  void start_sampling() override;
-  std::vector<check::VersionSample> samples(const std::string& keyspace) override { return samples_[keyspace]; }
-  std::vector<std::string> broken(const std::string& keyspace) override;
-  std::string excuse() override { return {}; }
-  Result<void> start_programs(const experiment::LoadPlan& load) override;
-  std::uint64_t count_program_operations() override { return 0; }
-  Result<std::vector<Recorded>> stop_programs() override { return std::vector<Recorded>(); }
+  Result<std::vector<InspectedKey>> dump_replicas(NodeId node, const std::string& keyspace) override;
+  Result<std::vector<ConcurrentLoss>> read_lost_write_log(NodeId node, const std::string& keyspace) override;
 
   sim::World& world() { return world_; }
   sim::Cluster& cluster() { return *cluster_; }
-  // For a long run without broken() and power losses; call it first. The history is the same.
+  // For a long run without invariant checks and power losses; call it first. The history is the same.
   void skip_internal_checks() { is_checked_ = false; }
 
  private:
-  struct Begun {
-    fault::Fault fault;
-    std::uint64_t done = 0;    // how often it had its effect
-    std::uint64_t before = 0;  // a counter when it began
-  };
+  void start_watching() override;
+  void start_sampling() override;
+  std::vector<check::VersionSample> samples(const std::string& keyspace) override { return samples_[keyspace]; }
+  std::vector<std::string> broken_invariants(const std::string& keyspace) override;
   void look();
-  void sample();
-  void strike(experiment::FaultId id);
   void crash(NodeId node, sim::SimDisk::Crash kind);
-  void restart_cleanly(Begun& begun, const fault::Nodes& nodes, std::size_t next);
-  void trouble_disk(const fault::Disk& disk, bool begins);
+  void start_node(NodeId node);
+  void restart_cleanly(experiment::FaultId id, const fault::Nodes& nodes, std::size_t next);
+  void set_clock_and_disk(NodeId node);
+  void set_garble();
   void change_members(const fault::ChangeMembers& change);
   bool have_members_changed();
-  bool is_with_majority(NodeId node);
 
   sim::World world_;
   std::unique_ptr<sim::Cluster> cluster_;
   std::unique_ptr<SimStore> store_;
   std::unique_ptr<Observer> observer_;
+  fault::ActiveFaults active_;
   std::unique_ptr<SimLinks> links_;
   std::unique_ptr<sim::Administrator> administrator_;
   std::vector<topology::KeyspaceSpec> keyspaces_;
@@ -80,10 +68,10 @@ class SimStage final : public experiment::Stage {
   std::uint32_t joined_ = 0;                                 // nodes that steps have added
   bool is_checked_ = true;
   Time zero_{};
-  std::function<void(Time, const experiment::Statuses&)> watch_;
-  std::map<experiment::FaultId, Begun> faults_;
+  // Of a restart, the nodes that have stopped. Of a garble, the network's counter when it began.
+  std::map<experiment::FaultId, std::uint64_t> counts_;
+  std::map<NodeId, std::chrono::milliseconds> clock_offsets_;  // as the running nodes have them
   std::vector<NodeId> members_;  // as last seen; while all nodes are down, none has the map
-  std::set<NodeId> paused_;
   std::map<std::string, std::vector<check::VersionSample>> samples_;
 };
 

@@ -1,4 +1,4 @@
-#include "chaos/live/live_stage.h"
+#include "chaos/live/process_system.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -8,7 +8,6 @@
 #include "admin/bootstrap.h"
 #include "admin/members.h"
 #include "base/limits.h"
-#include "base/overloaded.h"
 #include "chaos/experiment/resting_keys.h"
 #include "chaos/live/redis_store.h"
 #include "chaos/load/workload.h"
@@ -34,26 +33,23 @@ std::vector<std::string> values_of(const std::map<NodeId, std::string>& endpoint
   return list;
 }
 
-env::DiskFault disk_fault(const fault::Disk& disk) {
-  env::DiskFault fault;
-  fault.is_full = disk.trouble == fault::DiskTrouble::full;
-  fault.do_syncs_fail = disk.trouble == fault::DiskTrouble::failing_sync;
-  if (disk.trouble == fault::DiskTrouble::slow) fault.sync_delay = disk.by;
-  return fault;
+cluster::NodeState state_of(const cluster::Supervisor& nodes, NodeId node) {
+  const std::vector<cluster::NodeReport> reports = nodes.report();
+  return std::ranges::find(reports, node, &cluster::NodeReport::node)->state;
 }
 
 }  // namespace
 
 // The threads of the watch and of the SDK post to the mailbox, so stop them first.
-LiveStage::~LiveStage() {
+ProcessSystem::~ProcessSystem() {
   programs_.reset();
   jobs_.clear();
-  faults_.clear();
+  job_of_.clear();
   watch_.reset();
   store_.reset();
 }
 
-std::string LiveStage::why_not(const experiment::Step& step) const {
+std::string ProcessSystem::why_not(const experiment::Step& step) const {
   if (step.action == experiment::Action::garble)
     return "TCP hides duplicated and reordered packets, so this fault needs the simulator";
   if (step.action == experiment::Action::disk && step.trouble == fault::DiskTrouble::lazy_sync)
@@ -61,7 +57,7 @@ std::string LiveStage::why_not(const experiment::Step& step) const {
   return {};
 }
 
-Result<void> LiveStage::set_up(const experiment::Experiment& experiment) {
+Result<void> ProcessSystem::set_up(const experiment::Experiment& experiment) {
   experiment_ = experiment;
   const std::uint32_t founders = experiment.founders();
   cluster_ = TRY(LocalCluster::up({.name = "experiment",
@@ -70,7 +66,7 @@ Result<void> LiveStage::set_up(const experiment::Experiment& experiment) {
                                    .binary = options_.binary,
                                    .node_faults = needs_node_faults(experiment),
                                    .on_down = options_.on_down}));
-  link_faults_.emplace(cluster_->network(), LinkFaults::Traffic::full_mesh);
+  link_faults_.emplace(cluster_->network(), active_, LinkFaults::Traffic::full_mesh);
   endpoints_ = direct_endpoints(cluster_->plan());
   std::map<NodeId, std::string> founding = endpoints_;
   std::erase_if(founding, [founders](const auto& entry) { return entry.first.value() > founders; });
@@ -107,7 +103,7 @@ Result<void> LiveStage::set_up(const experiment::Experiment& experiment) {
   return {};
 }
 
-Result<void> LiveStage::connect_by_redis() {
+Result<void> ProcessSystem::connect_by_redis() {
   Network& network = cluster_->network();
   RedisStore::Options options{.experiment = experiment_, .ports = {}, .calls = TRY(RedisCalls::create())};
   for (const cluster::NodePlan& node : cluster_->plan().nodes)
@@ -117,7 +113,7 @@ Result<void> LiveStage::connect_by_redis() {
 }
 
 // Leadership moves there by itself after ten calm seconds, which may be in the middle of a fault.
-Result<void> LiveStage::lead_from_first_owners(const std::vector<std::string>& endpoints) {
+Result<void> ProcessSystem::lead_from_first_owners(const std::vector<std::string>& endpoints) {
   const admin::Members members(endpoints);
   const auto deadline = std::chrono::steady_clock::now() + leader_limit;
   for (const auto& spec : experiment_.keyspaces) {
@@ -136,19 +132,14 @@ Result<void> LiveStage::lead_from_first_owners(const std::vector<std::string>& e
   return {};
 }
 
-void LiveStage::start(std::function<void(Time, const experiment::Statuses&)> watch) {
-  on_status_ = std::move(watch);
-  watch_ = std::make_unique<NodeWatch>(endpoints_);
-}
-
-void LiveStage::start_sampling() {
+void ProcessSystem::start_sampling() {
   NodeWatch::Samples samples;
   for (const topology::KeyspaceSpec& spec : experiment_.keyspaces)
     samples[spec.name] = experiment::resting_keys(experiment_, spec, now());
   watch_->start_sampling(clock_, std::move(samples));
 }
 
-void LiveStage::run_until(Time time) {
+void ProcessSystem::run_until(Time time) {
   do {
     look();
     const Duration left = std::min<Duration>(time - clock_.now(), look_period);
@@ -156,16 +147,16 @@ void LiveStage::run_until(Time time) {
   } while (clock_.now() < time);
 }
 
-void LiveStage::look() {
+void ProcessSystem::look() {
   const auto now = std::chrono::steady_clock::now();
   if (now < next_look_) return;
   next_look_ = now + look_period;
-  if (on_status_) {
+  if (watch_) {
     experiment::Statuses statuses = watch_->statuses();
     follow_map(statuses);
     // A node that was removed behind a cut keeps its old replicas: nobody talks to it any more.
     std::erase_if(statuses, [this](const auto& entry) { return !catalog_->members.contains(entry.first); });
-    on_status_(clock_.now(), statuses);
+    observe(statuses);
   }
   std::vector<int> pids;
   for (const auto& node : processes()) {
@@ -176,13 +167,13 @@ void LiveStage::look() {
 
 // The supervisor answers nobody while it starts or stops a node, and the load must go on. So while
 // a job runs, this returns what the supervisor said last.
-const std::vector<cluster::NodeReport>& LiveStage::processes() {
+const std::vector<cluster::NodeReport>& ProcessSystem::processes() {
   std::erase_if(jobs_, [](const auto& job) { return job->is_done.load(); });
   if (jobs_.empty()) processes_ = cluster_->supervisor().report();
   return processes_;
 }
 
-std::shared_ptr<LiveStage::Job> LiveStage::run_job(std::function<Result<void>()> work) {
+std::shared_ptr<ProcessSystem::Job> ProcessSystem::run_job(std::function<Result<void>()> work) {
   auto job = std::make_shared<Job>();
   job->thread = std::jthread([raw = job.get(), work = std::move(work)] {
     if (const auto done = work(); !done) raw->error = done.error().detail;
@@ -192,102 +183,55 @@ std::shared_ptr<LiveStage::Job> LiveStage::run_job(std::function<Result<void>()>
   return job;
 }
 
-Result<void> LiveStage::each(Begun& begun, const fault::Nodes& nodes, const std::function<Result<void>(NodeId)>& act) {
-  for (const NodeId node : nodes) {
-    TRY(act(node));
-    ++begun.done;
+Result<void> ProcessSystem::begin(experiment::FaultId id, const fault::Fault& fault) {
+  active_.add(id, fault);
+  if (fault::nodes_of(fault).empty()) return link_faults_->begin(id, fault);
+  cluster::Supervisor& nodes = cluster_->supervisor();
+  if (const auto* loss = std::get_if<fault::PowerLoss>(&fault)) return nodes.lose_power(loss->nodes);
+  if (const auto* change = std::get_if<fault::ChangeMembers>(&fault))
+    job_of_[id] = run_job([this, f = *change, asked = endpoints_for(*change)] { return change_members(f, asked); });
+  if (const auto* restart = std::get_if<fault::Restart>(&fault)) {
+    job_of_[id] = run_job([&nodes, all = restart->nodes]() -> Result<void> {
+      for (const NodeId node : all) {
+        if (state_of(nodes, node) == cluster::NodeState::running) TRY(nodes.restart(node));
+      }
+      return {};
+    });
+  }
+  for (const NodeId node : fault::nodes_of(fault)) {
+    if (std::holds_alternative<fault::Kill>(fault)) TRY(nodes.kill(node));
+    if (std::holds_alternative<fault::Pause>(fault)) TRY(nodes.pause(node));
+  }
+  return set_clock_and_disk(fault);
+}
+
+// A node keeps both across a restart.
+Result<void> ProcessSystem::set_clock_and_disk(const fault::Fault& fault) {
+  cluster::Supervisor& nodes = cluster_->supervisor();
+  for (const NodeId node : fault::nodes_of(fault)) {
+    const fault::NodeCondition now = active_.of(node);
+    env::DiskFault disk;
+    disk.is_full = now.is_disk_full;
+    disk.do_syncs_fail = now.do_syncs_fail;
+    disk.sync_delay = now.sync_delay;
+    if (std::holds_alternative<fault::StepClock>(fault)) TRY(nodes.set_clock_offset(node, now.clock_offset));
+    if (std::holds_alternative<fault::Disk>(fault)) TRY(nodes.disturb_disk(node, disk));
   }
   return {};
 }
 
-Result<void> LiveStage::begin(experiment::FaultId id, const fault::Fault& fault) {
-  TRY(link_faults_->begin(id, fault));
-  return strike(faults_.emplace(id, Begun{.fault = fault}).first->second);
+// Only the majority side can change the cluster map.
+std::vector<std::string> ProcessSystem::endpoints_for(const fault::ChangeMembers& change) {
+  std::vector<std::string> endpoints;
+  for (const NodeId node : active_.majority_side(running())) endpoints.push_back(endpoints_.at(node));
+  // A node that leaves never hears that it was forgotten.
+  if (change.move == fault::MemberMove::remove && endpoints.size() > 1)
+    std::erase(endpoints, endpoints_.at(change.node));
+  return endpoints;
 }
 
-Result<void> LiveStage::strike(Begun& begun) {
-  cluster::Supervisor& nodes = cluster_->supervisor();
-  return std::visit(
-      overloaded{
-          [](const LinkFault auto&) -> Result<void> { return {}; },
-          [&](const fault::Garble&) -> Result<void> {
-            return rift::fail(Code::unsupported, "TCP hides duplicated and reordered packets");
-          },
-          [&](const fault::Kill& f) { return each(begun, f.nodes, [&](NodeId node) { return nodes.kill(node); }); },
-          [&](const fault::PowerLoss& f) -> Result<void> {
-            begun.done = f.nodes.size();
-            return nodes.lose_power(f.nodes);
-          },
-          [&](const fault::Pause& f) { return each(begun, f.nodes, [&](NodeId node) { return nodes.pause(node); }); },
-          [&](const fault::Restart& f) -> Result<void> {
-            begun.jobs.push_back(run_job([&nodes, all = f.nodes]() -> Result<void> {
-              for (const NodeId node : all) TRY(nodes.restart(node));
-              return {};
-            }));
-            return {};
-          },
-          [&](const fault::StepClock& f) {
-            return each(begun, f.nodes, [&](NodeId node) { return nodes.set_clock_offset(node, f.by); });
-          },
-          [&](const fault::Disk& f) {
-            return each(begun, f.nodes, [&](NodeId node) { return nodes.disturb_disk(node, disk_fault(f)); });
-          },
-          [&](const fault::ChangeMembers& f) -> Result<void> {
-            std::vector<std::string> endpoints = endpoints_of_majority();
-            // A node that leaves never hears that it was forgotten.
-            if (f.move == fault::MemberMove::remove && endpoints.size() > 1)
-              std::erase(endpoints, endpoints_.at(f.node));
-            begun.jobs.push_back(run_job([this, f, endpoints] { return change_members(f, endpoints); }));
-            return {};
-          }},
-      begun.fault);
-}
-
-// The end of a fault clears what another one, which still lasts, has set on the same node.
-Result<void> LiveStage::renew_others() {
-  cluster::Supervisor& nodes = cluster_->supervisor();
-  for (auto& [id, begun] : faults_) {
-    if (begun.is_ended) continue;
-    if (const auto* clock = std::get_if<fault::StepClock>(&begun.fault)) {
-      for (const NodeId node : clock->nodes) TRY(nodes.set_clock_offset(node, clock->by));
-    }
-    if (const auto* disk = std::get_if<fault::Disk>(&begun.fault)) {
-      for (const NodeId node : disk->nodes) TRY(nodes.disturb_disk(node, disk_fault(*disk)));
-    }
-  }
-  return {};
-}
-
-// Whether another fault that still lasts keeps the node from running.
-bool LiveStage::is_held(NodeId node) const {
-  return std::any_of(faults_.begin(), faults_.end(), [node](const auto& entry) {
-    const fault::Nodes nodes = entry.second.is_ended ? fault::Nodes() : fault::stopped_by(entry.second.fault);
-    return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
-  });
-}
-
-// Only these can change the cluster map while links are cut.
-std::vector<std::string> LiveStage::endpoints_of_majority() {
-  fault::Links cut;
-  for (const auto& [id, begun] : faults_) {
-    const auto* one = std::get_if<fault::Cut>(&begun.fault);
-    const fault::Links links = one == nullptr ? fault::Links() : one->links();
-    cut.insert(cut.end(), links.begin(), links.end());
-  }
-  const auto reaches = [&](NodeId from, NodeId to) {
-    return std::find(cut.begin(), cut.end(), fault::Link{from, to}) == cut.end() &&
-           std::find(cut.begin(), cut.end(), fault::Link{to, from}) == cut.end();
-  };
-  const auto all = running();
-  std::vector<std::string> able;
-  for (const NodeId node : all) {
-    const auto reached = std::count_if(all.begin(), all.end(), [&](NodeId other) { return reaches(node, other); });
-    if (static_cast<std::size_t>(reached) * 2 > all.size()) able.push_back(endpoints_.at(node));
-  }
-  return able;
-}
-
-Result<void> LiveStage::change_members(const fault::ChangeMembers& change, const std::vector<std::string>& endpoints) {
+Result<void> ProcessSystem::change_members(const fault::ChangeMembers& change,
+                                           const std::vector<std::string>& endpoints) {
   const admin::Members members(endpoints);
   cluster::Supervisor& nodes = cluster_->supervisor();
   switch (change.move) {
@@ -315,75 +259,37 @@ Result<void> LiveStage::change_members(const fault::ChangeMembers& change, const
   return {};
 }
 
-Result<experiment::Effect> LiveStage::end(experiment::FaultId id) {
-  Begun& begun = faults_.at(id);
-  begun.is_ended = true;
+Result<void> ProcessSystem::run_again(const fault::Fault& ended, NodeId node) {
   cluster::Supervisor& nodes = cluster_->supervisor();
-  experiment::Effect effect = TRY(link_faults_->end(id));
-  const auto proven = [&](const char* what, std::uint64_t count) {
-    effect.proofs.push_back({.what = what, .count = count});
-  };
+  if (std::holds_alternative<fault::Pause>(ended)) return nodes.resume(node);
   // A start takes a while, and the load must go on.
-  const auto start_again = [&](const fault::Nodes& all) {
-    for (const NodeId node : all) {
-      if (is_held(node)) continue;
-      run_job([&nodes, node]() -> Result<void> {
-        for (const auto& report : nodes.report()) {
-          if (report.node != node || report.state == cluster::NodeState::running) continue;
-          return report.state == cluster::NodeState::paused ? nodes.resume(node) : nodes.start(node);
-        }
-        return {};
-      });
-    }
-  };
-  const auto finished = [&](const char* what) {
-    proven(what, static_cast<std::uint64_t>(std::count_if(begun.jobs.begin(), begun.jobs.end(), [](const auto& job) {
-             return job->is_done && job->error.empty();
-           })));
-  };
-  const auto ended = std::visit(
-      overloaded{
-          [](const LinkFault auto&) -> Result<void> { return {}; },
-          [&](const fault::Garble&) -> Result<void> { return {}; },
-          [&](const fault::Kill& f) -> Result<void> {
-            return start_again(f.nodes), proven("killed nodes", begun.done), Result<void>();
-          },
-          [&](const fault::PowerLoss& f) -> Result<void> {
-            return start_again(f.nodes), proven("power losses", begun.done), Result<void>();
-          },
-          [&](const fault::Pause& f) -> Result<void> {
-            for (const NodeId node : f.nodes) {
-              if (!is_held(node)) TRY(nodes.resume(node));
-            }
-            return proven("paused nodes", begun.done), Result<void>();
-          },
-          [&](const fault::Restart&) -> Result<void> { return finished("clean restarts"), Result<void>(); },
-          [&](const fault::StepClock& f) -> Result<void> {
-            for (const NodeId node : f.nodes) TRY(nodes.set_clock_offset(node, {}));
-            return proven("clock jumps", begun.done), Result<void>();
-          },
-          [&](const fault::Disk& f) -> Result<void> {
-            for (const NodeId node : f.nodes) TRY(nodes.disturb_disk(node, {}));
-            start_again(fault::stopped_by(f));
-            return proven("disk faults", begun.done), Result<void>();
-          },
-          [&](const fault::ChangeMembers&) -> Result<void> { return finished("membership changes"), Result<void>(); }},
-      begun.fault);
-  if (!ended) return tl::unexpected(ended.error());
-  TRY(renew_others());
-  for (const auto& job : begun.jobs) {
-    if (job->is_done && !job->error.empty()) return rift::fail(Code::io, job->error);
-  }
-  return effect;
+  run_job([&nodes, node] {
+    return state_of(nodes, node) == cluster::NodeState::stopped ? nodes.start(node) : Result<void>();
+  });
+  return {};
 }
 
-std::vector<NodeId> LiveStage::members() {
+Result<experiment::Effect> ProcessSystem::end(experiment::FaultId id) {
+  const fault::Fault fault = active_.remove(id);
+  if (fault::nodes_of(fault).empty()) return link_faults_->end(id);
+  TRY(set_clock_and_disk(fault));
+  for (const NodeId node : fault::stopped_by(fault)) {
+    if (!active_.of(node).is_stopped) TRY(run_again(fault, node));
+  }
+  const auto job = job_of_.find(id);
+  if (job == job_of_.end()) return experiment::effect_on_nodes(fault, fault::nodes_of(fault).size());
+  const bool is_done = job->second->is_done;
+  if (is_done && !job->second->error.empty()) return rift::fail(Code::io, job->second->error);
+  return experiment::effect_on_nodes(fault, is_done ? 1 : 0);
+}
+
+std::vector<NodeId> ProcessSystem::members() {
   std::vector<NodeId> members;
   for (const auto& [node, member] : catalog_->members) members.push_back(node);
   return members;
 }
 
-std::vector<NodeId> LiveStage::running() {
+std::vector<NodeId> ProcessSystem::running() {
   std::vector<NodeId> running;
   for (const auto& node : cluster_->supervisor().report()) {
     if (node.state == cluster::NodeState::running && catalog_->members.contains(node.node))
@@ -393,7 +299,7 @@ std::vector<NodeId> LiveStage::running() {
 }
 
 // The map changes only with members and moves. It is fetched again when a node reports a newer one.
-void LiveStage::follow_map(const experiment::Statuses& statuses) {
+void ProcessSystem::follow_map(const experiment::Statuses& statuses) {
   for (const auto& [node, status] : statuses) {
     if (status.epoch <= catalog_->epoch) continue;
     auto newer = AdminClient(endpoints_.at(node), call_limit).catalog();
@@ -401,12 +307,12 @@ void LiveStage::follow_map(const experiment::Statuses& statuses) {
   }
 }
 
-std::optional<topology::Keyspace> LiveStage::keyspace(const std::string& name) {
+std::optional<topology::Keyspace> ProcessSystem::keyspace(const std::string& name) {
   const topology::Keyspace* found = catalog_->find(name);
   return found == nullptr ? std::nullopt : std::optional(*found);
 }
 
-Result<std::vector<InspectedKey>> LiveStage::copy_of(NodeId node, const std::string& keyspace) {
+Result<std::vector<InspectedKey>> ProcessSystem::dump_replicas(NodeId node, const std::string& keyspace) {
   AdminClient admin(endpoints_.at(node), call_limit);
   std::vector<InspectedKey> keys;
   std::string cursor;
@@ -419,7 +325,7 @@ Result<std::vector<InspectedKey>> LiveStage::copy_of(NodeId node, const std::str
   return keys;
 }
 
-Result<std::vector<ConcurrentLoss>> LiveStage::ledger_of(NodeId node, const std::string& keyspace) {
+Result<std::vector<ConcurrentLoss>> ProcessSystem::read_lost_write_log(NodeId node, const std::string& keyspace) {
   AdminClient admin(endpoints_.at(node), call_limit);
   std::vector<ConcurrentLoss> losses;
   std::string cursor;
@@ -433,7 +339,7 @@ Result<std::vector<ConcurrentLoss>> LiveStage::ledger_of(NodeId node, const std:
   return losses;
 }
 
-Result<void> LiveStage::start_programs(const experiment::LoadPlan& load) {
+Result<void> ProcessSystem::start_programs(const experiment::LoadPlan& load) {
   std::map<NodeId, std::string> proxies = client_endpoints(cluster_->plan());
   std::erase_if(proxies, [this](const auto& entry) { return entry.first.value() > experiment_.nodes; });
   const auto keyspaces = experiment_.keyspaces_of(load);
@@ -445,8 +351,8 @@ Result<void> LiveStage::start_programs(const experiment::LoadPlan& load) {
   return programs_->start(programs);
 }
 
-Result<std::vector<experiment::Stage::Recorded>> LiveStage::stop_programs() {
-  std::vector<Recorded> recorded;
+Result<std::vector<experiment::ProgramHistory>> ProcessSystem::stop_programs() {
+  std::vector<experiment::ProgramHistory> recorded;
   for (history::History& history : TRY(programs_->stop()))
     recorded.push_back({.history = std::move(history), .zero = clock_.start()});
   return recorded;

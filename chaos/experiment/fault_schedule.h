@@ -1,6 +1,6 @@
-// Strikes: carries out the steps of an experiment on a stage, each at its time, and collects what
-// the verdict needs to know of them: when they began and ended, who was on which side, and the
-// proof that each had an effect. Used by run.cc.
+// Carries out the steps of an experiment on a system, each at its time. It collects what the
+// verdict needs: when each fault began and ended, the sides that it made, and the proof of its
+// effect. Used by the driver (run.cc).
 #pragma once
 
 #include <map>
@@ -8,29 +8,29 @@
 #include <string>
 #include <vector>
 
-#include "chaos/experiment/group_watch.h"
 #include "chaos/experiment/run.h"
 #include "chaos/load/recorder.h"
 
 namespace rift::chaos::experiment {
 
-class Strikes {
+class FaultSchedule {
  public:
-  using Groups = std::map<std::string, GroupWatch>;  // of the cp keyspaces
-  Strikes(const Experiment& experiment, Stage& stage, load::Recorder& recorder, const Groups& groups, Rng rng);
+  // `seen` is the system's latest observation; the caller keeps it current.
+  FaultSchedule(const Experiment& experiment, System& system, load::Recorder& recorder, const Observation& seen,
+                Rng rng);
 
   std::optional<Time> next_due() const;  // nothing: all steps have ended
   void run_due();
   // For a person at the keyboard: does the step at once, until heal() ends everything that lasts.
   // Both return what has happened, in words.
-  Result<std::string> strike_now(Step step);
+  Result<std::string> inject_now(Step step);
   std::string heal_now();
 
   std::string phase() const;
   // Nodes that a clock fault hits count as the minority only in ap keyspaces.
   check::Timeline timeline(Mode mode) const;
   std::vector<check::LinkProof> links() const;
-  void add_to(check::RowFacts& facts, const topology::Keyspace& keyspace) const;
+  void add_to(check::RowFacts& facts, const topology::KeyspaceSpec& keyspace) const;
   const std::vector<Struck>& struck() const { return struck_; }
   std::optional<Time> began() const;                       // the first fault
   const std::string& trouble() const { return trouble_; }  // the first fault that failed
@@ -59,7 +59,7 @@ class Strikes {
   Result<std::vector<fault::Fault>> resolve(const Step& step);
   fault::Facts facts(Action action);
   std::optional<NodeId> leader(const std::string& keyspace);
-  const GroupWatch* group_of(const std::string& keyspace) const;
+  const Observation::Group* group_of(const std::string& keyspace) const;
   fault::Links cut_links() const;
   void note_sides(const Step& step, const fault::Fault& fault, Struck& struck);
   void note_phase();
@@ -69,10 +69,10 @@ class Strikes {
   void note_trouble(const Error& error);
 
   const Experiment& experiment_;
-  std::vector<Step> steps_;  // those of the experiment, and what strike_now() has added
-  Stage& stage_;
+  std::vector<Step> steps_;  // those of the experiment, and what inject_now() has added
+  System& system_;
   load::Recorder& recorder_;
-  const Groups& groups_;
+  const Observation& seen_;
   Rng rng_;
   std::set<Event> events_;
   std::map<std::size_t, std::map<FaultId, Active>> active_;  // by step

@@ -1,8 +1,7 @@
-#include "chaos/run/sim_stage.h"
+#include "chaos/run/sim_system.h"
 
 #include <algorithm>
 
-#include "base/overloaded.h"
 #include "chaos/experiment/end_state.h"
 #include "chaos/experiment/resting_keys.h"
 #include "chaos/load/workload.h"
@@ -41,12 +40,12 @@ std::set<std::string> purged_keys(sim::Cluster& cluster, const std::string& keys
 
 }  // namespace
 
-SimStage::SimStage(std::uint64_t seed, sim::World::Narrator narrator) : world_(seed) {
+SimSystem::SimSystem(std::uint64_t seed, sim::World::Narrator narrator) : world_(seed) {
   world_.set_narrator(std::move(narrator));
 }
-SimStage::~SimStage() = default;
+SimSystem::~SimSystem() = default;
 
-std::string SimStage::why_not(const experiment::Step& step) const {
+std::string SimSystem::why_not(const experiment::Step& step) const {
   const bool is_failing = step.action == experiment::Action::disk && step.trouble == fault::DiskTrouble::failing_sync;
   if (is_failing) return "the simulator does not support failing disk syncs";
   const auto has_clients = [](const auto& group) {
@@ -59,7 +58,7 @@ std::string SimStage::why_not(const experiment::Step& step) const {
   return {};
 }
 
-Result<void> SimStage::set_up(const experiment::Experiment& experiment) {
+Result<void> SimSystem::set_up(const experiment::Experiment& experiment) {
   if (experiment.protocol == experiment::Protocol::redis)
     return fail(Code::unsupported,
                 "simulated nodes have no Redis port: run this experiment with --on processes, or remove 'protocol' "
@@ -77,12 +76,8 @@ Result<void> SimStage::set_up(const experiment::Experiment& experiment) {
   }
   shape.check_invariants = shape.disk.keeps_lineage = shape.disk.can_lose_power = is_checked_;
   cluster_ = std::make_unique<sim::Cluster>(world_, shape);
-  links_ = std::make_unique<SimLinks>(*cluster_);
-  administrator_ = std::make_unique<sim::Administrator>(*cluster_, [this] {
-    auto able = members();
-    std::erase_if(able, [this](NodeId node) { return !is_with_majority(node); });
-    return able;
-  });
+  links_ = std::make_unique<SimLinks>(*cluster_, active_);
+  administrator_ = std::make_unique<sim::Administrator>(*cluster_, [this] { return active_.majority_side(members()); });
   keyspaces_ = experiment.keyspaces;
   for (const topology::KeyspaceSpec& spec : experiment.keyspaces)
     resting_[spec.name] = experiment::resting_keys(experiment, spec, Time(experiment.fault_ends()));
@@ -101,25 +96,24 @@ Result<void> SimStage::set_up(const experiment::Experiment& experiment) {
   return {};
 }
 
-void SimStage::start(std::function<void(Time, const experiment::Statuses&)> watch) {
-  watch_ = std::move(watch);
+void SimSystem::start_watching() {
   observer_->start();
   look();
 }
 
-void SimStage::zero_clock() {
+void SimSystem::zero_clock() {
   zero_ = world_.now();
   store_->set_start(zero_);
 }
 
-void SimStage::look() {
+void SimSystem::look() {
   experiment::Statuses statuses;
   for (const NodeId node : running()) statuses.emplace(node, cluster_->status(node));
-  watch_(now(), statuses);
+  observe(statuses);
   world_.after(observe_every, [this] { look(); });
 }
 
-std::vector<NodeId> SimStage::members() {
+std::vector<NodeId> SimSystem::members() {
   if (const auto map = cluster_->catalog()) {
     members_ = cluster_->ids();
     std::erase_if(members_, [&](NodeId node) { return !map->members.contains(node); });
@@ -127,61 +121,56 @@ std::vector<NodeId> SimStage::members() {
   return members_;
 }
 
-std::vector<NodeId> SimStage::running() {
+std::vector<NodeId> SimSystem::running() {
   std::vector<NodeId> running = members();
-  std::erase_if(running, [this](NodeId node) { return !cluster_->node(node).is_up() || paused_.contains(node); });
+  std::erase_if(running, [this](NodeId node) { return !cluster_->node(node).is_up() || active_.of(node).is_stopped; });
   return running;
 }
 
-bool SimStage::is_with_majority(NodeId node) {
-  const auto all = members();
-  const auto reached = std::count_if(all.begin(), all.end(),
-                                     [&](NodeId other) { return other == node || links_->are_connected(node, other); });
-  return static_cast<std::size_t>(reached) * 2 > all.size();
-}
-
-void SimStage::crash(NodeId node, sim::SimDisk::Crash kind) {
+void SimSystem::crash(NodeId node, sim::SimDisk::Crash kind) {
   if (!cluster_->node(node).is_up()) return;
   cluster_->node(node).crash(kind);
   store_->node_down(node);
 }
 
-void SimStage::restart_cleanly(Begun& begun, const fault::Nodes& nodes, std::size_t next) {
+void SimSystem::start_node(NodeId node) {
+  MUST(cluster_->restart(node));
+  clock_offsets_.erase(node);
+  set_clock_and_disk(node);
+}
+
+void SimSystem::restart_cleanly(experiment::FaultId id, const fault::Nodes& nodes, std::size_t next) {
   if (next == nodes.size()) return;
   const NodeId node = nodes[next];
-  if (!cluster_->node(node).is_up()) return restart_cleanly(begun, nodes, next + 1);
-  cluster_->node(node).executor().post([this, &begun, nodes, next, node] {
-    cluster_->node(node).stop_cleanly([this, &begun, nodes, next, node] {
-      ++begun.done;
+  if (std::ranges::count(running(), node) == 0) return restart_cleanly(id, nodes, next + 1);
+  cluster_->node(node).executor().post([this, id, nodes, next, node] {
+    cluster_->node(node).stop_cleanly([this, id, nodes, next, node] {
+      ++counts_[id];
       store_->node_down(node);
-      world_.after(restart_time, [this, &begun, nodes, next, node] {
-        MUST(cluster_->restart(node));
-        restart_cleanly(begun, nodes, next + 1);
+      world_.after(restart_time, [this, id, nodes, next, node] {
+        if (!cluster_->node(node).is_up() && !active_.of(node).is_stopped) start_node(node);
+        restart_cleanly(id, nodes, next + 1);
       });
     });
   });
 }
 
-void SimStage::trouble_disk(const fault::Disk& disk, bool begins) {
-  for (const NodeId node : disk.nodes) {
-    sim::SimDisk& of_node = cluster_->node(node).disk();
-    switch (disk.trouble) {
-      case fault::DiskTrouble::full:
-        of_node.press(begins ? env::Pressure::disk_full : env::Pressure::none);
-        break;
-      case fault::DiskTrouble::slow:
-        of_node.stall(begins ? disk.by : Duration());
-        break;
-      case fault::DiskTrouble::lazy_sync:
-        of_node.lie(begins ? disk.by : Duration());
-        break;
-      case fault::DiskTrouble::failing_sync:
-        break;
-    }
-  }
+void SimSystem::set_clock_and_disk(NodeId node) {
+  const fault::NodeCondition now = active_.of(node);
+  sim::SimNode& simulated = cluster_->node(node);
+  simulated.disk().press(now.is_disk_full ? env::Pressure::disk_full : env::Pressure::none);
+  simulated.disk().stall(now.sync_delay);
+  simulated.disk().lie(now.sync_lag);
+  if (simulated.is_up() && clock_offsets_[node] != now.clock_offset)
+    simulated.executor().step_wall(now.clock_offset - std::exchange(clock_offsets_[node], now.clock_offset));
 }
 
-void SimStage::change_members(const fault::ChangeMembers& change) {
+void SimSystem::set_garble() {
+  const fault::Garble now = active_.garble();
+  cluster_->network().set_faults({.repeat = now.repeat, .reorder = now.reorder});
+}
+
+void SimSystem::change_members(const fault::ChangeMembers& change) {
   switch (change.move) {
     case fault::MemberMove::add: {
       cluster_->add_node(change.node);
@@ -197,14 +186,14 @@ void SimStage::change_members(const fault::ChangeMembers& change) {
     case fault::MemberMove::replace:
       cluster_->node(change.node).wipe();
       store_->node_down(change.node);
-      MUST(cluster_->restart(change.node));
+      start_node(change.node);
       administrator_->replace(change.node, {});
       return;
   }
 }
 
 // Whether the cluster map has every change that was asked for, and the leaders have carried it out.
-bool SimStage::have_members_changed() {
+bool SimSystem::have_members_changed() {
   if (administrator_->open_count() > 0) return false;
   return std::all_of(keyspaces_.begin(), keyspaces_.end(), [this](const topology::KeyspaceSpec& spec) {
     const auto map = cluster_->keyspace(spec.name);
@@ -223,107 +212,57 @@ bool SimStage::have_members_changed() {
   });
 }
 
-Result<void> SimStage::begin(experiment::FaultId id, const fault::Fault& fault) {
-  faults_.emplace(id, Begun{.fault = fault});
-  strike(id);
+Result<void> SimSystem::begin(experiment::FaultId id, const fault::Fault& fault) {
+  active_.add(id, fault);
+  links_->begin(id, fault);
+  if (const auto* restart = std::get_if<fault::Restart>(&fault)) restart_cleanly(id, restart->nodes, 0);
+  if (const auto* change = std::get_if<fault::ChangeMembers>(&fault)) return change_members(*change), Result<void>();
+  if (std::holds_alternative<fault::Garble>(fault)) {
+    counts_[id] = cluster_->network().repeated_or_reordered();
+    set_garble();
+  }
+  for (const NodeId node : fault::nodes_of(fault)) {
+    set_clock_and_disk(node);
+    if (std::holds_alternative<fault::Kill>(fault)) crash(node, sim::SimDisk::Crash::kill);
+    if (std::holds_alternative<fault::PowerLoss>(fault)) crash(node, sim::SimDisk::Crash::power_loss);
+    if (std::holds_alternative<fault::Pause>(fault) && cluster_->node(node).is_up())
+      cluster_->node(node).executor().suspend();
+  }
   return {};
 }
 
-void SimStage::strike(experiment::FaultId id) {
-  Begun& begun = faults_.at(id);
-  const auto each = [&](const fault::Nodes& nodes, auto act) {
-    for (const NodeId node : nodes) act(node), ++begun.done;
-  };
-  std::visit(
-      overloaded{
-          [&](const fault::Cut& f) { links_->cut(id, f.links()); },
-          [&](const fault::Delay& f) { links_->shape(id, f.links, {.delay = f.delay, .jitter = f.jitter}); },
-          [&](const fault::Loss& f) { links_->shape(id, f.links, {.packet_loss = f.share}); },
-          [&](const fault::Limit& f) { links_->shape(id, f.links, {.bytes_per_second = f.bytes_per_second}); },
-          [&](const fault::Garble& f) {
-            begun.before = cluster_->network().repeated_or_reordered();
-            cluster_->network().set_faults({.repeat = f.repeat, .reorder = f.reorder});
-          },
-          [&](const fault::Reset&) {},
-          [&](const fault::Kill& f) { each(f.nodes, [&](NodeId node) { crash(node, sim::SimDisk::Crash::kill); }); },
-          [&](const fault::PowerLoss& f) {
-            each(f.nodes, [&](NodeId node) { crash(node, sim::SimDisk::Crash::power_loss); });
-          },
-          [&](const fault::Pause& f) {
-            each(f.nodes, [&](NodeId node) {
-              if (cluster_->node(node).is_up()) cluster_->node(node).executor().suspend();
-              paused_.insert(node);
-            });
-          },
-          [&](const fault::Restart& f) { restart_cleanly(begun, f.nodes, 0); },
-          [&](const fault::StepClock& f) {
-            each(f.nodes, [&](NodeId node) { cluster_->node(node).executor().step_wall(f.by); });
-          },
-          [&](const fault::Disk& f) { trouble_disk(f, true), begun.done = f.nodes.size(); },
-          [&](const fault::ChangeMembers& f) { change_members(f), ++begun.done; }},
-      begun.fault);
+Result<experiment::Effect> SimSystem::end(experiment::FaultId id) {
+  const fault::Fault fault = active_.remove(id);
+  if (std::holds_alternative<fault::Garble>(fault)) {
+    set_garble();
+    const std::uint64_t count = cluster_->network().repeated_or_reordered() - counts_[id];
+    return experiment::Effect{.proofs = {{.what = "duplicated or reordered messages", .count = count}}};
+  }
+  const fault::Nodes nodes = fault::nodes_of(fault);
+  if (nodes.empty()) return links_->end(id, fault, running());
+  if (std::holds_alternative<fault::Restart>(fault)) return experiment::effect_on_nodes(fault, counts_[id]);
+  if (std::holds_alternative<fault::ChangeMembers>(fault))
+    return experiment::effect_on_nodes(fault, have_members_changed() ? 1 : 0);
+  for (const NodeId node : nodes) set_clock_and_disk(node);
+  for (const NodeId node : fault::stopped_by(fault)) {
+    if (active_.of(node).is_stopped) continue;
+    cluster_->node(node).is_up() ? cluster_->node(node).executor().resume() : start_node(node);
+  }
+  return experiment::effect_on_nodes(fault, nodes.size());
 }
 
-Result<experiment::Effect> SimStage::end(experiment::FaultId id) {
-  Begun& begun = faults_.at(id);
-  experiment::Effect effect;
-  const auto proven = [&](const char* what, std::uint64_t count) {
-    effect.proofs.push_back({.what = what, .count = count});
-  };
-  const auto shaped = [&] {
-    proven("delayed messages on every link", links_->slowed(id, running()));
-    links_->end(id);
-  };
-  const auto start_again = [&](const fault::Nodes& nodes) {
-    for (const NodeId node : nodes) {
-      if (!cluster_->node(node).is_up()) MUST(cluster_->restart(node));
-    }
-  };
-  std::visit(
-      overloaded{
-          [&](const fault::Cut&) { effect.links = links_->end(id); }, [&](const fault::Delay&) { shaped(); },
-          [&](const fault::Loss&) { shaped(); }, [&](const fault::Limit&) { shaped(); },
-          [&](const fault::Garble&) {
-            cluster_->network().set_faults({});
-            proven("duplicated or reordered messages", cluster_->network().repeated_or_reordered() - begun.before);
-          },
-          [&](const fault::Reset&) {},
-          [&](const fault::Kill& f) { start_again(f.nodes), proven("killed nodes", begun.done); },
-          [&](const fault::PowerLoss& f) { start_again(f.nodes), proven("power losses", begun.done); },
-          [&](const fault::Pause& f) {
-            for (const NodeId node : f.nodes) {
-              paused_.erase(node);
-              if (cluster_->node(node).is_up()) cluster_->node(node).executor().resume();
-            }
-            proven("paused nodes", begun.done);
-          },
-          [&](const fault::Restart&) { proven("clean restarts", begun.done); },
-          [&](const fault::StepClock& f) {
-            for (const NodeId node : f.nodes) {
-              if (cluster_->node(node).is_up()) cluster_->node(node).executor().step_wall(-f.by);
-            }
-            proven("clock jumps", begun.done);
-          },
-          [&](const fault::Disk& f) { trouble_disk(f, false), proven("disk faults", begun.done); },
-          [&](const fault::ChangeMembers&) { proven("membership changes", have_members_changed() ? begun.done : 0); }},
-      begun.fault);
-  return effect;
-}
-
-Result<std::vector<InspectedKey>> SimStage::copy_of(NodeId node, const std::string& keyspace) {
+Result<std::vector<InspectedKey>> SimSystem::dump_replicas(NodeId node, const std::string& keyspace) {
   auto copy = cluster_->inspect(node, keyspace);
   if (!copy) return fail(Code::unreachable, "the node has no replica of " + keyspace);
   return std::move(*copy);
 }
 
-Result<std::vector<ConcurrentLoss>> SimStage::ledger_of(NodeId node, const std::string& keyspace) {
+Result<std::vector<ConcurrentLoss>> SimSystem::read_lost_write_log(NodeId node, const std::string& keyspace) {
   if (!cluster_->node(node).is_up()) return fail(Code::unreachable, "the node is down");
   return run::ledger_of(cluster_->node(node), keyspace);
 }
 
-void SimStage::start_sampling() { sample(); }
-
-void SimStage::sample() {
+void SimSystem::start_sampling() {
   for (const topology::KeyspaceSpec& spec : keyspaces_) {
     const auto map = cluster_->keyspace(spec.name);
     if (!map) continue;
@@ -341,10 +280,10 @@ void SimStage::sample() {
     }
     samples_[spec.name].push_back(std::move(taken));
   }
-  world_.after(check::sample_period, [this] { sample(); });
+  world_.after(check::sample_period, [this] { start_sampling(); });
 }
 
-std::vector<std::string> SimStage::broken(const std::string& keyspace) {
+std::vector<std::string> SimSystem::broken_invariants(const std::string& keyspace) {
   const auto spec =
       std::find_if(keyspaces_.begin(), keyspaces_.end(), [&](const auto& s) { return s.name == keyspace; });
   std::vector<std::string> broken;
@@ -363,10 +302,6 @@ std::vector<std::string> SimStage::broken(const std::string& keyspace) {
       broken.emplace_back("a node still has pending hints long after the network healed");
   }
   return broken;
-}
-
-Result<void> SimStage::start_programs(const experiment::LoadPlan&) {
-  return fail(Code::unsupported, why_no_programs());
 }
 
 }  // namespace rift::chaos::run

@@ -1,18 +1,16 @@
-// LiveStage: runs an experiment (chaos/experiment) on a local cluster of real processes, in real
-// time. Cuts and slow lines go through the link proxies, the rest through the supervisor. What
-// takes long, such as a restart or a change of members, happens on a thread of its own, so that the
-// load goes on.
+// A local cluster of real processes as a system under test, in real time. Faults of links go
+// through the proxies, the rest through the supervisor. What takes long, such as a restart or a
+// change of members, happens on a thread of its own, so that the load goes on.
 #pragma once
 
 #include <atomic>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <thread>
 #include <vector>
 
-#include "chaos/experiment/stage.h"
+#include "chaos/experiment/rift_system.h"
 #include "chaos/live/cpu_wait.h"
 #include "chaos/live/link_faults.h"
 #include "chaos/live/live_store.h"
@@ -22,7 +20,7 @@
 
 namespace rift::chaos::live {
 
-class LiveStage final : public experiment::Stage {
+class ProcessSystem final : public experiment::RiftSystem {
  public:
   struct Options {
     std::string dir{};                        // of the cluster; must be new
@@ -33,14 +31,12 @@ class LiveStage final : public experiment::Stage {
     std::vector<topology::KeyspaceSpec> playground{};
     std::function<void(const cluster::Plan&)> on_ready = nullptr;  // called at the end of set_up()
   };
-  explicit LiveStage(Options options) : options_(std::move(options)) {}
-  ~LiveStage() override;
+  explicit ProcessSystem(Options options) : options_(std::move(options)) {}
+  ~ProcessSystem() override;
 
-  std::string_view name() const override { return "processes"; }
   std::string why_not(const experiment::Step& step) const override;
-  std::string why_no_programs() const override { return {}; }
+  std::string why_not_program(const experiment::LoadPlan&) const override { return {}; }
   Result<void> set_up(const experiment::Experiment& experiment) override;
-  void start(std::function<void(Time, const experiment::Statuses&)> watch) override;
   void zero_clock() override { clock_ = RunClock(); }
   Time now() const override { return clock_.now(); }
   void run_until(Time time) override;
@@ -50,16 +46,13 @@ class LiveStage final : public experiment::Stage {
   std::vector<NodeId> members() override;
   std::vector<NodeId> running() override;
   std::optional<topology::Keyspace> keyspace(const std::string& name) override;
-  Result<std::vector<InspectedKey>> copy_of(NodeId node, const std::string& keyspace) override;
-  Result<std::vector<ConcurrentLoss>> ledger_of(NodeId node, const std::string& keyspace) override;
-  void start_sampling() override;
-  std::vector<check::VersionSample> samples(const std::string& keyspace) override { return watch_->samples(keyspace); }
-  std::vector<std::string> broken(const std::string&) override { return {}; }
-  std::string excuse() override { return cpu_wait_.excuse(); }
+  Result<std::vector<InspectedKey>> dump_replicas(NodeId node, const std::string& keyspace) override;
+  Result<std::vector<ConcurrentLoss>> read_lost_write_log(NodeId node, const std::string& keyspace) override;
+  std::string why_inconclusive() override { return cpu_wait_.excuse(); }
   Result<void> start_programs(const experiment::LoadPlan& load) override;
   Result<bool> check_programs() override { return programs_->check(); }
   std::uint64_t count_program_operations() override { return programs_->count_operations(); }
-  Result<std::vector<Recorded>> stop_programs() override;
+  Result<std::vector<experiment::ProgramHistory>> stop_programs() override;
 
   LocalCluster& cluster() { return *cluster_; }
 
@@ -70,21 +63,16 @@ class LiveStage final : public experiment::Stage {
     std::string error;  // read only when is_done
     std::jthread thread;
   };
-  struct Begun {
-    fault::Fault fault;
-    std::uint64_t done = 0;  // how often it had its effect
-    std::vector<std::shared_ptr<Job>> jobs{};
-    bool is_ended = false;
-  };
+  void start_watching() override { watch_ = std::make_unique<NodeWatch>(endpoints_); }
+  void start_sampling() override;
+  std::vector<check::VersionSample> samples(const std::string& keyspace) override { return watch_->samples(keyspace); }
   Result<void> lead_from_first_owners(const std::vector<std::string>& endpoints);
   Result<void> connect_by_redis();
-  Result<void> strike(Begun& begun);
-  Result<void> each(Begun& begun, const fault::Nodes& nodes, const std::function<Result<void>(NodeId)>& act);
+  Result<void> set_clock_and_disk(const fault::Fault& fault);
+  Result<void> run_again(const fault::Fault& ended, NodeId node);
   std::shared_ptr<Job> run_job(std::function<Result<void>()> work);
   Result<void> change_members(const fault::ChangeMembers& change, const std::vector<std::string>& endpoints);
-  Result<void> renew_others();
-  bool is_held(NodeId node) const;
-  std::vector<std::string> endpoints_of_majority();
+  std::vector<std::string> endpoints_for(const fault::ChangeMembers& change);
   void follow_map(const experiment::Statuses& statuses);
   const std::vector<cluster::NodeReport>& processes();
   void look();
@@ -96,13 +84,13 @@ class LiveStage final : public experiment::Stage {
   RunClock clock_;
   std::map<NodeId, std::string> endpoints_;  // direct ones
   std::unique_ptr<load::Store> store_;
+  fault::ActiveFaults active_;
   std::optional<LinkFaults> link_faults_;
   std::unique_ptr<NodeWatch> watch_;
-  std::function<void(Time, const experiment::Statuses&)> on_status_;
   std::chrono::steady_clock::time_point next_look_{};
-  std::optional<topology::Catalog> catalog_;  // the newest that is known
-  std::map<experiment::FaultId, Begun> faults_;
-  std::vector<std::shared_ptr<Job>> jobs_;  // that may still run
+  std::optional<topology::Catalog> catalog_;                    // the newest that is known
+  std::map<experiment::FaultId, std::shared_ptr<Job>> job_of_;  // restarts and changes of members
+  std::vector<std::shared_ptr<Job>> jobs_;                      // that may still run
   std::vector<cluster::NodeReport> processes_;
   std::unique_ptr<Programs> programs_;
   CpuWait cpu_wait_;

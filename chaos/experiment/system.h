@@ -1,0 +1,100 @@
+// A system under test: the nodes, faults, clients and time that every store has. The driver (run.h)
+// decides what happens and when. The system carries it out, and gives evidence for the verdict.
+// Only the driver's thread calls it. docs/design/harness.md lists the implementations.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "chaos/experiment/experiment.h"
+#include "chaos/fault/active_faults.h"
+#include "chaos/load/store.h"
+#include "history/history.h"
+
+namespace rift::chaos::experiment {
+
+using fault::FaultId;
+
+// What a fault has done: the proof that it had an effect.
+struct Effect {
+  std::vector<check::LinkProof> links{};    // of a cut
+  std::vector<check::FaultProof> proofs{};  // of anything else
+};
+// The effect of a fault of nodes that has acted `count` times.
+Effect effect_on_nodes(const fault::Fault& fault, std::uint64_t count);
+
+// What the nodes say of themselves at one moment.
+struct Observation {
+  struct Group {
+    std::optional<NodeId> leader;
+    fault::Nodes voters;
+  };
+  std::map<std::string, Group> groups;  // of the keyspaces that elect a leader
+  std::uint64_t hints = 0;              // writes that replicas have yet to receive
+};
+
+// The history of one program, and the moment of its clock at which the run began.
+struct ProgramHistory {
+  history::History history;
+  Time zero;
+};
+
+// What the driver asks of a system when the load has ended.
+struct Inquiry {
+  const topology::KeyspaceSpec& keyspace;
+  const history::History& history;
+  Duration settle_limit;  // how long replicas that promise to converge may still take
+};
+
+class System {
+ public:
+  virtual ~System() = default;
+  // Why the system cannot do this step, or run the program of this load; empty if it can.
+  virtual std::string why_not(const Step& step) const = 0;
+  virtual std::string why_not_program(const LoadPlan& load) const = 0;
+
+  // Starts the nodes, and returns when clients can use them. From then on, run_until() calls
+  // `watch` several times a second. `experiment` must outlive the run.
+  using Watch = std::function<void(Time, const Observation&)>;
+  virtual Result<void> start(const Experiment& experiment, Watch watch) = 0;
+  virtual fault::Nodes members() = 0;  // the nodes that belong to the cluster now
+  virtual fault::Nodes running() = 0;  // neither dead nor paused
+  // The nodes that store a key, and the groups of which a request needs a majority.
+  virtual fault::Nodes replicas_of(const std::string& /*keyspace*/, const std::string& /*key*/) { return members(); }
+  virtual std::set<fault::Nodes> quorum_groups(const std::string& /*keyspace*/) { return {members()}; }
+
+  // From now on all times count from here. Nothing may be in progress.
+  virtual void zero_clock() = 0;
+  virtual Time now() const = 0;
+  // Lets time pass. Responses arrive meanwhile.
+  virtual void run_until(Time time) = 0;
+
+  // Begins a fault, or does it if it is instant. end() ends it, and tells what it has done.
+  virtual Result<void> begin(FaultId id, const fault::Fault& fault) = 0;
+  virtual Result<Effect> end(FaultId id) = 0;
+  // A system may measure its reaction to the first fault, and its recovery after the last.
+  virtual void note_first_fault(Time /*began*/) {}
+  virtual void note_last_heal() {}
+
+  virtual load::Store& store() = 0;  // takes the requests of the workloads
+  // Runs a program of the user's once for each node.
+  virtual Result<void> start_programs(const LoadPlan& /*load*/) { return {}; }
+  // Whether the programs have begun their work. An error means that a process has failed.
+  virtual Result<bool> check_programs() { return true; }
+  virtual std::uint64_t count_program_operations() { return 0; }  // so far, to show progress
+  virtual Result<std::vector<ProgramHistory>> stop_programs() { return std::vector<ProgramHistory>(); }
+
+  // Whether the keyspace means to give its operations one order. The history notes those that do
+  // not, for `rift check`.
+  virtual bool is_ordered(const topology::KeyspaceSpec& keyspace) const = 0;
+  // Adds what the history cannot show, at least the final state. It lets time pass.
+  virtual void add_evidence(const Inquiry& inquiry, check::Evidence& evidence, check::RowFacts& facts) = 0;
+  // Why missing and late responses prove nothing; empty if they do.
+  virtual std::string why_inconclusive() { return {}; }
+};
+
+}  // namespace rift::chaos::experiment

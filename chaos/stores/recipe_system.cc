@@ -1,0 +1,171 @@
+#include "chaos/stores/recipe_system.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "chaos/stores/probe.h"
+
+namespace rift::chaos::stores {
+namespace {
+
+constexpr Duration report_period = std::chrono::milliseconds(100);
+// Sentinel demotes an old primary up to 20 s after the heal.
+constexpr Duration settle_limit = std::chrono::seconds(60);
+
+// Empty if all nodes are ready and hold the same.
+std::string find_unsettled(const StoreCluster& cluster, const std::vector<Reply>& dumps) {
+  for (std::size_t i = 0; i < dumps.size(); ++i) {
+    const std::string node = to_string(cluster.nodes()[i]);
+    if (!cluster.state_of(cluster.nodes()[i]).is_ready) return node + " was not ready";
+    if (!dumps[i].is_ok()) return fmt::format("the dump of {} failed: {}", node, dumps[i].response.why);
+    if (dumps[i].dump != dumps.front().dump)
+      return fmt::format("{} and {} still differed", to_string(cluster.nodes().front()), node);
+  }
+  return {};
+}
+
+}  // namespace
+
+std::string why_not_on_stores(const experiment::Step& step) {
+  using enum experiment::Action;
+  const auto on_nodes = {kill, pause, restart, heal};
+  if (is_on_links(step.action) || std::ranges::count(on_nodes, step.action) > 0) return {};
+  return "this fault is available only for RiftKV";
+}
+
+Result<void> RecipeSystem::start(const experiment::Experiment& experiment, Watch watch) {
+  for (std::uint32_t n = 1; n <= experiment.founders(); ++n) members_.emplace_back(n);
+  std::vector<NodeId> nodes = members_;
+  std::rotate(nodes.begin(), std::ranges::find(nodes, options_.first), nodes.end());
+  cluster_ = TRY(StoreCluster::up(
+      {.recipe = options_.recipe, .shell = options_.shell, .clock = clock_, .nodes = nodes, .logs = options_.logs}));
+  link_faults_.emplace(cluster_->network(), active_, live::LinkFaults::Traffic::unknown);
+  cluster_->clients().set_levels(options_.levels);
+  for (const auto& [keyspace, level] : options_.levels) {
+    if (experiment.demands.at(keyspace).not_linearizable == check::Violation::forbidden) ordered_.insert(keyspace);
+    const std::vector<std::string> missing = TRY(probe_writes(*cluster_, level));
+    if (missing.empty()) continue;
+    broken_[keyspace] = {fmt::format("acknowledged writes that reached no replica, before any fault: {} (such as {})",
+                                     missing.size(), missing.front())};
+  }
+  watch_ = std::move(watch);
+  observe();
+  return {};
+}
+
+// Of several nodes that claim to lead, the one with the highest term counts.
+void RecipeSystem::observe() {
+  experiment::Observation::Group group{.leader = std::nullopt, .voters = members_};
+  for (const NodeId node : members_) {
+    const NodeState state = cluster_->state_of(node);
+    if (state.is_leader && (!group.leader || state.term >= cluster_->state_of(*group.leader).term)) group.leader = node;
+  }
+  experiment::Observation seen;
+  for (const auto& [keyspace, level] : options_.levels) seen.groups[keyspace] = group;
+  watch_(now(), seen);
+}
+
+void RecipeSystem::run_until(Time time) {
+  do {
+    if (!cluster_->serve(time - now())) return;  // check_programs() has the error
+    if (now() < next_report_) continue;
+    next_report_ = now() + report_period;
+    observe();
+    continue_restarts();
+  } while (now() < time);
+}
+
+Result<bool> RecipeSystem::check_programs() {
+  TRY(cluster_->serve(Duration::zero()));
+  return programs_.have_begun();
+}
+
+Result<void> RecipeSystem::start_programs(const experiment::LoadPlan& load) {
+  return programs_.start(load.command, options_.logs, *cluster_);
+}
+
+Result<std::vector<experiment::ProgramHistory>> RecipeSystem::stop_programs() {
+  const auto is_first = [this](const auto& it) { return it.second == options_.recipe.levels.front().name; };
+  std::vector<experiment::ProgramHistory> recorded;
+  for (history::History& history : TRY(programs_.read(std::ranges::find_if(options_.levels, is_first)->first)))
+    recorded.push_back({.history = std::move(history), .zero = clock_.start()});
+  return recorded;
+}
+
+// A node restarts when the one before it is ready again.
+void RecipeSystem::continue_restarts() {
+  for (auto& [id, restart] : restarts_) {
+    const bool may_go_on = !restart.last || cluster_->state_of(*restart.last).is_ready;
+    if (restart.waiting.empty() || !may_go_on) continue;
+    const NodeId next = restart.waiting.front();
+    restart.waiting.erase(restart.waiting.begin());
+    if (!cluster_->is_running(next)) continue;
+    cluster_->restart(next);
+    restart.last = next;
+  }
+}
+
+Result<void> RecipeSystem::apply_node_faults() {
+  using Wish = StoreCluster::Wish;
+  for (const NodeId node : members_) {
+    const fault::NodeCondition now = active_.of(node);
+    TRY(cluster_->set(node, now.is_killed ? Wish::dead : now.is_stopped ? Wish::paused : Wish::running));
+  }
+  return {};
+}
+
+Result<void> RecipeSystem::begin(experiment::FaultId id, const fault::Fault& fault) {
+  active_.add(id, fault);
+  if (fault::nodes_of(fault).empty()) return link_faults_->begin(id, fault);
+  if (const auto* restart = std::get_if<fault::Restart>(&fault)) restarts_[id].waiting = restart->nodes;
+  continue_restarts();
+  return apply_node_faults();
+}
+
+Result<experiment::Effect> RecipeSystem::end(experiment::FaultId id) {
+  const fault::Fault fault = active_.remove(id);
+  if (fault::nodes_of(fault).empty()) return link_faults_->end(id);
+  TRY(apply_node_faults());
+  const auto ended = restarts_.extract(id);
+  if (ended.empty()) return experiment::effect_on_nodes(fault, fault::nodes_of(fault).size());
+  const Restart& restart = ended.mapped();
+  const bool is_done = restart.waiting.empty() && restart.last && cluster_->is_running(*restart.last);
+  return experiment::Effect{.proofs = {{.what = "restart steps that finished in time", .count = is_done ? 1U : 0U}}};
+}
+
+std::vector<NodeId> RecipeSystem::running() {
+  std::vector<NodeId> nodes = members_;
+  std::erase_if(nodes, [this](NodeId node) { return !cluster_->is_running(node); });
+  return nodes;
+}
+
+// The store has promised no time for its replicas to agree, so this waits longer than it is asked.
+void RecipeSystem::add_evidence(const experiment::Inquiry& inquiry, check::Evidence& evidence, check::RowFacts& facts) {
+  const std::string& keyspace = inquiry.keyspace.name;
+  std::vector<Reply> dumps;
+  std::string obstacle;
+  const auto is_settled = cluster_->await(settle_limit, [&]() -> Result<bool> {
+    dumps = TRY(cluster_->dumps(options_.levels.at(keyspace)));
+    obstacle = find_unsettled(*cluster_, dumps);
+    return obstacle.empty();
+  });
+  evidence.is_other_store = true;
+  facts.broken = broken_[keyspace];
+  facts.bypass = cluster_->traffic().doubt(members_);
+  if (is_settled && !*is_settled)
+    facts.notes.push_back(fmt::format("{:.0f} s after the load, {}", to_seconds(settle_limit), obstacle));
+  if (facts.bypass.empty())
+    facts.notes.push_back(
+        fmt::format("no TCP connection went around the proxies in {} samples", cluster_->traffic().samples()));
+  if (!is_settled) evidence.trouble = is_settled.error().detail;
+  if (!is_settled || !*is_settled) return;
+  evidence.owners = dumps.size();
+  evidence.digests.assign(dumps.size(), "equal");
+  evidence.final_state.emplace();
+  for (const auto& [key, value] : dumps.front().dump) {
+    if (!key.starts_with(probe_prefix)) (*evidence.final_state)[key] = {check::Held(value)};
+  }
+}
+
+}  // namespace rift::chaos::stores

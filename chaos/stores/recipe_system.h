@@ -1,0 +1,71 @@
+// Another store as a system under test, started by its recipe. Each keyspace of the experiment
+// names one of the recipe's levels. Every node stores every key.
+#pragma once
+
+#include <map>
+
+#include "chaos/live/link_faults.h"
+#include "chaos/stores/store_programs.h"
+
+namespace rift::chaos::stores {
+
+// Why other stores cannot suffer this step; empty if they can.
+std::string why_not_on_stores(const experiment::Step& step);
+constexpr const char* no_programs_on_stores = "programs run only on RiftKV; add a 'workload' for other stores";
+
+class RecipeSystem final : public experiment::System {
+ public:
+  struct Options {
+    const Recipe& recipe;
+    Shell& shell;
+    std::string logs;
+    NodeId first;                               // the node with NODE=1
+    std::map<std::string, std::string> levels;  // by keyspace
+  };
+  explicit RecipeSystem(Options options) : options_(std::move(options)) {}
+
+  std::string why_not(const experiment::Step& step) const override { return why_not_on_stores(step); }
+  std::string why_not_program(const experiment::LoadPlan& load) const override {
+    return load.on_stores ? "" : no_programs_on_stores;
+  }
+  Result<void> start(const experiment::Experiment& experiment, Watch watch) override;
+  void zero_clock() override { clock_ = live::RunClock(); }
+  Time now() const override { return clock_.now(); }
+  void run_until(Time time) override;
+  load::Store& store() override { return cluster_->clients(); }
+  Result<void> begin(experiment::FaultId id, const fault::Fault& fault) override;
+  Result<experiment::Effect> end(experiment::FaultId id) override;
+  std::vector<NodeId> members() override { return members_; }
+  std::vector<NodeId> running() override;
+  Result<void> start_programs(const experiment::LoadPlan& load) override;
+  Result<bool> check_programs() override;  // also the nodes and their clients
+  std::uint64_t count_program_operations() override { return programs_.count_operations(); }
+  Result<std::vector<experiment::ProgramHistory>> stop_programs() override;
+  bool is_ordered(const topology::KeyspaceSpec& level) const override { return ordered_.contains(level.name); }
+  void add_evidence(const experiment::Inquiry& inquiry, check::Evidence& evidence, check::RowFacts& facts) override;
+  std::string why_inconclusive() override { return cluster_->cpu_wait().excuse(); }
+
+ private:
+  struct Restart {
+    fault::Nodes waiting;
+    std::optional<NodeId> last{};  // the node that was restarted last
+  };
+  Result<void> apply_node_faults();
+  void continue_restarts();
+  void observe();
+
+  const Options options_;
+  live::RunClock clock_;
+  std::vector<NodeId> members_;
+  std::set<std::string> ordered_;  // the keyspaces that must be linearizable
+  std::unique_ptr<StoreCluster> cluster_;
+  StorePrograms programs_;
+  fault::ActiveFaults active_;
+  std::optional<live::LinkFaults> link_faults_;
+  std::map<experiment::FaultId, Restart> restarts_;
+  Watch watch_;
+  Time next_report_{};
+  std::map<std::string, std::vector<std::string>> broken_;  // what the probe found, by keyspace
+};
+
+}  // namespace rift::chaos::stores
