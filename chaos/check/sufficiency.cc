@@ -1,0 +1,257 @@
+#include "chaos/check/sufficiency.h"
+
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <tuple>
+
+#include <fmt/core.h>
+
+#include "chaos/check/model.h"
+
+namespace rift::chaos::check {
+namespace {
+
+constexpr std::size_t unmet_faults_named_max = 3;
+constexpr std::size_t error_groups_max = 1000;
+constexpr std::size_t error_bytes_max = 200;
+
+struct KindCount {
+  std::uint64_t sent = 0;
+  std::uint64_t served = 0;
+  bool is_unsupported = false;
+};
+
+// What the checkers had to work with, among the operations that ended at `since` or later.
+struct EvidenceCount {
+  Time since = Time::min();
+  std::map<Kind, KindCount> kinds{};
+  std::uint64_t served = 0;
+  std::uint64_t acknowledged = 0;  // writes, at any time
+  std::uint64_t tests = 0;         // operations that could have shown a violation
+  std::uint64_t read_tests = 0;    // the reads among them
+};
+
+std::uint64_t tests_needed(std::uint64_t operations) {
+  return std::clamp<std::uint64_t>(operations / tests_one_in, 1, tests_enough);
+}
+
+std::string requests_named(Kind kind, std::uint64_t count) {
+  const std::string_view plural = count == 1 ? "" : "s";
+  if (kind == Kind::read || kind == Kind::write) return fmt::format("{} {}{}", count, to_string(kind), plural);
+  return fmt::format("{} '{}' request{}", count, to_string(kind), plural);
+}
+
+// Other tools record a condition that did not hold as a plain failure, without a code.
+bool may_be_mismatch(const Operation& op) {
+  const bool has_condition = op.kind == Kind::cas || op.kind == Kind::buy || op.kind == Kind::lock;
+  return has_condition && op.outcome == Outcome::not_done && op.code == Code::ok;
+}
+
+// Whether the response depends on what the key held.
+bool reveals_state(const Operation& op) {
+  const bool always = op.kind == Kind::read || op.kind == Kind::cas || op.kind == Kind::buy || op.kind == Kind::lock ||
+                      op.kind == Kind::run;
+  return is_answered(op) && (always || op.has_seen || op.expected.has_value());
+}
+
+// From when on the key is known to be written: a write was acknowledged, or a read has shown that
+// one with an unknown outcome took effect.
+Time known_written_at(std::span<const Operation* const> operations) {
+  Time acknowledged = Time::max(), shown = Time::max();
+  bool has_unknown_write = false;
+  for (const Operation* op : operations) {
+    if (is_done_write(*op)) acknowledged = std::min(acknowledged, op->complete);
+    if (op->kind == Kind::read && is_answered(*op) && op->value) shown = std::min(shown, op->complete);
+    has_unknown_write |= is_write(*op) && op->outcome == Outcome::unknown;
+  }
+  return has_unknown_write ? std::min(acknowledged, shown) : acknowledged;
+}
+
+void count_evidence(std::span<const Operation* const> of_key, bool has_final_state, EvidenceCount& count) {
+  const Model model = model_of(of_key);
+  if (model == Model::none) return;
+  // The others vanish by themselves, so the final state tells nothing about them.
+  const bool is_seen_at_end =
+      has_final_state && model != Model::lock && model != Model::expiring && model != Model::queue;
+  const Time written = known_written_at(of_key);
+  for (const Operation* op : of_key) {
+    const bool is_recent = op->complete >= count.since;
+    const bool is_test = is_recent && reveals_state(*op) && op->invoke > written;
+    count.acknowledged += is_done_write(*op) ? 1 : 0;
+    // A fault can also destroy a write that was acknowledged before it.
+    count.tests += is_test || (is_seen_at_end && is_done_write(*op)) ? 1 : 0;
+    count.read_tests += is_test && op->kind == Kind::read ? 1 : 0;
+    if (!is_recent || op->kind == Kind::other || op->kind == Kind::run || may_be_mismatch(*op)) continue;
+    KindCount& kind = count.kinds[op->kind];
+    ++kind.sent;
+    kind.served += is_answered(*op) ? 1 : 0;
+    kind.is_unsupported |= op->code == Code::unsupported;
+    count.served += is_answered(*op) ? 1 : 0;
+  }
+}
+
+bool is_claimed(Kind kind, const Claims& claims) {
+  if (kind == Kind::read) return claims.fresh_reads;
+  if (kind == Kind::lock || kind == Kind::unlock || kind == Kind::buy || kind == Kind::transfer) return claims.objects;
+  return claims.fresh_reads || claims.kept_writes || claims.objects;
+}
+
+std::vector<std::string> missing_service(const EvidenceCount& count, const Claims& claims) {
+  std::vector<std::string> missing;
+  for (const auto& [kind, seen] : count.kinds) {
+    // A client stops sending what its store does not support, so a few refusals stand for many.
+    const std::uint64_t least = seen.is_unsupported ? 1 : 0;
+    const std::uint64_t needed = std::clamp(seen.sent / served_one_in, least, served_enough);
+    if (!is_claimed(kind, claims) || seen.served >= needed) continue;
+    missing.push_back(fmt::format("{} of {} {} served; the check needs {}", seen.served,
+                                  requests_named(kind, seen.sent), seen.served == 1 ? "was" : "were", needed));
+  }
+  return missing;
+}
+
+// Empty if enough operations could have shown a violation.
+std::string missing_tests(const EvidenceCount& count, const Claims& claims) {
+  if (count.tests == 0 && count.served == 0)
+    return "nothing was checked: no operation that the checkers understand was served";
+  if (count.tests == 0 && count.acknowledged == 0) return "no write was acknowledged, so no response could be wrong";
+  if (const std::uint64_t needed = tests_needed(count.served); count.tests < needed)
+    return fmt::format("{} of {} served operations looked at a key after an acknowledged write; the check needs {}",
+                       count.tests, count.served, needed);
+  const auto reads = count.kinds.find(Kind::read);
+  if (!claims.fresh_reads || reads == count.kinds.end()) return {};
+  const std::uint64_t needed = tests_needed(reads->second.served);
+  if (count.read_tests >= needed) return {};
+  return fmt::format("{} of {} returned a key after an acknowledged write; the check for stale reads needs {}",
+                     count.read_tests, requests_named(Kind::read, reads->second.sent), needed);
+}
+
+std::vector<std::string> missing_since(Time since, const ByKey& keys, const SufficiencyOptions& options) {
+  EvidenceCount count{.since = since};
+  for (const OfKey& key : keys) count_evidence(key.operations, options.has_final_state, count);
+  std::vector<std::string> missing = missing_service(count, options.claims);
+  // Requests that were not served test nothing; that needs no second sentence.
+  if (std::string tests = missing_tests(count, options.claims); missing.empty() && !tests.empty())
+    missing.push_back(std::move(tests));
+  return missing;
+}
+
+// If most requests fail without a fault, the run describes its clients or this machine.
+std::vector<std::string> missing_baseline(std::span<const Operation* const> requests, Time first_fault) {
+  std::uint64_t sent = 0, served = 0;
+  for (const Operation* op : requests) {
+    if (op->complete >= first_fault || op->code == Code::unsupported || may_be_mismatch(*op)) continue;
+    ++sent;
+    served += is_answered(*op) ? 1 : 0;
+  }
+  if (sent < served_one_in || 2 * served >= sent) return {};
+  return {fmt::format("only {} of {} requests were served before the first fault; check the clients, or lower the load",
+                      served, sent)};
+}
+
+// Empty if enough requests met the fault. A client that sends one request at a time may spend the
+// fault waiting for a single response.
+std::string why_unmet(const FaultSpan& fault, std::span<const Operation* const> requests) {
+  const std::uint64_t needed = tests_needed(requests.size());
+  std::uint64_t sent = 0;
+  for (const Operation* op : requests) {
+    if (op->invoke > fault.end || op->complete < fault.begin) continue;
+    const Duration open = std::min(op->complete, fault.end) - std::max(op->invoke, fault.begin);
+    const bool has_waited = op->complete != Time::max() && open >= (fault.end - fault.begin) / 2;
+    sent += op->invoke >= fault.begin && op->invoke < fault.end ? 1 : 0;
+    if (has_waited || sent == needed) return {};
+  }
+  return fmt::format("{} met the fault '{}' from {:.1f} s to {:.1f} s; the check needs {}",
+                     sent == 0 ? std::string("no request") : fmt::format("only {} of the requests", sent), fault.name,
+                     to_seconds(fault.begin.time_since_epoch()), to_seconds(fault.end.time_since_epoch()), needed);
+}
+
+std::vector<std::string> unmet_faults(std::span<const FaultSpan> faults, std::span<const Operation* const> requests) {
+  std::vector<std::string> missing;
+  std::size_t unmet = 0;
+  for (const FaultSpan& fault : faults) {
+    std::string why = why_unmet(fault, requests);
+    if (!why.empty() && ++unmet <= unmet_faults_named_max) missing.push_back(std::move(why));
+  }
+  if (unmet > missing.size()) missing.push_back(fmt::format("too few requests met {} more", unmet - missing.size()));
+  return missing;
+}
+
+// The text comes from a client, and goes to a terminal.
+std::string error_line(const Operation& op) {
+  std::string text;
+  for (const char byte : op.error.view().substr(0, error_bytes_max))
+    text += byte >= ' ' && byte <= '~' ? byte : (byte == '\n' || byte == '\t' ? ' ' : '?');
+  if (op.code != Code::ok) return fmt::format("{}{}{}", to_string(op.code), text.empty() ? "" : ": ", text);
+  if (!text.empty()) return text;
+  return op.complete == Time::max() ? "no completion was recorded" : "no reason was recorded";
+}
+
+// Errors that differ only in their numbers, such as those of nodes and keys, count as one.
+std::vector<std::string> frequent_errors(std::span<const Operation* const> requests) {
+  struct Group {
+    std::uint64_t count = 0;
+    const Operation* first = nullptr;
+  };
+  std::map<std::tuple<Kind, Code, std::string>, Group> groups;
+  for (const Operation* op : requests) {
+    if (is_answered(*op)) continue;
+    std::string pattern(op->error.view().substr(0, error_bytes_max));
+    std::erase_if(pattern, [](char byte) { return byte >= '0' && byte <= '9'; });
+    std::tuple key(op->kind, op->code, std::move(pattern));
+    if (groups.size() >= error_groups_max && !groups.contains(key)) std::get<std::string>(key).clear();
+    ++groups.try_emplace(std::move(key), Group{.first = op}).first->second.count;
+  }
+  std::vector<Group> sorted;
+  sorted.reserve(groups.size());
+  for (const auto& [key, group] : groups) sorted.push_back(group);
+  std::ranges::stable_sort(sorted, std::greater<>(), &Group::count);
+  std::vector<std::string> lines;
+  for (const Group& group : std::span(sorted).first(std::min(sorted.size(), client_errors_max)))
+    lines.push_back(
+        fmt::format("{} failed: {}", requests_named(group.first->kind, group.count), error_line(*group.first)));
+  return lines;
+}
+
+}  // namespace
+
+std::vector<FaultSpan> find_fault_spans(std::span<const FaultRecord> records) {
+  constexpr std::string_view ending = "end_of_";
+  std::map<std::string_view, std::deque<Time>> begun;
+  std::vector<FaultSpan> spans;
+  for (const FaultRecord& record : records) {
+    const bool is_end = record.name.starts_with(ending);
+    const std::string_view name = std::string_view(record.name).substr(is_end ? ending.size() : 0);
+    std::deque<Time>& begins = begun[name];
+    if (!is_end) {
+      begins.push_back(record.at);
+    } else if (!begins.empty()) {
+      spans.push_back({.name = std::string(name), .begin = begins.front(), .end = std::max(record.at, begins.front())});
+      begins.pop_front();
+    }
+  }
+  std::ranges::stable_sort(spans, {}, &FaultSpan::begin);
+  return spans;
+}
+
+Sufficiency find_sufficiency(std::span<const Operation> operations, std::string_view keyspace,
+                             const SufficiencyOptions& options) {
+  std::vector<const Operation*> requests;
+  for (const Operation& op : operations) {
+    if (op.keyspace == keyspace && op.kind != Kind::run) requests.push_back(&op);
+  }
+  const ByKey keys = by_key(operations, keyspace);
+  Sufficiency found{.missing = unmet_faults(options.faults, requests), .errors = {}};
+  for (std::string& one : missing_since(Time::min(), keys, options)) found.missing.push_back(std::move(one));
+  if (found.is_enough() && !options.faults.empty()) {
+    const auto [first, last] = std::ranges::minmax_element(options.faults, {}, &FaultSpan::begin);
+    found.missing = missing_baseline(requests, first->begin);
+    // What was served before a fault says nothing about the time after it.
+    for (const std::string& one : missing_since(last->begin, keys, options))
+      found.missing.push_back("since the last fault began, " + one);
+  }
+  if (!found.is_enough()) found.errors = frequent_errors(requests);
+  return found;
+}
+
+}  // namespace rift::chaos::check
