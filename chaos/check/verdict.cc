@@ -4,6 +4,7 @@
 #include <set>
 
 #include "chaos/check/incomplete.h"
+#include "chaos/check/stale_values.h"
 
 namespace rift::chaos::check {
 namespace {
@@ -119,7 +120,7 @@ Measured measure(const Evidence& evidence) {
   m.waits = find_waits(operations, evidence.keyspace, timeline);
   m.coverage = find_coverage(operations, evidence.keyspace);
   uncover_reset_counters(evidence, m);
-  m.staleness = evidence.merge.empty() ? find_stale_reads(operations, evidence.keyspace, evidence.newer_by)
+  m.staleness = evidence.merge.empty() ? find_stale_values(operations, evidence.keyspace, evidence.newer_by)
                                        : find_incomplete_reads(operations, evidence.keyspace);
   m.has_ledger = evidence.ledger.has_value();
   if (evidence.ledger) m.losses = find_losses(operations, evidence.keyspace, *evidence.ledger);

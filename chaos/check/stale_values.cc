@@ -1,0 +1,54 @@
+#include "chaos/check/stale_values.h"
+
+#include <algorithm>
+
+#include "chaos/check/model.h"
+
+namespace rift::chaos::check {
+namespace {
+
+bool extends_value(const Operation* op) { return op->kind == Kind::add || op->kind == Kind::append; }
+
+// An addition that does not say what it had read may have gone to a real set.
+bool is_written_back(std::span<const Operation* const> operations) {
+  const auto is_blind = [](const Operation* op) { return extends_value(op) && is_done_write(*op) && !op->expected; };
+  const Model model = model_of(operations);
+  return (model == Model::set || model == Model::list) && std::ranges::none_of(operations, is_blind);
+}
+
+std::vector<Operation> as_register(std::span<const Operation* const> operations) {
+  std::vector<Operation> plain;
+  for (const Operation* op : operations) {
+    const bool has_written = op->outcome != Outcome::not_done && op->expected && op->value;
+    if (extends_value(op) && !has_written) continue;
+    Operation& copy = plain.emplace_back(*op);
+    if (!extends_value(op)) continue;
+    copy.kind = Kind::write;
+    if (!op->expected->empty()) copy.value = op->expected->str() + ' ' + op->value->str();
+    copy.expected.reset();
+  }
+  return plain;
+}
+
+}  // namespace
+
+StalenessReport find_stale_values(std::span<const Operation> operations, std::string_view keyspace, NewerBy newer_by) {
+  StalenessReport all = find_stale_reads(operations, keyspace, newer_by);
+  for (const OfKey& key : by_key(operations, keyspace)) {
+    if (!is_written_back(key.operations)) continue;
+    const StalenessReport one = find_stale_reads(as_register(key.operations), keyspace, newer_by);
+    // A program may order the elements in its own way. objects.h judges where they came from.
+    if (!one.phantoms.empty()) continue;
+    all.reads += one.reads;
+    all.stale += one.stale;
+    all.worst = std::max(all.worst, one.worst);
+    all.indexes.insert(all.indexes.end(), one.indexes.begin(), one.indexes.end());
+    all.offenders.insert(all.offenders.end(), one.offenders.begin(), one.offenders.end());
+  }
+  std::ranges::sort(all.indexes);
+  std::ranges::stable_sort(all.offenders, std::greater<>(), &StaleRead::age);
+  if (all.offenders.size() > offenders_max) all.offenders.resize(offenders_max);
+  return all;
+}
+
+}  // namespace rift::chaos::check
