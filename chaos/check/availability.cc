@@ -56,7 +56,8 @@ SideAvailability availability_of(std::span<const Operation> operations, std::str
     const bool is_available = is_answered(op) && op.complete < timeline.heal;
     if (timeline.is_cut_at(op.scheduled)) {
       found.outcomes.add(op.outcome);
-      if (!is_in_grace(op.scheduled, timeline, options.grace)) {
+      const bool was_in_flight = is_answered(op) && !is_available && op.complete - op.scheduled <= wait_min;
+      if (!was_in_flight && !is_in_grace(op.scheduled, timeline, options.grace)) {
         count(found.all, is_available);
         count(op.kind == Kind::read ? found.reads : found.writes, is_available);
       }

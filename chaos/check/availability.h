@@ -2,7 +2,8 @@
 // answered before the heal. A condition that did not hold is an answer like any other, because the
 // node has compared it with the current state, which a side that must serve nothing cannot know. An
 // attempt counts at the time at which the open loop scheduled it. An answer after the heal is a
-// success of the healed network and does not count. Pure functions, called after a run.
+// success of the healed network and does not count; if it came within `wait_min`, its attempt was
+// merely in flight at the heal and is left out. Pure functions, called after a run.
 #pragma once
 
 #include <cstdint>

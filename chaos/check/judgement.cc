@@ -28,9 +28,14 @@ void Judgement::conclude(Row& run, Verdict without_findings) const {
   for (const Verdict grave : {Verdict::fail, Verdict::error, Verdict::inconclusive, Verdict::not_shown}) {
     if (run.verdict == without_findings && count(grave) > 0) run.verdict = grave;
   }
-  for (const auto& [verdict, text] : notes_) run.reasons.push_back(text);
+  // Reports show the first reason, so it must be one that explains the verdict.
+  for (const bool is_decisive : {true, false}) {
+    for (const auto& [verdict, text] : notes_) {
+      if ((verdict == run.verdict) == is_decisive) run.reasons.push_back(text);
+    }
+  }
   if (missed_ > 0 && !excuse_.empty()) run.reasons.push_back(excuse_);
-  if (missed_ > 0 && excuse_.empty() && missed_ == count(Verdict::fail))
+  if (missed_ > 0 && excuse_.empty() && missed_ == count(Verdict::fail) && run.measured.sufficiency.is_enough())
     run.reasons.emplace_back("only availability or timing expectations failed; consistency expectations held");
 }
 

@@ -17,37 +17,13 @@ void judge_adequacy(Judgement& judgement, const Evidence& evidence, const RowFac
   }
   for (const FaultProof& proof : facts.proofs)
     judgement.need(proof.count > 0, "a fault had no measurable effect ({}: 0)", proof.what);
-  const auto meets_cut = [&](const Operation& op) {
-    return op.keyspace == evidence.keyspace && op.complete >= evidence.timeline.cut;
-  };
-  judgement.need(evidence.links.empty() || std::ranges::any_of(evidence.operations, meets_cut),
-                 "the load ended before the first fault");
   const bool has_sides = !evidence.timeline.majority.empty() && !evidence.timeline.minority.empty();
   judgement.need(!has_sides || measured.contended_keys >= demands.contended_keys_min,
                  "only {} keys were contended across the sides; the check needs {}", measured.contended_keys,
                  demands.contended_keys_min);
-  judgement.need(measured.coverage.checked > 0 || !evidence.trouble.empty(),
-                 "nothing was checked: no operation that the checkers understand was served");
   judgement.need(evidence.final_state && measured.has_digests, "the final state of the replicas could not be read");
   judgement.need(evidence.mode == Mode::cp || evidence.ledger, "some lost-write logs could not be read at the end");
   judgement.add(Verdict::error, !evidence.trouble.empty(), "{}", evidence.trouble);
-}
-
-// Another store has no demands on its service. If it hardly serves even without a fault, the
-// figures describe its recipe or this machine.
-void judge_baseline(Judgement& judgement, const Evidence& evidence, const RowFacts& facts, const Tally& healed) {
-  Tally calm;
-  for (const Operation& op : evidence.operations) {
-    const bool is_calm = op.scheduled + facts.timeout < evidence.timeline.cut;
-    if (op.keyspace != evidence.keyspace || !is_calm || op.code == Code::unsupported) continue;
-    ++calm.attempts;
-    calm.available += is_answered(op) ? 1 : 0;
-  }
-  judgement.need(2 * calm.available >= calm.attempts,
-                 "only {} of {} requests were served before the first fault; check the recipe, or lower the load",
-                 calm.available, calm.attempts);
-  judgement.need(healed.attempts == 0 || healed.available > 0,
-                 "no request was served after the heal; raise 'length' to give the store more time");
 }
 
 void judge_times(Judgement& judgement, const Row& run, const RowFacts& facts, const Demands& demands) {
@@ -86,6 +62,8 @@ void judge_healed(Judgement& judgement, const SideAvailability& healed, const De
   if (healed.all.attempts > 0 && demands.answered_within != Duration::max())
     judgement.within(demands.answered_within, healed.first_success, "time to the first success after the heal");
   judgement.need(healed.all.attempts > 0 || demands.healed == Service::any, "no attempts after the heal");
+  judgement.need(healed.all.attempts == 0 || healed.all.available > 0,
+                 "no request was served after the heal; raise 'length' to allow more time");
   judgement.too_little_if(
       demands.healed == Service::high && healed.all.attempts > 0 && healed.all.ratio() < demands.availability_min,
       "after the heal, {} of {} requests were served, expected at least {:.0f} %", healed.all.available,
@@ -105,6 +83,23 @@ bool has_broken(const Row& run, const Demands& demands) {
   return wants_a_violation(demands) || is_unordered || m.staleness.stale > 0 || !m.lost.lost.empty() ||
          !m.vanished.lost.empty() || !m.elements.lost.empty() || m.counters.lost > 0 || !m.zombies.lost.empty() ||
          has_broken_object(m) || run.sessions.broken() > 0;
+}
+
+// PASS vouches for everything, EXPECTED only for what the demands name.
+Claims claims_of(const Row& run, const Demands& demands) {
+  if (!has_broken(run, demands)) return {};
+  const auto names_any = [](std::initializer_list<Violation> rules) {
+    return std::ranges::any_of(rules, [](Violation rule) { return rule != Violation::ignored; });
+  };
+  return {.fresh_reads = names_any({demands.not_linearizable, demands.stale, demands.sessions}),
+          .kept_writes = run.must_keep_writes || names_any({demands.lost, demands.sequential_lost, demands.zombies,
+                                                            demands.elements_lost, demands.additions_lost}),
+          .objects = names_any({demands.objects})};
+}
+
+void judge_sufficiency(Judgement& judgement, const Sufficiency& sufficiency) {
+  for (const std::string& sentence : sufficiency.missing) judgement.need(false, "{}", sentence);
+  for (const std::string& error : sufficiency.errors) judgement.need(false, "{}", error);
 }
 
 void choose_witness(Row& row) {
@@ -170,6 +165,9 @@ Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& asked)
   measure_row(run, evidence, demands);
   const SideAvailability healed = measure_healed(evidence, facts);
   run.healed = healed.all;
+  run.measured.sufficiency = find_sufficiency(
+      evidence.operations, evidence.keyspace,
+      {.claims = claims_of(run, demands), .faults = evidence.faults, .has_final_state = run.measured.has_final_state});
 
   Judgement judgement(evidence);
   judge_adequacy(judgement, evidence, facts, demands, run.measured);
@@ -181,10 +179,10 @@ Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& asked)
   if (demands.raft_assumptions_hold) judge_without_weak_reads(judgement, evidence, facts);
   // An interrupted run may answer too little.
   if (evidence.trouble.empty()) {
+    judge_sufficiency(judgement, run.measured.sufficiency);
     judge_sides(judgement, run, evidence, facts, demands);
     judge_times(judgement, run, facts, demands);
     judge_healed(judgement, healed, demands);
-    if (evidence.is_other_store) judge_baseline(judgement, evidence, facts, healed.all);
   }
   judgement.conclude(run, has_broken(run, demands) ? Verdict::expected : Verdict::pass);
   const bool hides_excuse = !evidence.excuse.empty() && std::ranges::count(run.reasons, evidence.excuse) == 0;

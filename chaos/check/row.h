@@ -2,6 +2,7 @@
 // demands name a violation that must occur and none does, the run is NOT SHOWN. Pure functions.
 #pragma once
 
+#include "chaos/check/latency.h"
 #include "chaos/check/sessions.h"
 #include "chaos/check/verdict.h"
 
@@ -124,6 +125,7 @@ struct Row {
   std::vector<std::string> reasons;  // one sentence each
   Measured measured;
   Tally healed;  // attempts after the heal, outside the grace period
+  std::vector<FaultLatency> latencies;
   std::optional<Duration> write_p50;
   // The longest time during the fault in which no node answered.
   Duration gap{};

@@ -68,6 +68,9 @@ SideAvailability availability_of_all(const Evidence& evidence, Time from, Time t
 }  // namespace
 
 void measure_row(Row& run, const Evidence& evidence, const Demands& demands) {
+  run.latencies = measure_latency(
+      evidence.operations, evidence.keyspace,
+      {.faults = evidence.faults, .read_level = evidence.read_level, .write_level = evidence.write_level});
   run.write_p50 = write_p50(evidence);
   run.gap = availability_of_all(evidence, evidence.timeline.cut, evidence.timeline.heal).longest_gap;
   if (demands.p99_factor_max) run.p99_factor = p99_factor(evidence);

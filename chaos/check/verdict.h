@@ -2,9 +2,10 @@
 // the demands of an experiment.
 //
 // A violation that the mode forbids is FAIL. One that it allows is EXPECTED. If nothing proves that
-// the fault had an effect, if there was too little load, or if the run itself was disturbed so that
-// missing answers cannot be held against the cluster, the verdict is INCONCLUSIVE. An interrupted
-// run is ERROR, unless its history shows a forbidden violation: wrong answers stay wrong.
+// the fault had an effect, if the history lacks evidence (sufficiency.h), or if the run itself was
+// disturbed so that missing answers cannot be held against the cluster, the verdict is
+// INCONCLUSIVE. An interrupted run is ERROR, unless its history shows a forbidden violation: wrong
+// answers stay wrong.
 #pragma once
 
 #include <cstdint>
@@ -21,6 +22,7 @@
 #include "chaos/check/lost.h"
 #include "chaos/check/objects.h"
 #include "chaos/check/staleness.h"
+#include "chaos/check/sufficiency.h"
 #include "chaos/check/zone.h"
 
 namespace rift::chaos::check {
@@ -46,6 +48,7 @@ struct Evidence {
   Level write_level = Level::majority;
   std::span<const Operation> operations;  // covers all keyspaces
   Timeline timeline;
+  std::vector<FaultSpan> faults;
   std::vector<LinkProof> links;  // every directed link that was cut
   // Nothing if an owner could not be asked, or if no majority of the copies agreed.
   std::optional<FinalState> final_state;
@@ -97,6 +100,8 @@ struct Measured {
   bool has_digests = false;    // there are as many as owners of a key
   std::uint64_t contended_keys = 0;
   std::uint64_t fault_proof = 0;  // the minimum over the links; 0 without links
+  // Set by judge(). Unless it is enough, finding no violation shows nothing.
+  Sufficiency sufficiency;
 
   Linearizable order() const;  // of all keys: registers and objects
   bool knows_losses(Mode mode) const { return mode == Mode::ap ? has_ledger : has_final_state; }
