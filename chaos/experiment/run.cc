@@ -322,6 +322,7 @@ class Runner {
     evidence.write_level = spec.write;
     evidence.operations = history.operations;
     evidence.timeline = strikes_->timeline(spec.mode);
+    evidence.faults = strikes_->fault_spans();
     evidence.links = strikes_->links();
     evidence.final_state = std::move(end.values);
     evidence.samples = stage_.samples(spec.name);

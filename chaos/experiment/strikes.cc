@@ -347,6 +347,23 @@ check::Timeline Strikes::timeline(Mode mode) const {
   return timeline;
 }
 
+std::vector<check::FaultSpan> Strikes::fault_spans() const {
+  std::vector<check::FaultSpan> all;
+  for (const Struck& struck : struck_) {
+    if (!struck.fault) continue;
+    fault::Nodes minority = struck.minority;
+    // A short fault makes no sides for the verdict, but it has them for the latencies.
+    if (minority.empty() && struck.is_felt) {
+      const auto* cut = struck.as<fault::Cut>();
+      minority = cut == nullptr ? fault::nodes_of(*struck.fault)
+                                : fault::sides_of(stage_.members(), cut->links(), std::nullopt).minority;
+    }
+    const Time end = struck.end == Time() ? stage_.now() : struck.end;
+    all.push_back({.name = struck.text, .begin = struck.begin, .end = end, .minority = std::move(minority)});
+  }
+  return all;
+}
+
 std::vector<check::LinkProof> Strikes::links() const {
   fault::Nodes stopped;
   for (const Struck& struck : struck_) {

@@ -29,6 +29,7 @@ class Strikes {
   std::string phase() const;
   // Nodes that a clock fault hits count as the minority only in ap keyspaces.
   check::Timeline timeline(Mode mode) const;
+  std::vector<check::FaultSpan> fault_spans() const;
   std::vector<check::LinkProof> links() const;
   void add_to(check::RowFacts& facts, const topology::Keyspace& keyspace) const;
   const std::vector<Struck>& struck() const { return struck_; }
