@@ -3,6 +3,7 @@
 #pragma once
 
 #include <charconv>
+#include <functional>
 #include <map>
 #include <string>
 #include <utility>
@@ -17,6 +18,8 @@ class MapStore final : public Store {
   void submit(const Ask& ask, Done done) override {
     ++submitted;
     if (is_silent) return pending.push_back(std::move(done));
+    if (const Code code = fails ? fails(ask.request.verb) : Code::ok; code != Code::ok)
+      return done(refuse({}, code, "sabotage"), now + Duration(1));
     const Response response = refusal.code == Code::ok ? carry_out(ask.request) : refusal;
     done(response, now + Duration(1));
   }
@@ -28,7 +31,8 @@ class MapStore final : public Store {
   };
   Time now{};
   bool is_silent = false;
-  Response refusal{};  // the answer to everything, unless its code is ok
+  Response refusal{};               // the answer to everything, unless its code is ok
+  std::function<Code(Verb)> fails;  // why a request fails; ok: it does not
   std::size_t submitted = 0;
   std::vector<Done> pending;
   std::map<std::string, std::map<std::string, Held>> maps;  // by keyspace
