@@ -39,24 +39,23 @@ class Artist {
   }
 
   Comic draw(std::size_t row, const OldRead& old) const {
+    const bool is_addition = old.newer.kind == check::Kind::add || old.newer.kind == check::Kind::append;
     return {.topic = Comic::Topic::stale_read,
             .row = row,
             .title = {.place = printable(thing(old.key), 60),
                       .thing = "a stale value",
                       .rest = fmt::format(" was read {} after a newer one had been acknowledged", in_seconds(old.age))},
-            .panels = draw_read(old)};
+            .panels = is_addition ? draw_missed_item(old) : draw_read(old)};
   }
 
   Comic draw(std::size_t row, const Refusal& refusal) const {
     const Deed& write = refusal.write;
-    const std::string item = name_in(write.value, write.kind), place = printable(thing(refusal.key), 60);
     std::vector<Panel> panels{
         {.picture = Picture::write,
          .at = write.began,
-         .text = fmt::format("At {}, {} tries to {} {} to {}.", moment(write.began), client_of(write),
-                             to_string(write.kind), item, place),
+         .text = fmt::format("At {}, {} sends a write.", moment(write.began), client_of(write)),
          .node = write.node,
-         .label = item},
+         .label = "write"},
         {.picture = Picture::read,
          .at = write.ended,
          .text = fmt::format("Nothing is stored, and the client gets an error: \"{}\"", printable(refusal.error, 160)),
@@ -65,9 +64,9 @@ class Artist {
     add_fault(panels, write.began, write.ended);
     return {.topic = Comic::Topic::refusal,
             .row = row,
-            .title = {.place = place,
-                      .thing = item,
-                      .rest = fmt::format(" was refused while {} was cut off", to_string(write.node))},
+            .title = {.place = to_string(write.node),
+                      .thing = "a write",
+                      .rest = " was refused while the node was cut off"},
             .panels = std::move(panels)};
   }
 
@@ -174,6 +173,24 @@ class Artist {
                              found),
          .node = old.read.node,
          .label = found}};
+    add_fault(panels, old.newer.began, old.read.ended);
+    return panels;
+  }
+
+  std::vector<Panel> draw_missed_item(const OldRead& old) const {
+    const std::string item = name_in(old.newer.value, old.newer.kind), place = printable(thing(old.key), 60);
+    std::vector<Panel> panels{{.picture = Picture::write,
+                               .at = old.newer.ended,
+                               .text = fmt::format("{} adds {} to {}. The write is acknowledged at {}.",
+                                                   client_of(old.newer), item, place, moment(old.newer.ended)),
+                               .node = old.newer.node,
+                               .label = '+' + item},
+                              {.picture = Picture::read,
+                               .at = old.read.began,
+                               .text = fmt::format("At {}, {} reads {} and still gets it without {}.",
+                                                   moment(old.read.began), client_of(old.read), place, item),
+                               .node = old.read.node,
+                               .label = "no " + item}};
     add_fault(panels, old.newer.began, old.read.ended);
     return panels;
   }

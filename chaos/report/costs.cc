@@ -134,8 +134,10 @@ class Finder {
     auto read = deed(stale.read), newer = deed(stale.newer);
     if (!read || !newer) return;
     const check::Operation &found = *find(stale.read), &missed = *find(stale.newer);
-    read->value = excerpt_of(found.value, missed.value);
-    newer->value = excerpt_of(missed.value, found.value);
+    if (!is_element(*newer)) {
+      read->value = excerpt_of(found.value, missed.value);
+      newer->value = excerpt_of(missed.value, found.value);
+    }
     costs_.old_reads.push_back({found.key.str(), *read, *newer, stale.age});
   }
 
@@ -155,7 +157,7 @@ class Finder {
     if (toll.total() > 0 || (has_looked && m.knows_losses(row_.mode))) costs_.toll = toll;
   }
 
-  // Takes the last refused item, or else the last refused value: by then the node knows the reason.
+  // Takes the last refused write: by then the node knows the reason.
   void add_refusal() {
     const auto cut = std::ranges::find_if(struck_, is_cut);
     if (cut == struck_.end()) return;
@@ -164,14 +166,12 @@ class Finder {
       const bool is_refused = op.outcome == Outcome::not_done && outcome_of(op.code) == Outcome::not_done &&
                               !check::is_answered(op) && op.code != Code::unsupported && op.code != Code::overloaded &&
                               op.code != Code::unreachable;
-      const bool is_wanted = op.kind == check::Kind::add || (op.kind == check::Kind::write && !costs_.refusal);
+      const bool is_wanted = op.kind == check::Kind::add || op.kind == check::Kind::write;
       if (!is_refused || !is_wanted || op.keyspace != row_.keyspace || !holds(cut->minority, op.node)) continue;
       const auto write = deed(op.index);
       if (!write || op.invoke < cut->begin || (cut->end != Time() && op.complete > cut->end)) continue;
-      costs_.refusal = {.key = op.key.str(),
-                        .write = *write,
-                        .error = op.error.empty() ? std::string(to_string(op.code)) : kept(op.error)};
-      if (op.kind == check::Kind::add) return;
+      costs_.refusal = {.write = *write, .error = op.error.empty() ? std::string(to_string(op.code)) : kept(op.error)};
+      return;
     }
   }
 

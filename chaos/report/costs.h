@@ -60,7 +60,6 @@ struct OldRead {
 
 // A write that a node refused while it was cut off.
 struct Refusal {
-  std::string key;
   Deed write;
   std::string error;
 };

@@ -153,7 +153,8 @@ std::vector<Figure> figures_of(const Story& story) { return Figures(story).colle
 std::string order_figure(const Measured& m) {
   if (m.order() == check::Linearizable::no) return "no";
   if (m.coverage.checked == 0) return "-";
-  return m.order() == check::Linearizable::yes ? "yes" : "undecided";
+  if (m.order() != check::Linearizable::yes) return "undecided";
+  return m.sufficiency.is_enough() ? "yes" : "not shown";
 }
 
 std::string stale_figure(const Measured& m) { return m.staleness.reads == 0 ? "-" : grouped(m.staleness.stale); }

@@ -10,9 +10,13 @@
 namespace rift::chaos::report {
 
 // The text "2.5 s" repeats the default of check::AvailabilityOptions::grace.
+constexpr std::string_view served_note =
+    "A share leaves out the first 2.5 s after each change; the counts do not. A failed condition is not done, but "
+    "served.";
 constexpr std::string_view figures_note =
     "EXPECTED: anomalies that the settings allow. Served: the share of requests that were sent and served during the "
-    "faults, excluding the first 2.5 s after each change. A dash: not measured.";
+    "faults, excluding the first 2.5 s after each change. A failed condition is not done, but served. A dash: not "
+    "measured.";
 constexpr std::string_view lower_bound_note =
     "Losses that are derived from the final state are a lower bound, because a later write can hide one.";
 

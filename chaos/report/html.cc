@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "chaos/report/html_parts.h"
+#include "chaos/report/latency_table.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::report {
@@ -24,7 +25,9 @@ std::string_view motto(const check::Row& row) {
 std::string reason_of(const check::Row& row) {
   if (row.reasons.empty()) return "";
   const bool is_good = row.verdict == check::Verdict::pass || row.verdict == check::Verdict::expected;
-  const std::string reason = escaped(row.reasons.front(), 300);
+  std::string reason = escaped(row.reasons.front(), 300);
+  const std::vector<std::string>& errors = row.measured.sufficiency.errors;
+  if (row.verdict == check::Verdict::inconclusive && !errors.empty()) reason += "<br>" + escaped(errors.front(), 300);
   return is_good ? "<p><small>" + reason + "</small></p>" : "<p class='reason'>" + reason + "</p>";
 }
 
@@ -142,8 +145,8 @@ std::string overview_html(const Story& story) {
 }
 
 std::string appendix_html(const Story& story) {
-  return verdicts_html(story) + promises_html(story) + objects_html(story) + course_html(story) + faults_html(story) +
-         source_html(story);
+  return verdicts_html(story) + latency_html(story) + promises_html(story) + objects_html(story) + course_html(story) +
+         faults_html(story) + source_html(story);
 }
 
 std::string html(const Story& story) {

@@ -106,7 +106,7 @@ std::string plain_headline(const Story& story) {
   const auto& rows = story.results.rows;
   const auto is_counted = [&story](const check::Row& row) { return story.costs_of(row).toll.has_value(); };
   const auto is_open = [&](const check::Row& row) {
-    return !is_counted(row) && row.verdict != check::Verdict::skipped;
+    return (!is_counted(row) || !row.measured.sufficiency.is_enough()) && row.verdict != check::Verdict::skipped;
   };
   const bool is_known = std::ranges::any_of(rows, is_counted) && std::ranges::none_of(rows, is_open);
   for (const Costs& costs : story.costs) {

@@ -40,15 +40,31 @@ Duration step_of(Duration length) {
 }
 
 void count_fate(Fates& fates, const check::Operation& op, Time heal) {
+  const bool is_late = op.complete >= heal;
+  if (check::is_write(op)) {
+    ++fates.writes.attempts;
+    fates.writes.available += check::is_answered(op) && !is_late ? 1 : 0;
+  }
   if (check::is_answered(op)) {
     ++fates.answered;
-    fates.late += op.complete >= heal ? 1 : 0;
+    fates.late += is_late ? 1 : 0;
+    fates.held += is_late && op.complete - op.scheduled > check::wait_min ? 1 : 0;
   } else {
     ++(op.outcome == Outcome::not_done ? fates.refused : fates.silent);
   }
 }
 
 }  // namespace
+
+Fates operator+(const Fates& a, const Fates& b) {
+  return {.answered = a.answered + b.answered,
+          .refused = a.refused + b.refused,
+          .silent = a.silent + b.silent,
+          .late = a.late + b.late,
+          .held = a.held + b.held,
+          .writes = {.attempts = a.writes.attempts + b.writes.attempts,
+                     .available = a.writes.available + b.writes.available}};
+}
 
 const SidePace* Pace::find(check::Side side) const {
   const auto found = std::find_if(sides.begin(), sides.end(), [side](const SidePace& one) { return one.side == side; });
@@ -69,7 +85,9 @@ Pace measure_pace(std::span<const check::Operation> operations, std::string_view
   }
   std::vector<std::vector<Latencies>> latencies(pace.sides.size(), std::vector<Latencies>(steps));
   for (const check::Operation& op : operations) {
-    if (op.keyspace != keyspace || op.kind == history::Kind::run || op.scheduled < timeline.start) continue;
+    if (op.keyspace != keyspace || op.kind == history::Kind::run) continue;
+    count_fate(pace.whole, op, Time::max());
+    if (op.scheduled < timeline.start) continue;
     const auto at = static_cast<std::size_t>((op.scheduled - timeline.start) / pace.step);
     for (std::size_t i = 0; i < pace.sides.size() && at < steps; ++i) {
       if (!is_on(op, pace.sides[i].side)) continue;

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "chaos/check/timeline.h"
+#include "chaos/check/availability.h"
 
 namespace rift::chaos::report {
 
@@ -25,8 +25,12 @@ struct Fates {
   std::uint64_t refused = 0;
   std::uint64_t silent = 0;  // nobody knows what became of them
   std::uint64_t late = 0;    // of the answered ones: only after the faults
+  std::uint64_t held = 0;    // of the late ones: those that were not merely in flight at the end
+  check::Tally writes{};     // served in time
   std::uint64_t total() const { return answered + refused + silent; }
+  std::uint64_t in_time() const { return answered - late; }
 };
+Fates operator+(const Fates& a, const Fates& b);
 
 struct SidePace {
   check::Side side = check::Side::none;
@@ -37,6 +41,7 @@ struct SidePace {
 struct Pace {
   Duration step{};
   std::vector<SidePace> sides;  // those that have clients: majority, minority, none (roaming)
+  Fates whole{};                // of all requests of the run
 
   const SidePace* find(check::Side side) const;
 };

@@ -27,7 +27,8 @@ std::uint64_t broken_keys(const check::Measured& m) {
 Promise judge_order(const check::Measured& m) {
   const std::uint64_t keys = m.linearizability.keys + m.objects.keys, broken = broken_keys(m);
   if (m.order() == Linearizable::no)
-    return {.seen = Seen::broken, .why = fmt::format("{} of {}", grouped(broken), counted(keys, "key", "keys"))};
+    return {.seen = Seen::broken,
+            .why = broken == 0 ? "" : fmt::format("{} of {}", grouped(broken), counted(keys, "key", "keys"))};
   if (m.order() == Linearizable::inconclusive) return {.seen = Seen::not_shown, .why = "could not be decided"};
   if (m.coverage.checked == 0) return {.seen = Seen::not_shown, .why = "nothing was checked"};
   return {.seen = Seen::held, .why = counted(keys, "key", "keys")};
@@ -49,11 +50,12 @@ Promise judge_durability(const check::Measured& m, const Costs& costs) {
   return {.seen = Seen::held, .why = "no loss found"};
 }
 
-Promise judge_agreement(const check::Measured& m) {
+Promise judge_agreement(const check::Measured& m, bool has_faults) {
   if (!m.has_digests) return {.seen = Seen::not_shown, .why = "not every replica could be read"};
   if (!m.digests_equal) return {.seen = Seen::broken, .why = "the replicas differ at the end"};
   return {.seen = Seen::held,
-          .why = m.convergence.took ? in_seconds(*m.convergence.took) + " after the last fault" : "at the end"};
+          .why = m.convergence.took && has_faults ? in_seconds(*m.convergence.took) + " after the last fault"
+                                                  : "at the end"};
 }
 
 }  // namespace
@@ -125,7 +127,11 @@ Promises judge_promises(const check::Row& row, const Costs& costs, const experim
     if (spec == nullptr || !spec->wall_clock) back = judge_session(row.sessions.reads_back, row.sessions.judged);
     own = judge_session(row.sessions.unread_writes, row.sessions.judged);
   }
-  Promises promises{order, back, own, judge_agreement(row.measured), judge_durability(row.measured, costs)};
+  Promises promises{order, back, own, judge_agreement(row.measured, !experiment.steps.empty()),
+                    judge_durability(row.measured, costs)};
+  for (Promise& promise : promises) {
+    if (promise.seen == Seen::held && !row.measured.sufficiency.is_enough()) promise = {.why = "too little evidence"};
+  }
   promises[0].is_made = is_ordered;
   promises[1].is_made = promises[2].is_made = is_ordered || (row.mode == Mode::ap && experiment.tokens);
   promises[3].is_made = row.store.empty();

@@ -154,6 +154,36 @@ void put_coverage(Json& row, const check::Coverage& coverage) {
   for (const auto& [name, count] : coverage.unchecked) row["not_checked"][name] = number(count);
 }
 
+Json latency_json(const check::Latency& latency) {
+  const auto microseconds = [&latency](Duration took) {
+    const auto count = std::max<std::int64_t>(std::chrono::ceil<std::chrono::microseconds>(took).count(), 0);
+    return latency.served == 0 ? Json() : Json(std::to_string(count));
+  };
+  return {{"requests", number(latency.requests)},
+          {"served", number(latency.served)},
+          {"p50_us", microseconds(latency.p50)},
+          {"p99_us", microseconds(latency.p99)}};
+}
+
+Json latencies_json(const check::Row& row) {
+  const auto phase = [](const check::PhaseLatency& one) {
+    return Json{{"reads", latency_json(one.reads)}, {"writes", latency_json(one.writes)}};
+  };
+  Json out = Json::array();
+  for (const auto& [fault, sides] : row.latencies) {
+    for (const check::SideLatency& one : sides) {
+      Json entry = Json::object();
+      if (fault) entry["fault"] = fault->name, entry["begin_ms"] = milliseconds(fault->begin.time_since_epoch());
+      entry["side"] = to_string(one.side);
+      entry["level"] = row.store.empty() ? std::string(to_string(one.level)) : row.keyspace;
+      entry["before"] = phase(one.before);
+      if (fault) entry["during"] = phase(one.during);
+      out.push_back(std::move(entry));
+    }
+  }
+  return out;
+}
+
 std::string_view mode_json(const check::Row& row) {
   if (row.store.empty()) return to_string(row.mode);
   return row.store.find("Redis") != std::string::npos ? "redis" : "store";
@@ -172,7 +202,10 @@ Json row_json(const check::Row& row) {
   }
   if (!m.merge.empty()) out["merge"] = m.merge;
   out["reasons"] = Json(row.reasons);
-  out["linearizable"] = m.coverage.checked == 0 ? Json() : linearizable(m.order());
+  out["missing_evidence"] = m.sufficiency.missing;
+  out["client_errors"] = m.sufficiency.errors;
+  const bool is_shown = m.sufficiency.is_enough() || m.order() == check::Linearizable::no;
+  out["linearizable"] = m.coverage.checked > 0 && is_shown ? linearizable(m.order()) : Json();
   put_coverage(out, m.coverage);
   out["operations"] = number(m.linearizability.operations + m.objects.operations);
   out["contended_keys"] = number(m.contended_keys);
@@ -182,6 +215,7 @@ Json row_json(const check::Row& row) {
     out["sides"]["roaming"] = side(m.roaming);
     out["availability"]["roaming"] = share_json(m.roaming.all);
   }
+  out["latency"] = latencies_json(row);
   out["write_outage_ms"] = gap_json(m.majority_writes);
   out["waited"] = number(m.waits.count);
   if (m.waits.count > 0) out["longest_wait_ms"] = milliseconds(m.waits.longest);

@@ -51,7 +51,6 @@ Story make_story(const experiment::Experiment& experiment, const experiment::Out
   story.name = experiment.name;
   story.title = experiment.title;
   story.source = experiment.source;
-  story.has_steps = !experiment.steps.empty();
   story.results = outcome.results;
   story.timeline = outcome.timeline;
   story.leaders = outcome.leaders;

@@ -26,8 +26,7 @@ struct Strip {
 struct Story {
   std::string name;  // of the experiment
   std::string title;
-  std::string source;      // the file of the experiment
-  bool has_steps = false;  // the experiment has faults, whether or not one struck
+  std::string source;  // the file of the experiment
   check::Results results;
   check::Timeline timeline;
   // One for each row of the results, in their order.
@@ -59,17 +58,19 @@ Story make_story(const experiment::Experiment& experiment, const experiment::Out
 struct Summary {
   std::string opening;
   struct Part {
-    std::string label;  // "CP (bank)"
+    std::string label;  // "CP bank"
     Mode mode = Mode::cp;
     std::string text;
+    // For a terminal, where the table has the details: the service, then the responses.
+    std::vector<std::string> brief;
   };
   std::vector<Part> parts;   // one for each row of the results, in their order
-  std::string text() const;  // everything on one line
+  std::string text() const;  // the opening and the brief sentences, in lines of at most 78 columns
 };
 Summary summarize(const Story& story);
 
-// A table in plain text, at most 78 columns wide, with one column per keyspace. `colour` adds ANSI
-// colours to the verdicts.
+// A table in plain text, at most 78 columns wide, with one column per keyspace; then the latencies
+// and the reasons. `colour` adds ANSI colours to the verdicts.
 struct TableOptions {
   bool colour = false;
 };

@@ -1,146 +1,36 @@
 // The sentences about a run. They name what was refused and what was lost, in plain words.
 #include <algorithm>
+#include <sstream>
+#include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "base/node_list.h"
 #include "base/text.h"
+#include "chaos/report/columns.h"
 #include "chaos/report/fault_words.h"
 #include "chaos/report/objects.h"
+#include "chaos/report/service_words.h"
 #include "chaos/report/story.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::report {
 namespace {
 
-using check::Side;
-constexpr std::size_t nodes_named_max = 4;
+constexpr std::size_t summary_width = 78;
+constexpr std::size_t summary_label_max = 24;
+constexpr std::string_view too_little = "there is too little evidence to judge the responses";
 
-// "the 3-node side" of a split, else the nodes by name.
-std::string name_of(const Story& story, Side side) {
-  const auto& nodes = side == Side::majority ? story.timeline.majority : story.timeline.minority;
-  if (story.was_split()) return fmt::format("the {}-node side", nodes.size());
-  if (nodes.size() <= nodes_named_max) return listed(nodes);
-  return story.has_sides() ? fmt::format("the other {} nodes", nodes.size())
-                           : fmt::format("the {} nodes", nodes.size());
-}
-
-std::string majority_of_cp(const Story& story, const check::SideAvailability& side) {
-  const std::string name = name_of(story, Side::majority);
-  if (side.outcomes.total() == 0) return name + " got no requests";
-  if (!side.first_success) return name + " served no requests";
-  if (*side.first_success < std::chrono::milliseconds(100)) return name + " kept serving requests";
-  return fmt::format("{} resumed service after {}", name, in_seconds(*side.first_success));
-}
-
-std::string minority_of_cp(const Story& story, const check::SideAvailability& side) {
-  const std::string name = name_of(story, Side::minority);
-  const check::OutcomeCounts& counts = side.outcomes;
-  if (counts.total() == 0) return name + " got no requests";
-  if (!story.was_split() && side.all.available > 0)
-    return fmt::format("{} served {} of requests", name, percent(side.all.ratio()));
-  if (story.was_split() && side.late_done > 0) {
-    return fmt::format("{} served {} of {} requests although it was cut off", name, grouped(side.late_done),
-                       grouped(counts.total()));
-  }
-  // A dead node refuses nothing: its clients find nobody.
-  const auto is_death = [](const experiment::Struck& one) {
-    return one.as<fault::Kill>() != nullptr || one.as<fault::PowerLoss>() != nullptr;
-  };
-  if (std::any_of(story.struck.begin(), story.struck.end(), is_death)) return name + " served no requests";
-  if (counts.not_done == counts.total())
-    return fmt::format("{} refused all {} requests", name, grouped(counts.total()));
-  if (counts.ok == counts.total())
-    return fmt::format("{} eventually served {}", name, counted(counts.ok, "request", "requests"));
-  if (counts.not_done == 0) return fmt::format("{} did not respond to {}", name, counted(counts.unknown, "request"));
-  if (counts.unknown == 0) return fmt::format("{} refused {}", name, counted(counts.not_done, "request"));
-  return fmt::format("{} refused {} and did not respond to {}", name, counted(counts.not_done, "request"),
-                     grouped(counts.unknown));
-}
-
-std::string sides_of_ap(const Story& story, const check::Measured& m) {
-  for (const Side side : {Side::majority, Side::minority}) {
-    if ((side == Side::majority ? m.majority : m.minority).outcomes.total() == 0)
-      return name_of(story, side) + " got no requests";
-  }
-  // The grace period after the cut does not count (chaos/check/availability.h).
-  if (m.majority.all.attempts == 0 || m.minority.all.attempts == 0)
-    return story.was_split() ? "the network partition was too short to measure availability"
-                             : "the faults were too short to measure availability";
-  const double low = std::min(m.majority.all.ratio(), m.minority.all.ratio());
-  if (low >= 0.99)
-    return (story.was_split() ? "both sides served " : "all nodes served ") + percent(low) + " of requests";
-  const auto share = [](const check::Tally& tally) { return tally.available == 0 ? "0 %" : percent(tally.ratio()); };
-  return fmt::format("{} served {} of requests, {} {}", name_of(story, Side::majority), share(m.majority.all),
-                     name_of(story, Side::minority), share(m.minority.all));
-}
-
-// Other stores may serve reads and writes very differently, and take long to fail over.
-std::string sides_of_store(const Story& story, const check::Measured& m) {
-  const check::SideAvailability& writes = m.majority_writes;
-  std::string majority = majority_of_cp(story, m.majority);
-  if (writes.outcomes.total() > 0)
-    majority = name_of(story, Side::majority) + " served no writes" +
-               (writes.first_success ? " for " + in_seconds(writes.longest_gap) : "");
-  if (writes.first_success && writes.longest_gap <= check::wait_min)
-    majority = name_of(story, Side::majority) + " kept serving writes";
-  if (m.minority.outcomes.total() == 0) return majority;
-  if (m.minority.all.available == 0)
-    return fmt::format("{}, {} served {} of {} requests", majority, name_of(story, Side::minority),
-                       grouped(m.minority.late_done), grouped(m.minority.outcomes.total()));
-  std::vector<std::string> shares;
-  if (m.minority.reads.attempts > 0) shares.push_back(answered(m.minority.reads) + " of reads");
-  if (m.minority.writes.attempts > 0) shares.push_back(answered(m.minority.writes) + " of writes");
-  return fmt::format("{}, {} served {}", majority, name_of(story, Side::minority), listed(shares));
-}
-
-std::string tell_fates(std::span<const SidePace> sides) {
-  Fates all;
-  for (const SidePace& side : sides) {
-    all.answered += side.during.answered;
-    all.refused += side.during.refused;
-    all.silent += side.during.silent;
-    all.late += side.during.late;
-  }
-  if (all.total() == 0) return "no requests were sent in that time";
-  const std::string late = all.late == 0 ? "" : fmt::format(" ({} only afterwards)", grouped(all.late));
-  if (all.answered == all.total()) return fmt::format("all {} requests were served{}", grouped(all.total()), late);
-  std::vector<std::string> rest;
-  if (all.refused > 0) rest.push_back(grouped(all.refused) + (all.refused == 1 ? " was refused" : " were refused"));
-  if (all.silent > 0) rest.push_back(grouped(all.silent) + " got no response");
-  return fmt::format("{} of {} requests were served, {}", all.answered == 0 ? "none" : grouped(all.answered),
-                     grouped(all.total()), listed(rest));
-}
-
-std::vector<std::string> tell_service(const Story& story, const check::Row& row, const Pace& pace) {
-  const check::Measured& m = row.measured;
-  std::vector<std::string> parts;
-  const SidePace* roaming = pace.find(Side::none);
-  if (!story.has_sides()) {
-    if (!pace.sides.empty()) parts.push_back(tell_fates(pace.sides));
-  } else {
-    if (roaming == nullptr || pace.sides.size() > 1)
-      parts.push_back(!row.store.empty() ? sides_of_store(story, m)
-                      : row.mode == Mode::ap
-                          ? sides_of_ap(story, m)
-                          : majority_of_cp(story, m.majority) + ", " + minority_of_cp(story, m.minority));
-    if (roaming != nullptr) parts.push_back("for roaming clients during the faults, " + tell_fates({roaming, 1}));
-  }
-  if (m.waits.count > 0)
-    parts.push_back(fmt::format("{} waited up to {}", counted(m.waits.count, "served request", "served requests"),
-                                in_seconds(m.waits.longest)));
-  return parts;
-}
-
-std::string tell_stale(const check::StalenessReport& staleness) {
-  return fmt::format("{} stale (by up to {})", counted(staleness.stale, "read was", "reads were"),
-                     in_seconds(staleness.worst));
+std::string tell_stale(const check::StalenessReport& staleness, Detail detail) {
+  const std::string text = counted(staleness.stale, "read was stale", "reads were stale");
+  return detail == Detail::brief ? text : fmt::format("{} (by up to {})", text, in_seconds(staleness.worst));
 }
 
 // The figures of the table. Names one thing: people remember the milk, not the number.
-std::string tell_toll(const Toll& toll, const Loss* example) {
+std::string tell_toll(const Toll& toll, const Loss* example, Detail detail) {
   std::string text = counted(toll.total(), "acknowledged write was lost", "acknowledged writes were lost");
+  if (detail == Detail::brief) return text;
   std::vector<std::string> causes;
   const auto add = [&](std::uint64_t count, std::string_view cause) {
     if (count > 0) causes.push_back(fmt::format("{} {}", grouped(count), cause));
@@ -157,9 +47,9 @@ std::string tell_toll(const Toll& toll, const Loss* example) {
 }
 
 // What clients had been told is stored, and is gone.
-std::vector<std::string> tell_lost(const check::Measured& m, const Costs& costs) {
+std::vector<std::string> tell_lost(const check::Measured& m, const Costs& costs, Detail detail) {
   std::vector<std::string> parts;
-  if (costs.toll && costs.toll->total() > 0) parts.push_back(tell_toll(*costs.toll, costs.example()));
+  if (costs.toll && costs.toll->total() > 0) parts.push_back(tell_toll(*costs.toll, costs.example(), detail));
   if (m.counters.lost > 0)
     parts.push_back(counted(m.counters.lost, "acknowledged increment is", "acknowledged increments are") +
                     " missing from the counters");
@@ -169,18 +59,27 @@ std::vector<std::string> tell_lost(const check::Measured& m, const Costs& costs)
   return parts;
 }
 
-std::string wrong_answers(const check::Measured& m, const Costs& costs) {
+// What no mode allows.
+std::vector<std::string> tell_impossible(const check::Measured& m) {
   std::vector<std::string> parts;
-  if (m.staleness.stale > 0) parts.push_back(tell_stale(m.staleness));
-  for (std::string& lost : tell_lost(m, costs)) parts.push_back(std::move(lost));
   if (!m.foreign.empty())
     parts.push_back(counted(m.foreign.size(), "value", "values") + " in the final state matched no write");
   if (!m.staleness.phantoms.empty())
     parts.push_back(counted(m.staleness.phantoms.size(), "read", "reads") + " returned a value that no client wrote");
+  return parts;
+}
+
+std::string wrong_answers(const check::Row& row, const Costs& costs, Detail detail) {
+  const check::Measured& m = row.measured;
+  std::vector<std::string> parts;
+  if (m.staleness.stale > 0) parts.push_back(tell_stale(m.staleness, detail));
+  for (std::string& lost : tell_lost(m, costs, detail)) parts.push_back(std::move(lost));
+  for (std::string& one : tell_impossible(m)) parts.push_back(std::move(one));
   if (!parts.empty()) return fmt::format("{}", fmt::join(parts, "; "));
+  if (!row.reads_back.empty()) return "a client's reads went back in time";
   switch (m.order()) {
     case check::Linearizable::yes:
-      return "no response violated consistency";
+      return std::string(m.sufficiency.is_enough() ? "no response violated consistency" : too_little);
     case check::Linearizable::no:
       return "the history is not linearizable";
     case check::Linearizable::inconclusive:
@@ -198,7 +97,8 @@ std::string tell_unchecked(const check::Coverage& coverage) {
 
 std::string tell_agreement(const Story& story, const check::Measured& m) {
   if (!m.digests_equal) return "the replicas were not seen to converge";
-  if (!m.convergence.took) return "the replicas had converged by the end";
+  if (!m.convergence.took || std::ranges::none_of(story.struck, has_struck))
+    return "the replicas had converged by the end";
   const std::string_view event = story.was_split() ? "the heal" : "the last fault";
   if (*m.convergence.took < std::chrono::milliseconds(50))
     return fmt::format("the replicas converged immediately after {}", event);
@@ -221,19 +121,29 @@ std::string tell_zombies(const check::LostReport& zombies) {
                      counted(zombies.judged, "deleted key", "deleted keys"));
 }
 
-std::string tell_ap(const Story& story, const check::Measured& m, const Costs& costs) {
+// Empty unless no write was lost, or that is unknown.
+std::string tell_no_loss(const check::Row& row, const Costs& costs) {
+  const check::Measured& m = row.measured;
+  if (!m.merge.empty()) return tell_kept(m);
+  if (!costs.toll || !m.has_final_state) return "lost writes could not be determined";
+  const bool has_loss = costs.toll->total() + m.counters.lost + m.zombies.lost.size() > 0;
+  return has_loss || !row.sequentially_lost.lost.empty() ? "" : "no acknowledged write was lost";
+}
+
+std::string tell_ap(const Story& story, const check::Row& row, Detail detail) {
+  const check::Measured& m = row.measured;
+  const bool is_enough = m.sufficiency.is_enough();
   std::vector<std::string> parts;
-  // Unless the keyspace merges, only reads of registers are judged as stale.
-  if (m.staleness.stale > 0) parts.push_back(tell_stale(m.staleness));
-  if (m.staleness.stale == 0 && m.staleness.reads > 0 && m.objects.findings.empty())
+  if (m.staleness.stale > 0) parts.push_back(tell_stale(m.staleness, detail));
+  if (is_enough && m.staleness.stale == 0 && m.staleness.reads > 0 && m.objects.findings.empty())
     parts.emplace_back("no read was stale");
-  std::vector<std::string> lost = tell_lost(m, costs);
-  if (const std::string kept = m.merge.empty() ? "" : tell_kept(m); !kept.empty()) lost.push_back(kept);
-  if (lost.empty() && m.zombies.lost.empty())
-    lost.emplace_back(m.has_ledger ? "no acknowledged write was lost" : "lost writes could not be determined");
-  if (m.zombies.judged > 0) lost.push_back(tell_zombies(m.zombies));
-  parts.insert(parts.end(), lost.begin(), lost.end());
-  parts.push_back(tell_agreement(story, m));
+  for (std::string& lost : tell_lost(m, story.costs_of(row), detail)) parts.push_back(std::move(lost));
+  if (std::string kept = tell_no_loss(row, story.costs_of(row)); is_enough && !kept.empty())
+    parts.push_back(std::move(kept));
+  if (!m.zombies.lost.empty() || (is_enough && m.zombies.judged > 0)) parts.push_back(tell_zombies(m.zombies));
+  for (std::string& one : tell_impossible(m)) parts.push_back(std::move(one));
+  if (parts.empty() && !is_enough) parts.emplace_back(too_little);
+  if (detail == Detail::full || !m.digests_equal) parts.push_back(tell_agreement(story, m));
   return fmt::format("{}", fmt::join(parts, "; "));
 }
 
@@ -247,21 +157,29 @@ std::string tell_jobs(const std::vector<std::string>& jobs, std::string_view fat
   return fmt::format("{} {} ({})", counted(jobs.size(), "job", "jobs"), fate, listed(names));
 }
 
-std::string tell_row(const Story& story, const check::Row& row, const Pace& pace) {
+std::string tell_answers(const Story& story, const check::Row& row, Detail detail) {
   const check::Measured& m = row.measured;
-  if (m.coverage.outcomes.total() == 0) {
-    if (row.verdict != check::Verdict::skipped) return "nothing was checked.";
-    return row.store.empty() ? "no client used it." : "it did not run.";
+  std::vector<std::string> parts{m.coverage.checked == 0 ? "nothing was checked"
+                                 : row.mode == Mode::cp  ? wrong_answers(row, story.costs_of(row), detail)
+                                                         : tell_ap(story, row, detail)};
+  if (m.jobs.acknowledged > 0) {
+    if (m.jobs.pending > 0) parts.push_back(counted(m.jobs.pending, "job", "jobs") + " had not run by the end");
+    if (m.jobs.pending == 0 || !m.jobs.lost.empty()) parts.push_back(tell_jobs(m.jobs.lost, "got lost"));
+    parts.push_back(tell_jobs(m.jobs.repeated, "ran twice"));
   }
-  std::vector<std::string> parts = tell_service(story, row, pace);
-  const Costs& costs = story.costs_of(row);
-  parts.push_back(m.coverage.checked == 0 ? "nothing was checked"
-                  : row.mode == Mode::cp  ? wrong_answers(m, costs)
-                                          : tell_ap(story, m, costs));
-  if (m.jobs.acknowledged > 0)
-    parts.insert(parts.end(), {tell_jobs(m.jobs.lost, "got lost"), tell_jobs(m.jobs.repeated, "ran twice")});
   if (!m.coverage.unchecked.empty()) parts.push_back(tell_unchecked(m.coverage));
-  return fmt::format("{}.", fmt::join(parts, "; "));
+  return fmt::format("{}", fmt::join(parts, "; "));
+}
+
+// The sentences about one keyspace, without full stops.
+std::vector<std::string> tell_row(const Story& story, const check::Row& row, const Pace& pace, Detail detail) {
+  if (row.measured.coverage.outcomes.total() == 0) {
+    if (row.verdict != check::Verdict::skipped) return {"nothing was checked"};
+    return {row.store.empty() ? "no client used it" : "it did not run"};
+  }
+  std::vector<std::string> sentences = tell_service(story, row.measured, pace, detail);
+  sentences.push_back(tell_answers(story, row, detail));
+  return sentences;
 }
 
 // Names the leader if the only fault hit it.
@@ -289,7 +207,9 @@ std::string tell_opening(const Story& story) {
   const auto is_skipped = [](const check::Row& row) { return row.verdict == check::Verdict::skipped; };
   if (story.struck.empty() && story.is_of_other_store() && std::ranges::all_of(story.results.rows, is_skipped))
     return "The experiment did not run.";
-  if (done.empty() && story.has_steps && skipped == 0) return "The run was aborted before the first fault.";
+  const auto is_error = [](const check::Row& row) { return row.verdict == check::Verdict::error; };
+  // An aborted run may have lost its record of the faults, so their absence proves nothing.
+  if (done.empty() && std::ranges::any_of(story.results.rows, is_error)) return "The run was aborted." + left_out;
   if (done.empty())
     return fmt::format("The cluster ran for {} without faults.{}",
                        in_seconds(story.timeline.end - story.timeline.start), left_out);
@@ -304,15 +224,26 @@ Summary summarize(const Story& story) {
   summary.opening = tell_opening(story);
   for (std::size_t i = 0; i < story.results.rows.size(); ++i) {
     const check::Row& row = story.results.rows[i];
-    summary.parts.push_back({fmt::format("{} ({})", mode_label(row), printable(row.keyspace, 64)), row.mode,
-                             tell_row(story, row, i < story.paces.size() ? story.paces[i] : Pace())});
+    const Pace pace = i < story.paces.size() ? story.paces[i] : Pace();
+    summary.parts.push_back({.label = fmt::format("{} {}", mode_label(row), printable(row.keyspace, 64)),
+                             .mode = row.mode,
+                             .text = fmt::format("{}.", fmt::join(tell_row(story, row, pace, Detail::full), "; ")),
+                             .brief = tell_row(story, row, pace, Detail::brief)});
   }
   return summary;
 }
 
 std::string Summary::text() const {
-  std::string text = opening;
-  for (const Part& part : parts) text += fmt::format(" {}: {}", part.label, part.text);
+  std::size_t indent = 0;
+  for (const Part& part : parts) indent = std::max(indent, std::min(part.label.size() + 2, summary_label_max));
+  std::string text = wrapped(opening, summary_width, 0);
+  for (const Part& part : parts) {
+    std::string_view label = part.label;
+    for (const std::string& sentence : part.brief) {
+      std::istringstream lines(wrapped(capitalized(sentence) + '.', summary_width - indent, 0));
+      for (std::string line; std::getline(lines, line);) text += '\n' + fitted(std::exchange(label, {}), indent) + line;
+    }
+  }
   return text;
 }
 

@@ -3,7 +3,9 @@
 #include <fmt/core.h>
 
 #include "chaos/report/columns.h"
+#include "chaos/report/fault_words.h"
 #include "chaos/report/figures.h"
+#include "chaos/report/latency_table.h"
 #include "chaos/report/story.h"
 #include "chaos/report/words.h"
 
@@ -62,6 +64,10 @@ std::string tables(const Story& story, const TableOptions& options) {
 
 std::string table(const Story& story, const TableOptions& options) {
   std::string text = tables(story, options);
+  if (std::ranges::any_of(story.struck, has_struck)) text += wrapped(served_note, table_width, 0) + '\n';
+  if (const std::string latencies = latency_table(story); !latencies.empty()) text += '\n' + latencies;
+  const auto has_reasons = [](const check::Row& row) { return !row.reasons.empty(); };
+  if (std::ranges::any_of(story.results.rows, has_reasons)) text += '\n';
   for (const check::Row& row : story.results.rows) {
     for (const std::string& reason : row.reasons)
       text += wrapped(fmt::format("{}: {}", row_name(row), printable(reason)), table_width, indent) + '\n';

@@ -56,6 +56,7 @@ std::string_view entity_of(std::string_view symbol) {
 
 std::string percent(double ratio) {
   const double tenths = std::floor(ratio * 1000 + 1e-9);
+  if (tenths == 0 && ratio > 0) return "< 0.1 %";
   return tenths == 0 || tenths == 1000 ? fmt::format("{:.0f} %", tenths / 10) : fmt::format("{:.1f} %", tenths / 10);
 }
 
@@ -85,9 +86,9 @@ std::string listed(const std::vector<NodeId>& nodes) {
 // Copies are compared periodically during the run, and digests once at the end. So the end may be
 // the first time at which they are seen to be equal.
 std::string agreement(const check::Measured& measured) {
+  if (measured.has_digests && !measured.digests_equal) return "never";
   if (measured.convergence.took) return in_seconds(*measured.convergence.took);
-  if (!measured.has_digests) return "-";
-  return measured.digests_equal ? "at the end" : "never";
+  return measured.has_digests ? "at the end" : "-";
 }
 
 std::string blocking_links(const check::Row& row) {

@@ -58,13 +58,6 @@ std::string replay_line(const DemoOptions& options, std::uint64_t seed) {
   return line;
 }
 
-// Explains the percentages of the table. "2.5 s" is the default of
-// chaos::check::AvailabilityOptions::grace.
-constexpr std::string_view demo_legend =
-    "served: the share of requests sent to that side during the network partition\n"
-    "that were served before the heal. The first 2.5 s are excluded to allow for\n"
-    "a leader election.\n";
-
 Result<Exit> demo(const Context& context, const DemoOptions& options, Stop& stop) {
   if (!options.is_auto && !is_terminal(0))
     return rift::fail(Code::invalid, "the interactive demo needs a terminal; use rift demo --auto instead");
@@ -95,7 +88,6 @@ Result<Exit> demo(const Context& context, const DemoOptions& options, Stop& stop
   } else {
     write_out("\n");
     print(wanted, ran);
-    write_out("\n{}", demo_legend);
   }
   // exit_code() returns the numbers of Exit.
   return static_cast<Exit>(chaos::check::exit_code(ran.story.results));

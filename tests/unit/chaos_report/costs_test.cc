@@ -51,7 +51,7 @@ TEST(Comics, ShowALossAndARefusalInTheOrderOfTime) {
                   "n1's client adds milk to cart 7. The write is acknowledged at 8.2 s.",
                   "n5's client adds tea at 11.4 s. It had read cart 7 without milk, so its write drops that item.",
                   "At the end, cart 7 does not contain milk. The last read returned bread and tea."));
-  EXPECT_THAT(story.comics[1].title.text(), HasSubstr("k: v was refused while n"));
+  EXPECT_THAT(story.comics[1].title.text(), HasSubstr(": a write was refused while the node was cut off"));
 }
 
 TEST(Comics, ShowAnOldReadIfNothingIsLost) {
@@ -65,6 +65,7 @@ TEST(Comics, ShowAnOldReadIfNothingIsLost) {
   ASSERT_EQ(story.comics.size(), 2U);
   EXPECT_EQ(story.comics[0].title.text(),
             "cart 7: a stale value was read 3.0 s after a newer one had been acknowledged");
+  EXPECT_THAT(texts_of(story.comics[0]).back(), HasSubstr("reads cart 7 and still gets it without tea."));
   EXPECT_THAT(html(story), HasSubstr("No acknowledged write was lost"));
 }
 
@@ -101,6 +102,7 @@ TEST(Words, RoundsAvailabilityDown) {
   EXPECT_EQ(percent(0.99999), "99.9 %");
   EXPECT_EQ(percent(1), "100 %");
   EXPECT_EQ(percent(0), "0 %");
+  EXPECT_EQ(percent(0.0001), "< 0.1 %");
   EXPECT_EQ(grouped(0), "0");
   EXPECT_EQ(grouped(1234567), "1,234,567");
   EXPECT_EQ(grouped(123456), "123,456");

@@ -168,11 +168,24 @@ inline experiment::Outcome example_outcome() {
       .seed = 42, .replay = "rift chaos run split-brain --seed 42", .rows = {example_row(Mode::cp), std::move(ap)}};
   outcome.timeline = example_timeline();
   outcome.struck = {example_cut()};
+  const std::vector<check::FaultSpan> faults{{example_cut().text, at_ms(5012), at_ms(25020), example_cut().minority}};
+  for (check::Row& row : outcome.results.rows) {
+    const Level level = row.mode == Mode::cp ? Level::majority : Level::one;
+    row.latencies = check::measure_latency(outcome.history.operations, row.keyspace, {faults, level, level});
+  }
   outcome.leaders = {{at_ms(0), "bank", NodeId(1)}, {at_ms(6080), "bank", NodeId(3)}};
   outcome.moments = {{at_ms(4000), 0}, {at_ms(15000), 900}, {at_ms(26000), 0}};
   return outcome;
 }
 
 inline Story example_story() { return make_story(example_experiment(), example_outcome()); }
+
+// The sentences of the page, on one line.
+inline std::string full_summary(const Story& story) {
+  const Summary summary = summarize(story);
+  std::string text = summary.opening;
+  for (const Summary::Part& part : summary.parts) text += " " + part.label + ": " + part.text;
+  return text;
+}
 
 }  // namespace rift::chaos::report

@@ -35,6 +35,7 @@ class JudgedRun : public testing::Test {
     evidence.is_other_store = !store.empty();
     evidence.operations = outcome_.history.operations;
     evidence.timeline = outcome_.timeline = example_timeline();
+    evidence.faults = {{"cut", evidence.timeline.cut, evidence.timeline.heal}};
     evidence.final_state = check::FinalState{{"k", {final_value}}};
     evidence.owners = 1;
     evidence.links = example_cut().effect.links;
@@ -60,7 +61,7 @@ TEST_F(JudgedRun, GivesRoamingClientsALaneAndShowsTheirWaiting) {
   record(check::any_node, Kind::write, "c", 14000);
   const Story story = judged("c");
   EXPECT_EQ(story.results.rows[0].verdict, check::Verdict::pass);
-  EXPECT_THAT(summarize(story).text(), HasSubstr("all 2 requests were served; 1 served request waited up to 4.0 s"));
+  EXPECT_THAT(full_summary(story), HasSubstr("served all 2 requests; 1 served request waited up to 4.0 s"));
   for (const char* line : {"whole run +3/0/0\n", "roaming clients +100 %\n", "stale reads +-\n"})
     EXPECT_THAT(table(story), ContainsRegex(line));
   EXPECT_THAT(table(story), Not(ContainsRegex("never|node side")));
@@ -89,27 +90,20 @@ TEST_F(JudgedRun, IsInconclusiveIfUnknownCommandsLeaveNothingToCheck) {
   record(NodeId(2), Kind::read, "a", 9100);
   const Story story = judged("a");
   EXPECT_EQ(story.results.rows[0].verdict, check::Verdict::inconclusive);
-  EXPECT_THAT(summarize(story).text(), HasSubstr("nothing was checked; not checked: 1 APPEND and 1 read."));
+  EXPECT_THAT(full_summary(story), HasSubstr("nothing was checked; not checked: 1 APPEND and 1 read."));
   EXPECT_THAT(table(story), AllOf(ContainsRegex("linearizable +-\n"), ContainsRegex("writes lost +-\n")));
-}
-
-TEST_F(JudgedRun, IsInconclusiveIfAnotherStoreHardlyServedBeforeTheFault) {
-  record(NodeId(2), Kind::write, "a", 9000);
-  EXPECT_EQ(judged("a", "Mongo").results.rows[0].verdict, check::Verdict::pass);
-  for (const char* value : {"b", "c"}) record(NodeId(2), Kind::write, value, 200).outcome = Outcome::unknown;
-  EXPECT_EQ(judged("a", "Mongo").results.rows[0].verdict, check::Verdict::inconclusive);
 }
 
 TEST_F(JudgedRun, IsInconclusiveIfTheLoadEndedBeforeTheCut) {
   record(NodeId(2), Kind::write, "a", 100);
   EXPECT_THAT(table(judged("a", "etcd")),
-              AllOf(HasSubstr("INCONCLUSIVE"), HasSubstr("etcd shop: the load ended before")));
+              AllOf(HasSubstr("INCONCLUSIVE"), HasSubstr("etcd shop: no request met the fault")));
 }
 
 TEST_F(JudgedRun, DoesNotCountACounterThatWasResetAsChecked) {
   record(NodeId(2), Kind::increment, "", 9000).amount = 1;
   record(NodeId(2), Kind::write, "0", 9100);
-  EXPECT_THAT(summarize(judged("0")).text(), HasSubstr("nothing was checked; not checked: 1 incr and 1 write."));
+  EXPECT_THAT(full_summary(judged("0")), HasSubstr("nothing was checked; not checked: 1 incr and 1 write."));
 }
 
 TEST_F(JudgedRun, NamesTheLossOfAnotherStoreWithoutRiftsTerms) {

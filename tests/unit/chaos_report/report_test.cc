@@ -92,6 +92,19 @@ TEST(Table, StandsSideBySide) {
   EXPECT_THAT(table(example_story(), {.colour = true}), HasSubstr("\x1b[1;32mPASS"));
 }
 
+TEST(Latency, IsInEveryReport) {
+  const Story story = example_story();
+  EXPECT_THAT(table(story), HasSubstr("cut n1 n4 / n2 n3 n5 at 5.0 s\n"
+                                      "  bank, majority, MAJORITY        2.0/2.0    2.0/2.0    2.0/2.0    2.0/2.0\n"
+                                      "  bank, minority, MAJORITY        2.0/2.0    none       2.0/2.0    none\n"));
+  EXPECT_THAT(html(story), HasSubstr("<td>none <small>0 of "));
+  const auto minority = nlohmann::json::parse(results_json(story))["rows"][0]["latency"][1];
+  EXPECT_EQ(minority["side"], "minority");
+  EXPECT_EQ(minority["level"], "majority");
+  EXPECT_EQ(minority["before"]["reads"]["p99_us"], "2000");
+  EXPECT_TRUE(minority["during"]["writes"]["p50_us"].is_null());
+}
+
 TEST(Table, CountsTheCutLinksThatBlockedTraffic) {
   Story story = example_story();
   story.results.rows[1].links.front().bytes_held = 0;
@@ -200,7 +213,7 @@ TEST(ResultsJson, SaysNothingOfWhatNobodyCouldLookAt) {
   EXPECT_TRUE(json["rows"][1]["foreign_values"].is_null());
   EXPECT_THAT(table(story, {.colour = false}),
               HasSubstr("acknowledged writes lost          -                     -\n"));
-  EXPECT_THAT(summarize(story).text(), HasSubstr("lost writes could not be determined"));
+  EXPECT_THAT(full_summary(story), HasSubstr("lost writes could not be determined"));
   EXPECT_THAT(html(story), HasSubstr("Lost writes could not be determined"));
 }
 

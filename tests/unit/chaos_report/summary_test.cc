@@ -35,10 +35,11 @@ experiment::Struck struck(const fault::Fault& fault, std::int64_t begin, std::in
 
 TEST(Summary, SaysInMeasuredNumbersWhatHappened) {
   EXPECT_EQ(
-      summarize(example_story()).text(),
-      "For 20.0 s the network was split 3|2, with the CP leader on the 2-node side. CP (bank): the 3-node side "
-      "resumed service after 1.1 s, the 2-node side refused 1,588 requests and did not respond to 12; no "
-      "response violated consistency. AP (carts): both sides served 99.9 % of requests; 1,456 reads were stale "
+      full_summary(example_story()),
+      "For 20.0 s the network was split 3|2, with the CP leader on the 2-node side. CP bank: the 3-node side served "
+      "2,271 of 2,400 requests (129 refused); the 2-node side served none of 1,600 requests (1,599 refused, 1 with an "
+      "unknown outcome); no response violated consistency. AP carts: the 3-node side served 2,402 of 2,403 requests "
+      "(1 with an unknown outcome); the 2-node side served all 1,602 requests; 1,456 reads were stale "
       "(by up to 19.8 s); 2 acknowledged writes were lost (2 to the network partition), such as milk from cart 7; the "
       "replicas converged 0.9 s after the heal.");
 }
@@ -52,7 +53,7 @@ TEST(Summary, CountsRacesApartAndTakesItsExampleFromAcrossTheCut) {
                                       "  to the network partition        0                     1\n"
                                       "  to ordinary races               0                     1\n"));
   EXPECT_THAT(
-      summarize(story).text(),
+      full_summary(story),
       HasSubstr(
           "2 acknowledged writes were lost (1 to the network partition, 1 to ordinary races), such as c1,4 from k7;"));
 }
@@ -62,27 +63,38 @@ TEST(Summary, HidesNoViolation) {
   auto& m = story.results.rows[0].measured;
   m.staleness.stale = 2;
   story.costs[0].toll = Toll{.values = 1};
-  m.minority.late_done = 7;
-  m.majority.first_success.reset();
-  EXPECT_THAT(summarize(story).text(),
-              HasSubstr("the 3-node side served no requests, the 2-node side served 7 of 1,600 requests although it "
-                        "was cut off; 2 reads were stale (by up to 0.0 s); 1 acknowledged write was lost."));
+  story.paces[0].sides[1].during = {.answered = 7, .refused = 1593};
+  EXPECT_THAT(full_summary(story),
+              HasSubstr("the 2-node side served 7 of 1,600 requests (1,593 refused); 2 reads were stale (by up to "
+                        "0.0 s); 1 acknowledged write was lost."));
   auto& ap = story.results.rows[1].measured;
-  ap.minority.all.available = 700;
+  ap.staleness.phantoms = {1};
   ap.convergence.took.reset();
   ap.digests_equal = false;
-  EXPECT_THAT(summarize(story).text(), HasSubstr("the 3-node side served 99.9 % of requests, the 2-node side 50.0 %"));
-  EXPECT_THAT(summarize(story).text(), HasSubstr("the replicas were not seen to converge."));
+  EXPECT_THAT(full_summary(story), HasSubstr("1 read returned a value that no client wrote"));
+  EXPECT_THAT(full_summary(story), HasSubstr("the replicas were not seen to converge."));
 }
 
-TEST(Summary, SpeaksOfNoSidesIfTheRunBrokeOffBeforeTheFault) {
+TEST(Summary, IsAFewShortLinesOnATerminal) {
+  EXPECT_EQ(summarize(example_story()).text(),
+            "For 20.0 s the network was split 3|2, with the CP leader on the 2-node side.\n"
+            "CP bank   The 3-node side served 2,271 of 2,400 requests.\n"
+            "          The 2-node side served none of 1,600 requests.\n"
+            "          No response violated consistency.\n"
+            "AP carts  The 3-node side served 2,402 of 2,403 requests.\n"
+            "          The 2-node side served all 1,602 requests.\n"
+            "          1,456 reads were stale; 2 acknowledged writes were lost.");
+}
+
+// A store's stage returns no faults if its run aborts, even after the heal.
+TEST(Summary, SpeaksOfNoSidesAndNoTimeIfTheRunWasAborted) {
   experiment::Outcome outcome = example_outcome();
   outcome.struck.clear();
   outcome.timeline.majority.clear();
   outcome.timeline.minority.clear();
+  for (check::Row& row : outcome.results.rows) row.verdict = check::Verdict::error;
   const Story story = make_story(example_experiment(), outcome);
-  EXPECT_THAT(summarize(story).text(),
-              HasSubstr("The run was aborted before the first fault. CP (bank): no response violated consistency."));
+  EXPECT_EQ(summarize(story).opening, "The run was aborted.");
   for (const std::string& text : {table(story), html(story)}) {
     EXPECT_THAT(text, Not(HasSubstr("0-node side")));
     EXPECT_THAT(text, Not(HasSubstr("0|0")));
@@ -92,16 +104,13 @@ TEST(Summary, SpeaksOfNoSidesIfTheRunBrokeOffBeforeTheFault) {
 TEST(Summary, CountsNoAnswersOfASplitThatIsAllGrace) {
   Story story = example_story();
   for (auto& row : story.results.rows) row.measured.majority.all = row.measured.minority.all = {};
-  EXPECT_THAT(summarize(story).text(),
-              HasSubstr("AP (carts): the network partition was too short to measure availability; "));
   EXPECT_THAT(table(story), HasSubstr("served, 2-node side               -                     -\n"));
 }
 
 TEST(Summary, TellsAPauseWithoutWordsOfASplit) {
   const Story story = story_with({struck(fault::Pause{{NodeId(3)}}, 5012, 8012, {NodeId(3)})}, {NodeId(3)});
-  const std::string text = summarize(story).text();
-  EXPECT_THAT(text,
-              HasSubstr("For 3.0 s n3 was paused. CP (bank): n1, n2, n4 and n5 resumed service after 1.1 s, n3 "));
+  const std::string text = full_summary(story);
+  EXPECT_THAT(text, HasSubstr("For 3.0 s n3 was paused. CP bank: n1, n2, n4 and n5 served "));
   for (const std::string& whole : {text, table(story), html(story)}) {
     for (const char* word : {"split 4", "-node side", "after the cut", "the heal"})
       EXPECT_THAT(whole, Not(HasSubstr(word)));
@@ -111,16 +120,16 @@ TEST(Summary, TellsAPauseWithoutWordsOfASplit) {
 TEST(Summary, CountsWhatWasAnsweredIfNoNodeWasSetApart) {
   const fault::Delay delay{fault::Links(20), std::chrono::milliseconds(100), std::chrono::milliseconds(50)};
   const Story story = story_with({struck(delay, 5012, 25020)}, {});
-  EXPECT_THAT(summarize(story).text(),
-              HasSubstr("For 20.0 s messages on 20 links were delayed by 100 ms with 50 ms of jitter. CP (bank): "));
-  EXPECT_THAT(summarize(story).text(), HasSubstr(" of 4,000 requests were served, "));
+  EXPECT_THAT(full_summary(story),
+              HasSubstr("For 20.0 s messages on 20 links were delayed by 100 ms with 50 ms of jitter. CP bank: "));
+  EXPECT_THAT(full_summary(story), HasSubstr("meanwhile, the nodes served 2,"));
 }
 
 TEST(Summary, SaysWhatCouldNotBeDone) {
   const experiment::Struck skipped{
       .text = "clock = any", .skipped = "this stage has no clocks", .begin = at_ms(5000), .end = at_ms(5000)};
   const Story story = story_with({skipped}, {});
-  EXPECT_THAT(summarize(story).text(), HasSubstr("The cluster ran for 35.0 s without faults. The run skipped 1 step."));
+  EXPECT_THAT(full_summary(story), HasSubstr("The cluster ran for 35.0 s without faults. The run skipped 1 step."));
   EXPECT_THAT(html(story), HasSubstr("<td>SKIPPED</td><td>this stage has no clocks</td>"));
 }
 

@@ -1,0 +1,14 @@
+// The latencies of a run (chaos/check/latency.h) as a table, for the terminal and the page.
+#pragma once
+
+#include <string>
+
+#include "chaos/report/story.h"
+
+namespace rift::chaos::report {
+
+// Both are empty if no request was sent.
+std::string latency_table(const Story& story);  // at most 78 columns wide
+std::string latency_html(const Story& story);
+
+}  // namespace rift::chaos::report
