@@ -51,6 +51,11 @@ TEST(SplitBrain, CpStaysRightAndApStaysThere) {
   EXPECT_EQ(sets.verdict, check::Verdict::expected) << reasons(sets);
   EXPECT_GE(sets.measured.minority.all.ratio(), 0.99);
   EXPECT_EQ(sets.measured.elements.judged, carts.measured.elements.judged);  // the same items
+  for (const check::Row* row : {&bank, &sets})                               // and the same load
+    EXPECT_EQ(row->measured.coverage.outcomes.total(), carts.measured.coverage.outcomes.total());
+  EXPECT_EQ(sets.measured.staleness.reads, carts.measured.staleness.reads);
+  EXPECT_GT(sets.measured.staleness.worst, std::chrono::seconds(10));
+  EXPECT_GT(carts.measured.staleness.worst, std::chrono::seconds(10));
   EXPECT_TRUE(sets.measured.elements.lost.empty());
 
   ASSERT_EQ(outcome->struck.size(), 1U);
