@@ -1,6 +1,7 @@
 #include "chaos/stores/probe.h"
 
 #include <algorithm>
+#include <map>
 
 #include <fmt/core.h>
 
@@ -11,6 +12,7 @@ constexpr int probes_per_verb = 4;
 constexpr Duration probe_timeout = std::chrono::seconds(5);
 constexpr Duration writable_limit = std::chrono::seconds(60);
 constexpr Duration arrival_limit = std::chrono::seconds(5);
+constexpr Duration readable_limit = std::chrono::seconds(10);
 
 class Probe {
  public:
@@ -22,6 +24,9 @@ class Probe {
       TRY(look());  // before a spontaneous failover can undo the writes
     }
     if (!TRY(cluster_.await(arrival_limit, [this] { return look(); })) && error_) return failed("dump fails");
+    // A write that never arrived is the graver finding, and no read could return it.
+    if (missing_.empty() && !TRY(cluster_.await(readable_limit, [this] { return read(); })))
+      return failed("reads fail");
     return missing_;
   }
 
@@ -31,30 +36,33 @@ class Probe {
                       fmt::format("{} at level {} before any fault: {}", what, level_, error_.value_or("")));
   }
 
-  // Each of the verbs leaves the value 1.
-  caller::Operation request(NodeId node, Verb verb) {
+  // Each write leaves the value 1.
+  caller::Operation request(Verb verb, const std::string& key) const {
     caller::Operation request;
     request.keyspace = level_;
     request.verb = verb;
-    request.key = Bytes(fmt::format("{}{}.{}", probe_prefix, to_string(node), ++keys_));
+    request.key = Bytes(key);
     request.deadline = probe_timeout;
     if (verb == Verb::cas) request.condition.kind = Condition::Kind::absent;
     request.operands.ensure().delta = 1;
-    if (verb != Verb::increment) request.value = Bytes(std::string("1"));
+    if (verb == Verb::put || verb == Verb::cas) request.value = Bytes(std::string("1"));
     return request;
   }
 
   Result<bool> write() {
     StoreCluster::Calls calls;
     for (const NodeId node : cluster_.nodes()) {
-      for (const Verb verb : {Verb::put, Verb::cas, Verb::increment})
-        calls.emplace_back(node, *call_for(request(node, verb)));
+      for (const Verb verb : {Verb::put, Verb::cas, Verb::increment}) {
+        const std::string key = fmt::format("{}{}.{}", probe_prefix, to_string(node), ++keys_);
+        calls.emplace_back(node, *call_for(request(verb, key)));
+      }
     }
     const std::vector<Reply> replies = TRY(cluster_.ask(calls));
     error_.reset();
     for (std::size_t i = 0; i < calls.size(); ++i) {
       if (replies[i].is_ok()) {
         missing_.push_back(calls[i].second.request->key.to_string());
+        unread_[calls[i].first].push_back(missing_.back());
       } else if (replies[i].response.code != Code::unsupported) {
         error_ = fmt::format("{} on {}: {}", calls[i].second.f, to_string(calls[i].first), replies[i].response.why);
       }
@@ -72,11 +80,34 @@ class Probe {
     return missing_.empty();
   }
 
+  // Each client must read back one of its keys. A failover may have undone the others.
+  Result<bool> read() {
+    StoreCluster::Calls calls;
+    for (const auto& [node, keys] : unread_) {
+      for (const std::string& key : keys) calls.emplace_back(node, *call_for(request(Verb::get, key)));
+    }
+    if (calls.empty()) return true;
+    const std::vector<Reply> replies = TRY(cluster_.ask(calls));
+    for (std::size_t i = 0; i < calls.size(); ++i) {
+      const Response& response = replies[i].response;
+      const bool is_found = replies[i].is_ok() && response.found && response.value.view() == "1";
+      if (is_found || response.code == Code::unsupported) unread_.erase(calls[i].first);
+    }
+    for (std::size_t i = 0; i < calls.size(); ++i) {
+      if (!unread_.contains(calls[i].first)) continue;
+      error_ =
+          fmt::format("read on {}: {}", to_string(calls[i].first),
+                      replies[i].is_ok() ? "it does not return the value that was written" : replies[i].response.why);
+    }
+    return unread_.empty();
+  }
+
   StoreCluster& cluster_;
   const std::string& level_;
   std::uint64_t keys_ = 0;
   std::vector<std::string> missing_;
-  std::optional<std::string> error_;  // of the last attempt
+  std::map<NodeId, std::vector<std::string>> unread_;  // the keys that each client has written
+  std::optional<std::string> error_;                   // of the last attempt
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
-// Checks that acknowledged writes arrive while the cluster is healthy. Otherwise a client that only
-// pretends to write would pass at a level that is allowed to lose writes during faults.
+// Checks that acknowledged writes arrive, and can be read, while the cluster is healthy. Otherwise
+// a client that only pretends to write or to read would pass at a level that is allowed to lose
+// writes or to be stale during faults.
 #pragma once
 
 #include <string>
@@ -11,7 +12,8 @@ namespace rift::chaos::stores {
 
 constexpr std::string_view probe_prefix = "probe:";
 
-// Writes new keys through every client. Returns the acknowledged ones that no replica has.
+// Writes new keys through every client. Returns the acknowledged ones that no replica has. It is an
+// error if a client cannot write, or cannot read back what it wrote.
 Result<std::vector<std::string>> probe_writes(StoreCluster& cluster, const std::string& level);
 
 }  // namespace rift::chaos::stores
