@@ -22,15 +22,16 @@ class Stage:
         self.top = top
         self.started: list[subprocess.Popen[str]] = []
 
-    def start(self, text: str, flaw: str = "", *flags: str) -> subprocess.Popen[str]:
-        (self.top / "e.toml").write_text(f"store = '{TOY}'\nnodes = 3\nload = [{{clients = 1, rate = 10}}]\n{text}")
+    def start(self, text: str, flaw: str = "", *flags: str, workload: str = "register") -> subprocess.Popen[str]:
+        load = f"load = [{{workload = '{workload}', clients = 1, rate = 10}}]"
+        (self.top / "e.toml").write_text(f"store = '{TOY}'\nnodes = 3\n{load}\n{text}")
         self.started.append(subprocess.Popen(
             [RIFT, "chaos", "run", "e.toml", "--out", "out", "-o", "json", *flags], cwd=self.top, text=True,
             env={**os.environ, "TMPDIR": str(self.top), "FLAW": flaw, "PYTHON": sys.executable}, stdout=subprocess.PIPE))
         return self.started[-1]
 
-    def run(self, text: str, flaw: str = "") -> Any:
-        output, _ = self.start(text, flaw).communicate(timeout=300)
+    def run(self, text: str, flaw: str = "", workload: str = "register") -> Any:
+        output, _ = self.start(text, flaw, workload=workload).communicate(timeout=300)
         assert self.is_clean()
         return json.loads(output)
 
@@ -85,6 +86,8 @@ def test_every_fault_is_proven_although_only_followers_dial(stage: Stage) -> Non
     ("silent", "cut = 'n1 / rest'", "INCONCLUSIVE", "no connection between n1 and another node"),
     ("liar", "cut = 'n1 / rest'", "FAIL", "reached no replica"),
     ("late liar", "heal = 'all'", "FAIL", "lost while the cluster was healthy"),
+    ("blind", "heal = 'all'", "ERROR", "reads fail at level plain before any fault"),
+    ("late blind", "cut = 'n1 / rest'", "INCONCLUSIVE", "there is no hgte"),
     ("missing", "heal = 'all'", "SKIPPED", "buy one"),
     ("chatty", "heal = 'all'", "ERROR", "logs belong on stderr"),
     ("daemon", "heal = 'all'", "ERROR", "now in the background"),
@@ -93,6 +96,11 @@ def test_a_flawed_run_does_not_pass(stage: Stage, flaw: str, step: str, verdict:
     row, = stage.run(f"length = '3s'\nstep = [{{at = '1s', for = '1s', {step}}}]", flaw)["rows"]
     reasons = " ".join(row["reasons"])
     assert row["verdict"] == verdict and reason in reasons and reasons.isprintable(), reasons
+
+
+def test_carts_do_not_pass_on_a_client_without_cas(stage: Stage) -> None:
+    row, = stage.run("length = '2s'", workload="cart")["rows"]
+    assert row["verdict"] == "INCONCLUSIVE" and "unsupported" in row["client_errors"][0], row["reasons"]
 
 
 def test_each_seed_gets_a_comparison_even_if_a_store_is_missing(stage: Stage) -> None:

@@ -74,6 +74,8 @@ class Client:
     def read(self, request: Request) -> Any:
         if FLAW == "chatty":
             os.write(1, b"\x1b[31mreading\n")
+        if FLAW == "blind" or (FLAW == "late blind" and not request.key.startswith("probe:")):
+            raise AttributeError("there is no hgte")
         return self.dump(request).get(request.key)
 
     def write(self, request: Request) -> None:
