@@ -68,9 +68,12 @@ SideAvailability availability_of_all(const Evidence& evidence, Time from, Time t
 }  // namespace
 
 void measure_row(Row& run, const Evidence& evidence, const Demands& demands) {
-  run.latencies = measure_latency(
-      evidence.operations, evidence.keyspace,
-      {.faults = evidence.faults, .read_level = evidence.read_level, .write_level = evidence.write_level});
+  // A keyspace that names no level has MAJORITY.
+  const auto usual = [](Level level) { return level == Level::unspecified ? Level::majority : level; };
+  run.latencies = measure_latency(evidence.operations, evidence.keyspace,
+                                  {.faults = evidence.faults,
+                                   .read_level = usual(evidence.read_level),
+                                   .write_level = usual(evidence.write_level)});
   run.write_p50 = write_p50(evidence);
   run.gap = availability_of_all(evidence, evidence.timeline.cut, evidence.timeline.heal).longest_gap;
   if (demands.p99_factor_max) run.p99_factor = p99_factor(evidence);

@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include "base/text.h"
+#include "chaos/report/fault_words.h"
 #include "chaos/report/html_parts.h"
 #include "chaos/report/latency_table.h"
 #include "chaos/report/words.h"
@@ -120,6 +121,8 @@ std::string strips(const Story& story) {
   add("wait", "waiting over " + in_seconds(check::wait_min));
   add("no", "refused or no response");
   add("lane", "no requests");
+  if (std::ranges::any_of(story.struck, has_struck))
+    keys += "<span>%: served during the faults, without the first 2.5 s after each change</span>";
   if (std::ranges::any_of(story.paces, [](const Pace& pace) { return pace.find(check::Side::none) != nullptr; }))
     keys += "<span>any: roaming clients, which choose their nodes themselves</span>";
   return fmt::format(

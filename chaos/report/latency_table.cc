@@ -112,10 +112,10 @@ std::string block_html(const Story& story, const LatencyBlock& block) {
 std::string latency_table(const Story& story) {
   const std::vector<LatencyBlock> blocks = latency_blocks(story);
   if (blocks.empty()) return "";
-  constexpr std::string_view label = "served requests: median/p99 in ms";
-  std::string text = blocks.front().title.empty() ? latency_line(label, {"reads", "writes"})
-                                                  : latency_line("", {"reads", "", "writes"}) +
-                                                        latency_line(label, {"before", "during", "before", "during"});
+  const bool has_faults = !blocks.front().title.empty();
+  std::string text = latency_line("latency of served requests,", has_faults ? Cells{"reads", "", "writes"} : Cells{});
+  text += latency_line("median/p99 in ms",
+                       has_faults ? Cells{"before", "during", "before", "during"} : Cells{"reads", "writes"});
   text += std::string(latency_label_width + blocks.front().lines.front().cells.size() * latency_cell_width, '-') + '\n';
   const std::size_t shown = std::min(blocks.size(), faults_in_terminal_max);
   for (const LatencyBlock& block : std::span(blocks).first(shown)) text += block_text(block);

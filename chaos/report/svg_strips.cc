@@ -112,7 +112,7 @@ class Strips {
     if (!spans.empty())
       text += fmt::format("<text x='{:.1f}' y='{:.1f}' class='head'>{}</text>",
                           strips_left + axis_.width + strips_right / 2, std::max(from, 10.0),
-                          story_.was_split() ? "while split" : "during faults");
+                          "after 2.5 s");  // check::AvailabilityOptions::grace
     return text;
   }
 

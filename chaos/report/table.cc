@@ -64,7 +64,12 @@ std::string tables(const Story& story, const TableOptions& options) {
 
 std::string table(const Story& story, const TableOptions& options) {
   std::string text = tables(story, options);
-  if (std::ranges::any_of(story.struck, has_struck)) text += wrapped(served_note, table_width, 0) + '\n';
+  const auto has_shares = [](const check::Row& row) {
+    const check::Measured& m = row.measured;
+    return m.majority.outcomes.total() + m.minority.outcomes.total() + m.roaming.outcomes.total() > 0;
+  };
+  if (std::ranges::any_of(story.struck, has_struck) && std::ranges::any_of(story.results.rows, has_shares))
+    text += wrapped(served_note, table_width, 0) + '\n';
   if (const std::string latencies = latency_table(story); !latencies.empty()) text += '\n' + latencies;
   const auto has_reasons = [](const check::Row& row) { return !row.reasons.empty(); };
   if (std::ranges::any_of(story.results.rows, has_reasons)) text += '\n';

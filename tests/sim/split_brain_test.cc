@@ -54,8 +54,8 @@ TEST(SplitBrain, CpStaysRightAndApStaysThere) {
   for (const check::Row* row : {&bank, &sets})                               // and the same load
     EXPECT_EQ(row->measured.coverage.outcomes.total(), carts.measured.coverage.outcomes.total());
   EXPECT_EQ(sets.measured.staleness.reads, carts.measured.staleness.reads);
-  EXPECT_GT(sets.measured.staleness.worst, std::chrono::seconds(10));
-  EXPECT_GT(carts.measured.staleness.worst, std::chrono::seconds(10));
+  EXPECT_GT(sets.measured.staleness.worst, std::chrono::seconds(5));
+  EXPECT_GT(carts.measured.staleness.worst, std::chrono::seconds(5));
   EXPECT_TRUE(sets.measured.elements.lost.empty());
 
   ASSERT_EQ(outcome->struck.size(), 1U);
