@@ -124,6 +124,8 @@ struct Row {
   Verdict verdict = Verdict::error;
   std::vector<std::string> reasons;  // one sentence each
   Measured measured;
+  // Of the run that was measured. A report may join the rows of two runs.
+  std::optional<Timeline> timeline;
   Tally healed;  // attempts after the heal, outside the grace period
   std::vector<FaultLatency> latencies;
   std::optional<Duration> write_p50;

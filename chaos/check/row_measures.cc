@@ -68,6 +68,7 @@ SideAvailability availability_of_all(const Evidence& evidence, Time from, Time t
 }  // namespace
 
 void measure_row(Row& run, const Evidence& evidence, const Demands& demands) {
+  run.timeline = evidence.timeline;
   // A keyspace that names no level has MAJORITY.
   const auto usual = [](Level level) { return level == Level::unspecified ? Level::majority : level; };
   run.latencies = measure_latency(evidence.operations, evidence.keyspace,

@@ -62,7 +62,10 @@ Story make_story(const experiment::Experiment& experiment, const experiment::Out
     story.strips.push_back(
         {row.keyspace, row.mode, check::node_series(operations, row.keyspace, outcome.timeline, stale)});
     story.costs.push_back(find_costs(row, outcome));
-    story.paces.push_back(measure_pace(operations, row.keyspace, outcome.timeline, stale));
+    // The sentences must count the same requests as the row's figures.
+    check::Timeline own = outcome.timeline;
+    if (row.timeline) own.cut = row.timeline->cut, own.heal = row.timeline->heal;
+    story.paces.push_back(measure_pace(operations, row.keyspace, own, stale));
     story.promises.push_back(judge_promises(row, story.costs.back(), experiment));
   }
   story.comics = draw_comics(story.results.rows, story.costs, story.struck, outcome.history);

@@ -58,7 +58,7 @@ Story make_story(const experiment::Experiment& experiment, const experiment::Out
 struct Summary {
   std::string opening;
   struct Part {
-    std::string label;  // "CP bank"
+    std::string label;  // "CP bank", or the level of another store
     Mode mode = Mode::cp;
     std::string text;
     // For a terminal, where the table has the details: the service, then the responses.

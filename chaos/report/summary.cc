@@ -225,7 +225,8 @@ Summary summarize(const Story& story) {
   for (std::size_t i = 0; i < story.results.rows.size(); ++i) {
     const check::Row& row = story.results.rows[i];
     const Pace pace = i < story.paces.size() ? story.paces[i] : Pace();
-    summary.parts.push_back({.label = fmt::format("{} {}", mode_label(row), printable(row.keyspace, 64)),
+    const std::string mode = row.store.empty() ? mode_label(row) + ' ' : "";
+    summary.parts.push_back({.label = mode + printable(row.keyspace, 64),
                              .mode = row.mode,
                              .text = fmt::format("{}.", fmt::join(tell_row(story, row, pace, Detail::full), "; ")),
                              .brief = tell_row(story, row, pace, Detail::brief)});

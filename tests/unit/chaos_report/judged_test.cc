@@ -76,6 +76,14 @@ TEST_F(JudgedRun, ExplainsWhyADoneRequestWasNotServedDuringTheFault) {
   EXPECT_THAT(table(judged("a")), ContainsRegex(" 0 %\n.* 1/0/0\n  served only after the fault +1\n"));
 }
 
+TEST_F(JudgedRun, CountsByTheTimesOfTheRunThatARowComesFrom) {
+  record(NodeId(1), Kind::write, "a", 9000);
+  record(NodeId(1), Kind::write, "b", 24000);
+  judged("b");
+  outcome_.timeline.heal = at_ms(20000);
+  EXPECT_THAT(full_summary(make_story(example_experiment(), outcome_)), HasSubstr("served all 2 requests"));
+}
+
 TEST_F(JudgedRun, NeitherPassesNorFailsASideWithoutClients) {
   record(check::any_node, Kind::write, "a", 9000);
   demands_.minority.writes = check::Service::none;
