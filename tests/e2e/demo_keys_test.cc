@@ -1,5 +1,6 @@
 // The interactive demo on a terminal of its own: every key, ctrl-c, a terminal that closes, and no
 // terminal at all.
+#include <algorithm>
 #include <csignal>
 
 #include "cluster/child.h"
@@ -27,6 +28,14 @@ class DemoKeys : public testing::Test {
     ASSERT_EQ(processes_of(scratch_).size(), 3U) << scratch_;
     EXPECT_FALSE(terminal_.has_echo_and_lines()) << "single keys, unseen";
   }
+  // A fault that no request meets makes the verdict INCONCLUSIVE.
+  void let_requests_pass() {
+    const auto lines = [this] {
+      return std::ranges::count(test::text_of(folder_.path() + "/out/history.jsonl"), '\n');
+    };
+    const auto before = lines();
+    EXPECT_TRUE(eventually([&] { return lines() > before + 300; }));
+  }
   void expect_nothing_left() {
     EXPECT_TRUE(processes_of(scratch_).empty());
     EXPECT_FALSE(std::filesystem::exists(scratch_)) << scratch_;
@@ -51,20 +60,24 @@ TEST_F(DemoKeys, TheLabTakesOverAndLeavesNothingEither) {
 
 TEST_F(DemoKeys, EveryKeyDoesWhatItSays) {
   ASSERT_NO_FATAL_FAILURE(begin());
+  let_requests_pass();
   terminal_.press("x");  // no command
   terminal_.press("c");
   ASSERT_TRUE(terminal_.shows("cut n")) << terminal_.said();
+  let_requests_pass();
   terminal_.press("h");
   EXPECT_TRUE(terminal_.shows("healed: cut n")) << terminal_.said();
   terminal_.press("h");
   EXPECT_TRUE(terminal_.shows("no fault was active")) << terminal_.said();
   terminal_.press("p");
   EXPECT_TRUE(terminal_.shows("pause n")) << terminal_.said();
+  let_requests_pass();
   terminal_.press("h");
   EXPECT_TRUE(terminal_.shows("healed: pause n")) << terminal_.said();
   terminal_.press("k");
   ASSERT_TRUE(terminal_.shows("kill n")) << terminal_.said();
   EXPECT_EQ(processes_of(scratch_).size(), 2U);
+  let_requests_pass();
   terminal_.press("h");
   EXPECT_TRUE(terminal_.shows("healed: kill n")) << terminal_.said();
   EXPECT_TRUE(test::eventually([&] { return processes_of(scratch_).size() == 3; }));
