@@ -347,6 +347,23 @@ check::Timeline FaultSchedule::timeline(Mode mode) const {
   return timeline;
 }
 
+std::vector<check::FaultSpan> FaultSchedule::fault_spans() const {
+  std::vector<check::FaultSpan> all;
+  for (const Struck& struck : struck_) {
+    if (!struck.fault) continue;
+    fault::Nodes minority = struck.minority;
+    // A short fault makes no sides for the verdict, but it has them for the latencies.
+    if (minority.empty() && struck.is_felt) {
+      const auto* cut = struck.as<fault::Cut>();
+      minority = cut == nullptr ? fault::nodes_of(*struck.fault)
+                                : fault::sides_of(system_.members(), cut->links(), std::nullopt).minority;
+    }
+    const Time end = struck.end == Time() ? system_.now() : struck.end;
+    all.push_back({.name = struck.text, .begin = struck.begin, .end = end, .minority = std::move(minority)});
+  }
+  return all;
+}
+
 std::vector<check::LinkProof> FaultSchedule::links() const {
   fault::Nodes stopped;
   for (const Struck& struck : struck_) {

@@ -282,6 +282,7 @@ class Driver {
     evidence.operations = history.operations;
     evidence.timeline = schedule_->timeline(spec.mode);
     evidence.links = schedule_->links();
+    evidence.faults = schedule_->fault_spans();
     evidence.by_tokens = experiment_.tokens;
     if (!trouble_.empty()) evidence.trouble = trouble_;
     evidence.excuse = excuse;
