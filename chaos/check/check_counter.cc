@@ -1,24 +1,17 @@
 // Counters. An addition tells what the counter became, and a read what it was. While all amounts
 // are positive, this is the order of the operations. A gap in the numbers was filled by additions
-// with an unknown outcome, the earliest first.
+// with an unknown outcome, the earliest first. Where the answers do not tell the order, the search
+// decides (search.h).
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/core.h>
 
 #include "chaos/check/objects.h"
 #include "chaos/check/places.h"
+#include "chaos/check/search_key.h"
 
 namespace rift::chaos::check {
 namespace {
-
-std::optional<std::int64_t> number_in(const Value& value) {
-  if (!value) return 0;
-  std::int64_t number = 0;
-  const std::string_view text = *value;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
-}
 
 class CounterCheck {
  public:
@@ -40,19 +33,20 @@ class CounterCheck {
   bool collect() {
     if (object_.opening != nullptr && !take(*object_.opening, object_.opening->value, 0)) return true;
     if (!answers_.empty()) number_ = answers_.front().number;
+    bool is_ordered = true;
     for (const Operation* op : object_.operations) {
       if (op->kind != Kind::increment || op->outcome == Outcome::not_done) continue;
-      if (op->amount < 0) return inconclusive("the checker cannot order negative increments");
+      is_ordered = is_ordered && op->amount >= 0;
       if (op->outcome == Outcome::unknown) {
         if (op->amount > 0) unknown_.push_back(op);
       } else if (!op->has_seen) {
-        return inconclusive("the response to an increment does not include the counter's new value");
+        is_ordered = false;
       } else if (!take(*op, op->seen, op->amount)) {
         return true;
       }
     }
-    return std::any_of(object_.reads.begin(), object_.reads.end(),
-                       [&](const Operation* read) { return !take(*read, read->value, 0); });
+    const auto is_no_number = [&](const Operation* read) { return !take(*read, read->value, 0); };
+    return std::ranges::any_of(object_.reads, is_no_number) || (!is_ordered && search());
   }
 
   bool take(const Operation& op, const Value& shown, std::int64_t amount) {
@@ -88,7 +82,7 @@ class CounterCheck {
     const std::int64_t step = rest == 0 ? 0 : unknown_.front()->amount;
     if (std::any_of(unknown_.begin(), unknown_.end(), [&](const Operation* op) { return op->amount != step; }) &&
         rest > 0)
-      return inconclusive("increments of different amounts have unknown outcomes");
+      return search();
     if (rest == 0 || gap % step != 0 || gap / step > rest)
       return violation({answer.op}, fmt::format("{} returned {}, which is more than the recorded increments explain",
                                                 describe(*answer.op), answer.number));
@@ -120,9 +114,8 @@ class CounterCheck {
     finding_ = violated(object_.key, std::move(reason), ops);
     return true;
   }
-  bool inconclusive(std::string reason) {
-    finding_.answer = Linearizable::inconclusive;
-    finding_.reason = std::move(reason);
+  bool search() {
+    finding_ = search_counter(object_);
     return true;
   }
 

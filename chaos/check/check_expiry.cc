@@ -53,7 +53,7 @@ KeyFinding check_values(const ObjectKey& object) {
     Operation& copy = kept.emplace_back(*op);
     if (copy.kind == Kind::cas && !copy.expected && copy.outcome != Outcome::not_done) copy.kind = Kind::write;
   }
-  return check_key(joined({}, kept));
+  return check_key(joined({}, kept), *object.budget);
 }
 
 }  // namespace

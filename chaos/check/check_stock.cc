@@ -24,7 +24,7 @@ KeyFinding check_stock(const ObjectKey& object) {
   // The final state is no operation of the key.
   std::copy_if(object.reads.begin(), object.reads.end(), std::back_inserter(operations),
                [](const Operation* read) { return read->index == final_read_index; });
-  return check_key(operations);
+  return check_key(operations, *object.budget);
 }
 
 }  // namespace rift::chaos::check

@@ -11,14 +11,14 @@ namespace {
 constexpr std::size_t witness_max = 6;
 
 LinearizabilityReport check_keys(std::span<const Operation> operations, std::string_view keyspace,
-                                 const FinalState* final_state) {
+                                 const FinalState* final_state, SearchBudget budget) {
   LinearizabilityReport report;
   for (const auto& [key, ops] : by_key(operations, keyspace, Model::reg)) {
     ++report.keys;
     report.operations += ops.size();
     const std::vector<Operation> reads =
         final_state == nullptr ? std::vector<Operation>() : final_reads(ops, *final_state);
-    KeyFinding finding = check_key(reads.empty() ? ops : std::span<const Operation* const>(joined(ops, reads)));
+    KeyFinding finding = check_key(reads.empty() ? ops : std::span<const Operation* const>(joined(ops, reads)), budget);
     forbid_different_ends(reads, finding);
     if (finding.answer != Linearizable::yes) report.findings.push_back(std::move(finding));
   }
@@ -86,13 +86,14 @@ void forbid_different_ends(const std::vector<Operation>& final_reads, KeyFinding
                                show(final_reads[0].value), show(final_reads[1].value));
 }
 
-LinearizabilityReport check_linearizable(std::span<const Operation> operations, std::string_view keyspace) {
-  return check_keys(operations, keyspace, nullptr);
+LinearizabilityReport check_linearizable(std::span<const Operation> operations, std::string_view keyspace,
+                                         SearchBudget budget) {
+  return check_keys(operations, keyspace, nullptr, budget);
 }
 
 LinearizabilityReport check_linearizable(std::span<const Operation> operations, std::string_view keyspace,
-                                         const FinalState& final_state) {
-  return check_keys(operations, keyspace, &final_state);
+                                         const FinalState& final_state, SearchBudget budget) {
+  return check_keys(operations, keyspace, &final_state, budget);
 }
 
 }  // namespace rift::chaos::check

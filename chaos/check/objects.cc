@@ -89,7 +89,7 @@ std::string describe(const Operation& op) {
 }
 
 ObjectsReport check_objects(std::span<const Operation> operations, std::string_view keyspace,
-                            const FinalState* final_state, Expiry expiry) {
+                            const FinalState* final_state, Expiry expiry, SearchBudget budget) {
   ObjectsReport report;
   std::optional<Duration> standstill;
   for (const auto& [key, ops] : by_key(operations, keyspace)) {
@@ -97,7 +97,7 @@ ObjectsReport check_objects(std::span<const Operation> operations, std::string_v
     if (model == Model::reg || model == Model::none) continue;
     ++report.keys;
     report.operations += ops.size();
-    ObjectKey object{.key = std::string(key), .operations = ops, .reads = {}, .expiry = expiry};
+    ObjectKey object{.key = std::string(key), .operations = ops, .reads = {}, .expiry = expiry, .budget = &budget};
     std::copy_if(ops.begin(), ops.end(), std::back_inserter(object.reads),
                  [](const Operation* op) { return op->kind == Kind::read && op->outcome == Outcome::done; });
     // A lock is gone when its holder lets go, and a key with a time to live by itself.

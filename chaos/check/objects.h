@@ -33,7 +33,7 @@ enum class Expiry : std::uint8_t { prompt, eventual };
 
 // The final state, if given, counts as a last read of each key.
 ObjectsReport check_objects(std::span<const Operation> operations, std::string_view keyspace,
-                            const FinalState* final_state, Expiry expiry = Expiry::prompt);
+                            const FinalState* final_state, Expiry expiry = Expiry::prompt, SearchBudget budget = {});
 
 // The checkers, for the operations of one key.
 struct ObjectKey {
@@ -46,6 +46,7 @@ struct ObjectKey {
   // For how long the keyspace acknowledged no write, in all. Leases do not end meanwhile.
   Duration standstill{};
   Expiry expiry = Expiry::prompt;
+  SearchBudget* budget = nullptr;  // shared by the keys of the keyspace
 };
 KeyFinding check_elements(const ObjectKey& object, bool is_list);
 KeyFinding check_counter(const ObjectKey& object);

@@ -29,11 +29,8 @@ bool is_anonymous_delete(const Operation* op) {
   return op->kind == Kind::erase && op->outcome == Outcome::done && !op->has_seen && op->version.empty();
 }
 
-// What an operation tells about a state that it did not make.
-struct Sight {
-  MaybeText value;
-  std::string_view version;
-};
+}  // namespace
+
 std::optional<Sight> sight_of(const Operation& op) {
   if (op.kind == Kind::read && op.outcome == Outcome::done) return Sight{view_of(op.value), op.version};
   if (found_nothing(op)) return Sight{};
@@ -42,8 +39,6 @@ std::optional<Sight> sight_of(const Operation& op) {
   const bool shows = op.code == Code::condition_failed && op.has_seen;
   return shows ? std::optional(Sight{view_of(op.seen), op.version}) : std::nullopt;
 }
-
-}  // namespace
 
 States::States(std::span<const Operation* const> operations)
     : operations_(operations), states_(1), made_(operations.size(), Match::none), shown_(operations.size()) {
@@ -68,10 +63,12 @@ States::States(std::span<const Operation* const> operations)
 
 StateId States::make(const Operation& creator) {
   const auto id = static_cast<StateId>(states_.size());
-  states_.push_back({.creator = &creator});
+  states_.push_back({.creator = &creator, .is_named = is_versioned(creator)});
   if (is_versioned(creator)) by_version_.emplace(creator.version, id);
   return id;
 }
+
+MaybeText States::value(StateId id) const { return value_made_by(creator(id)); }
 
 StateId States::find_version(const MaybeText& value, std::string_view version) const {
   const auto [first, last] = by_version_.equal_range(version);
@@ -112,6 +109,7 @@ void States::match_tombstones(Positions plain_deletes) {
     made_[i] = find_version(std::nullopt, next->second);
     if (made_[i] == Match::none) by_version_.emplace(next->second, made_[i] = make(op));
     states_[made_[i]].creator = &op;
+    states_[made_[i]].is_named = true;
     ++next;
   }
 }

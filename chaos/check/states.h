@@ -4,6 +4,7 @@
 // chaos/check.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string_view>
 #include <unordered_map>
@@ -31,6 +32,8 @@ class States {
 
   // The write that made the state; null for the initial one.
   const Operation* creator(StateId id) const { return states_[id].creator; }
+  SameValue::MaybeText value(StateId id) const;
+  bool is_named(StateId id) const { return states_[id].is_named; }  // by a version
   // The state that the creator replaced if it is a compare-and-set, else Match::none.
   Match source(StateId id) const { return states_[id].source; }
 
@@ -47,6 +50,7 @@ class States {
   struct State {
     const Operation* creator = nullptr;
     Match source{};
+    bool is_named = false;
   };
 
   struct Begun {
@@ -70,6 +74,13 @@ class States {
   // A store that lost its revisions in a power failure uses them again.
   std::unordered_multimap<std::string_view, StateId> by_version_;
 };
+
+// What an operation tells about a state that it did not make.
+struct Sight {
+  SameValue::MaybeText value;
+  std::string_view version;
+};
+std::optional<Sight> sight_of(const Operation& op);
 
 // Whether the operation writes only if the key has the expected value.
 inline bool is_conditional(const Operation& op) { return op.kind == Kind::cas || op.kind == Kind::buy; }

@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include "chaos/check/model.h"
+#include "chaos/check/search_key.h"
 #include "chaos/check/states.h"
 
 namespace rift::chaos::check {
@@ -111,18 +112,18 @@ class KeyCheck {
   bool add_answers() {
     for (std::size_t i = 0; i < operations_.size(); ++i) {
       const StateId shown = States::choose(states_.shown(i), guess_);
-      if (shown == no_state) continue;
       const Operation& op = *operations_[i];
       if (shown == Match::nowhere) return from_nowhere(op);
+      if (states_.shown(i).id != no_state && is_conditional(op) && op.seen == op.expected) {
+        return violation({shown == no_state ? nullptr : zones_[shown].creator, &op},
+                         "{} at {} failed although it saw the expected value", who(op), seconds_text(start_of(op)));
+      }
+      if (shown == no_state) continue;
       Zone& zone = zones_[shown];
       if (zone.creator != nullptr && op.complete < zone.creator->invoke) {
         return violation({&op, zone.creator}, "{} ended at {} with a value whose {} began only at {}", who(op),
                          seconds_text(end_of(op)), to_string(zone.creator->kind),
                          seconds_text(start_of(*zone.creator)));
-      }
-      if (is_conditional(op) && op.seen == op.expected) {
-        return violation({zone.creator, &op}, "{} at {} failed although it saw the expected value", who(op),
-                         seconds_text(start_of(op)));
       }
       zone.add(op);
     }
@@ -259,19 +260,14 @@ class KeyCheck {
 
 }  // namespace
 
-KeyFinding check_key(std::span<const Operation* const> operations) {
+KeyFinding check_key(std::span<const Operation* const> operations, SearchBudget& budget) {
   const States states(operations);
   KeyFinding finding = KeyCheck(operations, states, States::Guess::first).run();
   if (finding.answer == Linearizable::yes || !states.has_guesses()) return finding;
   if (KeyCheck(operations, states, States::Guess::second).run().answer == Linearizable::yes) return {};
   // What is wrong without the guesses is wrong with all others.
   finding = KeyCheck(operations, states, States::Guess::ignored).run();
-  if (finding.answer == Linearizable::no) return finding;
-  finding.answer = Linearizable::inconclusive;
-  finding.reason =
-      "some responses match several writes of the same value, and the checker found no assignment that explains them "
-      "all";
-  return finding;
+  return finding.answer == Linearizable::no ? finding : search_register(operations, states, budget);
 }
 
 }  // namespace rift::chaos::check

@@ -1,7 +1,7 @@
-// Checks whether the operations on each key are linearizable, in O(n log n). Pure functions, called
-// by verdict.cc and chaos/run after a run, on any thread. Each value of a key may be written only
-// once, which chaos/load ensures. If a value is written twice, or an absent answer cannot be
-// matched with its delete, the answer is inconclusive, never yes.
+// Checks whether the operations on each key are linearizable. Pure functions, called by verdict.cc
+// and chaos/run after a run, on any thread. If each answer can be matched with one write, which
+// chaos/load ensures, this takes O(n log n). If values repeat, the check tries the two likeliest
+// matches, and then searches (search.h). It is inconclusive only if the search exceeds its budget.
 //
 // How it works: the zone test (Gibbons and Korach 1997), extended to compare-and-set and to writes
 // with an unknown outcome. The write of a value and all reads of it form the zone of the value. A
@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "chaos/check/history.h"
+#include "chaos/check/search_budget.h"
 
 namespace rift::chaos::check {
 
@@ -34,7 +35,7 @@ struct KeyFinding {
 };
 
 // Takes all operations of one key of one keyspace, in any order.
-KeyFinding check_key(std::span<const Operation* const> operations);
+KeyFinding check_key(std::span<const Operation* const> operations, SearchBudget& budget);
 
 // For all checkers of keys. The answer is no; the witness has the operations that are in the
 // history.
@@ -61,12 +62,13 @@ struct LinearizabilityReport {
 
 // Checks every key of `keyspace`. The whole is linearizable exactly if each key is (Herlihy and
 // Wing 1990).
-LinearizabilityReport check_linearizable(std::span<const Operation> operations, std::string_view keyspace);
+LinearizabilityReport check_linearizable(std::span<const Operation> operations, std::string_view keyspace,
+                                         SearchBudget budget = {});
 // Also treats the final state as reads after all other operations, so that a lost write shows
 // although no client read the key again. Replicas that hold different values of a key are a
 // violation. A replica that lacks a key which others have is not found here, only by the digests
 // (verdict.h).
 LinearizabilityReport check_linearizable(std::span<const Operation> operations, std::string_view keyspace,
-                                         const FinalState& final_state);
+                                         const FinalState& final_state, SearchBudget budget = {});
 
 }  // namespace rift::chaos::check

@@ -92,7 +92,7 @@ struct Counter {
   bool apply(const Operation& op) {
     if (op.kind == Kind::read) return (op.value ? op.value->str() : "0") == std::to_string(number);
     number += op.amount;
-    return op.outcome == Outcome::unknown || op.seen->str() == std::to_string(number);
+    return !op.has_seen || op.seen->str() == std::to_string(number);
   }
   std::int64_t number = 0;
 };

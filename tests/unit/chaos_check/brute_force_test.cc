@@ -20,19 +20,19 @@ bool is_right(const Drawn& drawn) {
   if (drawn.end) {
     const std::vector<Held> held = drawn.end->empty() ? std::vector<Held>(1) : drawn.end->begin()->second;
     if (held.size() > 1) return false;
-    ops.push_back(versioned(read(held.front().value, {1000, 1000}), held.front().version.str()));
+    ops.push_back(versioned(read(held.front().value, {100'000, 100'000}), held.front().version.str()));
   }
   return brute::is_linearizable<Object>(ops);
 }
 
-KeyFinding check_drawn(const Drawn& drawn, Model model) {
+KeyFinding check_drawn(const Drawn& drawn, Model model, SearchBudget budget = {}) {
   const FinalState* const end = drawn.end ? &*drawn.end : nullptr;
   if (model != Model::reg) {
-    const ObjectsReport report = check_objects(drawn.ops, "bank", end);
+    const ObjectsReport report = check_objects(drawn.ops, "bank", end, Expiry::prompt, budget);
     return report.findings.empty() ? KeyFinding() : report.findings.front().finding;
   }
-  const auto report =
-      end == nullptr ? check_linearizable(drawn.ops, "bank") : check_linearizable(drawn.ops, "bank", *end);
+  const auto report = end == nullptr ? check_linearizable(drawn.ops, "bank", budget)
+                                     : check_linearizable(drawn.ops, "bank", *end, budget);
   return report.findings.empty() ? KeyFinding() : report.findings.front();
 }
 
@@ -86,17 +86,54 @@ double compare(const DrawOptions& options, std::uint64_t seed) {
   return static_cast<double>(undecided) / all;
 }
 
-TEST(EveryOrder, AgreesAboutRegisters) { EXPECT_LT(compare<brute::Register>({.model = Model::reg}, 1), 0.005); }
+TEST(EveryOrder, AgreesAboutRegisters) { EXPECT_EQ(compare<brute::Register>({.model = Model::reg}, 1), 0); }
 // Then only values and times tell the writes apart.
 TEST(EveryOrder, AgreesAboutRegistersWithoutVersions) {
-  EXPECT_LT(compare<brute::Register>({.model = Model::reg, .has_versions = false}, 2), 0.01);
+  EXPECT_EQ(compare<brute::Register>({.model = Model::reg, .has_versions = false}, 2), 0);
 }
 TEST(EveryOrder, AgreesAboutSets) { EXPECT_EQ(compare<brute::Set>({.model = Model::set}, 3), 0); }
 // The place of an element that was appended twice is not known.
 TEST(EveryOrder, AgreesAboutLists) { EXPECT_LT(compare<brute::List>({.model = Model::list, .repeat = 0.01}, 4), 0.02); }
-// Additions of different numbers may fill a gap in several ways.
-TEST(EveryOrder, AgreesAboutCounters) { EXPECT_LT(compare<brute::Counter>({.model = Model::counter}, 5), 0.01); }
-TEST(EveryOrder, AgreesAboutStocks) { EXPECT_LT(compare<brute::Register>({.model = Model::stock}, 6), 0.005); }
+TEST(EveryOrder, AgreesAboutCounters) { EXPECT_EQ(compare<brute::Counter>({.model = Model::counter}, 5), 0); }
+TEST(EveryOrder, AgreesAboutStocks) { EXPECT_EQ(compare<brute::Register>({.model = Model::stock}, 6), 0); }
+
+// Checks each history that needs the search with budgets from nothing upwards. Too small a budget
+// must never give an answer other than inconclusive.
+template <class Object>
+void compare_search(DrawOptions options, std::uint64_t seed) {
+  options.operations_min = 7;
+  options.operations_max = 11;
+  options.unknown = 0.3;
+  RandomHistory random(seed);
+  std::uint64_t searched = 0, right = 0;
+  while (searched < histories() / 5 && !::testing::Test::HasFailure()) {
+    const Drawn drawn = random.draw(options);
+    SearchBudget budget(0);
+    budget.bytes = SearchBudget().bytes;
+    KeyFinding found = check_drawn(drawn, options.model, budget);
+    if (found.answer != Linearizable::inconclusive) continue;
+    for (budget.reserve = 500; found.answer == Linearizable::inconclusive; budget.reserve *= 4) {
+      ASSERT_LT(budget.reserve, 10'000'000U) << show(drawn);
+      found = check_drawn(drawn, options.model, budget);
+    }
+    const bool expected = is_right<Object>(drawn);
+    EXPECT_EQ(found.answer == Linearizable::yes, expected) << found.reason << "\n" << show(drawn);
+    ++searched;
+    right += expected ? 1 : 0;
+  }
+  EXPECT_GT(right, searched / 20);
+  EXPECT_LT(right, searched - searched / 20);
+}
+
+TEST(EveryOrder, AgreesWithTheSearchAboutRegisters) {
+  compare_search<brute::Register>({.model = Model::reg, .has_versions = false, .values = 3}, 7);
+}
+TEST(EveryOrder, AgreesWithTheSearchAboutRegistersWithVersions) {
+  compare_search<brute::Register>({.model = Model::reg, .values = 2}, 8);
+}
+TEST(EveryOrder, AgreesWithTheSearchAboutCounters) {
+  compare_search<brute::Counter>({.model = Model::counter, .has_versions = false, .values = 5}, 9);
+}
 
 }  // namespace
 }  // namespace rift::chaos::check

@@ -28,7 +28,12 @@ std::uint64_t histories();
 struct DrawOptions {
   Model model = Model::reg;
   bool has_versions = true;
-  double repeat = 0.05;  // how often a value or element is written again
+  double repeat = 0.05;    // how often a value or element is written again
+  std::size_t values = 0;  // if not 0, every write takes one of so many values or amounts
+  std::size_t operations_min = 2;
+  std::size_t operations_max = 8;
+  std::uint64_t milliseconds = 20;  // in which they begin
+  double unknown = 0.15;
 };
 
 class RandomHistory {
@@ -42,12 +47,12 @@ class RandomHistory {
     revision_ = 0;
     Drawn drawn{.is_damaged = rng_.chance(0.5)};
     std::vector<std::pair<double, std::size_t>> moments;
-    const std::size_t count = rng_.between(2, 8);
+    const std::size_t count = rng_.between(options.operations_min, options.operations_max);
     for (std::size_t i = 0; i < count; ++i) {
-      const auto from = static_cast<std::int64_t>(rng_.below(20));
+      const auto from = static_cast<std::int64_t>(rng_.below(options.milliseconds));
       Operation op = draw_operation(i, {from, from + static_cast<std::int64_t>(rng_.below(7))});
       if (rng_.chance(0.08)) op = not_done(std::move(op));
-      if (rng_.chance(0.15)) op = unknown(std::move(op));
+      if (rng_.chance(options.unknown)) op = unknown(std::move(op));
       const double latest = op.outcome == Outcome::unknown ? 30 : to_milliseconds(op.complete - op.invoke);
       moments.emplace_back(static_cast<double>(from) + rng_.unit() * latest, i);
       drawn.ops.push_back(std::move(op));
@@ -76,6 +81,7 @@ class RandomHistory {
   const State& any_past() { return past_[rng_.below(past_.size())]; }
 
   std::string draw_text(std::size_t i) {
+    if (options_.values != 0) return "v" + std::to_string(rng_.below(options_.values));
     return (options_.model == Model::set ? "e" : "v") +
            std::to_string(rng_.chance(options_.repeat) ? rng_.below(i + 1) : i);
   }
@@ -87,6 +93,8 @@ class RandomHistory {
     if (options_.model == Model::counter) {
       Operation op = increment(0, span);
       if (rng_.chance(options_.repeat)) op.amount = 3;
+      if (options_.values != 0) op.amount = static_cast<std::int64_t>(rng_.below(options_.values)) - 1;
+      op.has_seen = options_.values == 0 || rng_.chance(0.2);
       return op;
     }
     if (options_.model == Model::stock) return buy(draw_text(i), span);

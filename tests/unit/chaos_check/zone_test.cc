@@ -14,7 +14,8 @@ using ::testing::HasSubstr;
 KeyFinding zone_finding(const std::vector<Operation>& ops) {
   std::vector<const Operation*> pointers;
   for (const Operation& op : ops) pointers.push_back(&op);
-  return check_key(pointers);
+  SearchBudget budget;
+  return check_key(pointers, budget);
 }
 
 TEST(Zone, PassesAnEmptyHistory) { EXPECT_EQ(zone_finding({}).answer, Linearizable::yes); }
@@ -147,10 +148,10 @@ TEST(Zone, JudgesAValueThatWasWrittenTwiceWhereTimesTellTheWritesApart) {
 }
 
 // The read of a fits both writes, and with neither the reads of b are explained.
-TEST(Zone, DoubtsWhatItCannotTellApart) {
+TEST(Zone, SearchesWhereItCannotTellWritesApart) {
   const std::vector<Operation> ops = {write("a", {0, 30}), write("a", {0, 30}), write("b", {0, 30}),
                                       read("b", {1, 2}),   read("a", {3, 4}),   read("b", {5, 6})};
-  EXPECT_EQ(zone_finding(history(ops)).answer, Linearizable::inconclusive);
+  EXPECT_EQ(zone_finding(history(ops)).answer, Linearizable::no);
 }
 
 TEST(Zone, JudgesEachKeyOfOneKeyspaceAndNoOther) {
