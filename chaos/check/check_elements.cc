@@ -3,6 +3,7 @@
 // holds it, and an acknowledged one that nobody read has the last place.
 #include <algorithm>
 #include <limits>
+#include <set>
 #include <unordered_map>
 
 #include <fmt/core.h>
@@ -139,7 +140,25 @@ class ElementsCheck {
         return violation({op, &read}, fmt::format("{} returned \"{}\", although the write of that element was refused",
                                                   describe(read), text));
     }
+    if (is_list_ && text == read.value->view() && is_concatenation(text))
+      return inconclusive(
+          fmt::format("{} returned appended strings without separators; record a list", describe(read)));
     return violation({&read}, fmt::format("{} returned \"{}\", which no client added", describe(read), text));
+  }
+
+  // Other stores append to a string.
+  bool is_concatenation(std::string_view text) const {
+    std::vector<bool> ends_element(text.size() + 1, false);
+    ends_element[0] = true;
+    std::set<std::size_t> lengths;
+    for (const auto& [element, op] : additions_) lengths.insert(element.size());
+    for (std::size_t at = 0; at < text.size(); ++at) {
+      if (!ends_element[at]) continue;
+      for (const std::size_t length : lengths) {
+        if (length <= text.size() - at && elements_.contains(text.substr(at, length))) ends_element[at + length] = true;
+      }
+    }
+    return ends_element.back();
   }
 
   bool no_order(const Read& a, const Read& b) {

@@ -84,6 +84,7 @@ struct Operation {
   Kind kind = Kind::read;
   Side side = Side::none;  // for readers of the history; the checkers use Timeline
   bool has_seen = false;
+  bool is_number = false;  // read: a file had the value as a JSON number (adds.h)
   Outcome outcome = Outcome::unknown;
   Level level = Level::unspecified;
   // The lower level that a degraded answer reached; unspecified if the answer is not degraded.

@@ -253,6 +253,12 @@ bool JsonScanner::skip_members(char end, bool has_keys, int depth) {
 
 bool JsonScanner::skip_value() { return skip_value(0); }
 
+std::optional<std::string_view> JsonScanner::source_of_value() {
+  skip_space();
+  const std::size_t begin = at_;
+  return skip_value() ? std::optional(text_.substr(begin, at_ - begin)) : std::nullopt;
+}
+
 bool JsonScanner::skip_value(int depth) {
   if (depth > depth_max) return false;
   if (peek('"')) return string().has_value();

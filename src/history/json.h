@@ -38,9 +38,8 @@ class JsonScanner {
  public:
   explicit JsonScanner(std::string_view text) : text_(text) {}
 
-  // Each returns false (or nothing) if the text does not continue that way. Then string(),
-  // integer() and skip_value() may leave the scanner unusable; the others have only skipped white
-  // space.
+  // Each returns false (or nothing) if the text does not continue that way. Then string() and
+  // skip_value() may leave the scanner unusable; the others have only skipped white space.
   bool take(char symbol);  // skips white space first
   bool peek(char symbol);  // like take(), but consumes nothing
   bool take_null();
@@ -48,7 +47,8 @@ class JsonScanner {
   // The same without a copy: points into the text, or into `buffer` if the string has escapes.
   std::optional<std::string_view> string_in(std::string& buffer);
   std::optional<std::int64_t> integer();
-  bool skip_value();  // any value, at most depth_max deep; hardly checks numbers
+  bool skip_value();                                  // any value, at most depth_max deep; hardly checks numbers
+  std::optional<std::string_view> source_of_value();  // the same, and returns its text
   bool at_end();
 
  private:

@@ -32,11 +32,19 @@ class HistoryWriter {
 // Returns the whole history as text, with events ordered by index.
 std::string write_history(const History& history);
 
+struct ReaderOptions {
+  // No other history belongs to this one. Then it may do without keys, as Jepsen's histories of one
+  // register, set or counter do. Its key is the empty one.
+  bool is_whole = false;
+  // The lines are in the order of their events. Line N counts as second N, whatever its "time".
+  bool is_in_order = false;
+};
+
 // Joins the lines of a history, which may come from anywhere. An operation may also be one line,
 // its completion, which then has "start". An operation without a completion is unknown.
 class HistoryReader {
  public:
-  HistoryReader();
+  explicit HistoryReader(ReaderOptions options = {});
   ~HistoryReader();
   HistoryReader(HistoryReader&&) noexcept;
   HistoryReader& operator=(HistoryReader&&) noexcept;
@@ -45,7 +53,7 @@ class HistoryReader {
   // number.
   Result<void> add(std::string_view line);
   void expect(std::size_t operations);  // reserves the memory
-  History take();
+  History take();                       // call resolve_adds() next (adds.h)
 
  private:
   class Impl;

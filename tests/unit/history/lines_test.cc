@@ -253,9 +253,39 @@ TEST(HistoryForms, ReadsWholeNumbersWithAPointAndExplainsOtherForms) {
     EXPECT_EQ(MUST(read_history(line(time, R"(["k",1])"))).operations.at(0).invoke, Time(Duration(1000)));
   for (const char* time : {"0.5", "1e18"})
     EXPECT_THAT(read_history(line(time, "[]")).error().detail, HasSubstr("expected an integer"));
-  EXPECT_THAT(read_history(line("1", "3")).error().detail, HasSubstr("have no keys"));
-  EXPECT_THAT(read_history("[" + line("1", "3") + "]").error().detail, HasSubstr("jq -c '.[]'"));
+  EXPECT_THAT(read_history("[" + line("1", "3") + "]").error().detail, HasSubstr("json.load"));
   EXPECT_THAT(read_history("[{:type :invoke}]").error().detail, HasSubstr("EDN"));
+}
+
+TEST(HistoryForms, ReadsWhatJepsenWrites) {
+  const History history = MUST(read_history(R"(
+{"process":0,"type":"invoke","f":"read","time":1,"node":"10.0.0.7"}
+{"process":"nemesis","type":"info","f":"start","time":2,"value":["isolated",{"n1":["n2"]}]}
+{"process":0,"type":"fail","f":"read","time":3,"value":"timed-out","error":null}
+{"process":0,"type":"invoke","f":"cas","time":4,"value":[0,1]}
+{"process":0,"type":"info","f":"cas","time":5,"error":["unavailable",{"code":14}]})"));
+  ASSERT_EQ(history.operations.size(), 2U);
+  EXPECT_EQ(history.operations[0].outcome, Outcome::not_done);
+  const Operation& swap = history.operations[1];
+  EXPECT_EQ(swap.key, "");
+  EXPECT_EQ(swap.expected, "0");
+  EXPECT_EQ(swap.value, "1");
+  EXPECT_EQ(swap.error, R"(["unavailable",{"code":14}])");
+  EXPECT_EQ(history.faults.at(0).name, "start");
+}
+
+TEST(HistoryForms, KeepsASetOfNumbersASetWhenItIsWrittenAgain) {
+  const History history = MUST(read_history(R"(
+{"process":0,"type":"ok","f":"add","start":1,"time":2,"value":[7,1]}
+{"process":0,"type":"ok","f":"add","start":3,"time":4,"value":[7,1]}
+{"process":0,"type":"ok","f":"read","start":5,"time":6,"value":[7,[1]]})"));
+  EXPECT_EQ(MUST(read_history(write_history(history))).operations.at(0).kind, Kind::add);
+}
+
+// A program in an experiment shares its keyspace with the workloads.
+TEST(HistoryForms, NeedsKeysIfOtherHistoriesBelongToIt) {
+  EXPECT_THAT(HistoryReader().add(R"({"type":"invoke","f":"write","time":1,"value":3})").error().detail,
+              HasSubstr("has no key"));
 }
 
 }  // namespace

@@ -1,0 +1,245 @@
+#include "history/line.h"
+
+#include <fmt/core.h>
+
+#include "history/json.h"
+
+namespace rift::history {
+namespace {
+
+constexpr int list_depth_max = 2;  // [key, [expected, new]]
+
+template <class Integer>
+std::optional<Integer> parse_prefixed(std::string_view text, char prefix) {
+  return text.starts_with(prefix) ? parse_integer<Integer>(text.substr(1)) : std::nullopt;
+}
+
+std::string_view expected_of(std::string_view member) {
+  if (member == "time" || member == "start" || member == "ttl")
+    return ": expected an integer number of nanoseconds, without quotes";
+  if (member == "index") return ": expected an integer, without quotes";
+  if (member == "process") return ": expected an integer without quotes, or \"nemesis\"";
+  if (member == "type") return ": expected invoke, ok, fail or info";
+  if (member == "level") return ": expected one, majority, all or any";
+  return "; see docs/reference/history.md";
+}
+
+class LineReader {
+ public:
+  LineReader(std::string_view text, TextPool& texts) : json_(text), texts_(texts) {}
+
+  // Returns the line, or what is wrong with it.
+  Result<Line> read() {
+    const bool is_array = json_.take('[');
+    const bool is_object = json_.take('{');
+    if (json_.peek(':') || json_.peek('#'))
+      return wrong("this looks like EDN; convert it to JSON: one object per line, and keywords without their colon");
+    // Not jq: before version 1.7 it rounds large times and values.
+    if (is_array) {
+      return wrong(
+          "found a JSON array, but a history has one object per line: python3 -c 'import json, sys; "
+          "[print(json.dumps(op)) for op in json.load(sys.stdin)]' <FILE | rift check -");
+    }
+    if (!is_object) return wrong("not a JSON object; a history has one object per line");
+    if (json_.at_end()) return wrong("an object spans several lines; write each object on one line");
+    if (!json_.take('}')) {
+      do {
+        const auto name = json_.string_in(name_);
+        if (!name || !json_.take(':')) return wrong("no key");
+        const std::string_view key = *name;
+        if (!member(key)) return wrong(fmt::format("the field \"{}\" is malformed{}", key, expected_of(key)));
+      } while (json_.take(','));
+      if (!json_.take('}')) return wrong("unterminated JSON object");
+    }
+    if (!json_.at_end()) return wrong("unexpected text after the JSON object");
+    if (!line_.type) return wrong("\"type\" is missing: invoke, ok, fail or info");
+    return std::move(line_);
+  }
+
+ private:
+  static tl::unexpected<Error> wrong(std::string what) { return rift::fail(Code::invalid, std::move(what)); }
+
+  bool member(std::string_view key) {
+    Operation& op = line_.op;
+    if (key == "index") return line_.has_index = natural(op.index), line_.has_index;
+    if (key == "time") return moment(line_.time);
+    if (key == "start") return moment(line_.start);
+    if (key == "process") return process();
+    if (key == "type") return type();
+    if (key == "f") return text(line_.f);
+    if (key == "value") return datum(line_.value = {}, 0);
+    if (key == "ks") return shared(op.keyspace);
+    if (key == "node") return node(op.node);
+    if (key == "side") return one_of(op.side, {Side::none, Side::majority, Side::minority});
+    if (key == "level")
+      return one_of(op.level, {Level::unspecified, Level::one, Level::majority, Level::all, Level::any});
+    if (key == "held") return one_of(op.held, {Level::one, Level::majority, Level::all, Level::any});
+    if (key == "sess") return prefixed('c', op.client);
+    if (key == "seq") return natural(op.sequence);
+    if (key == "scheduled") return instant(op.scheduled);
+    if (key == "ttl") return duration(op.ttl);
+    if (key == "outcome") return one_of(op.outcome, {Outcome::done, Outcome::not_done, Outcome::unknown});
+    if (key == "code") return code();
+    if (key == "error") return error();
+    if (key == "seen") return op.has_seen = item(op.seen), op.has_seen;
+    if (key == "base") return item(op.expected);
+    if (key == "version") return shared(op.version);
+    if (key == "revision") return natural_text(op.revision);
+    if (key == "links") return links();
+    return json_.skip_value();
+  }
+
+  bool shared(Text& out) {
+    const auto found = json_.string_in(buffer_);
+    if (found) out = texts_.share(*found);
+    return found.has_value();
+  }
+  bool text(std::string& out) {
+    const auto found = json_.string_in(buffer_);
+    if (found) out = *found;
+    return found.has_value();
+  }
+  bool integer(std::int64_t& out) { return assign(out, json_.integer()); }
+  bool moment(std::optional<std::int64_t>& out) {
+    out = json_.integer();
+    return out.has_value();
+  }
+  bool natural(std::uint64_t& out) {
+    std::int64_t found = -1;
+    if (!integer(found) || found < 0) return false;
+    out = static_cast<std::uint64_t>(found);
+    return true;
+  }
+  bool instant(Time& out) {
+    std::int64_t found = 0;
+    if (!integer(found)) return false;
+    out = Time(Duration(found));
+    return true;
+  }
+  bool duration(Duration& out) {
+    std::int64_t found = 0;
+    if (!integer(found) || found < 0) return false;
+    out = Duration(found);
+    return true;
+  }
+  template <class Integer>
+  static bool assign(Integer& out, const std::optional<Integer>& found) {
+    if (found) out = *found;
+    return found.has_value();
+  }
+  bool natural_text(std::uint64_t& out) {
+    if (!json_.peek('"')) return natural(out);
+    const auto found = json_.string_in(buffer_);
+    return found && assign(out, parse_integer<std::uint64_t>(*found));
+  }
+  bool prefixed(char prefix, std::uint64_t& out) {
+    const auto found = json_.string_in(buffer_);
+    return found && assign(out, parse_prefixed<std::uint64_t>(*found, prefix));
+  }
+  // No verdict depends on the node, so other names than "n1" are left out.
+  bool node(NodeId& out) {
+    if (!json_.peek('"')) return json_.skip_value();
+    const auto found = json_.string_in(buffer_);
+    if (found) out = parse_node_name(*found).value_or(NodeId());
+    return found.has_value();
+  }
+  bool error() {
+    if (json_.take_null()) return true;
+    if (json_.peek('"')) return shared(line_.op.error);
+    const auto found = json_.source_of_value();
+    if (found) line_.op.error = texts_.share(*found);
+    return found.has_value();
+  }
+  template <class Enum>
+  bool one_of(Enum& out, std::initializer_list<Enum> all) {
+    const auto found = json_.string_in(buffer_);
+    if (!found) return false;
+    for (Enum candidate : all) {
+      if (*found == to_string(candidate)) return out = candidate, true;
+    }
+    return false;
+  }
+  bool type() {
+    const auto found = json_.string_in(buffer_);
+    if (!found) return false;
+    if (*found == "invoke") line_.type = LineType::invoke;
+    if (*found == "ok") line_.type = LineType::ok;
+    if (*found == "fail") line_.type = LineType::fail;
+    if (*found == "info") line_.type = LineType::info;
+    return line_.type.has_value();
+  }
+  bool code() {
+    const auto found = json_.string_in(buffer_);
+    const auto code = found ? parse_code(*found) : std::nullopt;
+    if (code) line_.op.code = *code;
+    return code.has_value();
+  }
+  bool process() {
+    if (!json_.peek('"')) return natural(line_.op.process);
+    const auto found = json_.string_in(buffer_);
+    line_.is_nemesis = found && *found == "nemesis";
+    return line_.is_nemesis;
+  }
+
+  // A text, a whole number, or null.
+  bool item(Value& out) {
+    if (json_.take_null()) return out.reset(), true;
+    if (json_.peek('"')) return shared(out.emplace());
+    std::int64_t number = 0;
+    if (!integer(number)) return false;
+    out = texts_.share(std::to_string(number));
+    return true;
+  }
+  bool datum(Datum& out, int depth) {
+    using Shape = Datum::Shape;
+    if (json_.peek('"')) return out.shape = Shape::text, item(out.value);
+    if (item(out.value)) return out.shape = out.value ? Shape::number : Shape::null, true;
+    if (depth == list_depth_max || !json_.take('[')) return out.shape = Shape::other, json_.skip_value();
+    out.shape = Shape::list;
+    if (json_.take(']')) return true;
+    out.items.reserve(2);
+    do {
+      if (!datum(out.items.emplace_back(), depth + 1)) return false;
+    } while (json_.take(','));
+    return json_.take(']');
+  }
+  bool links() {
+    if (!json_.take('[')) return false;
+    if (json_.take(']')) return true;
+    do {
+      if (!link(line_.links.emplace_back())) return false;
+    } while (json_.take(','));
+    return json_.take(']');
+  }
+  bool link(LinkProof& out) {
+    if (!json_.take('{')) return false;
+    do {
+      const auto key = json_.string();
+      if (!key || !json_.take(':')) return false;
+      const bool is_good = *key == "from"          ? node(out.from)
+                           : *key == "to"          ? node(out.to)
+                           : *key == "bytes_held"  ? natural_text(out.bytes_held)
+                           : *key == "connections" ? natural_text(out.connections)
+                                                   : json_.skip_value();
+      if (!is_good) return false;
+    } while (json_.take(','));
+    return json_.take('}');
+  }
+
+  JsonScanner json_;
+  TextPool& texts_;
+  std::string name_;
+  std::string buffer_;
+  Line line_;
+};
+
+}  // namespace
+
+Result<Line> parse_line(std::string_view text, TextPool& texts) { return LineReader(text, texts).read(); }
+
+std::optional<NodeId> parse_node_name(std::string_view text) {
+  const auto number = parse_prefixed<std::uint32_t>(text, 'n');
+  return number ? std::optional(NodeId(*number)) : std::nullopt;
+}
+
+}  // namespace rift::history
