@@ -1,0 +1,168 @@
+#include "chaos/check/bare_history.h"
+
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include "chaos/check/ap_version.h"
+#include "chaos/check/judgement.h"
+#include "chaos/check/nemesis.h"
+#include "history/record.h"
+
+namespace rift::chaos::check {
+namespace {
+
+// Which answers of a keyspace must have one order.
+enum class Ordered : std::uint8_t {
+  all,
+  above_one,     // not the reads that ask for ONE
+  if_asked_for,  // nor those that name no level, since ONE is the default
+  none,
+};
+constexpr std::array<std::string_view, 4> promise_names = {"promises_order", "promises_order_above_one",
+                                                           "promises_order_if_asked_for", "promises_no_order"};
+
+// Without an experiment's record, only the versions tell an ap keyspace.
+Ordered promise_in(const History& history, std::string_view keyspace) {
+  bool is_ap = false;
+  for (const FaultRecord& record : history.faults) {
+    if (record.keyspace != keyspace) continue;
+    const auto name = std::ranges::find(promise_names, record.name);
+    if (name != promise_names.end()) return static_cast<Ordered>(name - promise_names.begin());
+    is_ap = is_ap || record.name == history::ap_keyspace;
+  }
+  const auto versioned = std::ranges::find_if(
+      history.operations, [&](const Operation& op) { return op.keyspace == keyspace && !op.version.empty(); });
+  is_ap = is_ap || (versioned != history.operations.end() && parse_ap_version(versioned->version));
+  return is_ap ? Ordered::none : Ordered::above_one;
+}
+
+Measured measure_answers(const Evidence& evidence, const SearchBudget& budget) {
+  Measured measured;
+  measured.linearizability = check_linearizable(evidence.operations, evidence.keyspace, budget);
+  measured.objects = check_objects(evidence.operations, evidence.keyspace, nullptr, Expiry::prompt, budget);
+  measured.staleness = find_stale_reads(evidence.operations, evidence.keyspace, evidence.newer_by);
+  return measured;
+}
+
+// Leaves out the reads that may be stale, except that they must not return a value from nowhere.
+Measured measure_without_weak_reads(Evidence evidence, const SearchBudget& budget, std::uint64_t& weak_reads) {
+  const auto is_weak = [&](const Operation& op) {
+    return op.keyspace == evidence.keyspace && op.kind == Kind::read && needs_one_copy(op, evidence);
+  };
+  weak_reads = static_cast<std::uint64_t>(std::ranges::count_if(evidence.operations, is_weak));
+  if (weak_reads == 0) return measure_answers(evidence, budget);
+  std::vector<std::uint64_t> phantoms = find_stale_reads(evidence.operations, evidence.keyspace).phantoms;
+  std::vector<Operation> others;
+  for (const Operation& op : evidence.operations) {
+    if (op.keyspace == evidence.keyspace && !is_weak(op)) others.push_back(op);
+  }
+  evidence.operations = others;
+  Measured measured = measure_answers(evidence, budget);
+  measured.staleness.phantoms = std::move(phantoms);
+  return measured;
+}
+
+Verdict verdict_on(Row& row, const Evidence& evidence, const Sufficiency& sufficiency, bool has_broken) {
+  Demands demands;
+  if (evidence.mode == Mode::ap) demands.not_linearizable = demands.stale = demands.objects = Violation::ignored;
+  Judgement judgement(evidence);
+  judge_answers(judgement, row, evidence, {}, demands);
+  for (const std::string& sentence : sufficiency.missing) judgement.need(false, "{}", sentence);
+  judgement.conclude(row, has_broken ? Verdict::expected : Verdict::pass);
+  return row.verdict;
+}
+
+KeyspaceVerdict judge_keyspace(const History& history, std::string_view keyspace, const BareOptions& options,
+                               std::span<const FaultSpan> faults) {
+  const Ordered asked = options.mode == Mode::cp ? Ordered::all : Ordered::none;
+  const Ordered ordered = options.mode ? asked : promise_in(history, keyspace);
+  KeyspaceVerdict judged{.keyspace = std::string(keyspace), .mode = ordered == Ordered::none ? Mode::ap : Mode::cp};
+  Evidence evidence;
+  evidence.keyspace = keyspace;
+  evidence.mode = judged.mode;
+  evidence.operations = history.operations;
+  evidence.read_level = ordered == Ordered::if_asked_for ? Level::one : Level::majority;
+  evidence.newer_by = judged.mode == Mode::cp ? NewerBy::time : NewerBy::time_and_version;
+  Row row;
+  row.measured = ordered == Ordered::all || ordered == Ordered::none
+                     ? measure_answers(evidence, options.budget)
+                     : measure_without_weak_reads(evidence, options.budget, judged.weak_reads);
+  Measured& measured = row.measured;
+  // PASS vouches for everything, EXPECTED only for what a history without an order can show.
+  const bool has_broken = measured.order() == Linearizable::no || measured.staleness.stale > 0;
+  const Claims claims{.fresh_reads = !has_broken, .kept_writes = !has_broken, .objects = !has_broken};
+  judged.sufficiency = find_sufficiency(history.operations, keyspace, {.claims = claims, .faults = faults});
+  judged.verdict = verdict_on(row, evidence, judged.sufficiency, has_broken);
+  if (judged.verdict == Verdict::fail) judged.sufficiency = {};  // a violation is evidence enough
+
+  judged.staleness = std::move(measured.staleness);
+  for (KeyFinding& finding : measured.linearizability.findings)
+    judged.findings.push_back({Model::reg, std::move(finding)});
+  std::ranges::move(measured.objects.findings, std::back_inserter(judged.findings));
+  std::ranges::stable_partition(judged.findings,
+                                [](const ObjectFinding& one) { return one.finding.answer == Linearizable::no; });
+  for (const auto& [key, operations] : by_key(history.operations, keyspace)) {
+    ModelCount& count = judged.models[model_of(operations)];
+    ++count.keys;
+    count.operations += operations.size();
+  }
+  return judged;
+}
+
+std::vector<std::string> find_unchecked(const History& history, std::span<const KeyspaceVerdict> keyspaces) {
+  std::vector<std::string> list = {
+      "the cluster's final state: a lost write is detected only if a client reads its key later"};
+  std::map<std::string, std::uint64_t> others;
+  for (const Operation& op : history.operations) {
+    if (op.kind == Kind::other) ++others[op.value ? op.value->str() : "unnamed"];
+  }
+  if (others.erase(history::deleted_range) > 0) list.emplace_back("whether keys in deleted ranges stay deleted");
+  for (const auto& [name, count] : others)
+    list.push_back(fmt::format("{} operations of kind '{}', which no checker supports", count, name));
+  std::uint64_t weak_reads = 0;
+  for (const KeyspaceVerdict& one : keyspaces) {
+    weak_reads += one.weak_reads;
+    const std::string where = one.keyspace.empty() ? "" : one.keyspace + ": ";
+    if (const auto none = one.models.find(Model::none); none != one.models.end())
+      list.push_back(fmt::format("{}{} keys of types that no checker supports, such as sets and siblings", where,
+                                 none->second.keys));
+    // If every key has an order, no read is stale.
+    if (one.staleness.unjudged > 0 && !one.findings.empty())
+      list.push_back(
+          fmt::format("{}the age of {} reads, whose result several writes may explain", where, one.staleness.unjudged));
+  }
+  if (weak_reads > 0)
+    list.push_back(fmt::format("{} reads at ONE, which may be stale; use --mode cp to check them too", weak_reads));
+  return list;
+}
+
+}  // namespace
+
+HistoryVerdict judge_history(const History& history, const BareOptions& options) {
+  std::set<std::string_view> keyspaces;
+  for (const Operation& op : history.operations) keyspaces.insert(op.keyspace);
+  const std::vector<FaultSpan> faults = find_faults_to_meet(history);
+  HistoryVerdict verdict;
+  for (const std::string_view keyspace : keyspaces)
+    verdict.keyspaces.push_back(judge_keyspace(history, keyspace, options, faults));
+  verdict.not_checked = find_unchecked(history, verdict.keyspaces);
+  return verdict;
+}
+
+FaultRecord promise_record(const Evidence& evidence, const RowFacts& facts, const Demands& asked) {
+  const Demands demands = demands_in_force(asked, evidence, facts);
+  const auto is_weak = [&](const Operation& op) {
+    return op.keyspace == evidence.keyspace && op.kind == Kind::read && needs_one_copy(op, evidence);
+  };
+  const bool has_order = (evidence.mode == Mode::cp || evidence.atomic) && demands.raft_assumptions_hold &&
+                         !facts.may_have_forgotten && std::ranges::any_of(evidence.operations, is_weak);
+  Ordered ordered = evidence.read_level == Level::one ? Ordered::if_asked_for : Ordered::above_one;
+  if (!has_order) ordered = Ordered::none;
+  if (demands.not_linearizable == Violation::forbidden) ordered = Ordered::all;
+  return {.at = evidence.timeline.end,
+          .name = std::string(promise_names.at(static_cast<std::size_t>(ordered))),
+          .keyspace = evidence.keyspace};
+}
+
+}  // namespace rift::chaos::check
