@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "chaos/check/bare_history.h"
 #include "chaos/experiment/end_state.h"
 #include "chaos/experiment/group_watch.h"
 #include "chaos/experiment/strikes.h"
@@ -344,6 +345,7 @@ class Runner {
     const check::Demands& demands = experiment_.demands.at(spec.name);
     if (demands.owned_keys_only) facts.homes = homes_of(spec.name);
     check::Row row = check::judge(evidence, facts, demands);
+    recorder_.fault(check::promise_record(evidence, facts, demands));
     if (experiment_.protocol != Protocol::grpc) note_unsupported(row);
     note_skipped(row);
     return row;

@@ -12,6 +12,7 @@
 
 #include <fmt/core.h>
 
+#include "history/adds.h"
 #include "history/lines.h"
 
 namespace rift::chaos::live {
@@ -250,6 +251,7 @@ Result<std::vector<history::History>> Programs::stop() {
   std::move(printed.begin(), printed.end(), std::back_inserter(histories));
   std::erase_if(histories, [](const history::History& history) { return history.operations.empty(); });
   if (histories.empty() && !running_.empty()) return nothing_recorded("");
+  TRY(history::resolve_adds(histories));
   ports_.clear();
   running_.clear();
   return histories;

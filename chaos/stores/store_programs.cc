@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "chaos/live/programs.h"
+#include "history/adds.h"
 
 namespace rift::chaos::stores {
 namespace {
@@ -56,6 +57,7 @@ Result<std::vector<history::History>> StorePrograms::read(const std::string& key
       op.node = node;
     }
   }
+  TRY(history::resolve_adds(histories));
   return histories;
 }
 
