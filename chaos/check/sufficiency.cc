@@ -19,6 +19,7 @@ constexpr std::size_t error_bytes_max = 200;
 struct KindCount {
   std::uint64_t sent = 0;
   std::uint64_t served = 0;
+  std::uint64_t mismatches = 0;  // failures without a reason; they do not count as sent
   bool is_unsupported = false;
 };
 
@@ -82,6 +83,7 @@ void count_evidence(std::span<const Operation* const> of_key, bool has_final_sta
     // A fault can also destroy a write that was acknowledged before it.
     count.tests += is_test || (is_seen_at_end && is_done_write(*op)) ? 1 : 0;
     count.read_tests += is_test && op->kind == Kind::read ? 1 : 0;
+    if (is_recent && may_be_mismatch(*op) && op->error.empty()) ++count.kinds[op->kind].mismatches;
     if (!is_recent || op->kind == Kind::other || op->kind == Kind::run || may_be_mismatch(*op)) continue;
     KindCount& kind = count.kinds[op->kind];
     ++kind.sent;
@@ -103,7 +105,7 @@ std::vector<std::string> missing_service(const EvidenceCount& count, const Claim
     // A client stops sending what its store does not support, so a few refusals stand for many.
     const std::uint64_t least = seen.is_unsupported ? 1 : 0;
     const std::uint64_t needed = std::clamp(seen.sent / served_one_in, least, served_enough);
-    if (!is_claimed(kind, claims) || seen.served >= needed) continue;
+    if (!is_claimed(kind, claims) || seen.served + seen.mismatches >= needed) continue;
     missing.push_back(fmt::format("{} of {} {} served; the check needs {}", seen.served,
                                   requests_named(kind, seen.sent), seen.served == 1 ? "was" : "were", needed));
   }
