@@ -228,7 +228,13 @@ Seeds history_seeds() {
   Seeds seeds = lines_in(source_file("docs/reference/history.md"));
   std::erase_if(
       seeds, [](const std::string& line) { return line.find("{\"") != line.find_first_not_of(' ') || line.empty(); });
-  seeds.push_back(seeds.at(0) + "\n" + seeds.at(1) + "\n");
+  // The manual has a history without keys, and then one with keys.
+  std::string examples[2];
+  for (const std::string& line : seeds) examples[line.find("\"ks\"") == std::string::npos ? 0 : 1] += line + "\n";
+  seeds.insert(seeds.end(), std::begin(examples), std::end(examples));
+  seeds.emplace_back(R"({"type":"ok","f":"add","value":[0,2],"start":1,"time":2})"
+                     "\n"
+                     R"({"type":"ok","f":"read","value":[0,2],"start":3,"time":4})");
   return seeds;
 }
 
