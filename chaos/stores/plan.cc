@@ -142,8 +142,9 @@ experiment::Outcome join_runs(const Experiment& experiment, experiment::Outcome 
   const auto position = experiment.find(experiment.redis_keyspace) - experiment.keyspaces.data();
   first.results.rows.insert(first.results.rows.begin() + position, std::move(second.results.rows.front()));
   std::ranges::move(second.history.operations, std::back_inserter(first.history.operations));
+  // The records about its keyspace: the leaders and the promise.
   for (history::FaultRecord& record : second.history.faults) {
-    if (!record.keyspace.empty()) first.history.faults.push_back(std::move(record));  // its leaders and promise
+    if (!record.keyspace.empty()) first.history.faults.push_back(std::move(record));
   }
   std::ranges::move(second.leaders, std::back_inserter(first.leaders));
   std::ranges::stable_sort(first.leaders, {}, &experiment::Leader::at);
