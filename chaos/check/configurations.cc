@@ -18,7 +18,7 @@ Configurations::Entry::Entry(Configuration from) : configuration(std::move(from)
     const std::uint64_t hash = (mark + std::uint64_t{1}) * 0x9E3779B97F4A7C15;
     signature |= std::uint64_t{1} << (hash >> 58);
     if (!is_of_unknown(mark)) family += hash ^ (hash >> 29);
-    weight += is_of_unknown(mark) ? 2U : 1U;  // the marks of a known operation end with its response
+    weight += is_of_unknown(mark) ? 2U : 1U;  // the other marks soon end
   }
 }
 

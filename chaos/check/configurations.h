@@ -11,8 +11,10 @@ namespace rift::chaos::check {
 
 // A restriction on what may still happen. Operations are numbered in the order of invocation.
 using Mark = std::uint32_t;
-constexpr Mark due(std::uint32_t operation) { return operation << 2; }        // it must still take effect
-constexpr Mark spent(std::uint32_t operation) { return operation << 2 | 1; }  // it cannot do so again
+// The operation must still take effect.
+constexpr Mark due(std::uint32_t operation) { return operation << 2; }
+// It has taken effect, and cannot do so again.
+constexpr Mark spent(std::uint32_t operation) { return operation << 2 | 1; }
 constexpr Mark spent_unknown(std::uint32_t operation) { return operation << 2 | 3; }
 constexpr bool is_of_unknown(Mark mark) { return (mark & 2) != 0; }
 constexpr std::uint32_t operation_of(Mark mark) { return mark >> 2; }
@@ -29,8 +31,8 @@ struct Configuration {
 };
 
 // What one run of the search does with more configurations than it may keep. If it drops some, it
-// can still prove that an order exists. If it merges them into one that dominates them, it can still
-// prove that none exists.
+// can still prove that an order exists. If it merges them into one that dominates them, it can
+// still prove that none exists.
 struct Approximation {
   enum class Excess : std::uint8_t { drop, merge };
   Excess excess = Excess::drop;

@@ -1,11 +1,11 @@
-// These rules keep the search small. Each leaves out only orders for which an equally good one stays.
+// These rules keep the search small. Each leaves out an order only if an equally good one stays.
 //
 // - A read takes effect as soon as the state fits.
 // - Of operations with the same condition and effect, the one that ends first takes effect first.
 // - A write hides all pending writes: they may have come directly before it, so they are no longer
 //   due, but may still take effect later. Therefore no write follows a change that nobody observed.
 // - An addition takes effect before its own response only on the way to a number that was observed.
-// - An unknown operation is forgotten when no later response can show it, or all orders have spent it.
+// - An unknown operation is forgotten when no later response can show it, or all orders spent it.
 #include "chaos/check/search.h"
 
 #include <algorithm>
@@ -34,7 +34,7 @@ struct SearchLimits {
 // One run through the history, with one approximation.
 class SearchRun {
  public:
-  // `transitions` are in the order of invocation, `responses` are the known ones in order of their end.
+  // `transitions` are in order of invocation. `responses` are the known ones, in order of time.
   SearchRun(std::span<const Transition> transitions, std::span<const std::uint32_t> responses, SearchLimits limits,
             SearchCost& cost)
       : transitions_(transitions), responses_(responses), limits_(limits), cost_(cost) {}
@@ -219,7 +219,7 @@ class SearchRun {
   Time now_{};                // the time of that response
   std::vector<Configuration> current_;
   std::vector<std::uint32_t> observers_;  // the pending known operations that have a condition
-  std::map<Likeness, Alike> changes_;     // those with a condition first, since their masks are negative
+  std::map<Likeness, Alike> changes_;     // those with a condition first: their masks are negative
 };
 
 // Most histories are decided by a narrow run: one that drops finds an order, or one that merges

@@ -1,9 +1,9 @@
 // Searches for an order of the operations on one register or counter, where the fast checks cannot
 // decide. The problem is NP-complete, so the search has a budget. Internal to chaos/check.
 //
-// It follows Lowe's just-in-time linearization (Testing for linearizability, 2017): it walks through
-// the responses in order of time, and keeps the configurations (configurations.h) that explain all
-// responses so far. An operation takes effect only when a response needs it.
+// It follows Lowe's just-in-time linearization: it walks through the responses in order of time,
+// and keeps the configurations (configurations.h) that explain all responses so far. An operation
+// takes effect only when a response needs it.
 #pragma once
 
 #include <cstdint>

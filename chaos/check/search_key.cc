@@ -149,7 +149,7 @@ KeyFinding search_counter(const ObjectKey& object) {
     if (op->kind != Kind::increment || op->outcome == Outcome::not_done) continue;
     if (op->outcome == Outcome::done && op->has_seen) {
       const std::int64_t sum = *number_in(op->seen);
-      const auto before = static_cast<std::uint64_t>(sum) - static_cast<std::uint64_t>(op->amount);  // may wrap
+      const auto before = static_cast<std::uint64_t>(sum) - static_cast<std::uint64_t>(op->amount);
       transitions.push_back({.op = op,
                              .mask = Transition::all_bits,
                              .required = static_cast<std::int64_t>(before),

@@ -47,8 +47,9 @@ class JsonScanner {
   // The same without a copy: points into the text, or into `buffer` if the string has escapes.
   std::optional<std::string_view> string_in(std::string& buffer);
   std::optional<std::int64_t> integer();
-  bool skip_value();                                  // any value, at most depth_max deep; hardly checks numbers
-  std::optional<std::string_view> source_of_value();  // the same, and returns its text
+  // Any value, at most depth_max deep. Hardly checks numbers.
+  bool skip_value();
+  std::optional<std::string_view> source_of_value();  // the same; returns the text
   bool at_end();
 
  private:

@@ -26,7 +26,7 @@ Result<Kind> kind_of(const Line& line) {
                   line.f));
 }
 
-// Whether the value of an invocation is [key, ...] or a key alone. A cas without a key is a pair too.
+// Whether the value of an invocation is [key, ...] or a key alone. A keyless cas is a pair too.
 bool names_key(Kind kind, const Datum& value) {
   if (kind == Kind::cas) return value.items.size() != 2 || value.items[1].is_list();
   if (kind == Kind::write || kind == Kind::add || kind == Kind::append) return !value.value;

@@ -112,7 +112,7 @@ std::string indexes(const std::vector<std::uint64_t>& witness) {
 void print(const KeyspaceVerdict& one) {
   write_out("{} ({}): {}\n", one.keyspace.empty() ? "unnamed keyspace" : one.keyspace,
             one.mode == Mode::cp ? "must be linearizable; for an ap keyspace, use --mode ap"
-                                 : "ap: need not be linearizable; for an atomic keyspace, use --mode cp",
+                                 : "ap: need not be linearizable; to demand it, use --mode cp",
             check::to_string(one.verdict));
   for (const std::string& sentence : one.sufficiency.missing) write_out("  {}\n", sentence);
   for (const std::string& error : one.sufficiency.errors) write_out("  {}\n", error);

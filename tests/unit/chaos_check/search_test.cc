@@ -1,4 +1,4 @@
-// The search for an order, on histories that are too long for brute_force_test.cc, and at its limits.
+// The search for an order, on histories too long for brute_force_test.cc, and at its limits.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
