@@ -66,6 +66,6 @@ set_tests_properties(unit.nodiscard PROPERTIES PASS_REGULAR_EXPRESSION "ignoring
 
 rift_entry(unit.tidy BUSY COMMAND "${RIFT_PYTHON}" "${CMAKE_SOURCE_DIR}/scripts/tidy")
 
-foreach(kind contract sim integration compat clients redis operate stores docs checks fuzz nightly)
+foreach(kind contract sim integration compat clients redis operate stores histories docs checks fuzz nightly)
   add_subdirectory(${kind})
 endforeach()
