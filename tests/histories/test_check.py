@@ -151,13 +151,19 @@ for = "2s"
 
 
 @pytest.mark.parametrize("keyspace, fault, mode", [
-    ('mode = "cp"', 'cut = "leader"', "cp"),
-    ('mode = "cp"\nread = "one"', 'cut = "leader"', "cp"),
-    ('mode = "ap"\nread = "one"\nwrite = "one"', 'cut = "n1"', "ap"),
+    ('mode = "cp"', 'cut = "leader / rest"', "cp"),
+    ('mode = "cp"\nread = "one"', 'cut = "leader / rest"', "cp"),
+    ('mode = "ap"\nread = "one"\nwrite = "one"', 'cut = "n1 / rest"', "ap"),
 ])
 def test_a_runs_history_does_not_contradict_its_report(keyspace: str, fault: str, mode: str, tmp_path: Path) -> None:
     (tmp_path / "short.toml").write_text(SHORT_RUN.format(keyspace=keyspace, fault=fault))
     assert agreed_modes(tmp_path / "short.toml", tmp_path) == [mode]
+
+
+# The disks of C16-fsync-off lose writes, so its cp keyspace promises no order.
+@pytest.mark.parametrize("name, modes", [("last-tea", ["cp", "ap"]), ("C16-fsync-off", ["ap"])])
+def test_neither_does_that_of_a_built_in_experiment(name: str, modes: list[str], tmp_path: Path) -> None:
+    assert agreed_modes(name, tmp_path) == modes
 
 
 def agreed_modes(experiment: str | Path, out: Path) -> list[str]:

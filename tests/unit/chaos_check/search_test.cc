@@ -11,8 +11,10 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
+// The unknown cas may have replaced either of the last writes, so the zone test cannot decide.
 std::vector<Operation> stale_after_cas() {
-  return {write("3", {0, 1}), cas("3", "2", {2, 3}), unknown(cas("3", "3", {4, 5})), read("3", {6, 7})};
+  return {write("3", {0, 1}), cas("3", "2", {2, 3}), unknown(cas("3", "3", {4, 5})),
+          read("3", {6, 7}),  write("3", {8, 9}),    write("3", {10, 11})};
 }
 
 TEST(Search, NamesTheFirstResponseThatNoOrderExplains) {
@@ -32,7 +34,7 @@ TEST(Search, NamesTheLimitThatItExceeded) {
   few_steps.steps_per_operation = 5;
   few_steps.reserve = 20;
   few_steps.bytes = std::exchange(no_memory.bytes, 0);
-  EXPECT_THAT(reason(few_steps), HasSubstr("its budget of 30 steps; `rift check --search-budget`"));
+  EXPECT_THAT(reason(few_steps), HasSubstr("its budget of 40 steps; `rift check --search-budget`"));
   EXPECT_THAT(reason(no_memory), HasSubstr("its budget of 0 MiB"));
 }
 

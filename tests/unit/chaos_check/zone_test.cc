@@ -177,7 +177,7 @@ TEST(Zone, TakesTheStateAtTheEndForAReadAfterEverything) {
   // The value that was read is gone as well.
   EXPECT_THAT(report.findings.front().witness, ElementsAre(10, 20, 30));
   EXPECT_EQ(report.operations, 4U);
-  EXPECT_EQ(check_linearizable(ops, "bank", {}).answer, Linearizable::no);
+  EXPECT_EQ(check_linearizable(ops, "bank", FinalState()).answer, Linearizable::no);
   EXPECT_EQ(check_linearizable(ops, "bank", {{"k", {"a", "b"}}}).answer, Linearizable::no);
 }
 
@@ -194,7 +194,7 @@ TEST(Zone, ReplicasThatDifferAtTheEndAreAViolation) {
 
 TEST(Zone, DoesNotGuessWhichDeleteLeftAKeyAbsentAtTheEnd) {
   const auto ops = history({write("a", {0, 1}), erase("t1", {2, 3})});
-  EXPECT_EQ(check_linearizable(ops, "bank", {}).answer, Linearizable::yes);
+  EXPECT_EQ(check_linearizable(ops, "bank", FinalState()).answer, Linearizable::yes);
   EXPECT_EQ(check_linearizable(ops, "bank", {{"k", {"a"}}}).answer, Linearizable::no);
 }
 

@@ -216,7 +216,7 @@ TEST(HistoryJson, SaysWhatALineLacks) {
   const std::string rest = ",\"process\":1,\"f\":\"read\"}";
   EXPECT_THAT(why("{\"type\":\"ok\",\"value\":[\"k\",null]" + rest), HasSubstr("\"time\" is missing"));
   EXPECT_THAT(why("{\"time\":1,\"value\":[\"k\",null]" + rest), HasSubstr("\"type\" is missing"));
-  EXPECT_THAT(why("{\"time\":1,\"type\":\"ok\"" + rest), HasSubstr("\"value\" is missing"));
+  EXPECT_THAT(why("{\"time\":1,\"start\":0,\"type\":\"ok\"" + rest), HasSubstr("\"value\" is missing"));
   EXPECT_THAT(why("{\"time\":1,\"type\":\"ok\",\"value\":[\"k\",null]" + rest),
               HasSubstr("single line needs \"start\""));
   EXPECT_THAT(why("{\"time\":1,\"type\":\"ok\",\"value\":[\"k\",null],\"process\":1,\"f\":\"get\"}"),
