@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "chaos/check/bare_history.h"
 #include "chaos/experiment/fault_schedule.h"
 #include "chaos/experiment/traffic_player.h"
 #include "chaos/load/load.h"
@@ -292,6 +293,7 @@ class Driver {
     facts.healthy_until = healthy_until();
     if (demands.owned_keys_only) facts.homes = homes_of(spec.name);
     check::Row row = check::judge(evidence, facts, demands);
+    recorder_.fault(check::promise_record(evidence, facts, demands));
     if (experiment_.protocol != Protocol::grpc) note_unsupported(row);
     note_skipped(row);
     return row;

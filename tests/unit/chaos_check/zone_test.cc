@@ -14,7 +14,8 @@ using ::testing::HasSubstr;
 KeyFinding zone_finding(const std::vector<Operation>& ops) {
   std::vector<const Operation*> pointers;
   for (const Operation& op : ops) pointers.push_back(&op);
-  return check_key(pointers);
+  SearchBudget budget;
+  return check_key(pointers, budget);
 }
 
 TEST(Zone, PassesAnEmptyHistory) { EXPECT_EQ(zone_finding({}).answer, Linearizable::yes); }
@@ -147,10 +148,10 @@ TEST(Zone, JudgesAValueThatWasWrittenTwiceWhereTimesTellTheWritesApart) {
 }
 
 // The read of a fits both writes, and with neither the reads of b are explained.
-TEST(Zone, DoubtsWhatItCannotTellApart) {
+TEST(Zone, SearchesWhereItCannotTellWritesApart) {
   const std::vector<Operation> ops = {write("a", {0, 30}), write("a", {0, 30}), write("b", {0, 30}),
                                       read("b", {1, 2}),   read("a", {3, 4}),   read("b", {5, 6})};
-  EXPECT_EQ(zone_finding(history(ops)).answer, Linearizable::inconclusive);
+  EXPECT_EQ(zone_finding(history(ops)).answer, Linearizable::no);
 }
 
 TEST(Zone, JudgesEachKeyOfOneKeyspaceAndNoOther) {
@@ -176,7 +177,7 @@ TEST(Zone, TakesTheStateAtTheEndForAReadAfterEverything) {
   // The value that was read is gone as well.
   EXPECT_THAT(report.findings.front().witness, ElementsAre(10, 20, 30));
   EXPECT_EQ(report.operations, 4U);
-  EXPECT_EQ(check_linearizable(ops, "bank", {}).answer, Linearizable::no);
+  EXPECT_EQ(check_linearizable(ops, "bank", FinalState()).answer, Linearizable::no);
   EXPECT_EQ(check_linearizable(ops, "bank", {{"k", {"a", "b"}}}).answer, Linearizable::no);
 }
 
@@ -193,7 +194,7 @@ TEST(Zone, ReplicasThatDifferAtTheEndAreAViolation) {
 
 TEST(Zone, DoesNotGuessWhichDeleteLeftAKeyAbsentAtTheEnd) {
   const auto ops = history({write("a", {0, 1}), erase("t1", {2, 3})});
-  EXPECT_EQ(check_linearizable(ops, "bank", {}).answer, Linearizable::yes);
+  EXPECT_EQ(check_linearizable(ops, "bank", FinalState()).answer, Linearizable::yes);
   EXPECT_EQ(check_linearizable(ops, "bank", {{"k", {"a"}}}).answer, Linearizable::no);
 }
 
