@@ -16,7 +16,7 @@ namespace rift::chaos::load {
 // retry unless the experiment says so.
 struct Ask {
   std::uint64_t client = 0;
-  NodeId node;  // the only node that may receive it
+  NodeId node;  // the only node that may receive it; 0: the SDK chooses
   caller::Operation request;
 };
 

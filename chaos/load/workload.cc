@@ -143,13 +143,17 @@ Action draw_register(const Clients& clients, Client& client, Time scheduled, boo
   const auto seen = client.seen.find(key);
   const bool is_cas = !is_new_key && cas_draw < clients.cas_share && seen != client.seen.end();
   caller::Operation request = request_of(clients, is_cas ? Verb::cas : Verb::put, key);
-  request.value = Bytes(fmt::format("c{}-{}", client.id, client.sequence));
+  request.value = Bytes(fmt::format("{:v<{}}", fmt::format("c{}-{}", client.id, client.sequence), clients.value_size));
   if (is_cas) {
     request.condition.kind = seen->second ? Condition::Kind::value : Condition::Kind::absent;
     if (seen->second) request.condition.value = Bytes(seen->second->str());
   }
   Action action = single(clients, client, std::move(request));
-  if (is_new_key) return action;
+  if (is_new_key) {
+    // No client reads it, so the history needs only the hash of a large value.
+    action.record.value = history::recorded_value(action.request.value.view());
+    return action;
+  }
   action.next = [&client, key](const Response& response, history::Operation& record) {
     history::note_answer(record, response);
     if (record.outcome == Outcome::done) client.seen[key] = record.value;

@@ -63,6 +63,19 @@ class InBothModes : public ::testing::TestWithParam<Mode> {};
 INSTANTIATE_TEST_SUITE_P(Workload, InBothModes, ::testing::Values(Mode::cp, Mode::ap),
                          [](const auto& mode) { return std::string(to_string(mode.param)); });
 
+TEST(Workloads, PadValuesAndRecordLargeOnesOfNewKeysByTheirHash) {
+  Clients clients{.keyspace = "ks", .write_share = 1, .value_size = 8};
+  Client client{.id = 1, .node = NodeId(1), .rng = Rng(1)};
+  const auto next = [&] { return next_action(Workload::reg, clients, client, Time(), false); };
+  EXPECT_EQ(next().record.value, history::Value("c1-1vvvv"));
+  clients.value_size = 2000;
+  EXPECT_EQ(next().record.value->size(), 2000U);
+  clients.new_key_share = 1;
+  const Action action = next();
+  EXPECT_EQ(action.request.value.size(), 2000U);
+  EXPECT_LT(action.record.value->size(), 100U);
+}
+
 TEST(Workloads, HaveNamesThatCanBeRead) {
   std::set<std::string_view> names;
   for (const Workload workload : all_workloads()) {
