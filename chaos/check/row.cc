@@ -166,6 +166,7 @@ Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& asked)
   run.links = evidence.links;
   run.proofs = facts.proofs;
   run.terms_grown = facts.terms_grown;
+  run.caught_up_after = facts.caught_up_after;
   run.measured = measure(evidence);
   measure_row(run, evidence, demands);
   const SideAvailability healed = measure_healed(evidence, facts);

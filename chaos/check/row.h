@@ -138,6 +138,7 @@ struct Row {
   // worse side.
   double homes = 1;
   std::uint64_t terms_grown = 0;
+  std::optional<Duration> caught_up_after;  // as in RowFacts
   std::vector<LinkProof> links;
   std::vector<FaultProof> proofs;
   // For FAIL and EXPECTED: at most six operation indexes, and one sentence about them.
