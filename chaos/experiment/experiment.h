@@ -25,6 +25,7 @@ struct LoadPlan {
   std::string keyspace;           // empty: every keyspace that can do it
   std::uint32_t clients = 2;      // pinned to each node
   std::uint32_t roaming = 0;      // more clients, whose operations go to random nodes
+  bool is_unpinned = false;       // the SDK chooses the nodes; all clients are roaming ones
   double rate = 20;               // operations a second of each client
   load::Clients shape;            // levels, keys, shares, timeout
   Duration at{};                  // when it begins

@@ -141,6 +141,11 @@ Result<void> read_load(Table& table, Experiment& experiment) {
                                                             : misfit(plan.workload, experiment.keyspaces.front()));
   TRY(table.number("clients", plan.clients, 0, 100));
   TRY(table.number("roaming", plan.roaming, 0, 1000));
+  plan.is_unpinned = table.has("unpinned");
+  if (plan.is_unpinned && (table.has("clients") || table.has("roaming")))
+    return table.wrong("'unpinned' replaces 'clients' and 'roaming'; give those a [[load]] of their own");
+  if (plan.is_unpinned) plan.clients = 0;
+  TRY(table.number("unpinned", plan.roaming, 1, 1000));
   if (plan.clients + plan.roaming == 0) return table.wrong("a load needs clients; set 'clients' or 'roaming' above 0");
   TRY(table.number("rate", plan.rate, 0.1, 10000));
   load::Clients& shape = plan.shape;
@@ -155,6 +160,7 @@ Result<void> read_load(Table& table, Experiment& experiment) {
   TRY(table.number("cas", shape.cas_share, 0, 1));
   TRY(table.number("new_keys", shape.new_key_share, 0, 1));
   TRY(table.duration("new_key_every", shape.new_key_period));
+  TRY(table.number("value_size", shape.value_size, 0, 100'000));
   TRY(table.duration("timeout", shape.timeout));
   if (shape.timeout <= Duration::zero()) return table.wrong("'timeout' must be greater than 0");
   TRY(table.duration("at", plan.at));

@@ -117,6 +117,7 @@ class Runner {
       }
       load::LoadOptions options{.seed = rng_.next(), .workload = plan.workload};
       for (std::uint32_t n = 1; n <= experiment_.nodes; ++n) options.nodes.push_back(NodeId(n));
+      if (plan.is_unpinned && experiment_.protocol == Protocol::grpc) options.nodes = {check::any_node};
       for (const topology::KeyspaceSpec* keyspace : experiment_.keyspaces_of(plan)) {
         load::Clients clients = plan.shape;
         clients.speak_redis = experiment_.protocol != Protocol::grpc;
@@ -210,10 +211,12 @@ class Runner {
 
   void observe(Time at, const Statuses& statuses) {
     const Time since = strikes_ == nullptr ? Time() : at;
-    Moment moment{.at = since};
+    Moment moment{.at = since, .nodes = statuses.size()};
     for (const auto& [node, status] : statuses) {
       for (const ReplicaStatus& replica : status.replicas) {
         if (replica.mode == Mode::ap) moment.hints += replica.hints;
+        if (replica.mode == Mode::ap) moment.pending += replica.pending;
+        moment.snapshots += counter(replica, "snapshots_installed");
       }
     }
     const bool begins = strikes_ != nullptr && !has_fault_ && strikes_->began();

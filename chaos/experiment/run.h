@@ -64,7 +64,10 @@ struct Struck {
 // What the nodes said of themselves.
 struct Moment {
   Time at{};
-  std::uint64_t hints = 0;  // writes that owners have yet to be brought, in all ap keyspaces
+  std::uint64_t hints = 0;      // writes that owners have yet to be brought, in all ap keyspaces
+  std::uint64_t pending = 0;    // ap writes in flight, which may become hints
+  std::uint64_t snapshots = 0;  // that the nodes have installed since their last start
+  std::size_t nodes = 0;        // that have answered
 };
 struct Leader {
   Time at{};

@@ -99,8 +99,9 @@ Result<void> LiveStage::set_up(const experiment::Experiment& experiment) {
   if (experiment.protocol == experiment::Protocol::redis) {
     TRY(connect_by_redis());
   } else {
-    store_ = TRY(
-        LiveStore::connect(proxies, {.retries = experiment.retries, .tokens = experiment.tokens}, mailbox_, clock_));
+    const bool unpinned = std::ranges::any_of(experiment.loads, &experiment::LoadPlan::is_unpinned);
+    store_ = TRY(LiveStore::connect(
+        proxies, {.retries = experiment.retries, .tokens = experiment.tokens, .unpinned = unpinned}, mailbox_, clock_));
   }
   programs_ = std::make_unique<Programs>(options_.programs_dir);
   if (options_.on_ready) options_.on_ready(cluster_->plan());

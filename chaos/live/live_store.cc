@@ -22,6 +22,16 @@ Result<std::unique_ptr<LiveStore>> LiveStore::connect(const std::map<NodeId, std
                                                  .exactly_once = options.retries,
                                                  .retry = options.retries}));
   }
+  if (options.unpinned) {
+    // It stands for many clients, so it must not prefer one node.
+    ClientOptions unpinned{.endpoints = {},
+                           .connect_deadline = connect_limit,
+                           .exactly_once = options.retries,
+                           .retry = options.retries,
+                           .prefers_one_node = false};
+    for (const auto& [node, endpoint] : endpoints) unpinned.endpoints.push_back(endpoint);
+    store->clients_[NodeId()] = TRY(Client::connect(std::move(unpinned)));
+  }
   return store;
 }
 

@@ -29,7 +29,8 @@ class LiveStore final : public load::Store {
   struct Options {
     // If false, each operation is attempted once: availability is measured by attempts.
     bool retries = false;
-    bool tokens = false;  // clients pass on the versions that they have seen
+    bool tokens = false;    // clients pass on the versions that they have seen
+    bool unpinned = false;  // adds a client for node 0, which chooses the node of each request
   };
   static Result<std::unique_ptr<LiveStore>> connect(const std::map<NodeId, std::string>& endpoints, Options options,
                                                     Mailbox& mailbox, const RunClock& clock);

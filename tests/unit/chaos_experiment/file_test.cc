@@ -242,6 +242,7 @@ TEST(ExperimentFileError, OfALoad) {
               HasSubstr("the workload 'cas' needs compare-and-set, which ap keyspaces do not support"));
   EXPECT_THAT(error_of_load("read_level = \"any\""), HasSubstr("consistency level ANY is valid only for writes"));
   EXPECT_THAT(error_of_load("clients = 0"), HasSubstr("a load needs clients; set 'clients' or 'roaming' above 0"));
+  EXPECT_THAT(error_of_load("unpinned = 2\nclients = 1"), HasSubstr("'unpinned' replaces 'clients' and 'roaming'"));
   EXPECT_THAT(error_of_load("rate = 0"), HasSubstr("'rate' must be a number from 0.1 to 10000"));
   EXPECT_THAT(error_of_load("writes = 1.5"), HasSubstr("'writes' must be a number from 0 to 1"));
   EXPECT_THAT(error_of_load("timeout = \"0s\""), HasSubstr("'timeout' must be greater than 0"));
