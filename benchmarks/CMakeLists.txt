@@ -4,8 +4,8 @@ target_link_libraries(floors PRIVATE rift_api rift_engine rift_flags rift_proto_
 set_property(TARGET floors PROPERTY RIFT_STATIC_RPC ON)
 
 add_executable(repair_load EXCLUDE_FROM_ALL repair_load.cc)
-rift_link_optimized_first(repair_load bench)
-target_link_libraries(repair_load PRIVATE rift_bench rift_engine rift_flags RocksDB::rocksdb nlohmann_json::nlohmann_json
+rift_link_optimized_first(repair_load client)
+target_link_libraries(repair_load PRIVATE rift_client rift_engine rift_flags RocksDB::rocksdb nlohmann_json::nlohmann_json
                                           "${RIFT_JEMALLOC_LIBRARY}")
 
 find_package(benchmark CONFIG REQUIRED)

@@ -16,14 +16,14 @@
 #include <nlohmann/json.hpp>
 
 #include "base/rng.h"
-#include "bench/trial_load.h"
+#include "benchmarks/steady_load.h"
 #include "engine/open.h"
 #include "server/allocator.h"
 
 namespace rift {
 namespace {
 
-using bench::TrialLoad;
+using bench::SteadyLoad;
 using nlohmann::json;
 using Words = std::vector<std::string>;
 
@@ -64,22 +64,20 @@ double usual_p99_of(const std::vector<bench::Sample>& samples, Time from, Time t
 
 // The first phase is the calm one; "during" covers all others.
 Result<json> steady(const Words& words) {
-  const auto half = static_cast<std::uint32_t>(std::stoul(words[3]) / 2);
-  const auto load = TRY(TrialLoad::start(
-      {.endpoints = endpoints_of(words[1]), .keyspace = words[2], .puts_per_second = half, .gets_per_second = half}));
+  const auto rate = static_cast<std::uint32_t>(std::stoul(words[3]));
+  const auto load = TRY(SteadyLoad::start(endpoints_of(words[1]), words[2], rate));
   std::vector<std::pair<std::string, Time>> phases;
-  for (std::string name; std::getline(std::cin, name);) phases.emplace_back(name, TrialLoad::now());
-  load->stop();
+  for (std::string name; std::getline(std::cin, name);) phases.emplace_back(name, steady_now());
+  const auto [samples, stale, complaints] = load->stop();
   if (phases.size() < 2) return fail(Code::invalid, "the load needs two phases");
-  const auto samples = load->samples();
-  json result = {{"stale", load->stale()}, {"during", phase_of(samples, phases[1].second, Time::max())}};
+  json result = {{"stale", stale}, {"during", phase_of(samples, phases[1].second, Time::max())}};
   for (std::size_t i = 0; i < phases.size(); ++i) {
     const Time end = i + 1 < phases.size() ? phases[i + 1].second : Time::max();
     result["phases"][phases[i].first] = phase_of(samples, phases[i].second, end);
   }
   result["calm_p99_ms"] = usual_p99_of(samples, phases[0].second, phases[1].second);
   result["lost"] = TRY(load->count_lost());
-  result["complaints"] = load->complaints();
+  result["complaints"] = complaints;
   return result;
 }
 

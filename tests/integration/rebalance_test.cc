@@ -8,7 +8,7 @@
 
 #include "admin/members.h"
 #include "base/node_list.h"
-#include "bench/trial_load.h"
+#include "benchmarks/steady_load.h"
 #include "health/tolerance.h"
 #include "tests/integration/load.h"
 #include "tests/integration/program.h"
@@ -16,7 +16,7 @@
 namespace rift::rebalance_test {
 namespace {
 
-using bench::TrialLoad;
+using bench::SteadyLoad;
 using test::eventually;
 using test::json;
 using testing::HasSubstr;
@@ -87,42 +87,40 @@ TEST_F(Operated, ANodeJoinsOneLeavesAndOneIsReplacedUnderLoad) {
   start(6, 5);
   nodes->create({.name = "carts", .mode = Mode::ap, .read = Level::majority, .write = Level::majority});
   const auto old_writes = fill(3000);
-  const auto load = MUST(TrialLoad::start(
-      {.endpoints = nodes->addresses(), .keyspace = "carts", .puts_per_second = 250, .gets_per_second = 250}));
+  const auto load = MUST(SteadyLoad::start(nodes->addresses(), "carts", 500));
   const auto await_puts = [&](std::uint64_t count) {
-    const std::uint64_t wanted = load->acknowledged() + count;
-    return eventually([&] { return load->acknowledged() >= wanted; });
+    const std::uint64_t wanted = load->acknowledged().size() + count;
+    return eventually([&] { return load->acknowledged().size() >= wanted; });
   };
   ASSERT_TRUE(await_puts(50));
-  const Time calm = TrialLoad::now();
+  const Time calm = steady_now();
   ASSERT_TRUE(await_puts(400));
 
-  const Time changing = TrialLoad::now();
+  const Time changing = steady_now();
   must_json({"members", "add", nodes->node(n6).listen, "--rebalance"}, "members");
   EXPECT_EQ(copies_on(n6), 8U) << "a sixth of 48";
   EXPECT_EQ(must_json({"members", "remove", "n2"}, "members")["members"].size(), 5U);
   ASSERT_TRUE(nodes->supervisor().stop(n2));
-  const Time killed = TrialLoad::now();
+  const Time killed = steady_now();
   ASSERT_TRUE(nodes->supervisor().kill(n3));
-  const Time dead = TrialLoad::now();
+  const Time dead = steady_now();
   std::filesystem::remove_all(nodes->data(n3));
   ASSERT_TRUE(await_puts(100));
   ASSERT_TRUE(nodes->supervisor().start(n3));
   must({"members", "replace", "n3"});
   ASSERT_TRUE(eventually([&] { return is_every_owner_up(); }));
   ASSERT_TRUE(await_puts(50));
-  load->stop();
+  const auto [samples, stale, complaints] = load->stop();
 
-  const auto samples = load->samples();
   fmt::print("p99 before: {:.1f} ms, during the changes: {:.1f} ms\n", p99_ms(samples, calm, changing),
-             p99_ms(samples, changing, TrialLoad::now()));
+             p99_ms(samples, changing, steady_now()));
   // Only a put that was on its way to n3 when it died may be left without an answer.
   const auto is_wrong = [&](const bench::Sample& sample) {
     const bool met_the_kill = !sample.is_read && sample.ended >= killed && sample.due <= dead + std::chrono::seconds(1);
     return sample.outcome == Outcome::not_done || (sample.outcome == Outcome::unknown && !met_the_kill);
   };
-  EXPECT_EQ(std::count_if(samples.begin(), samples.end(), is_wrong), 0) << testing::PrintToString(load->complaints());
-  EXPECT_EQ(load->stale(), 0U);
+  EXPECT_EQ(std::count_if(samples.begin(), samples.end(), is_wrong), 0) << testing::PrintToString(complaints);
+  EXPECT_EQ(stale, 0U);
   must({"converge", "carts"});
   EXPECT_EQ(MUST(load->count_lost()), 0U);
   EXPECT_THAT(test::missing(*nodes->client(), "carts", old_writes), IsEmpty());
