@@ -85,7 +85,8 @@ rift_module(chaos_live   DIR chaos/live
                               chaos_record
                          PRIVATE rift_asio rift_hiredis nlohmann_json::nlohmann_json)
 
-rift_module(bench DEPS topology kv client admin cluster chaos_live PRIVATE rift_proto_stubs)
+rift_module(bench DEPS topology kv client admin cluster history chaos_check chaos_experiment chaos_live
+                  PRIVATE rift_proto_stubs)
 rift_module(chaos_stores COLD DIR chaos/stores
                          DEPS history caller cluster chaos_experiment chaos_live chaos_report PRIVATE nlohmann_json::nlohmann_json)
 rift_module(chaos_lab    COLD DIR chaos/lab

@@ -22,6 +22,7 @@ get_property(modules GLOBAL PROPERTY RIFT_MODULES)
 set(with_kit kv replica cp ap node caller)
 set(with_threads reactor engine transport rpc api client server admin cluster chaos_live chaos_lab_host chaos_stores)
 set(with_real_timeouts base redis backup bench cli)
+set(libraries_of_bench rift_chaos_run)  # the failure benchmarks also run in the simulator
 set(libraries_of_wire rift_proto_internal)  # the oracle for what wire encodes by hand
 set(libraries_of_node rift_proto_internal)
 set(libraries_of_chaos_lab nlohmann_json::nlohmann_json)
