@@ -28,19 +28,6 @@ Result<ClusterState> read_state(const BenchOptions& options) {
   return options.target == BenchTarget::rift ? read_rift_state(options) : read_etcd_state(options);
 }
 
-// The CPU time that these processes have used so far, in all their threads and in the kernel.
-Result<Duration> cpu_time_of(const std::vector<int>& pids) {
-  Duration sum{};
-  for (const int pid : pids) {
-    clockid_t clock{};
-    timespec used{};
-    if (::clock_getcpuclockid(pid, &clock) != 0 || ::clock_gettime(clock, &used) != 0)
-      return fail(Code::invalid, fmt::format("no process with pid {} runs on this machine", pid));
-    sum += std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
-  }
-  return sum;
-}
-
 std::string how_far(const LoadPlan& plan, Duration took) {
   if (plan.fill) return fmt::format("preloading {} keys: {:.0f} s", plan.options->keys, to_seconds(took));
   return fmt::format("measuring: {:.0f} s of {:.0f}", to_seconds(took),
@@ -52,6 +39,18 @@ Result<LoadResult> run_load(const LoadPlan& plan, const std::string& leader) {
 }
 
 }  // namespace
+
+Result<Duration> cpu_time_of(const std::vector<int>& pids) {
+  Duration sum{};
+  for (const int pid : pids) {
+    clockid_t clock{};
+    timespec used{};
+    if (::clock_getcpuclockid(pid, &clock) != 0 || ::clock_gettime(clock, &used) != 0)
+      return fail(Code::invalid, fmt::format("no process with pid {} runs on this machine", pid));
+    sum += std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
+  }
+  return sum;
+}
 
 std::string_view to_string(BenchTarget target) {
   if (target == BenchTarget::empty) return "empty";

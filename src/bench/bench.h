@@ -59,4 +59,7 @@ Result<void> check(const BenchOptions& options);
 // Expects options that pass check().
 Result<BenchResult> run_bench(const BenchOptions& options, const ShowPhase& show);
 
+// The CPU time that these processes have used so far, in all their threads and in the kernel.
+Result<Duration> cpu_time_of(const std::vector<int>& pids);
+
 }  // namespace rift::bench

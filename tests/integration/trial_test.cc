@@ -1,10 +1,11 @@
-// Short runs of the trials of `rift bench`. They measure what a program with the SDK notices of a
-// killed leader, of nodes that are stopped in order, of a node that returns, and of a split of an
-// ap keyspace. If possible the nodes write to memory, because a disk that other programs use would
-// dominate the figures.
+// Short runs of the failure benchmarks of `rift bench`. They measure what a program with the SDK
+// notices of a killed leader, of nodes that are stopped in order, of a node that returns, and of a
+// split of an ap keyspace. If possible the nodes write to memory, because a disk that other
+// programs use would dominate the figures.
 #include <signal.h>
 
 #include <filesystem>
+#include <fstream>
 #include <map>
 
 #include <gtest/gtest.h>
@@ -81,6 +82,13 @@ TEST_F(Trial, TheCopiesOfAnApKeyspaceAgreeAfterAHeal) {
 // The nodes do not notice such a short cut, so the copies for the other side never become hints.
 TEST_F(Trial, TheCopiesAgreeAfterACutThatNobodyNoticed) { run("heal", "bench_heal", {"--keys", "100", "--cut", "0s"}); }
 
+TEST_F(Trial, PrintsAnExperimentThatChaosCanRun) {
+  const std::string file = folder_.path() + "/failover.toml";
+  std::ofstream(file) << program_.run({"bench", "failover", "--rate", "100", "--print-experiment"}).out;
+  const auto finished = program_.run({"chaos", "run", file, "--on", "sim", "--out", folder_.path() + "/report"});
+  EXPECT_EQ(finished.exit, 0) << finished.out << finished.err;
+}
+
 TEST_F(Trial, ABenchmarkInTheWrongModeWritesNothing) {
   test::Nodes nodes(1);
   nodes.create({.name = "mine", .mode = Mode::cp, .copies = 1});
@@ -98,14 +106,15 @@ TEST_F(Trial, ABenchmarkInTheWrongModeWritesNothing) {
 std::size_t count_nodes_in(const std::string& folder) {
   std::size_t count = 0;
   for (const auto& entry : std::filesystem::directory_iterator("/proc"))
-    count += test::read_text(entry.path() / "cmdline").find(folder + "/rift-trial-") != std::string::npos ? 1U : 0U;
+    count += test::read_text(entry.path() / "cmdline").find(folder + "/rift-bench-") != std::string::npos ? 1U : 0U;
   return count;
 }
 
 TEST_F(Trial, ThatIsBrokenOffLeavesNeitherNodesNorTheirFolder) {
   // A shell that starts the test in the background with `&` makes it ignore SIGINT.
   ::signal(SIGINT, SIG_DFL);
-  for (const auto& [name, number] : std::map<std::string, int>{{"failover", SIGINT}, {"heal", SIGTERM}}) {
+  for (const auto& [name, number] :
+       std::map<std::string, int>{{"failover", SIGINT}, {"heal", SIGTERM}, {"split", SIGKILL}}) {
     const test::Folder temporary;
     auto trial = MUST(cluster::Child::start(
         {.command = {"/usr/bin/env", "TMPDIR=" + temporary.path(), test::rift_binary(), "bench", name},
@@ -114,6 +123,10 @@ TEST_F(Trial, ThatIsBrokenOffLeavesNeitherNodesNorTheirFolder) {
     ASSERT_TRUE(trial.signal(number));
     ASSERT_TRUE(trial.wait(test::patience)) << name;
     EXPECT_EQ(trial.exit_text(), "killed by signal " + std::to_string(number));
+    if (number == SIGKILL) {  // the kernel ends the nodes, and the folder stays
+      EXPECT_TRUE(test::eventually([&] { return count_nodes_in(temporary.path()) == 0; }));
+      continue;
+    }
     EXPECT_TRUE(std::filesystem::is_empty(temporary.path())) << name;
     EXPECT_EQ(count_nodes_in(temporary.path()), 0U) << name;
   }

@@ -1,16 +1,17 @@
-// `rift bench`: the flags of the load generator and of the trials, which src/bench runs.
+// `rift bench`: the flags of the load generator and the failure benchmarks, which src/bench runs.
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
 
 #include "bench/bench.h"
-#include "bench/trial.h"
-#include "bench/trial_split.h"
+#include "bench/failure.h"
 #include "cli/bench/bench_report.h"
-#include "cli/bench/trial_apart.h"
+#include "cli/chaos/experiment_run.h"
 #include "cli/commands.h"
 #include "cli/common/empty_word.h"
 #include "cli/common/progress.h"
 #include "cli/common/target.h"
+#include "cli/local/scratch.h"
+#include "cli/local/supervise.h"
 
 namespace rift::cli {
 namespace {
@@ -57,108 +58,120 @@ Exit run_load(const Context& context, const Flags& flags) {
   return result->load.done > 0 ? Exit::done : Exit::not_done;
 }
 
-template <class Options>
-Exit start_trial(const Context& context, Options& options, bench::TrialResult (*trial)(const Options&)) {
-  if (shows_progress(context.format)) {
-    options.tell = [](const std::string& line) { tell("{}\n", line); };
-    tell("starting a cluster of {} nodes\n", options.nodes);
+struct FailureFlags {
+  bench::FailureOptions options;
+  std::string time{};  // of --phase or --cut
+  bool prints_experiment = false;
+};
+
+Exit run_failure(Format format, const bench::FailureOptions& options) {
+  StopSignal::block();  // end in order, so that no node and no folder stays behind
+  Stop stop;
+  const auto scratch = Scratch::make("bench");
+  if (!scratch) return show_error(format, scratch.error());
+  const auto tell_progress = [format](const std::string& line) {
+    if (shows_progress(format)) tell("{}\n", line);
+  };
+  const auto report = bench::run_failure_bench(
+      options, {.folder = scratch->path(), .is_stopped = [&stop] { return stop.is_asked(); }, .tell = tell_progress});
+  if (stop.is_asked()) {
+    scratch->remove();
+    StopSignal::die_of(stop.number());
   }
-  return run_in_own_process(context.format, [&](const std::string& folder) {
-    options.folder = folder;
-    return show_trial(context.format, options.nodes, trial(options));
-  });
+  const Exit exit = report ? show_failure_bench(format, options, *report) : show_error(format, report.error());
+  if (scratch->remains_unless_empty()) tell("the node logs are kept in {}\n", scratch->path());
+  return exit;
 }
 
-using Trial = bench::TrialResult (*)(const bench::TrialOptions&);
+Exit start_failure(Format format, FailureFlags flags) {
+  const bench::Failure kind = flags.options.kind;
+  if (kind == bench::Failure::split || kind == bench::Failure::heal) {
+    const auto time = kind == bench::Failure::split ? parse_lifetime(flags.time) : parse_duration(flags.time);
+    if (!time) return show_error(format, time.error());
+    flags.options.cut = *time;
+  }
+  if (!flags.prints_experiment) return run_failure(format, flags.options);
+  write_out("{}", bench::experiment_file(flags.options));
+  return Exit::done;
+}
 
-CLI::App* add_trial(CLI::App& bench, Context& context, const char* name, const char* about,
-                    bench::TrialOptions defaults, Trial trial) {
-  auto options = std::make_shared<bench::TrialOptions>(defaults);
-  CLI::App* verb = bench.add_subcommand(name, about);
-  verb->footer(std::string("Example:  rift bench ") + name + " --rounds 1");
-  verb->add_option("--nodes", options->nodes, "Number of nodes; all are voters")
-      ->check(CLI::Range(3, 9))
-      ->capture_default_str();
-  verb->add_option("--rounds", options->rounds)->check(CLI::Range(1, 1000))->capture_default_str();
-  verb->add_option("--rate", options->rate, "Puts per second; gets are sent at half this rate")
-      ->check(CLI::Range(1, 100'000))
-      ->capture_default_str();
-  verb->add_option("--value-size", options->value_size, "Value size in bytes")
-      ->check(CLI::Range(0, 100'000))
-      ->capture_default_str();
-  verb->add_flag("--keep", options->keep, "Keep the directory with the node logs");
-  add_format(*verb, context);
-  verb->callback([&context, options, trial] { context.exit = start_trial(context, *options, trial); });
-  if (trial == bench::run_catch_up_trial) {
-    verb->add_option("--writes", options->away_writes, "Number of writes while the follower is down")
-        ->capture_default_str();
-  } else {
-    const auto limit = [options](const std::uint32_t& ms) { options->p95_max = std::chrono::milliseconds(ms); };
+// A subcommand with the flags that all failure benchmarks have.
+class FailureCommand {
+ public:
+  FailureCommand(CLI::App& bench, Context& context, const char* name, const char* about, FailureFlags defaults)
+      : flags(std::make_shared<FailureFlags>(std::move(defaults))), verb(bench.add_subcommand(name, about)) {
+    verb->footer(fmt::format("Example:  rift bench {} --rounds 1", name));
+    add_number("--rounds", flags->options.rounds, "Runs of the experiment, each on a new cluster", CLI::Range(1, 1000));
+    verb->add_flag("--keep", flags->options.keep, "Keep the directory with the node logs");
+    verb->add_flag("--print-experiment", flags->prints_experiment,
+                   "Print one round as a file for `rift chaos run`, and run nothing");
+    add_format(*verb, context);
+    verb->callback([&context, chosen = flags] { context.exit = start_failure(context.format, *chosen); });
+  }
+
+  void add_number(const char* name, std::uint32_t& number, const char* about, const CLI::Range& range) const {
+    verb->add_option(name, number, about)->check(range)->capture_default_str();
+  }
+  void add_value_size() const {
+    add_number("--value-size", flags->options.value_size, "Value size in bytes", CLI::Range(0, 100'000));
+  }
+  void add_p95_max(const char* figure) const {
+    const auto limit = [options = &flags->options](const std::uint32_t& ms) {
+      options->p95_max = std::chrono::milliseconds(ms);
+    };
     verb->add_option_function<std::uint32_t>(
-            "--p95-max", limit, "Exit with code 1 if the p95 outage exceeds this many milliseconds (default: no limit)")
+            "--p95-max", limit,
+            fmt::format("Exit with code 1 if the p95 {} exceeds this many milliseconds (default: no limit)", figure))
         ->check(CLI::Range(1, 600'000));
   }
-  return verb;
+
+  const std::shared_ptr<FailureFlags> flags;
+  CLI::App* const verb;
+};
+
+void add_cp_failure(CLI::App& bench, Context& context, const char* name, const char* about,
+                    const bench::FailureOptions& defaults) {
+  const FailureCommand command(bench, context, name, about, {.options = defaults});
+  bench::FailureOptions& options = command.flags->options;
+  command.add_number("--nodes", options.nodes, "Number of nodes; all are voters", CLI::Range(3, 9));
+  command.add_number("--rate", options.rate, "Puts per second; gets are sent at half this rate",
+                     CLI::Range(1, 100'000));
+  command.add_value_size();
+  if (options.kind != bench::Failure::catch_up) return command.add_p95_max("outage");
+  command.verb->add_option("--writes", options.writes, "Number of writes while the follower is down")
+      ->capture_default_str();
 }
 
-void add_split_trial(CLI::App& bench, Context& context) {
-  auto options = std::make_shared<bench::SplitTrialOptions>();
-  auto phase = std::make_shared<std::string>("10s");
-  CLI::App* verb =
-      bench.add_subcommand("split", "Measure ap availability with every node isolated, on a temporary cluster");
-  verb->add_option("--nodes", options->nodes, "Number of nodes; each replicates all keys")
-      ->check(CLI::Range(2, 9))
-      ->capture_default_str();
-  verb->add_option("--rounds", options->rounds)->check(CLI::Range(1, 1000))->capture_default_str();
-  verb->add_option("--rate", options->rate,
-                   "Total puts per second, at consistency level ONE; gets are sent at half this rate")
-      ->check(CLI::Range(10, 100'000))
-      ->capture_default_str();
-  verb->add_option("--phase", *phase,
+void add_split(CLI::App& bench, Context& context) {
+  const FailureCommand command(bench, context, "split",
+                               "Measure ap availability with every node isolated, on a temporary cluster",
+                               {.options = {.kind = bench::Failure::split, .rounds = 5}, .time = "10s"});
+  bench::FailureOptions& options = command.flags->options;
+  command.add_number("--nodes", options.nodes, "Number of nodes; each replicates all keys", CLI::Range(2, 9));
+  command.add_number("--rate", options.rate,
+                     "Total puts per second, at consistency level ONE; gets are sent at half this rate",
+                     CLI::Range(10, 100'000));
+  command.verb
+      ->add_option("--phase", command.flags->time,
                    "How long to measure in each phase: first with the nodes connected, then isolated")
       ->capture_default_str();
-  verb->add_flag("--keep", options->keep, "Keep the directory with the node logs");
-  verb->footer(
+  command.verb->footer(
       "Example:  rift bench split --rounds 1\nThe exit code is 4 if an isolated node completes less than 99 % of its "
       "requests.");
-  add_format(*verb, context);
-  verb->callback([&context, options, phase] {
-    const auto time = parse_lifetime(*phase);  // refuses 0
-    if (time) options->phase = *time;
-    context.exit =
-        time ? start_trial(context, *options, bench::run_split_trial) : show_error(context.format, time.error());
-  });
 }
 
-void add_heal_trial(CLI::App& bench, Context& context) {
-  auto options = std::make_shared<bench::SplitTrialOptions>();
-  options->rounds = 1;
-  auto cut = std::make_shared<std::string>("60s");
-  CLI::App* verb =
-      bench.add_subcommand("heal", "Measure ap convergence after a network partition, on a temporary cluster");
-  verb->footer("Example:  rift bench heal --keys 1000 --cut 5s");
-  verb->add_option("--rounds", options->rounds)->check(CLI::Range(1, 1000))->capture_default_str();
-  verb->add_option("--keys", options->keys,
-                   "Number of keys to write during the network partition; each has replicas on both sides")
-      ->check(CLI::Range(1, 10'000'000))
+void add_heal(CLI::App& bench, Context& context) {
+  const FailureCommand command(bench, context, "heal",
+                               "Measure ap convergence after a network partition, on a temporary cluster",
+                               {.options = {.kind = bench::Failure::heal, .rounds = 1}, .time = "60s"});
+  command.add_number("--keys", command.flags->options.writes,
+                     "Number of keys to write during the network partition; each has replicas on both sides",
+                     CLI::Range(1, 10'000'000));
+  command.verb->add_option("--cut", command.flags->time, "Minimum duration of the network partition")
       ->capture_default_str();
-  verb->add_option("--cut", *cut, "Minimum duration of the network partition")->capture_default_str();
-  verb->add_option("--value-size", options->value_size, "Value size in bytes")
-      ->check(CLI::Range(0, 100'000))
-      ->capture_default_str();
-  verb->add_flag("--keep", options->keep, "Keep the directory with the node logs");
-  const auto limit = [options](const std::uint32_t& ms) { options->p95_max = std::chrono::milliseconds(ms); };
-  verb->add_option_function<std::uint32_t>(
-          "--p95-max", limit,
-          "Exit with code 1 if the p95 convergence time exceeds this many milliseconds (default: no limit)")
-      ->check(CLI::Range(1, 600'000));
-  add_format(*verb, context);
-  verb->callback([&context, options, cut] {
-    const auto time = parse_duration(*cut);
-    if (time) options->cut = *time;
-    context.exit =
-        time ? start_trial(context, *options, bench::run_heal_trial) : show_error(context.format, time.error());
-  });
+  command.add_value_size();
+  command.add_p95_max("convergence time");
+  command.verb->footer("Example:  rift bench heal --keys 1000 --cut 5s");
 }
 
 }  // namespace
@@ -201,18 +214,18 @@ void add_bench(CLI::App& app, Context& context) {
   verb->footer("Example:  rift bench --shape pipe --mode cp --in-flight 256 --duration 10s");
   add_format(*verb, context);
   CLI::App* chosen = verb;
-  // The parser also calls this if the user has chosen one of the trials below.
+  // The parser also calls this if the user has chosen one of the failure benchmarks.
   verb->callback([&context, flags, chosen] {
     if (chosen->get_subcommands().empty()) context.exit = run_load(context, *flags);
   });
-  add_trial(*verb, context, "failover", "Measure failover after killing the leader, on a temporary cluster", {},
-            bench::run_failover_trial);
-  add_trial(*verb, context, "rolling", "Measure write pauses during a rolling restart, on a temporary cluster", {},
-            bench::run_rolling_trial);
-  add_trial(*verb, context, "catch-up", "Measure how fast a restarted follower catches up, on a temporary cluster",
-            {.rounds = 5}, bench::run_catch_up_trial);
-  add_split_trial(*verb, context);
-  add_heal_trial(*verb, context);
+  add_cp_failure(*verb, context, "failover", "Measure failover after killing the leader, on a temporary cluster",
+                 {.kind = bench::Failure::failover});
+  add_cp_failure(*verb, context, "rolling", "Measure write pauses during a rolling restart, on a temporary cluster",
+                 {.kind = bench::Failure::rolling});
+  add_cp_failure(*verb, context, "catch-up", "Measure how fast a restarted follower catches up, on a temporary cluster",
+                 {.kind = bench::Failure::catch_up, .rounds = 5});
+  add_split(*verb, context);
+  add_heal(*verb, context);
 }
 
 }  // namespace rift::cli

@@ -70,25 +70,22 @@ nlohmann::json in_json(const bench::Figure& figure) {
           {"values_ms", std::move(values)}};
 }
 
-void print_json(std::uint32_t nodes, const bench::TrialReport& report) {
-  const bench::TrialVerdict& verdict = report.verdict;
+void print_json(std::uint32_t nodes, const bench::FailureReport& report) {
   nlohmann::json value = {{"schema", report.schema},
                           {"nodes", std::to_string(nodes)},
                           {"puts_per_second", std::to_string(report.puts_per_second)},
-                          {"requests", std::to_string(verdict.requests)},
-                          {"failed", std::to_string(verdict.failed)},
-                          {"stale", std::to_string(verdict.stale)},
-                          {"lost", std::to_string(verdict.lost)},
-                          {"complaints", verdict.complaints}};
+                          {"requests", std::to_string(report.requests)},
+                          {"failed", std::to_string(report.failed)},
+                          {"stale", std::to_string(report.stale)},
+                          {"lost", std::to_string(report.lost)},
+                          {"complaints", report.complaints}};
   for (const bench::Figure& figure : report.figures) value[figure.name] = in_json(figure);
-  for (const auto& [name, count] : report.counts) value[name] = count;
-  for (const auto& [name, number] : report.numbers) value[name] = number;
+  for (const auto& [name, count] : report.counts) value[name] = std::to_string(count);
+  for (const auto& [name, rounds] : report.numbers) value[name] = bench::median(rounds);
   write_out("{}\n", value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
 }
 
-void print_text(std::uint32_t nodes, const bench::TrialReport& report) {
-  const bench::TrialVerdict& verdict = report.verdict;
-  // 0 puts/s stands for a load without a limit.
+void print_text(std::uint32_t nodes, const bench::FailureReport& report) {
   write_out("{}: {} nodes{}\n", report.title, nodes,
             report.puts_per_second > 0 ? fmt::format(", {} puts/s", report.puts_per_second) : "");
   for (const bench::Figure& figure : report.figures) {
@@ -97,10 +94,10 @@ void print_text(std::uint32_t nodes, const bench::TrialReport& report) {
               to_milliseconds(percentile(figure.values, 1)), figure.values.size());
   }
   for (const auto& [name, count] : report.counts) write_out("  {:<34} {}\n", name, count);
-  for (const auto& [name, number] : report.numbers) write_out("  {:<34} {:.2f}\n", name, number);
-  write_out("  {} requests, {} failed, {} stale reads, {} acknowledged writes lost\n", verdict.requests, verdict.failed,
-            verdict.stale, verdict.lost);
-  for (const std::string& complaint : verdict.complaints) write_out("    {}\n", complaint);
+  for (const auto& [name, rounds] : report.numbers) write_out("  {:<34} {:.2f}\n", name, bench::median(rounds));
+  write_out("  {} requests, {} failed, {} stale reads, {} acknowledged writes lost\n", report.requests, report.failed,
+            report.stale, report.lost);
+  for (const std::string& complaint : report.complaints) write_out("    {}\n", complaint);
 }
 
 }  // namespace
@@ -109,14 +106,13 @@ void show_bench(Format format, const bench::BenchOptions& options, const bench::
   format == Format::json ? print_json(options, result) : print_text(options, result);
 }
 
-Exit show_trial(Format format, std::uint32_t nodes, const bench::TrialResult& result) {
-  const auto& report = result.report;
-  if (report) format == Format::json ? print_json(nodes, *report) : print_text(nodes, *report);
-  if (!result.kept_folder.empty()) tell("the node logs are kept in {}\n", result.kept_folder);
-  if (!report) return show_error(format, report.error());
-  if (report->too_slow) tell("{}\n", *report->too_slow);
-  if (report->is_violation) return Exit::violation;
-  return report->too_slow ? Exit::usage : Exit::done;
+Exit show_failure_bench(Format format, const bench::FailureOptions& options, const bench::FailureReport& report) {
+  format == Format::json ? print_json(options.nodes, report) : print_text(options.nodes, report);
+  const auto too_slow =
+      report.figures.empty() ? std::nullopt : bench::too_slow(report.figures.front(), options.p95_max);
+  if (too_slow) tell("{}\n", *too_slow);
+  if (report.is_violation) return Exit::violation;
+  return too_slow ? Exit::usage : Exit::done;
 }
 
 }  // namespace rift::cli

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "bench/bench.h"
-#include "bench/trial_report.h"
+#include "bench/failure.h"
 #include "cli/common/output.h"
 
 namespace rift::cli {
@@ -10,6 +10,6 @@ namespace rift::cli {
 void show_bench(Format format, const bench::BenchOptions& options, const bench::BenchResult& result);
 
 // Returns `violation` if the store broke a promise, and `usage` if it was only too slow.
-Exit show_trial(Format format, std::uint32_t nodes, const bench::TrialResult& result);
+Exit show_failure_bench(Format format, const bench::FailureOptions& options, const bench::FailureReport& report);
 
 }  // namespace rift::cli
