@@ -12,7 +12,7 @@ namespace {
 constexpr double client_rate_max = 10'000;  // in an experiment file
 // The keys of catch-up and heal are written as fast as both limits allow.
 constexpr double fill_rate_max = 5000;
-constexpr double fill_bytes_per_second_max = 5e6;
+constexpr double fill_bytes_per_second_max = 2.5e6;
 
 std::string cluster_table(std::string_view title, const FailureOptions& options, double length, std::string_view keys) {
   return fmt::format(
