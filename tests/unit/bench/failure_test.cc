@@ -205,7 +205,7 @@ TEST_F(SimulatedFailure, FailoverTakesAnElectionTimeout) {
 
 // The history holds such large values by their hash, and the judge must still find them.
 TEST_F(SimulatedFailure, EveryKeyOfAHealHasReplicasOnBothSides) {
-  ASSERT_NO_FATAL_FAILURE(run({.kind = Failure::heal, .value_size = 2000, .writes = 50, .cut = seconds(2)}));
+  ASSERT_NO_FATAL_FAILURE(run({.kind = Failure::heal, .value_size = 2000, .writes = 50, .cut = seconds(3)}));
   EXPECT_EQ(report.counts["diverged_keys"], 50U);
   EXPECT_LT(outcome.history.operations.front().value->size(), 100U);
   const topology::Keyspace keyspace = *system.keyspace("bench");
