@@ -66,8 +66,9 @@ struct Clients {
   // If this is not zero, all clients that write to a new key within the same period of this length
   // use the same key. So writes at the same time race, and no later write hides the result.
   Duration new_key_period{};
-  std::uint32_t value_size = 0;  // the values of registers are padded to this many bytes
-  double rate = 1;               // operations a second of all clients together; carts and stock grow with it
+  // The values of registers are padded to this many bytes.
+  std::uint32_t value_size = 0;
+  double rate = 1;  // operations a second of all clients together; carts and stock grow with it
   // They use the protocol of Redis, so they get no versions and no fences.
   bool speak_redis = false;
   // Numbers the next item of a cart. Different numbers give different names. Empty: at random.

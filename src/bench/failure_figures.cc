@@ -84,7 +84,7 @@ Result<void> add_split(FailureReport& report, const Round& round) {
   add_value(report, "split_p99", "p99 with every node isolated", isolated);
   add_value(report, "calm_p99", "p99 before", calm);
   report.numbers["p99_factor"].push_back(calm > Duration::zero() ? to_seconds(isolated) / to_seconds(calm) : 0);
-  double& worst = report.numbers.try_emplace("available_worst", 1, 1.0).first->second.front();  // of all rounds
+  double& worst = report.numbers.try_emplace("available_worst", 1, 1.0).first->second.front();
   for (std::uint32_t n = 1; n <= round.options.nodes; ++n) {
     const auto sent = served(round, cut, heal, [n](const Operation& op) { return op.node == NodeId(n); }).outcomes;
     if (sent.total() > 0) worst = std::min(worst, static_cast<double>(sent.ok) / static_cast<double>(sent.total()));
