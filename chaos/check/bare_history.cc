@@ -66,7 +66,7 @@ Measured measure_without_weak_reads(Evidence evidence, const SearchBudget& budge
 Verdict verdict_on(Row& row, const Evidence& evidence, const Sufficiency& sufficiency, bool has_broken) {
   Demands demands;
   if (evidence.mode == Mode::ap) demands.not_linearizable = demands.stale = demands.objects = Violation::ignored;
-  Judgement judgement(evidence);
+  Judgement judgement(evidence, {});
   judge_answers(judgement, row, evidence, {}, demands);
   for (const std::string& sentence : sufficiency.missing) judgement.need(false, "{}", sentence);
   judgement.conclude(row, has_broken ? Verdict::expected : Verdict::pass);

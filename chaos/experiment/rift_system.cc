@@ -43,8 +43,13 @@ Result<void> RiftSystem::start(const Experiment& experiment, Watch watch) {
 
 void RiftSystem::observe(const Statuses& statuses) {
   Observation seen;
+  seen.counts.nodes = statuses.size();
   for (const auto& [node, status] : statuses) {
-    for (const ReplicaStatus& replica : status.replicas) seen.hints += replica.mode == Mode::ap ? replica.hints : 0;
+    for (const ReplicaStatus& replica : status.replicas) {
+      if (replica.mode == Mode::ap) seen.counts.hints += replica.hints;
+      if (replica.mode == Mode::ap) seen.counts.pending += replica.pending;
+      seen.counts.snapshots += counter(replica, "snapshots_installed");
+    }
   }
   for (auto& [name, group] : groups_) {
     group.observe(now(), statuses, keyspace(name));

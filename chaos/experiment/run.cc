@@ -91,6 +91,7 @@ class Driver {
       }
       load::LoadOptions options{.seed = rng_.next(), .workload = plan.workload};
       for (std::uint32_t n = 1; n <= experiment_.nodes; ++n) options.nodes.push_back(NodeId(n));
+      if (plan.is_unpinned && experiment_.protocol == Protocol::grpc) options.nodes = {check::any_node};
       for (const topology::KeyspaceSpec* keyspace : experiment_.keyspaces_of(plan)) {
         load::Clients clients = plan.shape;
         clients.speak_redis = experiment_.protocol != Protocol::grpc;
@@ -192,7 +193,7 @@ class Driver {
       recorder_.fault({.at = since, .name = "leader", .keyspace = keyspace, .node = *group.leader});
     }
     seen_ = seen;
-    if (schedule_) moments_.push_back({.at = at, .hints = seen.hints});
+    if (schedule_) moments_.emplace_back(seen.counts).at = at;
   }
 
   void report_progress(const std::string& phase) {

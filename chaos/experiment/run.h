@@ -61,11 +61,6 @@ struct Struck {
   }
 };
 
-// What the nodes said of themselves.
-struct Moment {
-  Time at{};
-  std::uint64_t hints = 0;  // writes that owners have yet to be brought, in all ap keyspaces
-};
 struct Leader {
   Time at{};
   std::string keyspace;

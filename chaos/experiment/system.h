@@ -27,6 +27,15 @@ struct Effect {
 // The effect of a fault of nodes that has acted `count` times.
 Effect effect_on_nodes(const fault::Fault& fault, std::uint64_t count);
 
+// Counts of all nodes together. They stay 0 if the system does not show them.
+struct Moment {
+  Time at{};
+  std::uint64_t hints = 0;      // writes that replicas have yet to receive, in all ap keyspaces
+  std::uint64_t pending = 0;    // ap writes in flight, which may become hints
+  std::uint64_t snapshots = 0;  // that the nodes have installed since their last start
+  std::size_t nodes = 0;        // that have answered
+};
+
 // What the nodes say of themselves at one moment.
 struct Observation {
   struct Group {
@@ -34,7 +43,7 @@ struct Observation {
     fault::Nodes voters;
   };
   std::map<std::string, Group> groups;  // of the keyspaces that elect a leader
-  std::uint64_t hints = 0;              // writes that replicas have yet to receive
+  Moment counts{};  // the driver sets its time
 };
 
 // The history of one program, and the moment of its clock at which the run began.
