@@ -11,6 +11,8 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "cluster/descriptor.h"
+#include "cluster/process_control.h"
 
 namespace rift::cluster {
 
@@ -45,16 +47,12 @@ class Child {
   std::optional<std::string> read_line(Duration limit);
 
  private:
-  Child(pid_t pid, int pid_fd, int output) : pid_(pid), pid_fd_(pid_fd), output_(output) {}
-  // Returns whether the process has ended. `options` are those of waitpid().
-  bool reap(int options);
+  Child(pid_t pid, LineReader output) : pid_(pid), output_(std::move(output)) {}
+  void note_end(const std::optional<ProcessStatus>& status);
 
   pid_t pid_ = -1;
-  int pid_fd_ = -1;
-  int output_ = -1;
-  bool ended_ = false;
-  std::string exit_text_;
-  std::string pending_;  // what was read of an unfinished line
+  LineReader output_;
+  std::string exit_text_;  // empty until the process is reaped
 };
 
 }  // namespace rift::cluster

@@ -1,5 +1,6 @@
 #include "cluster/processes.h"
 
+#include <dirent.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -7,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <memory>
 #include <sstream>
 
 #include <fmt/format.h>
@@ -27,8 +29,6 @@ std::vector<std::string> command_of(const fs::path& process) {
   for (std::string word; std::getline(file, word, '\0');) words.push_back(word);
   return words;
 }
-
-bool is_number(const std::string& text) { return text.find_first_not_of("0123456789") == std::string::npos; }
 
 struct Listener {
   std::string inode;
@@ -70,14 +70,22 @@ bool has_socket(int pid, const std::string& inode) {
 
 }  // namespace
 
+std::vector<int> process_ids() {
+  std::vector<int> pids;
+  const std::unique_ptr<DIR, int (*)(DIR*)> dir(::opendir("/proc"), ::closedir);
+  while (const dirent* entry = dir ? ::readdir(dir.get()) : nullptr) {
+    if (const long pid = std::strtol(entry->d_name, nullptr, 10); pid > 0) pids.push_back(static_cast<int>(pid));
+  }
+  return pids;
+}
+
 std::vector<Process> own_processes() {
   std::vector<Process> found;
-  std::error_code error;
-  for (fs::directory_iterator it("/proc", error), end; !error && it != end; it.increment(error)) {
-    const std::string name = it->path().filename();
+  for (const int pid : process_ids()) {
+    const fs::path path = fmt::format("/proc/{}", pid);
     struct stat file {};
-    if (!is_number(name) || ::stat(it->path().c_str(), &file) != 0 || file.st_uid != ::geteuid()) continue;
-    found.push_back({.pid = std::stoi(name), .command = command_of(it->path())});
+    if (::stat(path.c_str(), &file) == 0 && file.st_uid == ::geteuid())
+      found.push_back({.pid = pid, .command = command_of(path)});
   }
   return found;
 }

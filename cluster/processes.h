@@ -9,6 +9,8 @@
 
 namespace rift::cluster {
 
+std::vector<int> process_ids();  // of all accounts
+
 struct Process {
   int pid = 0;
   std::vector<std::string> command;

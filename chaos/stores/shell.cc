@@ -1,9 +1,8 @@
 #include "chaos/stores/shell.h"
 
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -12,8 +11,8 @@
 
 #include "base/text.h"
 #include "chaos/report/words.h"
-#include "chaos/stores/sockets.h"
 #include "cluster/io_error.h"
+#include "cluster/processes.h"
 
 namespace rift::chaos::stores {
 namespace {
@@ -43,28 +42,9 @@ Result<std::pair<Descriptor, Descriptor>> socket_pair() {
   return std::pair(Descriptor(ends[0]), Descriptor(ends[1]));
 }
 
-// Running, or not yet reaped.
-bool has_child(idtype_t type, int id) {
-  siginfo_t info{};
-  return ::waitid(type, static_cast<id_t>(id), &info, WEXITED | WNOHANG | WNOWAIT) == 0;
-}
-
-std::vector<int> children_except(const std::vector<int>& known) {
-  std::vector<int> pids = process_ids();
-  std::erase_if(pids, [&](int pid) {
-    return !has_child(P_PID, pid) || ::getpgid(pid) == ::getpgrp() || std::ranges::count(known, pid) > 0;
-  });
-  return pids;
-}
-
-void reap_group(int group, int options) {
-  while (::waitpid(-group, nullptr, options) > 0) {
-  }
-}
-
 // The number of an empty group may belong to another program by now.
 void signal_group(int group, int number) {
-  if (has_child(P_PGID, group)) ::kill(-group, number);
+  if (cluster::has_child(-group)) cluster::send_signal(-group, number);
 }
 
 std::string prepended(const char* variable, const fs::path& dir) {
@@ -121,21 +101,18 @@ Shell::Shell(Options options, cluster::Child janitor, Descriptor to_janitor)
     : options_(std::move(options)),
       janitor_(std::move(janitor)),
       to_janitor_(std::move(to_janitor)),
-      earlier_children_(children_except({})) {
-  earlier_children_.push_back(janitor_.pid());  // it may not have its own group yet
-  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+      earlier_children_(cluster::child_ids([](pid_t) { return true; })) {
+  cluster::set_adopts_orphans(true);
 }
 
 Shell::~Shell() {
   const Lock lock(mutex_);
   for (const auto& [id, group] : groups_) signal_group(id, SIGKILL);
   groups_.clear();
-  // This also ends the processes that have left their group, one generation per round.
-  for (bool has_killed = true; std::exchange(has_killed, false);) {
-    for (const int pid : children_except(earlier_children_))
-      has_killed |= ::kill(pid, SIGKILL) == 0 && ::waitpid(pid, nullptr, 0) == pid;
-  }
-  ::prctl(PR_SET_CHILD_SUBREAPER, 0);
+  // This also ends the processes that have left their group.
+  cluster::kill_children(
+      [this](pid_t pid) { return ::getpgid(pid) != ::getpgrp() && std::ranges::count(earlier_children_, pid) == 0; });
+  cluster::set_adopts_orphans(false);
   update_janitor();
   to_janitor_ = Descriptor();
   janitor_.wait(command_limit);
@@ -165,8 +142,7 @@ Result<Descriptor> Shell::start(const Command& command) {
   cluster::Child child =
       TRY(cluster::Child::start({.command = words, .stderr_path = command.log, .kept_fd = theirs.get()}));
   const int pid = child.pid();
-  // The shell closes this pipe first. Until then the child may lack its group, and may still hold
-  // the proxies' sockets.
+  // The shell closes this pipe first. Until then the child may still hold the proxies' sockets.
   child.read_line(command_limit);
   groups_.emplace(pid, Group{.leader = std::move(child), .owner = command.owner, .log = command.log});
   update_janitor();
@@ -209,7 +185,7 @@ void Shell::kill(Owner owner) {
   }
   for (cluster::Child& leader : leaders) {
     leader.kill();
-    reap_group(leader.pid(), 0);
+    while (cluster::wait_and_reap(-leader.pid())) continue;
   }
 }
 
@@ -217,8 +193,8 @@ bool Shell::has_processes(Owner owner) {
   const Lock lock(mutex_);
   for (auto& [id, group] : groups_) {
     if (group.owner != owner) continue;
-    if (!group.leader.is_running()) reap_group(id, WNOHANG);
-    if (has_child(P_PGID, id)) return true;
+    while (!group.leader.is_running() && cluster::try_reap(-id)) continue;
+    if (cluster::has_child(-id)) return true;
   }
   return false;
 }
@@ -233,7 +209,7 @@ std::string Shell::why_exited(Owner owner) {
 }
 
 std::vector<std::pair<int, Owner>> Shell::processes() const {
-  const std::vector<int> pids = process_ids();
+  const std::vector<int> pids = cluster::process_ids();
   std::vector<std::pair<int, Owner>> found;
   const Lock lock(mutex_);
   for (const int pid : pids) {

@@ -12,11 +12,12 @@
 
 #include "base/ids.h"
 #include "base/mutex.h"
-#include "chaos/stores/descriptor.h"
 #include "chaos/stores/recipe.h"
 #include "cluster/child.h"
 
 namespace rift::chaos::stores {
+
+using cluster::Descriptor;
 
 struct Owner {
   NodeId node{};

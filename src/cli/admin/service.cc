@@ -1,11 +1,8 @@
 #include "cli/admin/service.h"
 
-#include <fcntl.h>
 #include <pwd.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cstring>
@@ -18,7 +15,8 @@
 #include "base/steady.h"
 #include "cli/commands.h"
 #include "cli/common/wait_line.h"
-#include "cli/local/supervise.h"
+#include "cluster/descriptor.h"
+#include "cluster/process_control.h"
 
 namespace rift::cli {
 namespace {
@@ -28,35 +26,23 @@ constexpr Duration service_poll_period = std::chrono::milliseconds(250);
 constexpr const char* drop_in_path = "/etc/systemd/system/riftkv.service.d/rift-data.conf";
 
 // In a session of its own. With `log`, its output goes there.
-Result<pid_t> spawn_apart(std::vector<std::string> words, const std::string& log) {
-  std::vector<char*> arguments;
-  arguments.reserve(words.size() + 1);
-  for (std::string& word : words) arguments.push_back(word.data());
-  arguments.push_back(nullptr);
-  posix_spawn_file_actions_t files{};
-  posix_spawnattr_t attributes{};
-  ::posix_spawn_file_actions_init(&files);
-  ::posix_spawnattr_init(&attributes);
-  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
-  ::posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-  if (!log.empty())
-    ::posix_spawn_file_actions_addopen(&files, STDERR_FILENO, log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
-  ::posix_spawn_file_actions_adddup2(&files, STDERR_FILENO, STDOUT_FILENO);
-  ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-  pid_t pid = 0;
-  const int error = ::posix_spawnp(&pid, arguments.front(), &files, &attributes, arguments.data(), environ);
-  ::posix_spawn_file_actions_destroy(&files);
-  ::posix_spawnattr_destroy(&attributes);
-  if (error != 0)
-    return rift::fail(Code::not_ready, fmt::format("cannot start {}: {}", words.front(), std::strerror(error)));
-  return pid;
+Result<pid_t> spawn_apart(const std::vector<std::string>& words, const std::string& log) {
+  const auto pid = [&]() -> Result<pid_t> {
+    const auto input = TRY(cluster::Descriptor::empty_input());
+    cluster::Descriptor file;
+    if (!log.empty()) file = TRY(cluster::Descriptor::append_to(log, 0600));
+    const int output = log.empty() ? STDERR_FILENO : file.get();
+    return cluster::start_process(
+        {.command = words, .descriptors = {input.get(), output, output}, .isolation = cluster::Isolation::own_session});
+  }();
+  if (!pid) return rift::fail(Code::not_ready, fmt::format("cannot start {}: {}", words.front(), pid.error().detail));
+  return *pid;
 }
 
 Result<void> systemctl(std::vector<std::string> words) {
   words.insert(words.begin(), "systemctl");
-  int status = 0;
-  ::waitpid(TRY(spawn_apart(words, "")), &status, 0);
-  if (status == 0) return {};
+  const auto status = cluster::wait_and_reap(TRY(spawn_apart(words, "")));
+  if (!status || status->shell_code() == 0) return {};
   return rift::fail(Code::not_ready, fmt::format("`systemctl {}` failed; is the package riftkv installed?", words[1]));
 }
 
@@ -65,7 +51,7 @@ Result<void> await_service(AdminClient& admin, pid_t child, const std::string& l
   const WaitLine line(Format::text, "still waiting for the node to start");
   const Time end = steady_now() + service_start_limit;
   while (!admin.wait_until_reachable(service_poll_period)) {
-    if (steady_now() > end || (child != 0 && ::waitpid(child, nullptr, WNOHANG) == child))
+    if (steady_now() > end || (child != 0 && cluster::try_reap(child)))
       return rift::fail(Code::not_ready, "the node failed to start; see " + log);
   }
   return {};
@@ -136,9 +122,9 @@ Result<pid_t> start_service(const Machine& machine, AdminClient& admin) {
 
 Result<void> stop_service(const Machine& machine, pid_t pid) {
   if (pid == 0) return systemctl({"disable", "--now", "riftkv"});
-  ::kill(pid, SIGTERM);
-  wait_for_exit(pid, service_start_limit);
-  if (::waitpid(pid, nullptr, WNOHANG) == 0)
+  cluster::send_signal(pid, SIGTERM);
+  cluster::wait_for_exit(pid, service_start_limit);
+  if (!cluster::try_reap(pid) && cluster::has_child(pid))
     return rift::fail(Code::timeout, fmt::format("process {} did not exit after SIGTERM", pid));
   std::error_code ignored;
   std::filesystem::remove(machine.data + "/serve.pid", ignored);

@@ -19,6 +19,7 @@
 #include "cli/local/lab.h"
 #include "cli/local/supervise.h"
 #include "cluster/ownership.h"
+#include "cluster/process_control.h"
 
 namespace rift::cli {
 namespace {
@@ -195,7 +196,7 @@ Exit down(const Context& context, const ClusterOptions& options) {
   const auto plan = cluster::read_plan(dir);
   const auto answer = ask_supervisor(dir, {.verb = "down"});
   if (!answer) return show_cluster_error(context, answer.error());
-  if (plan) wait_for_exit(plan->supervisor_pid, up_limit);
+  if (plan) cluster::wait_for_exit(plan->supervisor_pid, up_limit);
   if (context.format == Format::json) {
     write_out("{{\"schema\":\"rift.cluster_down/1\",\"dir\":{}}}\n", json_text(dir));
   } else {

@@ -1,17 +1,13 @@
 #include "cli/local/supervise.h"
 
-#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
 #include <cstdio>
-#include <cstring>
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -19,9 +15,11 @@
 #include "cli/common/target.h"
 #include "cli/local/cluster_folders.h"
 #include "cluster/control.h"
+#include "cluster/descriptor.h"
 #include "cluster/folder_lock.h"
 #include "cluster/ownership.h"
 #include "cluster/plan.h"
+#include "cluster/process_control.h"
 
 namespace rift::cli {
 namespace {
@@ -39,36 +37,6 @@ sigset_t stop_signals() {
   ::sigaction(SIGHUP, nullptr, &hangup);
   if (hangup.sa_handler != SIG_IGN) ::sigaddset(&set, SIGHUP);
   return set;
-}
-
-[[noreturn]] void become(char* const* argv, int output, int errors) {
-  ::setsid();
-  const int null = ::open("/dev/null", O_RDONLY);
-  ::dup2(null, STDIN_FILENO);
-  ::dup2(output, STDOUT_FILENO);
-  ::dup2(errors, STDERR_FILENO);
-  ::close_range(3, ~0U, 0);
-  ::execv("/proc/self/exe", argv);
-  ::_exit(127);
-}
-
-Result<std::string> first_line(int fd, Duration limit) {
-  const auto deadline = std::chrono::steady_clock::now() + limit;
-  std::string text;
-  while (text.find('\n') == std::string::npos) {
-    const auto left =
-        std::chrono::duration_cast<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
-    pollfd entry{.fd = fd, .events = POLLIN, .revents = 0};
-    if (left.count() <= 0) return rift::fail(Code::timeout, "timed out waiting for the cluster supervisor to start");
-    const int ready = ::poll(&entry, 1, static_cast<int>(left.count()) + 1);
-    if (ready < 0 && errno != EINTR) return rift::fail(Code::io, std::strerror(errno));
-    if (ready <= 0) continue;
-    char bytes[4096];
-    const ssize_t n = ::read(fd, bytes, sizeof bytes);
-    if (n <= 0) return rift::fail(Code::io, "the cluster supervisor exited during startup");
-    text.append(bytes, static_cast<std::size_t>(n));
-  }
-  return text.substr(0, text.find('\n'));
 }
 
 }  // namespace
@@ -140,7 +108,7 @@ int StopSignal::arrived() {
   return std::max(::sigtimedwait(&set, nullptr, &at_once), 0);
 }
 
-void StopSignal::request() { ::kill(::getpid(), SIGTERM); }
+void StopSignal::request() { cluster::send_signal(::getpid(), SIGTERM); }
 
 void StopSignal::die_of(int number) {
   std::fflush(nullptr);
@@ -163,37 +131,24 @@ StopDuringStart::StopDuringStart()
         }
       }) {}
 
-void wait_for_exit(int pid, Duration limit) {
-  const int fd = static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
-  if (fd < 0) return;  // the process has already ended
-  pollfd entry{.fd = fd, .events = POLLIN, .revents = 0};
-  ::poll(&entry, 1, static_cast<int>(std::chrono::duration_cast<std::chrono::milliseconds>(limit).count()));
-  ::close(fd);
-}
-
 Result<std::string> start_detached(const std::vector<std::string>& arguments, const std::string& log_path,
                                    Duration limit) {
-  int pipe_ends[2];
-  if (::pipe2(pipe_ends, O_CLOEXEC) != 0) return rift::fail(Code::io, std::strerror(errno));
-  const int errors = ::open(log_path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
   std::vector<std::string> words = arguments;
   words.insert(words.begin(), "rift");
-  std::vector<char*> argv;
-  for (std::string& word : words) argv.push_back(word.data());
-  argv.push_back(nullptr);
-
-  const pid_t pid = errors < 0 ? -1 : ::fork();
-  if (pid == 0) become(argv.data(), pipe_ends[1], errors);
-  const std::string failure = pid < 0 ? fmt::format("cannot start in the background: {}", std::strerror(errno)) : "";
-  ::close(pipe_ends[1]);
-  if (errors >= 0) ::close(errors);
-  if (pid < 0) {
-    ::close(pipe_ends[0]);
-    return rift::fail(Code::io, failure);
-  }
-  auto line = first_line(pipe_ends[0], limit);
-  ::close(pipe_ends[0]);
-  return line;
+  const auto input = TRY(cluster::Descriptor::empty_input());
+  const auto errors = TRY(cluster::Descriptor::append_to(log_path));
+  cluster::Pipe output = TRY(cluster::Pipe::create());
+  const auto pid = cluster::start_process({.command = std::move(words),
+                                           .program = "/proc/self/exe",
+                                           .descriptors = {input.get(), output.writer.get(), errors.get()},
+                                           .isolation = cluster::Isolation::own_session});
+  if (!pid) return rift::fail(Code::io, "cannot start in the background: " + pid.error().detail);
+  output.writer = cluster::Descriptor();
+  auto line = cluster::LineReader(std::move(output.reader)).next(limit);
+  if (line) return line;
+  if (line.error().code == Code::timeout)
+    return rift::fail(Code::timeout, "timed out waiting for the cluster supervisor to start");
+  return rift::fail(Code::io, "the cluster supervisor exited during startup");
 }
 
 }  // namespace rift::cli

@@ -67,7 +67,4 @@ class StopDuringStart {
 Result<std::string> start_detached(const std::vector<std::string>& arguments, const std::string& log_path,
                                    Duration limit);
 
-// Waits until the process has ended, at most for `limit`.
-void wait_for_exit(int pid, Duration limit);
-
 }  // namespace rift::cli

@@ -12,6 +12,7 @@
 
 #include "base/result.h"
 #include "cli/lock/job_terminal.h"
+#include "cluster/process_control.h"
 
 namespace rift::cli {
 
@@ -36,11 +37,11 @@ class Job {
 
  private:
   Job(pid_t command, pid_t front) : command_(command), group_(command), terminal_(front) {}
-  void handle_status(pid_t pid, int status);
+  void handle_status(const cluster::ProcessStatus& status);
   // Children of this process that belong to the job but not to its group. `timeout` and shells with
   // job control create such groups. While the parent of such a process lives, the parent passes
   // signals on.
-  std::set<pid_t> strays() const;
+  std::vector<pid_t> strays() const;
   // Whether strays get `end_signal_`, too: it is SIGTERM or SIGKILL, or the command died of it. A
   // command may handle any other signal and go on, and then still needs its processes.
   bool must_signal_strays() const;
@@ -56,11 +57,7 @@ class Job {
   std::set<pid_t> signalled_;  // strays that got end_signal_
 };
 
-// The children of this process in its own session.
-std::set<pid_t> children_in_session();
-// Kills these children and waits for them, then does the same with the descendants that become our
-// children, as they do if this process is a subreaper (PR_SET_CHILD_SUBREAPER). Spares `others`: a
-// shell that became this program by `exec` may have had children.
-void kill_children(const std::set<pid_t>& others);
+// Whether the process is in the session of this one, so that it has not left the job.
+bool is_in_session(pid_t pid);
 
 }  // namespace rift::cli

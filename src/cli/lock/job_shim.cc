@@ -4,14 +4,13 @@
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <set>
 
+#include "base/assert.h"
 #include "cli/local/supervise.h"
 #include "cli/lock/job.h"
 
@@ -65,39 +64,45 @@ void send_byte(int line) { ::send(line, "", 1, MSG_NOSIGNAL); }
 
 // Passes signals on to the worker until the worker has ended. Returns true if one of them was a
 // Ctrl-C.
-bool forward_signals(pid_t worker, int& status) {
+bool forward_signals(pid_t worker) {
   const sigset_t set = job_signals();
   bool is_interrupted = false;
-  while (::waitpid(worker, &status, WNOHANG) == 0) {
+  while (!cluster::peek_exit(worker)) {
     siginfo_t info{};
     const int number = ::sigwaitinfo(&set, &info);
     if (number <= 0 || number == SIGCHLD) continue;
-    ::kill(worker, number);
+    cluster::send_signal(worker, number);
     // If only the job got the Ctrl-C, the worker passes it on (job_terminal.h).
     const bool is_typed = info.si_code == SI_KERNEL || info.si_pid == worker;
     is_interrupted = is_interrupted || (number == SIGINT && is_typed);
     const bool stops = number == SIGTSTP || number == SIGTTIN;
     // No shell could continue us, so the job must not stay stopped. After Ctrl-Z it continues. If
     // it needs the terminal, it gets SIGHUP, because it has lost the terminal.
-    if (stops && !stop_by(number)) ::kill(worker, number == SIGTSTP ? SIGCONT : SIGHUP);
+    if (stops && !stop_by(number)) cluster::send_signal(worker, number == SIGTSTP ? SIGCONT : SIGHUP);
   }
   return is_interrupted;
 }
 
+// Spares `others`: a shell that became this program by `exec` may have had children.
+void kill_job(const std::vector<pid_t>& others) {
+  const auto is_of_job = [&](pid_t pid) { return is_in_session(pid) && std::ranges::count(others, pid) == 0; };
+  for (auto left = cluster::kill_children(is_of_job); !left.empty(); left = cluster::kill_children(is_of_job))
+    cluster::wait_and_reap(left.front());
+}
+
 // Waits for the worker and ends as it did. `others` are children that the program had before.
-Exit run_shim(pid_t worker, int line, const std::set<pid_t>& others) {
-  int status = 0;
+Exit run_shim(pid_t worker, int line, const std::vector<pid_t>& others) {
   bool is_interrupted = false;
   if (receive_byte(line)) {
     block_job_signals();
     send_byte(line);
-    is_interrupted = forward_signals(worker, status);
-  } else {
-    ::waitpid(worker, &status, 0);
+    is_interrupted = forward_signals(worker);
   }
+  const auto status = cluster::wait_and_reap(worker);
+  ASSERT(status.has_value());
   // Nobody keeps the lock any more, so the job must not go on.
-  if (WIFSIGNALED(status)) kill_children(others);
-  const int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+  if (status->kind == cluster::ProcessStatus::Kind::killed) kill_job(others);
+  const int code = status->shell_code();
   // Die of SIGINT instead of returning an exit code. Otherwise a calling script would continue
   // after Ctrl-C.
   if (is_interrupted && code == 128 + SIGINT) StopSignal::die_of(SIGINT);
@@ -130,13 +135,13 @@ Exit run_behind_shim(const std::function<Exit(const Shim&)>& work) {
     return show_error(Format::text, {Code::io, std::strerror(errno)});
   ::signal(SIGCHLD, SIG_DFL);  // if ignored, the exit status of a child would be lost
   mask(SIG_BLOCK, SIGCHLD);
-  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  cluster::set_adopts_orphans(true);
   const Shim shim{.pid = ::getpid(), .group = ::getpgrp(), .line = line[1]};
-  const std::set<pid_t> others = children_in_session();
-  const pid_t worker = ::fork();
-  if (worker < 0) return show_error(Format::text, {Code::io, std::strerror(errno)});
-  ::close(line[worker == 0 ? 0 : 1]);
-  if (worker != 0) return run_shim(worker, line[0], others);
+  const std::vector<pid_t> others = cluster::child_ids(is_in_session);
+  const auto worker = cluster::fork_process();
+  if (!worker) return show_error(Format::text, worker.error());
+  ::close(line[*worker == 0 ? 0 : 1]);
+  if (*worker != 0) return run_shim(*worker, line[0], others);
   block_job_signals();
   mask(SIG_BLOCK, SIGPIPE);            // the reader of our output may be gone
   ::prctl(PR_SET_PDEATHSIG, SIGTERM);  // when the shim dies, the job is to end as after SIGTERM

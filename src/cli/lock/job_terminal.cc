@@ -6,6 +6,8 @@
 
 #include <utility>
 
+#include "cluster/process_control.h"
+
 namespace rift::cli {
 
 JobTerminal::JobTerminal(pid_t front) : front_(front), terminal_(::open("/dev/tty", O_RDWR | O_NOCTTY | O_CLOEXEC)) {}
@@ -25,7 +27,7 @@ void JobTerminal::job_has_stopped(pid_t job, int signal) {
   if (lacks_terminal && (foreground == front_ || foreground == job)) {
     ::tcsetpgrp(terminal_, job);
     job_ = job;
-    ::kill(-job, SIGCONT);
+    cluster::send_signal(-job, SIGCONT);
   } else if (lacks_terminal) {
     signal_front(SIGTTIN);  // it is in the background, too: it stops until the shell's `fg`
   } else if (signal == SIGTSTP && foreground == job) {
@@ -35,7 +37,7 @@ void JobTerminal::job_has_stopped(pid_t job, int signal) {
 
 // In a container the front may be the group of process 1, which kill() cannot address. Then the
 // front is only the shim.
-void JobTerminal::signal_front(int signal) const { ::kill(front_ > 1 ? -front_ : front_, signal); }
+void JobTerminal::signal_front(int signal) const { cluster::send_signal(front_ > 1 ? -front_ : front_, signal); }
 
 void JobTerminal::job_has_died(pid_t job, int signal) const {
   if (signal == SIGINT && ::tcgetpgrp(terminal_) == job) signal_front(SIGINT);

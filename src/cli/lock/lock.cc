@@ -129,7 +129,7 @@ Exit take_and_run(const Context& context, const LockFlags& options, const LockTi
   if (!client) return shim.is_gone() ? Exit::not_done : show_connect_error(context, options.target, client.error());
   std::promise<void> job_ended;
   const auto on_lost = [ended = job_ended.get_future().share()](const Response& response) {
-    ::kill(::getpid(), SIGCHLD);  // wakes watch_over() first, because tell() may block
+    cluster::send_signal(::getpid(), SIGCHLD);  // wakes watch_over() first: tell() may block
     tell("rift lock: the lock is lost; terminating the command: {}: {}\n", to_string(response.code), response.why);
     ended.wait();  // the lock is released only after the job has ended
   };

@@ -2,9 +2,7 @@
 // process of its own, so it behaves exactly as on the command line.
 #include <editline/readline.h>
 #include <histedit.h>
-#include <spawn.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <clocale>
@@ -21,6 +19,7 @@
 #include "cli/commands.h"
 #include "cli/import_export/csv_row.h"
 #include "cli/shell/completion.h"
+#include "cluster/process_control.h"
 
 namespace rift::cli {
 namespace {
@@ -59,16 +58,12 @@ char* next_completion(const char* begun, int index) {
 // Ctrl-C ends the command, and not the shell.
 int run_words(std::vector<std::string> words) {
   words.insert(words.begin(), "rift");
-  std::vector<char*> arguments;
-  for (std::string& word : words) arguments.push_back(word.data());
-  arguments.push_back(nullptr);
-  pid_t pid = 0;
-  int status = 0;
-  if (::posix_spawn(&pid, "/proc/self/exe", nullptr, nullptr, arguments.data(), environ) != 0) return 1;
+  const auto pid = cluster::start_process({.command = std::move(words), .program = "/proc/self/exe"});
+  if (!pid) return 1;
   const auto usual = std::signal(SIGINT, SIG_IGN);
-  ::waitpid(pid, &status, 0);
+  const auto status = cluster::wait_and_reap(*pid);
   std::signal(SIGINT, usual);
-  return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+  return status ? status->shell_code() : 0;
 }
 
 // The lines of standard input, if that is no terminal. Those of a pipe are passed on as they

@@ -1,0 +1,185 @@
+#include "cluster/process_control.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <thread>
+
+#include "base/steady.h"
+#include "cluster/descriptor.h"
+#include "cluster/processes.h"
+
+namespace rift::cluster {
+namespace {
+
+constexpr Duration exit_poll_period = std::chrono::milliseconds(10);
+
+tl::unexpected<Error> system_failure(int number) { return rift::fail(Code::io, std::strerror(number)); }
+
+std::vector<char*> pointers_to(std::vector<std::string>& words) {
+  std::vector<char*> pointers;
+  pointers.reserve(words.size() + 1);
+  for (std::string& word : words) pointers.push_back(word.data());
+  pointers.push_back(nullptr);
+  return pointers;
+}
+
+// The child between fork and exec. The parent has threads, so only async-signal-safe calls are
+// allowed there, and no allocation.
+class ForkedChild {
+ public:
+  // `failure` is a pipe, or -1. exec closes it, or the child writes its errno there.
+  ForkedChild(ProcessOptions& options, int failure) : options_(options), failure_(failure) {}
+
+  [[noreturn]] void execute() {
+    if (options_.isolation == Isolation::own_group) ::setpgid(0, 0);
+    if (options_.isolation == Isolation::own_session) ::setsid();
+    if (options_.dies_with_thread) {
+      ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+      if (::getppid() != parent_) ::_exit(127);  // the parent died before prctl()
+    }
+    if (!options_.descriptors.empty()) {
+      arrange_descriptors();
+      ::signal(SIGPIPE, SIG_DFL);
+    }
+    sigset_t none;
+    ::sigemptyset(&none);
+    ::sigprocmask(SIG_SETMASK, &none, nullptr);
+    ::execvpe(options_.program.empty() ? words_[0] : options_.program.c_str(), words_.data(), variables_.data());
+    give_up();
+  }
+
+ private:
+  // A descriptor may have the number that another one is to get, so all move out of the way first.
+  void arrange_descriptors() {
+    const int count = static_cast<int>(options_.descriptors.size());
+    const auto move_up = [&](int& fd) {
+      const int moved = fd > count ? fd : ::fcntl(fd, F_DUPFD_CLOEXEC, count + 1);
+      if (moved < 0) give_up();
+      fd = moved;
+    };
+    if (failure_ >= 0) move_up(failure_);
+    for (int& fd : options_.descriptors) move_up(fd);
+    int next = 0;
+    for (const int fd : options_.descriptors) ::dup2(fd, next++);
+    if (failure_ >= 0) failure_ = ::dup3(failure_, next++, O_CLOEXEC);
+    ::close_range(static_cast<unsigned>(next), ~0U, 0);
+  }
+
+  [[noreturn]] void give_up() const {
+    const int why = errno;
+    [[maybe_unused]] const ssize_t written = ::write(failure_, &why, sizeof why);
+    ::_exit(127);
+  }
+
+  ProcessOptions& options_;
+  int failure_;
+  const std::vector<char*> words_ = pointers_to(options_.command);
+  const std::vector<char*> variables_ = pointers_to(options_.environment);
+  const pid_t parent_ = ::getpid();
+};
+
+// Returns false if there is no such child. The target 0 means any child.
+bool wait_for_child(pid_t target, int flags, siginfo_t& info) {
+  const idtype_t type = target > 0 ? P_PID : target < 0 ? P_PGID : P_ALL;
+  while (::waitid(type, static_cast<id_t>(std::abs(target)), &info, WEXITED | flags) != 0) {
+    if (errno != EINTR) return false;
+  }
+  return true;
+}
+
+std::optional<ProcessStatus> status_of_child(pid_t target, int flags) {
+  using Kind = ProcessStatus::Kind;
+  siginfo_t info{};
+  if (!wait_for_child(target, flags, info) || info.si_pid == 0) return std::nullopt;
+  const bool is_killed = info.si_code == CLD_KILLED || info.si_code == CLD_DUMPED;
+  const Kind kind = info.si_code == CLD_EXITED ? Kind::exited : is_killed ? Kind::killed : Kind::stopped;
+  return ProcessStatus{.pid = info.si_pid, .kind = kind, .number = info.si_status};
+}
+
+}  // namespace
+
+std::vector<std::string> environment_with(const std::vector<std::string>& changes) {
+  std::vector<std::string> variables;
+  for (char** entry = environ; *entry != nullptr; ++entry) variables.emplace_back(*entry);
+  for (const std::string& change : changes) {
+    const std::string name = change.substr(0, change.find('=') + 1);
+    std::erase_if(variables, [&](const std::string& variable) { return variable.starts_with(name); });
+    variables.push_back(change);
+  }
+  return variables;
+}
+
+Result<pid_t> start_process(ProcessOptions options) {
+  Pipe failure;
+  if (options.waits_for_exec) failure = TRY(Pipe::create());
+  ForkedChild child(options, failure.writer.get());
+  const pid_t pid = TRY(fork_process());
+  if (pid == 0) child.execute();
+  // The child does this too, because either may run first.
+  if (options.isolation == Isolation::own_group) ::setpgid(pid, pid);
+  if (!options.waits_for_exec) return pid;
+  failure.writer = Descriptor();
+  int why = 0;
+  while (::read(failure.reader.get(), &why, sizeof why) < 0 && errno == EINTR) continue;
+  if (why == 0) return pid;
+  wait_and_reap(pid);
+  return system_failure(why);
+}
+
+Result<pid_t> fork_process() {
+  const pid_t pid = ::fork();
+  if (pid < 0) return system_failure(errno);
+  return pid;
+}
+
+bool send_signal(pid_t target, int number) { return ::kill(target, number) == 0; }
+bool process_exists(pid_t target) { return send_signal(target, 0) || errno != ESRCH; }
+
+void wait_for_exit(pid_t pid, Duration limit) {
+  if (pid <= 0) return;
+  const Time deadline = steady_now() + limit;
+  // Calls pidfd_open by number, because the header of glibc 2.36 lacks C linkage.
+  const Descriptor process(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
+  if (process.get() >= 0) return static_cast<void>(process.wait_until_readable(deadline));
+  // The process is gone, or no descriptor is free.
+  while (process_exists(pid) && !peek_exit(pid) && steady_now() < deadline)
+    std::this_thread::sleep_for(exit_poll_period);
+}
+
+std::optional<ProcessStatus> wait_and_reap(pid_t target) { return status_of_child(target, 0); }
+std::optional<ProcessStatus> try_reap(pid_t target) { return status_of_child(target, WNOHANG); }
+std::optional<ProcessStatus> peek_exit(pid_t target) { return status_of_child(target, WNOHANG | WNOWAIT); }
+std::optional<ProcessStatus> next_exit_or_stop() { return status_of_child(0, WNOHANG | WSTOPPED); }
+
+bool has_child(pid_t target) {
+  siginfo_t info{};
+  return wait_for_child(target, WNOHANG | WNOWAIT, info);
+}
+
+std::vector<pid_t> child_ids(const ChildFilter& is_wanted) {
+  std::vector<pid_t> pids = process_ids();
+  std::erase_if(pids, [&](pid_t pid) { return !has_child(pid) || !is_wanted(pid); });
+  return pids;
+}
+
+void set_adopts_orphans(bool is_on) { ::prctl(PR_SET_CHILD_SUBREAPER, is_on ? 1 : 0); }
+
+std::vector<pid_t> kill_children(const ChildFilter& is_wanted) {
+  while (true) {
+    std::vector<pid_t> killed;
+    std::vector<pid_t> refused;
+    for (const pid_t pid : child_ids(is_wanted)) (send_signal(pid, SIGKILL) ? killed : refused).push_back(pid);
+    if (killed.empty()) return refused;
+    for (const pid_t pid : killed) wait_and_reap(pid);
+  }
+}
+
+}  // namespace rift::cluster
