@@ -1,7 +1,6 @@
 #include "chaos/live/programs.h"
 
 #include <signal.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -12,6 +11,7 @@
 
 #include <fmt/core.h>
 
+#include "cluster/processes.h"
 #include "history/lines.h"
 
 namespace rift::chaos::live {
@@ -36,27 +36,16 @@ kill -KILL $(grep -lzx "RIFT_PROGRAM=$mark" /proc/[0-9]*/environ | cut -d/ -f3) 
 ({}
 ) 3>&1 >{})sh";
 
-// Returns the status as a shell reports it. Does not reap the process: its id must stay reserved
-// for its group, in which background jobs may still run.
-std::optional<int> exit_status_of(const cluster::Child& child) {
-  siginfo_t info{};
-  if (::waitid(P_PID, static_cast<id_t>(child.pid()), &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid == 0)
-    return std::nullopt;
-  return info.si_code == CLD_EXITED ? info.si_status : 128 + info.si_status;
-}
-
 // Signals the shell's process group, and the descendants that have left it, as `timeout` does. They
 // are recognized by a variable that they have inherited.
 void signal_all(const cluster::Child& shell, int number) {
-  ::kill(-shell.pid(), number);
+  cluster::send_signal(-shell.pid(), number);
   const std::string mark = fmt::format("RIFT_PROGRAM={}-{}", ::getpid(), shell.pid());
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry("/proc", error), end; !error && entry != end; entry.increment(error)) {
-    const auto pid = static_cast<pid_t>(std::strtol(entry->path().filename().c_str(), nullptr, 10));
-    if (pid <= 0 || ::getpgid(pid) == shell.pid()) continue;
-    std::ifstream variables(entry->path() / "environ");
+  for (const pid_t pid : cluster::process_ids()) {
+    if (::getpgid(pid) == shell.pid()) continue;
+    std::ifstream variables(fmt::format("/proc/{}/environ", pid));
     for (std::string variable; std::getline(variables, variable, '\0');) {
-      if (variable == mark) ::kill(pid, number);
+      if (variable == mark) cluster::send_signal(pid, number);
     }
   }
 }
@@ -188,10 +177,12 @@ Result<bool> Programs::check() {
   const bool has_operations = has_begun_ || running_.empty() || count_operations() > 0;
   bool is_any_starting = false;
   for (const Running& one : running_) {
-    const auto status = exit_status_of(one.child);
-    if (status && *status != 0)
-      return rift::fail(Code::invalid, fmt::format("the program for {} exited with status {}; its {}",
-                                                   to_string(one.node), *status, describe_output(one.path)));
+    // The id must stay reserved for the group, in which background jobs may still run.
+    const auto status = cluster::peek_exit(one.child.pid());
+    if (status && status->shell_code() != 0)
+      return rift::fail(Code::invalid,
+                        fmt::format("the program for {} exited with status {}; its {}", to_string(one.node),
+                                    status->shell_code(), describe_output(one.path)));
     is_any_starting |= !status && one.printed + one.recorded == 0;
   }
   const bool is_late = std::chrono::steady_clock::now() - started_ >= start_limit_;

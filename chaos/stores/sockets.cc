@@ -4,6 +4,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
@@ -13,7 +14,7 @@
 #include <cstring>
 
 #include "base/result.h"
-#include "chaos/stores/descriptor.h"
+#include "cluster/descriptor.h"
 #include "cluster/io_error.h"
 
 namespace rift::chaos::stores {
@@ -33,7 +34,7 @@ Result<std::vector<SocketInfo>> ask_kernel(const inet_diag_req_v2& wanted, std::
              .nlmsg_seq = 0,
              .nlmsg_pid = 0},
             wanted};
-  const Descriptor kernel(::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG));
+  const cluster::Descriptor kernel(::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG));
   if (kernel.get() < 0 || ::send(kernel.get(), &request, sizeof request, 0) < 0) return failed();
   std::vector<SocketInfo> sockets;
   std::array<char, diag_reply_bytes_max> reply{};
@@ -96,14 +97,6 @@ Inode calling_socket(const live::IncomingCall& call) {
   wanted.id.idiag_cookie[0] = wanted.id.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
   const auto found = ask_kernel(wanted, NLM_F_REQUEST);
   return found && !found->empty() ? found->front().inode : 0;
-}
-
-std::vector<int> process_ids() {
-  std::vector<int> pids;
-  for_each_entry("/proc", [&](int, const char* name) {
-    if (const long pid = std::strtol(name, nullptr, 10); pid > 0) pids.push_back(static_cast<int>(pid));
-  });
-  return pids;
 }
 
 std::vector<Inode> sockets_of(int pid) {

@@ -28,7 +28,6 @@ Result<std::vector<SocketInfo>> tcp_sockets();
 // The caller's end of a connection; 0 if the caller has closed it.
 Inode calling_socket(const live::IncomingCall& call);
 
-std::vector<int> process_ids();
 std::vector<Inode> sockets_of(int pid);
 
 }  // namespace rift::chaos::stores

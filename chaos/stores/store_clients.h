@@ -6,10 +6,12 @@
 #include <string>
 
 #include "chaos/live/live_store.h"
-#include "chaos/stores/descriptor.h"
 #include "chaos/stores/protocol.h"
+#include "cluster/descriptor.h"
 
 namespace rift::chaos::stores {
+
+using cluster::Descriptor;
 
 class StoreClients final : public load::Store {
  public:
