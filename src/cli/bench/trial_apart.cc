@@ -3,13 +3,11 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
-#include <set>
 
 #include <fmt/core.h>
 
@@ -24,23 +22,24 @@ namespace fs = std::filesystem;
 // Between checks for a signal to us.
 constexpr auto signal_poll_period = std::chrono::milliseconds(50);
 
-// How the trial ended: its status from waitpid(), and the signal that asked us to stop it, or 0.
+// How the trial ended: its status, and the signal that asked us to stop it, or 0.
 struct TrialEnd {
-  int status = 0;
+  cluster::ProcessStatus status;
   int stopped_by = 0;
 };
 
-TrialEnd wait_for_trial(pid_t trial, const std::set<pid_t>& older_children) {
+TrialEnd wait_for_trial(pid_t trial, const std::vector<pid_t>& older_children) {
   TrialEnd ended;
-  while (::waitpid(trial, &ended.status, WNOHANG) == 0) {
-    wait_for_exit(trial, signal_poll_period);
+  while (!cluster::peek_exit(trial)) {
+    cluster::wait_for_exit(trial, signal_poll_period);
     ended.stopped_by = std::max(ended.stopped_by, StopSignal::arrived());
-    if (ended.stopped_by != 0) ::kill(trial, SIGKILL);
+    if (ended.stopped_by != 0) cluster::send_signal(trial, SIGKILL);
   }
+  ended.status = cluster::wait_and_reap(trial).value();
   // Ctrl-C reaches both processes, so the trial may have ended before we saw the signal.
   ended.stopped_by = std::max(ended.stopped_by, StopSignal::arrived());
   // Nodes that the trial has left behind are our children now.
-  kill_children(older_children);
+  cluster::kill_children([&](pid_t pid) { return is_in_session(pid) && std::ranges::count(older_children, pid) == 0; });
   return ended;
 }
 
@@ -55,9 +54,9 @@ Exit run_in_own_process(Format format, const std::function<Exit(const std::strin
   sigset_t old_mask;
   ::pthread_sigmask(SIG_BLOCK, nullptr, &old_mask);
   StopSignal::block();
-  const std::set<pid_t> older_children = children_in_session();
+  const std::vector<pid_t> older_children = cluster::child_ids(is_in_session);
   const pid_t parent = ::getpid();
-  const pid_t pid = ::fork();
+  const pid_t pid = cluster::fork_process().value_or(-1);
   if (pid < 0) return show_error(format, {Code::io, "cannot start the benchmark"});
   if (pid == 0) {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -66,14 +65,14 @@ Exit run_in_own_process(Format format, const std::function<Exit(const std::strin
     return trial(folder);
   }
   const TrialEnd ended = wait_for_trial(pid, older_children);
-  if (WIFEXITED(ended.status)) return static_cast<Exit>(WEXITSTATUS(ended.status));
+  if (ended.status.kind == cluster::ProcessStatus::Kind::exited) return static_cast<Exit>(ended.status.number);
   if (ended.stopped_by != 0) {
     std::error_code ignored;
     fs::remove_all(folder, ignored);
     StopSignal::die_of(ended.stopped_by);
   }
-  tell("the benchmark was killed by signal {}; the node logs are kept in {}\n", WTERMSIG(ended.status), folder);
-  return static_cast<Exit>(128 + WTERMSIG(ended.status));
+  tell("the benchmark was killed by signal {}; the node logs are kept in {}\n", ended.status.number, folder);
+  return static_cast<Exit>(128 + ended.status.number);
 }
 
 }  // namespace rift::cli
