@@ -25,11 +25,11 @@ bool has_cookie(std::string_view cookies, std::string_view wanted) {
   return false;
 }
 
-WebAnswer refuse(std::string why) { return {.status = 403, .body = std::move(why) + "\n"}; }
+server::HttpAnswer refuse(std::string why) { return {.status = 403, .body = std::move(why) + "\n"}; }
 
 }  // namespace
 
-std::optional<WebAnswer> pass_gate(const WebRequest& request, const std::string& token) {
+std::optional<server::HttpAnswer> pass_gate(const server::HttpRequest& request, const std::string& token) {
   // The port may be another one behind a tunnel.
   const std::string host = ascii_lower(request.header("host"));
   const std::size_t colon = host.rfind(':');
@@ -47,13 +47,13 @@ std::optional<WebAnswer> pass_gate(const WebRequest& request, const std::string&
   // Browsers share cookies between the ports of a host, so each lab needs a name of its own.
   const std::string cookie = fmt::format("rift_lab_{}={}", port, token);
   if (request.path == "/" && is_same_secret(request.query, "token=" + token))
-    return WebAnswer{.status = 303,
-                     .headers = {{"Location", "/"}, {"Set-Cookie", cookie + "; Path=/; HttpOnly; SameSite=Lax"}}};
+    return server::HttpAnswer{
+        .status = 303, .headers = {{"Location", "/"}, {"Set-Cookie", cookie + "; Path=/; HttpOnly; SameSite=Lax"}}};
   if (!has_cookie(request.header("cookie"), cookie))
     return refuse("Open the full URL that `rift lab` printed, including its token.");
   // A form of another page cannot send this type, even in a browser that sends no Origin.
   if (request.method == "POST" && !request.header("content-type").starts_with("application/json"))
-    return WebAnswer{.status = 415, .body = "The Content-Type must be application/json.\n"};
+    return server::HttpAnswer{.status = 415, .body = "The Content-Type must be application/json.\n"};
   return std::nullopt;
 }
 

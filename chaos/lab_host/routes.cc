@@ -11,8 +11,6 @@
 namespace rift::chaos::lab {
 namespace {
 
-constexpr std::size_t streams_max = web_threads / 2;  // each holds a thread
-
 Result<std::string> did(const Result<Commands>& commands) { return done_json(TRY(commands)); }
 
 // Requests at the levels that the call "settings" has set.
@@ -28,27 +26,17 @@ Commands commands_for(const Body& body, const std::string& flag) {
 
 }  // namespace
 
-std::optional<WebAnswer> Routes::get(const WebRequest& request) {
-  if (request.path == "/events") return stream();
+std::optional<server::HttpAnswer> Routes::get(const server::HttpRequest& request) const {
+  if (request.path == "/events")
+    return server::HttpAnswer{.type = "text/event-stream", .body = "retry: 1000\n\n", .is_stream = true};
   if (std::ifstream report(request.path == "/report" ? options_.report_path : ""); report) {
-    return WebAnswer{
+    return server::HttpAnswer{
         .type = "text/html; charset=utf-8",
         .body = std::string(std::istreambuf_iterator<char>(report), {}),
         .headers = {{"Content-Security-Policy",
                      "sandbox allow-downloads; default-src 'none'; style-src 'unsafe-inline'; img-src data:"}}};
   }
   return std::nullopt;
-}
-
-WebAnswer Routes::stream() {
-  const bool is_one_too_many = ++streams_ > streams_max;
-  const std::shared_ptr<void> place(nullptr, [this](void*) { --streams_; });
-  if (is_one_too_many)
-    return {.status = 503, .body = fmt::format("at most {} browser tabs can be connected to the lab\n", streams_max)};
-  Feed::Cursor cursor = 0;
-  return {.type = "text/event-stream", .body = "retry: 1000\n\n", .more = [this, place, cursor]() mutable {
-            return options_.feed.next(cursor);
-          }};
 }
 
 Result<std::string> Routes::post(const std::string& call, const Body& body) {

@@ -2,13 +2,10 @@
 // reaches the operator and the scene only through their threads.
 #pragma once
 
-#include <atomic>
-
 #include "chaos/lab/calls.h"
-#include "chaos/lab_host/feed.h"
 #include "chaos/lab_host/keys.h"
 #include "chaos/lab_host/rerun.h"
-#include "chaos/lab_host/web.h"
+#include "server/http_request.h"
 
 namespace rift::chaos::lab {
 
@@ -20,7 +17,6 @@ class Routes {
   struct Options {
     WithOperator with_operator;
     WithScene with_scene;
-    Feed& feed;
     const Keys& keys;
     fault::Nodes nodes;
     std::vector<experiment::Experiment> lessons;
@@ -31,16 +27,14 @@ class Routes {
   };
   explicit Routes(Options options) : options_(std::move(options)) {}
 
-  std::optional<WebAnswer> get(const WebRequest& request);
+  std::optional<server::HttpAnswer> get(const server::HttpRequest& request) const;
   Result<std::string> post(const std::string& call, const Body& body);
 
  private:
-  WebAnswer stream();
   Result<std::string> play(const std::string& name);
   Result<std::string> use_key(const Body& body) const;
 
   Options options_;
-  std::atomic<std::size_t> streams_ = 0;
 };
 
 }  // namespace rift::chaos::lab

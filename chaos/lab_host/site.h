@@ -2,7 +2,7 @@
 #pragma once
 
 #include "chaos/lab/body.h"
-#include "chaos/lab_host/web.h"
+#include "server/http_server.h"
 
 namespace rift::chaos::lab {
 
@@ -14,15 +14,17 @@ class Site {
   struct Options {
     std::uint16_t port = 0;
     std::string engine;  // "processes" or "sim"
-    std::function<Result<std::string>(const std::string& call, const Body&, const WebRequest&)> call;
+    std::function<Result<std::string>(const std::string& call, const Body&, const server::HttpRequest&)> call;
     // Sees each GET first. If it returns nothing, the request is for a file of the page.
-    std::function<std::optional<WebAnswer>(const WebRequest&)> get = nullptr;
+    std::function<std::optional<server::HttpAnswer>(const server::HttpRequest&)> get = nullptr;
   };
   static Result<Site> open(const Options& options);
   const std::string& url() const { return url_; }  // with the token
+  // Sends one line of JSON to the event streams. Any thread.
+  void publish(const std::string& scene);
 
  private:
-  std::unique_ptr<Web> web_;
+  std::unique_ptr<server::HttpServer> server_;
   std::string url_;
 };
 

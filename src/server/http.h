@@ -1,9 +1,8 @@
 // The HTTP listener of a node: /metrics (Prometheus text), /livez, /readyz (with the reason if
 // not ready) and /status (JSON). It accepts GET and HEAD, one request per connection, within
-// strict limits. One thread serves all connections and gets the status from Admin.
+// strict limits. It gets the status from Admin, and formats it on the thread of its HttpServer.
 #pragma once
 
-#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -11,7 +10,7 @@
 #include "base/result.h"
 #include "kv/admin.h"
 #include "kv/reply_budget.h"
-#include "server/byte_stream.h"
+#include "server/http_server.h"
 
 namespace rift::server {
 
@@ -25,18 +24,18 @@ class Http {
     // If it is closed, a stranger learns only whether the node is alive and ready.
     access::Gate::Options gate{};
   };
+  // Stop the shard's thread before this object ends: its answers to /status use it.
   static Result<std::unique_ptr<Http>> create(const Options& options);
-  // Closes the listener and joins the thread. Stop the shard's thread before: its answers to
-  // /status use this object.
-  ~Http();
-  Http(const Http&) = delete;
-  Http& operator=(const Http&) = delete;
-  std::uint16_t port() const;
+  std::uint16_t port() const { return server_->port(); }
 
  private:
-  class Impl;
-  explicit Http(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
+  explicit Http(const Options& options) : post_admin_(options.post_admin), gate_(options.gate) {}
+  void ask_admin(const HttpServer::Respond& respond);
+  HttpAnswer answer(const HttpRequest& request, const Result<topology::Catalog>& catalog, Result<NodeStatus> status);
+
+  const PostAdmin post_admin_;
+  access::Gate gate_;
+  std::unique_ptr<HttpServer> server_;  // last, because its thread uses the other members
 };
 
 }  // namespace rift::server

@@ -12,6 +12,7 @@ namespace {
 constexpr std::pair<int, std::string_view> reasons[] = {
     {200, "OK"},
     {303, "See Other"},
+    {400, "Bad Request"},
     {401, "Unauthorized"},
     {403, "Forbidden"},
     {404, "Not Found"},
@@ -25,11 +26,16 @@ constexpr std::pair<int, std::string_view> reasons[] = {
     {503, "Service Unavailable"},
 };
 
-// Returns the text before the next space, and removes both from `line`.
-std::string_view take_word(std::string_view& line) {
-  const std::string_view word = line.substr(0, line.find(' '));
-  line.remove_prefix(std::min(word.size() + 1, line.size()));
-  return word;
+std::string_view reason_of(int status) {
+  const auto* const found = std::ranges::find(reasons, status, &std::pair<int, std::string_view>::first);
+  return found != std::end(reasons) ? found->second : "";
+}
+
+// Returns the text before the next separator, and removes both from `text`.
+std::string_view take_until(std::string_view& text, std::string_view separator) {
+  const std::string_view taken = text.substr(0, text.find(separator));
+  text.remove_prefix(std::min(taken.size() + separator.size(), text.size()));
+  return taken;
 }
 
 // The target may include the server, as in a request to a proxy: http://127.0.0.1:8001/metrics
@@ -39,63 +45,41 @@ std::string_view without_server(std::string_view target) {
   return target.substr(std::min(target.find('/', scheme.size()), target.size()));
 }
 
-// Names of keyspaces need no percent-encoding.
-std::vector<std::string> keyspaces_in(std::string_view query) {
-  constexpr std::string_view prefix = "keyspace=";
-  std::vector<std::string> names;
-  for (const std::string_view parameter : split_list(query, '&')) {
-    if (!parameter.starts_with(prefix)) continue;
-    const std::string_view name = parameter.substr(prefix.size());
-    if (std::ranges::count(names, name) == 0) names.emplace_back(name);
-  }
-  return names;
+std::optional<HttpRequest> parse_request_line(std::string_view line) {
+  const std::string_view method = take_until(line, " ");
+  const std::string_view target = take_until(line, " ");
+  // A probe written by hand may lack the HTTP version.
+  const bool is_by_hand = method == "GET" && line.empty();
+  if (method.empty() || target.empty() || (!is_by_hand && !line.starts_with("HTTP/1."))) return std::nullopt;
+  std::string_view query = without_server(target);
+  const std::string_view path = take_until(query, "?");
+  return HttpRequest{.method = std::string(method), .path = std::string(path), .query = std::string(query)};
 }
 
 }  // namespace
 
-std::optional<RequestLine> parse_request_line(std::string_view line) {
-  const std::string_view method = take_word(line);
-  const std::string_view target = take_word(line);
-  // A probe written by hand may lack the HTTP version.
-  const bool is_by_hand = method == "GET" && line.empty();
-  if (method.empty() || target.empty() || (!is_by_hand && !line.starts_with("HTTP/1."))) return std::nullopt;
-  const std::string_view local = without_server(target);
-  const std::string_view path = local.substr(0, local.find('?'));
-  return RequestLine{.method = method, .path = path, .query = local.substr(std::min(path.size() + 1, local.size()))};
+std::string HttpRequest::header(const std::string& name) const {
+  const auto found = headers.find(name);
+  return found != headers.end() ? found->second : "";
 }
 
-std::variant<HttpRequest, HttpAnswer> parse_http_request(std::string_view line) {
-  const auto request = parse_request_line(line);
-  if (!request) return HttpAnswer{.status = 400, .body = "malformed HTTP/1.1 request\n"};
-  if (request->method != "GET" && request->method != "HEAD")
-    return HttpAnswer{.status = 405, .body = "only GET and HEAD are supported\n"};
-  return HttpRequest{.path = std::string(request->path),
-                     .is_head = request->method == "HEAD",
-                     .keyspaces = keyspaces_in(request->query)};
-}
-
-std::string_view reason_of(int status) {
-  for (const auto& [known, reason] : reasons) {
-    if (known == status) return reason;
+std::optional<HttpRequest> parse_head(std::string_view text) {
+  auto request = parse_request_line(take_until(text, "\r\n"));
+  if (!request) return std::nullopt;
+  for (auto line = take_until(text, "\r\n"); !line.empty(); line = take_until(text, "\r\n")) {
+    const std::string_view name = take_until(line, ":");
+    line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
+    request->headers.emplace(ascii_lower(name), line.substr(0, line.find_last_not_of(" \t") + 1));
   }
-  return "Bad Request";
-}
-
-std::string_view header_in(std::string_view head, std::string_view name) {
-  head = head.substr(0, head.find("\r\n\r\n"));
-  const std::size_t found = ascii_lower(std::string(head)).find(fmt::format("\r\n{}:", name));
-  if (found == head.npos) return {};
-  head.remove_prefix(std::min(head.find_first_not_of(" \t", found + name.size() + 3), head.size()));
-  return head.substr(0, head.find("\r\n"));
+  return request;
 }
 
 std::string render(const HttpAnswer& answer, bool is_head) {
-  return fmt::format("HTTP/1.1 {} {}\r\n{}Content-Type: {}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{}",
-                     answer.status, reason_of(answer.status),
-                     answer.status == 405   ? "Allow: GET, HEAD\r\n"
-                     : answer.status == 401 ? "WWW-Authenticate: Bearer\r\n"
-                                            : "",
-                     answer.type, answer.body.size(), is_head ? "" : answer.body);
+  std::string text = fmt::format("HTTP/1.1 {} {}\r\n", answer.status, reason_of(answer.status));
+  for (const auto& [name, value] : answer.headers) text += fmt::format("{}: {}\r\n", name, value);
+  text += fmt::format("Content-Type: {}\r\n", answer.type);
+  if (!answer.is_stream) text += fmt::format("Content-Length: {}\r\n", answer.body.size());
+  return text + "Connection: close\r\n\r\n" + (is_head ? "" : answer.body);
 }
 
 }  // namespace rift::server

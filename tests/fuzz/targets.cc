@@ -211,9 +211,12 @@ Seeds toml_seeds() {
 }
 
 bool http(ByteView head) {
-  const std::string_view token = access::bearer_token(server::header_in(head, "authorization"));
+  const auto request = server::parse_head(head);
+  if (!request) return false;
+  const std::string authorization = request->header("authorization");
+  const std::string_view token = access::bearer_token(authorization);
   ASSERT(token.empty() || head.find(token) != head.npos);
-  return std::holds_alternative<server::HttpRequest>(server::parse_http_request(head.substr(0, head.find("\r\n"))));
+  return true;
 }
 
 Seeds http_seeds() { return {"GET http://a/metrics?x HTTP/1.1\r\nAuthorization:  Bearer rift_00\r\n\r\n"}; }

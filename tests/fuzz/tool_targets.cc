@@ -64,7 +64,7 @@ Seeds lab_link_seeds() {
 }
 
 bool lab_requests(ByteView bytes) {
-  const auto request = chaos::lab::parse_head(std::string(bytes) + "\r\n");
+  const auto request = server::parse_head(bytes);
   if (!request) return false;
   const auto answer = chaos::lab::pass_gate(*request, "secret");
   ASSERT((answer && answer->status >= 400) || bytes.find("secret") != bytes.npos);

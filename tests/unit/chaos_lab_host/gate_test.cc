@@ -14,7 +14,8 @@ int status_of(std::map<std::string, std::string> headers, const std::string& met
 }
 
 TEST(LabGate, TheTokenBecomesACookieAndLeavesTheAddress) {
-  WebRequest request{.method = "GET", .path = "/", .query = "token=secret", .headers = {{"host", "LocalHost:9000"}}};
+  server::HttpRequest request{
+      .method = "GET", .path = "/", .query = "token=secret", .headers = {{"host", "LocalHost:9000"}}};
   const auto answer = pass_gate(request, "secret");
   ASSERT_TRUE(answer);
   EXPECT_EQ(answer->status, 303);

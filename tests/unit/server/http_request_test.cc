@@ -8,9 +8,8 @@ namespace {
 using testing::HasSubstr;
 
 std::string path_in(std::string_view line) {
-  const auto asked = parse_http_request(line);
-  const auto* request = std::get_if<HttpRequest>(&asked);
-  return request == nullptr ? "refused " + std::to_string(std::get<HttpAnswer>(asked).status) : request->path;
+  const auto request = parse_head(line);
+  return request ? request->path : "malformed";
 }
 
 TEST(HttpRequest, NamesAPathWithoutItsQuery) {
@@ -21,20 +20,24 @@ TEST(HttpRequest, NamesAPathWithoutItsQuery) {
   EXPECT_EQ(path_in("GET http://127.0.0.1:8001 HTTP/1.1"), "");
 }
 
-TEST(HttpRequest, IsGetOrHead) {
+TEST(HttpRequest, HasAnyMethod) {
   EXPECT_EQ(path_in("GET /livez"), "/livez") << "as a probe may say it";
-  EXPECT_TRUE(std::get<HttpRequest>(parse_http_request("HEAD /livez HTTP/1.1")).is_head);
-  EXPECT_FALSE(std::get<HttpRequest>(parse_http_request("GET /livez HTTP/1.1")).is_head);
-  for (const char* method : {"POST", "PUT", "OPTIONS", "get", "GETS", "\xff"})
-    EXPECT_EQ(path_in(method + std::string(" /livez HTTP/1.1")), "refused 405") << method;
-  EXPECT_THAT(render(std::get<HttpAnswer>(parse_http_request("POST / HTTP/1.1")), false),
-              HasSubstr("\r\nAllow: GET, HEAD\r\n"));
+  for (const char* method : {"GET", "HEAD", "POST", "get", "\xff"})
+    EXPECT_EQ(parse_head(method + std::string(" /livez HTTP/1.1")).value().method, method);
+}
+
+TEST(HttpRequest, HasTheHeadersBeforeTheEmptyLine) {
+  const auto request =
+      parse_head("GET /?a=b?c HTTP/1.1\r\nHOST:\t a:1 \r\nhost: b\r\nodd\r\nEmpty: \r\n\r\nLate: 1\r\n");
+  ASSERT_TRUE(request);
+  EXPECT_EQ(request->query, "a=b?c");
+  EXPECT_EQ(request->headers, (HttpHeaders{{"host", "a:1"}, {"odd", ""}, {"empty", ""}}));
 }
 
 TEST(HttpRequest, MayBeAnything) {
   for (const char* line : {"", " ", "GET", "GET ", "GET  /livez HTTP/1.1", "GET /livez HTTP/2.0",
                            "GET /livez /readyz HTTP/1.1", "/livez HTTP/1.1", "\x16\x03\x01"})
-    EXPECT_EQ(path_in(line), "refused 400") << line;
+    EXPECT_EQ(path_in(line), "malformed") << line;
 }
 
 TEST(HttpAnswer, ToHeadHasTheLengthAndNotTheBody) {
