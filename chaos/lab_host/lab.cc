@@ -26,7 +26,6 @@ class Lab::Impl {
   explicit Impl(LabOptions options) : options_(std::move(options)) {}
   ~Impl() {
     is_stopping_ = true;
-    feed_.close();
     site_.reset();
   }
 
@@ -81,7 +80,6 @@ class Lab::Impl {
             },
         .with_scene =
             [this](auto work) { return call(observer_mail_, [this, work] { return work(observer_->scene()); }); },
-        .feed = feed_,
         .keys = *keys_,
         .nodes = observer_->scene().desk.situation.nodes,
         .lessons = std::move(lessons),
@@ -92,8 +90,8 @@ class Lab::Impl {
     site_ = TRY(Site::open({.port = options_.port,
                             .engine = "processes",
                             .call = [this](const std::string& name, const Body& body,
-                                           const WebRequest&) { return routes_->post(name, body); },
-                            .get = [this](const WebRequest& request) { return routes_->get(request); }}));
+                                           const server::HttpRequest&) { return routes_->post(name, body); },
+                            .get = [this](const server::HttpRequest& request) { return routes_->get(request); }}));
     return {};
   }
 
@@ -128,7 +126,7 @@ class Lab::Impl {
   void show() {
     observer_->look(watch_->statuses(), clock_.now());
     const Scene& scene = observer_->scene();
-    feed_.publish(to_json(scene));
+    site_->publish(to_json(scene));
     const std::map<std::string, NodeId> leaders = scene.leaders();
     if (std::exchange(leaders_, leaders) != leaders)
       operator_mail_.post([this, leaders] { operator_->set_leaders(leaders); });
@@ -143,7 +141,6 @@ class Lab::Impl {
   // Keep the order: each is destroyed before those that its threads use.
   live::Mailbox observer_mail_;
   live::Mailbox operator_mail_;
-  Feed feed_;
   std::optional<Keys> keys_;
   std::optional<Observer> observer_;
   std::map<std::string, NodeId> leaders_;  // as the operator knows them

@@ -42,7 +42,7 @@ class Tabs {
 Result<Site> open_sim_site(const Session::Options& options, std::uint16_t port) {
   TRY(options.validate());
   const auto call = [tabs = std::make_shared<Tabs>(options)](const std::string& name, const Body& body,
-                                                             const WebRequest& request) {
+                                                             const server::HttpRequest& request) {
     return tabs->call(request.header("x-lab-tab"), name, body);
   };
   return Site::open({.port = port, .engine = "sim", .call = call});
