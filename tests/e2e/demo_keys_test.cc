@@ -111,8 +111,8 @@ TEST(Demo, NeedsATerminalForItsKeysAndLeavesNoFolder) {
   auto demo = MUST(cluster::Child::start({.command = {places::rift_binary(), "demo"}, .stderr_path = said}));
   ASSERT_TRUE(demo.wait(test::patience));
   EXPECT_EQ(demo.exit_text(), "exit status 1");
-  EXPECT_NE(test::text_of(said).find("needs a terminal"), std::string::npos) << test::text_of(said);
-  EXPECT_EQ(test::text_of(said).find("/tmp/rift-demo-"), std::string::npos) << "it has nothing to show there";
+  EXPECT_NE(test::read_text(said).find("needs a terminal"), std::string::npos) << test::read_text(said);
+  EXPECT_EQ(test::read_text(said).find("/tmp/rift-demo-"), std::string::npos) << "it has nothing to show there";
 }
 
 }  // namespace

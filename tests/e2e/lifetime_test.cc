@@ -17,7 +17,7 @@ using test::eventually;
 using test::Folder;
 using test::is_gone;
 using test::node_pids;
-using test::text_of;
+using test::read_text;
 using test::three_pids;
 
 struct Ended {
@@ -52,11 +52,12 @@ class Lifetime : public testing::Test {
 
 TEST_F(Lifetime, AKilledSupervisorTakesItsNodesWithItAndNothingAcknowledgedIsLost) {
   const Ended up = rift({"cluster", "up", "--nodes", "3"});
-  ASSERT_EQ(up.how, "exit status 0") << text_of(stderr_path());
+  ASSERT_EQ(up.how, "exit status 0") << read_text(stderr_path());
   ASSERT_EQ(rift({"keyspace", "create", "bank", "--mode", "cp"}).how, "exit status 0");
   ASSERT_EQ(rift({"keyspace", "create", "carts", "--mode", "ap"}).how, "exit status 0");
   for (const std::string keyspace : {"bank", "carts"}) {
-    ASSERT_EQ(rift({"put", "--ks", keyspace, "k", "kept", "-c", "all"}).how, "exit status 0") << text_of(stderr_path());
+    ASSERT_EQ(rift({"put", "--ks", keyspace, "k", "kept", "-c", "all"}).how, "exit status 0")
+        << read_text(stderr_path());
   }
   const cluster::Plan before = plan();
   const std::vector<int> pids = node_pids(before);
@@ -67,10 +68,10 @@ TEST_F(Lifetime, AKilledSupervisorTakesItsNodesWithItAndNothingAcknowledgedIsLos
   EXPECT_EQ(rift({"cluster", "status"}).how, "exit status 5");
   EXPECT_EQ(rift({"put", "--ks", "bank", "k", "lost", "--deadline", "500ms"}).how, "exit status 5");
 
-  ASSERT_EQ(rift({"cluster", "up"}).how, "exit status 0") << text_of(stderr_path());
+  ASSERT_EQ(rift({"cluster", "up"}).how, "exit status 0") << read_text(stderr_path());
   const std::vector<std::uint64_t> first = incarnations();
   for (const std::string keyspace : {"bank", "carts"}) {
-    EXPECT_EQ(rift({"get", "--ks", keyspace, "k", "-c", "majority"}).out, "kept\n") << text_of(stderr_path());
+    EXPECT_EQ(rift({"get", "--ks", keyspace, "k", "-c", "majority"}).out, "kept\n") << read_text(stderr_path());
   }
 
   // An orderly stop ends all processes, and the nodes return with their identities.
@@ -81,7 +82,7 @@ TEST_F(Lifetime, AKilledSupervisorTakesItsNodesWithItAndNothingAcknowledgedIsLos
   EXPECT_TRUE(are_gone(again));
   EXPECT_TRUE(node_pids(plan()).empty());
   EXPECT_EQ(rift({"cluster", "down"}).how, "exit status 5") << "nothing is up";
-  ASSERT_EQ(rift({"cluster", "up"}).how, "exit status 0") << text_of(stderr_path());
+  ASSERT_EQ(rift({"cluster", "up"}).how, "exit status 0") << read_text(stderr_path());
   EXPECT_EQ(incarnations(), first);
   EXPECT_EQ(rift({"get", "--ks", "bank", "k"}).out, "kept\n");
   EXPECT_EQ(rift({"cluster", "down"}).how, "exit status 0");
@@ -101,16 +102,16 @@ TEST_F(Lifetime, AStoppedDemoLeavesNothingBehind) {
     Child demo = MUST(Child::start({.command = {places::rift_binary(), "demo", "--auto", "--nodes", "3", "--calm", "1s",
                                                 "--out", folder_.path() + "/out"},
                                     .stderr_path = stderr_path()}));
-    ASSERT_TRUE(eventually([&] { return text_of(stderr_path()).find(stop.after) != std::string::npos; }))
-        << text_of(stderr_path());
+    ASSERT_TRUE(eventually([&] { return read_text(stderr_path()).find(stop.after) != std::string::npos; }))
+        << read_text(stderr_path());
     std::string scratch;
-    ASSERT_TRUE(eventually([&] { return !(scratch = announced_folder(text_of(stderr_path()))).empty(); }));
+    ASSERT_TRUE(eventually([&] { return !(scratch = announced_folder(read_text(stderr_path()))).empty(); }));
     ASSERT_TRUE(demo.signal(stop.signal));
     ASSERT_TRUE(demo.wait(test::patience));
     EXPECT_EQ(demo.exit_text(), "killed by signal " + std::to_string(stop.signal));
     EXPECT_TRUE(test::processes_of(scratch).empty());
     EXPECT_FALSE(std::filesystem::exists(scratch)) << scratch;
-    EXPECT_NE(text_of(stderr_path()).find("no verdict"), std::string::npos);
+    EXPECT_NE(read_text(stderr_path()).find("no verdict"), std::string::npos);
   }
 }
 
@@ -121,7 +122,7 @@ TEST_F(Lifetime, AKilledDemoTakesItsNodesWithIt) {
   std::string scratch;
   std::vector<int> pids;
   ASSERT_TRUE(eventually([&] {
-    scratch = announced_folder(text_of(stderr_path()));
+    scratch = announced_folder(read_text(stderr_path()));
     return !scratch.empty() && !(pids = three_pids(scratch)).empty();
   }));
   ASSERT_TRUE(demo.signal(SIGKILL));

@@ -4,9 +4,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
-#include <sstream>
 #include <string>
 #include <vector>
 
@@ -15,16 +12,9 @@
 
 namespace rift::test {
 
-inline std::string text_of(const std::string& path) {
-  std::ifstream file(path);
-  std::ostringstream text;
-  text << file.rdbuf();  // an iterator would throw if the process ends meanwhile
-  return text.str();
-}
-
 // A zombie counts as gone.
 inline bool is_gone(int pid) {
-  const std::string stat = text_of("/proc/" + std::to_string(pid) + "/stat");
+  const std::string stat = read_text("/proc/" + std::to_string(pid) + "/stat");
   const std::size_t name_ends = stat.rfind(") ");
   return name_ends == std::string::npos || stat[name_ends + 2] == 'Z' || stat[name_ends + 2] == 'X';
 }
@@ -47,7 +37,8 @@ inline std::vector<int> processes_of(const std::string& folder) {
   for (const auto& entry : std::filesystem::directory_iterator("/proc", gone)) {
     const std::string name = entry.path().filename().string();
     if (name.find_first_not_of("0123456789") != std::string::npos) continue;
-    if (text_of(entry.path().string() + "/cmdline").find(folder) != std::string::npos) pids.push_back(std::stoi(name));
+    if (read_text(entry.path().string() + "/cmdline").find(folder) != std::string::npos)
+      pids.push_back(std::stoi(name));
   }
   return pids;
 }

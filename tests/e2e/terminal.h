@@ -1,4 +1,4 @@
-// Runs a program on a terminal of its own, which the test controls. For e2e tests only.
+// Runs a program on a terminal of its own, which the test controls. One thread.
 #pragma once
 
 #include <fcntl.h>
@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <csignal>
-#include <cstdlib>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -22,29 +21,20 @@ namespace rift::test {
 class Terminal {
  public:
   explicit Terminal(std::vector<std::string> command) : master_(::posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC)) {
-    MUST(is_open());
-    std::vector<char*> argv;
-    for (std::string& word : command) argv.push_back(word.data());
-    argv.push_back(nullptr);
-    const std::string slave = ::ptsname(master_);
-    // Keeps the terminal open, so that its settings can be read after the program has ended.
-    keep_ = ::open(slave.c_str(), O_RDWR | O_NOCTTY | O_CLOEXEC);
-    pid_ = ::fork();
-    if (pid_ == 0) become(argv.data(), slave);
+    ASSERT(master_.get() >= 0 && ::grantpt(master_.get()) == 0 && ::unlockpt(master_.get()) == 0);
+    slave_ = cluster::Descriptor(::open(::ptsname(master_.get()), O_RDWR | O_NOCTTY | O_CLOEXEC));
+    command.insert(command.begin(), {"setsid", "--ctty"});
+    pid_ = MUST(cluster::start_process({.command = command, .descriptors = std::vector<int>(3, slave_.get())}));
   }
   ~Terminal() {
-    if (pid_ > 0 && !status_) {
-      ::kill(pid_, SIGKILL);
-      ::waitpid(pid_, nullptr, 0);
-    }
-    hang_up();
+    if (!status_ && cluster::send_signal(pid_, SIGKILL)) cluster::wait_and_reap(pid_);
   }
   Terminal(const Terminal&) = delete;
   Terminal& operator=(const Terminal&) = delete;
 
   void press(std::string_view keys) {
     mark_ = said_.size();
-    EXPECT_EQ(::write(master_, keys.data(), keys.size()), static_cast<ssize_t>(keys.size()));
+    EXPECT_EQ(::write(master_.get(), keys.data(), keys.size()), static_cast<ssize_t>(keys.size()));
   }
   // Whether the program shows `text` after the last key that was pressed.
   bool shows(std::string_view text) { return shows_one_of({text}); }
@@ -55,58 +45,54 @@ class Terminal {
                          [&](auto text) { return said_.find(text, mark_) != std::string::npos; });
     });
   }
-  // Returns nullopt if the program does not end in time.
+  // Whether it shows `text` after the text that the last call found.
+  bool shows_next(std::string_view text) {
+    const bool is_shown = eventually([&] {
+      read();
+      return said_.find(text, found_) != std::string::npos;
+    });
+    if (is_shown) found_ = said_.find(text, found_) + text.size();
+    return is_shown;
+  }
+  // As wait(2) gives it. Returns nullopt if the program does not end in time.
   std::optional<int> exit_status() {
     eventually([&] {
       read();
-      int status = 0;
-      if (!status_ && ::waitpid(pid_, &status, WNOHANG) == pid_) status_ = status;
+      if (const auto end = status_ ? std::nullopt : cluster::try_reap(pid_))
+        status_ = end->kind == cluster::ProcessStatus::Kind::exited ? W_EXITCODE(end->number, 0) : end->number;
       return status_.has_value();
     });
     return status_;
   }
   bool has_echo_and_lines() const {
     termios settings{};
-    return ::tcgetattr(keep_, &settings) == 0 && (settings.c_lflag & ICANON) != 0 && (settings.c_lflag & ECHO) != 0;
+    return ::tcgetattr(slave_.get(), &settings) == 0 && (settings.c_lflag & ICANON) != 0 &&
+           (settings.c_lflag & ECHO) != 0;
   }
   void hang_up() {
-    if (keep_ >= 0) ::close(keep_);
-    if (master_ >= 0) ::close(master_);
-    keep_ = master_ = -1;
+    slave_ = cluster::Descriptor();
+    master_ = cluster::Descriptor();
   }
   const std::string& said() const { return said_; }
 
  private:
-  Result<void> is_open() const {
-    if (master_ < 0 || ::grantpt(master_) != 0 || ::unlockpt(master_) != 0)
-      return fail(Code::io, "no terminal to be had");
-    return {};
-  }
-  [[noreturn]] static void become(char* const* argv, const std::string& slave) {
-    ::setsid();
-    // The first terminal that a new session opens becomes its controlling terminal.
-    const int terminal = ::open(slave.c_str(), O_RDWR);
-    for (const int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) ::dup2(terminal, fd);
-    if (terminal > STDERR_FILENO) ::close(terminal);
-    ::execv(argv[0], argv);
-    ::_exit(127);
-  }
   void read() {
-    pollfd entry{.fd = master_, .events = POLLIN, .revents = 0};
+    pollfd entry{.fd = master_.get(), .events = POLLIN, .revents = 0};
     char bytes[4096];
-    while (master_ >= 0 && ::poll(&entry, 1, 0) > 0 && (entry.revents & POLLIN) != 0) {
-      const ssize_t n = ::read(master_, bytes, sizeof bytes);
+    while (::poll(&entry, 1, 0) > 0 && (entry.revents & POLLIN) != 0) {
+      const ssize_t n = ::read(master_.get(), bytes, sizeof bytes);
       if (n <= 0) return;
       said_.append(bytes, static_cast<std::size_t>(n));
     }
   }
 
-  int master_;
-  int keep_ = -1;
+  cluster::Descriptor master_;
+  cluster::Descriptor slave_;  // stays open, so that the settings outlast the program
   pid_t pid_ = -1;
   std::optional<int> status_;
   std::string said_;
   std::size_t mark_ = 0;
+  std::size_t found_ = 0;
 };
 
 }  // namespace rift::test

@@ -5,25 +5,31 @@
 #include "admin/members.h"
 #include "base/address.h"
 #include "cluster/child.h"
-#include "tests/integration/planned.h"
+#include "tests/integration/nodes.h"
 #include "tests/integration/program.h"
 
 namespace rift::address_test {
 namespace {
 
 using test::eventually;
-using test::Planned;
+using test::Nodes;
 using test::Program;
 using testing::HasSubstr;
 
-std::string on_ipv6(const std::string& address) { return "[::1]" + address.substr(address.rfind(':')); }
+void move_to_ipv6(cluster::NodePlan& node) {
+  for (std::string* address : {&node.listen, &node.peer_listen, &node.http})
+    address->replace(0, address->rfind(':'), "[::1]");
+}
 
 TEST(Ipv6, ServesClientsPeersAndNewcomers) {
-  Planned cluster({.nodes = 4, .address = on_ipv6});
-  const std::string first = cluster.founders().front();
+  const Nodes cluster(
+      {.count = 4, .founders = 3, .change_plan = move_to_ipv6, .seeded = {{.name = "bank", .mode = Mode::cp}}});
+  auto founders = cluster.addresses();
+  founders.pop_back();
+  const std::string first = founders.front();
   ASSERT_TRUE(first.starts_with("[::1]:"));
 
-  const auto client = MUST(Client::connect({.endpoints = cluster.founders(), .deadline = test::patience}));
+  const auto client = MUST(Client::connect({.endpoints = founders, .deadline = test::patience}));
   const auto watch_told = std::make_shared<std::atomic<int>>(0);
   const auto watch = client->watch(
       {.keyspace = "bank", .first = Bytes("k"), .single_key = true, .from = Revision(1)},
@@ -33,24 +39,20 @@ TEST(Ipv6, ServesClientsPeersAndNewcomers) {
   EXPECT_TRUE(client->put("bank", "k", "v", {.level = Level::all}).is_done());
   EXPECT_TRUE(eventually([&] { return *watch_told > 0; }));
 
-  const Program program(cluster.folder());
-  const auto run = [&](std::vector<std::string> arguments) {
-    arguments.insert(arguments.end(), {"--endpoints", first});
-    return program.run(std::move(arguments));
-  };
-  EXPECT_EQ(run({"get", "--ks", "bank", "k"}).out, "v\n");
-  EXPECT_EQ(run({"put", "--ks", "bank", "k", "w", "--via", cluster.node(2).listen}).exit, 0);
-  EXPECT_EQ(run({"status"}).exit, 0);
-  const auto added = run({"members", "add", cluster.node(4).listen});
+  EXPECT_EQ(cluster.run({"get", "--ks", "bank", "k"}).out, "v\n");
+  EXPECT_EQ(cluster.run({"put", "--ks", "bank", "k", "w", "--via", cluster.node(NodeId(2)).listen}).exit, 0);
+  EXPECT_EQ(cluster.run({"status"}).exit, 0);
+  const auto added = cluster.run({"members", "add", cluster.node(NodeId(4)).listen});
   EXPECT_EQ(added.exit, 0) << added.err;
-  const std::string members = run({"members", "list"}).out;
+  const std::string members = cluster.run({"members", "list"}).out;
   for (std::uint32_t id = 1; id <= 4; ++id) {
-    EXPECT_THAT(members, HasSubstr(cluster.node(id).listen));
-    EXPECT_THAT(members, HasSubstr(cluster.node(id).peer_listen));
+    EXPECT_THAT(members, HasSubstr(cluster.node(NodeId(id)).listen));
+    EXPECT_THAT(members, HasSubstr(cluster.node(NodeId(id)).peer_listen));
   }
   // The port is what follows the last colon, in case the user forgets the brackets.
-  EXPECT_EQ(program.run({"get", "--ks", "bank", "k", "--endpoints", "::1" + first.substr(first.rfind(':'))}).out,
-            "w\n");
+  EXPECT_EQ(
+      cluster.program().run({"get", "--ks", "bank", "k", "--endpoints", "::1" + first.substr(first.rfind(':'))}).out,
+      "w\n");
 }
 
 // Starts a node with these settings, and keeps the line in which it reports where it listens.

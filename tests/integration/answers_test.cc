@@ -2,17 +2,13 @@
 // the same answer, and old or unknown facts must be marked as such.
 #include <csignal>
 
-#include "cluster/plan.h"
 #include "tests/integration/nodes.h"
-#include "tests/integration/program.h"
 
 namespace rift::answers_test {
 namespace {
 
 using test::Finished;
-using test::Folder;
 using test::json;
-using test::Program;
 using testing::HasSubstr;
 using testing::Not;
 
@@ -21,28 +17,17 @@ enum : int { done = 0, not_done = 2 };
 class Answers : public testing::Test {
  protected:
   Answers() {
-    must({"cluster", "up", "--nodes", "3"});
     must({"keyspace", "create", "bank", "--mode", "cp"});
     must({"keyspace", "create", "carts", "--mode", "ap"});
   }
-  ~Answers() override { must({"cluster", "down"}); }
 
-  Finished run(std::vector<std::string> words) const {
-    words.insert(words.end(), {"--dir", folder_.path() + "/c"});
-    return program_.run(std::move(words));
-  }
-  Finished must(std::vector<std::string> words) const {
-    Finished finished = run(std::move(words));
-    EXPECT_EQ(finished.exit, done) << finished.out << finished.err;
-    return finished;
-  }
+  Finished run(std::vector<std::string> words) const { return nodes_.run(std::move(words)); }
+  Finished must(const std::vector<std::string>& words) const { return nodes_.must(words); }
   json run_json(std::vector<std::string> words) const {
     words.insert(words.end(), {"-o", "json"});
     return json::parse(run(std::move(words)).out, nullptr, false);
   }
-  AdminClient node(NodeId id) const {
-    return AdminClient(MUST(cluster::read_plan(folder_.path() + "/c")).find(id)->listen, test::patience);
-  }
+  AdminClient node(NodeId id) const { return AdminClient(nodes_.node(id).listen, test::patience); }
   bool leads_map(NodeId id) const {
     const auto status = node(id).status();
     if (!status) return false;
@@ -62,8 +47,7 @@ class Answers : public testing::Test {
     return NodeId(run_json({"status"}).at("keyspaces").at(0).at("leaders").at(0).get<std::uint32_t>());
   }
 
-  Folder folder_;
-  Program program_{folder_};
+  test::Nodes nodes_{test::Nodes::ByCommand{}};
 };
 
 TEST_F(Answers, TheSamePutEndsAlikeWhileTwoOfThreeNodesAreDead) {

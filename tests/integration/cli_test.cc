@@ -22,7 +22,7 @@ TEST_F(CliTest, PutsGetsAndDeletesInBothModes) {
 }
 
 TEST_F(CliTest, T48ManyKeysOfAnApKeyspaceArePutReadAndListed) {
-  const std::string file = folder_->path() + "/pairs";
+  const std::string file = nodes_->folder().path() + "/pairs";
   {
     std::ofstream out(file);
     for (int i = 0; i < 40; ++i) out << "many:" << i << "=v" << i << "\n";
@@ -92,8 +92,8 @@ TEST_F(CliTest, BytesThatAreNoTextComeBackAsBase64) {
 
 TEST_F(CliTest, AValueComesBackByteForByte) {
   const std::string bytes = std::string("\0a\xff\n", 4) + std::string(300'000, 'b');
-  const std::string in = folder_->write("in", bytes);
-  const std::string out = folder_->path() + "/out";
+  const std::string in = nodes_->folder().write("in", bytes);
+  const std::string out = nodes_->folder().path() + "/out";
   const std::vector<std::string> get = {"get", "--ks", "bank", "photo"};
   const auto got = [&](std::vector<std::string> more) {
     more.insert(more.begin(), get.begin(), get.end());
@@ -106,7 +106,7 @@ TEST_F(CliTest, AValueComesBackByteForByte) {
   EXPECT_EQ(saved.out.find("DONE   300004 bytes written to " + out), 0U) << saved.out;
   EXPECT_TRUE(test::read_text(out) == bytes);
   // A value that cannot be saved is an error, and an absent key leaves the file unchanged.
-  EXPECT_EQ(got({"--value-file", folder_->path()}).exit, usage);
+  EXPECT_EQ(got({"--value-file", nodes_->folder().path()}).exit, usage);
   EXPECT_NE(got({"--value-file", "/dev/full"}).err.find("No space left on device"), std::string::npos);
   EXPECT_EQ(run({"get", "--ks", "bank", "no-photo", "--value-file", out}).exit, not_done);
   EXPECT_TRUE(test::read_text(out) == bytes);
@@ -116,9 +116,10 @@ TEST_F(CliTest, AValueComesBackByteForByte) {
 
 TEST_F(CliTest, AFileIsReplacedAsAWholeOrNotAtAll) {
   ASSERT_EQ(run({"put", "--ks", "bank", "big", std::string(100'000, 'v')}).exit, done);
-  const std::string file = folder_->write("kept", "old");
-  const Finished full = program_->run_program({"/bin/sh", "-c", "ulimit -f 10; exec \"$0\" \"$@\"", test::rift_binary(),
-                                               "get", "--ks", "bank", "big", "--value-file", file});
+  const std::string file = nodes_->folder().write("kept", "old");
+  const Finished full =
+      nodes_->program().run_program({"/bin/sh", "-c", "ulimit -f 10; exec \"$0\" \"$@\"", test::rift_binary(), "get",
+                                     "--ks", "bank", "big", "--value-file", file});
   EXPECT_EQ(full.exit, usage) << full.err;
   EXPECT_EQ(test::read_text(file), "old");
   EXPECT_EQ(run({"get", "--ks", "bank", "big", "--value-file", file}).exit, done);
@@ -147,7 +148,7 @@ TEST_F(CliTest, KeysAndValuesMayBeginWithADash) {
 TEST_F(CliTest, AVerbWhoseOutputIsLostFailsAndSaysWhy) {
   const auto into_full = [](std::vector<std::string> words) {
     words.insert(words.begin(), {"/bin/sh", "-c", "exec \"$0\" \"$@\" > /dev/full", test::rift_binary()});
-    return program_->run_program(words);
+    return nodes_->program().run_program(words);
   };
   ASSERT_EQ(run({"put", "--ks", "bank", "k", std::string(10'000, 'v')}).exit, done);
   for (const std::vector<std::string>& words : std::vector<std::vector<std::string>>{{"version"},
@@ -180,11 +181,11 @@ TEST_F(CliTest, AVerbWhoseOutputIsLostFailsAndSaysWhy) {
   EXPECT_EQ(into_full({"get", "--ks", "nowhere", "k", "-o", "json"}).exit, not_done);
   EXPECT_EQ(into_full({"cas", "--ks", "bank", "k", "1", "--expect", "0", "-o", "json"}).exit, not_done)
       << "longer than what stdout keeps back";
-  const Finished mute =
-      program_->run_program({"/bin/sh", "-c", "exec \"$0\" get --ks nowhere k 2> /dev/full", test::rift_binary()});
+  const Finished mute = nodes_->program().run_program(
+      {"/bin/sh", "-c", "exec \"$0\" get --ks nowhere k 2> /dev/full", test::rift_binary()});
   EXPECT_EQ(mute.exit, not_done);
-  const Finished absent =
-      program_->run_program({"/bin/sh", "-c", "exec \"$0\" get --ks bank absent 2> /dev/full", test::rift_binary()});
+  const Finished absent = nodes_->program().run_program(
+      {"/bin/sh", "-c", "exec \"$0\" get --ks bank absent 2> /dev/full", test::rift_binary()});
   EXPECT_EQ(absent.exit, done) << "what is said beside the answer is no answer";
 }
 
@@ -285,7 +286,7 @@ TEST_F(CliTest, ShowsStatusOfNodesAndProcesses) {
   EXPECT_EQ(processes.at("nodes").size(), 3U);
   EXPECT_EQ(schema_error(run({"version", "-o", "json"}).out, "version"), "");
   // A second start is refused with `already_exists`, and does not overwrite the log of the first.
-  const std::string log = folder_->path() + "/rift/default/supervisor.log";
+  const std::string log = nodes_->folder().path() + "/rift/default/supervisor.log";
   std::ofstream(log, std::ios::app) << "a line of the first\n";
   const json refused = run_json({"cluster", "up"}, usage, "error");
   EXPECT_EQ(refused.at("code"), "already_exists");

@@ -5,8 +5,7 @@
 
 #include <filesystem>
 
-#include "tests/integration/planned.h"
-#include "tests/integration/program.h"
+#include "tests/integration/nodes.h"
 #include "tests/unit/chaos_live/sockets.h"
 
 namespace rift::crowd_test {
@@ -14,8 +13,10 @@ namespace {
 
 using chaos::live::test::Socket;
 using test::eventually;
-using test::Planned;
+using test::Nodes;
 using testing::HasSubstr;
+
+constexpr NodeId n1{1};
 
 std::vector<Socket> crowd(const std::string& address, const std::string& hello = {}) {
   std::vector<Socket> sockets;
@@ -30,6 +31,10 @@ std::vector<Socket> crowd(const std::string& address, const std::string& hello =
 // forty.
 const std::string http2_hello("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0", 33);
 
+Nodes limited_to(const std::string& limit, std::uint32_t count = 3) {
+  return Nodes({.count = count, .before_start = "ulimit " + limit, .seeded = {{.name = "bank", .mode = Mode::cp}}});
+}
+
 bool is_open(const Socket& socket) {
   pollfd entry{.fd = socket.fd(), .events = POLLRDHUP, .revents = 0};
   return ::poll(&entry, 1, 0) == 0;
@@ -38,7 +43,7 @@ bool is_open(const Socket& socket) {
 class Crowd : public testing::Test {
  protected:
   std::string http_get(const std::string& path) const {
-    auto socket = chaos::live::test::dial(cluster.node(1).http);
+    auto socket = chaos::live::test::dial(cluster.node(n1).http);
     socket.send("GET " + path + " HTTP/1.1\r\n\r\n");
     return socket.receive(1 << 20);
   }
@@ -50,7 +55,7 @@ class Crowd : public testing::Test {
   void expect_room() {
     EXPECT_TRUE(eventually([this] { return readyz().find("200 OK") != std::string::npos; })) << readyz();
     // Until the leader reaches a node that has just started, it refuses level ALL.
-    const auto client = cluster.client_of(1);
+    const auto client = cluster.client_of(n1);
     EXPECT_TRUE(eventually([&] { return client->put("bank", "k", "v", {.level = Level::all}).is_done(); }));
   }
 
@@ -61,13 +66,13 @@ class Crowd : public testing::Test {
     return count;
   }
 
-  Planned cluster{{.limits = "ulimit -n 128"}};
+  Nodes cluster = limited_to("-n 128");
 };
 
 TEST_F(Crowd, OfClientsIsTurnedAway) {
-  const auto before = cluster.client_of(1);
+  const auto before = cluster.client_of(n1);
   expect_puts(*before);
-  auto idle = crowd(cluster.node(1).listen);
+  auto idle = crowd(cluster.node(n1).listen);
   EXPECT_TRUE(eventually([this] { return readyz().find("503") != std::string::npos; }));
   EXPECT_THAT(readyz(), HasSubstr("cannot accept more connections"));
   EXPECT_THAT(http_get("/metrics"), testing::ContainsRegex("rift_node_connections_refused_total [1-9]"));
@@ -78,16 +83,16 @@ TEST_F(Crowd, OfClientsIsTurnedAway) {
   EXPECT_TRUE(eventually([&] { return before->put("bank", "k", "v", {.level = Level::all}).is_done(); }));
   idle.clear();
   expect_room();
-  EXPECT_THAT(cluster.log(1), HasSubstr("server.port_silent"));
+  EXPECT_THAT(cluster.log(n1), HasSubstr("server.port_silent"));
 }
 
 TEST_F(Crowd, OnThePortOfPeersLeavesItOpenAndTheStoreItsFiles) {
-  const auto client = cluster.client_of(1);
+  const auto client = cluster.client_of(n1);
   expect_puts(*client);
-  AdminClient admin(cluster.node(1).listen, test::patience);
+  AdminClient admin(cluster.node(n1).listen, test::patience);
   EXPECT_TRUE(MUST(admin.healthy()));
-  auto guest = chaos::live::test::dial(cluster.node(1).listen);
-  auto idle = crowd(cluster.node(1).peer_listen, http2_hello);
+  auto guest = chaos::live::test::dial(cluster.node(n1).listen);
+  auto idle = crowd(cluster.node(n1).peer_listen, http2_hello);
   EXPECT_TRUE(eventually([this] { return readyz().find("503") != std::string::npos; }));
   EXPECT_FALSE(MUST(admin.healthy()));
 
@@ -105,7 +110,7 @@ TEST_F(Crowd, OnThePortOfPeersLeavesItOpenAndTheStoreItsFiles) {
   guest.close();
   std::string status;
   EXPECT_TRUE(eventually([&] {
-    status = test::Program(cluster.folder()).run({"status", "--endpoints", cluster.node(1).listen}).out;
+    status = cluster.run({"status"}).out;
     return status.find("NOT READY") != std::string::npos;
   })) << status;
   EXPECT_THAT(status, HasSubstr("is not responding: it cannot accept more connections"));
@@ -117,24 +122,24 @@ TEST_F(Crowd, OnThePortOfPeersLeavesItOpenAndTheStoreItsFiles) {
 }
 
 TEST_F(Crowd, OnThePortOfHealthChecksHidesNothing) {
-  const auto idle = crowd(cluster.node(1).http);
+  const auto idle = crowd(cluster.node(n1).http);
   EXPECT_THAT(readyz(), HasSubstr("200 OK"));
-  expect_puts(*cluster.client_of(1));
+  expect_puts(*cluster.client_of(n1));
 }
 
 // The limit is lower than what a node needs to be safe. With few clients, the node must work all
 // the same.
 TEST(FewOpenFiles, AreEnoughForAFewClients) {
-  const Planned cluster({.limits = "ulimit -n 80"});
-  const Answer written = cluster.client_of(1)->put("bank", "k", "v", {.level = Level::all});
+  const Nodes cluster = limited_to("-n 80");
+  const Answer written = cluster.client_of(n1)->put("bank", "k", "v", {.level = Level::all});
   EXPECT_TRUE(written.is_done()) << test::describe(written);
-  EXPECT_THAT(cluster.log(1), testing::AllOf(HasSubstr("the open file limit is 80, but"), HasSubstr("LimitNOFILE")));
+  EXPECT_THAT(cluster.log(n1), testing::AllOf(HasSubstr("the open file limit is 80, but"), HasSubstr("LimitNOFILE")));
 }
 
 TEST(CrowdBelowTheHardLimit, IsServed) {
-  const Planned cluster({.nodes = 1, .founders = 1, .limits = "ulimit -Sn 128"});
-  const auto idle = crowd(cluster.node(1).listen);
-  const Answer written = cluster.client_of(1)->put("bank", "k", "v");
+  const Nodes cluster = limited_to("-Sn 128", 1);
+  const auto idle = crowd(cluster.node(n1).listen);
+  const Answer written = cluster.client_of(n1)->put("bank", "k", "v");
   EXPECT_TRUE(written.is_done()) << test::describe(written);
 }
 

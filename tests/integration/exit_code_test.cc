@@ -19,19 +19,15 @@ using test::Program;
 
 class ExitCode : public testing::Test {
  protected:
-  ExitCode() {
-    EXPECT_EQ(run({"cluster", "up", "--nodes", "3"}).exit, 0);
-    EXPECT_EQ(run({"keyspace", "create", "bank", "--mode", "cp"}).exit, 0);
-  }
-  ~ExitCode() override { EXPECT_EQ(run({"cluster", "down"}).exit, 0); }
+  ExitCode() { nodes_.must({"keyspace", "create", "bank", "--mode", "cp"}); }
 
-  Finished run(std::vector<std::string> words) const { return program_.run(std::move(words)); }
+  Finished run(std::vector<std::string> words) const { return nodes_.run(std::move(words)); }
 
   // The leader has the value, but its links are too slow for a majority to get it before the
   // deadline.
   Finished write_of_unknown_outcome() const {
     EXPECT_EQ(run({"members", "transfer", "bank", "n1"}).exit, 0);
-    const std::string value = folder_.write("value", std::string(900'000, 'v'));
+    const std::string value = nodes_.folder().write("value", std::string(900'000, 'v'));
     for (const char* link : {"n1>n2", "n1>n3"}) EXPECT_EQ(run({"net", "limit", link, "500kbit"}).exit, 0);
     Finished put = run({"put", "--ks", "bank", "k", "--value-file", value, "--via", "n1", "--deadline", "2s"});
     for (const char* link : {"n1>n2", "n1>n3"}) EXPECT_EQ(run({"net", "limit", link, "0"}).exit, 0);
@@ -76,8 +72,7 @@ class ExitCode : public testing::Test {
     return client ? std::move(*client) : nullptr;
   }
 
-  Folder folder_;
-  Program program_{folder_, {"XDG_STATE_HOME=" + folder_.path()}};
+  test::Nodes nodes_{test::Nodes::ByCommand{}};
 };
 
 TEST_F(ExitCode, EachIsProducedByTheProgram) {

@@ -4,7 +4,7 @@
 #include <grpcpp/generic/generic_stub.h>
 
 #include "grpc/health/v1/health.grpc.pb.h"
-#include "tests/integration/planned.h"
+#include "tests/integration/nodes.h"
 #include "tests/integration/program.h"
 #include "tests/integration/raw.h"
 #include "tests/unit/chaos_live/sockets.h"
@@ -137,7 +137,8 @@ TEST_F(Face, HttpAnswersWhateverItIsAsked) {
   EXPECT_THAT(http(address, "GET /metrics?x=y"), testing::AllOf(HasSubstr("200 OK"), HasSubstr("# TYPE rift")));
   const std::string head = http(address, "HEAD /livez");
   EXPECT_THAT(head, testing::AllOf(HasSubstr("200 OK"), HasSubstr("Content-Length: 6"), testing::EndsWith("\r\n\r\n")));
-  EXPECT_THAT(http(address, "POST /livez"), testing::AllOf(HasSubstr("405 "), HasSubstr("Allow: GET, HEAD")));
+  for (const std::string method : {"POST", "PUT", "OPTIONS", "get", "GETS", "\xff"})
+    EXPECT_THAT(http(address, method + " /livez"), testing::AllOf(HasSubstr("405 "), HasSubstr("Allow: GET, HEAD")));
   EXPECT_THAT(http(address, "GET /" + std::string(20'000, 'x')), HasSubstr("414 URI Too Long"));
   EXPECT_THAT(http(address, "GET /livez HTTP/1.1\r\nCookie: " + std::string(20'000, 'x')), HasSubstr("431 "));
   const std::string status = http_get(address, "/status");
@@ -199,9 +200,11 @@ TEST_F(Face, ACleanStopKeepsTheIncarnationAndAKillDoesNot) {
 // The node's stderr is a pipe that nobody reads, as with a log collector that hangs. Requests must
 // not wait for the log, and the node must report later how much it dropped.
 TEST(Log, ThatNobodyReadsHoldsUpNoRequestAndSaysLaterWhatItLacks) {
-  const test::Planned cluster({.nodes = 1, .founders = 1, .limits = "mkfifo \"$0.log\" && exec 2<>\"$0.log\""});
-  const auto client = cluster.client_of(1);
-  AdminClient admin(cluster.node(1).listen, test::patience);
+  const Nodes cluster({.count = 1,
+                       .before_start = "mkfifo \"$0.log\" && exec 2<>\"$0.log\"",
+                       .seeded = {{.name = "bank", .mode = Mode::cp}}});
+  const auto client = cluster.client_of(NodeId(1));
+  AdminClient admin(cluster.node(NodeId(1)).listen, test::patience);
   // Each round logs 20 KiB. The pipe takes 64 KiB, and 1 MiB may wait in the node.
   for (int i = 0; i < 60; ++i) {
     const std::string name = "k" + std::to_string(i);
@@ -209,7 +212,7 @@ TEST(Log, ThatNobodyReadsHoldsUpNoRequestAndSaysLaterWhatItLacks) {
     MUST(admin.drop_keyspace(name));
   }
   EXPECT_TRUE(client->put("bank", "k", "v").is_done());
-  const int pipe = ::open((cluster.folder().path() + "/limited-rift.log").c_str(), O_RDONLY | O_NONBLOCK);
+  const int pipe = ::open((cluster.folder().path() + "/start-rift.log").c_str(), O_RDONLY | O_NONBLOCK);
   std::string text;
   EXPECT_TRUE(test::eventually([&] {
     std::string more(1 << 16, '\0');

@@ -2,34 +2,26 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "tests/integration/program.h"
+#include "tests/integration/nodes.h"
 
 namespace rift::files_test {
 namespace {
 
 using test::Finished;
 using test::Folder;
-using test::Program;
 using testing::HasSubstr;
 using testing::StartsWith;
 
 class FilesTest : public testing::Test {
  protected:
   static void SetUpTestSuite() {
-    cluster_ = new Folder;
-    ASSERT_EQ(rift({"cluster", "up", "--nodes", "1"}).exit, 0);
-    ASSERT_EQ(rift({"keyspace", "create", "bank", "--mode", "cp"}).exit, 0);
+    nodes_.emplace(test::Nodes::ByCommand{.count = 1});
+    nodes_->must({"keyspace", "create", "bank", "--mode", "cp"});
   }
-  static void TearDownTestSuite() {
-    EXPECT_EQ(rift({"cluster", "down"}).exit, 0);
-    delete cluster_;
-  }
+  static void TearDownTestSuite() { nodes_.reset(); }
   ~FilesTest() override { EXPECT_EQ(rift({"del", "--ks", "bank", "--all"}).exit, 0); }
 
-  static Finished rift(std::vector<std::string> words) {
-    words.insert(words.end(), {"--dir", cluster_->path() + "/c"});
-    return Program(*cluster_).run(std::move(words));
-  }
+  static Finished rift(std::vector<std::string> words) { return nodes_->run(std::move(words)); }
   Finished put(const std::string& name, const std::string& text, std::vector<std::string> more = {}) const {
     std::vector<std::string> words = {"mput", "--ks", "bank", "--file", folder_.write(name, text)};
     words.insert(words.end(), more.begin(), more.end());
@@ -43,10 +35,8 @@ class FilesTest : public testing::Test {
   const Folder folder_;
 
  private:
-  static Folder* cluster_;
+  static inline std::optional<test::Nodes> nodes_;
 };
-
-Folder* FilesTest::cluster_ = nullptr;
 
 TEST_F(FilesTest, LinesOfWindowsHoldNumbers) {
   const Finished done = put("stock.txt",

@@ -7,7 +7,7 @@
 
 #include "base/limits.h"
 #include "base/rng.h"
-#include "tests/integration/cluster_at.h"
+#include "tests/integration/nodes.h"
 #include "tests/integration/program.h"
 #include "tests/small_disk.h"
 
@@ -33,7 +33,7 @@ class FullDisk : public ::testing::Test {
   void SetUp() override {
     const std::string why_not = test::mount_small_disk(folder_.path(), disk_mebibytes);
     if (!why_not.empty()) GTEST_SKIP() << why_not;
-    cluster_ = std::make_unique<test::ClusterAt>(folder_.path() + "/c");
+    cluster_ = std::make_unique<test::Nodes>(test::Nodes::Options{.dir = folder_.path() + "/c"});
   }
   void TearDown() override {
     if (!cluster_) return;
@@ -62,7 +62,7 @@ class FullDisk : public ::testing::Test {
         refused = last.code == Code::disk_full ? refused + 1 : 0;
         done_ += last.is_done() ? 1U : 0U;
       }
-      if (cluster_->running() < 3) break;
+      if (cluster_->running().size() < 3) break;
     }
     return last;
   }
@@ -76,9 +76,9 @@ class FullDisk : public ::testing::Test {
   // Returns the end of the logs of nodes that have ended, for the test's report.
   std::string last_words() const {
     std::string words;
-    for (const auto& report : cluster_->report()) {
+    for (const auto& report : cluster_->supervisor().report()) {
       if (report.state == cluster::NodeState::running) continue;
-      const std::string log = test::read_text(folder_.path() + "/c/" + to_string(report.node) + "/log");
+      const std::string log = cluster_->log(report.node);
       words += to_string(report.node) + " " + report.exit_text + "\n" +
                log.substr(log.size() - std::min<std::size_t>(log.size(), 4000));
     }
@@ -87,7 +87,7 @@ class FullDisk : public ::testing::Test {
   std::string hog() const { return folder_.path() + "/hog"; }
 
   test::Folder folder_;
-  std::unique_ptr<test::ClusterAt> cluster_;
+  std::unique_ptr<test::Nodes> cluster_;
   std::uint64_t next_ = 0;
   std::size_t done_ = 0;
 };
@@ -100,7 +100,7 @@ TEST_P(FullDiskOf, RefusesPutsAndGetsRoomByDeletes) {
   // Several times, because compactions free some space again, for all three nodes at once.
   for (int i = 0; i < 4; ++i) {
     refused = fill("things");
-    ASSERT_EQ(cluster_->running(), 3u) << last_words();
+    ASSERT_EQ(cluster_->running().size(), 3u) << last_words();
   }
   EXPECT_EQ(refused.code, Code::disk_full);
   EXPECT_EQ(refused.outcome, Outcome::not_done);
@@ -119,15 +119,15 @@ TEST_P(FullDiskOf, RefusesPutsAndGetsRoomByDeletes) {
   const auto is_told = [&] {
     left -= std::min(left, 4 * limits::mebi);
     take_room_but(left);
-    text = rift.run({"status", "--endpoints", cluster_->endpoints().front()}).out;
-    json = rift.run({"status", "--endpoints", cluster_->endpoints().front(), "-o", "json"}).out;
+    text = rift.run({"status", "--endpoints", cluster_->addresses().front()}).out;
+    json = rift.run({"status", "--endpoints", cluster_->addresses().front(), "-o", "json"}).out;
     return text.find("this node refuses puts: delete keys") != std::string::npos &&
            json.find("\"full\":true") != std::string::npos;
   };
   EXPECT_TRUE(test::eventually(is_told)) << text << json;
   EXPECT_EQ(test::schema_error(json, "status"), "");
   std::filesystem::remove(hog());
-  ASSERT_EQ(cluster_->running(), 3u) << last_words();
+  ASSERT_EQ(cluster_->running().size(), 3u) << last_words();
 
   cluster_->kill_and_start();
   const auto client = cluster_->client();
@@ -138,7 +138,7 @@ TEST_P(FullDiskOf, RefusesPutsAndGetsRoomByDeletes) {
   Answer put;
   EXPECT_TRUE(test::eventually([&] { return (put = client->put("things", "new", "value")).is_done(); }))
       << test::describe(put);
-  EXPECT_EQ(cluster_->running(), 3u) << last_words();
+  EXPECT_EQ(cluster_->running().size(), 3u) << last_words();
 }
 
 INSTANTIATE_TEST_SUITE_P(Modes, FullDiskOf, ::testing::Values(Mode::cp, Mode::ap),

@@ -27,10 +27,6 @@ class LargeValues : public testing::Test {
     for (const Answer& answer : nodes.client()->put_all(keyspace, pairs))
       ASSERT_TRUE(answer.is_done()) << test::describe(answer);
   }
-  test::Finished run(std::vector<std::string> words) {
-    words.insert(words.end(), {"--endpoints", nodes.node(n1).listen});
-    return test::Program(nodes.folder()).run(std::move(words));
-  }
   std::uint64_t stored_bytes() {
     return MUST(AdminClient(nodes.node(n1).listen, test::patience).reclaim(false)).stored_bytes;
   }
@@ -49,22 +45,22 @@ TEST_F(LargeValues, ABurstAfterARestartFindsAllOfThem) {
     // Its answer is too large, but the node reads the values together.
     std::vector<std::string> words = {"mget", "--ks", keyspace};
     for (const auto& [key, value] : pairs) words.push_back(key);
-    run(words);
+    nodes.run(words);
     for (const auto& [key, value] : pairs) ASSERT_TRUE(client->get(keyspace, key).value == value) << keyspace << key;
   }
 }
 
 TEST_F(LargeValues, ADropFreesTheirSpaceByItselfOrOnCommand) {
-  const test::Finished forced = run({"reclaim", "-o", "json"});
+  const test::Finished forced = nodes.run({"reclaim", "-o", "json"});
   ASSERT_EQ(forced.exit, 0) << forced.out << forced.err;
   EXPECT_EQ(test::schema_error(forced.out, "reclaim"), "");
   EXPECT_GT(stored_bytes(), 15 * limits::mebi);
-  ASSERT_EQ(run({"keyspace", "drop", "bank", "--yes"}).exit, 0);
+  ASSERT_EQ(nodes.run({"keyspace", "drop", "bank", "--yes"}).exit, 0);
   EXPECT_TRUE(test::eventually([&] { return stored_bytes() < 9 * limits::mebi; }, std::chrono::minutes(2)));
-  ASSERT_EQ(run({"keyspace", "drop", "carts", "--yes"}).exit, 0);
-  EXPECT_EQ(run({"reclaim", "n1"}).exit, 0);
+  ASSERT_EQ(nodes.run({"keyspace", "drop", "carts", "--yes"}).exit, 0);
+  EXPECT_EQ(nodes.run({"reclaim", "n1"}).exit, 0);
   EXPECT_LT(stored_bytes(), limits::mebi);
-  EXPECT_THAT(run({"reclaim", "n7"}).err, testing::HasSubstr("no member"));
+  EXPECT_THAT(nodes.run({"reclaim", "n7"}).err, testing::HasSubstr("no member"));
 }
 
 }  // namespace

@@ -12,7 +12,6 @@
 
 #include "cluster/child.h"
 #include "tests/integration/nodes.h"
-#include "tests/integration/program.h"
 
 namespace rift::test {
 
@@ -56,9 +55,9 @@ class LockedCluster {
   // Runs `script` under the lock. The test reads the script's output from the child.
   cluster::Child start(std::vector<std::string> arguments, const std::string& script) const {
     arguments.insert(arguments.end(), {"--", "sh", "-c", script});
-    return MUST(cluster::Child::start({.command = lock(arguments), .stderr_path = folder_.path() + "/stderr"}));
+    return MUST(cluster::Child::start({.command = lock(arguments), .stderr_path = file("stderr")}));
   }
-  Finished run(const std::vector<std::string>& arguments) const { return program_.run_program(lock(arguments)); }
+  Finished run(const std::vector<std::string>& arguments) const { return program().run_program(lock(arguments)); }
   // Whether another holder gets the lock within this time.
   bool is_free(const std::string& key, const std::string& wait = "0s") const {
     return run({key, "--wait", wait, "--", "true"}).exit == 0;
@@ -67,15 +66,13 @@ class LockedCluster {
   bool unlock(const std::string& key, const std::string& holder) const {
     auto command = lock({key, "--holder", holder});
     command[1] = "unlock";
-    return program_.run_program(command).exit == 0;
+    return program().run_program(command).exit == 0;
   }
-  const Program& program() const { return program_; }
-  std::string file(const std::string& name) const { return folder_.path() + "/" + name; }
+  const Program& program() const { return nodes_.program(); }
+  std::string file(const std::string& name) const { return nodes_.folder().path() + "/" + name; }
 
  private:
   Nodes nodes_{1};
-  Folder folder_;
-  Program program_{folder_};
 };
 
 inline std::string line_of(cluster::Child& job) { return job.read_line(patience).value_or("(nothing)"); }

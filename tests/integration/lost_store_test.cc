@@ -3,7 +3,7 @@
 #include <csignal>
 #include <filesystem>
 
-#include "tests/integration/cluster_at.h"
+#include "tests/integration/nodes.h"
 #include "tests/remove_folder.h"
 
 namespace rift::lost_store_test {
@@ -20,11 +20,6 @@ bool has_ended(const Nodes& nodes) {
     if (nodes.report(id).state != cluster::NodeState::stopped) return false;
   }
   return true;
-}
-
-std::string log_of(const std::string& path) {
-  std::ifstream file(path);
-  return {std::istreambuf_iterator<char>(file), {}};
 }
 
 class LostStore : public ::testing::Test {
@@ -48,8 +43,7 @@ TEST_F(LostStore, NothingIsAcknowledgedIntoDeletedFiles) {
   EXPECT_TRUE(test::eventually([&] { return has_ended(nodes_); }, notice_limit));
   for (const NodeId id : nodes_.ids()) {
     EXPECT_THAT(nodes_.report(id).exit_text, testing::HasSubstr("exit status 1")) << to_string(id);
-    EXPECT_THAT(log_of(cluster::node_folder(nodes_.plan(), id) + "/log"),
-                testing::HasSubstr("was removed, renamed or replaced while the node was running"));
+    EXPECT_THAT(nodes_.log(id), testing::HasSubstr("was removed, renamed or replaced while the node was running"));
   }
 }
 
@@ -74,7 +68,7 @@ TEST_F(LostStore, TheNextClusterInTheSamePlaceKeepsItsWrites) {
   for (const int pid : pids) ::kill(pid, SIGSTOP);  // so that they notice nothing before SIGTERM
   test::remove_folder(folder);
 
-  test::ClusterAt next(folder);
+  Nodes next({.dir = folder});
   next.create({.name = "bank", .mode = Mode::cp});
   const Answer written = next.client()->put("bank", "new", "2");
   ASSERT_TRUE(written.is_done()) << test::describe(written);

@@ -2,10 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cluster/plan.h"
 #include "riftkv/client.h"
 #include "tests/integration/nodes.h"
-#include "tests/integration/program.h"
 
 namespace rift::test::merge_test {
 namespace {
@@ -21,18 +19,14 @@ constexpr riftkv::Level all = riftkv::Level::all;
 class Merges : public testing::Test {
  protected:
   static void SetUpTestSuite() {
-    folder_ = std::make_unique<Folder>();
-    ASSERT_EQ(run({"cluster", "up", "--nodes", "3"}).exit, done);
+    nodes_.emplace(Nodes::ByCommand{});
     for (const std::string merge : {"lww", "siblings", "set", "counter"}) {
       const Finished created = run({"keyspace", "create", merge, "--mode", "ap", "--merge", merge, "--read", "all",
                                     "--write", "all", "--partitions", "2"});
       ASSERT_EQ(created.exit, done) << created.err;
     }
   }
-  static void TearDownTestSuite() {
-    EXPECT_EQ(run({"cluster", "down"}).exit, done);
-    folder_.reset();
-  }
+  static void TearDownTestSuite() { nodes_.reset(); }
   // Level all is refused until every node knows the keyspaces and has noticed the last heal.
   void SetUp() override { heal(); }
   static void heal() {
@@ -41,15 +35,9 @@ class Merges : public testing::Test {
       ASSERT_TRUE(eventually([&] { return run({"get", "--ks", "counter", "k", "--via", node}).exit == done; }));
   }
 
-  static Finished run(Words words) {
-    return Program(*folder_, {"XDG_STATE_HOME=" + folder_->path()}).run(std::move(words));
-  }
+  static Finished run(Words words) { return nodes_->run(std::move(words)); }
   static json json_of(Words words, const std::string& schema = "reply") {
-    words.insert(words.end(), {"-o", "json"});
-    const Finished finished = run(words);
-    EXPECT_EQ(finished.exit, done) << finished.out << finished.err;
-    EXPECT_EQ(schema_error(finished.out, schema), "") << finished.out;
-    return json::parse(finished.out, nullptr, false);
+    return nodes_->run_json(std::move(words), schema);
   }
   static Words values_in(const json& list) {
     Words values;
@@ -58,12 +46,11 @@ class Merges : public testing::Test {
   }
   // A client of this node only.
   static riftkv::Client at(std::uint32_t node) {
-    const auto plan = MUST(cluster::read_plan(folder_->path() + "/rift/default"));
     return *riftkv::Client::connect(
-        {.endpoints = {plan.find(NodeId(node))->listen}, .pinned = true, .deadline = patience});
+        {.endpoints = {nodes_->node(NodeId(node)).listen}, .pinned = true, .deadline = patience});
   }
 
-  static inline std::unique_ptr<Folder> folder_;
+  static inline std::optional<Nodes> nodes_;
 };
 
 TEST_F(Merges, KeepWhatBothSidesOfASplitWrote) {

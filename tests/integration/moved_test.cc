@@ -180,43 +180,37 @@ TEST_F(Moved, AStrangerAtAnOldAddressIsNotTakenForTheMember) {
 class Named : public testing::Test {
  protected:
   Named() {
-    plan = MUST(cluster::make_plan("test", folder.path() + "/c", 3));
-    cluster::NodePlan& third = plan.nodes.back();
-    const std::string port = third.listen.substr(third.listen.rfind(':'));
-    const std::string peer_port = third.peer_listen.substr(third.peer_listen.rfind(':'));
-    third.listen = name + port;
     point_to("127.0.0.2");
     ::setenv("TEST_HOST_FILE", (folder.path() + "/hosts").c_str(), 1);
-    // The node listens on the address to which the name leads when it starts.
-    const std::string script = "#!/bin/sh\ncase \"$*\" in */n3/*)\n  host=$(cat '" + folder.path() +
-                               "/hosts')\n  set -- \"$@\" --set node.listen=$host" + port +
-                               " --set node.peer_listen=$host" + peer_port + " --set node.advertise=" + name + port +
-                               " --set node.peer_advertise=" + name + peer_port + "\nesac\nexport LD_LIBRARY_PATH='" +
-                               places::binary_dir() + "/tests' LD_PRELOAD=libtest_host.so\nexec '" +
-                               places::rift_binary() + "' \"$@\"\n";
-    supervisor = MUST(cluster::Supervisor::create({.plan = plan,
-                                                   .binary = folder.write("named-rift", script, true),
-                                                   .start_limit = patience,
-                                                   .stop_limit = patience}));
-    MUST(supervisor->start_all());
-    const std::vector<std::string> all = {listen(n1), listen(n2), listen(n3)};
-    MUST(admin::found_cluster(all, {.limit = patience}));
-    MUST(admin::wait_until_ready(all, patience));
-    EXPECT_THAT(admin::wait_until_connected(all, patience), testing::IsEmpty());
-    MUST(AdminClient(listen(n1), patience).create_keyspace({.name = "bank", .mode = Mode::cp}));
+    nodes.emplace(test::Nodes::Options{.before_start = ". '" + folder.path() + "/before-start'",
+                                       .change_plan = [this](cluster::NodePlan& node) {
+                                         if (node.node == n3) give_name(node);
+                                       }});
+    nodes->create({.name = "bank", .mode = Mode::cp});
   }
   ~Named() override { ::unsetenv("TEST_HOST_FILE"); }
 
+  // The node listens on the address to which the name leads when it starts.
+  void give_name(cluster::NodePlan& node) const {
+    const std::string port = node.listen.substr(node.listen.rfind(':'));
+    const std::string peer_port = node.peer_listen.substr(node.peer_listen.rfind(':'));
+    node.listen = name + port;
+    folder.write("before-start", "case \"$*\" in */n3/*)\n  host=$(cat '" + folder.path() +
+                                     "/hosts')\n  set -- \"$@\" --set node.listen=$host" + port +
+                                     " --set node.peer_listen=$host" + peer_port + " --set node.advertise=" + name +
+                                     port + " --set node.peer_advertise=" + name + peer_port +
+                                     "\nesac\nexport LD_LIBRARY_PATH='" + places::binary_dir() +
+                                     "/tests' LD_PRELOAD=libtest_host.so\n");
+  }
   // The file is replaced in one step, so that no look-up finds it missing or incomplete.
   void point_to(const std::string& host) const {
     std::filesystem::rename(folder.write("hosts.new", host + "\n"), folder.path() + "/hosts");
   }
-  std::string listen(NodeId node) const { return plan.find(node)->listen; }
+  std::string listen(NodeId node) const { return nodes->node(node).listen; }
 
   const std::string name = "riftnode";
   test::Folder folder;
-  cluster::Plan plan;
-  std::unique_ptr<cluster::Supervisor> supervisor;
+  std::optional<test::Nodes> nodes;
 };
 
 TEST_F(Named, ANodeWhoseNameLeadsToAnotherAddressIsFoundAgain) {
@@ -224,9 +218,9 @@ TEST_F(Named, ANodeWhoseNameLeadsToAnotherAddressIsFoundAgain) {
       MUST(Client::connect({.endpoints = {}, .pin = listen(n3), .deadline = patience, .connect_deadline = patience}));
   const Answer before = client->put("bank", "key", "before", {.level = Level::all});
   ASSERT_TRUE(before.is_done()) << test::describe(before);
-  ASSERT_TRUE(supervisor->stop(n3));
+  ASSERT_TRUE(nodes->supervisor().stop(n3));
   point_to("127.0.0.3");
-  ASSERT_TRUE(supervisor->start(n3));
+  ASSERT_TRUE(nodes->supervisor().start(n3));
 
   // By itself, gRPC looks a name up again only after 30 s.
   const auto begun = std::chrono::steady_clock::now();

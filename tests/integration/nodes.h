@@ -1,8 +1,8 @@
-// Real `rift serve` processes on loopback, which tests start, found and kill by number. The
-// processes and their folder go away with the object. For integration tests only. One thread,
-// except where stated.
+// The cluster of a test: real `rift serve` processes on loopback. The processes and their folder go
+// away with the object. One thread.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -19,12 +19,9 @@
 #include "client/admin.h"
 #include "client/client.h"
 #include "cluster/supervisor.h"
-#include "tests/places.h"
-#include "tests/unit/cluster/folder.h"
+#include "tests/integration/program.h"
 
 namespace rift::test {
-
-using cluster::test::Folder;
 
 // Binaries with sanitizers are slow on a busy machine.
 constexpr auto patience = std::chrono::seconds(60);
@@ -41,24 +38,81 @@ inline bool eventually(const std::function<bool()>& done, Duration limit = patie
 
 class Nodes {
  public:
+  using Words = std::vector<std::string>;
+  // Supervised by this process, without proxies.
+  struct Options {
+    std::uint32_t count = 3;
+    std::uint32_t founders = count;  // the others belong to no cluster
+    std::string dir{};               // empty: in folder()
+    std::string before_start{};      // shell commands, such as "ulimit -n 128"; $0 is in folder()
+    std::function<void(cluster::NodePlan&)> change_plan{};
+    bool node_faults = false;
+    // These keyspaces are created, and get the key "before" through each founder.
+    std::vector<topology::KeyspaceSpec> seeded{};
+  };
+  // Started by `rift cluster up`, so that `rift net` and `rift cluster` work. There is no
+  // supervisor() then.
+  struct ByCommand {
+    std::uint32_t count = 3;
+    bool node_faults = false;
+  };
+
   explicit Nodes(std::uint32_t count) : Nodes(count, count) {}
-  // Starts `count` nodes. The first `founders` form a cluster, and the others belong to none.
-  Nodes(std::uint32_t count, std::uint32_t founders) {
-    const auto plan = MUST(cluster::make_plan("test", folder_.path() + "/c", count));
+  Nodes(std::uint32_t count, std::uint32_t founders) : Nodes(Options{.count = count, .founders = founders}) {}
+  explicit Nodes(const Options& options) {
+    auto planned =
+        MUST(cluster::make_plan("test", options.dir.empty() ? folder_.path() + "/c" : options.dir, options.count));
+    if (options.change_plan) std::ranges::for_each(planned.nodes, options.change_plan);
+    const std::string script = "#!/bin/sh\n" + options.before_start + "\nexec '" + rift_binary() + "' \"$@\"\n";
     supervisor_ = MUST(cluster::Supervisor::create(
-        {.plan = plan, .binary = places::rift_binary(), .start_limit = patience, .stop_limit = patience}));
+        {.plan = planned,
+         .binary = options.before_start.empty() ? rift_binary() : folder_.write("start-rift", script, true),
+         .start_limit = patience,
+         .stop_limit = patience,
+         .node_faults = options.node_faults}));
     MUST(supervisor_->start_all());
     auto founding = addresses();
-    founding.resize(founders);
+    founding.resize(options.founders);
     MUST(admin::found_cluster(founding, {.limit = patience}));
     MUST(admin::wait_until_ready(founding, patience));
     EXPECT_THAT(admin::wait_until_connected(founding, patience), testing::IsEmpty());
+    for (const topology::KeyspaceSpec& spec : options.seeded) seed(spec, options.founders);
   }
+  explicit Nodes(const ByCommand& options) {
+    Words words{"cluster", "up", "--nodes", std::to_string(options.count)};
+    if (options.node_faults) words.emplace_back("--faults");
+    run_json(words, "cluster_up");
+  }
+  ~Nodes() {
+    if (!supervisor_) must({"cluster", "down"});
+  }
+
+  // Runs `rift` on this cluster.
+  Finished run(Words words) const {
+    if (supervisor_) words.insert(words.end(), {"--endpoints", addresses().front()});
+    return program_.run(std::move(words));
+  }
+  Finished must(const Words& words, int exit = 0) const {
+    Finished finished = run(words);
+    EXPECT_EQ(finished.exit, exit) << testing::PrintToString(words) << finished.out << finished.err;
+    return finished;
+  }
+  json run_json(Words words, const std::string& schema, int exit = 0) const {
+    words.insert(words.end(), {"-o", "json"});
+    const std::string out = must(words, exit).out;
+    EXPECT_EQ(schema_error(out, schema), "") << out;
+    return json::parse(out, nullptr, false);
+  }
+  const Program& program() const { return program_; }
 
   cluster::Supervisor& supervisor() { return *supervisor_; }
   const Folder& folder() const { return folder_; }
-  cluster::Plan plan() const { return supervisor_->plan(); }
-  cluster::NodePlan node(NodeId id) const { return *supervisor_->plan().find(id); }
+  cluster::Plan plan() const {
+    if (supervisor_) return supervisor_->plan();
+    return MUST(cluster::read_plan(folder_.path() + "/rift/default"));
+  }
+  std::string log(NodeId id) const { return read_text(cluster::node_folder(plan(), id) + "/log"); }
+  cluster::NodePlan node(NodeId id) const { return *plan().find(id); }
   std::string data(NodeId id) const { return cluster::node_folder(plan(), id) + "/data"; }
   std::vector<NodeId> ids() const {
     std::vector<NodeId> result;
@@ -89,6 +143,14 @@ class Nodes {
     if (spec.mode == Mode::cp) {
       ASSERT_TRUE(eventually([&] { return leader(spec.name).has_value(); })) << spec.name;
     }
+  }
+
+  // Like a power cut, except that the kernel still has what was not synced.
+  void kill_and_start() {
+    for (const NodeId id : ids()) ASSERT_TRUE(supervisor_->kill(id));
+    ASSERT_TRUE(supervisor_->start_all());
+    const auto ready = admin::wait_until_ready(addresses(), patience);
+    ASSERT_TRUE(ready.has_value()) << ready.error().detail;
   }
 
   // Makes the first owner the leader. Otherwise leadership may move there by itself, ten seconds
@@ -162,14 +224,23 @@ class Nodes {
                                  .retry = retry}));
   }
 
- private:
+  // The addresses of the nodes that run.
   std::vector<std::string> running() const {
     std::vector<std::string> result;
-    const auto now = plan();
-    for (const auto& report : supervisor_->report()) {
-      if (report.state == cluster::NodeState::running) result.push_back(now.find(report.node)->listen);
+    for (const auto& planned : plan().nodes) {
+      if (supervisor_ ? report(planned.node).state == cluster::NodeState::running : planned.pid != 0)
+        result.push_back(planned.listen);
     }
     return result;
+  }
+
+ private:
+  void seed(const topology::KeyspaceSpec& spec, std::uint32_t founders) {
+    create(spec);
+    for (std::uint32_t id = 1; id <= founders; ++id) {
+      const auto writer = client_of(NodeId(id));
+      EXPECT_TRUE(eventually([&] { return writer->put(spec.name, "before", "kept").is_done(); })) << id;
+    }
   }
   bool everybody_knows(const std::string& name) const {
     for (const std::string& address : running()) {
@@ -182,6 +253,7 @@ class Nodes {
   }
 
   Folder folder_;
+  Program program_{folder_, {"XDG_STATE_HOME=" + folder_.path()}};
   std::unique_ptr<cluster::Supervisor> supervisor_;
 };
 

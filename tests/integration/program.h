@@ -2,19 +2,15 @@
 // tests only.
 #pragma once
 
-#include <fcntl.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
 #include <fstream>
-#include <iterator>
 #include <sstream>
 #include <string>
 #include <vector>
 
 #include <nlohmann/json.hpp>
 
-#include "base/assert.h"
+#include "cluster/descriptor.h"
+#include "cluster/process_control.h"
 #include "tests/json_schema.h"
 #include "tests/places.h"
 #include "tests/unit/cluster/folder.h"
@@ -52,29 +48,19 @@ class Program {
   }
   // arguments[0] is the path of the program.
   Finished run_program(std::vector<std::string> arguments) const {
-    const std::string out = folder_.path() + "/stdout";
-    const std::string err = folder_.path() + "/stderr";
-    const pid_t pid = ::fork();
-    if (pid == 0) become(arguments, out, err);
-    int status = 0;
-    ASSERT(::waitpid(pid, &status, 0) == pid);
-    return {.exit = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status),
-            .out = read_text(out),
-            .err = read_text(err)};
+    const std::string out = folder_.write("stdout", "");
+    const std::string err = folder_.write("stderr", "");
+    const auto input = MUST(cluster::Descriptor::empty_input());
+    const auto output = MUST(cluster::Descriptor::append_to(out));
+    const auto errors = MUST(cluster::Descriptor::append_to(err));
+    const pid_t pid = MUST(cluster::start_process({.command = std::move(arguments),
+                                                   .environment = cluster::environment_with(environment_),
+                                                   .descriptors = {input.get(), output.get(), errors.get()},
+                                                   .waits_for_exec = false}));
+    return {.exit = cluster::wait_and_reap(pid).value().shell_code(), .out = read_text(out), .err = read_text(err)};
   }
 
  private:
-  [[noreturn]] void become(std::vector<std::string>& arguments, const std::string& out, const std::string& err) const {
-    ::dup2(::open(out.c_str(), O_WRONLY | O_CREAT | O_TRUNC, 0644), STDOUT_FILENO);
-    ::dup2(::open(err.c_str(), O_WRONLY | O_CREAT | O_TRUNC, 0644), STDERR_FILENO);
-    for (const std::string& variable : environment_) ::putenv(const_cast<char*>(variable.c_str()));
-    std::vector<char*> argv;
-    for (std::string& argument : arguments) argv.push_back(argument.data());
-    argv.push_back(nullptr);
-    ::execv(argv[0], argv.data());
-    ::_exit(127);
-  }
-
   const Folder& folder_;
   std::vector<std::string> environment_;
 };

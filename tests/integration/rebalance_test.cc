@@ -33,21 +33,8 @@ class Operated : public testing::Test {
     ::setenv("RIFT_NODE_REPAIR_RATE", repair_rate, 1);
     nodes = std::make_unique<test::Nodes>(count, founders);
   }
-  test::Finished run(std::vector<std::string> words) {
-    words.insert(words.end(), {"--endpoints", nodes->node(n1).listen});
-    return test::Program(nodes->folder()).run(std::move(words));
-  }
-  std::string must(const std::vector<std::string>& words) {
-    const test::Finished finished = run(words);
-    EXPECT_EQ(finished.exit, 0) << fmt::format("{}: ", fmt::join(words, " ")) << finished.out << finished.err;
-    return finished.out;
-  }
-  json must_json(std::vector<std::string> words, const std::string& schema) {
-    words.insert(words.end(), {"-o", "json"});
-    const std::string out = must(words);
-    EXPECT_EQ(test::schema_error(out, schema), "");
-    return json::parse(out, nullptr, false);
-  }
+  test::Finished run(std::vector<std::string> words) { return nodes->run(std::move(words)); }
+  std::string must(const std::vector<std::string>& words) { return nodes->must(words).out; }
   std::vector<test::Acknowledged> fill(std::size_t keys, std::size_t value_bytes = 100) {
     std::vector<test::Acknowledged> writes;
     std::vector<std::pair<std::string, std::string>> pairs;
@@ -98,9 +85,9 @@ TEST_F(Operated, ANodeJoinsOneLeavesAndOneIsReplacedUnderLoad) {
   ASSERT_TRUE(await_puts(400));
 
   const Time changing = TrialLoad::now();
-  must_json({"members", "add", nodes->node(n6).listen, "--rebalance"}, "members");
+  nodes->run_json({"members", "add", nodes->node(n6).listen, "--rebalance"}, "members");
   EXPECT_EQ(copies_on(n6), 8U) << "a sixth of 48";
-  EXPECT_EQ(must_json({"members", "remove", "n2"}, "members")["members"].size(), 5U);
+  EXPECT_EQ(nodes->run_json({"members", "remove", "n2"}, "members")["members"].size(), 5U);
   ASSERT_TRUE(nodes->supervisor().stop(n2));
   const Time killed = TrialLoad::now();
   ASSERT_TRUE(nodes->supervisor().kill(n3));
@@ -136,15 +123,15 @@ TEST_F(Operated, ASlowMoveIsShownAndAborted) {
   EXPECT_THAT(must({"keyspace", "rebalance", "--dry-run"}), testing::ContainsRegex("would move from n. to n4"));
   EXPECT_THAT(must({"keyspace", "ls"}), testing::Not(HasSubstr("is moving")));
 
-  const json begun = must_json({"keyspace", "rebalance", "carts", "--no-wait"}, "rebalance");
+  const json begun = nodes->run_json({"keyspace", "rebalance", "carts", "--no-wait"}, "rebalance");
   EXPECT_EQ(begun["state"], "begun");
   EXPECT_EQ(begun["moves"].size(), 3U);
   EXPECT_THAT(must({"status"}), HasSubstr("3 partitions are moving"));
-  EXPECT_EQ(must_json({"status"}, "status")["keyspaces"][1]["moves"].size(), 3U);
-  EXPECT_EQ(must_json({"hints"}, "hints")["moving"], 3);
+  EXPECT_EQ(nodes->run_json({"status"}, "status")["keyspaces"][1]["moves"].size(), 3U);
+  EXPECT_EQ(nodes->run_json({"hints"}, "hints")["moving"], 3);
   EXPECT_THAT(run({"converge", "carts", "--within", "0s"}).out, HasSubstr("(moving)"));
 
-  EXPECT_EQ(must_json({"keyspace", "rebalance", "--abort"}, "rebalance")["moves"], begun["moves"]);
+  EXPECT_EQ(nodes->run_json({"keyspace", "rebalance", "--abort"}, "rebalance")["moves"], begun["moves"]);
   EXPECT_THAT(must({"keyspace", "ls"}), testing::Not(HasSubstr("is moving")));
   EXPECT_EQ(copies_on(n4), 0U);
   EXPECT_THAT(test::missing(*nodes->client(), "carts", writes, Level::all), IsEmpty());
@@ -158,7 +145,9 @@ TEST_F(Operated, ADeadOwnerHoldsUpTombstonesUntilItIsGivenUp) {
   ASSERT_TRUE(nodes->supervisor().kill(n3));
   ASSERT_TRUE(nodes->client()->del("carts", writes.back().key, {.level = Level::majority}).is_done());
   writes.pop_back();
-  const auto tombstones = [&] { return must_json({"tombstones", "--ks", "carts"}, "tombstones")["keyspaces"][0]; };
+  const auto tombstones = [&] {
+    return nodes->run_json({"tombstones", "--ks", "carts"}, "tombstones")["keyspaces"][0];
+  };
   ASSERT_TRUE(eventually([&] { return !tombstones()["holdups"].empty(); }));
   EXPECT_THAT(must({"tombstones"}), testing::AllOf(HasSubstr("carts: 1 tombstone;"), HasSubstr("n3 blocks the purge")));
 
@@ -166,9 +155,9 @@ TEST_F(Operated, ADeadOwnerHoldsUpTombstonesUntilItIsGivenUp) {
   const auto removal = [&] { return run({"members", "remove", "n3", "--limit", "500ms"}); };
   ASSERT_TRUE(eventually([&] { return removal().err.find("may hold writes") != std::string::npos; }));
   EXPECT_EQ(copies_on(n3), 0U);
-  EXPECT_EQ(must_json({"members", "recover", "--lost", "n3", "--accept-loss"}, "members")["members"].size(), 3U);
+  EXPECT_EQ(nodes->run_json({"members", "recover", "--lost", "n3", "--accept-loss"}, "members")["members"].size(), 3U);
   EXPECT_TRUE(eventually([&] { return tombstones()["tombstones"] == "0"; })) << must({"tombstones"});
-  EXPECT_EQ(must_json({"converge", "carts"}, "converge")["keys"], "199");
+  EXPECT_EQ(nodes->run_json({"converge", "carts"}, "converge")["keys"], "199");
   EXPECT_THAT(test::missing(*nodes->client(), "carts", writes, Level::all), IsEmpty());
 }
 
@@ -176,9 +165,9 @@ TEST_F(Operated, AdviceWritesNothingAndFollowsTheCopiesThatAreUp) {
   start(3, 3);
   nodes->create({.name = "bank", .mode = Mode::cp});
   must({"keyspace", "create", "carts", "--mode", "ap", "--merge", "set", "--partitions", "2"});
-  EXPECT_EQ(must_json({"keyspace", "ls"}, "keyspaces")["keyspaces"][2]["merge"], "set");
+  EXPECT_EQ(nodes->run_json({"keyspace", "ls"}, "keyspaces")["keyspaces"][2]["merge"], "set");
   ASSERT_TRUE(eventually([&] { return is_every_owner_up(); }));
-  const json advice = must_json({"advise", "carts", "--within", "100ms"}, "advise");
+  const json advice = nodes->run_json({"advise", "carts", "--within", "100ms"}, "advise");
   EXPECT_THAT(advice["advice"].get<std::string>(), HasSubstr("no reads were sampled yet"));
   EXPECT_EQ(advice["levels"][1]["survives_failures"], 1);
   EXPECT_GT(advice["levels"][2]["median_ms"], 0);

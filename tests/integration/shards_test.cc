@@ -1,6 +1,5 @@
 // Nodes with several shards on real threads, however few cores this machine has.
 #include "tests/integration/load.h"
-#include "tests/integration/planned.h"
 
 namespace rift::shards_test {
 namespace {
@@ -9,19 +8,15 @@ using test::eventually;
 using test::Writer;
 
 TEST(Shards, NoAcknowledgedWriteIsMissingAfterAKill) {
-  test::Planned nodes({.limits = "export RIFT_NODE_SHARDS=4"});
-  const auto client = [&] {
-    return MUST(Client::connect(
-        {.endpoints = nodes.addresses(), .deadline = test::patience, .connect_deadline = test::patience}));
-  };
-  AdminClient admin(nodes.node(1).listen, test::patience);
+  test::Nodes nodes({.before_start = "export RIFT_NODE_SHARDS=4", .seeded = {{.name = "bank", .mode = Mode::cp}}});
+  AdminClient admin(nodes.node(NodeId(1)).listen, test::patience);
   MUST(admin.create_keyspace({.name = "wide", .mode = Mode::cp, .partitions = 8}));
   MUST(admin.create_keyspace({.name = "carts", .mode = Mode::ap, .partitions = 4}));
   std::vector<std::unique_ptr<Writer>> cp;
   std::vector<std::unique_ptr<Writer>> ap;
   for (const std::string name : {"a", "b", "c", "d"}) {
-    cp.push_back(std::make_unique<Writer>(client(), Writer::Options{.keyspace = "wide", .prefix = name}));
-    ap.push_back(std::make_unique<Writer>(client(), Writer::Options{.keyspace = "carts", .prefix = name}));
+    cp.push_back(std::make_unique<Writer>(nodes.client(), Writer::Options{.keyspace = "wide", .prefix = name}));
+    ap.push_back(std::make_unique<Writer>(nodes.client(), Writer::Options{.keyspace = "carts", .prefix = name}));
   }
   const auto both_grow = [&] {
     const std::size_t cp_wanted = test::total(cp) + 400;
@@ -36,8 +31,8 @@ TEST(Shards, NoAcknowledgedWriteIsMissingAfterAKill) {
   for (const auto& writer : cp) writer->stop();
   for (const auto& writer : ap) writer->stop();
 
-  EXPECT_THAT(test::missing(*nodes.client_of(2), "wide", test::all_acknowledged(cp)), testing::IsEmpty());
-  EXPECT_THAT(test::missing(*client(), "carts", test::all_acknowledged(ap), Level::all), testing::IsEmpty());
+  EXPECT_THAT(test::missing(*nodes.client_of(NodeId(2)), "wide", test::all_acknowledged(cp)), testing::IsEmpty());
+  EXPECT_THAT(test::missing(*nodes.client(), "carts", test::all_acknowledged(ap), Level::all), testing::IsEmpty());
   for (const std::string& address : nodes.addresses()) {
     const auto counters = MUST(AdminClient(address, test::patience).status()).status.counters;
     EXPECT_EQ(counters.at("shards"), 4U);

@@ -12,9 +12,7 @@
 
 #include "base/mutex.h"
 #include "client/client.h"
-#include "cluster/plan.h"
 #include "tests/integration/nodes.h"
-#include "tests/integration/program.h"
 #include "tests/small_disk.h"
 
 namespace rift::watch_test {
@@ -22,7 +20,6 @@ namespace {
 
 using test::eventually;
 using test::Folder;
-using test::Program;
 
 // The events that a watch has delivered. The client's thread adds them.
 class Told {
@@ -111,20 +108,10 @@ class Writer {
 
 class WatchTest : public testing::Test {
  protected:
-  void SetUp() override {
-    ASSERT_EQ(run({"cluster", "up", "--nodes", "3"}), 0);
-    ASSERT_EQ(run({"keyspace", "create", "bank", "--mode", "cp"}), 0);
-  }
-  void TearDown() override { EXPECT_EQ(run({"cluster", "down"}), 0); }
+  void SetUp() override { ASSERT_EQ(run({"keyspace", "create", "bank", "--mode", "cp"}), 0); }
 
-  int run(std::vector<std::string> arguments) { return program_.run(std::move(arguments)).exit; }
-  std::unique_ptr<Client> client() {
-    ClientOptions options;
-    for (const auto& node : MUST(cluster::read_plan(folder_.path() + "/rift/default")).nodes)
-      options.endpoints.push_back(node.listen);
-    options.deadline = std::chrono::seconds(10);
-    return MUST(Client::connect(std::move(options)));
-  }
+  int run(std::vector<std::string> arguments) { return nodes_.run(std::move(arguments)).exit; }
+  std::unique_ptr<Client> client() { return nodes_.client(std::chrono::seconds(10)); }
   std::string leader(Client& reader) {
     NodeId leader;
     eventually([&] {
@@ -138,8 +125,7 @@ class WatchTest : public testing::Test {
     return eventually([&] { return writer.count() >= wanted; });
   }
 
-  Folder folder_;
-  Program program_{folder_, {"XDG_STATE_HOME=" + folder_.path()}};
+  test::Nodes nodes_{test::Nodes::ByCommand{}};
 };
 
 TEST_F(WatchTest, SurvivesKillSplitCompactionAndReconnectWithExactlyTheEventsOfTheLog) {
@@ -213,7 +199,7 @@ TEST_F(WatchTest, SurvivesKillSplitCompactionAndReconnectWithExactlyTheEventsOfT
 TEST_F(WatchTest, TheVerbsOfManyKeysAnswerInTheirSchemas) {
   const auto json_of = [&](std::vector<std::string> arguments, int exit, const std::string& schema) {
     arguments.insert(arguments.end(), {"-o", "json"});
-    const auto finished = program_.run(arguments);
+    const auto finished = nodes_.run(arguments);
     EXPECT_EQ(finished.exit, exit) << finished.out << finished.err;
     EXPECT_EQ(test::schema_error(finished.out, schema), "") << finished.out;
     return test::json::parse(finished.out, nullptr, false);
@@ -223,12 +209,12 @@ TEST_F(WatchTest, TheVerbsOfManyKeysAnswerInTheirSchemas) {
   ASSERT_EQ(page.at("results").at("items").size(), 2U);
   EXPECT_EQ(page.at("results").at("items")[1].at("key"), "a:2");
   EXPECT_EQ(page.at("results").at("items")[1].at("value"), "v-a:2");
-  EXPECT_EQ(program_.run({"scan", "--ks", "bank", "a:2", "c", "--keys-only"}).out, "a:2\nb:1\n");
+  EXPECT_EQ(nodes_.run({"scan", "--ks", "bank", "a:2", "c", "--keys-only"}).out, "a:2\nb:1\n");
   const auto several = json_of({"mget", "--ks", "bank", "b:1", "never", "a:1"}, 0, "reply");
   EXPECT_EQ(several.at("results").at("items")[0].at("value"), "v-b:1");
   EXPECT_EQ(several.at("results").at("items")[1].at("found"), false);
-  EXPECT_EQ(program_.run({"incr", "--ks", "bank", "n", "--by=5"}).out, "5\n");
-  EXPECT_EQ(program_.run({"incr", "--ks", "bank", "n", "--by=-7"}).out, "-2\n");
+  EXPECT_EQ(nodes_.run({"incr", "--ks", "bank", "n", "--by=5"}).out, "5\n");
+  EXPECT_EQ(nodes_.run({"incr", "--ks", "bank", "n", "--by=-7"}).out, "-2\n");
   // The value is not a number.
   EXPECT_EQ(json_of({"incr", "--ks", "bank", "a:1"}, 2, "reply").at("outcome"), "not_done");
   const auto then =
@@ -239,7 +225,7 @@ TEST_F(WatchTest, TheVerbsOfManyKeysAnswerInTheirSchemas) {
             false);
   EXPECT_EQ(run({"txn", "--ks", "bank", "when n = 1"}), 1);
   EXPECT_EQ(json_of({"del", "--ks", "bank", "a:", "--prefix"}, 0, "reply").at("results").at("deleted"), "2");
-  const auto watched = program_.run({"watch", "--ks", "bank", "--from", "1", "--count", "3", "-o", "json"});
+  const auto watched = nodes_.run({"watch", "--ks", "bank", "--from", "1", "--count", "3", "-o", "json"});
   EXPECT_EQ(watched.exit, 0) << watched.err;
   std::istringstream lines(watched.out);
   std::vector<std::string> kinds;
@@ -281,7 +267,7 @@ TEST_F(WatchTest, OnAFullDiskNamesThePlaceBehindTheLastEventThatWasWritten) {
   disk.write("hog", std::string(std::filesystem::space(disk.path()).available - page, 'x'));
 
   const std::string file = disk.path() + "/events";
-  const auto lost = program_.run_program(
+  const auto lost = nodes_.program().run_program(
       {"/bin/sh", "-c", "exec \"$0\" watch --ks bank --from 1 --count 70 > " + file, test::rift_binary()});
   EXPECT_EQ(lost.exit, 1);
   EXPECT_NE(lost.err.find("No space left on device"), std::string::npos) << lost.err;
@@ -295,8 +281,7 @@ TEST_F(WatchTest, OnAFullDiskNamesThePlaceBehindTheLastEventThatWasWritten) {
   const std::size_t at = lost.err.find(flag);
   ASSERT_NE(at, std::string::npos) << lost.err;
   const std::string place = lost.err.substr(at + flag.size(), lost.err.find('\n', at) - at - flag.size());
-  const auto rest =
-      program_.run({"watch", "--ks", "bank", "--resume", place, "--count", std::to_string(events - whole)});
+  const auto rest = nodes_.run({"watch", "--ks", "bank", "--resume", place, "--count", std::to_string(events - whole)});
   const auto first = lines_of(written);
   const auto second = lines_of(rest.out);
   ASSERT_EQ(second.size(), events - whole) << rest.err;
@@ -307,14 +292,14 @@ TEST_F(WatchTest, OnAFullDiskNamesThePlaceBehindTheLastEventThatWasWritten) {
 }
 
 TEST_F(WatchTest, ALockRunsACommandAndKeepsOthersOut) {
-  EXPECT_EQ(program_.run({"lock", "--ks", "bank", "job", "--", "sh", "-c", "test -n \"$RIFT_FENCE\"; exit 7"}).exit, 7);
+  EXPECT_EQ(nodes_.run({"lock", "--ks", "bank", "job", "--", "sh", "-c", "test -n \"$RIFT_FENCE\"; exit 7"}).exit, 7);
   EXPECT_EQ(run({"lock", "--ks", "bank", "job", "--holder", "me", "--lease", "30s"}), 0);
   EXPECT_EQ(run({"lock", "--ks", "bank", "job", "--holder", "you", "--lease", "30s"}), 2);
   EXPECT_EQ(run({"lock", "--ks", "bank", "job", "--holder", "me", "--lease", "30s"}), 0);
   EXPECT_EQ(run({"unlock", "--ks", "bank", "job", "--holder", "me"}), 0);
   EXPECT_EQ(run({"lock", "--ks", "bank", "job", "--holder", "you", "--lease", "1s"}), 0);
   // The lease ends by itself, and the next holder gets a greater fence.
-  const auto waited = program_.run({"lock", "--ks", "bank", "job", "--wait", "20s", "--", "true"});
+  const auto waited = nodes_.run({"lock", "--ks", "bank", "job", "--wait", "20s", "--", "true"});
   EXPECT_EQ(waited.exit, 0) << waited.err;
 }
 
