@@ -8,7 +8,8 @@ from typing import Iterator
 import pytest
 
 import riftkv
-from conftest import PATIENCE, Cluster, running
+from clusters import PATIENCE, Cluster, Shell
+from conftest import running
 
 
 @pytest.fixture(scope="module")
@@ -84,9 +85,9 @@ def test_the_local_cluster_does_not_get_the_credentials_of_a_secured_one(local: 
 def test_the_error_says_why_there_is_no_cluster(tmp_path: Path) -> None:
     with pytest.raises(riftkv.NotDone, match="unreachable.*no local cluster in .*rift cluster up"):
         riftkv.connect()
-    stopped = Cluster(str(tmp_path))
-    stopped.rift("cluster up --nodes 1")
-    stopped.rift("cluster down")
+    stopped = Shell(tmp_path)
+    stopped("cluster up --nodes 1")
+    stopped("cluster down")
     with pytest.raises(riftkv.NotDone, match="unreachable.*is down"):
         riftkv.connect()
     for text in ("", "[]", '{"nodes": []}', '{"nodes": [{}]}', '{"nodes": [{"listen": 1}]}'):

@@ -7,7 +7,8 @@ from typing import Iterator
 
 import pytest
 
-from conftest import BUILD, TOP, Cluster, run, running
+from clusters import BUILD, TOP, Cluster, run
+from conftest import running
 
 #: The sources, and the name of each built program: today's, and those that a release came with.
 EXAMPLES = {"today": (TOP / "examples", "examples/{}"),

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from conftest import PATIENCE, Cluster, run
+from clusters import PATIENCE, Cluster, run
 
 WORKERS = """
 import multiprocessing, sys, riftkv

@@ -9,7 +9,7 @@ from typing import Iterator
 
 import pytest
 
-from conftest import TOP
+from clusters import TOP
 
 
 def imports(source: str, package: str) -> Iterator[str]:

@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from conftest import BUILD, GUIDE_PRINTS, TOP, Cluster, guide, run
+from clusters import BUILD, TOP, Cluster, run
+from conftest import GUIDE_PRINTS, guide
 
 
 @pytest.fixture(scope="module")

@@ -11,7 +11,8 @@ from typing import Iterator
 import pytest
 
 import riftkv
-from conftest import PATIENCE, Cluster, guide, run, running
+from clusters import PATIENCE, Cluster, run
+from conftest import guide, running
 from riftkv import Level, NotDone, NoValue, Retry, Unknown
 
 

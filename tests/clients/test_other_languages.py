@@ -10,7 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from conftest import PATIENCE, TOP, Cluster, guide, run
+from clusters import PATIENCE, TOP, Cluster, run
+from conftest import guide
 
 
 def needs(tool: str) -> pytest.MarkDecorator:

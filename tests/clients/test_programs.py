@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import BUILD, TOP
+from clusters import BUILD, TOP
 
 PAGE = (TOP / "docs/guides/test-your-program.md").read_text()
 FILES = dict(re.findall(r"Save this as `(\S+)`:\n\n```\w+\n(.*?)^```", PAGE, re.S | re.M))

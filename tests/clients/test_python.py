@@ -17,7 +17,8 @@ from typing import Callable, Iterator
 import pytest
 
 import riftkv
-from conftest import BUILD, GUIDE_PRINTS, PATIENCE, Cluster, guide, run, running
+from clusters import BUILD, PATIENCE, Cluster, run
+from conftest import GUIDE_PRINTS, guide, running
 from riftkv import ConditionFailed, Level, NotDone, NoValue, Range, Unknown
 
 

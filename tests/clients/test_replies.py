@@ -10,7 +10,8 @@ import grpc
 import pytest
 
 import riftkv
-from conftest import BUILD, PATIENCE, Cluster, running
+from clusters import BUILD, PATIENCE, Cluster
+from conftest import running
 from riftkv.v1 import admin_pb2 as admin
 from riftkv.v1 import kv_pb2 as kv
 

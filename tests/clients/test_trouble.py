@@ -11,7 +11,7 @@ import time
 from pathlib import Path
 
 import riftkv
-from conftest import BUILD, PATIENCE, TOP, Cluster, run
+from clusters import BUILD, PATIENCE, TOP, Cluster, run
 
 FAULTS = {
     "killed": (["cluster kill n1"], "cluster restart n1"),

@@ -8,7 +8,7 @@ import subprocess
 import urllib.parse
 import urllib.request
 
-from conftest import TOP, eventually
+from clusters import TOP, eventually
 
 #: scripts/setup puts Prometheus into one of these.
 TOOLS = TOP / ("build/env/bin" if (TOP / "build/env").exists() else "build/tools/usr/bin")

@@ -7,7 +7,7 @@ import os
 import subprocess
 from typing import Any
 
-from conftest import BUILD, Cluster
+from clusters import BUILD, Cluster
 
 
 class SteadyLoad:

@@ -8,7 +8,7 @@ import time
 from pathlib import Path
 from typing import Any
 
-from conftest import PATIENCE, Cluster, running
+from clusters import PATIENCE, Cluster, running
 from flood import DATA, GOAWAY, HEADERS, LARGEST, RST_STREAM, Http2, sent
 from riftkv.v1 import kv_pb2
 

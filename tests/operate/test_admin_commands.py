@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 import pytest
-from conftest import Cluster, eventually, running
+from clusters import Cluster, eventually, running
 
 
 def test_replication_factor_is_an_alias_of_copies(closed: Cluster, tmp_path: Path) -> None:

@@ -10,8 +10,8 @@ import threading
 import time
 
 import pytest
-from conftest import PATIENCE, TOP, Shell, eventually
-from local_cluster import local_cluster
+from clusters import PATIENCE, TOP, Shell, eventually
+from conftest import local_cluster
 from prometheus import prometheus
 
 MINUTE = 3  # seconds
@@ -43,7 +43,7 @@ def links(do, **fields):
 
 
 def restart_all(cluster):
-    for node in cluster.nodes:
+    for node in cluster.by_name:
         cluster.rift(f"members safe-to-stop {node} --wait")
         cluster.rift(f"cluster restart {node}")
 
@@ -51,7 +51,7 @@ def restart_all(cluster):
 def flap(cluster):
     chance = random.Random(1)
     for _ in range(6):
-        nodes = chance.sample(list(cluster.nodes), 5)
+        nodes = chance.sample(list(cluster.by_name), 5)
         cluster.control("cut", groups=f"{','.join(nodes[:2])} / {','.join(nodes[2:])}")
         time.sleep(1)
         cluster.control("heal")
@@ -60,7 +60,7 @@ def flap(cluster):
 
 def lose_power(cluster):
     for _ in range(3):
-        for do, node in itertools.product(("power_loss", "start"), cluster.nodes):
+        for do, node in itertools.product(("power_loss", "start"), cluster.by_name):
             cluster.control(do, node=node)
         time.sleep(5)
 
@@ -144,7 +144,7 @@ def light_load(cluster):
 def monitored(folder, nodes=5):
     with (
         local_cluster(nodes) as cluster,
-        prometheus(folder, [node["http"] for node in cluster.nodes.values()], MINUTE) as api,
+        prometheus(folder, [node["http"] for node in cluster.by_name.values()], MINUTE) as api,
         light_load(cluster),
     ):
         yield cluster, api

@@ -14,7 +14,7 @@ from typing import Any, Iterator
 
 import grpc
 import pytest
-from conftest import PATIENCE, RIFT, Cluster, Shell, eventually, running
+from clusters import PATIENCE, RIFT, Cluster, Shell, cluster_up, eventually, running
 from riftkv import aio
 from riftkv.v1 import admin_pb2
 
@@ -269,14 +269,10 @@ def test_a_repeated_restore_goes_on_and_the_first_one_writes_no_more(tmp_path: P
 
 
 @pytest.fixture
-def local(tmp_path: Path) -> Iterator[Shell]:
+def local() -> Iterator[Shell]:
     """A local cluster, whose links can be cut."""
-    rift = Shell(tmp_path)
-    try:
-        rift("cluster up --nodes 3")
-        yield rift
-    finally:
-        rift.attempt("cluster down")
+    with cluster_up("--nodes 3") as cluster:
+        yield cluster.rift
 
 
 def test_a_backup_during_a_split_merges_all_sides(local: Shell) -> None:

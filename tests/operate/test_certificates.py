@@ -16,7 +16,7 @@ from typing import Any
 import grpc
 import pytest
 import riftkv
-from conftest import PATIENCE, RIFT, Cluster, Shell, eventually, running
+from clusters import PATIENCE, RIFT, Cluster, Shell, eventually, running
 from grpc.experimental.session_cache import ssl_session_cache_lru
 from riftkv.v1 import kv_pb2
 from test_closed import channel_of, handshake, tls_context

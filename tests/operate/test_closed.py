@@ -16,7 +16,7 @@ import grpc
 import pytest
 import redis
 import riftkv
-from conftest import RIFT, Cluster, Node, Shell, eventually, running
+from clusters import RIFT, Cluster, Node, Shell, eventually, running
 from riftkv.v1 import admin_pb2, kv_pb2
 
 

@@ -10,19 +10,15 @@ import subprocess
 from typing import Iterator
 
 import pytest
-from conftest import PATIENCE, RIFT, TOP, Shell
+from clusters import PATIENCE, RIFT, TOP, Shell, cluster_up
 
 
 @pytest.fixture(scope="module")
-def rift(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shell]:
+def rift() -> Iterator[Shell]:
     """A local cluster, in a shell that is also set up for a closed one."""
-    shell = Shell(tmp_path_factory.mktemp("comfort"), RIFT_TLS="elsewhere", RIFT_TOKEN="rift_foreign")
-    try:
-        shell("cluster up --nodes 5")
-        shell("keyspace create bank --mode cp")
-        yield Shell(shell.folder)
-    finally:
-        shell("cluster down")
+    with cluster_up("--nodes 5", RIFT_TLS="elsewhere", RIFT_TOKEN="rift_foreign") as cluster:
+        cluster.rift("keyspace create bank --mode cp")
+        yield Shell(cluster.rift.folder)
 
 
 class Terminal:

@@ -19,7 +19,7 @@ from typing import Any, Iterator
 
 import pytest
 import yaml
-from conftest import PATIENCE, Shell, eventually
+from clusters import PATIENCE, Shell, eventually
 from prometheus import DEPLOY, TOOLS, fetch
 from test_setup import flags, free_port
 

@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from conftest import TOP
+from clusters import TOP
 
 DEPLOY = TOP / "cluster/deploy"
 PARSE_CONTAINERFILE = """

@@ -7,7 +7,7 @@ import shutil
 from pathlib import Path
 from typing import Iterator
 
-from conftest import Cluster, Shell
+from clusters import Cluster, Shell
 
 # In this order, on a local cluster. `$ ...` is a command that prepares the next example.
 ON_A_LOCAL_CLUSTER = """

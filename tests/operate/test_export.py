@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Iterator
 
 import pytest
-from conftest import Shell, running
+from clusters import Shell, running
 
 PAIRS = {
     "plain": "1",

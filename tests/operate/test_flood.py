@@ -11,7 +11,7 @@ import time
 from pathlib import Path
 from typing import Any
 
-from conftest import running
+from clusters import running
 from steady import SteadyLoad
 
 SECONDS = int(os.environ.get("FLOOD_SECONDS", 120))

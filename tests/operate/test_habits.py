@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Iterator
 
 import pytest
-from conftest import Shell, eventually, running
+from clusters import Shell, eventually, running
 
 
 @pytest.fixture(scope="module")

@@ -12,7 +12,7 @@ from typing import Any, Iterable, Iterator
 
 import grpc
 import pytest
-from conftest import PATIENCE, Cluster, eventually, running
+from clusters import PATIENCE, Cluster, eventually, running
 from riftkv.v1 import admin_pb2, kv_pb2
 
 GET = kv_pb2.ExecuteRequest(operation=kv_pb2.Operation(keyspace="bank", key=b"k", get={})).SerializeToString()

@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 
 import pytest
-from conftest import BUILD, TOP
+from clusters import BUILD, TOP
 from machines import Machines, network_of
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import grpc
 import pytest
-from conftest import Cluster, eventually
+from clusters import Cluster, eventually
 from prometheus import DEPLOY, TOOLS, fetch, prometheus
 from riftkv.v1 import kv_pb2
 

@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import grpc
-from conftest import running
+from clusters import running
 from google.protobuf import descriptor_pb2, descriptor_pool, empty_pb2, unknown_fields
 from test_closed import channel_of
 

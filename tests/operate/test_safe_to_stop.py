@@ -4,8 +4,8 @@ import re
 import urllib.error
 
 import pytest
-from conftest import eventually
-from local_cluster import local_cluster
+from clusters import eventually
+from conftest import local_cluster
 from prometheus import fetch
 
 
@@ -23,7 +23,7 @@ def cluster(shared):
 
 def readiness(cluster, node, query=""):
     try:
-        return fetch(f"http://{cluster.nodes[node]['http']}/readyz{query}")
+        return fetch(f"http://{cluster.by_name[node]['http']}/readyz{query}")
     except urllib.error.HTTPError as refusal:
         assert refusal.code == 503
         return refusal.read().decode()
@@ -44,7 +44,7 @@ def expect_closed_gates(cluster, keyspace):
 @pytest.mark.parametrize("keyspace", ["bank", "carts"])
 def test_a_node_that_catches_up_closes_every_gate(cluster, keyspace):
     cluster.rift("cluster kill n3")
-    cluster.rift(f"members caught-up {cluster.nodes['n2']['listen']} --wait")
+    cluster.rift(f"members caught-up {cluster.by_name['n2']['listen']} --wait")
     cluster.rift(f"import --ks {keyspace} --file -", input="".join(f"k{number}={'v' * 100_000}\n" for number in range(150)))
     cluster.set_links("limit", touching="n3", mbit=0.5)
     cluster.rift("cluster restart n3")

@@ -14,7 +14,7 @@ from typing import Iterator
 
 import pytest
 import riftkv
-from conftest import Cluster, Shell, eventually, running
+from clusters import Cluster, Shell, cluster_up, eventually, running
 
 
 def free_port() -> int:
@@ -210,18 +210,15 @@ def test_a_forked_worker_that_cannot_connect_says_why(closed: Cluster, monkeypat
             riftkv.connect(closed.endpoints)
 
 
-def test_a_leaving_node_is_told_to_keep_its_data(tmp_path: Path) -> None:
-    rift = Shell(tmp_path, RIFT_NODE_REPAIR_RATE="100kB")
-    try:
-        rift("cluster up --nodes 3")
+def test_a_leaving_node_is_told_to_keep_its_data() -> None:
+    with cluster_up("--nodes 3", RIFT_NODE_REPAIR_RATE="100kB") as cluster:
+        rift = cluster.rift
         rift("keyspace create carts --mode ap --copies 2")
         rift("import --ks carts --file -", input="".join(f"k{number}=v\n" for number in range(5000)))
         interrupted = "timeout 2 rift members remove n3; rift members list"
         eventually(lambda: "leaving" in rift.call("sh", "-c", interrupted).stdout, "the removal begins")
         rift("cluster down")
         assert "n3 is still leaving" in str(rift.attempt("cluster up"))
-    finally:
-        rift.attempt("cluster down")
 
 
 def test_the_wildcard_address_serves_ipv6_on_every_port(tmp_path: Path) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from statistics import median
 
-from conftest import running
+from clusters import running
 
 ROUNDS = 5
 RATIO_MIN = 0.5

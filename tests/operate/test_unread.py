@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Callable
 
 import pytest
-from conftest import PATIENCE, eventually, running
+from clusters import PATIENCE, eventually, running
 from flood import ACK, DATA, END_HEADERS, END_STREAM, HEADERS, INITIAL_WINDOW_SIZE, SETTINGS, WINDOW_UPDATE
 from riftkv.v1 import kv_pb2
 

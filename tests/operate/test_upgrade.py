@@ -7,8 +7,8 @@ import re
 import shutil
 import time
 
-from conftest import RIFT, TOP
-from local_cluster import local_cluster
+from clusters import RIFT, TOP
+from conftest import local_cluster
 from steady import SteadyLoad
 
 LINK_MBIT = 40
@@ -26,7 +26,7 @@ def large_value(node, number):
 
 def restart_late(cluster, node):
     """The node misses 100 MB in each keyspace. Only their import has a fast link."""
-    others = [other for other in cluster.nodes if other != node]
+    others = [other for other in cluster.by_name if other != node]
     cluster.control("stop", node=node)
     cluster.set_links("limit", among=others, mbit=0)
     for keyspace in KEYSPACES:
@@ -46,7 +46,7 @@ def upgrade(cluster, node, program):
         elif command == "systemctl restart riftkv":
             restart_late(cluster, node)
         elif command != ". /etc/riftkv/env":
-            done = cluster.rift.call("sh", "-c", command.replace("127.0.0.1:7001", cluster.nodes[node]["listen"]))
+            done = cluster.rift.call("sh", "-c", command.replace("127.0.0.1:7001", cluster.by_name[node]["listen"]))
             print(done.stderr + done.stdout)
             assert done.returncode == 0, command
 
@@ -72,5 +72,5 @@ def test_no_request_is_refused_and_nothing_is_lost(tmp_path):
         for keyspace in KEYSPACES:
             cluster.rift(f"converge {keyspace}")
             stored = {row["key"]: row["value"] for row in map(json.loads, cluster.rift(f"export --ks {keyspace}").splitlines())}
-            for node in cluster.nodes:
+            for node in cluster.by_name:
                 assert all(stored[f"large/{node}/{number}"] == large_value(node, number) for number in range(1000))

@@ -7,7 +7,7 @@ import shlex
 import sys
 from pathlib import Path
 
-from conftest import RIFT, TOP, Shell, running
+from clusters import RIFT, TOP, Shell, running
 
 
 def use_python(shell: Shell, source: Path, prefix: str) -> None:

@@ -2,40 +2,32 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import os
 import re
 import shutil
 import socket
 import subprocess
-import tempfile
-import time
 from pathlib import Path
 from typing import Any, Callable, Iterator
 
 import pytest
 
+import clusters
+from clusters import TOP, LocalCluster, cluster_up, eventually
 from resp import PATIENCE, Connection
 
 HERE = Path(__file__).resolve().parent
-TOP = HERE.parents[1]
-RIFT = Path(os.environ.get("RIFT_BUILD", TOP / "build/release")) / "rift"
 NODES = ("n1", "n2", "n3")
 #: The database of each keyspace. An ap keyspace is named after its merge policy.
 DB = {"cp": 0, "lww": 1, "counter": 2, "set": 3}
 
 
 def run(*command: object, **options: Any) -> str:
-    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=2 * PATIENCE, **options)
-    assert done.returncode == 0, f"{command} ended with {done.returncode}:\n{done.stdout}{done.stderr}"
-    return str(done.stdout)
+    return clusters.run(*command, timeout=2 * PATIENCE, **options)
 
 
 def wait_until(what: str, holds: Callable[[], object]) -> None:
-    give_up = time.monotonic() + PATIENCE
-    while not holds():
-        assert time.monotonic() < give_up, f"waited in vain until {what}"
-        time.sleep(0.02)
+    eventually(holds, what, period=0.02)
 
 
 def check_manual(heading: str, section: str) -> None:
@@ -78,20 +70,12 @@ def real_redis(folder: Path) -> Iterator[int]:
             server.kill()
 
 
-class Cluster:
-    def __init__(self, state: str) -> None:
-        self._environment = {**os.environ, "XDG_STATE_HOME": state}
-        self.ports: dict[str, int] = {}
+class Cluster(LocalCluster):
+    """Adds what the clients of Redis need."""
 
-    def rift(self, words: str) -> str:
-        return run(RIFT, *words.split(), env=self._environment)
-
-    def start(self, count: int = 3) -> None:
-        nodes = json.loads(self.rift(f"cluster up --nodes {count} -o json"))["nodes"]
-        self.ports = {node["node"]: int(node["redis"].rpartition(":")[2]) for node in nodes}
-
-    def pid(self, name: str) -> int:
-        return next(int(node["pid"]) for node in json.loads(self.rift("cluster status -o json"))["nodes"] if node["node"] == name)
+    def __init__(self, started: LocalCluster) -> None:
+        super().__init__(started.rift)
+        self.ports = {name: int(node["redis"].rpartition(":")[2]) for name, node in self.by_name.items()}
 
     def connect(self, node: str, keyspace: str = "cp") -> Connection:
         return Connection(self.ports[node], DB[keyspace])
@@ -117,20 +101,11 @@ class Cluster:
         for db in DB.values():
             self.await_service(db)
 
-    def lead(self, node: str) -> None:
-        """Makes `node` the leader of cp. After a fault, that is refused until it has caught up."""
-        command = [str(RIFT), "members", "transfer", "cp", node]
-        wait_until(f"{node} leads", lambda: subprocess.run(command, env=self._environment, capture_output=True).returncode == 0)
-
 
 @pytest.fixture(scope="session")
 def cluster() -> Iterator[Cluster]:
-    with tempfile.TemporaryDirectory(prefix="rift-redis-") as state:
-        three = Cluster(state)
-        try:
-            three.start()
-            for name, db in DB.items():
-                three.create(name, name, db)
-            yield three
-        finally:
-            three.rift("cluster down")
+    with cluster_up("--nodes 3") as started:
+        three = Cluster(started)
+        for name, db in DB.items():
+            three.create(name, name, db)
+        yield three

@@ -195,7 +195,7 @@ def test_no_client_notices_that_the_leader_is_killed(cluster: Cluster, counters:
             wait_until("all clients are served", lambda: benchmark.poll() is not None or any(task.done() for task in tasks)
                        or all(now > old + 20 for now, old in zip(sums(), before)))
 
-    cluster.lead("n1")
+    cluster.lead("cp", "n1")
     end = threading.Event()
     # redis-benchmark exits at its first error.
     with started("redis-benchmark", "-p", cluster.ports["n2"], "-c", 4, "-n", 10**7, "--csv", "incr", "count:benchmark") \

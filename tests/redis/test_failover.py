@@ -11,7 +11,8 @@ from typing import Iterator
 
 import pytest
 
-from conftest import NODES, TOP, Cluster, free_port, guide_block, wait_until
+from clusters import TOP
+from conftest import NODES, Cluster, free_port, guide_block, wait_until
 from resp import PATIENCE, Connection
 from test_programs import QUEUES, program
 
@@ -63,7 +64,7 @@ def test_workers_go_on_when_their_node_is_killed_or_cut_off(cluster: Cluster, pr
     def await_workers_on(*nodes: str) -> None:
         wait_until(f"the workers wait on {nodes}", lambda: sum(map(blocked, nodes)) == len(NAMES))
 
-    cluster.lead("n1")
+    cluster.lead("cp", "n1")
     with contextlib.ExitStack() as stack:
         for name in NAMES:
             stack.enter_context(program(name, "worker", proxy, tmp_path))
@@ -78,7 +79,7 @@ def test_workers_go_on_when_their_node_is_killed_or_cut_off(cluster: Cluster, pr
         wait_until("HAProxy uses n1 again", lambda: node_behind(proxy) == "n1")
         await_workers_on(*NODES)
         *others, busiest = sorted(NODES, key=blocked)
-        cluster.lead(busiest)
+        cluster.lead("cp", busiest)
         cluster.rift(f"net cut {busiest} / {','.join(others)}")
         try:
             await_workers_on(*others)

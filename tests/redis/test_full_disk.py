@@ -1,12 +1,11 @@
 """Workers can drain the collections that have filled the disk."""
 from __future__ import annotations
 
-import json
-import tempfile
 from typing import Iterator
 
 import pytest
 
+from clusters import cluster_up
 from conftest import Cluster, wait_until
 from resp import Connection
 
@@ -17,15 +16,10 @@ GROWING = ["RPUSH l new", "HSET h new v", "SADD s new", "ZADD z 1 new", "XADD x 
 
 @pytest.fixture
 def alone() -> Iterator[Cluster]:
-    with tempfile.TemporaryDirectory(prefix="rift-redis-") as state:
-        one = Cluster(state)
-        try:
-            node = json.loads(one.rift("cluster up --nodes 1 --faults -o json"))["nodes"][0]
-            one.ports = {"n1": int(node["redis"].rpartition(":")[2])}
-            one.create("cp", "cp", 0)
-            yield one
-        finally:
-            one.rift("cluster down")
+    with cluster_up("--nodes 1 --faults") as started:
+        one = Cluster(started)
+        one.create("cp", "cp", 0)
+        yield one
 
 
 def fill(client: Connection, size: int) -> None:

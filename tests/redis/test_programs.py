@@ -14,7 +14,8 @@ from typing import Iterator
 
 import pytest
 
-from conftest import HERE, RIFT, TOP, Cluster, check_manual, run, wait_until
+from clusters import RIFT, TOP
+from conftest import HERE, Cluster, check_manual, run, wait_until
 from resp import PATIENCE
 
 JOBS = int(os.environ.get("RIFT_REDIS_JOBS", 60))
@@ -42,7 +43,7 @@ def program(name: str, role: str, port: int, folder: Path, jobs: int = JOBS) -> 
 def test_no_job_is_lost_when_the_leader_is_killed(cluster: Cluster, tmp_path: Path, name: str) -> None:
     ran = tmp_path / "ran"
     ran.touch()
-    cluster.lead("n1")
+    cluster.lead("cp", "n1")
     leader = cluster.pid("n1")
     with program(name, "worker", cluster.ports["n2"], tmp_path), program(name, "worker", cluster.ports["n3"], tmp_path), \
             program(name, "producer", cluster.ports["n2"], tmp_path) as producer:

@@ -24,7 +24,7 @@ def ask_alone(cluster: Cluster, node: str, words: Words) -> Reply:
 
 
 def test_a_split(cluster: Cluster) -> None:
-    cluster.lead("n1")
+    cluster.lead("cp", "n1")
     with contextlib.ExitStack() as stack:
         def both_sides(keyspace: str) -> list[Connection]:
             return [stack.enter_context(cluster.connect(node, keyspace)) for node in ("n1", "n2")]
@@ -88,7 +88,7 @@ def test_a_hot_key_is_exact_and_no_node_starves(cluster: Cluster) -> None:
                     raise AssertionError(f"{node}: {replies}")
                 sums[node].extend(reply.value for reply in replies)
 
-    cluster.lead("n1")
+    cluster.lead("cp", "n1")
     with ThreadPoolExecutor(4 * len(NODES)) as pool:
         list(pool.map(increment, 4 * NODES))
     print("increments of one key, with n1 as leader:", {node: len(each) for node, each in sums.items()})
