@@ -12,6 +12,14 @@ namespace {
 
 using nlohmann::json;
 
+// Orders two versions of one key, in either mode. That of an absent key is the oldest.
+bool is_older(const Version& a, const Version& b) {
+  const auto rank = [](const Version& v) {
+    return std::tuple(v.modify_revision, v.hlc, v.dot_node, v.dot_incarnation, v.dot_sequence);
+  };
+  return rank(a) < rank(b);
+}
+
 constexpr std::size_t values_shown_max = 32;
 
 Version version_of(const Copy& copy) { return copy.view ? copy.view->version : Version{}; }

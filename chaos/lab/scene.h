@@ -30,8 +30,8 @@ struct Scene {
   Time counted_since{};
   std::optional<Time> healed{};  // when the last fault ended
   std::optional<Duration> agreed_after{};
-  std::deque<LostItem> lost{};     // the first ones
-  bool are_losses_known = false;   // all carts from before the heal were audited
+  std::deque<LostWrite> lost{};    // the first ones
+  bool are_losses_known = false;   // of all writes from before the heal
   bool has_dropped_carts = false;  // without their audit
 
   std::string finished{};               // the lesson that has run to its end; empty: none
@@ -45,7 +45,10 @@ struct Scene {
   const ReplicaStatus* replica(const std::string& keyspace, NodeId node) const;
   std::optional<NodeId> leader(const std::string& keyspace) const;
   std::map<std::string, NodeId> leaders() const;  // by keyspace
+  // The nodes that can reach a quorum of a cp keyspace, if none of them has a leader that can too.
+  fault::Nodes electors(const std::string& keyspace) const;
   Totals totals(const std::string& keyspace) const;
+  std::uint64_t waiting(const Lanes::Row& row) const;  // requests whose response is overdue
   // Nothing is wrong, every node hears the others, and none owes or lacks writes.
   bool do_copies_agree() const;
 };

@@ -12,8 +12,8 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::array<const char*, mark_count> mark_names = {"answered", "down",    "waited", "stale",
-                                                            "unknown",  "refused", "lost"};
+constexpr std::array<const char*, mark_count> mark_names = {"answered", "down",    "waited",  "stale",
+                                                            "election", "unknown", "refused", "lost"};
 
 std::string text_of(const json& value) { return value.dump(-1, ' ', false, json::error_handler_t::replace); }
 
@@ -54,7 +54,7 @@ json node_json(const Scene& scene, NodeId node) {
           {"hints", hints}};
 }
 
-// For each second, the newest last: the first letters of its marks.
+// For each second, the newest last: the first letters of its marks, and "p" if a request was pending.
 json cells_json(const Scene& scene, const Lanes::Row& row) {
   json cells = json::array();
   for (std::int64_t second = second_of(scene.now) - lane_seconds + 1; second <= second_of(scene.now); ++second) {
@@ -62,7 +62,7 @@ json cells_json(const Scene& scene, const Lanes::Row& row) {
     for (std::size_t kind = 0; kind < mark_count; ++kind) {
       if (scene.lanes.has(row, second, static_cast<Mark>(kind))) letters += mark_names[kind][0];
     }
-    cells.push_back(letters);
+    cells.push_back(letters + (scene.lanes.has_waiting(row, second, scene.now) ? "p" : ""));
   }
   return cells;
 }
@@ -73,6 +73,7 @@ json lane_json(const Scene& scene, const topology::KeyspaceSpec& keyspace) {
     const Lanes::Row row{keyspace.name, node};
     rows.push_back({{"node", to_string(node)},
                     {"cells", cells_json(scene, row)},
+                    {"waiting", scene.waiting(row)},
                     {"totals", totals_json(scene.lanes.totals(row))}});
   }
   const Levels& levels = scene.desk.settings.levels.at(keyspace.name);
@@ -93,10 +94,10 @@ json list_of(const Items& items, Convert convert) {
   return list;
 }
 
-json lost_json(const LostItem& lost) {
-  return {{"keyspace", lost.added.keyspace.view()},
-          {"key", lost.added.key.view()},
-          {"item", lost.added.value ? check::item_name(*lost.added.value) : "+1"},
+json lost_json(const LostWrite& lost) {
+  return {{"keyspace", lost.write.keyspace.view()},
+          {"key", lost.write.key.view()},
+          {"item", lost.write.value ? check::item_name(*lost.write.value) : "+1"},
           {"what", explain(lost).sentence}};
 }
 

@@ -1,6 +1,6 @@
 // What the lab sends (scene_json.cc, calls.cc, sim/playback_json.cc). This file has only types.
 
-/** @typedef {"answered" | "down" | "waited" | "stale" | "unknown" | "refused" | "lost"} Mark */
+/** @typedef {"answered" | "down" | "waited" | "stale" | "election" | "unknown" | "refused" | "lost"} Mark */
 /** @typedef {Record<Mark, number>} Totals */
 /** @typedef {{name: string, role: string, term: number, hints: number}} Node */
 /**
@@ -8,8 +8,9 @@
  * @typedef {{id: string, kind: string, words: string, nodes: string[], links: string[]}} Trouble
  */
 /**
- * `cells` has the first letters of the marks of each second, the newest second last.
- * @typedef {{node: string, cells: string[], totals: Totals}} Row
+ * `cells` has the first letters of the marks of each second, the newest second last; "p" stands for
+ * a request that was pending. `waiting` counts the requests whose response is overdue.
+ * @typedef {{node: string, cells: string[], waiting: number, totals: Totals}} Row
  */
 /**
  * @typedef {object} Lane
@@ -95,7 +96,7 @@
 /**
  * @typedef {{points: number, points_max: number, experiment: string,
  *            cases: {name: string, points: number, points_max: number,
- *                    findings: {met: boolean, words: string}[], advice: string}[]}} Score
+ *                    findings: {met: boolean, words: string}[], note: string, advice: string}[]}} Score
  */
 
 export {};

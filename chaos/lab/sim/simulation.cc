@@ -59,6 +59,13 @@ Simulation::Simulation(const Options& options, std::unique_ptr<run::SimStage> st
                  .desk = operator_.desk(),
                  .key_prefix = load::traffic_key_prefix,
                  .audit_store = &disks_,
+                 .read_losses =
+                     [this](const Lanes::Row& log, const std::string& cursor, LossLogs::Done done) {
+                       stage_->cluster()
+                           .node(log.second)
+                           .node()
+                           .conflicts(log.first, cursor, LossLogs::page_rows_max, std::move(done));
+                     },
                  .on_end = [this](const history::Operation& op) { note(op); }},
                 stage_->store()) {
   journal_.note(operator_.desk().settings, Time());
