@@ -26,7 +26,7 @@ set(libraries_of_wire rift_proto_internal)  # the oracle for what wire encodes b
 set(libraries_of_node rift_proto_internal)
 set(libraries_of_chaos_lab nlohmann_json::nlohmann_json)
 set(libraries_of_rpc rift_proto_stubs)
-set(whole_course LabCourse.TheMeasuredFiguresSupportEachAnswer)
+set(whole_course Seeds/LabWholeCourse.*)
 set(filter_of_chaos_lab --gtest_filter=-${whole_course})
 foreach(module IN LISTS modules)
   if(NOT EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/unit/${module}")

@@ -2,17 +2,32 @@
 
 namespace rift::chaos::lab {
 
-// A loss is found later, and added at the time of its write. That second may have left the lane.
+Lanes::Cell* Lanes::Strip::cell_for(std::int64_t second) {
+  Cell& cell = cells[static_cast<std::size_t>(second % lane_seconds)];
+  if (cell.second < second) cell = {.second = second};
+  return cell.second == second ? &cell : nullptr;
+}
+
+void Lanes::open(const Row& row, Time invoke) { strips_[row].open.insert(invoke); }
+
+void Lanes::close(const Row& row, Time invoke, Time complete) {
+  Strip& strip = strips_.at(row);
+  strip.open.extract(invoke);
+  if (complete - invoke <= slow_answer) return;
+  for (std::int64_t second = second_of(invoke); second <= second_of(complete); ++second) {
+    if (Cell* cell = strip.cell_for(second)) cell->has_waiting = true;
+  }
+}
+
+// A loss is found later, and added at the time of its write.
 void Lanes::add(const Row& row, Time at, Mark mark, const std::function<Why()>& explain) {
   const auto kind = static_cast<std::size_t>(mark);
   Strip& strip = strips_[row];
   ++strip.totals.counts[kind];
-  const std::int64_t second = second_of(at);
-  Cell& cell = strip.cells[static_cast<std::size_t>(second % lane_seconds)];
-  if (cell.second < second) cell = {.second = second};
-  const bool is_first = cell.second == second && !cell.examples[kind];
+  Cell* cell = strip.cell_for(second_of(at));
+  const bool is_first = cell != nullptr && !cell->examples[kind];
   if (is_first || !strip.newest[kind]) strip.newest[kind] = std::make_shared<Why>(explain());
-  if (is_first) cell.examples[kind] = strip.newest[kind];
+  if (is_first) cell->examples[kind] = strip.newest[kind];
 }
 
 void Lanes::reset_totals() {
@@ -40,8 +55,25 @@ bool Lanes::has(const Row& row, std::int64_t second, Mark mark) const {
   return examples != nullptr && (*examples)[static_cast<std::size_t>(mark)] != nullptr;
 }
 
+std::uint64_t Lanes::open_since(const Row& row, Time time) const {
+  const auto strip = strips_.find(row);
+  if (strip == strips_.end()) return 0;
+  const std::multiset<Time>& open = strip->second.open;
+  return static_cast<std::uint64_t>(std::distance(open.begin(), open.upper_bound(time)));
+}
+
+bool Lanes::has_waiting(const Row& row, std::int64_t second, Time now) const {
+  const auto strip = strips_.find(row);
+  if (strip == strips_.end() || second < 0) return false;
+  const Cell& cell = strip->second.cells[static_cast<std::size_t>(second % lane_seconds)];
+  const std::multiset<Time>& open = strip->second.open;
+  return (cell.second == second && cell.has_waiting) ||
+         (!open.empty() && second_of(*open.begin()) <= second && now - *open.begin() > slow_answer);
+}
+
 std::optional<Mark> Lanes::worst(const Row& row, std::int64_t second) const {
-  for (const Mark mark : {Mark::refused, Mark::unknown, Mark::stale, Mark::waited, Mark::down, Mark::answered}) {
+  for (const Mark mark :
+       {Mark::refused, Mark::unknown, Mark::election, Mark::stale, Mark::waited, Mark::down, Mark::answered}) {
     if (has(row, second, mark)) return mark;
   }
   return std::nullopt;

@@ -1,10 +1,12 @@
 // What the clients of each node were told in each keyspace: second by second over the last minute,
-// with an explained example of each mark, and as totals. Has no clock. Single-threaded.
+// with an explained example of each mark, and as totals. It also knows the requests that have no
+// response yet. Has no clock. Single-threaded.
 #pragma once
 
 #include <array>
 #include <functional>
 #include <map>
+#include <set>
 
 #include "chaos/lab/why.h"
 
@@ -23,12 +25,18 @@ struct Totals {
 class Lanes {
  public:
   using Row = std::pair<std::string, NodeId>;  // keyspace and node
+  // A request is open between these two calls.
+  void open(const Row& row, Time invoke);
+  void close(const Row& row, Time invoke, Time complete);
   // `explain` is called only for the first of a mark in each second.
   void add(const Row& row, Time at, Mark mark, const std::function<Why()>& explain);
   void reset_totals();
 
   Totals totals(const Row& row) const;
   bool has(const Row& row, std::int64_t second, Mark mark) const;
+  std::uint64_t open_since(const Row& row, Time time) const;  // requests that began by then
+  // Whether a request was open in that second, and has been open for longer than `slow_answer`.
+  bool has_waiting(const Row& row, std::int64_t second, Time now) const;
   // The worst answer of that second, losses aside; nothing if no request ended in it.
   std::optional<Mark> worst(const Row& row, std::int64_t second) const;
   // Null if there is none. Without a second: the newest since the totals began. `turn` 0 gives that
@@ -40,11 +48,15 @@ class Lanes {
   struct Cell {
     std::int64_t second = -1;
     Examples examples{};
+    bool has_waiting = false;  // for a request that has ended since
   };
   struct Strip {
     std::array<Cell, lane_seconds> cells{};  // by the second, round and round
     Totals totals;
     Examples newest;
+    std::multiset<Time> open;  // when each request began
+
+    Cell* cell_for(std::int64_t second);  // null if that second has left the lane
   };
   const Examples* find(const Row& row, std::optional<std::int64_t> second) const;
 

@@ -21,6 +21,10 @@ Observer::Observer(Options options, load::Store& store)
     : options_(std::move(options)),
       audit_store_(options_.audit_store != nullptr ? *options_.audit_store : store),
       scene_{.keyspaces = options_.keyspaces, .desk = options_.desk},
+      loss_logs_(options_.read_losses,
+                 [this](const std::string& keyspace, const ConcurrentLoss& loss) {
+                   if (const auto lost = judge_.note_loss(keyspace, loss)) count(*lost);
+                 }),
       traffic_({.nodes = options_.desk.situation.nodes,
                 .keyspaces = options_.keyspaces,
                 .key_prefix = options_.key_prefix,
@@ -41,30 +45,42 @@ void Observer::set_load(Time now) {
 }
 
 load::ActionDone Observer::on_begin(const history::Operation& asked, const topology::KeyspaceSpec& keyspace) {
-  history::Operation& judged = judge_.begin(asked, keyspace.mode, keyspace.merge);
-  return [this, &judged](const history::Operation& op, const caller::Operation& request, const Response& response) {
-    const std::uint64_t index = judged.index;
-    judged = op;
-    judged.index = judged.process = index;
-    on_end({.op = judged, .request = request, .response = response, .missed = judge_.end(judged, response.version)});
+  const Lanes::Row row{keyspace.name, asked.node};
+  scene_.lanes.open(row, asked.invoke);
+  return [this, row, index = judge_.begin(asked, keyspace)](history::Operation op, const caller::Operation& request,
+                                                            const Response& response) {
+    op.index = op.process = index;
+    scene_.lanes.close(row, op.invoke, op.complete);
+    on_end({.op = op, .request = request, .response = response, .missed = judge_.end(op)});
   };
 }
 
-void Observer::on_end(const Ended& ended) {
+void Observer::on_end(Ended ended) {
   const topology::Keyspace& keyspace = *options_.map->find(ended.op.keyspace.str());
   // A request that began before the heal may end after it, for the earlier reason.
   const bool is_older = scene_.healed && ended.op.invoke < *scene_.healed;
   const Situation& situation = is_older ? before_heal_ : scene_.desk.situation;
-  scene_.lanes.add({keyspace.name, ended.op.node}, ended.op.complete, mark_of(ended, situation), [&] {
-    return explain(
-        ended,
-        {.mode = keyspace.mode, .owners = topology::place(keyspace, ended.op.key).owners, .situation = situation});
-  });
+  const fault::Nodes& owners = topology::place(keyspace, ended.op.key).owners;
+  ended.met_election = ended.op.invoke <= elections_[keyspace.name].end && ended.request.level != Level::all &&
+                       2 * situation.reached_by(ended.op.node, owners).size() > owners.size();
+  scene_.lanes.add({keyspace.name, ended.op.node}, ended.op.complete, mark_of(ended, situation),
+                   [&] { return explain(ended, {.mode = keyspace.mode, .owners = owners, .situation = situation}); });
   measures_.note(ended.op, scene_);
   const bool is_calm =
       scene_.bands.empty() || ended.op.invoke - aftermath > scene_.bands.back().to.value_or(Time::max());
   if (is_calm) backoff_.note(ended.op.complete - ended.op.invoke > slow_answer);
   if (options_.on_end) options_.on_end(ended.op);
+}
+
+// An election that began and ended between two looks shows in the leader's term.
+void Observer::note_elections(Time now) {
+  for (const topology::KeyspaceSpec& keyspace : scene_.keyspaces) {
+    Election& election = elections_[keyspace.name];
+    const auto leader = scene_.leader(keyspace.name);
+    const Term term = leader ? scene_.replica(keyspace.name, *leader)->term : election.term;
+    if (std::exchange(election.term, term) != term || election.end == Time::max()) election.end = now;
+    if (!scene_.electors(keyspace.name).empty()) election.end = Time::max();
+  }
 }
 
 void Observer::finish_lesson() {
@@ -89,6 +105,7 @@ void Observer::take(Desk desk, Time now) {
     scene_.agreed_after.reset();
     if (!scene_.bands.empty() && !scene_.bands.back().to) scene_.bands.back().to = now;
     if (!situation.is_whole()) scene_.bands.push_back({.from = now, .to = {}, .words = in_words(situation)});
+    note_elections(now);
   }
   set_load(now);
   if (!is_fresh) return;
@@ -101,6 +118,7 @@ void Observer::take(Desk desk, Time now) {
 void Observer::begin_counting() {
   scene_.lanes.reset_totals();
   scene_.lost.clear();
+  if (scene_.healed) losses_since_ = scene_.now;
   scene_.healed.reset();
   scene_.agreed_after.reset();
   scene_.has_dropped_carts = false;
@@ -120,13 +138,16 @@ void Observer::look(std::map<NodeId, NodeStatus> statuses, Time now) {
     return band.to && second_of(*band.to) <= second_of(now) - lane_seconds;
   });
   while (scene_.bands.size() > bands_max) scene_.bands.pop_front();
+  note_elections(now);
   if (scene_.do_copies_agree()) {
     if (scene_.healed && !scene_.agreed_after) scene_.agreed_after = now - *scene_.healed;
     audit_carts();
+    if (loss_logs_.catch_up(scene_)) logs_read_until_ = now - cart_quiet;
   }
   judge_.check();
-  if (judge_.forget() > 0) scene_.has_dropped_carts = true;
-  scene_.are_losses_known = scene_.healed && !scene_.has_dropped_carts && judge_.is_audited_until(*scene_.healed);
+  if (judge_.forget(logs_read_until_) > 0) scene_.has_dropped_carts = true;
+  scene_.are_losses_known = scene_.healed && !scene_.has_dropped_carts && logs_read_until_ > *scene_.healed &&
+                            judge_.is_audited_until(*scene_.healed);
   scene_.checked = judge_.checked();
   scene_.wrong = judge_.wrong();
   measures_.look(scene_);
@@ -145,15 +166,17 @@ void Observer::audit_carts() {
         {.node = scene_.desk.situation.nodes.front(), .request = read}, [this, audit](const Response& response, Time) {
           const bool is_read = response.outcome == Outcome::done && !response.receipt.degraded;
           const std::string cart = history::value_in(response).value_or("").str();
-          for (const LostItem& lost : judge_.end_audit(audit, is_read ? std::optional(cart) : std::nullopt)) {
-            // It may belong to an earlier fault.
-            if (lost.added.complete < scene_.counted_since) continue;
-            scene_.lanes.add({audit.place.first, lost.added.node}, lost.added.complete, Mark::lost,
-                             [&] { return explain(lost); });
-            if (scene_.lost.size() < listed_losses_max) scene_.lost.push_back(lost);
-          }
+          for (const LostWrite& lost : judge_.end_audit(audit, is_read ? std::optional(cart) : std::nullopt))
+            count(lost);
         });
   }
+}
+
+void Observer::count(const LostWrite& lost) {
+  const history::Operation& write = lost.write;
+  if (write.complete < losses_since_) return;
+  scene_.lanes.add({write.keyspace.str(), write.node}, write.complete, Mark::lost, [&] { return explain(lost); });
+  if (scene_.lost.size() < listed_losses_max) scene_.lost.push_back(lost);
 }
 
 }  // namespace rift::chaos::lab

@@ -4,6 +4,7 @@
 
 #include "chaos/lab/backoff.h"
 #include "chaos/lab/course/measures.h"
+#include "chaos/lab/loss_logs.h"
 #include "chaos/lab/scene.h"
 
 namespace rift::chaos::lab {
@@ -18,6 +19,7 @@ class Observer {
     bool backs_off = false;  // on a busy machine
     // Takes the reads that look for lost items; null: the store of the load.
     load::Store* audit_store = nullptr;
+    LossLogs::Read read_losses;
     std::function<void(const history::Operation&)> on_end = nullptr;
   };
   // This object must outlive all answers of `store`.
@@ -33,20 +35,31 @@ class Observer {
 
  private:
   load::ActionDone on_begin(const history::Operation& asked, const topology::KeyspaceSpec& keyspace);
-  void on_end(const Ended& ended);
+  void on_end(Ended ended);
+  void note_elections(Time now);
   void set_load(Time now);
   void finish_lesson();
   void begin_counting();
   void audit_carts();
+  void count(const LostWrite& lost);
 
   Options options_;
   load::Store& audit_store_;
   Scene scene_;
   Judge judge_;
+  LossLogs loss_logs_;
   load::Traffic traffic_;
   Measures measures_;
   Backoff backoff_;
   Situation before_heal_;
+  // The last election of each keyspace.
+  struct Election {
+    Term term{};
+    Time end = Time::min();  // Time::max(): it is not over
+  };
+  std::map<std::string, Election> elections_;
+  Time logs_read_until_{};
+  Time losses_since_{};  // the loss of an older write belongs to an earlier fault
 };
 
 }  // namespace rift::chaos::lab

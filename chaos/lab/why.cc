@@ -31,6 +31,10 @@ std::size_t needed_by(const caller::Operation& request, const Circumstances& aro
   return request.level == Level::majority || is_cp_write ? around.owners.size() / 2 + 1 : 1;
 }
 
+bool is_refusal(const Ended& ended) {
+  return ended.op.outcome != Outcome::unknown && ended.response.code != Code::timeout;
+}
+
 std::string moral_of_failure(const Ended& ended, const Circumstances& around, bool reaches_enough) {
   const std::string node = to_string(ended.op.node);
   const Mark mark = mark_of(ended, around.situation);
@@ -38,6 +42,12 @@ std::string moral_of_failure(const Ended& ended, const Circumstances& around, bo
   if (mark == Mark::down) {
     return "This client connects only to " + node + ", which was down. " +
            (may_have_written ? "The write may still have happened." : "A real client would fail over to another node.");
+  }
+  if (mark == Mark::election) {
+    return std::string(
+               "All requests go through the leader, and the majority was electing a new one. That takes about a "
+               "second. ") +
+           (may_have_written ? "The write may still take effect." : "A real client would try again.");
   }
   if (may_have_written)
     return "The write may have taken effect, or may do so later. The client has to read the key to find out.";
@@ -47,7 +57,7 @@ std::string moral_of_failure(const Ended& ended, const Circumstances& around, bo
            "writes instead.";
   if (reaches_enough && around.mode == Mode::cp)
     return "A quorum of replicas is reachable, but all requests go through the leader, and " + node +
-           " could not reach a leader in time. Electing a new leader takes about a second.";
+           " could not reach it in time.";
   if (reaches_enough) return "Enough replicas are reachable, but they did not respond in time.";
   if (ended.request.level == Level::all)
     return "ALL needs every replica, so one unreachable node blocks these requests on both sides of a network "
@@ -63,8 +73,8 @@ Mark mark_of(const Ended& ended, const Situation& situation) {
   if (history::is_answered(ended.op))
     return ended.op.complete - ended.op.invoke > slow_answer ? Mark::waited : Mark::answered;
   if (holds(situation.stopped(), ended.op.node) || ended.response.code == Code::unreachable) return Mark::down;
-  const bool was_silent = ended.response.code == Code::timeout;
-  return ended.op.outcome == Outcome::unknown || was_silent ? Mark::unknown : Mark::refused;
+  if (ended.met_election) return Mark::election;
+  return is_refusal(ended) ? Mark::refused : Mark::unknown;
 }
 
 Why explain(const Ended& ended, const Circumstances& around) {
@@ -106,14 +116,16 @@ Why explain(const Ended& ended, const Circumstances& around) {
     why.moral =
         "The replicas that responded had not received that write yet. Stale reads are the price of availability.";
   } else {
-    why.sentence += mark == Mark::refused ? ", and was refused." : ", and the outcome is unknown.";
+    why.sentence += !is_refusal(ended)   ? ", and the outcome is unknown."
+                    : mark == Mark::down ? ", and could not connect."
+                                         : ", and was refused.";
     why.moral = moral_of_failure(ended, around, why.answering.size() >= needed);
   }
   return why;
 }
 
-Why explain(const LostItem& lost) {
-  const Operation& added = lost.added;
+Why explain(const LostWrite& lost) {
+  const Operation& added = lost.write;
   if (lost.merges) {
     return {.sentence = added.kind == Kind::add
                             ? fmt::format("{} acknowledged {} in {}, but no replica has it.", to_string(added.node),
@@ -125,12 +137,13 @@ Why explain(const LostItem& lost) {
             .keyspace = added.keyspace.str(),
             .key = added.key.str()};
   }
-  const std::string winner =
-      lost.winner ? fmt::format("A client of {}, who had not seen it, added {} and wrote the whole cart back.",
-                                to_string(lost.winner->node), check::item_name(*lost.winner->value))
-                  : "A client who had not seen it wrote the whole cart back.";
-  return {.sentence = fmt::format("{} acknowledged {} in {}. {}", to_string(added.node), check::item_name(*added.value),
-                                  added.key.view(), winner),
+  const std::string other = lost.winner ? "A client of " + to_string(lost.winner->node) + "," : "Another client,";
+  const std::string deed =
+      added.kind != Kind::add ? "overwrote it"
+      : lost.winner ? fmt::format("added {} and wrote the whole cart back", check::item_name(*lost.winner->value))
+                    : "wrote the whole cart back";
+  return {.sentence = fmt::format("{} acknowledged {} in {}. {} who had not seen it, {}.", to_string(added.node),
+                                  check::item_name(*added.value), added.key.view(), other, deed),
           .moral =
               "Both writes were acknowledged, but the last write wins. Lost updates are the price of writing without "
               "coordination.",

@@ -13,12 +13,13 @@ struct Ended {
   const caller::Operation& request;
   const Response& response;
   const history::Operation* missed = nullptr;  // set for a stale read: the newer write
+  bool met_election = false;                   // its node could reach a quorum, which had no leader
 };
 
 // What became of a request, from the best to the worst. down: its node did not run. waited: it was
-// answered slowly.
-enum class Mark : std::uint8_t { answered, down, waited, stale, unknown, refused, lost };
-constexpr std::size_t mark_count = 7;
+// answered slowly. election: it failed while the majority was replacing its leader.
+enum class Mark : std::uint8_t { answered, down, waited, stale, election, unknown, refused, lost };
+constexpr std::size_t mark_count = 8;
 constexpr Duration slow_answer = std::chrono::milliseconds(250);
 Mark mark_of(const Ended& ended, const Situation& situation);
 
@@ -40,6 +41,6 @@ struct Circumstances {
   const Situation& situation;
 };
 Why explain(const Ended& ended, const Circumstances& around);
-Why explain(const LostItem& lost);
+Why explain(const LostWrite& lost);
 
 }  // namespace rift::chaos::lab

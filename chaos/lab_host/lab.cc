@@ -13,11 +13,13 @@
 #include "chaos/live/live_store.h"
 #include "chaos/live/local_cluster.h"
 #include "chaos/live/node_watch.h"
+#include "client/admin.h"
 
 namespace rift::chaos::lab {
 namespace {
 
 constexpr Duration scene_period = std::chrono::milliseconds(250);
+constexpr Duration loss_page_limit = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -43,7 +45,8 @@ class Lab::Impl {
                                         .map = prepared.map,
                                         .desk = {.situation = situation, .settings = prepared.settings},
                                         .key_prefix = key_prefix_,
-                                        .backs_off = true},
+                                        .backs_off = true,
+                                        .read_losses = loss_reader(endpoints)},
                       *store_);
     watch_.emplace(endpoints);
     const Rerun::Options rerun{
@@ -73,6 +76,16 @@ class Lab::Impl {
   }
 
  private:
+  // The call blocks, so the operator's thread makes it.
+  LossLogs::Read loss_reader(const std::map<NodeId, std::string>& endpoints) {
+    return [this, endpoints](const Lanes::Row& log, const std::string& cursor, const LossLogs::Done& done) {
+      operator_mail_.post([this, endpoint = endpoints.at(log.second), log, cursor, done] {
+        auto page = AdminClient(endpoint, loss_page_limit).conflicts(log.first, cursor, LossLogs::page_rows_max);
+        observer_mail_.post([done, page = std::move(page)] { done(page); });
+      });
+    };
+  }
+
   Result<void> listen(std::vector<experiment::Experiment> lessons, std::string report_path) {
     routes_.emplace(Routes::Options{
         .with_operator =

@@ -39,7 +39,7 @@ test("a split by dragging, its reasons, its losses, and the same run again", asy
   await shows(page, "#row-carts-n2", /stale/);
   await page.locator("#row-carts-n2").click();
   await shows(page, "#explanation", /asked n2 to read .* in carts, and got a stale value: n[345] had acknowledged.*1 of 5 replicas responded/s);
-  await shows(page, "#row-bank-n1", /\d{3} refused/);
+  await shows(page, "#row-bank-n1", /\d{3} unserved/);
   await page.locator(".strip").first().locator(".refused").last().click();
   await shows(page, "#explanation", /asked n1 .* in bank, and was refused.*2 of 5 replicas can be reached from n1.*needs 3/s);
 
@@ -60,7 +60,7 @@ test("a split by dragging, its reasons, its losses, and the same run again", asy
   await press(page, "Heal everything");
   await shows(page, "#title", /^All replicas converged/);
   await shows(page, "#service-bank", /refused .* had no stale reads or lost writes/i);
-  await shows(page, "#service-carts", /served all clients.*, but .* items are lost/i);
+  await shows(page, "#service-carts", /served all clients.*, but .* writes are lost/i);
   for (const id of ["losses", "recording"]) await page.locator(`#${id} summary`).click();
   await shows(page, "#lost tr", /^lab\/cart:\d+([a-z]+)n\d acknowledged \1 in lab\/cart:\d+\. A client of n\d, who had not seen it/);
   await shows(page, "#lamp", /none wrong/);

@@ -89,12 +89,10 @@ class Measures::Wording {
                        node ? " at " + to_string(*node) : "");
   }
 
-  std::string lost(const std::string& keyspace) const {
-    fault::Nodes losers = scene_.desk.situation.nodes;
-    std::erase_if(losers, [&](NodeId node) { return scene_.lanes.totals({keyspace, node})[Mark::lost] == 0; });
-    return fmt::format("{} lost {}{}{}.", keyspace, counted(scene_.totals(keyspace)[Mark::lost], "acknowledged item"),
-                       losers.empty() ? "" : ", added at " + report::listed(losers),
-                       scene_.are_losses_known ? "" : " (not all carts are checked yet)");
+  std::string no_loss(const std::string& keyspace) const {
+    if (scene_.totals(keyspace)[Mark::lost] > 0) return {};
+    return fmt::format("{} lost no acknowledged write{}.", keyspace,
+                       scene_.are_losses_known ? "" : " (not all keys are checked yet)");
   }
 
   std::string latency(const std::string& keyspace, NodeId node) const {
@@ -182,14 +180,28 @@ class Measures::Wording {
   const Scene& scene_;
 };
 
+// No panel may show a loss that the outcome leaves unexplained, whatever the lesson is about.
 std::vector<std::string> Measures::sentences(const std::string& lesson, const Scene& scene) const {
-  if (!fault_seen_) return {};
+  std::vector<std::string> all = fault_seen_ ? figures_of(lesson, scene) : std::vector<std::string>();
+  if (all.empty()) return {};
+  std::erase(all, "");
+  for (const topology::KeyspaceSpec& keyspace : scene.keyspaces) {
+    const std::uint64_t lost = scene.totals(keyspace.name)[Mark::lost];
+    const bool overwrites = keyspace.mode == Mode::ap && keyspace.merge == topology::Merge::lww;
+    if (lost > 0)
+      all.push_back(fmt::format("{} lost {}{}.", keyspace.name, counted(lost, "acknowledged write"),
+                                overwrites ? ", overwritten through a replica that was not up to date" : ""));
+  }
+  return all;
+}
+
+std::vector<std::string> Measures::figures_of(const std::string& lesson, const Scene& scene) const {
   using Of = Wording::Of;
   const Wording say(*this, scene);
   const NodeId n5(5);
   if (lesson == "lesson-replicas")
     return {say.copies(), say.service("bank", Of::reads), say.service("carts", Of::reads)};
-  if (lesson == "lesson-4-leader") return {say.election(), say.pauses()};
+  if (lesson == "lesson-4-leader") return {say.election(), say.pauses(), say.no_loss("bank")};
   if (lesson == "lesson-1-sides" || lesson == "lesson-5-no-majority")
     return {say.service("bank"), say.service("carts")};
   if (lesson == "lesson-2-old-reads") return {say.stale("bank", n5), say.stale("carts", n5)};
@@ -198,8 +210,8 @@ std::vector<std::string> Measures::sentences(const std::string& lesson, const Sc
   if (lesson == "lesson-7-all") return {say.service("carts", Of::writes), say.service("carts", Of::reads)};
   if (lesson == "lesson-hints") return {say.hints(), say.agreement()};
   if (lesson == "lesson-repair") return {say.repairs(), say.stale("carts")};
-  if (lesson == "lesson-3-milk") return {say.lost("carts"), say.lost("bank")};
-  if (lesson == "lesson-siblings") return {say.service("carts", Of::writes), say.lost("carts"), say.stale("carts")};
+  if (lesson == "lesson-3-milk") return {say.no_loss("bank"), say.no_loss("carts")};
+  if (lesson == "lesson-siblings") return {say.service("carts", Of::writes), say.no_loss("carts"), say.stale("carts")};
   if (lesson == "lesson-9-clock") return {say.service("carts", Of::writes), say.service("bank", Of::writes)};
   if (lesson == "lesson-8-slow") return {say.latency("bank", n5), say.latency("carts", n5), say.stale("carts", n5)};
   return {};

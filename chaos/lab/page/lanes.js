@@ -9,15 +9,17 @@ import { askWhy } from "./why.js";
 
 const secondsMin = 30;
 const secondsMax = 60;
-const lettersPerStrip = 58;
-/** The report's four marks, the worst first, with the first letters of what each one stands for. */
-const marks = Object.entries({ refused: /[rud]/, stale: /[sl]/, slow: /w/, served: /a/ });
+const lettersPerStrip = 48;
+/** The looks of a second, the worst first, with the letters of the marks that each one stands for. */
+const marks = Object.entries({ refused: /[rud]/, election: /e/, stale: /[sl]/, slow: /w/, waiting: /p/, served: /a/ });
 /** @type {[Mark, string][]} */
-const costs = [["lost", "lost"], ["refused", "refused"], ["down", "missed"], ["stale", "stale"], ["unknown", "unknown"], ["waited", "slow"]];
+const failures = [["refused", "refused"], ["unknown", "with an unknown outcome"], ["election", "during an election"], ["down", "while the node was down"]];
+const costsShownMax = 2;
 
 /** @param {import("./types.js").Lane} lane */
 function promiseOf({ mode, merge, read, write }) {
-  if (mode === "cp") return read === "one" ? "reads at ONE may be stale" : "stays consistent, may refuse";
+  if (mode === "cp" && read === "one") return `reads at ONE may be stale${write === "one" ? ", writes still need a majority" : ""}`;
+  if (mode === "cp") return write === "one" ? "writes at ONE still need a majority" : "stays consistent, may refuse";
   const promise = read === "one" && write === "one" ? "stays available, may be stale" : "these levels need other nodes";
   return merge === "lww" ? promise : `merge: ${merge} · ${promise}`;
 }
@@ -33,8 +35,17 @@ function span() {
   return { first, seconds: Math.max(secondsMin, scene.second + 1 - first) };
 }
 
-/** @param {import("./types.js").Totals} totals */
-const costsOf = (totals) => costs.filter(([mark]) => totals[mark] > 0).map(([mark, word]) => `${grouped(totals[mark])} ${word}`);
+/** @param {[number, string][]} counts */
+const inWords = (counts) => counts.filter(([count]) => count > 0).map(([count, words]) => `${grouped(count)} ${words}`);
+
+/**
+ * All failed requests make one figure, so that an outage reads the same in every keyspace.
+ * @param {import("./types.js").Row} row
+ */
+function costsOf({ totals, waiting }) {
+  const unserved = failures.reduce((sum, [mark]) => sum + totals[mark], 0);
+  return inWords([[unserved, "unserved"], [waiting, "waiting"], [totals.lost, "lost"], [totals.stale, "stale"], [totals.waited, "slow"]]);
+}
 
 /**
  * One bar for each run of seconds with the same mark.
@@ -69,13 +80,15 @@ function makeRow(lane, index) {
   const summary = html("button", { id: `row-${keyspace}-${node}` });
   summary.onclick = () => askWhy({ keyspace, node });
   painters.push(() => {
-    const { cells, totals } = scene.lanes[lane].rows[index];
-    const counts = costsOf(totals);
-    const all = counts.join(", ") || "no problems";
+    const row = scene.lanes[lane].rows[index];
+    const { cells, totals } = row;
+    const counts = costsOf(row);
+    const causes = inWords(failures.map(([mark, words]) => [totals[mark], words])).join(", ");
+    const all = (counts.join(", ") || `${grouped(totals.answered)} served`) + (causes && ` (unserved: ${causes})`);
     set(name, { class: `name ${sideOf(scene, node)}` });
     fill(strip, [cells, Math.min(scene.second, secondsMax)], () => barsOf(cells));
     set(summary, { class: counts.length > 0 ? "costly" : "", title: all, "aria-label": `${keyspace} at ${node}: ${all}. Why?` });
-    setText(summary, counts[0] ?? all);
+    setText(summary, counts.slice(0, costsShownMax).join(", ") || all);
   });
   return [name, strip, summary];
 }

@@ -1,13 +1,18 @@
-// Plays each lesson as the page does, and compares what was measured with the lesson's answer.
+// Plays lessons as the page does. Compares the panels of all keyspaces with the lesson's answer, and
+// with the report of the same run.
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
 #include "chaos/experiment/built_in.h"
+#include "chaos/experiment/file.h"
 #include "chaos/lab/course/lessons.h"
 #include "chaos/lab/course/measures.h"
 #include "chaos/lab/scene.h"
 #include "chaos/lab/sim/session.h"
+#include "chaos/report/costs.h"
+#include "chaos/run/sim_stage.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -15,13 +20,26 @@ namespace course_test {
 
 using nlohmann::json;
 
-struct Support {
-  std::string right;                   // the choice
-  std::vector<std::string> sentences;  // a regular expression for each
+enum class Shows : std::uint8_t { none, some, maybe };
+
+// What the panel of one keyspace shows at the end of a lesson.
+struct Panel {
+  // The nodes with an outage that is longer than an election. "down" stands for the killed one.
+  std::string unserved;
+  Shows stale = Shows::none;
+  Shows lost = Shows::none;
+};
+
+struct Claims {
+  std::string right;  // the choice
+  Panel bank;
+  Panel carts;
+  std::vector<std::string> sentences;  // a regular expression for each measured one, losses aside
 };
 
 // All times are simulated, so they do not depend on the machine.
-std::map<std::string, Support> supports() {
+std::map<std::string, Claims> claims_by_lesson() {
+  using enum Shows;
   const std::string many = "[1-9][0-9,]+";
   const std::string most = "[1-9][0-9,]{2,} of " + many;
   const auto everywhere = [&](const std::string& what) { return " served " + most + " " + what + " during the fault"; };
@@ -30,56 +48,215 @@ std::map<std::string, Support> supports() {
   };
   const auto except = [&](const std::string& what) { return " served 0 of " + many + " " + what + ", and " + most; };
   const std::string stale = " had " + many + " stale reads";
-  return {
-      {"lesson-replicas",
-       {"all of it",
-        {"Each of the 5 replicas of carts held " + many + ".* n. is down", "bank" + except("reads at n."),
-         "carts" + except("reads at n.")}}},
-      {"lesson-4-leader",
-       {"a pause of about a second",
-        {"in term [12]; then n. led in term [3-9]", "was (0.[3-9]|1..) s in bank, and .. ms in carts"}}},
-      {"lesson-1-sides", {"carts only", {"bank" + except("requests at n1 and n2"), "carts" + everywhere("requests")}}},
-      {"lesson-5-no-majority", {"none", {"bank" + nowhere("requests"), "carts" + everywhere("requests")}}},
-      {"lesson-2-old-reads", {"in both", {"bank" + stale, "carts" + stale}}},
-      {"lesson-overlap", {"yes", {"carts" + except("writes at n5"), "carts" + stale}}},
-      {"lesson-6-majority", {"no", {"carts" + except("requests at n1 and n2"), "carts had 0 stale"}}},
-      {"lesson-7-all", {"none", {"carts" + nowhere("writes"), "carts" + except("reads at n5")}}},
-      {"lesson-hints",
-       {"the other nodes deliver them", {"stored " + many + " hints and delivered " + many, "had caught up"}}},
-      {"lesson-repair", {"reads", {"sent " + many + " repairs, while " + many + " hints", "carts had 0 stale"}}},
-      {"lesson-3-milk",
-       {"those of the side that wrote last",
-        {"carts lost " + many + " .*n[12].*n[345]\\.", "bank lost 0 acknowledged items\\."}}},
-      {"lesson-siblings",
-       {"the items of both sides",
-        {"carts" + everywhere("writes"), "carts lost 0 acknowledged items\\.", "carts" + stale}}},
-      {"lesson-9-clock",
-       {"carts", {"carts served ..? of " + many + " writes at n3, and " + most, "bank" + everywhere("writes")}}},
-      {"lesson-8-slow",
-       {"quick responses, some of them stale",
-        {"bank at n5 took 6..\\.. ms", "carts at n5 took .\\.. ms", "carts" + stale}}}};
+  const std::string no_loss = " lost no acknowledged write\\.";
+  const std::string all = "n1 n2 n3 n4 n5";
+  return {{"lesson-replicas",
+           {"all of it",
+            {"down"},
+            {"down", maybe, maybe},
+            {"Each of the 5 replicas of carts held " + many + ".* n. is down", "bank" + except("reads at n."),
+             "carts" + except("reads at n.")}}},
+          {"lesson-4-leader",
+           {"a pause of about a second",
+            {"down"},
+            {"down", maybe, maybe},
+            {"in term [12]; then n. led in term [2-9]", "was (0.[3-9]|1..) s in bank, and .. ms in carts",
+             "bank" + no_loss}}},
+          {"lesson-1-sides",
+           {"carts only",
+            {"n1 n2"},
+            {"", some, some},
+            {"bank" + except("requests at n1 and n2"), "carts" + everywhere("requests")}}},
+          {"lesson-5-no-majority",
+           {"none", {all}, {"", some, some}, {"bank" + nowhere("requests"), "carts" + everywhere("requests")}}},
+          {"lesson-2-old-reads", {"in both", {"n5", some}, {"", some, some}, {"bank" + stale, "carts" + stale}}},
+          {"lesson-overlap", {"yes", {"n5"}, {"n5", some, maybe}, {"carts" + except("writes at n5"), "carts" + stale}}},
+          {"lesson-6-majority",
+           {"no", {"n1 n2"}, {"n1 n2", none, maybe}, {"carts" + except("requests at n1 and n2"), "carts had 0 stale"}}},
+          {"lesson-7-all",
+           {"none", {"n5"}, {all, none, maybe}, {"carts" + nowhere("writes"), "carts" + except("reads at n5")}}},
+          {"lesson-hints",
+           {"the other nodes deliver them",
+            {"n5"},
+            {"n5", maybe, maybe},
+            {"stored " + many + " hints and delivered " + many, "had caught up"}}},
+          {"lesson-repair",
+           {"reads",
+            {""},
+            {"", none, maybe},
+            {"sent " + many + " repairs, while " + many + " hints", "carts had 0 stale"}}},
+          {"lesson-3-milk", {"those of the side that wrote last", {"n1 n2"}, {"", some, some}, {"bank" + no_loss}}},
+          {"lesson-siblings",
+           {"the items of both sides",
+            {"n1 n2"},
+            {"", some, none},
+            {"carts" + everywhere("writes"), "carts" + no_loss, "carts" + stale}}},
+          {"lesson-9-clock",
+           {"carts",
+            {""},
+            {"n3", maybe, maybe},
+            {"carts served ..? of " + many + " writes at n3, and " + most, "bank" + everywhere("writes")}}},
+          {"lesson-8-slow",
+           {"quick responses, some of them stale",
+            {"n5"},
+            {"", some, some},
+            {"bank at n5 took 6..\\.. ms", "carts at n5 took .\\.. ms", "carts" + stale}}}};
 }
 
-std::vector<std::string> measured_in(const experiment::Experiment& lesson) {
-  Session session({});
-  const json played = json::parse(session.call("play", json{{"name", lesson.name}}.dump()));
-  EXPECT_FALSE(played.contains("failed")) << played;
-  for (Duration at{}; at < 2 * lesson.length; at += std::chrono::seconds(1)) {
-    const json scene = json::parse(session.call("advance", R"({"by": 1000000})"));
-    EXPECT_EQ(scene.at("wrong"), "");
-    if (scene.at("finished").at("name") == lesson.name) return scene.at("finished").at("measured");
+struct Played {
+  json scene;              // at the end
+  std::string down;        // the last node that was killed
+  std::string experiment;  // as the page downloads it
+};
+
+Played play(const experiment::Experiment& lesson, int seed) {
+  Session session({.file = lesson});
+  const auto call = [&](const char* name, const json& body) { return json::parse(session.call(name, body.dump())); };
+  Played played;
+  played.scene = call("open", {{"link", {{"seed", seed}, {"lesson", lesson.name}}}});
+  for (Duration at{}; played.scene.at("finished").at("name") != lesson.name; at += std::chrono::seconds(1)) {
+    if (at > 2 * lesson.length) throw std::runtime_error("the lesson does not end");
+    played.scene = call("advance", {{"by", 1'000'000}});
+    for (const json& trouble : played.scene.at("troubles")) {
+      if (trouble.at("kind") == "kill") played.down = trouble.at("nodes").at(0);
+    }
   }
-  return {};
+  played.experiment = call("experiment", json::object()).at("text");
+  return played;
 }
 
-TEST(LabCourse, TheMeasuredFiguresSupportEachAnswer) {
+bool matches(const std::string& text, const std::string& pattern) {
+  return ::testing::Value(text, ::testing::ContainsRegex(pattern));
+}
+
+// The sentences of an answer that deny what a panel shows. One that names no keyspace speaks of all.
+std::vector<std::string> contradictions(const std::string& answer, const json& lanes) {
+  const std::map<std::string, std::string> denials = {
+      {"lost",
+       "los(t|es?) (no|nothing)|([Nn]o [a-z ]+|[Nn]othing) (is|are|was|were) lost|(not|never|cannot) (be )?los[te]"},
+      {"stale", "([Nn]o|not|never) stale"}};
+  std::vector<std::string> found;
+  for (std::size_t begin = 0, end = 0; begin < answer.size(); begin = end + 2) {
+    end = std::min(answer.find(". ", begin), answer.size());
+    const std::string sentence = answer.substr(begin, end - begin);
+    const auto is_named = [&](const json& lane) { return matches(sentence, lane.at("keyspace")); };
+    for (const json& lane : lanes) {
+      if (!is_named(lane) && std::any_of(lanes.begin(), lanes.end(), is_named)) continue;
+      for (const auto& [mark, denial] : denials) {
+        if (lane.at("totals").at(mark) > 0 && matches(sentence, denial)) found.push_back(sentence);
+      }
+    }
+  }
+  return found;
+}
+
+std::string unserved_in(const json& lane) {
+  constexpr int election_requests_max = 50;  // a node gets 20 a second
+  std::string nodes;
+  for (const json& row : lane.at("rows")) {
+    int unserved = 0;
+    for (const char* mark : {"refused", "unknown", "election", "down"})
+      unserved += row.at("totals").at(mark).get<int>();
+    if (unserved > election_requests_max) nodes += (nodes.empty() ? "" : " ") + row.at("node").get<std::string>();
+  }
+  return nodes;
+}
+
+void expect_panel(const json& lane, const Panel& claimed, const std::string& down) {
+  SCOPED_TRACE(lane.at("service").get<std::string>());
+  EXPECT_EQ(unserved_in(lane), claimed.unserved == "down" ? down : claimed.unserved);
+  for (const auto& [mark, shows] : {std::pair("stale", claimed.stale), std::pair("lost", claimed.lost)})
+    EXPECT_TRUE(shows == Shows::maybe || (lane.at("totals").at(mark) > 0) == (shows == Shows::some)) << mark;
+}
+
+void expect_claims_hold(const experiment::Experiment& lesson, const Played& played) {
+  ASSERT_TRUE(claims_by_lesson().contains(lesson.name)) << "a lesson must state what its panels show";
+  const Claims claims = claims_by_lesson().at(lesson.name);
+  const json& lanes = played.scene.at("lanes");
+  EXPECT_EQ(played.scene.at("wrong"), "");
+  EXPECT_EQ(lesson.lesson.choices.at(lesson.lesson.right), claims.right);
+  EXPECT_THAT(contradictions(lesson.lesson.answer, lanes), ::testing::IsEmpty());
+  std::vector<::testing::Matcher<std::string>> expected;
+  for (const std::string& pattern : claims.sentences) expected.push_back(::testing::ContainsRegex(pattern));
+  ASSERT_EQ(lanes.size(), 2U);
+  for (const json& lane : lanes) {
+    const std::string keyspace = lane.at("keyspace");
+    expect_panel(lane, keyspace == "bank" ? claims.bank : claims.carts, played.down);
+    if (const int lost = lane.at("totals").at("lost"); lost > 0)
+      expected.push_back(
+          ::testing::ContainsRegex(fmt::format("{} lost {} acknowledged .*overwritten", keyspace, lost)));
+  }
+  EXPECT_THAT(played.scene.at("finished").at("measured").get<std::vector<std::string>>(),
+              ::testing::ElementsAreArray(expected));
+}
+
+void expect_counts_of_report(const Played& played) {
+  const auto saved = MUST(experiment::parse_experiment(played.experiment, "saved"));
+  run::SimStage stage(saved.seed);
+  const auto outcome = MUST(experiment::run_experiment(saved, stage, {.seed = saved.seed}));
+  for (const json& lane : played.scene.at("lanes")) {
+    const check::Row& row =
+        *std::ranges::find(outcome.results.rows, lane.at("keyspace").get<std::string>(), &check::Row::keyspace);
+    const std::uint64_t lost = report::find_costs(row, outcome).toll.value().total() + row.measured.counters.lost;
+    EXPECT_EQ(lane.at("totals").at("stale").get<std::uint64_t>(), row.measured.staleness.stale) << row.keyspace;
+    EXPECT_EQ(lane.at("totals").at("lost").get<std::uint64_t>(), lost) << row.keyspace;
+  }
+}
+
+// The parameter is the seed.
+class LabWholeCourse : public ::testing::TestWithParam<int> {};
+
+TEST_P(LabWholeCourse, ThePanelsSupportEachAnswerAndEqualTheReport) {
+  constexpr int seeds_with_report = 4;
   for (const experiment::Experiment& lesson : course_lessons()) {
     SCOPED_TRACE(lesson.name);
-    const Support support = supports().at(lesson.name);
-    EXPECT_EQ(lesson.lesson.choices.at(lesson.lesson.right), support.right);
-    std::vector<::testing::Matcher<std::string>> expected;
-    for (const std::string& pattern : support.sentences) expected.push_back(::testing::ContainsRegex(pattern));
-    EXPECT_THAT(measured_in(lesson), ::testing::ElementsAreArray(expected));
+    const Played played = play(lesson, GetParam());
+    expect_claims_hold(lesson, played);
+    if (GetParam() <= seeds_with_report) expect_counts_of_report(played);
+  }
+  if (GetParam() == 1) expect_counts_of_report(play(MUST(experiment::find_experiment("merges")), 1));
+}
+INSTANTIATE_TEST_SUITE_P(Seeds, LabWholeCourse, ::testing::Range(1, 21));
+
+TEST(LabCourse, ThePanelsOfAPartitionSupportTheAnswerAndEqualTheReport) {
+  const auto lesson = MUST(experiment::find_experiment("lesson-3-milk"));
+  const Played played = play(lesson, 1);
+  expect_claims_hold(lesson, played);
+  expect_counts_of_report(played);
+  const json& lanes = played.scene.at("lanes");
+  EXPECT_THAT(contradictions("A pause. No acknowledged write is lost. carts has no leader.", lanes),
+              ::testing::ElementsAre("No acknowledged write is lost"));
+  EXPECT_THAT(contradictions("bank loses nothing. Reads of carts are not stale.", lanes), ::testing::SizeIs(1));
+}
+
+TEST(LabCourse, EveryLessonStatesWhatItsPanelsShow) {
+  for (const auto& lesson : course_lessons()) EXPECT_TRUE(claims_by_lesson().contains(lesson.name)) << lesson.name;
+}
+
+// Every 20 ms, from the cut until the majority serves again.
+TEST(LabCourse, ACutOffLeaderShowsAsAnElectionAndItsClientsAsWaiting) {
+  for (int seed = 1; seed <= 3; ++seed) {
+    Session session({});
+    const auto call = [&](const char* name, const json& body) { return json::parse(session.call(name, body.dump())); };
+    call("open", {{"link", {{"seed", seed}}}});
+    const json nodes = call("advance", {{"by", 1'000'000}}).at("nodes");
+    const auto leader =
+        std::find_if(nodes.begin(), nodes.end(), [](const json& it) { return it.at("role") == "leader"; });
+    const std::string name = leader->at("name");
+    call("strike", {{"action", "cut"}, {"where", name + " / rest"}});
+    call("advance", {{"by", 100'000}});
+    std::string shown;
+    for (int frame = 0; frame < 100; ++frame) {
+      const json bank = call("advance", {{"by", 20'000}}).at("lanes").at(0);
+      const std::string service = bank.at("service");
+      const json& row = bank.at("rows").at(static_cast<std::size_t>(leader - nodes.begin()));
+      ASSERT_TRUE(row.at("waiting") > 0 || row.at("totals").at("refused") > 0) << service;
+      ASSERT_THAT(service, ::testing::MatchesRegex("bank ((must elect|is electing) a new leader among [^(]*, and )?"
+                                                   "(keeps|refuses|does not respond to) the clients of " +
+                                                   name + "( waiting)? .[0-9]+ requests?.\\."));
+      shown += service;
+    }
+    EXPECT_THAT(shown, ::testing::ContainsRegex("must elect.*waiting.*refuses"));
   }
 }
 

@@ -30,20 +30,22 @@ TEST(LabMerges, ASavedFileHasThePoliciesAndLoadsThatFitThem) {
 
 class LabMergedKey : public testing::Test {
  protected:
-  // All answers have the same version, as merged values may. Returns whether a read was stale.
+  // Returns whether a read was stale.
   bool answer(Kind kind, history::Value value) {
     history::Operation asked;
     asked.keyspace = "ks";
     asked.key = "k";
     asked.kind = kind;
     asked.invoke = now_ += 1s;
-    history::Operation& op = judge_.begin(asked, Mode::ap, merge_);
+    asked.amount = kind == Kind::increment ? 1 : 0;
+    history::Operation op = asked;
+    op.index = judge_.begin(asked, {.name = "ks", .mode = Mode::ap, .merge = merge_});
     op.value = std::move(value);
     op.complete = now_;
     op.outcome = Outcome::done;
-    return judge_.end(op, {.hlc = 1}) != nullptr;
+    return judge_.end(op) != nullptr;
   }
-  std::vector<LostItem> audit(const std::string& value) {
+  std::vector<LostWrite> audit(const std::string& value) {
     return judge_.end_audit(judge_.due_audits(now_, 1).at(0), value);
   }
   Merge merge_ = Merge::set;

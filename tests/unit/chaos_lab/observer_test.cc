@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "chaos/experiment/file.h"
+#include "history/record.h"
 #include "tests/kit/node_ids.h"
 
 namespace rift::chaos::lab {
@@ -72,7 +73,8 @@ class LabObserver : public testing::Test {
             .map = std::make_shared<topology::Catalog>(map),
             .desk = desk,
             .key_prefix = "",
-            .backs_off = true};
+            .backs_off = true,
+            .read_losses = [](const auto&, const auto&, const LossLogs::Done& done) { done(LossPage()); }};
   }
   void pass(Duration time) {
     std::map<NodeId, NodeStatus> statuses;
@@ -125,11 +127,11 @@ TEST_F(LabObserver, ASplitShowsWhatEachKeyspaceGivesUp) {
   pass(5s);
   EXPECT_THAT(headline(scene()),
               testing::MatchesRegex("All replicas converged .* bank refused 300 requests, but had no stale reads or "
-                                    "lost writes. carts served all clients, but .* acknowledged items are lost."));
+                                    "lost writes. carts served all clients, but .* acknowledged writes are lost."));
   ASSERT_FALSE(scene().lost.empty());
-  for (const LostItem& lost : scene().lost) {
+  for (const LostWrite& lost : scene().lost) {
     ASSERT_TRUE(lost.winner);
-    EXPECT_NE(lost.added.node == n1, lost.winner->node == n1) << "only the other side can have overwritten it";
+    EXPECT_NE(lost.write.node == n1, lost.winner->node == n1) << "only the other side can have overwritten it";
   }
   EXPECT_EQ(scene().wrong, "");
 
@@ -177,9 +179,10 @@ TEST_F(LabObserver, SlowResponsesWithoutAFaultLowerTheLoadForAWhile) {
 TEST(LabJudge, ItsMemoryDoesNotGrowWithTheTime) {
   TwoSides store;
   Judge judge;
-  const auto on_begin = [&judge](const history::Operation& asked, const auto&) {
-    return [&judge, judged = &judge.begin(asked, Mode::ap)](const auto& op, const auto&...) {
-      judge.end(*judged = op, {});
+  const auto on_begin = [&judge](const history::Operation& asked, const auto& keyspace) {
+    return [&judge, index = judge.begin(asked, keyspace)](history::Operation op, const auto&...) {
+      op.index = index;
+      judge.end(op);
     };
   };
   load::Traffic traffic({.nodes = {n1, n2}, .keyspaces = {{.name = "carts", .mode = Mode::ap}}, .on_begin = on_begin},
@@ -188,7 +191,7 @@ TEST(LabJudge, ItsMemoryDoesNotGrowWithTheTime) {
   for (; store.now < Time(1h); store.now += 100ms) {
     traffic.run_due(store.now);
     for (const Judge::Audit& audit : judge.due_audits(store.now, 100)) judge.end_audit(audit, "");
-    judge.forget();
+    judge.forget(store.now);
     ASSERT_LT(judge.keys(), 150U);
   }
 }
@@ -198,9 +201,10 @@ TEST(LabJudge, AnAuditIsVoidIfTheCartWasUsedMeanwhile) {
   const auto add = [&](const char* item) {
     history::Operation asked;
     asked.keyspace = "carts", asked.key = "cart:1", asked.kind = history::Kind::add, asked.value = history::Value(item);
-    history::Operation& op = judge.begin(asked, Mode::ap);
-    op.outcome = Outcome::done, op.complete = Time(1s);
-    judge.end(op, {});
+    asked.index = judge.begin(asked, {.name = "carts", .mode = Mode::ap});
+    asked.outcome = Outcome::done, asked.complete = Time(1s), asked.expected = history::Value("");
+    asked.version = history::version_text({.hlc = asked.index + 1});
+    judge.end(asked);
   };
   add("milk.1.1");
   const auto first = judge.due_audits(Time(2s), 1);
@@ -211,6 +215,32 @@ TEST(LabJudge, AnAuditIsVoidIfTheCartWasUsedMeanwhile) {
   EXPECT_THAT(explain(lost[0]).sentence,
               testing::AllOf(HasSubstr("acknowledged milk in cart:1"), HasSubstr("added tea")));
   EXPECT_TRUE(judge.due_audits(Time(2s), 1).empty());
+}
+
+TEST(LabLossLogs, ReadsOnlyAfterANewLossAndOnlyFromTheLastPage) {
+  std::size_t rows = 0, rows_read = 0;
+  std::set<std::string> seen;
+  const auto read = [&](const auto&, const std::string& cursor, const LossLogs::Done& done) {
+    LossPage page;
+    for (std::size_t i = cursor.empty() ? 0 : std::stoul(cursor); i < rows && page.losses.size() < 10; ++i) {
+      page.losses.emplace_back().key = std::to_string(i);
+      page.next = std::to_string(i + 1);
+    }
+    rows_read += page.losses.size();
+    done(page);
+  };
+  LossLogs logs(read, [&](const auto&, const ConcurrentLoss& loss) { seen.insert(loss.key); });
+  Scene scene{.keyspaces = {{.name = "carts", .mode = Mode::ap}}};
+  auto& counters = scene.statuses[n1].replicas.emplace_back().counters;
+  Rng rng(1);
+  for (int look = 0; look < 200; ++look) {
+    const std::size_t added = rng.chance(0.5) ? rng.below(25) : 0;
+    counters["concurrent_losses"] = rows += added;
+    rows_read = 0;
+    ASSERT_TRUE(logs.catch_up(scene));
+    ASSERT_EQ(seen.size(), rows);
+    ASSERT_LE(rows_read, added == 0 ? 0 : added + 10);
+  }
 }
 
 TEST(LabWords, ATimeoutIsNeverCalledARefusal) {
@@ -248,8 +278,8 @@ TEST(LabWords, RefusalsAndSilenceAreToldApartNodeByNode) {
     scene.lanes.add({"carts", node}, Time(5s), mark,
                     [mark = mark] { return Why{.sentence = mark == Mark::stale ? "old" : "other"}; });
   EXPECT_EQ(headline(scene),
-            "n1 is down. carts refuses the clients of n1 (1 request) and does not respond to the clients of n2 (1 "
-            "request), and 1 read was stale.");
+            "n1 is down. carts refuses the clients of n1 (1 request), and does not respond to the clients of n2 (1 "
+            "request); 1 read was stale.");
   EXPECT_EQ(scene.lanes.example({"carts", n1}, 5, 1)->sentence, "old") << "a refusal hides no other mark";
 }
 

@@ -1,0 +1,33 @@
+#include "chaos/lab/loss_logs.h"
+
+namespace rift::chaos::lab {
+
+bool LossLogs::catch_up(const Scene& scene) {
+  bool is_complete = true;
+  for (const auto& [node, status] : scene.statuses) {
+    Progress wanted{0, scene.healed};
+    for (const ReplicaStatus& replica : status.replicas) wanted.first += counter(replica, "concurrent_losses");
+    for (const topology::KeyspaceSpec& keyspace : scene.keyspaces) {
+      if (keyspace.mode == Mode::cp) continue;
+      Log& log = logs_[{keyspace.name, node}];
+      if (log.read != wanted && !std::exchange(log.is_reading, true))
+        read_from({keyspace.name, node}, std::string(log.cursor), wanted);
+      is_complete = is_complete && log.read == wanted;
+    }
+  }
+  return is_complete;
+}
+
+void LossLogs::read_from(const Lanes::Row& row, const std::string& cursor, Progress wanted) {
+  read_(row, cursor, [=, this](const Result<LossPage>& page) {
+    Log& log = logs_.at(row);
+    log.is_reading = page && !page->next.empty();
+    if (!page) return;
+    if (!page->losses.empty()) log.cursor = cursor;
+    for (const ConcurrentLoss& loss : page->losses) on_loss_(row.first, loss);
+    if (log.is_reading) return read_from(row, page->next, wanted);
+    log.read = wanted;
+  });
+}
+
+}  // namespace rift::chaos::lab
