@@ -26,7 +26,7 @@ set(libraries_of_wire rift_proto_internal)  # the oracle for what wire encodes b
 set(libraries_of_node rift_proto_internal)
 set(libraries_of_chaos_lab nlohmann_json::nlohmann_json)
 set(libraries_of_rpc rift_proto_stubs)
-set(whole_course Seeds/LabWholeCourse.*)
+set(whole_course *LabWholeCourse*)
 set(filter_of_chaos_lab --gtest_filter=-${whole_course})
 foreach(module IN LISTS modules)
   if(NOT EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/unit/${module}")
@@ -49,7 +49,7 @@ foreach(module IN LISTS modules)
                     SOURCES "unit/${module}/*_test.cc" "unit/${module}/*_support.cc")
   rift_entry(unit.${module}_test COMMAND ${module}_test ${filter_of_${module}} NEEDS ${module}_test ${kind})
 endforeach()
-rift_entry(sim.course COMMAND chaos_lab_test --gtest_filter=${whole_course} NEEDS chaos_lab_test BUSY LONG)
+rift_entry(sim.course COMMAND chaos_lab_test --gtest_filter=${whole_course} NEEDS chaos_lab_test BUSY LONG TIMEOUT 1800)
 
 # The public server and the SDK against each other, over loopback, with a map behind them.
 rift_test_program(api_client_test DEPS api client sdk PRIVATE rift_proto_stubs rift_asio SOURCES "unit/api_client/*_test.cc")

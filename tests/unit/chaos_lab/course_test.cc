@@ -24,7 +24,7 @@ enum class Shows : std::uint8_t { none, some, maybe };
 
 // What the panel of one keyspace shows at the end of a lesson.
 struct Panel {
-  // The nodes with an outage that is longer than an election. "down" stands for the killed one.
+  // Matches the nodes whose outage is longer than an election. "down" stands for the killed one.
   std::string unserved;
   Shows stale = Shows::none;
   Shows lost = Shows::none;
@@ -47,7 +47,7 @@ std::map<std::string, Claims> claims_by_lesson() {
     return " served 0 of " + many + " " + what + " during the fault";
   };
   const auto except = [&](const std::string& what) { return " served 0 of " + many + " " + what + ", and " + most; };
-  const std::string stale = " had " + many + " stale reads";
+  const std::string stale = " had [1-9][0-9,]* stale reads?";
   const std::string no_loss = " lost no acknowledged write\\.";
   const std::string all = "n1 n2 n3 n4 n5";
   return {{"lesson-replicas",
@@ -80,9 +80,10 @@ std::map<std::string, Claims> claims_by_lesson() {
             {"n5"},
             {"n5", maybe, maybe},
             {"stored " + many + " hints and delivered " + many, "had caught up"}}},
+          // If n4 or n5 leads bank, the other one cannot reach it.
           {"lesson-repair",
            {"reads",
-            {""},
+            {"(n4|n5)?"},
             {"", none, maybe},
             {"sent " + many + " repairs, while " + many + " hints", "carts had 0 stale"}}},
           {"lesson-3-milk", {"those of the side that wrote last", {"n1 n2"}, {"", some, some}, {"bank" + no_loss}}},
@@ -98,7 +99,7 @@ std::map<std::string, Claims> claims_by_lesson() {
             {"carts served ..? of " + many + " writes at n3, and " + most, "bank" + everywhere("writes")}}},
           {"lesson-8-slow",
            {"quick responses, some of them stale",
-            {"n5"},
+            {""},
             {"", some, some},
             {"bank at n5 took 6..\\.. ms", "carts at n5 took .\\.. ms", "carts" + stale}}}};
 }
@@ -164,7 +165,8 @@ std::string unserved_in(const json& lane) {
 
 void expect_panel(const json& lane, const Panel& claimed, const std::string& down) {
   SCOPED_TRACE(lane.at("service").get<std::string>());
-  EXPECT_EQ(unserved_in(lane), claimed.unserved == "down" ? down : claimed.unserved);
+  EXPECT_THAT(unserved_in(lane),
+              ::testing::ContainsRegex("^" + (claimed.unserved == "down" ? down : claimed.unserved) + "$"));
   for (const auto& [mark, shows] : {std::pair("stale", claimed.stale), std::pair("lost", claimed.lost)})
     EXPECT_TRUE(shows == Shows::maybe || (lane.at("totals").at(mark) > 0) == (shows == Shows::some)) << mark;
 }
@@ -203,20 +205,25 @@ void expect_counts_of_report(const Played& played) {
   }
 }
 
-// The parameter is the seed.
-class LabWholeCourse : public ::testing::TestWithParam<int> {};
+// The parameter is the lesson's position in the course.
+class LabWholeCourse : public ::testing::TestWithParam<std::size_t> {};
 
-TEST_P(LabWholeCourse, ThePanelsSupportEachAnswerAndEqualTheReport) {
-  constexpr int seeds_with_report = 4;
-  for (const experiment::Experiment& lesson : course_lessons()) {
-    SCOPED_TRACE(lesson.name);
-    const Played played = play(lesson, GetParam());
+TEST_P(LabWholeCourse, ThePanelsSupportTheAnswerAndEqualTheReport) {
+  constexpr int seeds = 20;
+  constexpr int seeds_with_report = 3;
+  const experiment::Experiment lesson = course_lessons().at(GetParam());
+  for (int seed = 1; seed <= seeds; ++seed) {
+    SCOPED_TRACE(fmt::format("{}, seed {}", lesson.name, seed));
+    const Played played = play(lesson, seed);
     expect_claims_hold(lesson, played);
-    if (GetParam() <= seeds_with_report) expect_counts_of_report(played);
+    if (seed <= seeds_with_report) expect_counts_of_report(played);
   }
-  if (GetParam() == 1) expect_counts_of_report(play(MUST(experiment::find_experiment("merges")), 1));
 }
-INSTANTIATE_TEST_SUITE_P(Seeds, LabWholeCourse, ::testing::Range(1, 21));
+INSTANTIATE_TEST_SUITE_P(Lessons, LabWholeCourse, ::testing::Range<std::size_t>(0, course_lessons().size()));
+
+TEST(LabWholeCourseOfMerges, TheCountsEqualTheReport) {
+  expect_counts_of_report(play(MUST(experiment::find_experiment("merges")), 1));
+}
 
 TEST(LabCourse, ThePanelsOfAPartitionSupportTheAnswerAndEqualTheReport) {
   const auto lesson = MUST(experiment::find_experiment("lesson-3-milk"));

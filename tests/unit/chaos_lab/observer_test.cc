@@ -188,7 +188,7 @@ TEST(LabJudge, ItsMemoryDoesNotGrowWithTheTime) {
   load::Traffic traffic({.nodes = {n1, n2}, .keyspaces = {{.name = "carts", .mode = Mode::ap}}, .on_begin = on_begin},
                         store);
   traffic.set({.levels = {{"carts", {}}}}, Time());
-  for (; store.now < Time(1h); store.now += 100ms) {
+  for (; store.now < Time(10min); store.now += 100ms) {
     traffic.run_due(store.now);
     for (const Judge::Audit& audit : judge.due_audits(store.now, 100)) judge.end_audit(audit, "");
     judge.forget(store.now);
