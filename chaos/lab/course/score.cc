@@ -65,7 +65,13 @@ Result<std::string> file_of(const Body& body) {
   return text;
 }
 
-Result<json> score_of(const UseCase& use_case, const experiment::Outcome& outcome) {
+// Empty unless the cluster used another level than the student chose.
+std::string note_on(const topology::KeyspaceSpec& keyspace) {
+  const bool is_too_weak = keyspace.mode == Mode::cp && keyspace.write == Level::one;
+  return is_too_weak ? "Your writes at ONE still waited for a majority: CP has no weaker write." : "";
+}
+
+Result<json> score_of(const UseCase& use_case, const experiment::Experiment& file, const experiment::Outcome& outcome) {
   const check::Row& row = *std::ranges::find(outcome.results.rows, use_case.keyspace, &check::Row::keyspace);
   if (row.verdict == check::Verdict::error)
     return fail(Code::not_ready, fmt::format("cannot score {}: {}", use_case.name, fmt::join(row.reasons, "; ")));
@@ -80,6 +86,7 @@ Result<json> score_of(const UseCase& use_case, const experiment::Outcome& outcom
               {"points", points},
               {"points_max", use_case.needs.size()},
               {"findings", findings},
+              {"note", note_on(*std::ranges::find(file.keyspaces, use_case.keyspace, &topology::KeyspaceSpec::name))},
               {"advice", use_case.advice}};
 }
 
@@ -103,7 +110,7 @@ Result<std::string> score_json(const Body& body) {
   const experiment::Outcome outcome = TRY(experiment::run_experiment(file, stage, {.seed = scoring::seed}));
   nlohmann::json score = {{"experiment", text}};
   for (const UseCase& use_case : all_use_cases()) {
-    const nlohmann::json scored = TRY(scoring::score_of(use_case, outcome));
+    const nlohmann::json scored = TRY(scoring::score_of(use_case, file, outcome));
     for (const char* sum : {"points", "points_max"}) score[sum] = score.value(sum, 0) + scored.value(sum, 0);
     score["cases"].push_back(scored);
   }

@@ -1,6 +1,6 @@
 // Drives the simulator, whose time moves only when the page asks. One call is in progress at a
 // time, so scenes arrive in order. A paused or hidden page makes no calls.
-import { byId, inputOf, selectOf, set, setText } from "./dom.js";
+import { byId, inSeconds, inputOf, selectOf, set, setText } from "./dom.js";
 import { post } from "./engine.js";
 
 /** @typedef {import("./types.js").Scene} Scene */
@@ -12,6 +12,7 @@ const callsMax = 8;
 export const autoSpeed = 0; // the value of the option "auto"
 const speedMin = 0.001;
 const slowdownMicroseconds = 400_000;
+const farStepMicroseconds = 1e6;
 
 /** @type {Call[]} */
 const calls = [];
@@ -21,6 +22,7 @@ let isReplaying = false;
 let isCalling = false;
 let lastTick = 0;
 let timer = 0;
+let shownTime = 0;
 let followingSpeed = 1;
 export let isRunning = false;
 
@@ -48,6 +50,10 @@ async function perform({ name, body }) {
     return setText(byId("error"), scene.failed);
   }
   if (!scene.sim) return;
+  const passed = scene.sim.now - shownTime;
+  shownTime = scene.sim.now;
+  if (name === "step" && !isReplaying && passed > farStepMicroseconds && !scene.sim.is_over)
+    scene.sim.notice = `Time jumped ${inSeconds(passed, 1)}, in which no visible message was sent. Inject a fault, or show heartbeats or load.`;
   const hasJumped = isReplaying || name === "seek" || name === "open";
   isReplaying = scene.sim.target > scene.sim.now && !scene.sim.is_over;
   isRunning &&= !scene.sim.is_over;

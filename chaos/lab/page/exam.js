@@ -30,10 +30,10 @@ function makeCase({ name, needs, merges }) {
 }
 
 /** @param {Score["cases"][number]} scored */
-const resultOf = ({ points, points_max, findings, advice }) => [
+const resultOf = ({ points, points_max, findings, note, advice }) => [
   html("span", { class: `chip ${points === points_max ? "good" : "bad"}` }, `${points} of ${points_max}`),
   html("div", {}, ...findings.map(({ met, words }) => html("p", { class: met ? "good" : "bad" }, `${met ? "✓" : "✗"} ${words}`)),
-       html("details", {}, html("summary", {}, "A solution"), html("p", {}, advice))),
+       note && html("p", { class: "remark" }, note), html("details", {}, html("summary", {}, "A solution"), html("p", {}, advice))),
 ];
 
 /** @param {ReturnType<typeof makeCase>[]} cases */

@@ -18,6 +18,11 @@ let attempt;
 /** @type {Scene | undefined} */
 let scene;
 
+/** A phone has no room for the question beside what the clients get. */
+function revealLanes() {
+  if (matchMedia("(max-width: 600px)").matches) byId("lanes").scrollIntoView({ block: "end" });
+}
+
 /**
  * @param {Lesson} lesson
  * @param {number} choice
@@ -85,8 +90,10 @@ export function showLesson(next, hasJumped) {
   }
   // The evidence would scroll out of the lanes while the student reads the answer.
   if (next.finished.name !== "" && scene?.finished.name === "") pause();
+  const hasBegunOrEnded = (next.playing.name || next.finished.name) !== "" && next.playing.name !== scene?.playing.name;
   scene = next;
   paint();
+  if (hasBegunOrEnded) revealLanes();
 }
 
 export async function setUpLessons() {

@@ -3,6 +3,7 @@
 import { tell } from "./api.js";
 import { isRunning, openScenario, pause, run } from "./clock.js";
 import { byId, setText } from "./dom.js";
+import { engine, post } from "./engine.js";
 
 const fragmentLengthMax = 20_000; // 15,000 bytes of JSON
 const depthMax = 5; // link, actions, action, its fields, a list in them
@@ -10,6 +11,7 @@ const depthMax = 5; // link, actions, action, its fields, a list in them
 /** @type {object} */
 let current = {};
 let writtenActions = "[]";
+let accessQuery = ""; // has the token of `rift lab`, which the address bar does not show
 
 /** @param {unknown} link */
 function encode(link) {
@@ -62,15 +64,25 @@ function writeFragment() {
 }
 
 async function share() {
-  const url = writeFragment();
+  const url = new URL(writeFragment());
+  if (accessQuery) url.search = accessQuery;
   try {
-    await navigator.clipboard.writeText(url);
+    await navigator.clipboard.writeText(url.href);
     setText(byId("share"), "Copied");
+    if (accessQuery) tell("This link contains the lab's access token. It opens in any browser on this machine while `rift lab` runs.");
     if (location.protocol === "file:")
       tell("This link names a file on your device. Others add the part from # onward to the address of their own copy.");
   } catch {
-    tell("The browser refused to copy. The link is in the address bar.", [], true);
+    tell("The browser refused to copy. This is the link:", [url.href], true);
   }
+}
+
+// Asks ahead of the click: a browser lets a page copy only as the direct result of one.
+async function fetchAccessQuery() {
+  if ((await engine) !== "sim") return;
+  /** @type {import("./api.js").Answer<{url: string}>} */
+  const address = await post("address", {});
+  if (address.failed === undefined) accessQuery = new URL(address.url).search;
 }
 
 /**
@@ -90,5 +102,6 @@ export function setUpLink() {
   byId("share").onclick = share;
   byId("share").onblur = () => setText(byId("share"), "Copy link");
   addEventListener("hashchange", (event) => openFragment(event.newURL));
+  fetchAccessQuery();
   openFragment(location.href);
 }
