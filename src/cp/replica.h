@@ -59,6 +59,7 @@ class CpReplica final : public Replica {
     std::uint64_t state_hash = 0;
   };
   Standing standing() const;
+  const raft::Raft& raft() const { return core_.raft; }  // the simulated lab shows its state
 
   // Called when the node stops. From then on, whenever this replica leads, it transfers
   // leadership to its most up-to-date active voter. status() counts a transfer under way as

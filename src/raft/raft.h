@@ -119,7 +119,8 @@ class Raft {
   Role role() const;
   bool is_leader() const { return role() == Role::leader; }
   Term term() const { return hard_state_.term; }
-  NodeId leader() const;  // 0: unknown
+  NodeId vote() const { return hard_state_.vote; }  // in term(); 0: none
+  NodeId leader() const;                            // 0: unknown
   // How long the last timed write took to become durable.
   Duration disk_time() const { return election_timer_.disk_time(); }
   LogIndex commit() const { return commit_; }
