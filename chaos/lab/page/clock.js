@@ -101,6 +101,7 @@ function pauseWith(call) {
 
 export const pause = () => pauseWith({ name: "advance", body: { by: 0 } });
 export const step = () => pauseWith({ name: "step", body: {} });
+export const stepToRaftEvent = () => pauseWith({ name: "step", body: { raft: true } });
 /** @param {number} to microseconds */
 export const seek = (to) => pauseWith({ name: "seek", body: { to } });
 /** @param {unknown} link */
