@@ -13,6 +13,7 @@ import { setUpLink, showLink } from "./link.js";
 import { setUpMap, showMap } from "./map.js";
 import { showMessages } from "./messages.js";
 import { showNode } from "./node.js";
+import { showRaft } from "./raft.js";
 import { setUpTime, showTime } from "./timeline.js";
 import { showView } from "./views.js";
 import { showWhy } from "./why.js";
@@ -41,7 +42,7 @@ function show(scene, hasJumped = false) {
     document.body.classList.add("ready");
   }
   for (const id of /** @type {const} */ (["title", "error", "busy"])) setText(byId(id), scene[id]);
-  for (const part of [showControls, showMap, showLanes, showWhy, showMessages, showFollow, showNode]) part(scene);
+  for (const part of [showControls, showMap, showLanes, showWhy, showMessages, showFollow, showNode, showRaft]) part(scene);
   if (hasJumped) tell("");
   showLesson(scene, hasJumped);
   if (!sim) return;

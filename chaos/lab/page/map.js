@@ -3,7 +3,7 @@ import { act, splitOff, strike, tell } from "./api.js";
 import { byId, counted, fill, find, reducedMotion, set, setText, svg } from "./dom.js";
 import { between, centre, isInside, labelOffset, pathOf, placesOf } from "./geometry.js";
 import { openNode } from "./node.js";
-import { circle, crown, makeLegend, sideOf, square } from "./symbols.js";
+import { circle, crown, makeLegend, sideOf, square, timerRing } from "./symbols.js";
 
 /** @typedef {import("./types.js").Scene} Scene */
 /** @typedef {import("./geometry.js").Point} Point */
@@ -87,12 +87,17 @@ function makeLink(a, b) {
   return link;
 }
 
+/** @param {string} name */
+const voterOf = (name) => scene.sim?.raft?.nodes.find((it) => it.name === name);
+
 /** @param {import("./types.js").Node} node */
 function notesOf(node) {
   const kinds = scene.troubles.filter((it) => it.nodes.includes(node.name)).map((it) => it.kind);
   if (kinds.includes("kill")) return ["down"];
   if (kinds.includes("pause")) return ["paused"];
   const term = node.term > 0 ? `term ${node.term}` : "";
+  const voter = voterOf(node.name);
+  if (voter?.is_electing && voter.vote) return [term, `voted ${voter.vote}`];
   return [kinds.includes("clock") ? "clock skew" : term, node.hints > 0 ? counted(node.hints, "hint", "hints") : ""].filter(Boolean);
 }
 
@@ -103,7 +108,8 @@ function makeNode(index) {
   const label = svg("g", { class: "note", "aria-hidden": "true" });
   const group = svg("g", { id: `node-${name}`, "aria-expanded": "false" }, svg("circle", { r: 28 }), shape, svg("text", { y: 5 }, name),
                     svg("path", { class: "crown", d: crown, transform: "translate(0 -19) scale(.6)" }));
-  const place = svg("g", {}, pressable(group, () => openNode(name)), label);
+  const timer = svg("path", { id: `timer-${name}`, class: "timer", d: timerRing, pathLength: 100 });
+  const place = svg("g", {}, timer, pressable(group, () => openNode(name)), label);
   painters.push(() => {
     const role = scene.nodes[index].role.replace("pre_", "");
     const notes = notesOf(scene.nodes[index]);
@@ -112,6 +118,8 @@ function makeNode(index) {
     set(place, { transform: `translate(${x} ${y})` });
     set(group, { class: `node ${role}`, "aria-label": [name, role, ...notes, side === "minority" ? "in a minority" : ""].filter(Boolean).join(", ") });
     set(shape, { class: notes[0] === "down" || notes[0] === "paused" ? "stopped" : side, d: side === "majority" ? circle : square });
+    const left = Math.min(1, (voterOf(name)?.timer ?? 0) / (scene.sim?.raft?.timer_max ?? 1));
+    set(timer, { "stroke-dasharray": `${Math.ceil(100 * left)} 100` });
     const size = { width: letter.width * Math.max(0, ...notes.map((it) => it.length)), height: letter.height * notes.length };
     const offset = labelOffset({ x, y }, size);
     set(label, { transform: `translate(${offset.x} ${offset.y - size.height / 2})` });

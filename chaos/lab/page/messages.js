@@ -1,4 +1,5 @@
 // Says in sentences what the messages do: the latest ones in a list, a stepped one under the map.
+// Between steps, that caption tells the latest Raft event.
 import { currentSpeed, isRunning, refresh } from "./clock.js";
 import { byId, fill, html, inSeconds, inputOf, reducedMotion, set, setText } from "./dom.js";
 import { heldMessage } from "./flights.js";
@@ -7,6 +8,7 @@ const listedMax = 12;
 const instruction = "Draw a loop around nodes to split them off. Click a link to cut it, or a node to look inside.";
 const pausedInstruction = "Time is paused. Press Play or “Next message” to go on.";
 const readingMs = 2000;
+const eventMicroseconds = 5e6; // how long a Raft event stays in the caption
 
 const loadBox = inputOf("show-load");
 let isLoadDecided = false;
@@ -35,9 +37,15 @@ function captionedMessage(sim) {
   return sim.trails.flatMap((it) => it.steps).sort((a, b) => a.ends - b.ends).pop();
 }
 
+/** @param {import("./types.js").Simulated} sim */
+function captionedEvent({ raft, now }) {
+  const event = raft?.events.at(-1);
+  return event && now - event.at < eventMicroseconds ? { ...event, mode: "cp", dropped: false } : undefined;
+}
+
 /** @param {import("./types.js").Scene} scene */
 export function showMessages({ sim }) {
-  const said = sim && captionedMessage(sim);
+  const said = sim && (captionedMessage(sim) ?? captionedEvent(sim));
   setText(set(byId("caption"), { class: said ? `said ${said.dropped ? "dropped" : said.mode}` : "", "data-kind": said?.kind ?? "" }),
           said?.words ?? (sim && !isRunning && !sim.is_over ? pausedInstruction : instruction));
   if (!sim) return;

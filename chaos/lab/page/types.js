@@ -67,6 +67,36 @@
  * @property {{words: string, link: object}[]} branches that were left, the newest last
  * @property {Message[]} messages in flight, and the last ones before; ordered by `ends`
  * @property {Trail[]} trails of the followed write, one for each keyspace
+ * @property {Raft | null} raft of the first keyspace; null unless it is cp
+ */
+/**
+ * The Raft group of a keyspace's first partition (sim/raft_json.cc).
+ * @typedef {object} Raft
+ * @property {string} keyspace
+ * @property {number} timer_max the longest election timeout
+ * @property {number[]} indexes of the log entries that are shown, ascending, with gaps
+ * @property {Voter[]} nodes
+ * @property {RaftEvent[]} events the latest ones, the newest last
+ */
+/**
+ * @typedef {object} Voter
+ * @property {string} name
+ * @property {"follower" | "pre_candidate" | "candidate" | "leader" | "down"} role
+ * @property {number} term
+ * @property {string} vote in that term; empty: none
+ * @property {boolean} is_electing no node has won that term yet
+ * @property {number | null} timer the time left until it campaigns; null: it leads or is down
+ * @property {number} first the oldest index that is not compacted
+ * @property {number} commit
+ * @property {{entry: Entry | null, overwritten: Entry | null}[]} log one for each of `indexes`
+ */
+/** @typedef {{term: number, words: string}} Entry */
+/**
+ * @typedef {object} RaftEvent
+ * @property {number} at
+ * @property {"fault" | "timeout" | "candidate" | "split" | "elected" | "follows" | "uncommitted" |
+ *            "step-down" | "superseded" | "overwritten" | "outcome"} kind
+ * @property {string} words
  */
 /**
  * @typedef {object} Message

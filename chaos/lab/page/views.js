@@ -1,7 +1,7 @@
 // Switches between the views. The style sheet decides which panels each one shows.
 import { byId, set } from "./dom.js";
 
-const views = /** @type {const} */ (["explore", "course", "follow"]);
+const views = /** @type {const} */ (["explore", "course", "raft", "follow"]);
 
 /** @param {typeof views[number]} view */
 export function showView(view) {

@@ -28,7 +28,7 @@ Result<Playback> Playback::open(Simulation::Options options, Link link) {
 void Playback::run_until(Time time) {
   auto& actions = scenario_.actions;
   while (now() < time && !is_over()) {
-    is_quiet_ = false;
+    quiet_ = {};
     if (done_ == actions.size() || actions[done_].at > now()) {
       const Time whole_second = std::chrono::floor<std::chrono::seconds>(now()) + std::chrono::seconds(1);
       simulation_->run_until(std::min({time, whole_second, done_ < actions.size() ? actions[done_].at : time}));
@@ -57,12 +57,29 @@ void Playback::step(Shown shown) {
   while (!is_over() && now() < since + step_length_max) {
     const Time first = simulation_->wiretap().first_end_after(since, shown);
     if (first <= now()) return;
-    Time next = std::min(first, simulation_->next_event());
-    if (done_ < scenario_.actions.size())
-      next = std::min(next, std::max(scenario_.actions[done_].at, now()) + Instant(1));
-    run_until(std::chrono::ceil<Instant>(next));
+    run_towards(std::min(first, simulation_->next_event()));
   }
-  is_quiet_ = true;
+  quiet_ = "Time went on by 10 s, without a visible message. Inject a fault, or show heartbeats or load.";
+}
+
+void Playback::step_to_raft_event() {
+  if (now() < target_) return advance({});
+  const Time limit = now() + step_length_max;
+  const std::uint64_t before = simulation_->raft_event_count();
+  while (simulation_->raft_event_count() == before) {
+    if (is_over() || now() >= limit) {
+      quiet_ = "Time went on by 10 s, without a Raft event. Cut off the leader, heal, or split the vote.";
+      return;
+    }
+    run_towards(simulation_->next_event());
+  }
+}
+
+// Stops after the next action, if that comes first.
+void Playback::run_towards(Time time) {
+  if (done_ < scenario_.actions.size())
+    time = std::min(time, std::max(scenario_.actions[done_].at, now()) + Instant(1));
+  run_until(std::chrono::ceil<Instant>(time));
 }
 
 Result<void> Playback::seek(Time target) {
@@ -99,7 +116,7 @@ Result<std::string> Playback::act(const std::string& call, const Body& body) {
   scenario_ = std::move(longer);
   ++done_;
   played_ = now();
-  is_quiet_ = false;
+  quiet_ = {};
   warning_.clear();
   return acted;
 }
@@ -114,7 +131,7 @@ bool Playback::is_over() const {
 
 std::string Playback::notice() const {
   if (is_over()) return "A scenario ends after one simulated hour or 750,000 operations. Go back, or start again.";
-  return is_quiet_ ? "No visible message was sent in 10 s. Inject a fault, or show heartbeats or load." : warning_;
+  return quiet_.empty() ? warning_ : std::string(quiet_);
 }
 
 Link Playback::link() const {

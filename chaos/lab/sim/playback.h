@@ -14,7 +14,8 @@ class Playback {
 
   // Before the target is reached, this ignores `by` and runs a short part of the way.
   void advance(Duration by);
-  void step(Shown shown);
+  void step(Shown shown);  // to the next message
+  void step_to_raft_event();
   Result<void> seek(Time target);
   // Takes a scenario that is the same up to now, and was played until `whole.at`.
   void extend(Link whole);
@@ -32,6 +33,7 @@ class Playback {
 
  private:
   void run_until(Time time);
+  void run_towards(Time time);
 
   Simulation::Options options_;
   Scenario scenario_;
@@ -40,8 +42,8 @@ class Playback {
   Time target_{};
   std::string expected_;  // the digest at the target; empty: not known
   Time played_{};
-  std::string warning_;    // about the link
-  bool is_quiet_ = false;  // the last step has found no message
+  std::string warning_;     // about the link
+  std::string_view quiet_;  // says that the last step has found nothing
 };
 
 }  // namespace rift::chaos::lab

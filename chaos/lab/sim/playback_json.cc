@@ -60,8 +60,9 @@ std::string to_json(const Playback& playback, Shown shown, const std::vector<Lin
   for (const Message* message : simulation.wiretap().around(playback.now(), shown))
     part["messages"].push_back(message_json(*message));
   for (const Trail& trail : simulation.wiretap().trails) part["trails"].push_back(trail_json(trail, playback.now()));
-  return to_json(simulation.scene())
-      .insert(1, "\"sim\":" + part.dump(-1, ' ', false, json::error_handler_t::replace) + ",");
+  const std::string sim =
+      part.dump(-1, ' ', false, json::error_handler_t::replace).insert(1, "\"raft\":" + simulation.raft_json() + ",");
+  return to_json(simulation.scene()).insert(1, "\"sim\":" + sim + ",");
 }
 
 }  // namespace rift::chaos::lab

@@ -14,7 +14,7 @@ namespace {
 Result<Scenario::Action> read_link_action(const Body& body) {
   const Time at = TRY(time_in(body, "at"));
   if (at >= Time(scenario_length_max)) return fail(Code::invalid, "it has an action after the limit of one hour");
-  for (const char* call : {"strike", "heal", "settings", "key", "follow"}) {
+  for (const char* call : {"strike", "heal", "settings", "key", "follow", "split-vote"}) {
     if (!body.has(call)) continue;
     const Body fields = TRY(body.object(call));
     return Scenario::Action{.at = at, .call = call, .body = fields};
@@ -68,6 +68,7 @@ std::string in_words(const Scenario::Action& action) {
   const auto field = [&](const char* name) { return report::printable(body.text(name).value_or(""), 60); };
   if (action.call == "strike") return fmt::format("{} {}", field("action"), field("where"));
   if (action.call == "heal") return "heal";
+  if (action.call == "split-vote") return "split the vote";
   if (action.call == "follow") return "follow a write via " + field("node");
   if (action.call == "key") return fmt::format("{} {}", body.has("value") ? "write" : "read", field("key"));
   return body.has("keyspace") ? "change the level of " + field("keyspace") : "change the load";

@@ -80,7 +80,11 @@ class Session::Impl {
       if (const auto opened = open_link(body); !opened)
         return fail(Code::invalid, "this link is not valid: " + opened.error().detail);
     }
-    name == "step" ? playback_->step(shown) : playback_->advance(by);
+    if (name != "step") {
+      playback_->advance(by);
+    } else {
+      body.flag("raft") ? playback_->step_to_raft_event() : playback_->step(shown);
+    }
     return to_json(*playback_, shown, branches_);
   }
 

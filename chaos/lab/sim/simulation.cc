@@ -5,6 +5,8 @@
 #include "base/hash.h"
 #include "base/node_list.h"
 #include "chaos/experiment/file.h"
+#include "chaos/lab/sim/raft_json.h"
+#include "chaos/report/words.h"
 #include "history/lines.h"
 
 namespace rift::chaos::lab {
@@ -60,11 +62,27 @@ Simulation::Simulation(const Options& options, std::unique_ptr<run::SimStage> st
                  .key_prefix = load::traffic_key_prefix,
                  .audit_store = &disks_,
                  .on_end = [this](const history::Operation& op) { note(op); }},
-                stage_->store()) {
+                clients_) {
+  if (const auto& first = observer_.scene().keyspaces.front(); first.mode == Mode::cp)
+    raft_.emplace(*this, *map_->find(first.name));
   journal_.note(operator_.desk().settings, Time());
   stage_->cluster().network().tap([this](NodeId from, NodeId to, const Bytes& frame, std::optional<Duration> takes) {
     wiretap_.note({from, to}, frame, now(), takes);
+    look_at_raft();
   });
+}
+
+Simulation::RaftParts::RaftParts(Simulation& simulation, const topology::Keyspace& keyspace)
+    : group(simulation.stage_->cluster(), keyspace),
+      events(group),
+      split_vote(group, simulation.injector_, events, [&simulation] { return simulation.now(); }) {}
+
+void Simulation::Clients::submit(const load::Ask& ask, Done done) {
+  simulation_.stage_->store().submit(
+      ask, [this, request = ask.request, done = std::move(done)](const Response& response, Time now) {
+        if (simulation_.raft_) simulation_.raft_->events.note_response(request, response.outcome);
+        done(response, now);
+      });
 }
 
 void Simulation::run_until(Time time) {
@@ -96,7 +114,14 @@ void Simulation::pass(Time until) {
 void Simulation::next_instant() {
   wiretap_.drop_in_flight(injector_.situation(), now());
   pass(now() + Instant(1));
+  look_at_raft();
 }
+
+void Simulation::look_at_raft() {
+  if (raft_) raft_->events.look(now());
+}
+
+std::string Simulation::raft_json() const { return raft_ ? lab::raft_json(raft_->group, raft_->events) : "null"; }
 
 std::map<NodeId, NodeStatus> Simulation::statuses() const {
   std::map<NodeId, NodeStatus> all;
@@ -111,6 +136,8 @@ void Simulation::look() {
   observer_.look(statuses(), now());
   for (Trail& trail : wiretap_.trails) trail.note_copies(disks_.copies(trail.keyspace(), trail.request().key), now());
   operator_.set_leaders(observer_.scene().leaders());
+  look_at_raft();
+  if (raft_) raft_->split_vote.tick();
   operator_.tick(now());
   take_desk();
 }
@@ -118,6 +145,12 @@ void Simulation::look() {
 void Simulation::take_desk() {
   const Desk& before = observer_.scene().desk;
   const Desk& desk = operator_.desk();
+  if (raft_ && desk.situation != before.situation) {
+    const Situation& situation = injector_.situation();
+    raft_->events.note_situation(
+        situation, situation.is_whole() ? "All faults are healed." : report::capitalized(in_words(situation)) + ".",
+        now());
+  }
   if (desk.settings != before.settings || desk.situation != before.situation) next_instant();
   journal_.note(desk.settings, now());
   observer_.take(desk, now());
@@ -153,6 +186,7 @@ Result<std::string> Simulation::act(const std::string& call, const Body& body) {
 Result<std::string> Simulation::carry_out(const std::string& call, const Body& body) {
   if (call == "key") return use_key(body);
   if (call == "follow") return follow(body);
+  if (call == "split-vote") return split_vote();
   return done_json(TRY(operate(operator_, call, body, now())));
 }
 
@@ -161,11 +195,10 @@ void Simulation::send(const load::SingleRequest& request, const std::function<vo
   journal_.note(request, now());
   load::Action action = load::action_of(request);
   action.record.scheduled = action.record.invoke = now();
-  load::perform(std::move(action), stage_->store(),
-                [this, done](const auto& op, const auto&, const Response& response) {
-                  note(op);
-                  done(response);
-                });
+  load::perform(std::move(action), clients_, [this, done](const auto& op, const auto&, const Response& response) {
+    note(op);
+    done(response);
+  });
 }
 
 Result<void> Simulation::check_is_up(NodeId node) const {
@@ -209,6 +242,13 @@ Result<std::string> Simulation::follow(const Body& body) {
     wiretap_.trails.emplace_back(*map_->find(keyspace.name), request, now());
     send(request, [this, number](const Response& response) { wiretap_.trails[number].note_response(response, now()); });
   }
+  return done_json({});
+}
+
+Result<std::string> Simulation::split_vote() {
+  if (!raft_) return fail(Code::invalid, "a split vote needs a cp keyspace");
+  TRY(raft_->split_vote.begin(statuses()));
+  operator_.tick(now());
   return done_json({});
 }
 

@@ -7,6 +7,7 @@
 #include "chaos/lab/observer.h"
 #include "chaos/lab/sim/disk_reader.h"
 #include "chaos/lab/sim/sim_injector.h"
+#include "chaos/lab/sim/split_vote.h"
 #include "chaos/lab/sim/wiretap.h"
 
 namespace rift::chaos::lab {
@@ -27,21 +28,42 @@ class Simulation {
   // May end a few instants later, if a lesson injects a fault just then.
   void run_until(Time time);
   Time next_event() const;  // nothing is sent before
-  // Carries out "strike", "heal", "settings", "key" or "follow". Time passes if it has an effect.
+  // Carries out "strike", "heal", "settings", "key", "follow" or "split-vote". Time passes if it
+  // has an effect.
   Result<std::string> act(const std::string& call, const Body& body);
   // Answers "why", "copies", "node", "experiment" and "history". Returns nothing for other calls.
   std::optional<Result<std::string>> inspect(const std::string& call, const Body& body);
 
   Scene scene() const;
   const Wiretap& wiretap() const { return wiretap_; }
+  std::string raft_json() const;  // "null" without a cp keyspace
+  std::uint64_t raft_event_count() const { return raft_ ? raft_->events.count() : 0; }
   std::uint64_t operations() const { return operations_; }
   std::string digest() const;  // of all operations and messages so far
 
  private:
+  // The Raft group of the first cp keyspace.
+  struct RaftParts {
+    RaftParts(Simulation& simulation, const topology::Keyspace& keyspace);
+    RaftGroup group;
+    RaftEvents events;
+    SplitVote split_vote;
+  };
+  // Passes requests on to the cluster, and shows their outcomes to the Raft events.
+  class Clients final : public load::Store {
+   public:
+    explicit Clients(Simulation& simulation) : simulation_(simulation) {}
+    void submit(const load::Ask& ask, Done done) override;
+
+   private:
+    Simulation& simulation_;
+  };
+
   Simulation(const Options& options, std::unique_ptr<run::SimStage> stage, Journal journal);
   void pass(Time until);
   void next_instant();
   void look();
+  void look_at_raft();
   void take_desk();
   std::map<NodeId, NodeStatus> statuses() const;
   void note(const history::Operation& op);
@@ -50,6 +72,7 @@ class Simulation {
   Result<void> check_is_up(NodeId node) const;
   Result<std::string> use_key(const Body& body);
   Result<std::string> follow(const Body& body);
+  Result<std::string> split_vote();
   Result<std::string> show_copies(const Body& body);
   Result<std::string> show_node(const Body& body);
 
@@ -60,6 +83,8 @@ class Simulation {
   SimInjector injector_;
   DiskReader disks_;
   Wiretap wiretap_;
+  std::optional<RaftParts> raft_;
+  Clients clients_{*this};
   Operator operator_;
   Observer observer_;
   Time next_look_{};
