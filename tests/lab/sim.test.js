@@ -118,6 +118,91 @@ test("cut, step through the election, heal, go back, branch, and send the link",
   await close();
 });
 
+/**
+ * Presses "Next event" until the newest Raft event is of this kind.
+ * @param {Page} page
+ * @param {string} kind
+ */
+async function stepToEvent(page, kind) {
+  for (let steps = 0; (await page.locator(`#raft-events [data-kind=${kind}]`).count()) === 0; steps++) {
+    assert.ok(steps < 30, `no event "${kind}" in:\n${await page.locator("#raft-events").innerText()}`);
+    await press(page, "Next event");
+    await settled(page);
+  }
+}
+
+/**
+ * The shares of the rings on the map, from 0 to 100.
+ * @param {Page} page
+ */
+const timersOf = (page) => page.locator("#graph .timer").evaluateAll((all) => all.map((it) => parseInt(it.getAttribute("stroke-dasharray") ?? "")));
+
+test("the timers run down, the vote splits, a link shows it again, and a later term has a leader", async (t) => {
+  const url = await urlOf(t);
+  const { page, close } = await openPage(t, url + start, { reducedMotion: "reduce" });
+  await goTo(page, 2);
+  const reset = await timersOf(page);
+  assert.equal(reset.filter((it) => it > 40).length, 4, `heartbeats reset the timers of the followers: ${reset}`);
+  await press(page, "Raft");
+  await press(page, "Split the vote");
+  await shows(page, "#raft-events", /kills the leader/);
+  await goTo(page, 2.1);
+  const early = await timersOf(page);
+  await goTo(page, 2.4);
+  const late = await timersOf(page);
+  assert.equal(late.filter((it, i) => Math.abs(early[i] - it - 30) <= 1).length, 4, `${early}, and 0.3 s later ${late}`);
+
+  await stepToEvent(page, "split");
+  await shows(page, "#caption", /vote of term \d+ is split/);
+  const votes = (await page.locator(".note text", { hasText: "voted" }).allTextContents()).sort();
+  assert.deepEqual(votes, [votes[0], votes[0], votes[3], votes[3]]);
+  assert.notEqual(votes[0], votes[3]);
+  assert.equal(await page.locator(".node.leader").count(), 0);
+  assert.deepEqual(await page.evaluate(touchingLabels), []);
+  await inspectSizes(page, "split-vote");
+  const split = await page.locator("#raft").innerText();
+  await page.reload();
+  await press(page, "Raft");
+  await settled(page);
+  assert.equal(await page.locator("#raft").innerText(), split);
+
+  await stepToEvent(page, "elected");
+  const [splitTerm, wonTerm] = (await page.locator("#raft-events").locator("[data-kind=split], [data-kind=elected]").allTextContents())
+    .map((it) => Number(/term (\d+)/.exec(it)?.[1]));
+  assert.ok(wonTerm > splitTerm);
+  await page.locator("#raft-events [data-kind=split] button").click();
+  await settled(page);
+  assert.equal(await page.locator("#raft").innerText(), split);
+  await close();
+});
+
+test("the logs show an isolated leader's entries, and how they are overwritten", async (t) => {
+  const link = fragmentOf({ seed: 7, lesson: "lesson-overwritten-entries" });
+  const { page, close } = await openPage(t, (await urlOf(t)) + link, { reducedMotion: "reduce" });
+  await stepToEvent(page, "uncommitted");
+  await shows(page, "#caption", /has appended entry \d+ \(put .*cannot commit/);
+  const column = await page.locator("#logs th.leader").evaluate((it) => /** @type {HTMLTableCellElement} */ (it).cellIndex + 1);
+  await shows(page, `#logs td:nth-child(${column}) .entry.open`, /^\d+put value/);
+  await stepToEvent(page, "superseded");
+  await goTo(page, 6);
+  await inspectSizes(page, "conflict");
+  const row = page.locator("#logs tr", { has: page.locator(`td:nth-child(${column}) .entry.open`) }).last();
+  const index = await row.locator("th").innerText();
+  const [old] = await row.locator(".open b").allTextContents();
+  const others = await row.locator(".committed b").allTextContents();
+  assert.equal(others.filter((term) => Number(term) > Number(old)).length, 4, `index ${index}: ${old} beside ${others}`);
+
+  await stepToEvent(page, "outcome");
+  await shows(page, "#caption", /told “unknown”.*None was told “done”/);
+  await goTo(page, 14.5);
+  await shows(page, "#outcome", /overwritten.*Measured/);
+  const same = page.locator("#logs tr", { has: page.getByRole("rowheader", { name: index, exact: true }) });
+  assert.deepEqual(await same.locator(".committed b").allTextContents(), Array(5).fill(others[0]));
+  assert.match(await same.locator("s").innerText(), new RegExp(`^${old} put`));
+  await inspectSizes(page, "overwritten");
+  await close();
+});
+
 test("a write is followed into a cut, and its hint to the owner", async (t) => {
   const url = await urlOf(t);
   const { page, close } = await openPage(t, url + start);
@@ -292,5 +377,7 @@ test("labels touch nothing, from 3 to 9 nodes", async (t) => {
     }
   }
   await inspect(page, "sim-nine-1366");
+  await press(page, "Raft");
+  await inspectSizes(page, "nine-logs");
   await close();
 });
