@@ -190,6 +190,8 @@ std::vector<std::string> Measures::sentences(const std::string& lesson, const Sc
   if (lesson == "lesson-replicas")
     return {say.copies(), say.service("bank", Of::reads), say.service("carts", Of::reads)};
   if (lesson == "lesson-4-leader") return {say.election(), say.pauses()};
+  if (lesson == "lesson-overwritten-entries")
+    return {say.election(), say.service("bank", Of::writes), say.lost("bank")};
   if (lesson == "lesson-1-sides" || lesson == "lesson-5-no-majority")
     return {say.service("bank"), say.service("carts")};
   if (lesson == "lesson-2-old-reads") return {say.stale("bank", n5), say.stale("carts", n5)};
