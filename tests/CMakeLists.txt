@@ -28,6 +28,7 @@ set(libraries_of_chaos_lab nlohmann_json::nlohmann_json)
 set(libraries_of_rpc rift_proto_stubs)
 set(whole_course *LabWholeCourse*)
 set(filter_of_chaos_lab --gtest_filter=-${whole_course})
+string(APPEND filter_of_chaos_lab ":LabRaftSeeds.*")
 foreach(module IN LISTS modules)
   if(NOT EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/unit/${module}")
     continue()
@@ -50,6 +51,9 @@ foreach(module IN LISTS modules)
   rift_entry(unit.${module}_test COMMAND ${module}_test ${filter_of_${module}} NEEDS ${module}_test ${kind})
 endforeach()
 rift_entry(sim.course COMMAND chaos_lab_test --gtest_filter=${whole_course} NEEDS chaos_lab_test BUSY LONG TIMEOUT 1800)
+
+# Split votes and overwritten entries in the lab, on many seeds.
+rift_entry(sim.lab_raft COMMAND chaos_lab_test --gtest_filter=LabRaftSeeds.* NEEDS chaos_lab_test BUSY LONG TIMEOUT 900)
 
 # The public server and the SDK against each other, over loopback, with a map behind them.
 rift_test_program(api_client_test DEPS api client sdk PRIVATE rift_proto_stubs rift_asio SOURCES "unit/api_client/*_test.cc")

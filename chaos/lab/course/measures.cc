@@ -21,6 +21,7 @@ Measures::Reading Measures::reading_of(const Scene& scene) {
   Reading reading{.at = scene.now, .leader = scene.leader("bank")};
   if (reading.leader) reading.term = scene.replica("bank", *reading.leader)->term;
   for (const NodeId node : scene.desk.situation.nodes) {
+    if (const ReplicaStatus* bank = scene.replica("bank", node)) reading.uncommitted[node] = bank->last - bank->commit;
     const ReplicaStatus* replica = scene.replica("carts", node);
     if (replica == nullptr) continue;
     reading.hints += replica->hints;
@@ -117,6 +118,14 @@ class Measures::Wording {
     return fmt::format("Before the fault, {}; then {}.", led(measures_.before_), led(measures_.during_));
   }
 
+  std::string uncommitted() const {
+    const auto& counts = measures_.during_.uncommitted;
+    const auto found = counts.find(measures_.before_.leader.value_or(NodeId()));
+    if (found == counts.end()) return {};
+    return fmt::format("Until the heal, the log of {} ended with {}.", to_string(found->first),
+                       counted(found->second, "uncommitted entry", "uncommitted entries"));
+  }
+
   std::string copies() const {
     std::vector<std::uint64_t> keys;
     for (const auto& [node, count] : counter(measures_.before_, "keys")) keys.push_back(count);
@@ -202,6 +211,7 @@ std::vector<std::string> Measures::figures_of(const std::string& lesson, const S
   if (lesson == "lesson-replicas")
     return {say.copies(), say.service("bank", Of::reads), say.service("carts", Of::reads)};
   if (lesson == "lesson-4-leader") return {say.election(), say.pauses(), say.no_loss("bank")};
+  if (lesson == "lesson-overwritten-entries") return {say.election(), say.uncommitted(), say.no_loss("bank")};
   if (lesson == "lesson-1-sides" || lesson == "lesson-5-no-majority")
     return {say.service("bank"), say.service("carts")};
   if (lesson == "lesson-2-old-reads") return {say.stale("bank", n5), say.stale("carts", n5)};

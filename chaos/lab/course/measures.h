@@ -41,6 +41,7 @@ class Measures {
     Time at{};
     std::optional<NodeId> leader{};  // of bank
     Term term{};
+    std::map<NodeId, std::uint64_t> uncommitted{};                      // log entries of bank
     std::uint64_t hints = 0;                                            // pending in carts
     std::map<std::string, std::map<NodeId, std::uint64_t>> counters{};  // of carts
   };
