@@ -20,6 +20,7 @@ const calls = [];
 let show;
 let isReplaying = false;
 let isCalling = false;
+let heldUntil = 0;
 let lastTick = 0;
 let timer = 0;
 let shownTime = 0;
@@ -85,8 +86,14 @@ function enqueue(call) {
 function tick() {
   const elapsedMs = Math.min(tickMsMax, performance.now() - lastTick);
   lastTick = performance.now();
-  enqueue({ name: "advance", body: { by: Math.round(1000 * elapsedMs * currentSpeed()) } });
+  const by = lastTick < heldUntil ? 0 : Math.round(1000 * elapsedMs * currentSpeed());
+  enqueue({ name: "advance", body: { by, raft: waitsAtRaftEvents() } });
 }
+
+/** Only while the events are on the page, and not in fast motion. */
+export const waitsAtRaftEvents = () => inputOf("wait").checked && inputOf("wait").offsetParent !== null && currentSpeed() <= 1;
+/** @param {number} ms for which time stands still, although it is running */
+export const hold = (ms) => void (heldUntil = performance.now() + ms);
 
 /** Fetches the scene without moving time. */
 export const refresh = () => enqueue({ name: "advance", body: { by: 0 } });
