@@ -203,6 +203,36 @@ test("the logs show an isolated leader's entries, and how they are overwritten",
   await close();
 });
 
+test("on a phone, the lesson plays beside its logs and waits at each event", async (t) => {
+  const { page, close } = await openPage(t, (await urlOf(t)) + start, { viewport: { width: 390, height: 844 }, reducedMotion: "reduce" });
+  await press(page, "Course");
+  await page.locator("#lesson-name").selectOption({ label: await page.locator("#lesson-name option", { hasText: "isolated leader" }).innerText() });
+  // These events are milliseconds apart, so only a page that waits shows each one as the newest.
+  await page.evaluate(`window.kinds = new Set(); new MutationObserver(() => kinds.add(document.querySelector("#raft-events li:last-child").dataset.kind))
+    .observe(document.getElementById("raft-events"), { childList: true })`);
+  await page.locator("#choices button").first().click();
+  await page.locator("#raft-events [data-kind=superseded]").waitFor();
+  await press(page, "Pause");
+  const kinds = await page.evaluate("[...kinds].join()");
+  for (const kind of ["uncommitted", "candidate", "elected"]) assert.match(String(kinds), new RegExp(kind));
+  const fold = (await page.locator("#time").boundingBox()) ?? assert.fail();
+  for (const selector of ["#logs", "#raft-events li:last-child"]) {
+    const box = (await page.locator(selector).boundingBox()) ?? assert.fail();
+    assert.ok(box.y >= 0 && box.y + box.height <= fold.y, `${selector} is not on the screen`);
+  }
+  await inspect(page, "sim-logs-lesson-390");
+  await close();
+});
+
+test("on real processes, the Raft view asks for the simulator", { skip: Boolean(folder) }, async (t) => {
+  const { page, close } = await openPage(t, (await startLab(t, ["lab", "--nodes", "3"])).url);
+  await press(page, "Raft");
+  await shows(page, "#no-raft:visible", /need the simulator.*rift lab --on sim/);
+  assert.ok(await page.locator("#split-vote").isHidden());
+  assert.deepEqual(await timersOf(page), [0, 0, 0]);
+  await close();
+});
+
 test("a write is followed into a cut, and its hint to the owner", async (t) => {
   const url = await urlOf(t);
   const { page, close } = await openPage(t, url + start);

@@ -34,7 +34,7 @@ export function placesOf(sides) {
 export function labelOffset(node, { width, height }) {
   const angle = Math.atan2((node.y - centre.y) / radius.y ** 2, (node.x - centre.x) / radius.x ** 2);
   const [x, y] = [Math.cos(angle), Math.sin(angle)];
-  const distance = 33 + (Math.abs(x) * width + Math.abs(y) * height) / 2;
+  const distance = 35 + (Math.abs(x) * width + Math.abs(y) * height) / 2;
   return { x: x * distance, y: y * distance };
 }
 

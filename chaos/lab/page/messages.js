@@ -40,7 +40,9 @@ function captionedMessage(sim) {
 /** @param {import("./types.js").Simulated} sim */
 function captionedEvent({ raft, now }) {
   const event = raft?.events.at(-1);
-  return event && now - event.at < eventMicroseconds ? { ...event, mode: "cp", dropped: false } : undefined;
+  if (!raft || !event || now - event.at >= eventMicroseconds) return undefined;
+  const words = raft.events.filter((it) => it.at === event.at).map((it) => it.words).join(" ");
+  return { kind: event.kind, words, mode: "cp", dropped: false };
 }
 
 /** @param {import("./types.js").Scene} scene */

@@ -1,6 +1,6 @@
 // The Raft view: the logs of all nodes side by side, and what has happened to them in sentences.
 import { act, strike } from "./api.js";
-import { run, seek, stepToRaftEvent } from "./clock.js";
+import { hold, isRunning, run, seek, stepToRaftEvent, waitsAtRaftEvents } from "./clock.js";
 import { button, byId, fill, grouped, html, inSeconds, set, setText } from "./dom.js";
 
 /** @typedef {import("./types.js").Raft} Raft */
@@ -9,6 +9,8 @@ import { button, byId, fill, grouped, html, inSeconds, set, setText } from "./do
 const lessonWithLogs = "lesson-overwritten-entries";
 const termColours = 5; // in raft.css
 const splitVoteSpeed = 0.25;
+const readingMsPerLetter = 25;
+const phone = matchMedia("(max-width: 600px)");
 const withoutSimulator = ["The logs, election timers and split votes need the simulator, because real processes do not expose them. Run ",
                           html("code", {}, "rift lab --on sim"), "."];
 const withoutCp = ["This cluster has no cp keyspace, and ap keyspaces do not use Raft."];
@@ -20,6 +22,9 @@ const facts = [
   ["timer", (node) => (node.timer === null ? "–" : `${Math.ceil(node.timer / 1000)} ms`)],
 ];
 
+/** @param {string} words of an entry, too long for a cell */
+const shortened = (words) => words.replace(/^conditional /, "").replace(" lab/", " ");
+
 /**
  * @param {Voter} node
  * @param {number} index
@@ -27,13 +32,13 @@ const facts = [
  */
 function makeCell({ log, first, commit }, index, row) {
   const { entry, overwritten } = log[row];
-  const old = overwritten ? html("s", { title: `overwritten: ${overwritten.words}` }, `${overwritten.term} ${overwritten.words}`) : "";
+  const old = overwritten ? html("s", { title: `overwritten: ${overwritten.words}` }, `${overwritten.term} ${shortened(overwritten.words)}`) : "";
   if (!entry) return html("td", {}, index < first ? html("small", {}, "compacted") : "", old);
   const isCommitted = index <= commit;
   const words = `term ${entry.term}, ${isCommitted ? "committed" : "not committed"}: ${entry.words}`;
   const look = `entry term-${entry.term % termColours} ${isCommitted ? "committed" : "open"}`;
   return html("td", {}, html("span", { class: look, role: "img", title: words },
-                             html("b", {}, String(entry.term)), html("span", {}, entry.words.replace(/ lab\//, " "))), old);
+                             html("b", {}, String(entry.term)), html("span", {}, shortened(entry.words))), old);
 }
 
 /** @param {Raft} raft */
@@ -57,16 +62,22 @@ function makeEvent({ at, kind, words }) {
 
 /** @param {import("./types.js").Scene} scene */
 export function showRaft({ sim, playing, finished }) {
+  const hadLogs = document.body.classList.contains("lesson-with-logs");
   document.body.classList.toggle("lesson-with-logs", [playing.name, finished.name].includes(lessonWithLogs));
   const raft = sim?.raft;
   byId("raft-logs").hidden = byId("raft-story").hidden = !raft;
   byId("no-raft").hidden = Boolean(raft);
   if (!raft) return void fill(byId("no-raft"), Boolean(sim), () => (sim ? withoutCp : withoutSimulator));
   setText(byId("logs-title"), `The Raft logs of ${raft.keyspace}`);
+  byId("logs").style.setProperty("--nodes", String(raft.nodes.length));
   fill(byId("logs"), [raft.nodes, raft.indexes], () => rowsOf(raft));
   const list = byId("raft-events");
   const advice = html("li", { class: "quiet" }, "Cut off the leader, or split the vote. Elections and overwritten entries appear here.");
-  if (fill(list, raft.events, () => (raft.events.length > 0 ? raft.events.map(makeEvent) : [advice]))) showNewestEvent();
+  const hasNews = fill(list, raft.events, () => (raft.events.length > 0 ? raft.events.map(makeEvent) : [advice]));
+  if (hasNews) showNewestEvent();
+  const unread = raft.events.filter((it) => it.at === sim.now).map((it) => it.words).join(" ");
+  if (hasNews && isRunning && waitsAtRaftEvents()) hold(readingMsPerLetter * unread.length);
+  if (!hadLogs && playing.name === lessonWithLogs && phone.matches) byId("raft").scrollIntoView();
 }
 
 function showNewestEvent() {

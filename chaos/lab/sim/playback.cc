@@ -62,17 +62,20 @@ void Playback::step(Shown shown) {
   quiet_ = "Time went on by 10 s, without a visible message. Inject a fault, or show heartbeats or load.";
 }
 
+void Playback::advance_to_raft_event(Duration by) {
+  if (now() < target_) return advance({});
+  const Time limit = now() + by;
+  const std::uint64_t before = simulation_->raft_event_count();
+  while (!is_over() && now() < limit && simulation_->raft_event_count() == before)
+    run_towards(std::min(limit, simulation_->next_event()));
+}
+
 void Playback::step_to_raft_event() {
   if (now() < target_) return advance({});
-  const Time limit = now() + step_length_max;
   const std::uint64_t before = simulation_->raft_event_count();
-  while (simulation_->raft_event_count() == before) {
-    if (is_over() || now() >= limit) {
-      quiet_ = "Time went on by 10 s, without a Raft event. Cut off the leader, heal, or split the vote.";
-      return;
-    }
-    run_towards(simulation_->next_event());
-  }
+  advance_to_raft_event(step_length_max);
+  if (simulation_->raft_event_count() == before)
+    quiet_ = "Time went on by 10 s, without a Raft event. Cut off the leader, heal, or split the vote.";
 }
 
 // Stops after the next action, if that comes first.

@@ -14,7 +14,8 @@ class Playback {
 
   // Before the target is reached, this ignores `by` and runs a short part of the way.
   void advance(Duration by);
-  void step(Shown shown);  // to the next message
+  void advance_to_raft_event(Duration by);  // the same, but it stops at the first one
+  void step(Shown shown);                   // to the next message
   void step_to_raft_event();
   Result<void> seek(Time target);
   // Takes a scenario that is the same up to now, and was played until `whole.at`.

@@ -22,7 +22,8 @@ std::string entries_words(const UncommittedEntries::Entries& entries) {
   const Term first = entries.front().term;
   const Term last = entries.back().term;
   return (low.index == high.index ? fmt::format("entry {}", low.index.value())
-                                  : fmt::format("entries {} to {}", low.index.value(), high.index.value())) +
+                                  : fmt::format("entries {} {} {}", low.index.value(),
+                                                high.index == next(low.index) ? "and" : "to", high.index.value())) +
          (first == last ? fmt::format(" of term {}", first.value())
                         : fmt::format(" of terms {} to {}", first.value(), last.value()));
 }
@@ -177,7 +178,7 @@ void RaftEvents::check_votes() {
     open += state.is_up && (state.term < term || state.vote == NodeId()) ? 1 : 0;
     const fault::Nodes voters = voters_of(node, term);
     most = std::max(most, voters.size());
-    if (!voters.empty()) counts.push_back(fmt::format("{} for {}", report::listed(voters), to_string(node)));
+    if (!voters.empty()) counts.push_back(fmt::format("{} voted for {}", report::listed(voters), to_string(node)));
   }
   if (counts.size() < 2 || most + open >= group_.majority()) return;
   split_term_ = term;

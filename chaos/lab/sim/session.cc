@@ -80,10 +80,10 @@ class Session::Impl {
       if (const auto opened = open_link(body); !opened)
         return fail(Code::invalid, "this link is not valid: " + opened.error().detail);
     }
-    if (name != "step") {
-      playback_->advance(by);
+    if (body.flag("raft")) {
+      name == "step" ? playback_->step_to_raft_event() : playback_->advance_to_raft_event(by);
     } else {
-      body.flag("raft") ? playback_->step_to_raft_event() : playback_->step(shown);
+      name == "step" ? playback_->step(shown) : playback_->advance(by);
     }
     return to_json(*playback_, shown, branches_);
   }
