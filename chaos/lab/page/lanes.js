@@ -39,12 +39,14 @@ function span() {
 const inWords = (counts) => counts.filter(([count]) => count > 0).map(([count, words]) => `${grouped(count)} ${words}`);
 
 /**
- * All failed requests make one figure, so that an outage reads the same in every keyspace.
+ * All failed requests make one figure, so that an outage reads the same in every keyspace. A node
+ * that has only waited for a new leader must not read like one that is cut off.
  * @param {import("./types.js").Row} row
  */
 function costsOf({ totals, waiting }) {
   const unserved = failures.reduce((sum, [mark]) => sum + totals[mark], 0);
-  return inWords([[unserved, "unserved"], [waiting, "waiting"], [totals.lost, "lost"], [totals.stale, "stale"], [totals.waited, "slow"]]);
+  const failure = unserved === totals.election ? "in election" : "unserved";
+  return inWords([[unserved, failure], [waiting, "waiting"], [totals.lost, "lost"], [totals.stale, "stale"], [totals.waited, "slow"]]);
 }
 
 /**
