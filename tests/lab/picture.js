@@ -5,7 +5,7 @@ import { writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import test from "node:test";
 import { PNG } from "pngjs";
-import { fragmentOf, goTo, openPage, press, settled, shows, startLab } from "./lab.js";
+import { fragmentOf, goTo, openPage, press, settled, shows, startLab, stepUntil } from "./lab.js";
 
 const { GIFEncoder, applyPalette, quantize } = createRequire(import.meta.url)("gifenc");
 const docs = new URL("../../docs/", import.meta.url);
@@ -35,6 +35,23 @@ function gifOf(frames, sample) {
   return gif.bytes();
 }
 
+/**
+ * What a frame must not show: a refusal of the majority, or a cut-off node that bank serves.
+ * @param {import("playwright-core").Page} page
+ */
+async function checkFrame(page) {
+  const cutOff = await page.locator(".node:has(.minority)").allTextContents();
+  if (cutOff.length === 0) return;
+  const service = await page.locator("#service-bank").innerText();
+  const refused = /(?:refuses|does not respond to) ([^(]*)/.exec(service)?.[1] ?? "";
+  assert.doesNotMatch(service, /all clients/);
+  for (const node of await page.locator(".node").allTextContents()) {
+    const row = await page.locator(`#row-bank-${node}`).innerText();
+    if (cutOff.includes(node)) assert.match(row, /waiting|unserved|^0 served/, node);
+    else assert.ok(!refused.includes(node) && !row.includes("unserved"), `${node}: ${row}; ${service}`);
+  }
+}
+
 test("a split, an election message by message, and the heal", async (t) => {
   const lab = await startLab(t, ["lab", "--on", "sim"]);
   const { page, close } = await openPage(t, lab.url + fragmentOf({ seed: 7 }));
@@ -47,10 +64,12 @@ test("a split, an election message by message, and the heal", async (t) => {
     for (let i = 1; i <= count; i++) {
       for (let tick = 0; tick < ticks; tick++) await settled(page).then(() => page.clock.runFor(100));
       await settled(page);
+      await checkFrame(page);
       frames.push({ png: await page.screenshot({ caret: "initial" }), delay: 100 * ticks + (i === count ? restMs : 0) });
     }
   }
   await goTo(page, 6);
+  await page.locator("#moment").blur();
   await film({ restMs: 1000 });
   await page.locator("#show-more").click();
   for (const node of [".node.leader", ".node:not(.leader)"])
@@ -59,10 +78,13 @@ test("a split, an election message by message, and the heal", async (t) => {
   await page.evaluate(() => scrollTo(0, 0));
   await page.mouse.move(0, 0);
   await shows(page, "#title", /cut off/);
-  await film({ count: 4, restMs: 500 });
-  for (let i = 0; i < 6; i++) {
-    await press(page, "Next message");
-    await film({ count: 5, restMs: 700 });
+  // The election timers run down.
+  await page.locator("#speed").selectOption("0.25");
+  await press(page, "Play");
+  await film({ count: 5, ticks: 3 });
+  for (const caption of [/for its vote\.$/, /votes for/, /has won term.*\d\.$/]) {
+    await stepUntil(page, caption);
+    await film({ count: 3, restMs: 1100 });
   }
   await page.locator("#speed").selectOption("10");
   await press(page, "Play");

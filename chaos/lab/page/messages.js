@@ -41,6 +41,7 @@ function captionedMessage(sim) {
 function captionedEvent({ raft, now }) {
   const event = raft?.events.at(-1);
   if (!raft || !event || now - event.at >= eventMicroseconds) return undefined;
+  if (event.kind === "fault" && byId("raft").offsetParent === null) return undefined; // the title says it
   const words = raft.events.filter((it) => it.at === event.at).map((it) => it.words).join(" ");
   return { kind: event.kind, words, mode: "cp", dropped: false };
 }

@@ -10,7 +10,6 @@ const lessonWithLogs = "lesson-overwritten-entries";
 const termColours = 5; // in raft.css
 const splitVoteSpeed = 0.25;
 const readingMsPerLetter = 25;
-const phone = matchMedia("(max-width: 600px)");
 const withoutSimulator = ["The logs, election timers and split votes need the simulator, because real processes do not expose them. Run ",
                           html("code", {}, "rift lab --on sim"), "."];
 const withoutCp = ["This cluster has no cp keyspace, and ap keyspaces do not use Raft."];
@@ -62,7 +61,6 @@ function makeEvent({ at, kind, words }) {
 
 /** @param {import("./types.js").Scene} scene */
 export function showRaft({ sim, playing, finished }) {
-  const hadLogs = document.body.classList.contains("lesson-with-logs");
   document.body.classList.toggle("lesson-with-logs", [playing.name, finished.name].includes(lessonWithLogs));
   const raft = sim?.raft;
   byId("raft-logs").hidden = byId("raft-story").hidden = !raft;
@@ -77,7 +75,6 @@ export function showRaft({ sim, playing, finished }) {
   if (hasNews) showNewestEvent();
   const unread = raft.events.filter((it) => it.at === sim.now).map((it) => it.words).join(" ");
   if (hasNews && isRunning && waitsAtRaftEvents()) hold(readingMsPerLetter * unread.length);
-  if (!hadLogs && playing.name === lessonWithLogs && phone.matches) byId("raft").scrollIntoView();
 }
 
 function showNewestEvent() {
