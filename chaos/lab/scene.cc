@@ -15,6 +15,12 @@ namespace {
 // During a fault, a request counts as waiting early, so that slow motion shows who is cut off.
 constexpr Duration overdue_in_fault = std::chrono::milliseconds(50);
 
+// Otherwise no cut can delay a request, and a late response is due to a slow machine.
+bool needs_other_nodes(const Scene& scene, const std::string& keyspace) {
+  const auto spec = std::ranges::find(scene.keyspaces, keyspace, &topology::KeyspaceSpec::name);
+  return spec->mode == Mode::cp || scene.desk.settings.levels.at(keyspace) != Levels{Level::one, Level::one};
+}
+
 // The nodes with this mark as the worst, in the latest second that had requests.
 fault::Nodes marked(const Scene& scene, const std::string& keyspace, Mark mark) {
   fault::Nodes nodes = scene.desk.situation.nodes;
@@ -80,7 +86,7 @@ std::vector<std::string> failures_now(const Scene& scene, const std::string& key
   if (std::string election = election_words(scene, keyspace); !election.empty())
     failures.push_back(std::move(election));
   // The minority's clients wait before their first request fails.
-  fault::Nodes stalled = situation.nodes;
+  fault::Nodes stalled = needs_other_nodes(scene, keyspace) ? situation.nodes : fault::Nodes();
   std::erase_if(stalled, [&](NodeId node) {
     const std::size_t reached = situation.reached_by(node, situation.nodes).size();
     return reached == 0 || 2 * reached > situation.nodes.size() || scene.waiting({keyspace, node}) == 0;
@@ -178,7 +184,8 @@ fault::Nodes Scene::electors(const std::string& keyspace) const {
 }
 
 std::uint64_t Scene::waiting(const Lanes::Row& row) const {
-  return lanes.open_since(row, now - (desk.situation.is_whole() ? slow_answer : overdue_in_fault));
+  const bool may_hang = !desk.situation.is_whole() && needs_other_nodes(*this, row.first);
+  return lanes.open_since(row, now - (may_hang ? overdue_in_fault : slow_answer));
 }
 
 Totals Scene::totals(const std::string& keyspace) const {

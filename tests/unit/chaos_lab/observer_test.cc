@@ -283,6 +283,19 @@ TEST(LabWords, RefusalsAndSilenceAreToldApartNodeByNode) {
   EXPECT_EQ(scene.lanes.example({"carts", n1}, 5, 1)->sentence, "old") << "a refusal hides no other mark";
 }
 
+TEST(LabWords, ACutOffNodeKeepsClientsWaitingOnlyIfItNeedsOtherNodes) {
+  Scene scene{.now = Time(5s),
+              .keyspaces = {{.name = "carts", .mode = Mode::ap}},
+              .desk = {.situation = {{n1, n2, n3}, {{"", fault::Cut{{{n1}, {n2, n3}}}}}},
+                       .settings = {.levels = {{"carts", {Level::one, Level::one}}}}}};
+  scene.lanes.open({"carts", n1}, scene.now - 100ms);
+  EXPECT_EQ(headline(scene), "n1 is cut off. carts serves all clients.");
+  scene.lanes.open({"carts", n1}, scene.now - 300ms);
+  EXPECT_EQ(headline(scene), "n1 is cut off. carts serves all clients. 1 request is waiting.");
+  scene.desk.settings.levels["carts"].write = Level::majority;
+  EXPECT_EQ(headline(scene), "n1 is cut off. carts keeps the clients of n1 waiting (2 requests).");
+}
+
 TEST(LabScene, CopiesDoNotAgreeWhileAFollowerLags) {
   Scene scene{.desk = {.situation = {.nodes = {n1}}}, .earlier_commits = {{PartitionId(2), LogIndex(9)}}};
   scene.statuses[n1].reachable = {n1};
