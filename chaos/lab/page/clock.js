@@ -52,7 +52,7 @@ async function perform({ name, body }) {
   if (!scene.sim) return;
   const passed = scene.sim.now - shownTime;
   shownTime = scene.sim.now;
-  if (name === "step" && !isReplaying && passed > farStepMicroseconds && !scene.sim.is_over)
+  if (name === "step" && !("raft" in body) && !isReplaying && passed > farStepMicroseconds && !scene.sim.is_over)
     scene.sim.notice = `Time jumped ${inSeconds(passed, 1)}, in which no visible message was sent. Inject a fault, or show heartbeats or load.`;
   const hasJumped = isReplaying || name === "seek" || name === "open";
   isReplaying = scene.sim.target > scene.sim.now && !scene.sim.is_over;
