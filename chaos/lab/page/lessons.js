@@ -93,7 +93,8 @@ export function showLesson(next, hasJumped) {
   const hasBegunOrEnded = (next.playing.name || next.finished.name) !== "" && next.playing.name !== scene?.playing.name;
   scene = next;
   paint();
-  if (hasBegunOrEnded) revealLanes();
+  const isAboutLogs = next.playing.name !== "" && document.body.classList.contains("lesson-with-logs"); // raft.js shows them
+  if (hasBegunOrEnded && !isAboutLogs) revealLanes();
 }
 
 export async function setUpLessons() {
