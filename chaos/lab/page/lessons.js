@@ -18,9 +18,12 @@ let attempt;
 /** @type {Scene | undefined} */
 let scene;
 
-/** A phone has no room for the question beside what the clients get. */
-function revealLanes() {
-  if (matchMedia("(max-width: 600px)").matches) byId("lanes").scrollIntoView({ block: "end" });
+/**
+ * A phone has no room for the question beside its evidence.
+ * @param {"lanes" | "raft"} id
+ */
+function reveal(id) {
+  if (matchMedia("(max-width: 600px)").matches) byId(id).scrollIntoView({ block: id === "raft" ? "start" : "end" });
 }
 
 /**
@@ -93,7 +96,8 @@ export function showLesson(next, hasJumped) {
   const hasBegunOrEnded = (next.playing.name || next.finished.name) !== "" && next.playing.name !== scene?.playing.name;
   scene = next;
   paint();
-  if (hasBegunOrEnded) revealLanes();
+  const isAboutLogs = next.playing.name !== "" && byId("raft-logs").offsetParent !== null;
+  if (hasBegunOrEnded) reveal(isAboutLogs ? "raft" : "lanes");
 }
 
 export async function setUpLessons() {
