@@ -94,6 +94,10 @@ TEST_P(LabScenario, ItsLinkAndItsExperimentFileGiveTheSameHistory) {
            {{"link",
              {{"seed", GetParam()}, {"nodes", 3 + GetParam() % 4}, {"lesson", is_lesson ? "lesson-4-leader" : ""}}}});
   tab.pass(500);
+  if (GetParam() == 2) {
+    tab.call("split-vote");
+    EXPECT_THAT(tab.pass(2000)["sim"]["raft"].dump(), HasSubstr("is split"));
+  }
   Rng rng(static_cast<std::uint64_t>(GetParam()));
   for (int i = 0; i < 25; ++i) tab.do_anything(rng);
   json seen = tab.pass(1);
