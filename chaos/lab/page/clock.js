@@ -1,6 +1,6 @@
 // Drives the simulator, whose time moves only when the page asks. One call is in progress at a
 // time, so scenes arrive in order. A paused or hidden page makes no calls.
-import { byId, inputOf, selectOf, set, setText } from "./dom.js";
+import { byId, inSeconds, inputOf, selectOf, set, setText } from "./dom.js";
 import { post } from "./engine.js";
 
 /** @typedef {import("./types.js").Scene} Scene */
@@ -12,6 +12,7 @@ const callsMax = 8;
 export const autoSpeed = 0; // the value of the option "auto"
 const speedMin = 0.001;
 const slowdownMicroseconds = 400_000;
+const farStepMicroseconds = 1e6;
 
 /** @type {Call[]} */
 const calls = [];
@@ -19,8 +20,10 @@ const calls = [];
 let show;
 let isReplaying = false;
 let isCalling = false;
+let heldUntil = 0;
 let lastTick = 0;
 let timer = 0;
+let shownTime = 0;
 let followingSpeed = 1;
 export let isRunning = false;
 
@@ -48,6 +51,10 @@ async function perform({ name, body }) {
     return setText(byId("error"), scene.failed);
   }
   if (!scene.sim) return;
+  const passed = scene.sim.now - shownTime;
+  shownTime = scene.sim.now;
+  if (name === "step" && !("raft" in body) && !isReplaying && passed > farStepMicroseconds && !scene.sim.is_over)
+    scene.sim.notice = `Time jumped ${inSeconds(passed, 1)}, in which no visible message was sent. Inject a fault, or show heartbeats or load.`;
   const hasJumped = isReplaying || name === "seek" || name === "open";
   isReplaying = scene.sim.target > scene.sim.now && !scene.sim.is_over;
   isRunning &&= !scene.sim.is_over;
@@ -79,8 +86,14 @@ function enqueue(call) {
 function tick() {
   const elapsedMs = Math.min(tickMsMax, performance.now() - lastTick);
   lastTick = performance.now();
-  enqueue({ name: "advance", body: { by: Math.round(1000 * elapsedMs * currentSpeed()) } });
+  const by = lastTick < heldUntil ? 0 : Math.round(1000 * elapsedMs * currentSpeed());
+  enqueue({ name: "advance", body: { by, raft: waitsAtRaftEvents() } });
 }
+
+/** Only while the events are on the page, and not in fast motion. */
+export const waitsAtRaftEvents = () => inputOf("wait").checked && inputOf("wait").offsetParent !== null && currentSpeed() <= 1;
+/** @param {number} ms for which time stands still, although it is running */
+export const hold = (ms) => void (heldUntil = performance.now() + ms);
 
 /** Fetches the scene without moving time. */
 export const refresh = () => enqueue({ name: "advance", body: { by: 0 } });
@@ -101,6 +114,7 @@ function pauseWith(call) {
 
 export const pause = () => pauseWith({ name: "advance", body: { by: 0 } });
 export const step = () => pauseWith({ name: "step", body: {} });
+export const stepToRaftEvent = () => pauseWith({ name: "step", body: { raft: true } });
 /** @param {number} to microseconds */
 export const seek = (to) => pauseWith({ name: "seek", body: { to } });
 /** @param {unknown} link */

@@ -19,6 +19,14 @@ let attempt;
 let scene;
 
 /**
+ * A phone has no room for the question beside its evidence.
+ * @param {"lanes" | "raft"} id
+ */
+function reveal(id) {
+  if (matchMedia("(max-width: 600px)").matches) byId(id).scrollIntoView({ block: id === "raft" ? "start" : "end" });
+}
+
+/**
  * @param {Lesson} lesson
  * @param {number} choice
  */
@@ -85,8 +93,11 @@ export function showLesson(next, hasJumped) {
   }
   // The evidence would scroll out of the lanes while the student reads the answer.
   if (next.finished.name !== "" && scene?.finished.name === "") pause();
+  const hasBegunOrEnded = (next.playing.name || next.finished.name) !== "" && next.playing.name !== scene?.playing.name;
   scene = next;
   paint();
+  const isAboutLogs = next.playing.name !== "" && byId("raft-logs").offsetParent !== null;
+  if (hasBegunOrEnded) reveal(isAboutLogs ? "raft" : "lanes");
 }
 
 export async function setUpLessons() {

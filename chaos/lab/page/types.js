@@ -1,6 +1,6 @@
 // What the lab sends (scene_json.cc, calls.cc, sim/playback_json.cc). This file has only types.
 
-/** @typedef {"answered" | "down" | "waited" | "stale" | "unknown" | "refused" | "lost"} Mark */
+/** @typedef {"answered" | "down" | "waited" | "stale" | "election" | "unknown" | "refused" | "lost"} Mark */
 /** @typedef {Record<Mark, number>} Totals */
 /** @typedef {{name: string, role: string, term: number, hints: number}} Node */
 /**
@@ -8,8 +8,9 @@
  * @typedef {{id: string, kind: string, words: string, nodes: string[], links: string[]}} Trouble
  */
 /**
- * `cells` has the first letters of the marks of each second, the newest second last.
- * @typedef {{node: string, cells: string[], totals: Totals}} Row
+ * `cells` has the first letters of the marks of each second, the newest second last; "p" stands for
+ * a request that was pending. `waiting` counts the requests whose response is overdue.
+ * @typedef {{node: string, cells: string[], waiting: number, totals: Totals}} Row
  */
 /**
  * @typedef {object} Lane
@@ -67,6 +68,36 @@
  * @property {{words: string, link: object}[]} branches that were left, the newest last
  * @property {Message[]} messages in flight, and the last ones before; ordered by `ends`
  * @property {Trail[]} trails of the followed write, one for each keyspace
+ * @property {Raft | null} raft of the first keyspace; null unless it is cp
+ */
+/**
+ * The Raft group of a keyspace's first partition (sim/raft_json.cc).
+ * @typedef {object} Raft
+ * @property {string} keyspace
+ * @property {number} timer_max the longest election timeout
+ * @property {number[]} indexes of the log entries that are shown, ascending, with gaps
+ * @property {Voter[]} nodes
+ * @property {RaftEvent[]} events the latest ones, the newest last
+ */
+/**
+ * @typedef {object} Voter
+ * @property {string} name
+ * @property {"follower" | "pre_candidate" | "candidate" | "leader" | "down"} role
+ * @property {number} term
+ * @property {string} vote in that term; empty: none
+ * @property {boolean} is_electing no node has won that term yet
+ * @property {number | null} timer the time left until it campaigns; null: it leads or is down
+ * @property {number} first the oldest index that is not compacted
+ * @property {number} commit
+ * @property {{entry: Entry | null, overwritten: Entry | null}[]} log one for each of `indexes`
+ */
+/** @typedef {{term: number, words: string}} Entry */
+/**
+ * @typedef {object} RaftEvent
+ * @property {number} at
+ * @property {"fault" | "timeout" | "candidate" | "split" | "elected" | "follows" | "uncommitted" |
+ *            "step-down" | "superseded" | "overwritten" | "outcome"} kind
+ * @property {string} words
  */
 /**
  * @typedef {object} Message
@@ -95,7 +126,7 @@
 /**
  * @typedef {{points: number, points_max: number, experiment: string,
  *            cases: {name: string, points: number, points_max: number,
- *                    findings: {met: boolean, words: string}[], advice: string}[]}} Score
+ *                    findings: {met: boolean, words: string}[], note: string, advice: string}[]}} Score
  */
 
 export {};
