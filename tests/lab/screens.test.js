@@ -72,11 +72,11 @@ test("on a phone, each lesson's outcome and both keyspaces are on one screen", a
     const lesson = await page.locator("#lesson-name").inputValue();
     await page.locator("#choices button").first().click();
     await page.locator("#lesson-progress").waitFor();
-    await assertIsOnScreen(/Overwritten/.test(lesson) ? "#logs" : "#lanes", lesson);
+    await assertIsOnScreen(/isolated leader/.test(lesson) ? "#logs" : "#lanes", lesson);
     await shows(page, "#outcome", /Measured: /);
     await shows(page, "#run", /Play/);
     await settled(page);
-    if (/Overwritten|Hinted/.test(lesson)) await inspect(page, `screens-phone-${parseInt(lesson)}`);
+    if (/isolated leader|Hinted/.test(lesson)) await inspect(page, `screens-phone-${parseInt(lesson)}`);
     for (const selector of ["#outcome", "#lanes"]) await assertIsOnScreen(selector, lesson);
     await press(page, "Next lesson");
   }
