@@ -18,7 +18,7 @@ std::string show(const std::optional<Duration>& duration);  // "never" for none
 class Judgement {
  public:
   Judgement(const Evidence& evidence, const RowFacts& facts)
-      : excuse_(evidence.excuse), stall_(evidence.stall), is_cut_certain_(facts.bypass.empty()) {}
+      : why_inconclusive_(evidence.why_inconclusive), stall_(evidence.stall), is_cut_certain_(facts.bypass.empty()) {}
 
   template <class... Args>
   void add(Verdict verdict, bool is_bad, fmt::format_string<Args...> format, Args&&... args) {
@@ -37,7 +37,7 @@ class Judgement {
   template <class... Args>
   void too_little_if(bool is_bad, fmt::format_string<Args...> format, Args&&... args) {
     missed_ += is_bad ? 1U : 0U;
-    add(excuse_.empty() ? Verdict::fail : Verdict::inconclusive, is_bad, format, std::forward<Args>(args)...);
+    add(why_inconclusive_.empty() ? Verdict::fail : Verdict::inconclusive, is_bad, format, std::forward<Args>(args)...);
   }
   // A demand that a side refuses. A side that was not really cut off had no reason to.
   template <class... Args>
@@ -51,7 +51,7 @@ class Judgement {
 
  private:
   std::size_t count(Verdict wanted) const;
-  const std::string& excuse_;
+  const std::string& why_inconclusive_;
   const Duration stall_;
   const bool is_cut_certain_;
   std::vector<std::pair<Verdict, std::string>> notes_;

@@ -187,8 +187,6 @@ Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& asked)
     judge_healed(judgement, healed, demands);
   }
   judgement.conclude(run, has_broken(run, demands) ? Verdict::expected : Verdict::pass);
-  const bool hides_excuse = !evidence.excuse.empty() && std::ranges::count(run.reasons, evidence.excuse) == 0;
-  if (evidence.is_other_store && hides_excuse) run.reasons.push_back(evidence.excuse);
   run.reasons.insert(run.reasons.end(), facts.notes.begin(), facts.notes.end());
   choose_witness(run);
   return run;

@@ -54,7 +54,7 @@ void measure_end(const Evidence& evidence, const FinalState& end, Measured& m) {
     return;
   }
   const bool is_ordered = evidence.mode == Mode::cp || evidence.atomic;
-  if (evidence.is_other_store) {
+  if (!evidence.has_versions) {
     m.lost = find_undone_writes(operations, evidence.keyspace, end);
     for (const LostElement& lost : m.elements.lost) m.lost.lost.push_back(lost.added);
     std::ranges::sort(m.lost.lost);
@@ -101,6 +101,7 @@ Measured measure(const Evidence& evidence) {
   const auto& timeline = evidence.timeline;
   Measured m;
   m.merge = evidence.merge;
+  m.has_versions = evidence.has_versions;
   m.has_digests = evidence.owners > 0 && evidence.digests.size() == evidence.owners;
   m.digests_equal = m.has_digests && digests_agree(evidence.digests);
   m.has_final_state = evidence.final_state.has_value();
@@ -110,8 +111,7 @@ Measured measure(const Evidence& evidence) {
   m.linearizability = is_ordered && final_state != nullptr
                           ? check_linearizable(operations, evidence.keyspace, *final_state)
                           : check_linearizable(operations, evidence.keyspace);
-  m.objects = check_objects(operations, evidence.keyspace, is_ordered ? final_state : nullptr,
-                            evidence.is_other_store ? Expiry::eventual : Expiry::prompt);
+  m.objects = check_objects(operations, evidence.keyspace, is_ordered ? final_state : nullptr, evidence.expiry);
   m.majority = availability_of(operations, evidence.keyspace, Side::majority, timeline);
   m.minority = availability_of(operations, evidence.keyspace, Side::minority, timeline);
   m.roaming = availability_of(operations, evidence.keyspace, Side::none, timeline,

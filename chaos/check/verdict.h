@@ -36,8 +36,9 @@ struct Evidence {
   std::string id = "T1";
   std::string keyspace;
   Mode mode = Mode::cp;
-  // Not RiftKV: there are no versions and no ledger. `mode` is then cp.
-  bool is_other_store = false;
+  // If false, only the values in the final state can show that a write was lost.
+  bool has_versions = true;
+  Expiry expiry = Expiry::prompt;
   // ap: each key is a linearizable register, as in a cp keyspace.
   bool atomic = false;
   std::string merge;   // ap: "siblings", "set" or "counter"; empty: the last writer wins
@@ -65,14 +66,15 @@ struct Evidence {
   std::string trouble;
   // Why answers that are missing or late say nothing about the cluster: the program that measures
   // stood still, or the machine was busy with other work. Empty if it was not.
-  std::string excuse;
+  std::string why_inconclusive;
   // The longest time for which the program that measures stood still. A measured time may be too
   // long by this much.
   Duration stall{};
 };
 
 struct Measured {
-  std::string merge;  // as in Evidence
+  std::string merge;  // this and the next: as in Evidence
+  bool has_versions = true;
   LinearizabilityReport linearizability;
   ObjectsReport objects;  // keys that are more than registers
   SideAvailability majority;

@@ -29,10 +29,10 @@ void append(std::vector<Item>& all, const std::vector<Item>& more) {
 }
 
 // Whether the fault takes writes that a keyspace of this durability has acknowledged.
-bool takes_unsynced(const Struck& struck, topology::Durability durability) {
-  const bool is_end = struck.as<fault::Kill>() != nullptr || struck.as<fault::Restart>() != nullptr;
+bool takes_unsynced(const InjectedFault& injected, topology::Durability durability) {
+  const bool is_end = injected.as<fault::Kill>() != nullptr || injected.as<fault::Restart>() != nullptr;
   if (is_end) return durability == topology::Durability::none;
-  return struck.as<fault::PowerLoss>() != nullptr && durability != topology::Durability::fsync;
+  return injected.as<fault::PowerLoss>() != nullptr && durability != topology::Durability::fsync;
 }
 
 }  // namespace
@@ -85,8 +85,8 @@ fault::Facts FaultSchedule::facts(Action action) {
     facts.stopped = facts.nodes;
     std::erase_if(facts.stopped, [&running](NodeId node) { return holds(running, node); });
   }
-  for (const Struck& struck : struck_) {
-    if (struck.end == Time() && !struck.minority.empty()) facts.cut_off = struck.minority;
+  for (const InjectedFault& injected : injected_) {
+    if (injected.end == Time() && !injected.minority.empty()) facts.cut_off = injected.minority;
   }
   facts.leader = [this](const std::string& keyspace) { return leader(keyspace); };
   facts.owners = [this](const std::string& keyspace, const std::string& key) {
@@ -110,7 +110,7 @@ void FaultSchedule::begin(std::size_t number) {
   const Step& step = steps_[number];
   const Time now = system_.now();
   if (const std::string why = system_.why_not(step); !why.empty()) {
-    struck_.push_back({.text = step.text, .skipped = why, .begin = now, .end = now});
+    injected_.push_back({.text = step.text, .skipped = why, .begin = now, .end = now});
     return;
   }
   auto faults = resolve(step);
@@ -125,16 +125,16 @@ void FaultSchedule::begin(std::size_t number) {
   for (fault::Fault& fault : *faults) {
     const FaultId id = next_id_++;
     if (const auto begun = system_.begin(id, fault); !begun) return note_trouble(begun.error());
-    Struck& struck =
-        struck_.emplace_back(Struck{.text = fault::describe(fault), .fault = fault, .begin = system_.now()});
-    struck.step = number;
-    struck.is_felt = step.action != Action::members;
-    note_sides(step, fault, struck);
-    history::FaultRecord record{.at = struck.begin, .name = std::string(fault::name_of(fault))};
+    InjectedFault& injected =
+        injected_.emplace_back(InjectedFault{.text = fault::describe(fault), .fault = fault, .begin = system_.now()});
+    injected.step = number;
+    injected.is_felt = step.action != Action::members;
+    note_sides(step, fault, injected);
+    history::FaultRecord record{.at = injected.begin, .name = std::string(fault::name_of(fault))};
     if (const auto* cut = std::get_if<fault::Cut>(&fault)) record.groups = cut->groups;
     if (const fault::Nodes nodes = fault::nodes_of(fault); nodes.size() == 1) record.node = nodes.front();
     recorder_.fault(std::move(record));
-    active_[number].emplace(id, Active{.struck = struck_.size() - 1, .fault = std::move(fault)});
+    active_[number].emplace(id, Active{.injected = injected_.size() - 1, .fault = std::move(fault)});
   }
   note_phase();
   events_.insert({.at = std::max(Time(experiment_.end_of(step)), now), .is_end = true, .step = number});
@@ -142,38 +142,38 @@ void FaultSchedule::begin(std::size_t number) {
 
 Result<std::string> FaultSchedule::inject_now(Step step) {
   step.at = system_.now().time_since_epoch();
-  const std::size_t before = struck_.size();
+  const std::size_t before = injected_.size();
   const std::size_t number = steps_.size();
   steps_.push_back(std::move(step));
   begin(number);
   if (!trouble_.empty()) return rift::fail(Code::invalid, std::exchange(trouble_, {}));
-  if (struck_.size() == before) {
+  if (injected_.size() == before) {
     // A person presses the key again. A step that strikes later by itself would be a surprise.
     std::erase_if(events_, [number](const Event& event) { return event.step == number; });
     return rift::fail(Code::no_leader, "there is currently no leader");
   }
-  if (!struck_.back().skipped.empty()) return rift::fail(Code::unsupported, struck_.back().skipped);
-  return struck_.back().text;
+  if (!injected_.back().skipped.empty()) return rift::fail(Code::unsupported, injected_.back().skipped);
+  return injected_.back().text;
 }
 
 std::string FaultSchedule::heal_now() {
   std::string text;
   while (!active_.empty()) {
     const std::size_t number = active_.begin()->first;
-    const std::size_t struck = active_.begin()->second.begin()->second.struck;
+    const std::size_t injected = active_.begin()->second.begin()->second.injected;
     std::erase_if(events_, [number](const Event& event) { return event.step == number; });
     end(number);
-    text += (text.empty() ? "healed: " : ", ") + struck_[struck].text;
+    text += (text.empty() ? "healed: " : ", ") + injected_[injected].text;
   }
   return text.empty() ? "no fault was active" : text;
 }
 
 std::optional<Time> FaultSchedule::began() const {
   if (steps_.empty()) return Time();
-  return struck_.empty() ? std::nullopt : std::optional(struck_.front().begin);
+  return injected_.empty() ? std::nullopt : std::optional(injected_.front().begin);
 }
 
-void FaultSchedule::note_sides(const Step& step, const fault::Fault& fault, Struck& struck) {
+void FaultSchedule::note_sides(const Step& step, const fault::Fault& fault, InjectedFault& injected) {
   const fault::Nodes nodes = fault::nodes_of(fault);
   if (const auto* change = std::get_if<fault::ChangeMembers>(&fault)) {
     moved_.insert(nodes.begin(), nodes.end());
@@ -182,12 +182,12 @@ void FaultSchedule::note_sides(const Step& step, const fault::Fault& fault, Stru
   }
   if (const auto* limit = std::get_if<fault::Limit>(&fault)) {
     for (const fault::Link& link : limit->links)
-      jams_.push_back({.node = link.from, .from = struck.begin, .to = Time(experiment_.end_of(step))});
+      jams_.push_back({.node = link.from, .from = injected.begin, .to = Time(experiment_.end_of(step))});
     return;
   }
   if (!makes_sides(step, experiment_)) return;
   if (std::holds_alternative<fault::StepClock>(fault)) {
-    struck.minority = nodes;
+    injected.minority = nodes;
     minority_ap_.insert(nodes.begin(), nodes.end());
     return;
   }
@@ -196,18 +196,18 @@ void FaultSchedule::note_sides(const Step& step, const fault::Fault& fault, Stru
     const fault::Links links = std::get<fault::Cut>(fault).links();
     cut.insert(cut.end(), links.begin(), links.end());
     const fault::Sides sides = fault::sides_of(system_.members(), cut, leader(""));
-    struck.minority = sides.minority;
+    injected.minority = sides.minority;
     recorder_.set_sides(sides.majority, sides.minority);
   } else if (!nodes.empty()) {
-    struck.minority = nodes;
+    injected.minority = nodes;
   } else if (const auto* delay = std::get_if<fault::Delay>(&fault); delay != nullptr && !step.where.is_one_way) {
     // All links of a single node: it is the one that is far away.
     const NodeId first = delay->links.front().from;
     const bool is_one = std::all_of(delay->links.begin(), delay->links.end(),
                                     [first](const fault::Link& l) { return l.from == first || l.to == first; });
-    if (is_one) struck.minority = {first};
+    if (is_one) injected.minority = {first};
   }
-  minority_.insert(struck.minority.begin(), struck.minority.end());
+  minority_.insert(injected.minority.begin(), injected.minority.end());
 }
 
 fault::Links FaultSchedule::cut_links() const {
@@ -229,10 +229,10 @@ void FaultSchedule::note_phase() {
   fault::Nodes stopped;
   for (const auto& [number, faults] : active_) {
     for (const auto& [id, active] : faults) {
-      const Struck& struck = struck_[active.struck];
+      const InjectedFault& injected = injected_[active.injected];
       append(stopped, fault::stopped_by(active.fault));
-      if (struck.as<fault::Cut>() != nullptr) continue;
-      append(struck.as<fault::StepClock>() != nullptr ? phase.wrong_clock : phase.apart, struck.minority);
+      if (injected.as<fault::Cut>() != nullptr) continue;
+      append(injected.as<fault::StepClock>() != nullptr ? phase.wrong_clock : phase.apart, injected.minority);
     }
   }
   std::optional<NodeId> leads = group_of("") == nullptr ? std::nullopt : group_of("")->leader;
@@ -273,7 +273,7 @@ void FaultSchedule::move_to_majority(NodeId node) {
       const auto begun = system_.begin(next, changed);
       const auto ended = system_.end(id);
       if (!begun || !ended) return note_trouble(begun ? ended.error() : begun.error());
-      moved.emplace_back(next, Active{.struck = active.struck, .fault = changed});
+      moved.emplace_back(next, Active{.injected = active.injected, .fault = changed});
     }
     if (moved.empty()) continue;
     faults.clear();
@@ -289,11 +289,11 @@ void FaultSchedule::end(std::size_t number) {
   for (const auto& [id, active] : faults.mapped()) {
     auto effect = system_.end(id);
     if (!effect) note_trouble(effect.error());
-    Struck& struck = struck_[active.struck];
-    struck.end = before;
-    if (effect) struck.effect = std::move(*effect);
+    InjectedFault& injected = injected_[active.injected];
+    injected.end = before;
+    if (effect) injected.effect = std::move(*effect);
     recorder_.fault(
-        {.at = before, .name = "end_of_" + std::string(fault::name_of(active.fault)), .links = struck.effect.links});
+        {.at = before, .name = "end_of_" + std::string(fault::name_of(active.fault)), .links = injected.effect.links});
   }
   if (cut_links().empty()) recorder_.set_sides({}, {});
 }
@@ -307,11 +307,11 @@ std::string FaultSchedule::phase() const {
   std::string text;
   for (const auto& [number, faults] : active_) {
     for (const auto& [id, active] : faults) {
-      if (text.empty()) text = struck_[active.struck].text;
+      if (text.empty()) text = injected_[active.injected].text;
     }
   }
   if (!text.empty()) return text;
-  return struck_.empty() ? "calm" : "healed";
+  return injected_.empty() ? "calm" : "healed";
 }
 
 check::Timeline FaultSchedule::timeline(Mode mode) const {
@@ -320,16 +320,16 @@ check::Timeline FaultSchedule::timeline(Mode mode) const {
   timeline.heal = Time(experiment_.fault_ends());
   timeline.end = Time(experiment_.length);
   // What has really happened counts, not the plan.
-  if (!struck_.empty()) {
-    timeline.cut = struck_.front().begin;
+  if (!injected_.empty()) {
+    timeline.cut = injected_.front().begin;
     timeline.heal = timeline.cut;
-    for (const Struck& struck : struck_) timeline.heal = std::max(timeline.heal, struck.end);
+    for (const InjectedFault& injected : injected_) timeline.heal = std::max(timeline.heal, injected.end);
   }
-  for (const Struck& struck : struck_) {
+  for (const InjectedFault& injected : injected_) {
     // A membership change must not affect clients, so it gets no grace period.
-    if (!struck.is_felt) continue;
-    if (struck.begin > timeline.cut) timeline.changes.push_back(struck.begin);
-    if (struck.end < timeline.heal) timeline.changes.push_back(struck.end);
+    if (!injected.is_felt) continue;
+    if (injected.begin > timeline.cut) timeline.changes.push_back(injected.begin);
+    if (injected.end < timeline.heal) timeline.changes.push_back(injected.end);
   }
   std::sort(timeline.changes.begin(), timeline.changes.end());
   std::set<NodeId> minority = minority_;
@@ -349,30 +349,30 @@ check::Timeline FaultSchedule::timeline(Mode mode) const {
 
 std::vector<check::FaultSpan> FaultSchedule::fault_spans() const {
   std::vector<check::FaultSpan> all;
-  for (const Struck& struck : struck_) {
-    if (!struck.fault) continue;
-    fault::Nodes minority = struck.minority;
+  for (const InjectedFault& injected : injected_) {
+    if (!injected.fault) continue;
+    fault::Nodes minority = injected.minority;
     // A short fault makes no sides for the verdict, but it has them for the latencies.
-    if (minority.empty() && struck.is_felt) {
-      const auto* cut = struck.as<fault::Cut>();
-      minority = cut == nullptr ? fault::nodes_of(*struck.fault)
+    if (minority.empty() && injected.is_felt) {
+      const auto* cut = injected.as<fault::Cut>();
+      minority = cut == nullptr ? fault::nodes_of(*injected.fault)
                                 : fault::sides_of(system_.members(), cut->links(), std::nullopt).minority;
     }
-    const Time end = struck.end == Time() ? system_.now() : struck.end;
-    all.push_back({.name = struck.text, .begin = struck.begin, .end = end, .minority = std::move(minority)});
+    const Time end = injected.end == Time() ? system_.now() : injected.end;
+    all.push_back({.name = injected.text, .begin = injected.begin, .end = end, .minority = std::move(minority)});
   }
   return all;
 }
 
 std::vector<check::LinkProof> FaultSchedule::links() const {
   fault::Nodes stopped;
-  for (const Struck& struck : struck_) {
-    const fault::Nodes nodes = struck.fault ? fault::stopped_by(*struck.fault) : fault::Nodes();
+  for (const InjectedFault& injected : injected_) {
+    const fault::Nodes nodes = injected.fault ? fault::stopped_by(*injected.fault) : fault::Nodes();
     stopped.insert(stopped.end(), nodes.begin(), nodes.end());
   }
   std::map<std::pair<NodeId, NodeId>, check::LinkProof> links;
-  for (const Struck& struck : struck_) {
-    for (const check::LinkProof& proof : struck.effect.links) {
+  for (const InjectedFault& injected : injected_) {
+    for (const check::LinkProof& proof : injected.effect.links) {
       // Beyond the cut nobody knows a node that has joined since, so there is nothing to hold back.
       if (std::max(proof.from, proof.to).value() > experiment_.founders()) continue;
       // Nor does a node send anything while it is stopped.
@@ -398,15 +398,15 @@ void FaultSchedule::add_to(check::RowFacts& facts, const topology::KeyspaceSpec&
       append(nodes, fault::without_quorum(system_.members(), owners, phase.silent));
     return nodes;
   });
-  for (const Struck& struck : struck_) {
-    facts.may_have_forgotten |= takes_unsynced(struck, keyspace.durability);
-    const auto* change = struck.as<fault::ChangeMembers>();
+  for (const InjectedFault& injected : injected_) {
+    facts.may_have_forgotten |= takes_unsynced(injected, keyspace.durability);
+    const auto* change = injected.as<fault::ChangeMembers>();
     if (change != nullptr && change->move == fault::MemberMove::remove) facts.removed.push_back(change->node);
-    if (change != nullptr && change->move == fault::MemberMove::replace) facts.disk_replaced_by = struck.end;
+    if (change != nullptr && change->move == fault::MemberMove::replace) facts.disk_replaced_by = injected.end;
   }
   std::map<std::string, std::uint64_t> proofs;
-  for (const Struck& struck : struck_) {
-    for (const check::FaultProof& proof : struck.effect.proofs) proofs[proof.what] += proof.count;
+  for (const InjectedFault& injected : injected_) {
+    for (const check::FaultProof& proof : injected.effect.proofs) proofs[proof.what] += proof.count;
   }
   for (const auto& [what, count] : proofs) facts.proofs.push_back({.what = what, .count = count});
 }

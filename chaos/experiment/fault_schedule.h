@@ -32,7 +32,7 @@ class FaultSchedule {
   std::vector<check::FaultSpan> fault_spans() const;
   std::vector<check::LinkProof> links() const;
   void add_to(check::RowFacts& facts, const topology::KeyspaceSpec& keyspace) const;
-  const std::vector<Struck>& struck() const { return struck_; }
+  const std::vector<InjectedFault>& injected() const { return injected_; }
   std::optional<Time> began() const;                       // the first fault
   const std::string& trouble() const { return trouble_; }  // the first fault that failed
 
@@ -44,7 +44,7 @@ class FaultSchedule {
     friend auto operator<=>(const Event&, const Event&) = default;
   };
   struct Active {
-    std::size_t struck;  // index in struck_
+    std::size_t injected;  // index in struck_
     fault::Fault fault;
   };
   // What the faults did to the nodes, from a begin or an end of one of them until the next.
@@ -62,7 +62,7 @@ class FaultSchedule {
   std::optional<NodeId> leader(const std::string& keyspace);
   const Observation::Group* group_of(const std::string& keyspace) const;
   fault::Links cut_links() const;
-  void note_sides(const Step& step, const fault::Fault& fault, Struck& struck);
+  void note_sides(const Step& step, const fault::Fault& fault, InjectedFault& injected);
   void note_phase();
   // When each node was among those that `nodes_in` returns.
   std::vector<check::NodeSpan> spans(const std::function<fault::Nodes(const Phase&)>& nodes_in) const;
@@ -81,7 +81,7 @@ class FaultSchedule {
   std::map<std::size_t, Time> waiting_;
   FaultId next_id_ = 1;
   std::uint32_t joined_ = 0;  // nodes that steps have added; they get the next numbers
-  std::vector<Struck> struck_;
+  std::vector<InjectedFault> injected_;
   std::set<NodeId> minority_;     // in either mode
   std::set<NodeId> minority_ap_;  // more of them, in ap
   std::set<NodeId> moved_;        // nodes whose membership changed count for no side

@@ -154,7 +154,7 @@ class Driver {
   }
 
   Controls controls() {
-    return {.strike = [this](Step step) { return schedule_->inject_now(std::move(step)); },
+    return {.inject = [this](Step step) { return schedule_->inject_now(std::move(step)); },
             .heal = [this] { return schedule_->heal_now(); },
             .finish =
                 [this] {
@@ -266,7 +266,7 @@ class Driver {
     return row;
   }
 
-  check::Row judge(const topology::KeyspaceSpec& spec, const std::string& excuse, Time settled_by) {
+  check::Row judge(const topology::KeyspaceSpec& spec, const std::string& doubt, Time settled_by) {
     const history::History& history = recorder_.history();
     const bool is_used = std::any_of(history.operations.begin(), history.operations.end(),
                                      [&](const auto& op) { return op.keyspace == spec.name; });
@@ -287,7 +287,7 @@ class Driver {
     evidence.faults = schedule_->fault_spans();
     evidence.by_tokens = experiment_.tokens;
     if (!trouble_.empty()) evidence.trouble = trouble_;
-    evidence.excuse = excuse;
+    evidence.why_inconclusive = doubt;
     evidence.stall = longest_stall_;
     schedule_->add_to(facts, spec);
     facts.timeout = timeout_;
@@ -304,7 +304,7 @@ class Driver {
   // because a store may keep them in memory.
   Time healthy_until() const {
     Time until = Time::max();
-    for (const Struck& one : schedule_->struck()) {
+    for (const InjectedFault& one : schedule_->injected()) {
       if (one.as<fault::Kill>() != nullptr || one.as<fault::Restart>() != nullptr) return Time();
       if (one.fault) until = std::min(until, one.begin);
     }
@@ -325,8 +325,8 @@ class Driver {
   // A run that lacked a fault or a program has not shown that the cluster stands it. Only what went
   // wrong still counts.
   void note_skipped(check::Row& row) const {
-    const auto note = [&](const std::vector<Struck>& list) {
-      for (const Struck& one : list) {
+    const auto note = [&](const std::vector<InjectedFault>& list) {
+      for (const InjectedFault& one : list) {
         if (one.skipped.empty()) continue;
         const bool is_grave = row.verdict == check::Verdict::fail || row.verdict == check::Verdict::error;
         // What else the run lacked follows from that.
@@ -335,7 +335,7 @@ class Driver {
         row.reasons.push_back(fmt::format("skipped: {}: {}", one.text, one.skipped));
       }
     };
-    note(schedule_->struck());
+    note(schedule_->injected());
     note(skipped_);
   }
 
@@ -355,8 +355,8 @@ class Driver {
     const Time settled_by = now() + settle_limit;  // all keyspaces settle at the same time
     for (const auto& spec : experiment_.keyspaces) outcome.results.rows.push_back(judge(spec, why, settled_by));
     outcome.timeline = schedule_->timeline(Mode::cp);
-    outcome.struck = schedule_->struck();
-    outcome.struck.insert(outcome.struck.end(), skipped_.begin(), skipped_.end());
+    outcome.injected = schedule_->injected();
+    outcome.injected.insert(outcome.injected.end(), skipped_.begin(), skipped_.end());
     outcome.leaders = std::move(leaders_);
     outcome.moments = std::move(moments_);
     outcome.history = recorder_.take();
@@ -378,7 +378,7 @@ class Driver {
   bool has_fault_ = false;
   bool lacks_writes_ = false;  // what programs did is not known
   Time next_progress_{};
-  std::vector<Struck> skipped_;
+  std::vector<InjectedFault> skipped_;
   std::vector<Leader> leaders_;
   std::vector<Moment> moments_;
   std::string trouble_;

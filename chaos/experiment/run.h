@@ -25,7 +25,7 @@ struct Progress {
 // What a person at the keyboard may do while the load runs. Each returns what has happened, in
 // words.
 struct Controls {
-  std::function<Result<std::string>(Step)> strike;  // lasts until heal()
+  std::function<Result<std::string>(Step)> inject;  // lasts until heal()
   std::function<std::string()> heal;
   std::function<void()> finish;  // heals everything and lets the run end a few seconds later
 };
@@ -44,7 +44,7 @@ struct RunOptions {
 };
 
 // One fault of the run, for the report.
-struct Struck {
+struct InjectedFault {
   std::string text;                     // "cut n1 n2 / n3 n4 n5"
   std::optional<fault::Fault> fault{};  // nothing if it was skipped
   std::string skipped{};                // why the system could not do it; empty if it did
@@ -71,7 +71,7 @@ struct Leader {
 struct Outcome {
   check::Results results;
   check::Timeline timeline;
-  std::vector<Struck> struck;
+  std::vector<InjectedFault> injected;
   std::vector<Leader> leaders;
   std::vector<Moment> moments;
   history::History history;

@@ -43,7 +43,7 @@ struct Observation {
     fault::Nodes voters;
   };
   std::map<std::string, Group> groups;  // of the keyspaces that elect a leader
-  Moment counts{};  // the driver sets its time
+  Moment counts{};                      // the driver sets its time
 };
 
 // The history of one program, and the moment of its clock at which the run began.

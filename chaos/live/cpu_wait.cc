@@ -44,7 +44,7 @@ double CpuWait::worst_share() const {
   return worst;
 }
 
-std::string CpuWait::excuse() const {
+std::string CpuWait::why_inconclusive() const {
   const double share = worst_share();
   if (share <= waited_share_max) return {};
   return fmt::format("a node's thread waited for a free core {:.0f} % of the time: this machine was busy", share * 100);

@@ -17,7 +17,7 @@ class CpuWait {
   void observe(const std::vector<int>& pids);
   // The worst thread: the share of the time since the first call in which it waited.
   double worst_share() const;
-  std::string excuse() const;  // for System::excuse()
+  std::string why_inconclusive() const;  // for System::why_inconclusive()
 
  private:
   struct Thread {

@@ -48,7 +48,7 @@ class ProcessSystem final : public experiment::RiftSystem {
   std::optional<topology::Keyspace> keyspace(const std::string& name) override;
   Result<std::vector<InspectedKey>> dump_replicas(NodeId node, const std::string& keyspace) override;
   Result<std::vector<ConcurrentLoss>> read_lost_write_log(NodeId node, const std::string& keyspace) override;
-  std::string why_inconclusive() override { return cpu_wait_.excuse(); }
+  std::string why_inconclusive() override { return cpu_wait_.why_inconclusive(); }
   Result<void> start_programs(const experiment::LoadPlan& load) override;
   Result<bool> check_programs() override { return programs_->check(); }
   std::uint64_t count_program_operations() override { return programs_->count_operations(); }

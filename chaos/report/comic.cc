@@ -27,8 +27,9 @@ std::string name_beside(std::string_view element, const Loss& loss) {
 
 class Artist {
  public:
-  Artist(std::span<const check::Row> rows, std::span<const experiment::Struck> struck, const check::History& history)
-      : rows_(rows), struck_(struck), operations_(history.operations) {}
+  Artist(std::span<const check::Row> rows, std::span<const experiment::InjectedFault> injected,
+         const check::History& history)
+      : rows_(rows), injected_(injected), operations_(history.operations) {}
 
   Comic draw(std::size_t row, const Loss& loss) const {
     const bool is_item = loss.excerpt.empty();
@@ -197,10 +198,10 @@ class Artist {
 
   // The fault that lasted while the two clients worked; a cut explains most.
   void add_fault(std::vector<Panel>& panels, Time from, Time to) const {
-    const experiment::Struck* found = nullptr;
-    for (const experiment::Struck& one : struck_) {
+    const experiment::InjectedFault* found = nullptr;
+    for (const experiment::InjectedFault& one : injected_) {
       const bool has_ended = one.end != Time() && one.end < from;
-      if (!has_struck(one) || one.begin > to || has_ended) continue;
+      if (!was_injected(one) || one.begin > to || has_ended) continue;
       if (found == nullptr || (is_cut(one) && !is_cut(*found))) found = &one;
     }
     if (found == nullptr) return;
@@ -213,16 +214,16 @@ class Artist {
   }
 
   std::span<const check::Row> rows_;
-  std::span<const experiment::Struck> struck_;
+  std::span<const experiment::InjectedFault> injected_;
   const std::vector<check::Operation>& operations_;
 };
 
 }  // namespace
 
 std::vector<Comic> draw_comics(std::span<const check::Row> rows, std::span<const Costs> costs,
-                               std::span<const experiment::Struck> struck, const check::History& history) {
+                               std::span<const experiment::InjectedFault> injected, const check::History& history) {
   std::vector<Comic> comics;
-  const Artist artist(rows, struck, history);
+  const Artist artist(rows, injected, history);
   const auto draw_first = [&](auto pick) {
     for (std::size_t row = 0; row < costs.size(); ++row) {
       const auto* subject = pick(costs[row]);

@@ -32,6 +32,6 @@ struct Comic {
 
 // `costs` has one entry for each row.
 std::vector<Comic> draw_comics(std::span<const check::Row> rows, std::span<const Costs> costs,
-                               std::span<const experiment::Struck> struck, const check::History& history);
+                               std::span<const experiment::InjectedFault> injected, const check::History& history);
 
 }  // namespace rift::chaos::report

@@ -23,21 +23,21 @@ std::string excerpt_of(const check::Value& value, const check::Value& other) {
 
 bool is_element(const Deed& deed) { return deed.kind == check::Kind::add || deed.kind == check::Kind::append; }
 
-bool is_during(const Deed& deed, const experiment::Struck& fault) {
-  return has_struck(fault) && deed.ended >= fault.begin && (fault.end == Time() || deed.began <= fault.end);
+bool is_during(const Deed& deed, const experiment::InjectedFault& fault) {
+  return was_injected(fault) && deed.ended >= fault.begin && (fault.end == Time() || deed.began <= fault.end);
 }
 
-bool separates(const experiment::Struck& cut, NodeId a, NodeId b) {
+bool separates(const experiment::InjectedFault& cut, NodeId a, NodeId b) {
   return std::ranges::any_of(cut.effect.links, [&](const check::LinkProof& link) {
     return (link.from == a && link.to == b) || (link.from == b && link.to == a);
   });
 }
 
-Cause cause_of(const Loss& loss, std::span<const experiment::Struck> struck) {
+Cause cause_of(const Loss& loss, std::span<const experiment::InjectedFault> injected) {
   if (!loss.by) return Cause::unknown;
   const Deed &by = *loss.by, &over = loss.over ? *loss.over : by;
   Cause cause = loss.over ? Cause::race : Cause::unknown;
-  for (const experiment::Struck& fault : struck) {
+  for (const experiment::InjectedFault& fault : injected) {
     if (!is_during(by, fault) && !is_during(over, fault)) continue;
     if (!is_cut(fault) || by.node == check::any_node || over.node == check::any_node) {
       cause = Cause::unknown;
@@ -51,7 +51,7 @@ Cause cause_of(const Loss& loss, std::span<const experiment::Struck> struck) {
 class Finder {
  public:
   Finder(const check::Row& row, const experiment::Outcome& outcome)
-      : row_(row), operations_(outcome.history.operations), struck_(outcome.struck) {}
+      : row_(row), operations_(outcome.history.operations), injected_(outcome.injected) {}
 
   Costs find() {
     for (const check::LostElement& lost : row_.measured.elements.lost) add_element(lost);
@@ -59,8 +59,8 @@ class Finder {
     add_others(row_.measured.lost.lost);
     add_others(row_.measured.vanished.lost);
     for (const check::StaleRead& stale : row_.measured.staleness.offenders) add_old_read(stale);
-    for (Loss& loss : costs_.elements) loss.cause = cause_of(loss, struck_);
-    for (Loss& loss : costs_.writes) loss.cause = cause_of(loss, struck_);
+    for (Loss& loss : costs_.elements) loss.cause = cause_of(loss, injected_);
+    for (Loss& loss : costs_.writes) loss.cause = cause_of(loss, injected_);
     add_toll();
     add_refusal();
     return std::move(costs_);
@@ -159,8 +159,8 @@ class Finder {
 
   // Takes the last refused write: by then the node knows the reason.
   void add_refusal() {
-    const auto cut = std::ranges::find_if(struck_, is_cut);
-    if (cut == struck_.end()) return;
+    const auto cut = std::ranges::find_if(injected_, is_cut);
+    if (cut == injected_.end()) return;
     for (auto next = operations_.rbegin(); next != operations_.rend(); ++next) {
       const check::Operation& op = *next;
       const bool is_refused = op.outcome == Outcome::not_done && outcome_of(op.code) == Outcome::not_done &&
@@ -177,7 +177,7 @@ class Finder {
 
   const check::Row& row_;
   const std::vector<check::Operation>& operations_;
-  std::span<const experiment::Struck> struck_;
+  std::span<const experiment::InjectedFault> injected_;
   std::set<std::uint64_t> named_;  // operations that `writes` has
   Costs costs_;
 };

@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t faults_told_max = 3;
 constexpr Duration instant_max = std::chrono::milliseconds(50);
 
-using experiment::Struck;
+using experiment::InjectedFault;
 
 // "n1 and n2". In a cut, NodeId() stands for the clients.
 std::string people(const fault::Nodes& nodes) {
@@ -106,12 +106,14 @@ Words words_of(const fault::ChangeMembers& f) {
   return {to_string(f.node) + " got a new, empty disk", "replaced disk", "replaced disks"};
 }
 
-// The fault must have struck.
-Words words_of(const Struck& struck) {
-  return std::visit([](const auto& kind) { return words_of(kind); }, *struck.fault);
+// The fault was injected.
+Words words_of(const InjectedFault& injected) {
+  return std::visit([](const auto& kind) { return words_of(kind); }, *injected.fault);
 }
 
-Time end_of(const Struck& struck, Time end_of_run) { return struck.end == Time() ? end_of_run : struck.end; }
+Time end_of(const InjectedFault& injected, Time end_of_run) {
+  return injected.end == Time() ? end_of_run : injected.end;
+}
 
 // Neighbours that say the same are one: a link that flaps is cut many times.
 struct Told {
@@ -122,10 +124,10 @@ struct Told {
   std::size_t times = 1;
 };
 
-std::vector<Told> merge(std::span<const Struck> struck, Time end_of_run) {
+std::vector<Told> merge(std::span<const InjectedFault> injected, Time end_of_run) {
   std::vector<Told> told;
-  for (const Struck& one : struck) {
-    if (!has_struck(one)) continue;
+  for (const InjectedFault& one : injected) {
+    if (!was_injected(one)) continue;
     std::string text = tell(one);
     if (!told.empty() && told.back().text == text) {
       ++told.back().times;
@@ -137,12 +139,12 @@ std::vector<Told> merge(std::span<const Struck> struck, Time end_of_run) {
   return told;
 }
 
-std::string count_kinds(std::span<const Struck> struck, Time end_of_run) {
+std::string count_kinds(std::span<const InjectedFault> injected, Time end_of_run) {
   using Names = std::pair<std::string_view, std::string_view>;  // of a kind: one, and more
   std::map<Names, std::uint64_t> counts;
   Time from = Time::max(), to{};
-  for (const Struck& one : struck) {
-    if (!has_struck(one)) continue;
+  for (const InjectedFault& one : injected) {
+    if (!was_injected(one)) continue;
     const Words words = words_of(one);
     ++counts[{words.one, words.more}];
     from = std::min(from, one.begin), to = std::max(to, end_of(one, end_of_run));
@@ -154,47 +156,47 @@ std::string count_kinds(std::span<const Struck> struck, Time end_of_run) {
 
 }  // namespace
 
-bool is_cut(const Struck& struck) { return struck.as<fault::Cut>() != nullptr; }
+bool is_cut(const InjectedFault& injected) { return injected.as<fault::Cut>() != nullptr; }
 
-bool is_one_way(const Struck& cut) { return cut.as<fault::Cut>()->is_one_way; }
+bool is_one_way(const InjectedFault& cut) { return cut.as<fault::Cut>()->is_one_way; }
 
-std::string sizes_of_cut(const Struck& cut) { return sizes_of(*cut.as<fault::Cut>()); }
+std::string sizes_of_cut(const InjectedFault& cut) { return sizes_of(*cut.as<fault::Cut>()); }
 
-std::vector<fault::Nodes> groups_of(const Struck& struck) {
-  std::vector<fault::Nodes> groups = {fault::nodes_of(*struck.fault)};
-  if (const auto* cut = struck.as<fault::Cut>()) {
+std::vector<fault::Nodes> groups_of(const InjectedFault& injected) {
+  std::vector<fault::Nodes> groups = {fault::nodes_of(*injected.fault)};
+  if (const auto* cut = injected.as<fault::Cut>()) {
     for (const fault::Nodes& group : cut->groups) groups.push_back(without_clients(group));
   }
   std::erase_if(groups, [](const fault::Nodes& group) { return group.empty(); });
   return groups;
 }
 
-std::string tell(const Struck& struck) {
-  return has_struck(struck) ? words_of(struck).sentence : printable(struck.text);
+std::string tell(const InjectedFault& injected) {
+  return was_injected(injected) ? words_of(injected).sentence : printable(injected.text);
 }
 
-std::string proof_of(const Struck& struck) {
+std::string proof_of(const InjectedFault& injected) {
   std::vector<std::string> parts;
-  if (!struck.effect.links.empty()) {
+  if (!injected.effect.links.empty()) {
     std::uint64_t bytes = 0, proven = 0;
-    for (const check::LinkProof& link : struck.effect.links)
+    for (const check::LinkProof& link : injected.effect.links)
       bytes += link.bytes_held, proven += link.proof() > 0 ? 1 : 0;
-    parts.push_back(fmt::format("{} of {} links blocked traffic{}", proven, struck.effect.links.size(),
+    parts.push_back(fmt::format("{} of {} links blocked traffic{}", proven, injected.effect.links.size(),
                                 bytes == 0 ? "" : fmt::format(" ({} bytes)", grouped(bytes))));
   }
-  for (const check::FaultProof& proof : struck.effect.proofs)
+  for (const check::FaultProof& proof : injected.effect.proofs)
     parts.push_back(fmt::format("{}: {}", printable(proof.what), grouped(proof.count)));
   return parts.empty() ? "no effect was measured" : listed(parts);
 }
 
-std::string length_of(const Struck& struck, Time end_of_run) {
-  const Duration length = end_of(struck, end_of_run) - struck.begin;
+std::string length_of(const InjectedFault& injected, Time end_of_run) {
+  const Duration length = end_of(injected, end_of_run) - injected.begin;
   return length < instant_max ? "" : "for " + in_seconds(length);
 }
 
-std::string tell_all(std::span<const Struck> struck, Time end_of_run) {
-  const std::vector<Told> told = merge(struck, end_of_run);
-  if (told.size() > faults_told_max) return count_kinds(struck, end_of_run);
+std::string tell_all(std::span<const InjectedFault> injected, Time end_of_run) {
+  const std::vector<Told> told = merge(injected, end_of_run);
+  if (told.size() > faults_told_max) return count_kinds(injected, end_of_run);
   std::string text;
   for (std::size_t i = 0; i < told.size(); ++i) {
     const Told& one = told[i];

@@ -9,23 +9,23 @@
 
 namespace rift::chaos::report {
 
-inline bool has_struck(const experiment::Struck& struck) { return struck.fault.has_value(); }
-bool is_cut(const experiment::Struck& struck);
-bool is_one_way(const experiment::Struck& cut);
+inline bool was_injected(const experiment::InjectedFault& injected) { return injected.fault.has_value(); }
+bool is_cut(const experiment::InjectedFault& injected);
+bool is_one_way(const experiment::InjectedFault& cut);
 
 // "n3 was paused", "the network was split 3|2". A skipped step keeps the words of the file.
-std::string tell(const experiment::Struck& struck);
+std::string tell(const experiment::InjectedFault& injected);
 // The groups that could not reach each other, largest first: "3|2".
-std::string sizes_of_cut(const experiment::Struck& cut);
-// The nodes on each side of a cut, or those that another fault hits. The fault must have struck.
-std::vector<fault::Nodes> groups_of(const experiment::Struck& struck);
+std::string sizes_of_cut(const experiment::InjectedFault& cut);
+// The nodes on each side of a cut, or those that another fault hits. The fault was injected.
+std::vector<fault::Nodes> groups_of(const experiment::InjectedFault& injected);
 // What shows that it had an effect: "12 of 12 links held back traffic".
-std::string proof_of(const experiment::Struck& struck);
+std::string proof_of(const experiment::InjectedFault& injected);
 // "for 20.0 s", or nothing if it was over at once.
-std::string length_of(const experiment::Struck& struck, Time end_of_run);
+std::string length_of(const experiment::InjectedFault& injected, Time end_of_run);
 
 // Everything that struck, in one sentence without its full stop: each fault if there are few, else
 // how many there were of each kind.
-std::string tell_all(std::span<const experiment::Struck> struck, Time end_of_run);
+std::string tell_all(std::span<const experiment::InjectedFault> injected, Time end_of_run);
 
 }  // namespace rift::chaos::report

@@ -57,7 +57,7 @@ class Figures {
       for (const auto& [name, count] : row.measured.coverage.unchecked) sum += count;
       return grouped(sum);
     });
-    const bool has_fault = std::ranges::any_of(story_.struck, has_struck);
+    const bool has_fault = std::ranges::any_of(story_.injected, was_injected);
     if (has_fault) add_service();
     add("stale reads", [](const Row& row) { return stale_figure(row.measured); });
     add_if_any("  stale by up to", [](const Row& row) {

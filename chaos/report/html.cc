@@ -48,10 +48,10 @@ std::string sentences(const Story& story) {
 std::string links_html(const Story& story) {
   std::string rows;
   std::size_t all = 0;
-  for (const experiment::Struck& struck : story.struck) {
-    for (const check::LinkProof& link : struck.effect.links) {
+  for (const experiment::InjectedFault& injected : story.injected) {
+    for (const check::LinkProof& link : injected.effect.links) {
       if (++all <= rows_max)
-        rows += row_html({fmt::format("{} to {}", to_string(link.from), to_string(link.to)), moment(struck.begin),
+        rows += row_html({fmt::format("{} to {}", to_string(link.from), to_string(link.to)), moment(injected.begin),
                           grouped(link.bytes_held), grouped(link.connections)});
     }
   }
@@ -121,7 +121,7 @@ std::string strips(const Story& story) {
   add("wait", "waiting over " + in_seconds(check::wait_min));
   add("no", "refused or no response");
   add("lane", "no requests");
-  if (std::ranges::any_of(story.struck, has_struck))
+  if (std::ranges::any_of(story.injected, was_injected))
     keys += "<span>%: served during the faults, without the first 2.5 s after each change</span>";
   if (std::ranges::any_of(story.paces, [](const Pace& pace) { return pace.find(check::Side::none) != nullptr; }))
     keys += "<span>any: roaming clients, which choose their nodes themselves</span>";

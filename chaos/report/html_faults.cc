@@ -13,18 +13,18 @@ constexpr std::size_t source_bytes_max = 50'000;
 }  // namespace
 
 std::string faults_html(const Story& story) {
-  if (story.struck.empty()) return "";
+  if (story.injected.empty()) return "";
   std::string rows;
-  for (std::size_t i = 0; i < std::min(story.struck.size(), rows_max); ++i) {
-    const experiment::Struck& one = story.struck[i];
+  for (std::size_t i = 0; i < std::min(story.injected.size(), rows_max); ++i) {
+    const experiment::InjectedFault& one = story.injected[i];
     const std::string length = length_of(one, story.timeline.end);
-    rows += has_struck(one) ? row_html({moment(one.begin), escaped(capitalized(tell(one))),
-                                        length.empty() ? "instant" : length, escaped(proof_of(one))})
-                            : row_html({moment(one.begin), fmt::format("<code>{}</code>", escaped(one.text)), "SKIPPED",
-                                        escaped(one.skipped)});
+    rows += was_injected(one) ? row_html({moment(one.begin), escaped(capitalized(tell(one))),
+                                          length.empty() ? "instant" : length, escaped(proof_of(one))})
+                              : row_html({moment(one.begin), fmt::format("<code>{}</code>", escaped(one.text)),
+                                          "SKIPPED", escaped(one.skipped)});
   }
   return folded_html("Injected faults", table_html("Faults", {"at", "fault", "duration", "measured effect"}, rows) +
-                                            more_html(rows_max, story.struck.size()));
+                                            more_html(rows_max, story.injected.size()));
 }
 
 std::string source_html(const Story& story) {

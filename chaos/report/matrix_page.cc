@@ -41,11 +41,11 @@ std::string line_html(const MatrixLine& line) {
 
 }  // namespace
 
-std::string proof_of(const std::vector<experiment::Struck>& struck) {
+std::string proof_of(const std::vector<experiment::InjectedFault>& injected) {
   std::uint64_t bytes = 0;
   std::uint64_t connections = 0;
   std::map<std::string, std::uint64_t> others;
-  for (const experiment::Struck& one : struck) {
+  for (const experiment::InjectedFault& one : injected) {
     for (const check::LinkProof& link : one.effect.links) {
       bytes += link.bytes_held;
       connections += link.connections;

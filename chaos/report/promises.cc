@@ -116,7 +116,7 @@ Promises judge_promises(const check::Row& row, const Costs& costs, const experim
   Promise back{.why = "not checked"}, own = back;
   if (order.seen == Seen::held) {  // it includes both
     back = own = {.seen = Seen::held, .why = "implied by linearizability"};
-  } else if (!row.store.empty() || row.measured.coverage.checked == 0) {
+  } else if (!row.measured.has_versions || row.measured.coverage.checked == 0) {
     back = own = {.why = "not checked"};
   } else if (experiment.protocol == experiment::Protocol::redis) {
     back.why = own.why = "not checked: Redis replies have no versions";

@@ -118,16 +118,16 @@ Json broken_json(const check::ObjectsReport& report) {
   return out;
 }
 
-Json fault_json(const experiment::Struck& struck) {
-  Json out = {{"text", struck.text}, {"begin_ms", milliseconds(struck.begin.time_since_epoch())}};
-  if (!has_struck(struck)) {
-    out["skipped"] = struck.skipped;
+Json fault_json(const experiment::InjectedFault& injected) {
+  Json out = {{"text", injected.text}, {"begin_ms", milliseconds(injected.begin.time_since_epoch())}};
+  if (!was_injected(injected)) {
+    out["skipped"] = injected.skipped;
     return out;
   }
-  out["end_ms"] = struck.end == Time() ? Json() : Json(milliseconds(struck.end.time_since_epoch()));
-  out["links"] = links(struck.effect.links);
+  out["end_ms"] = injected.end == Time() ? Json() : Json(milliseconds(injected.end.time_since_epoch()));
+  out["links"] = links(injected.effect.links);
   out["proofs"] = Json::array();
-  for (const check::FaultProof& proof : struck.effect.proofs)
+  for (const check::FaultProof& proof : injected.effect.proofs)
     out["proofs"].push_back({{"what", proof.what}, {"count", number(proof.count)}});
   return out;
 }
@@ -253,7 +253,7 @@ Json story_json(const Story& story) {
   out["replay"] = results.replay;
   if (!story.name.empty()) {
     out["faults"] = Json::array();
-    for (const experiment::Struck& struck : story.struck) out["faults"].push_back(fault_json(struck));
+    for (const experiment::InjectedFault& injected : story.injected) out["faults"].push_back(fault_json(injected));
   }
   out["rows"] = Json::array();
   for (std::size_t i = 0; i < results.rows.size(); ++i) {

@@ -39,7 +39,7 @@ std::string served_count(const Fates& fates) {
 std::string other_fates(const Story& story, const Fates& fates) {
   if (is_all_served(fates)) return "";
   // A dead node refuses nothing: its clients find nobody.
-  const bool has_death = std::ranges::any_of(story.struck, [](const experiment::Struck& one) {
+  const bool has_death = std::ranges::any_of(story.injected, [](const experiment::InjectedFault& one) {
     return one.as<fault::Kill>() != nullptr || one.as<fault::PowerLoss>() != nullptr;
   });
   std::vector<std::string> parts;
@@ -97,7 +97,7 @@ std::vector<std::string> tell_sides(const Story& story, const check::Measured& m
 
 std::vector<std::string> tell_service(const Story& story, const check::Measured& m, const Pace& pace, Detail detail) {
   std::vector<std::string> parts;
-  if (std::ranges::none_of(story.struck, has_struck)) {
+  if (std::ranges::none_of(story.injected, was_injected)) {
     if (pace.whole.total() > 0) parts.push_back(tell_served(story, "the nodes", pace.whole, detail));
   } else if (story.has_sides()) {
     parts = tell_sides(story, m, pace, detail);

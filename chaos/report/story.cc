@@ -27,10 +27,10 @@ std::vector<experiment::Moment> thin_out(const std::vector<experiment::Moment>& 
 }  // namespace
 
 bool Story::was_split() const {
-  const bool is_cut_only = std::all_of(struck.begin(), struck.end(), [this](const experiment::Struck& one) {
+  const bool is_cut_only = std::all_of(injected.begin(), injected.end(), [this](const experiment::InjectedFault& one) {
     return one.minority.empty() || (is_cut(one) && one.minority == timeline.minority);
   });
-  return has_sides() && is_cut_only && std::any_of(struck.begin(), struck.end(), is_cut);
+  return has_sides() && is_cut_only && std::any_of(injected.begin(), injected.end(), is_cut);
 }
 
 bool Story::is_of_other_store() const {
@@ -54,7 +54,7 @@ Story make_story(const experiment::Experiment& experiment, const experiment::Out
   story.results = outcome.results;
   story.timeline = outcome.timeline;
   story.leaders = outcome.leaders;
-  story.struck = outcome.struck;
+  story.injected = outcome.injected;
   story.moments = thin_out(outcome.moments);
   const auto& operations = outcome.history.operations;
   for (const check::Row& row : story.results.rows) {
@@ -68,7 +68,7 @@ Story make_story(const experiment::Experiment& experiment, const experiment::Out
     story.paces.push_back(measure_pace(operations, row.keyspace, own, stale));
     story.promises.push_back(judge_promises(row, story.costs.back(), experiment));
   }
-  story.comics = draw_comics(story.results.rows, story.costs, story.struck, outcome.history);
+  story.comics = draw_comics(story.results.rows, story.costs, story.injected, outcome.history);
   return story;
 }
 

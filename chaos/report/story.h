@@ -35,9 +35,9 @@ struct Story {
   std::vector<Pace> paces;
   std::vector<Promises> promises;
   std::vector<Comic> comics;
-  std::vector<experiment::Leader> leaders;  // ordered by time; may be empty
-  std::vector<experiment::Struck> struck;   // the faults, in order
-  std::vector<experiment::Moment> moments;  // thinned out: the most hints in each time step
+  std::vector<experiment::Leader> leaders;          // ordered by time; may be empty
+  std::vector<experiment::InjectedFault> injected;  // the faults, in order
+  std::vector<experiment::Moment> moments;          // thinned out: the most hints in each time step
 
   // False if no fault left a part of the nodes without service, or the run broke off before that.
   bool has_sides() const { return !timeline.majority.empty() && !timeline.minority.empty(); }

@@ -97,7 +97,7 @@ std::string tell_unchecked(const check::Coverage& coverage) {
 
 std::string tell_agreement(const Story& story, const check::Measured& m) {
   if (!m.digests_equal) return "the replicas were not seen to converge";
-  if (!m.convergence.took || std::ranges::none_of(story.struck, has_struck))
+  if (!m.convergence.took || std::ranges::none_of(story.injected, was_injected))
     return "the replicas had converged by the end";
   const std::string_view event = story.was_split() ? "the heal" : "the last fault";
   if (*m.convergence.took < std::chrono::milliseconds(50))
@@ -183,7 +183,7 @@ std::vector<std::string> tell_row(const Story& story, const check::Row& row, con
 }
 
 // Names the leader if the only fault hit it.
-std::string tell_leader(const Story& story, const experiment::Struck& fault) {
+std::string tell_leader(const Story& story, const experiment::InjectedFault& fault) {
   const experiment::Leader* last = nullptr;
   for (const experiment::Leader& change : story.leaders) {
     if (change.at <= story.timeline.cut) last = &change;
@@ -197,15 +197,15 @@ std::string tell_leader(const Story& story, const experiment::Struck& fault) {
 }
 
 std::string tell_opening(const Story& story) {
-  std::vector<const experiment::Struck*> done;
-  for (const experiment::Struck& one : story.struck) {
-    if (has_struck(one)) done.push_back(&one);
+  std::vector<const experiment::InjectedFault*> done;
+  for (const experiment::InjectedFault& one : story.injected) {
+    if (was_injected(one)) done.push_back(&one);
   }
-  const std::size_t skipped = story.struck.size() - done.size();
+  const std::size_t skipped = story.injected.size() - done.size();
   const std::string left_out =
       skipped == 0 ? "" : fmt::format(" The run skipped {}.", counted(skipped, "step", "steps"));
   const auto is_skipped = [](const check::Row& row) { return row.verdict == check::Verdict::skipped; };
-  if (story.struck.empty() && story.is_of_other_store() && std::ranges::all_of(story.results.rows, is_skipped))
+  if (story.injected.empty() && story.is_of_other_store() && std::ranges::all_of(story.results.rows, is_skipped))
     return "The experiment did not run.";
   const auto is_error = [](const check::Row& row) { return row.verdict == check::Verdict::error; };
   // An aborted run may have lost its record of the faults, so their absence proves nothing.
@@ -214,7 +214,7 @@ std::string tell_opening(const Story& story) {
     return fmt::format("The cluster ran for {} without faults.{}",
                        in_seconds(story.timeline.end - story.timeline.start), left_out);
   const std::string leader = done.size() == 1 ? tell_leader(story, *done.front()) : "";
-  return fmt::format("{}{}.{}", capitalized(tell_all(story.struck, story.timeline.end)), leader, left_out);
+  return fmt::format("{}{}.{}", capitalized(tell_all(story.injected, story.timeline.end)), leader, left_out);
 }
 
 }  // namespace

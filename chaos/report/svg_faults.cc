@@ -17,9 +17,9 @@ constexpr double lane_height = 17;
 constexpr double bar_height = 14;
 constexpr double letter_width = 6.6;  // of 12 px text, on average
 
-std::string short_name(const experiment::Struck& struck) {
-  const bool is_two_way = is_cut(struck) && !is_one_way(struck);
-  return is_two_way ? "split " + sizes_of_cut(struck) : printable(struck.text, 40);
+std::string short_name(const experiment::InjectedFault& injected) {
+  const bool is_two_way = is_cut(injected) && !is_one_way(injected);
+  return is_two_way ? "split " + sizes_of_cut(injected) : printable(injected.text, 40);
 }
 
 std::string bar(double from, double to, double y, const std::string& title) {
@@ -66,28 +66,29 @@ std::string TimeAxis::draw(double y, int ticks_max) const {
 std::vector<Span> fault_spans(const Story& story) {
   const Duration gap_min = (story.timeline.end - story.timeline.start) / gaps_max;
   std::vector<Span> spans;
-  for (const experiment::Struck& struck : story.struck) {
-    if (!has_struck(struck)) continue;
-    const Time end = struck.end == Time() ? story.timeline.end : struck.end;
-    if (!spans.empty() && struck.begin <= spans.back().to + gap_min) {
+  for (const experiment::InjectedFault& injected : story.injected) {
+    if (!was_injected(injected)) continue;
+    const Time end = injected.end == Time() ? story.timeline.end : injected.end;
+    if (!spans.empty() && injected.begin <= spans.back().to + gap_min) {
       spans.back().to = std::max(spans.back().to, end);
     } else {
-      spans.push_back({struck.begin, end});
+      spans.push_back({injected.begin, end});
     }
   }
   return spans;
 }
 
 FaultLanes draw_faults(const Story& story, const TimeAxis& axis, double right_end) {
-  const auto count = static_cast<std::size_t>(std::count_if(story.struck.begin(), story.struck.end(), has_struck));
+  const auto count =
+      static_cast<std::size_t>(std::count_if(story.injected.begin(), story.injected.end(), was_injected));
   if (count > named_max) return draw_without_names(story, axis, count);
   FaultLanes drawn;
   std::vector<double> free_from;  // by lane
-  for (const experiment::Struck& struck : story.struck) {
-    if (!has_struck(struck)) continue;
-    const double from = axis.x(struck.begin);
-    const double to = std::max(axis.x(struck.end == Time() ? story.timeline.end : struck.end), from + 2);
-    const std::string name = short_name(struck);
+  for (const experiment::InjectedFault& injected : story.injected) {
+    if (!was_injected(injected)) continue;
+    const double from = axis.x(injected.begin);
+    const double to = std::max(axis.x(injected.end == Time() ? story.timeline.end : injected.end), from + 2);
+    const std::string name = short_name(injected);
     const double name_width = letter_width * static_cast<double>(name.size()) + 8;
     const double name_at = std::min((to - from < name_width ? to : from) + 4, right_end - name_width);
     auto lane = std::find_if(free_from.begin(), free_from.end(), [from](double free) { return free <= from; });
@@ -97,7 +98,7 @@ FaultLanes draw_faults(const Story& story, const TimeAxis& axis, double right_en
     const double y = 1 + lane_height * static_cast<double>(lane - free_from.begin());
     drawn.svg +=
         bar(from, to, y,
-            fmt::format("{}, {} {}", tell(struck), moment(struck.begin), length_of(struck, story.timeline.end)));
+            fmt::format("{}, {} {}", tell(injected), moment(injected.begin), length_of(injected, story.timeline.end)));
     // Without a free lane the bar has no name; the table of faults has it.
     if (has_room) drawn.svg += text(name_at, y, name);
     *lane = std::max({*lane, to, has_room ? name_at + name_width : 0.0});

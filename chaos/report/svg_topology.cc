@@ -44,8 +44,8 @@ std::vector<PlacedNode> place_nodes(const check::Timeline& timeline) {
 // Every directed link that a fault has cut.
 std::set<std::pair<NodeId, NodeId>> cut_links(const Story& story) {
   std::set<std::pair<NodeId, NodeId>> cut;
-  for (const experiment::Struck& struck : story.struck) {
-    for (const check::LinkProof& link : struck.effect.links) cut.emplace(link.from, link.to);
+  for (const experiment::InjectedFault& injected : story.injected) {
+    for (const check::LinkProof& link : injected.effect.links) cut.emplace(link.from, link.to);
   }
   return cut;
 }

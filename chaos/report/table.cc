@@ -68,7 +68,7 @@ std::string table(const Story& story, const TableOptions& options) {
     const check::Measured& m = row.measured;
     return m.majority.outcomes.total() + m.minority.outcomes.total() + m.roaming.outcomes.total() > 0;
   };
-  if (std::ranges::any_of(story.struck, has_struck) && std::ranges::any_of(story.results.rows, has_shares))
+  if (std::ranges::any_of(story.injected, was_injected) && std::ranges::any_of(story.results.rows, has_shares))
     text += wrapped(served_note, table_width, 0) + '\n';
   if (const std::string latencies = latency_table(story); !latencies.empty()) text += '\n' + latencies;
   const auto has_reasons = [](const check::Row& row) { return !row.reasons.empty(); };

@@ -121,8 +121,8 @@ Result<Plan> plan_redis_keyspace(const Experiment& experiment, const experiment:
   const std::string& name = experiment.redis_keyspace;
   Experiment part = experiment;
   std::erase_if(part.loads, [&](const auto& load) { return !load.keyspace.empty() && load.keyspace != name; });
-  for (const experiment::Struck& struck : first.struck) {
-    if (struck.fault) part.steps.at(struck.step).repeated.push_back(*struck.fault);
+  for (const experiment::InjectedFault& injected : first.injected) {
+    if (injected.fault) part.steps.at(injected.step).repeated.push_back(*injected.fault);
   }
   Plan plan = plan_levels(part, TRY(find_recipe("redis")), {name});
   TRY(experiment::read_level_demands(experiment, {}, plan.experiment.demands));

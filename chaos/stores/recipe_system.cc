@@ -150,7 +150,8 @@ void RecipeSystem::add_evidence(const experiment::Inquiry& inquiry, check::Evide
     obstacle = find_unsettled(*cluster_, dumps);
     return obstacle.empty();
   });
-  evidence.is_other_store = true;
+  evidence.has_versions = false;
+  evidence.expiry = check::Expiry::eventual;
   facts.broken = broken_[keyspace];
   facts.bypass = cluster_->traffic().doubt(members_);
   if (is_settled && !*is_settled)

@@ -43,7 +43,7 @@ class RecipeSystem final : public experiment::System {
   Result<std::vector<experiment::ProgramHistory>> stop_programs() override;
   bool is_ordered(const topology::KeyspaceSpec& level) const override { return ordered_.contains(level.name); }
   void add_evidence(const experiment::Inquiry& inquiry, check::Evidence& evidence, check::RowFacts& facts) override;
-  std::string why_inconclusive() override { return cluster_->cpu_wait().excuse(); }
+  std::string why_inconclusive() override { return cluster_->cpu_wait().why_inconclusive(); }
 
  private:
   struct Restart {

@@ -19,6 +19,7 @@ experiment::Outcome unjudged(const experiment::Experiment& experiment, Verdict v
     check::Row& row = outcome.results.rows.emplace_back();
     row.id = experiment.name;
     row.keyspace = spec.name;
+    row.measured.has_versions = false;
     row.verdict = verdict;
     row.reasons = {why};
   }

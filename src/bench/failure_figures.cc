@@ -51,7 +51,7 @@ Result<void> add_failover(FailureReport& report, const Round& round) {
 
 Result<void> add_rolling(FailureReport& report, const Round& round) {
   const auto gap = [&](Time from, Time to) { return served(round, from, to).longest_gap; };
-  const auto &leader = round.outcome.struck.front(), &follower = round.outcome.struck.back();
+  const auto &leader = round.outcome.injected.front(), &follower = round.outcome.injected.back();
   add_value(report, "leader_gap", "write pause, leader restarted", gap(leader.begin, leader.end));
   add_value(report, "follower_gap", "write pause, follower restarted", gap(follower.begin, follower.end));
   add_value(report, "calm_gap", "write pause, 2 s without faults", gap(leader.begin - calm_gap_time, leader.begin));
@@ -131,7 +131,7 @@ Result<void> add_round(FailureReport& report, const Round& round) {
       report.complaints.push_back(fmt::format("{} {}: {}", to_string(op.kind), op.key.view(), op.error.view()));
   }
   const auto add = add_figures.at(static_cast<std::size_t>(round.options.kind));
-  auto added = round.outcome.struck.empty() ? Result<void>() : add(report, round);
+  auto added = round.outcome.injected.empty() ? Result<void>() : add(report, round);
   if (report.is_violation) return {};
   if (row.verdict == Verdict::pass || row.verdict == Verdict::expected) return added;
   return fail(row.verdict == Verdict::error ? Code::io : Code::condition_failed,

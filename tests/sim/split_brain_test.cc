@@ -59,8 +59,8 @@ TEST(SplitBrain, CpStaysRightAndApStaysThere) {
   EXPECT_GT(carts.measured.staleness.worst, std::chrono::seconds(5));
   EXPECT_TRUE(sets.measured.elements.lost.empty());
 
-  ASSERT_EQ(outcome->struck.size(), 1U);
-  const experiment::Struck& cut = outcome->struck.front();
+  ASSERT_EQ(outcome->injected.size(), 1U);
+  const experiment::InjectedFault& cut = outcome->injected.front();
   EXPECT_EQ(cut.minority.size(), 2U);
   EXPECT_EQ(cut.effect.links.size(), 12U);
   EXPECT_GT(bank.measured.fault_proof, 0U);  // the smallest count of any link

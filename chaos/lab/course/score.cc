@@ -106,8 +106,8 @@ std::string use_cases_json() {
 Result<std::string> score_json(const Body& body) {
   const std::string text = TRY(scoring::file_of(body));
   const experiment::Experiment file = TRY(experiment::parse_experiment(text, "use-cases"));
-  run::SimSystem stage(scoring::seed);
-  const experiment::Outcome outcome = TRY(experiment::run_experiment(file, stage, {.seed = scoring::seed}));
+  run::SimSystem system(scoring::seed);
+  const experiment::Outcome outcome = TRY(experiment::run_experiment(file, system, {.seed = scoring::seed}));
   nlohmann::json score = {{"experiment", text}};
   for (const UseCase& use_case : all_use_cases()) {
     const nlohmann::json scored = TRY(scoring::score_of(use_case, file, outcome));

@@ -6,8 +6,11 @@
 
 namespace rift::chaos::lab {
 
-SimInjector::SimInjector(run::SimSystem& stage, Journal& journal, std::function<void()> next_instant)
-    : stage_(stage), journal_(journal), next_instant_(std::move(next_instant)), situation_{.nodes = stage.members()} {}
+SimInjector::SimInjector(run::SimSystem& system, Journal& journal, std::function<void()> next_instant)
+    : system_(system),
+      journal_(journal),
+      next_instant_(std::move(next_instant)),
+      situation_{.nodes = system.members()} {}
 
 // Both directions of a link are one trouble. It replaces an earlier one of its kind.
 template <class Kind>
@@ -59,9 +62,9 @@ Result<void> SimInjector::add(const fault::Fault& fault) {
   if (journal_.is_full()) return fail(Code::overloaded, "a scenario has at most 1,000 faults; start again");
   const experiment::FaultId id = journal_.steps() + 1;
   next_instant_();
-  TRY(stage_.begin(id, fault));
+  TRY(system_.begin(id, fault));
   situation_.troubles.push_back({std::to_string(id), fault});
-  journal_.note(situation_, stage_.now());
+  journal_.note(situation_, system_.now());
   return {};
 }
 
@@ -76,9 +79,9 @@ void SimInjector::end_if(const std::function<bool(const fault::Fault&)>& is_mean
   for (const Trouble& trouble : std::vector(situation_.troubles)) {
     if (!is_meant(trouble.fault)) continue;
     next_instant_();
-    (void)stage_.end(std::stoull(trouble.id));  // the result is only the proof of its effect
+    (void)system_.end(std::stoull(trouble.id));  // the result is only the proof of its effect
     std::erase(situation_.troubles, trouble);
-    journal_.note(situation_, stage_.now());
+    journal_.note(situation_, system_.now());
   }
 }
 

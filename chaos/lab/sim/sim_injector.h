@@ -11,7 +11,7 @@ namespace rift::chaos::lab {
 class SimInjector final : public Injector {
  public:
   // `next_instant` lets the shortest time pass that the journal can tell apart.
-  SimInjector(run::SimSystem& stage, Journal& journal, std::function<void()> next_instant);
+  SimInjector(run::SimSystem& system, Journal& journal, std::function<void()> next_instant);
 
   const Situation& situation() const { return situation_; }
   Result<Situation> look() const override { return situation_; }
@@ -25,10 +25,10 @@ class SimInjector final : public Injector {
   Result<void> add(const fault::Fault& fault);
   void end_if(const std::function<bool(const fault::Fault&)>& is_meant);
 
-  run::SimSystem& stage_;
+  run::SimSystem& system_;
   Journal& journal_;
   std::function<void()> next_instant_;
-  Situation situation_;  // the id of a trouble is its number on the stage
+  Situation situation_;  // the id of a trouble is its number in the system
 };
 
 }  // namespace rift::chaos::lab

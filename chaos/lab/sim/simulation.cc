@@ -33,23 +33,23 @@ Result<std::unique_ptr<Simulation>> Simulation::create(const Options& options) {
   journal.note(options.settings, Time());
   const auto saved = TRY(
       experiment::parse_experiment(journal.as_exact_experiment(cp_first(options.file.keyspaces), Time()), "the lab"));
-  auto stage = std::make_unique<run::SimSystem>(options.seed);
-  stage->skip_internal_checks();
-  TRY(stage->set_up(saved));
-  stage->zero_clock();
-  std::unique_ptr<Simulation> made(new Simulation(options, std::move(stage), std::move(journal)));
+  auto system = std::make_unique<run::SimSystem>(options.seed);
+  system->skip_internal_checks();
+  TRY(system->set_up(saved));
+  system->zero_clock();
+  std::unique_ptr<Simulation> made(new Simulation(options, std::move(system), std::move(journal)));
   if (options.plays_file) TRY(made->operator_.play(options.file, Time()));
   made->look();
   return made;
 }
 
-Simulation::Simulation(const Options& options, std::unique_ptr<run::SimSystem> stage, Journal journal)
+Simulation::Simulation(const Options& options, std::unique_ptr<run::SimSystem> system, Journal journal)
     : seed_(options.seed),
-      stage_(std::move(stage)),
-      map_(std::make_shared<topology::Catalog>(*stage_->cluster().catalog())),
+      system_(std::move(system)),
+      map_(std::make_shared<topology::Catalog>(*system_->cluster().catalog())),
       journal_(std::move(journal)),
-      injector_(*stage_, journal_, [this] { next_instant(); }),
-      disks_(stage_->cluster(), *map_),
+      injector_(*system_, journal_, [this] { next_instant(); }),
+      disks_(system_->cluster(), *map_),
       wiretap_(*map_),
       operator_({.injector = injector_,
                  .situation = injector_.situation(),
@@ -63,7 +63,7 @@ Simulation::Simulation(const Options& options, std::unique_ptr<run::SimSystem> s
                  .audit_store = &disks_,
                  .read_losses =
                      [this](const Lanes::Row& log, const std::string& cursor, LossLogs::Done done) {
-                       stage_->cluster()
+                       system_->cluster()
                            .node(log.second)
                            .node()
                            .conflicts(log.first, cursor, LossLogs::page_rows_max, std::move(done));
@@ -73,19 +73,19 @@ Simulation::Simulation(const Options& options, std::unique_ptr<run::SimSystem> s
   if (const auto& first = observer_.scene().keyspaces.front(); first.mode == Mode::cp)
     raft_.emplace(*this, *map_->find(first.name));
   journal_.note(operator_.desk().settings, Time());
-  stage_->cluster().network().tap([this](NodeId from, NodeId to, const Bytes& frame, std::optional<Duration> takes) {
+  system_->cluster().network().tap([this](NodeId from, NodeId to, const Bytes& frame, std::optional<Duration> takes) {
     wiretap_.note({from, to}, frame, now(), takes);
     look_at_raft();
   });
 }
 
 Simulation::RaftParts::RaftParts(Simulation& simulation, const topology::Keyspace& keyspace)
-    : group(simulation.stage_->cluster(), keyspace),
+    : group(simulation.system_->cluster(), keyspace),
       events(group),
       split_vote(group, simulation.injector_, events, [&simulation] { return simulation.now(); }) {}
 
 void Simulation::Clients::submit(const load::Ask& ask, Done done) {
-  simulation_.stage_->store().submit(
+  simulation_.system_->store().submit(
       ask, [this, request = ask.request, done = std::move(done)](const Response& response, Time now) {
         if (simulation_.raft_) simulation_.raft_->events.note_response(request, response.outcome);
         done(response, now);
@@ -100,7 +100,7 @@ void Simulation::run_until(Time time) {
 }
 
 Time Simulation::next_event() const {
-  const Duration idle = stage_->world().next_event() - stage_->world().now();
+  const Duration idle = system_->world().next_event() - system_->world().now();
   const Time next = std::min(now() + std::min(idle, next_look_ - now()), observer_.next_due());
   return std::max<Time>(std::chrono::ceil<Instant>(next), now() + Instant(1));
 }
@@ -110,10 +110,10 @@ void Simulation::pass(Time until) {
   while (now() < until) {
     const Time due = std::min(until, observer_.run_due(now()));
     const bool is_following = !std::ranges::all_of(wiretap_.trails, &Trail::is_answered);
-    stage_->run_until(is_following ? std::min(due, next_event()) : due);
+    system_->run_until(is_following ? std::min(due, next_event()) : due);
     if (!is_following) continue;
     for (Trail& trail : wiretap_.trails) {
-      if (trail.awaits_commit()) trail.note_status(stage_->cluster().status(trail.coordinator()), now());
+      if (trail.awaits_commit()) trail.note_status(system_->cluster().status(trail.coordinator()), now());
     }
   }
 }
@@ -133,7 +133,7 @@ std::string Simulation::raft_json() const { return raft_ ? lab::raft_json(raft_-
 std::map<NodeId, NodeStatus> Simulation::statuses() const {
   std::map<NodeId, NodeStatus> all;
   for (const NodeId node : injector_.situation().nodes) {
-    if (!holds(injector_.situation().stopped(), node)) all[node] = stage_->cluster().status(node);
+    if (!holds(injector_.situation().stopped(), node)) all[node] = system_->cluster().status(node);
   }
   return all;
 }
@@ -180,7 +180,7 @@ void Simulation::note(const history::Operation& op) {
   recent_.push_back(op);
 }
 
-std::string Simulation::digest() const { return fmt::format("{:016x}", history_hash_ ^ stage_->world().trace_hash()); }
+std::string Simulation::digest() const { return fmt::format("{:016x}", history_hash_ ^ system_->world().trace_hash()); }
 
 Result<std::string> Simulation::act(const std::string& call, const Body& body) {
   operator_.set_leaders(scene().leaders());
@@ -209,7 +209,7 @@ void Simulation::send(const load::SingleRequest& request, const std::function<vo
 }
 
 Result<void> Simulation::check_is_up(NodeId node) const {
-  if (stage_->cluster().node(node).is_up()) return {};
+  if (system_->cluster().node(node).is_up()) return {};
   return fail(Code::invalid, to_string(node) + " is down; restart it, or choose another node");
 }
 

@@ -24,7 +24,7 @@ class Simulation {
   };
   static Result<std::unique_ptr<Simulation>> create(const Options& options);
 
-  Time now() const { return stage_->now(); }
+  Time now() const { return system_->now(); }
   // May end a few instants later, if a lesson injects a fault just then.
   void run_until(Time time);
   Time next_event() const;  // nothing is sent before
@@ -59,7 +59,7 @@ class Simulation {
     Simulation& simulation_;
   };
 
-  Simulation(const Options& options, std::unique_ptr<run::SimSystem> stage, Journal journal);
+  Simulation(const Options& options, std::unique_ptr<run::SimSystem> system, Journal journal);
   void pass(Time until);
   void next_instant();
   void look();
@@ -77,7 +77,7 @@ class Simulation {
   Result<std::string> show_node(const Body& body);
 
   std::uint32_t seed_;
-  std::unique_ptr<run::SimSystem> stage_;
+  std::unique_ptr<run::SimSystem> system_;
   std::shared_ptr<const topology::Catalog> map_;
   Journal journal_;  // with the exact times, which that of the operator lacks
   SimInjector injector_;

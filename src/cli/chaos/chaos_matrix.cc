@@ -46,7 +46,7 @@ std::vector<MatrixLine> lines_of(const BuiltIn& row, const ExperimentRan& ran) {
                      .mode = judged.mode,
                      .verdict = judged.verdict,
                      .reasons = judged.reasons,
-                     .proof = chaos::report::proof_of(ran.story.struck),
+                     .proof = chaos::report::proof_of(ran.story.injected),
                      .cost = chaos::report::cost_of(judged),
                      .took = ran.took,
                      .replay = ran.story.results.replay,

@@ -16,7 +16,7 @@ struct FaultOptions {
   std::string delay = "500ms";  // disk slow
 };
 
-Exit strike(const Context& context, const FaultOptions& options, SupervisorRequest request, const std::string& what) {
+Exit inject(const Context& context, const FaultOptions& options, SupervisorRequest request, const std::string& what) {
   request.fields["node"] = options.node;
   const auto answer = ask_supervisor(options.cluster.folder(), request);
   if (!answer) {
@@ -42,21 +42,21 @@ Exit set_clock(const Context& context, const FaultOptions& options) {
   const auto by = parse_duration(options.by.substr(is_back || options.by.starts_with('+') ? 1 : 0));
   if (!by) return refuse(context, by.error(), "rift cluster clock n3 +60s");
   const double ms = is_back ? -to_milliseconds(*by) : to_milliseconds(*by);
-  return strike(context, options, {.verb = "clock", .numbers = {{"ms", ms}}},
+  return inject(context, options, {.verb = "clock", .numbers = {{"ms", ms}}},
                 fmt::format("wall clock offset set to {:+g} s", ms / 1000));
 }
 
 Exit disturb_disk(const Context& context, const FaultOptions& options) {
   const auto delay = parse_duration(options.delay);
   if (!delay) return refuse(context, delay.error(), "rift cluster disk n3 slow --by 500ms");
-  return strike(
+  return inject(
       context, options,
       {.verb = "disk", .fields = {{"trouble", options.trouble}}, .numbers = {{"ms", to_milliseconds(*delay)}}},
       "disk: " + options.trouble);
 }
 
 Exit lose_power(const Context& context, const FaultOptions& options) {
-  return strike(context, options, {.verb = "power_loss"},
+  return inject(context, options, {.verb = "power_loss"},
                 "lost power, and its unsynced data was discarded; start it with: rift cluster restart " + options.node +
                     options.cluster.flag());
 }

@@ -81,14 +81,14 @@ void Play::interact(const Controls& controls) {
 }
 
 std::string Play::act(const Controls& controls, char key) {
-  const auto strike = [&](chaos::experiment::Step wanted) {
-    const auto done = controls.strike(std::move(wanted));
+  const auto inject = [&](chaos::experiment::Step wanted) {
+    const auto done = controls.inject(std::move(wanted));
     return done ? *done : done.error().detail;
   };
-  if (key == 'c') return strike(step(Action::cut, experiment_.nodes > 3 ? "leader, any / rest" : "leader / rest"));
+  if (key == 'c') return inject(step(Action::cut, experiment_.nodes > 3 ? "leader, any / rest" : "leader / rest"));
   if (key == 'h' || key == 'r') return controls.heal();
-  if (key == 'k') return strike(step(Action::kill, "leader")) + "; press h to restart it";
-  if (key == 'p') return strike(step(Action::pause, "any"));
+  if (key == 'k') return inject(step(Action::kill, "leader")) + "; press h to restart it";
+  if (key == 'p') return inject(step(Action::pause, "any"));
   if (key == 'l') {
     wants_lab_ = true;
     StopSignal::request();

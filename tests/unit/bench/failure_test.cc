@@ -68,7 +68,7 @@ class FailureRound : public testing::Test {
     outcome.results.rows.emplace_back().verdict = Verdict::pass;
     outcome.timeline.cut = at(1000);
     outcome.timeline.heal = at(2000);
-    outcome.struck = {{.text = "fault", .begin = at(1000), .end = at(2000)}};
+    outcome.injected = {{.text = "fault", .begin = at(1000), .end = at(2000)}};
   }
   static Time at(int ms) { return Time(milliseconds(ms)); }
   history::Operation& put(int due, int ended, Outcome result = Outcome::done) {
@@ -107,7 +107,7 @@ TEST_F(FailureRound, OnlyAPutThatWasSentAfterTheKillEndsTheOutage) {
 }
 
 TEST_F(FailureRound, AGapReachesToTheEdgesOfItsStepAndNoRequestMayFail) {
-  outcome.struck.push_back({.text = "second", .begin = at(3000), .end = at(4000)});
+  outcome.injected.push_back({.text = "second", .begin = at(3000), .end = at(4000)});
   for (const int ended : {-700, 900, 1900, 1300, 1700, 3100, 4500}) put(ended - 1, ended);
   ASSERT_EQ(add(Failure::rolling), "");
   EXPECT_EQ(value("calm_gap"), milliseconds(1600));

@@ -64,7 +64,8 @@ std::vector<std::uint64_t> lost_by_store(std::vector<Operation> ops, FinalState 
   ops = history(std::move(ops));
   Evidence evidence;
   evidence.keyspace = "bank";
-  evidence.is_other_store = true;
+  evidence.has_versions = false;
+  evidence.expiry = Expiry::eventual;
   evidence.operations = ops;
   evidence.final_state = std::move(end);
   return measure(evidence).lost.lost;

@@ -232,20 +232,20 @@ TEST(Row, AnInterruptedRunIsAnErrorUnlessItsAnswersAreWrong) {
 
 TEST(Row, AnExcuseCoversMissingAnswersAndNeverWrongOnes) {
   Sample late;
-  late.excuse = "the machine was busy";
+  late.why_inconclusive = "the machine was busy";
   EXPECT_EQ(late.judge().verdict, Verdict::pass);
   late.silence(10'000, 11'000);
   late.demands.majority_gap_max = std::chrono::milliseconds(500);
   expect(late.judge(), Verdict::inconclusive, "the machine was busy");
-  late.excuse.clear();
+  late.why_inconclusive.clear();
   expect(late.judge(), Verdict::fail, "only availability or timing expectations failed; consistency expectations held");
 
   Sample wrong;
-  wrong.excuse = "the machine was busy";
+  wrong.why_inconclusive = "the machine was busy";
   wrong.last->erase("k3");
   expect(wrong.judge(), Verdict::fail, "not linearizable");
   Sample served;
-  served.excuse = "the machine was busy";
+  served.why_inconclusive = "the machine was busy";
   Operation& read = served.first(Kind::read, 15'000);
   read = failed(versioned(cas("a", "b", {15'001, 15'006}, 2), "1"), "v0");
   read.key = "k0";

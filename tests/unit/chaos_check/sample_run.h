@@ -75,7 +75,7 @@ class Sample {
     evidence.owners = 2;
     evidence.digests = digests;
     evidence.ledger = ledger;
-    evidence.excuse = excuse;
+    evidence.why_inconclusive = why_inconclusive;
     evidence.trouble = trouble;
     return evidence;
   }
@@ -109,7 +109,7 @@ class Sample {
   std::uint64_t proof = 1;
   std::vector<std::string> digests = {"same", "same"};
   std::optional<std::vector<LedgerRow>> ledger{std::in_place};
-  std::string excuse;
+  std::string why_inconclusive;
   std::string trouble;
 };
 

@@ -81,9 +81,9 @@ TEST(Run, BeginsAndEndsStepsAtTheirTimes) {
   EXPECT_EQ(system.begun[1].at, Time(seconds(6)));
   EXPECT_EQ(system.begun[1].ended, Time(seconds(7)));
   EXPECT_EQ(verdict(outcome), Verdict::pass) << reasons(outcome);
-  ASSERT_THAT(outcome.struck, SizeIs(2));
-  EXPECT_EQ(outcome.struck[0].text, "cut n1 n2 / n3 n4 n5");
-  EXPECT_EQ(outcome.struck[1].text, "pause n5");
+  ASSERT_THAT(outcome.injected, SizeIs(2));
+  EXPECT_EQ(outcome.injected[0].text, "cut n1 n2 / n3 n4 n5");
+  EXPECT_EQ(outcome.injected[1].text, "pause n5");
   EXPECT_EQ(outcome.timeline.cut, Time(seconds(2)));
   EXPECT_EQ(outcome.timeline.heal, Time(seconds(7)));
   EXPECT_THAT(outcome.timeline.changes, ElementsAre(Time(milliseconds(4500)), Time(seconds(6))));
@@ -131,7 +131,7 @@ TEST(Run, WaitsForALeaderWhereAStepNeedsOne) {
   EXPECT_GE(system.begun[0].at, Time(milliseconds(3500)));
   EXPECT_LE(system.begun[0].at, Time(milliseconds(3700)));
   EXPECT_EQ(system.begun[0].ended, Time(seconds(5)));
-  EXPECT_EQ(outcome.struck[0].text, "cut n4 / n1 n2 n3 n5");
+  EXPECT_EQ(outcome.injected[0].text, "cut n4 / n1 n2 n3 n5");
   EXPECT_EQ(outcome.timeline.cut, system.begun[0].at);
 }
 
@@ -162,8 +162,8 @@ TEST(Run, CarriesOutCutsThatOverlap) {
   ASSERT_THAT(system.begun, SizeIs(2));
   EXPECT_EQ(system.begun[0].ended, Time(seconds(6)));
   EXPECT_EQ(system.begun[1].ended, Time(seconds(7)));
-  EXPECT_THAT(outcome.struck[0].minority, ElementsAre(NodeId(1)));
-  EXPECT_THAT(outcome.struck[1].minority, ElementsAre(NodeId(1), NodeId(2)));
+  EXPECT_THAT(outcome.injected[0].minority, ElementsAre(NodeId(1)));
+  EXPECT_THAT(outcome.injected[1].minority, ElementsAre(NodeId(1), NodeId(2)));
   EXPECT_THAT(outcome.timeline.minority, ElementsAre(NodeId(1), NodeId(2)));
   EXPECT_THAT(outcome.timeline.majority, ElementsAre(NodeId(3), NodeId(4), NodeId(5)));
 }
@@ -200,8 +200,8 @@ TEST(Run, IsSkippedIfTheStageLacksAFault) {
   const Outcome outcome = run(experiment("[[step]]\nat = \"2s\"\nfor = \"1s\"\npause = \"any\""), system);
   EXPECT_EQ(verdict(outcome), Verdict::skipped);
   EXPECT_THAT(reasons(outcome), HasSubstr("skipped: pause = \"any\": no such fault here"));
-  ASSERT_THAT(outcome.struck, SizeIs(1));
-  EXPECT_EQ(outcome.struck[0].skipped, "no such fault here");
+  ASSERT_THAT(outcome.injected, SizeIs(1));
+  EXPECT_EQ(outcome.injected[0].skipped, "no such fault here");
 }
 
 TEST(Run, FailsToStartWithTheReasonOfTheStage) {
@@ -330,7 +330,7 @@ TEST(Run, CutsTheLinksOfAPausedNodeToo) {
     cut = "n1 / rest"
   )"),
                               system);
-  EXPECT_EQ(outcome.struck.at(1).text, "cut n1 / n2 n3 n4 n5");
+  EXPECT_EQ(outcome.injected.at(1).text, "cut n1 / n2 n3 n4 n5");
 }
 
 TEST(Run, IsAnErrorIfThereIsNoLinkToDelay) {
@@ -433,12 +433,12 @@ TEST(Controls, StrikeHealAndFinish) {
            system,
            {{2,
              [&](const Controls& c) {
-               told.push_back(c.strike(step(Action::cut, "leader / rest")).value_or("refused"));
+               told.push_back(c.inject(step(Action::cut, "leader / rest")).value_or("refused"));
              }},
-            {3, [&](const Controls& c) { told.push_back(c.strike(step(Action::pause, "n5")).value_or("refused")); }},
+            {3, [&](const Controls& c) { told.push_back(c.inject(step(Action::pause, "n5")).value_or("refused")); }},
             {5, [&](const Controls& c) { told.push_back(c.heal()); }},
             {6, [&](const Controls& c) { told.push_back(c.heal()); }},
-            {7, [&](const Controls& c) { told.push_back(c.strike(step(Action::kill, "n4")).value_or("refused")); }},
+            {7, [&](const Controls& c) { told.push_back(c.inject(step(Action::kill, "n4")).value_or("refused")); }},
             {8, [&](const Controls& c) { c.finish(); }}})});
   EXPECT_THAT(told, ElementsAre("cut n1 / n2 n3 n4 n5", "pause n5", "healed: cut n1 / n2 n3 n4 n5, pause n5",
                                 "no fault was active", "kill n4"));
@@ -458,7 +458,7 @@ TEST(Controls, StrikeNothingLaterIfNobodyLeadsNow) {
   std::string told;
   run(experiment(""), system,
       {.interact = Keys(
-           system, {{2, [&](const Controls& c) { told = c.strike(step(Action::kill, "leader")).error().detail; }}})});
+           system, {{2, [&](const Controls& c) { told = c.inject(step(Action::kill, "leader")).error().detail; }}})});
   EXPECT_EQ(told, "there is currently no leader");
   EXPECT_THAT(system.begun, IsEmpty());
 }
@@ -469,7 +469,7 @@ TEST(Controls, SayWhatTheStageLacks) {
   std::string told;
   run(experiment(""), system,
       {.interact =
-           Keys(system, {{2, [&](const Controls& c) { told = c.strike(step(Action::kill, "n1")).error().detail; }}})});
+           Keys(system, {{2, [&](const Controls& c) { told = c.inject(step(Action::kill, "n1")).error().detail; }}})});
   EXPECT_EQ(told, "no such fault here");
 }
 

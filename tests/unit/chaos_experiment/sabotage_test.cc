@@ -35,12 +35,12 @@ Outcome sabotaged_run(const Sabotage& sabotage) {
     kill = "n5"
     {})",
                                        sabotage.load, sabotage.after);
-  MemorySystem stage;
-  stage.memory.fails = [&](Verb verb) {
-    const double second = to_seconds(stage.now().time_since_epoch());
+  MemorySystem system;
+  system.memory.fails = [&](Verb verb) {
+    const double second = to_seconds(system.now().time_since_epoch());
     return second < 12 ? sabotage.store(verb, second) : Code::ok;  // the final state can be read
   };
-  return MUST(run_experiment(MUST(parse_experiment(text, "sabotage")), stage, {}));
+  return MUST(run_experiment(MUST(parse_experiment(text, "sabotage")), system, {}));
 }
 
 // Without a verb, all requests fail.

@@ -199,8 +199,8 @@ void expect_claims_hold(const experiment::Experiment& lesson, const Played& play
 
 void expect_counts_of_report(const Played& played) {
   const auto saved = MUST(experiment::parse_experiment(played.experiment, "saved"));
-  run::SimSystem stage(saved.seed);
-  const auto outcome = MUST(experiment::run_experiment(saved, stage, {.seed = saved.seed}));
+  run::SimSystem system(saved.seed);
+  const auto outcome = MUST(experiment::run_experiment(saved, system, {.seed = saved.seed}));
   for (const json& lane : played.scene.at("lanes")) {
     const check::Row& row =
         *std::ranges::find(outcome.results.rows, lane.at("keyspace").get<std::string>(), &check::Row::keyspace);

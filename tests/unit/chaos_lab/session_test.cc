@@ -108,9 +108,9 @@ TEST_P(LabScenario, ItsLinkAndItsExperimentFileGiveTheSameHistory) {
 
   const auto saved = MUST(experiment::parse_experiment(tab.call("experiment")["text"], "saved"));
   std::string history;
-  run::SimSystem stage(saved.seed);
+  run::SimSystem system(saved.seed);
   const auto outcome = MUST(experiment::run_experiment(
-      saved, stage, {.seed = saved.seed, .history = [&](std::string_view line) { history += line; }}));
+      saved, system, {.seed = saved.seed, .history = [&](std::string_view line) { history += line; }}));
   for (const check::Row& row : outcome.results.rows)
     EXPECT_THAT(row.verdict, testing::Not(testing::AnyOf(check::Verdict::fail, check::Verdict::error)))
         << row.reasons.at(0);
@@ -187,8 +187,8 @@ TEST(LabSession, AFileRepeatsFaultsThatBeganWhileAllNodesWereDown) {
   tab.strike("cut", "n1 / n2");
   EXPECT_THAT(tab.call("follow", {{"node", "n1"}}).value("failed", ""), HasSubstr("n1 is down"));
   const auto saved = MUST(experiment::parse_experiment(tab.call("experiment")["text"], "saved"));
-  run::SimSystem stage(saved.seed);
-  EXPECT_EQ(MUST(experiment::run_experiment(saved, stage, {})).struck.size(), 6U);
+  run::SimSystem system(saved.seed);
+  EXPECT_EQ(MUST(experiment::run_experiment(saved, system, {})).struck.size(), 6U);
 }
 
 TEST(LabSession, GoingBackKeepsTheFutureUntilSomethingElseIsDone) {

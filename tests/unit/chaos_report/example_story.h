@@ -131,11 +131,11 @@ inline check::Row example_row(Mode mode) {
   return row;
 }
 
-inline experiment::Struck example_cut() {
-  experiment::Struck cut{.text = "cut n1 n4 / n2 n3 n5",
-                         .fault = fault::Cut{{{NodeId(1), NodeId(4)}, {NodeId(2), NodeId(3), NodeId(5)}}},
-                         .begin = at_ms(5012),
-                         .end = at_ms(25020)};
+inline experiment::InjectedFault example_cut() {
+  experiment::InjectedFault cut{.text = "cut n1 n4 / n2 n3 n5",
+                                .fault = fault::Cut{{{NodeId(1), NodeId(4)}, {NodeId(2), NodeId(3), NodeId(5)}}},
+                                .begin = at_ms(5012),
+                                .end = at_ms(25020)};
   cut.minority = {NodeId(1), NodeId(4)};
   cut.effect.links = example_row(Mode::cp).links;
   return cut;
@@ -167,7 +167,7 @@ inline experiment::Outcome example_outcome() {
   outcome.results = {
       .seed = 42, .replay = "rift chaos run split-brain --seed 42", .rows = {example_row(Mode::cp), std::move(ap)}};
   outcome.timeline = example_timeline();
-  outcome.struck = {example_cut()};
+  outcome.injected = {example_cut()};
   const std::vector<check::FaultSpan> faults{{example_cut().text, at_ms(5012), at_ms(25020), example_cut().minority}};
   for (check::Row& row : outcome.results.rows) {
     const Level level = row.mode == Mode::cp ? Level::majority : Level::one;

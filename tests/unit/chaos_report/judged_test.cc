@@ -32,7 +32,7 @@ class JudgedRun : public testing::Test {
   Story judged(const char* final_value, const std::string& store = "") {
     check::Evidence evidence;
     evidence.keyspace = "shop";
-    evidence.is_other_store = !store.empty();
+    evidence.has_versions = store.empty();
     evidence.operations = outcome_.history.operations;
     evidence.timeline = outcome_.timeline = example_timeline();
     evidence.faults = {{"cut", evidence.timeline.cut, evidence.timeline.heal}};
@@ -40,7 +40,7 @@ class JudgedRun : public testing::Test {
     evidence.owners = 1;
     evidence.links = example_cut().effect.links;
     evidence.digests = {"same"};
-    outcome_.struck = {example_cut()};
+    outcome_.injected = {example_cut()};
     outcome_.leaders = {{at_ms(0), "shop", NodeId(1)}};
     outcome_.results.rows = {check::judge(evidence, {}, demands_)};
     outcome_.results.rows[0].store = store;

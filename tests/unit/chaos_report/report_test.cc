@@ -51,12 +51,12 @@ Story hostile_story(std::size_t bytes = 1'000'000) {
     if (op.index >= milk_index) op.key = long_bad, op.value = long_bad;
   }
   for (auto& change : outcome.leaders) change.keyspace = bad;
-  experiment::Struck skipped{.text = bad, .skipped = long_bad};
-  experiment::Struck odd{
+  experiment::InjectedFault skipped{.text = bad, .skipped = long_bad};
+  experiment::InjectedFault odd{
       .text = "pause " + bad, .fault = fault::Pause{{NodeId(3)}}, .begin = at_ms(6000), .end = at_ms(7000)};
   odd.effect.proofs = {{.what = bad, .count = 1}};
-  outcome.struck.push_back(skipped);
-  outcome.struck.push_back(odd);
+  outcome.injected.push_back(skipped);
+  outcome.injected.push_back(odd);
   return make_story(experiment, outcome);
 }
 
@@ -69,7 +69,7 @@ Story broken_off_story() {
     row.links.clear();
   }
   outcome.timeline = {.start = at_ms(0), .end = at_ms(5000)};
-  outcome.struck.clear();
+  outcome.injected.clear();
   return make_story(example_experiment(), outcome);
 }
 
@@ -299,10 +299,10 @@ TEST(Html, DoesNotGrowWithTheRun) {
   experiment::Outcome outcome = example_outcome();
   outcome.timeline.end = outcome.timeline.heal = at_ms(3'600'000);
   for (std::int64_t second = 30; second < 3600; second += 5) {
-    outcome.struck.push_back({.text = "pause n3",
-                              .fault = fault::Pause{{NodeId(3)}},
-                              .begin = at_ms(second * 1000),
-                              .end = at_ms(second * 1000 + 2000)});
+    outcome.injected.push_back({.text = "pause n3",
+                                .fault = fault::Pause{{NodeId(3)}},
+                                .begin = at_ms(second * 1000),
+                                .end = at_ms(second * 1000 + 2000)});
     outcome.leaders.push_back({at_ms(second * 1000), "bank", NodeId(3)});
   }
   Rng rng(5);

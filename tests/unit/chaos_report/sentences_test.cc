@@ -40,7 +40,7 @@ experiment::Outcome generated_outcome(std::uint64_t seed) {
   Rng rng(seed);
   experiment::Outcome outcome;
   const check::Timeline timeline = outcome.timeline = example_timeline();
-  outcome.struck = {example_cut()};
+  outcome.injected = {example_cut()};
   const std::array behaviours{any_behaviour(rng), any_behaviour(rng)};
   const bool do_reads_fail = rng.chance(0.1);
   const std::int64_t end_ms = rng.chance(0.1) ? 4000 : 35'000;

@@ -12,9 +12,9 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 
 // The example with other faults. `minority` has the nodes that they left without service.
-Story story_with(std::vector<experiment::Struck> struck, std::vector<NodeId> minority) {
+Story story_with(std::vector<experiment::InjectedFault> injected, std::vector<NodeId> minority) {
   experiment::Outcome outcome = example_outcome();
-  outcome.struck = std::move(struck);
+  outcome.injected = std::move(injected);
   outcome.timeline.minority = minority;
   outcome.timeline.majority.clear();
   for (std::uint32_t n = 1; n <= 5; ++n) {
@@ -24,8 +24,8 @@ Story story_with(std::vector<experiment::Struck> struck, std::vector<NodeId> min
   return make_story(example_experiment(), outcome);
 }
 
-experiment::Struck struck(const fault::Fault& fault, std::int64_t begin, std::int64_t end,
-                          std::vector<NodeId> minority = {}) {
+experiment::InjectedFault injected(const fault::Fault& fault, std::int64_t begin, std::int64_t end,
+                                   std::vector<NodeId> minority = {}) {
   return {.text = fault::describe(fault),
           .fault = fault,
           .begin = at_ms(begin),
@@ -86,10 +86,10 @@ TEST(Summary, IsAFewShortLinesOnATerminal) {
             "          1,456 reads were stale; 2 acknowledged writes were lost.");
 }
 
-// A store's stage returns no faults if its run aborts, even after the heal.
+// A recipe's run returns no faults if its run aborts, even after the heal.
 TEST(Summary, SpeaksOfNoSidesAndNoTimeIfTheRunWasAborted) {
   experiment::Outcome outcome = example_outcome();
-  outcome.struck.clear();
+  outcome.injected.clear();
   outcome.timeline.majority.clear();
   outcome.timeline.minority.clear();
   for (check::Row& row : outcome.results.rows) row.verdict = check::Verdict::error;
@@ -108,7 +108,7 @@ TEST(Summary, CountsNoAnswersOfASplitThatIsAllGrace) {
 }
 
 TEST(Summary, TellsAPauseWithoutWordsOfASplit) {
-  const Story story = story_with({struck(fault::Pause{{NodeId(3)}}, 5012, 8012, {NodeId(3)})}, {NodeId(3)});
+  const Story story = story_with({injected(fault::Pause{{NodeId(3)}}, 5012, 8012, {NodeId(3)})}, {NodeId(3)});
   const std::string text = full_summary(story);
   EXPECT_THAT(text, HasSubstr("For 3.0 s n3 was paused. CP bank: n1, n2, n4 and n5 served "));
   for (const std::string& whole : {text, table(story), html(story)}) {
@@ -119,18 +119,18 @@ TEST(Summary, TellsAPauseWithoutWordsOfASplit) {
 
 TEST(Summary, CountsWhatWasAnsweredIfNoNodeWasSetApart) {
   const fault::Delay delay{fault::Links(20), std::chrono::milliseconds(100), std::chrono::milliseconds(50)};
-  const Story story = story_with({struck(delay, 5012, 25020)}, {});
+  const Story story = story_with({injected(delay, 5012, 25020)}, {});
   EXPECT_THAT(full_summary(story),
               HasSubstr("For 20.0 s messages on 20 links were delayed by 100 ms with 50 ms of jitter. CP bank: "));
   EXPECT_THAT(full_summary(story), HasSubstr("meanwhile, the nodes served 2,"));
 }
 
 TEST(Summary, SaysWhatCouldNotBeDone) {
-  const experiment::Struck skipped{
-      .text = "clock = any", .skipped = "this stage has no clocks", .begin = at_ms(5000), .end = at_ms(5000)};
+  const experiment::InjectedFault skipped{
+      .text = "clock = any", .skipped = "this system has no clocks", .begin = at_ms(5000), .end = at_ms(5000)};
   const Story story = story_with({skipped}, {});
   EXPECT_THAT(full_summary(story), HasSubstr("The cluster ran for 35.0 s without faults. The run skipped 1 step."));
-  EXPECT_THAT(html(story), HasSubstr("<td>SKIPPED</td><td>this stage has no clocks</td>"));
+  EXPECT_THAT(html(story), HasSubstr("<td>SKIPPED</td><td>this system has no clocks</td>"));
 }
 
 TEST(FaultWords, TellEveryFaultInThePastTense) {
@@ -155,19 +155,21 @@ TEST(FaultWords, TellEveryFaultInThePastTense) {
       {fault::ChangeMembers{fault::MemberMove::add}, "a new node joined the cluster"},
       {fault::ChangeMembers{fault::MemberMove::remove, NodeId(2)}, "n2 left the cluster"},
       {fault::ChangeMembers{fault::MemberMove::replace, NodeId(2)}, "n2 got a new, empty disk"}};
-  for (const auto& [fault, text] : expected) EXPECT_EQ(tell(struck(fault, 0, 1000)), text);
+  for (const auto& [fault, text] : expected) EXPECT_EQ(tell(injected(fault, 0, 1000)), text);
 }
 
 TEST(FaultWords, TellAFewFaultsOneByOneAndManyByKind) {
   const fault::Cut cut{{{NodeId(1)}, {NodeId(2), NodeId(3), NodeId()}}};
-  const std::vector<experiment::Struck> two = {struck(fault::Pause{{NodeId(1)}}, 1000, 5000), struck(cut, 4000, 9000)};
+  const std::vector<experiment::InjectedFault> two = {injected(fault::Pause{{NodeId(1)}}, 1000, 5000),
+                                                      injected(cut, 4000, 9000)};
   EXPECT_EQ(tell_all(two, at_ms(9000)), "for 4.0 s n1 was paused; meanwhile, for 5.0 s the network was split 2|1");
-  std::vector<experiment::Struck> many;
-  for (std::uint32_t i = 0; i < 4; ++i) many.push_back(struck(fault::Pause{{NodeId(i + 1)}}, i * 1000, i * 1000 + 500));
-  many.push_back(struck(fault::Kill{{NodeId(1)}}, 5000, 6000));
+  std::vector<experiment::InjectedFault> many;
+  for (std::uint32_t i = 0; i < 4; ++i)
+    many.push_back(injected(fault::Pause{{NodeId(i + 1)}}, i * 1000, i * 1000 + 500));
+  many.push_back(injected(fault::Kill{{NodeId(1)}}, 5000, 6000));
   EXPECT_THAT(tell_all(many, at_ms(9000)), HasSubstr("within 6.0 s the cluster went through "));
   EXPECT_THAT(tell_all(many, at_ms(9000)), HasSubstr("4 pauses"));
-  const std::vector<experiment::Struck> flapping(10, struck(cut, 1000, 2000));
+  const std::vector<experiment::InjectedFault> flapping(10, injected(cut, 1000, 2000));
   EXPECT_EQ(tell_all(flapping, at_ms(9000)), "10 times within 1.0 s the network was split 2|1");
 }
 

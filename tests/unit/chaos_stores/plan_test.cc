@@ -42,7 +42,7 @@ TEST(StorePlan, ARedisKeyspaceRepeatsTheFaultsOfTheFirstRun) {
   experiment::Outcome first;
   first.results.rows.emplace_back().keyspace = "bank";
   first.leaders = {{.keyspace = "bank", .node = NodeId(3)}};
-  first.struck = {{.text = "cut", .fault = cut}};
+  first.injected = {{.text = "cut", .fault = cut}};
   const Plan plan = MUST(plan_redis_keyspace(experiment::find_experiment("redis").value(), first));
   EXPECT_EQ(plan.first, NodeId(3));
   EXPECT_EQ(plan.experiment.steps.front().repeated, std::vector{cut});
