@@ -106,7 +106,8 @@ void compare_search(DrawOptions options, std::uint64_t seed) {
   options.unknown = 0.3;
   RandomHistory random(seed);
   std::uint64_t searched = 0, right = 0;
-  while (searched < histories() / 5 && !::testing::Test::HasFailure()) {
+  for (std::uint64_t round = 0; searched < histories() / 5 && !::testing::Test::HasFailure(); ++round) {
+    ASSERT_LT(round, 1'000 * (searched + 10)) << "hardly any history exceeds an empty budget";
     const Drawn drawn = random.draw(options);
     SearchBudget budget(0);
     budget.bytes = SearchBudget().bytes;
