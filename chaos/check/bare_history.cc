@@ -100,8 +100,8 @@ KeyspaceVerdict judge_keyspace(const History& history, std::string_view keyspace
   for (KeyFinding& finding : measured.linearizability.findings)
     judged.findings.push_back({Model::reg, std::move(finding)});
   std::ranges::move(measured.objects.findings, std::back_inserter(judged.findings));
-  std::ranges::stable_partition(judged.findings,
-                                [](const ObjectFinding& one) { return one.finding.answer == Linearizable::no; });
+  std::stable_partition(judged.findings.begin(), judged.findings.end(),
+                        [](const ObjectFinding& one) { return one.finding.answer == Linearizable::no; });
   for (const auto& [key, operations] : by_key(history.operations, keyspace)) {
     ModelCount& count = judged.models[model_of(operations)];
     ++count.keys;
