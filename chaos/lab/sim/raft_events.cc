@@ -198,10 +198,11 @@ void RaftEvents::tell_outcomes() {
     const char* word = outcome == Outcome::done ? "done" : outcome == Outcome::unknown ? "unknown" : "not done";
     parts.push_back(fmt::format("“{}” for {}", word, counted(count, "write")));
   }
+  const std::string result = counts.contains(Outcome::done)
+                                 ? group_.keyspace() + " has lost an acknowledged write."
+                                 : "None was told “done”, so " + group_.keyspace() + " has lost no acknowledged write.";
   tell("outcome",
-       fmt::format("The clients of the overwritten entries were told {}. {}", report::listed(parts),
-                   counts.contains(Outcome::done) ? "An acknowledged write is lost."
-                                                  : "None was told “done”, so no acknowledged write is lost."));
+       fmt::format("The clients of the overwritten entries were told {}. {}", report::listed(parts), result));
 }
 
 }  // namespace rift::chaos::lab
