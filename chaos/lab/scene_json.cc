@@ -54,7 +54,7 @@ json node_json(const Scene& scene, NodeId node) {
           {"hints", hints}};
 }
 
-// For each second, the newest last: the first letters of its marks, and "p" if a request was pending.
+// For each second, the newest last: the first letters of its marks; "p": a request was pending.
 json cells_json(const Scene& scene, const Lanes::Row& row) {
   json cells = json::array();
   for (std::int64_t second = second_of(scene.now) - lane_seconds + 1; second <= second_of(scene.now); ++second) {

@@ -1,5 +1,5 @@
-// Plays lessons as the page does. Compares the panels of all keyspaces with the lesson's answer, and
-// with the report of the same run.
+// Plays lessons as the page does. Compares the panels of all keyspaces with the lesson's answer,
+// and with the report of the same run.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -135,7 +135,7 @@ bool matches(const std::string& text, const std::string& pattern) {
   return ::testing::Value(text, ::testing::ContainsRegex(pattern));
 }
 
-// The sentences of an answer that deny what a panel shows. One that names no keyspace speaks of all.
+// The sentences that deny what a panel shows. One that names no keyspace speaks of all.
 std::vector<std::string> contradictions(const std::string& answer, const json& lanes) {
   const std::map<std::string, std::string> denials = {
       {"lost",
