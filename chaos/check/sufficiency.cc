@@ -182,8 +182,9 @@ std::string error_line(const Operation& op) {
   std::string text;
   for (const char byte : op.error.view().substr(0, error_bytes_max))
     text += byte >= ' ' && byte <= '~' ? byte : (byte == '\n' || byte == '\t' ? ' ' : '?');
+  // The client of a recipe has no codes: every unknown outcome is recorded as a timeout.
+  if (!text.empty() && (op.code == Code::ok || op.code == Code::timeout)) return text;
   if (op.code != Code::ok) return fmt::format("{}{}{}", to_string(op.code), text.empty() ? "" : ": ", text);
-  if (!text.empty()) return text;
   return op.complete == Time::max() ? "no completion was recorded" : "no reason was recorded";
 }
 

@@ -133,9 +133,8 @@ TEST(Sufficiency, NamesTheMostFrequentErrors) {
   for (std::size_t i = 1; i <= 6; ++i) ops[i].error = "no hgte on n" + std::to_string(i) + "\n\x1b";
   ops[7].error = "rare";
   ops.resize(13, not_done(write("b", {5, 6})));
-  EXPECT_THAT(
-      find_sufficiency(ops, "bank").errors,
-      ElementsAre("6 reads failed: timeout: no hgte on n1 ?", "3 reads failed: timeout", "2 writes failed: no_leader"));
+  EXPECT_THAT(find_sufficiency(ops, "bank").errors,
+              ElementsAre("6 reads failed: no hgte on n1 ?", "3 reads failed: timeout", "2 writes failed: no_leader"));
   EXPECT_THAT(find_sufficiency(reads_after_a_write(10, 9), "bank").errors, IsEmpty());
 }
 

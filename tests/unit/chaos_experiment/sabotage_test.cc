@@ -52,12 +52,12 @@ std::vector<Sabotage> sabotages() {
   const std::string second_fault = "[[step]]\nat = \"9s\"\nfor = \"1s\"\npause = \"n4\"";
   const auto overloaded = [sent = 0](Verb, double) mutable { return ++sent % 18 == 0 ? Code::ok : Code::overloaded; };
   return {
-      {"reads fail", "reads failed: timeout: sabotage", failing(Verb::get, Code::timeout)},
+      {"reads fail", "reads failed: sabotage", failing(Verb::get, Code::timeout)},
       {"writes are refused", "writes failed: denied", failing(Verb::put, Code::denied)},
       {"writes are unknown", "writes were served", failing(Verb::put, Code::timeout)},
       {"reads fail from the fault on", "since the last fault began, 0 of", failing(Verb::get, Code::timeout, 3.9)},
       {"writes fail from the fault on", "since the last fault began, 0 of", failing(Verb::put, Code::denied, 3.9)},
-      {"only unknown outcomes", "failed: timeout", failing({}, Code::timeout), "for = \"7s\""},
+      {"only unknown outcomes", "writes failed: sabotage", failing({}, Code::timeout), "for = \"7s\""},
       {"only refusals", "failed: no_leader", failing({}, Code::no_leader), "for = \"7s\""},
       {"broken before the fault", "served before the first fault", failing({}, Code::not_ready, 0, 3)},
       {"overloaded", "failed: overloaded", overloaded},
