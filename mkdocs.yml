@@ -56,6 +56,7 @@ nav:
   - Fault injection:
       - The lab: reference/lab.md
       - Experiments: reference/experiments.md
+      - Verdicts: reference/verdicts.md
       - Histories: reference/history.md
       - Recipes: reference/recipes.md
       - Local clusters: reference/control.md
