@@ -78,7 +78,8 @@ experiment::Outcome generated_outcome(std::uint64_t seed) {
   evidence.ledger.emplace();
   outcome.results.rows = {
       check::judge(evidence, {}, experiment::default_demands({{.name = "shop", .mode = Mode::cp}}).at("shop"))};
-  if (seed % 2 == 0) outcome.results.rows[0].mode = Mode::ap;  // the same figures in other sentences
+  // The same figures in the sentences of the other mode.
+  if (seed % 2 == 0) outcome.results.rows[0].mode = Mode::ap;
   return outcome;
 }
 
