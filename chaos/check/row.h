@@ -109,8 +109,8 @@ struct RowFacts {
   std::map<std::string, std::vector<NodeId>, std::less<>> homes{};
   // Violated rules of the protocol: two leaders in a term (cp), a silently lost write (ap).
   std::vector<std::string> broken{};
-  Time healthy_until{};              // nothing explains the loss of a write that was durable before this time
-  std::string bypass{};              // why link faults may have missed traffic; empty if there is no sign of that
+  Time healthy_until{};              // no fault explains a loss before this time
+  std::string bypass{};              // why link faults may have missed traffic, if so
   std::vector<std::string> notes{};  // for the reader; they change no verdict
 };
 

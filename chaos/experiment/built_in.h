@@ -19,8 +19,8 @@ const std::vector<BuiltIn>& built_ins();  // by name
 
 std::vector<const BuiltIn*> matrix_rows();  // in the order of the matrix
 bool is_in_matrix(const BuiltIn& built_in);
-bool is_row(const BuiltIn& built_in);                                        // of the matrix, and with one keyspace
-std::string id_of(const BuiltIn& built_in);                                  // its name, if it has no id
+bool is_row(const BuiltIn& built_in);                                        // and has one keyspace
+std::string id_of(const BuiltIn& built_in);                                  // or else its name
 std::vector<std::string> names_of(const std::vector<const BuiltIn*>& some);  // and their ids
 
 // Returns the experiment with this name or id, then the variants of that id: "C5" gives C5-halves

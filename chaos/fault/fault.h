@@ -1,5 +1,5 @@
-// Faults as plain values: what happens to which nodes and links. A system (chaos/experiment) injects
-// them: real processes (chaos/live) or the simulator (chaos/run). A fault lasts until it is ended,
+// Faults as plain values: what happens to which nodes and links. A system under test injects
+// them (chaos/experiment/system.h), each kind in its own way. A fault lasts until it is ended,
 // unless it says otherwise. where.h turns roles, such as the leader of a keyspace, into nodes.
 #pragma once
 

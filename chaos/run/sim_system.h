@@ -39,7 +39,7 @@ class SimSystem final : public experiment::RiftSystem {
 
   sim::World& world() { return world_; }
   sim::Cluster& cluster() { return *cluster_; }
-  // For a long run without invariant checks and power losses; call it first. The history is the same.
+  // For a long run without invariants and power losses; call it first. The history is the same.
   void skip_internal_checks() { is_checked_ = false; }
 
  private:

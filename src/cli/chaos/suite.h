@@ -45,7 +45,8 @@ struct Suite {
   std::string junit{};          // the path of the JUnit file for all runs; empty: none
   // Called by one thread at a time. An error ends the suite.
   std::function<Result<void>(SeedResult&)> on_result = nullptr;
-  std::function<Result<ExperimentRan>(const ExperimentRun&, Stop&)> run = run_and_report;  // tests replace it
+  // Tests replace it.
+  std::function<Result<ExperimentRan>(const ExperimentRun&, Stop&)> run = run_and_report;
 };
 
 struct SuiteResult {
