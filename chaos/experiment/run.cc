@@ -351,9 +351,10 @@ class Driver {
   Outcome conclude() {
     Outcome outcome;
     outcome.results.seed = options_.seed;
-    const std::string why = why_inconclusive();
+    outcome.why_inconclusive = why_inconclusive();
     const Time settled_by = now() + settle_limit;  // all keyspaces settle at the same time
-    for (const auto& spec : experiment_.keyspaces) outcome.results.rows.push_back(judge(spec, why, settled_by));
+    for (const auto& spec : experiment_.keyspaces)
+      outcome.results.rows.push_back(judge(spec, outcome.why_inconclusive, settled_by));
     outcome.timeline = schedule_->timeline(Mode::cp);
     outcome.injected = schedule_->injected();
     outcome.injected.insert(outcome.injected.end(), skipped_.begin(), skipped_.end());

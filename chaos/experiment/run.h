@@ -75,6 +75,7 @@ struct Outcome {
   std::vector<Leader> leaders;
   std::vector<Moment> moments;
   history::History history;
+  std::string why_inconclusive;  // as in check::Evidence
 };
 
 // An error means that the run could not start or was stopped (Code::refused), so there is no

@@ -42,6 +42,15 @@ chaos::check::SideAvailability served(const Round& round, Time from, Time to,
                          chaos::check::Timeline{.cut = from, .heal = to}, {.grace = {}, .counts = std::move(counts)});
 }
 
+// As for the judge, missing responses prove nothing if the machine was too busy.
+Result<void> demand_service(FailureReport& report, const Round& round, bool is_served) {
+  const std::string& doubt = round.outcome.why_inconclusive;
+  if (!is_served && !doubt.empty())
+    return fail(Code::condition_failed, fmt::format("INCONCLUSIVE: {} requests failed, but {}", report.failed, doubt));
+  report.is_violation |= !is_served;
+  return {};
+}
+
 Result<void> add_failover(FailureReport& report, const Round& round) {
   const auto outage = served(round, round.outcome.timeline.cut, Time::max()).first_success;
   if (!outage) return fail(Code::timeout, "no write was acknowledged after the leader was killed");
@@ -55,8 +64,7 @@ Result<void> add_rolling(FailureReport& report, const Round& round) {
   add_value(report, "leader_gap", "write pause, leader restarted", gap(leader.begin, leader.end));
   add_value(report, "follower_gap", "write pause, follower restarted", gap(follower.begin, follower.end));
   add_value(report, "calm_gap", "write pause, 2 s without faults", gap(leader.begin - calm_gap_time, leader.begin));
-  report.is_violation |= report.failed > 0;
-  return {};
+  return demand_service(report, round, report.failed == 0);
 }
 
 Result<void> add_catch_up(FailureReport& report, const Round& round) {
@@ -89,13 +97,12 @@ Result<void> add_split(FailureReport& report, const Round& round) {
     const auto sent = served(round, cut, heal, [n](const Operation& op) { return op.node == NodeId(n); }).outcomes;
     if (sent.total() > 0) worst = std::min(worst, static_cast<double>(sent.ok) / static_cast<double>(sent.total()));
   }
-  report.is_violation |= worst < available_min;
-  return {};
+  return demand_service(report, round, worst >= available_min);
 }
 
 Result<void> add_heal(FailureReport& report, const Round& round) {
   const Time heal = round.outcome.timeline.heal;
-  report.is_violation |= report.failed > 0;
+  TRY(demand_service(report, round, report.failed == 0));
   const auto done = std::ranges::find_if(round.outcome.moments, [&](const Moment& moment) {
     return moment.at >= heal && moment.nodes == round.options.nodes && moment.hints + moment.pending == 0;
   });
