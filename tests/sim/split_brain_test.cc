@@ -28,7 +28,8 @@ TEST(SplitBrain, CpStaysRightAndApStaysThere) {
   EXPECT_EQ(bank.measured.linearizability.answer, check::Linearizable::yes);
   EXPECT_EQ(bank.measured.staleness.stale, 0U);
   EXPECT_TRUE(bank.measured.lost.lost.empty());
-  EXPECT_GT(bank.measured.lost.judged, 500U);
+  EXPECT_TRUE(bank.measured.elements.lost.empty());
+  EXPECT_GT(bank.measured.elements.judged, 500U);
   EXPECT_EQ(bank.measured.minority.late_done, 0U);
   EXPECT_EQ(bank.measured.minority.all.available, 0U);  // after the grace period
   EXPECT_GT(bank.measured.minority.all.attempts, 500U);
