@@ -7,6 +7,7 @@
 #include "chaos/check/ap_version.h"
 #include "chaos/check/judgement.h"
 #include "chaos/check/nemesis.h"
+#include "chaos/check/stale_values.h"
 #include "history/record.h"
 
 namespace rift::chaos::check {
@@ -41,7 +42,7 @@ Measured measure_answers(const Evidence& evidence, const SearchBudget& budget) {
   Measured measured;
   measured.linearizability = check_linearizable(evidence.operations, evidence.keyspace, budget);
   measured.objects = check_objects(evidence.operations, evidence.keyspace, nullptr, Expiry::prompt, budget);
-  measured.staleness = find_stale_reads(evidence.operations, evidence.keyspace, evidence.newer_by);
+  measured.staleness = find_stale_values(evidence.operations, evidence.keyspace, evidence.newer_by);
   return measured;
 }
 

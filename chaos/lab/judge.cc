@@ -59,7 +59,7 @@ const Operation* Judge::end(const Operation& op) {
   const auto newer_by = by_time ? check::NewerBy::time : check::NewerBy::time_and_version;
   key.writes.push_back(op);
   const check::StalenessReport report = key.merges() ? check::find_incomplete_reads(key.writes, spec.name)
-                                                     : check::find_stale_reads(key.writes, spec.name, newer_by);
+                                                     : check::find_stale_values(key.writes, spec.name, newer_by);
   key.writes.pop_back();
   return report.stale == 0 ? nullptr : &*std::ranges::find(key.writes, op.invoke - report.worst, &Operation::complete);
 }

@@ -10,6 +10,7 @@
 #include "chaos/report/columns.h"
 #include "chaos/report/figures.h"
 #include "chaos/report/html_parts.h"
+#include "chaos/report/latency_table.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::report {
@@ -77,7 +78,8 @@ std::string run_text(const Story& story) {
     for (const std::string& reason : row.reasons) told += fmt::format(" {}.", capitalized(printable(reason)));
     text += wrapped(told, comparison_width, 2) + '\n';
   }
-  return text;
+  const std::string latencies = latency_table(story);
+  return latencies.empty() ? text : text + '\n' + latencies;
 }
 
 std::string compared_rows_html(const Story& story) {

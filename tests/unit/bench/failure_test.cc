@@ -115,6 +115,11 @@ TEST_F(FailureRound, AGapReachesToTheEdgesOfItsStepAndNoRequestMayFail) {
   EXPECT_EQ(value("follower_gap"), milliseconds(900));
   EXPECT_FALSE(report.is_violation);
   put(1400, 1500, Outcome::unknown);
+  outcome.why_inconclusive = "this machine was busy";
+  EXPECT_THAT(add(Failure::rolling), HasSubstr("INCONCLUSIVE: 1 requests failed, but this machine was busy"));
+  EXPECT_FALSE(report.is_violation);
+  outcome.why_inconclusive.clear();
+  report = {};
   ASSERT_EQ(add(Failure::rolling), "");
   EXPECT_EQ(value("leader_gap"), milliseconds(400));
   EXPECT_TRUE(report.is_violation);
