@@ -7,6 +7,7 @@
 #include "chaos/check/incomplete.h"
 #include "chaos/check/lost.h"
 #include "chaos/check/objects.h"
+#include "chaos/check/stale_values.h"
 #include "chaos/load/traffic.h"
 #include "history/record.h"
 
