@@ -47,7 +47,7 @@ async function checkFrame(page) {
   assert.doesNotMatch(service, /all clients/);
   for (const node of await page.locator(".node").allTextContents()) {
     const row = await page.locator(`#row-bank-${node}`).innerText();
-    if (cutOff.includes(node)) assert.match(row, /waiting|unserved|^0 served/, node);
+    if (cutOff.includes(node)) assert.match(row, /waiting|unserved/, node);
     else assert.ok(!refused.includes(node) && !row.includes("unserved"), `${node}: ${row}; ${service}`);
   }
 }
@@ -81,7 +81,8 @@ test("a split, an election message by message, and the heal", async (t) => {
   // The election timers run down.
   await page.locator("#speed").selectOption("0.25");
   await press(page, "Play");
-  await film({ count: 5, ticks: 3 });
+  await film({ ticks: 6 }); // by then, every node has a request that waits
+  await film({ count: 3, ticks: 3, restMs: 600 });
   for (const caption of [/for its vote\.$/, /votes for/, /has won term.*\d\.$/]) {
     await stepUntil(page, caption);
     await film({ count: 3, restMs: 1100 });

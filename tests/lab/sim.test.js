@@ -188,8 +188,8 @@ test("the logs show an isolated leader's entries, and how they are overwritten",
   await inspectSizes(page, "conflict");
   const row = page.locator("#logs tr", { has: page.locator(`td:nth-child(${column}) .entry.open`) }).last();
   const index = await row.locator("th").innerText();
-  const [old] = await row.locator(".open b").allTextContents();
-  const others = await row.locator(".committed b").allTextContents();
+  const [old] = await row.locator(".open strong").allTextContents();
+  const others = await row.locator(".committed strong").allTextContents();
   assert.equal(others.filter((term) => Number(term) > Number(old)).length, 4, `index ${index}: ${old} beside ${others}`);
 
   await stepToEvent(page, "outcome");
@@ -197,7 +197,7 @@ test("the logs show an isolated leader's entries, and how they are overwritten",
   await goTo(page, 14.5);
   await shows(page, "#outcome", /overwritten.*Measured/);
   const same = page.locator("#logs tr", { has: page.getByRole("rowheader", { name: index, exact: true }) });
-  assert.deepEqual(await same.locator(".committed b").allTextContents(), Array(5).fill(others[0]));
+  assert.deepEqual(await same.locator(".committed strong").allTextContents(), Array(5).fill(others[0]));
   assert.match(await same.locator("s").innerText(), new RegExp(`^${old} put`));
   await inspectSizes(page, "overwritten");
   await close();

@@ -37,13 +37,13 @@ function makeCell({ log, first, commit }, index, row) {
   const words = `term ${entry.term}, ${isCommitted ? "committed" : "not committed"}: ${entry.words}`;
   const look = `entry term-${entry.term % termColours} ${isCommitted ? "committed" : "open"}`;
   return html("td", {}, html("span", { class: look, role: "img", title: words },
-                             html("b", {}, String(entry.term)), html("span", {}, shortened(entry.words))), old);
+                             html("strong", {}, String(entry.term)), html("span", {}, shortened(entry.words))), old);
 }
 
 /** @param {Raft} raft */
 function rowsOf({ nodes, indexes }) {
   const rowHead = (/** @type {string} */ text) => html("th", { scope: "row" }, text);
-  const heads = nodes.map(({ name, role }) => html("th", { scope: "col", class: role }, html("b", {}, name), " ", role.replace("_", "-")));
+  const heads = nodes.map(({ name, role }) => html("th", { scope: "col", class: role }, html("strong", {}, name), " ", role.replace("_", "-")));
   const entries = indexes.flatMap((index, row) => {
     const skipped = row > 0 ? index - indexes[row - 1] - 1 : 0;
     const gap = html("tr", { class: "skipped" }, rowHead("⋮"), html("td", { colspan: nodes.length }, `${grouped(skipped)} more`));

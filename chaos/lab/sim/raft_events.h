@@ -43,7 +43,7 @@ class RaftEvents {
   const std::deque<Event>& latest() const { return latest_; }  // the newest last
   std::uint64_t count() const { return count_; }               // of all events so far
   const State& state(NodeId node) const { return states_.at(node); }
-  bool is_undecided(Term term) const { return term > led_term_; }  // no node has won it or a later one
+  bool is_undecided(Term term) const { return term > led_term_; }  // nobody has won it yet
   // The entries that each node has dropped last. A new fault clears them.
   const std::map<NodeId, UncommittedEntries::Entries>& overwritten() const { return overwritten_; }
 
