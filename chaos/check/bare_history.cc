@@ -46,22 +46,8 @@ Measured measure_answers(const Evidence& evidence, const SearchBudget& budget) {
   return measured;
 }
 
-// Leaves out the reads that may be stale, except that they must not return a value from nowhere.
-Measured measure_without_weak_reads(Evidence evidence, const SearchBudget& budget, std::uint64_t& weak_reads) {
-  const auto is_weak = [&](const Operation& op) {
-    return op.keyspace == evidence.keyspace && op.kind == Kind::read && needs_one_copy(op, evidence);
-  };
-  weak_reads = static_cast<std::uint64_t>(std::ranges::count_if(evidence.operations, is_weak));
-  if (weak_reads == 0) return measure_answers(evidence, budget);
-  std::vector<std::uint64_t> phantoms = find_stale_reads(evidence.operations, evidence.keyspace).phantoms;
-  std::vector<Operation> others;
-  for (const Operation& op : evidence.operations) {
-    if (op.keyspace == evidence.keyspace && !is_weak(op)) others.push_back(op);
-  }
-  evidence.operations = others;
-  Measured measured = measure_answers(evidence, budget);
-  measured.staleness.phantoms = std::move(phantoms);
-  return measured;
+bool may_be_stale(const Operation& op, const Evidence& evidence) {
+  return op.keyspace == evidence.keyspace && op.kind == Kind::read && needs_one_copy(op, evidence);
 }
 
 Verdict verdict_on(Row& row, const Evidence& evidence, const Sufficiency& sufficiency, bool has_broken) {
@@ -85,15 +71,23 @@ KeyspaceVerdict judge_keyspace(const History& history, std::string_view keyspace
   evidence.operations = history.operations;
   evidence.read_level = ordered == Ordered::if_asked_for ? Level::one : Level::majority;
   evidence.newer_by = judged.mode == Mode::cp ? NewerBy::time : NewerBy::time_and_version;
+  // Reads that may be stale are no evidence either. But they must not return a value from nowhere.
+  const auto is_weak = [&](const Operation& op) { return may_be_stale(op, evidence); };
+  if (ordered != Ordered::all && ordered != Ordered::none)
+    judged.weak_reads = static_cast<std::uint64_t>(std::ranges::count_if(history.operations, is_weak));
+  std::vector<Operation> checked;
+  if (judged.weak_reads > 0) {
+    std::ranges::copy_if(history.operations, std::back_inserter(checked),
+                         [&](const Operation& op) { return op.keyspace == keyspace && !is_weak(op); });
+    evidence.operations = checked;
+  }
   Row row;
-  row.measured = ordered == Ordered::all || ordered == Ordered::none
-                     ? measure_answers(evidence, options.budget)
-                     : measure_without_weak_reads(evidence, options.budget, judged.weak_reads);
-  Measured& measured = row.measured;
+  Measured& measured = row.measured = measure_answers(evidence, options.budget);
+  if (judged.weak_reads > 0) measured.staleness.phantoms = find_stale_reads(history.operations, keyspace).phantoms;
   // PASS vouches for everything, EXPECTED only for what a history without an order can show.
   const bool has_broken = measured.order() == Linearizable::no || measured.staleness.stale > 0;
-  const Claims claims{.fresh_reads = !has_broken, .kept_writes = !has_broken, .objects = !has_broken};
-  judged.sufficiency = find_sufficiency(history.operations, keyspace, {.claims = claims, .faults = faults});
+  const Claims claims{.fresh_reads = !has_broken, .objects = !has_broken};
+  judged.sufficiency = find_sufficiency(evidence.operations, keyspace, {.claims = claims, .faults = faults});
   judged.verdict = verdict_on(row, evidence, judged.sufficiency, has_broken);
   if (judged.verdict == Verdict::fail) judged.sufficiency = {};  // a violation is evidence enough
 
@@ -153,9 +147,7 @@ HistoryVerdict judge_history(const History& history, const BareOptions& options)
 
 FaultRecord promise_record(const Evidence& evidence, const RowFacts& facts, const Demands& asked) {
   const Demands demands = demands_in_force(asked, evidence, facts);
-  const auto is_weak = [&](const Operation& op) {
-    return op.keyspace == evidence.keyspace && op.kind == Kind::read && needs_one_copy(op, evidence);
-  };
+  const auto is_weak = [&](const Operation& op) { return may_be_stale(op, evidence); };
   const bool has_order = (evidence.mode == Mode::cp || evidence.atomic) && demands.raft_assumptions_hold &&
                          !facts.may_have_forgotten && std::ranges::any_of(evidence.operations, is_weak);
   Ordered ordered = evidence.read_level == Level::one ? Ordered::if_asked_for : Ordered::above_one;

@@ -3,14 +3,23 @@
 #include <algorithm>
 
 namespace rift::chaos::check {
+namespace {
+
+// A steady load has shorter pauses, which excuse nothing.
+constexpr Duration idle_min = std::chrono::milliseconds(250);
+
+}  // namespace
 
 std::string show(const std::optional<Duration>& duration) {
   return duration ? fmt::format("{:.2f} s", to_seconds(*duration)) : std::string("never");
 }
 
-void Judgement::within(const std::optional<Duration>& limit, const std::optional<Duration>& took,
-                       std::string_view what) {
+void Judgement::within(const std::optional<Duration>& limit, const std::optional<Duration>& took, std::string_view what,
+                       Duration idle) {
   if (!limit || (took && *took <= *limit)) return;
+  if (took && *took - idle <= *limit && idle > stall_ + idle_min)
+    return need(false, "{}: {} (limit: {}), but no client sent a request for {}", what, show(took), show(limit),
+                show(idle));
   const bool is_by_stall = took && *took - stall_ <= *limit;
   need(!is_by_stall, "{}: {} (limit: {}), but the experiment runner itself stalled for {}", what, show(took),
        show(limit), show(stall_));

@@ -44,7 +44,9 @@ class Judgement {
   void answered_if(bool is_bad, fmt::format_string<Args...> format, Args&&... args) {
     add(is_cut_certain_ ? Verdict::fail : Verdict::inconclusive, is_bad, format, std::forward<Args>(args)...);
   }
-  void within(const std::optional<Duration>& limit, const std::optional<Duration>& took, std::string_view what);
+  // `idle` is a part of the time in which no client waited for a response.
+  void within(const std::optional<Duration>& limit, const std::optional<Duration>& took, std::string_view what,
+              Duration idle = {});
   void violation(Violation rule, std::uint64_t seen, std::string_view what);
   // Sets the verdict and the reasons.
   void conclude(Row& run, Verdict without_findings) const;
@@ -67,6 +69,8 @@ void judge_without_weak_reads(Judgement& judgement, const Evidence& evidence, co
 
 // Takes the measures of the row that measure() does not have.
 void measure_row(Row& run, const Evidence& evidence, const Demands& demands);
+// The longest time within this period in which no request was open.
+Duration longest_idle(const Evidence& evidence, Time from, Time to);
 // After the heal, all nodes as one side.
 SideAvailability measure_healed(const Evidence& evidence, const RowFacts& facts);
 

@@ -26,16 +26,19 @@ void judge_adequacy(Judgement& judgement, const Evidence& evidence, const RowFac
   judgement.add(Verdict::error, !evidence.trouble.empty(), "{}", evidence.trouble);
 }
 
-void judge_times(Judgement& judgement, const Row& run, const RowFacts& facts, const Demands& demands) {
+void judge_times(Judgement& judgement, const Row& run, const Evidence& evidence, const RowFacts& facts,
+                 const Demands& demands) {
+  const Duration idle = longest_idle(evidence, evidence.timeline.cut, evidence.timeline.heal);
   const SideAvailability& majority = run.measured.majority;
   if (majority.outcomes.total() > 0) {
-    judgement.within(demands.first_success_within, majority.first_success, "time to the first success after the cut");
-    judgement.within(demands.majority_gap_max, majority.longest_gap, "longest outage on the majority side");
+    judgement.within(demands.first_success_within, majority.first_success, "time to the first success after the cut",
+                     idle);
+    judgement.within(demands.majority_gap_max, majority.longest_gap, "longest outage on the majority side", idle);
   } else {
     judgement.need(!demands.first_success_within && !demands.majority_gap_max,
                    "cannot measure the outage: no client pinned to the majority side sent a request");
   }
-  judgement.within(demands.gap_max, run.gap, "longest outage");
+  judgement.within(demands.gap_max, run.gap, "longest outage", idle);
   judgement.within(demands.step_down_within, facts.stepped_down_after, "time for the cut-off leader to step down");
   judgement.within(demands.caught_up_within, facts.caught_up_after, "time for all replicas to catch up after the heal");
   judgement.within(demands.config_equal_within, facts.config_equal_after,
@@ -58,9 +61,12 @@ void judge_times(Judgement& judgement, const Row& run, const RowFacts& facts, co
   judgement.too_little_if(demands.same_leader && facts.leader_changed, "the leader changed");
 }
 
-void judge_healed(Judgement& judgement, const SideAvailability& healed, const Demands& demands) {
+void judge_healed(Judgement& judgement, const SideAvailability& healed, const Evidence& evidence,
+                  const Demands& demands) {
+  const Time heal = evidence.timeline.heal;
+  const Duration idle = longest_idle(evidence, heal, heal + healed.first_success.value_or(Duration()));
   if (healed.all.attempts > 0 && demands.answered_within != Duration::max())
-    judgement.within(demands.answered_within, healed.first_success, "time to the first success after the heal");
+    judgement.within(demands.answered_within, healed.first_success, "time to the first success after the heal", idle);
   judgement.need(healed.all.attempts > 0 || demands.healed == Service::any, "no attempts after the heal");
   judgement.need(healed.all.attempts == 0 || healed.all.available > 0,
                  "no request was served after the heal; raise 'length' to allow more time");
@@ -92,8 +98,6 @@ Claims claims_of(const Row& run, const Demands& demands) {
     return std::ranges::any_of(rules, [](Violation rule) { return rule != Violation::ignored; });
   };
   return {.fresh_reads = names_any({demands.not_linearizable, demands.stale, demands.sessions}),
-          .kept_writes = run.must_keep_writes || names_any({demands.lost, demands.sequential_lost, demands.zombies,
-                                                            demands.elements_lost, demands.additions_lost}),
           .objects = names_any({demands.objects})};
 }
 
@@ -183,8 +187,8 @@ Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& asked)
   if (evidence.trouble.empty()) {
     judge_sufficiency(judgement, run.measured.sufficiency);
     judge_sides(judgement, run, evidence, facts, demands);
-    judge_times(judgement, run, facts, demands);
-    judge_healed(judgement, healed, demands);
+    judge_times(judgement, run, evidence, facts, demands);
+    judge_healed(judgement, healed, evidence, demands);
   }
   judgement.conclude(run, has_broken(run, demands) ? Verdict::expected : Verdict::pass);
   run.reasons.insert(run.reasons.end(), facts.notes.begin(), facts.notes.end());

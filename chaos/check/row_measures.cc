@@ -95,6 +95,21 @@ void measure_row(Row& run, const Evidence& evidence, const Demands& demands) {
         find_sequentially_lost_writes(evidence.operations, evidence.keyspace, *evidence.final_state);
 }
 
+Duration longest_idle(const Evidence& evidence, Time from, Time to) {
+  std::vector<std::pair<Time, Time>> open{{to, to}};
+  for (const Operation& op : evidence.operations) {
+    if (op.keyspace == evidence.keyspace && op.invoke < to && op.complete > from)
+      open.emplace_back(op.invoke, op.complete);
+  }
+  std::ranges::sort(open);
+  Duration longest{};
+  for (const auto& [invoke, complete] : open) {
+    if (invoke > from) longest = std::max(longest, invoke - from);
+    from = std::max(from, complete);
+  }
+  return longest;
+}
+
 SideAvailability measure_healed(const Evidence& evidence, const RowFacts& facts) {
   const Timeline& timeline = evidence.timeline;
   return availability_of_all(evidence, timeline.heal, timeline.end, [&](const Operation& op) {

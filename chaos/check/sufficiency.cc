@@ -20,13 +20,17 @@ struct KindCount {
   std::uint64_t sent = 0;
   std::uint64_t served = 0;
   std::uint64_t mismatches = 0;  // failures without a reason; they do not count as sent
+  std::uint64_t refusals = 0;    // the same with a reason, which may still name a mismatch
   bool is_unsupported = false;
 };
 
 // What the checkers had to work with, among the operations that ended at `since` or later.
 struct EvidenceCount {
   Time since = Time::min();
-  std::map<Kind, KindCount> kinds{};
+  std::map<std::pair<Kind, Level>, KindCount> kinds{};
+  std::uint64_t reads_sent = 0;
+  std::uint64_t reads_served = 0;
+  std::uint64_t unchecked = 0;  // served, but no checker understands their keys
   std::uint64_t served = 0;
   std::uint64_t acknowledged = 0;  // writes, at any time
   std::uint64_t tests = 0;         // operations that could have shown a violation
@@ -71,7 +75,10 @@ Time known_written_at(std::span<const Operation* const> operations) {
 
 void count_evidence(std::span<const Operation* const> of_key, bool has_final_state, EvidenceCount& count) {
   const Model model = model_of(of_key);
-  if (model == Model::none) return;
+  if (model == Model::none) {
+    for (const Operation* op : of_key) count.unchecked += op->complete >= count.since && is_answered(*op) ? 1 : 0;
+    return;
+  }
   // The others vanish by themselves, so the final state tells nothing about them.
   const bool is_seen_at_end =
       has_final_state && model != Model::lock && model != Model::expiring && model != Model::queue;
@@ -83,9 +90,14 @@ void count_evidence(std::span<const Operation* const> of_key, bool has_final_sta
     // A fault can also destroy a write that was acknowledged before it.
     count.tests += is_test || (is_seen_at_end && is_done_write(*op)) ? 1 : 0;
     count.read_tests += is_test && op->kind == Kind::read ? 1 : 0;
-    if (is_recent && may_be_mismatch(*op) && op->error.empty()) ++count.kinds[op->kind].mismatches;
-    if (!is_recent || op->kind == Kind::other || op->kind == Kind::run || may_be_mismatch(*op)) continue;
-    KindCount& kind = count.kinds[op->kind];
+    if (!is_recent || op->kind == Kind::other || op->kind == Kind::run) continue;
+    KindCount& kind = count.kinds[{op->kind, op->level}];
+    if (may_be_mismatch(*op)) {
+      ++(op->error.empty() ? kind.mismatches : kind.refusals);
+      continue;
+    }
+    count.reads_sent += op->kind == Kind::read ? 1 : 0;
+    count.reads_served += op->kind == Kind::read && is_answered(*op) ? 1 : 0;
     ++kind.sent;
     kind.served += is_answered(*op) ? 1 : 0;
     kind.is_unsupported |= op->code == Code::unsupported;
@@ -94,20 +106,22 @@ void count_evidence(std::span<const Operation* const> of_key, bool has_final_sta
 }
 
 bool is_claimed(Kind kind, const Claims& claims) {
-  if (kind == Kind::read) return claims.fresh_reads;
-  if (kind == Kind::lock || kind == Kind::unlock || kind == Kind::buy || kind == Kind::transfer) return claims.objects;
-  return claims.fresh_reads || claims.kept_writes || claims.objects;
+  return claims.objects || (kind != Kind::lock && kind != Kind::unlock && kind != Kind::buy && kind != Kind::transfer);
 }
 
+// Each level counts by itself: reads at ONE say nothing about those at MAJORITY.
 std::vector<std::string> missing_service(const EvidenceCount& count, const Claims& claims) {
   std::vector<std::string> missing;
-  for (const auto& [kind, seen] : count.kinds) {
+  for (const auto& [request, seen] : count.kinds) {
+    const auto [kind, level] = request;
     // A client stops sending what its store does not support, so a few refusals stand for many.
-    const std::uint64_t least = seen.is_unsupported ? 1 : 0;
+    const std::uint64_t least = seen.is_unsupported || seen.refusals >= served_one_in ? 1 : 0;
     const std::uint64_t needed = std::clamp(seen.sent / served_one_in, least, served_enough);
     if (!is_claimed(kind, claims) || seen.served + seen.mismatches >= needed) continue;
-    missing.push_back(fmt::format("{} of {} {} served; the check needs {}", seen.served,
-                                  requests_named(kind, seen.sent), seen.served == 1 ? "was" : "were", needed));
+    const std::string at = level == Level::unspecified ? "" : fmt::format(" at level {}", to_string(level));
+    missing.push_back(fmt::format("{} of {}{} {} served; the check needs {}", seen.served,
+                                  requests_named(kind, seen.sent + seen.refusals), at,
+                                  seen.served == 1 ? "was" : "were", needed));
   }
   return missing;
 }
@@ -117,15 +131,14 @@ std::string missing_tests(const EvidenceCount& count, const Claims& claims) {
   if (count.tests == 0 && count.served == 0)
     return "nothing was checked: no operation that the checkers understand was served";
   if (count.tests == 0 && count.acknowledged == 0) return "no write was acknowledged, so no response could be wrong";
-  if (const std::uint64_t needed = tests_needed(count.served); count.tests < needed)
+  const std::uint64_t served = count.served + count.unchecked;
+  if (const std::uint64_t needed = tests_needed(served); count.tests < needed)
     return fmt::format("{} of {} served operations looked at a key after an acknowledged write; the check needs {}",
-                       count.tests, count.served, needed);
-  const auto reads = count.kinds.find(Kind::read);
-  if (!claims.fresh_reads || reads == count.kinds.end()) return {};
-  const std::uint64_t needed = tests_needed(reads->second.served);
-  if (count.read_tests >= needed) return {};
+                       count.tests, served, needed);
+  const std::uint64_t needed = tests_needed(count.reads_served);
+  if (!claims.fresh_reads || count.reads_sent == 0 || count.read_tests >= needed) return {};
   return fmt::format("{} of {} returned a key after an acknowledged write; the check for stale reads needs {}",
-                     count.read_tests, requests_named(Kind::read, reads->second.sent), needed);
+                     count.read_tests, requests_named(Kind::read, count.reads_sent), needed);
 }
 
 std::vector<std::string> missing_since(Time since, const ByKey& keys, const SufficiencyOptions& options) {
@@ -155,12 +168,13 @@ std::vector<std::string> missing_baseline(std::span<const Operation* const> requ
 // fault waiting for a single response.
 std::string why_unmet(const FaultSpan& fault, std::span<const Operation* const> requests) {
   const std::uint64_t needed = tests_needed(requests.size());
+  const Time end = std::max(fault.end, fault.begin + fault_time_min);
   std::uint64_t sent = 0;
   for (const Operation* op : requests) {
-    if (op->invoke > fault.end || op->complete < fault.begin) continue;
+    if (op->invoke > end || op->complete < fault.begin) continue;
     const Duration open = std::min(op->complete, fault.end) - std::max(op->invoke, fault.begin);
     const bool has_waited = op->complete != Time::max() && open >= (fault.end - fault.begin) / 2;
-    sent += op->invoke >= fault.begin && op->invoke < fault.end ? 1 : 0;
+    sent += op->invoke >= fault.begin && op->invoke < end ? 1 : 0;
     if (has_waited || sent == needed) return {};
   }
   return fmt::format("{} met the fault '{}' from {:.1f} s to {:.1f} s; the check needs {}",

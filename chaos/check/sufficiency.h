@@ -23,11 +23,10 @@ struct FaultSpan {
 // The faults that an experiment has written into its history: "cut" until "end_of_cut".
 std::vector<FaultSpan> find_fault_spans(std::span<const FaultRecord> records);
 
-// What the verdict would vouch for. PASS says that nothing broke, so it needs all three. EXPECTED
-// needs only those that the keyspace promises.
+// What the verdict would vouch for. PASS says that nothing broke, so it needs both. EXPECTED needs
+// only those that the keyspace promises. Either needs served reads and writes.
 struct Claims {
   bool fresh_reads = true;  // linearizable, no stale read, session guarantees
-  bool kept_writes = true;  // no lost write, element or increment
   bool objects = true;      // locks, stocks and wallets keep their rules
 };
 
@@ -45,6 +44,8 @@ constexpr std::uint64_t served_enough = 50;
 // one, and `tests_enough` always suffice.
 constexpr std::uint64_t tests_one_in = 100;
 constexpr std::uint64_t tests_enough = 10;
+// A shorter fault counts as this long, because nodes still restart and reconnect after it.
+constexpr Duration fault_time_min = std::chrono::seconds(1);
 constexpr std::size_t client_errors_max = 3;
 
 struct Sufficiency {

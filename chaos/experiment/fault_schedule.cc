@@ -80,7 +80,8 @@ fault::Facts FaultSchedule::facts(Action action) {
   fault::Facts facts;
   facts.nodes = system_.running();
   // A node that comes back while a cut lasts must not be a bridge over it.
-  if (is_on_links(action) || action == Action::members) {
+  // Its clock and its disk can change meanwhile too.
+  if (is_on_links(action) || action == Action::members || action == Action::clock || action == Action::disk) {
     const fault::Nodes running = std::exchange(facts.nodes, system_.members());
     facts.stopped = facts.nodes;
     std::erase_if(facts.stopped, [&running](NodeId node) { return holds(running, node); });

@@ -265,7 +265,9 @@ Result<void> ProcessSystem::run_again(const fault::Fault& ended, NodeId node) {
   if (std::holds_alternative<fault::Pause>(ended)) return nodes.resume(node);
   // A start takes a while, and the load must go on.
   run_job([&nodes, node] {
-    return state_of(nodes, node) == cluster::NodeState::stopped ? nodes.start(node) : Result<void>();
+    const cluster::NodeState state = state_of(nodes, node);
+    if (state == cluster::NodeState::running) return Result<void>();
+    return state == cluster::NodeState::paused ? nodes.resume(node) : nodes.start(node);
   });
   return {};
 }

@@ -10,6 +10,7 @@ namespace rift::bench {
 namespace {
 
 constexpr double client_rate_max = 10'000;  // in an experiment file
+constexpr std::uint32_t slow_rate = 100;
 // The keys of catch-up and heal are written as fast as both limits allow.
 constexpr double fill_rate_max = 5000;
 constexpr double fill_bytes_per_second_max = 2.5e6;
@@ -30,14 +31,16 @@ std::string step_table(std::string_view action, double at, double lasts) {
 }
 
 // `clients` is "unpinned", or "clients" with a rate for each node. Most puts write a new key, so a
-// lost one stays lost. The others and the gets share four keys, so a stale read shows.
+// lost one stays lost. The others and the gets share four keys, so a stale read shows. At a low
+// rate, all share one key, or the gets would find nothing to check.
 std::string load_table(const FailureOptions& options, std::string_view clients, double rate, double writes,
                        double new_keys = 0.95) {
   const double count = std::ceil(rate / client_rate_max);
+  const bool is_slow = options.rate < slow_rate && new_keys < 1;
   return fmt::format(
-      "\n[[load]]\n{} = {}\nrate = {:g}\nwrites = {:g}\nnew_keys = {}\nkeys = 4\nvalue_size = {}\n"
+      "\n[[load]]\n{} = {}\nrate = {:g}\nwrites = {:g}\nnew_keys = {}\nkeys = {}\nvalue_size = {}\n"
       "timeout = \"5s\"\n",
-      clients, count, rate / count, writes, new_keys, options.value_size);
+      clients, count, rate / count, writes, is_slow ? 0 : new_keys, is_slow ? 1 : 4, options.value_size);
 }
 
 }  // namespace

@@ -49,7 +49,13 @@ Usage usage_of(chaos::live::LocalCluster& cluster, Time now) {
 
 Result<FailureReport> run_failure_bench(const FailureOptions& options, const FailureRun& run) {
   const std::string name = failure_names[static_cast<std::size_t>(options.kind)];
-  const auto experiment = TRY(chaos::experiment::parse_experiment(experiment_file(options), name));
+  const auto parsed = chaos::experiment::parse_experiment(experiment_file(options), name);
+  if (!parsed)
+    return fail(Code::invalid,
+                "a round would be too large to check; lower --rate, or the number of keys or the time of "
+                "the cut (" +
+                    parsed.error().detail + ")");
+  const chaos::experiment::Experiment& experiment = *parsed;
   const bool is_heal = options.kind == Failure::heal;
   const bool is_cp = experiment.keyspaces.front().mode == Mode::cp;
   FailureReport report{

@@ -31,7 +31,7 @@ class DemoKeys : public testing::Test {
   // A fault that no request meets makes the verdict INCONCLUSIVE.
   void let_requests_pass() {
     const auto lines = [this] {
-      return std::ranges::count(test::text_of(folder_.path() + "/out/history.jsonl"), '\n');
+      return std::ranges::count(test::read_text(folder_.path() + "/out/history.jsonl"), '\n');
     };
     const auto before = lines();
     EXPECT_TRUE(eventually([&] { return lines() > before + 300; }));

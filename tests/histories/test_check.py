@@ -66,6 +66,9 @@ CASES = [
     ("open write 1; open read null", INCONCLUSIVE, "no completion was recorded"),
     ("write 1; read 1; nemesis start; nemesis stop", INCONCLUSIVE, "no request met the fault 'start'"),
     ("write 1; nemesis start; read 1; nemesis stop; nemesis start", PASS, "PASS"),
+    ("write 1; nemesis start" + "; read 1" * 10 + "; nemesis stop; nemesis start" + "; info read null" * 10, INCONCLUSIVE,
+     "since the last fault began"),
+    ('write ["\\u001b[2J",1]; write ["\\u001b[2J",2]; read ["\\u001b[2J",1]', FAIL, "[2J"),
     ("write 1; read 1; nemesis stop", PASS, "PASS"),
     ("write 1; read null; nemesis start; nemesis stop", FAIL, "FAIL"),
 ]
@@ -75,7 +78,7 @@ CASES = [
 def test_a_history_gets_its_verdict_or_a_way_out(text: str, status: int, said: str, tmp_path: Path) -> None:
     done = check(save(tmp_path / "history", sequence(text)))
     assert (done.returncode, said in done.stdout + done.stderr) == (status, True), done.stdout + done.stderr
-    assert "deletes" not in done.stdout
+    assert "deletes" not in done.stdout and "\x1b" not in done.stdout
 
 
 def test_json_tells_what_is_missing(tmp_path: Path) -> None:
@@ -89,6 +92,18 @@ def test_a_register_may_pass_although_no_cas_matched(tmp_path: Path) -> None:
     events = sequence("write 1; read 1" + "; info cas [2,3]; fail cas [2,3]" * 6)
     bare = ({name: event[name] for name in event if name != "error"} for event in events)
     assert check(save(tmp_path / "history", bare)).returncode == PASS
+
+
+def test_a_start_ends_a_kill(tmp_path: Path) -> None:
+    events = sequence("nemesis kill; nemesis start; write 1; read 1")
+    slow = ({**event, "time": event["time"] * 10**6} for event in events)
+    assert "no request met the fault 'kill'" in check(save(tmp_path / "history", slow)).stdout
+
+
+def test_reads_that_are_not_checked_are_no_evidence(tmp_path: Path) -> None:
+    path = save(tmp_path / "history", ({**event, "level": "one"} for event in sequence("write 1; write 2; read 1")))
+    assert check(path).returncode == INCONCLUSIVE
+    assert check(path, "--mode", "cp").returncode == FAIL
 
 
 def test_a_version_with_dots_does_not_excuse_a_violation(tmp_path: Path) -> None:
@@ -143,6 +158,10 @@ name = "bank"
 [[load]]
 workload = "register"
 rate = 20
+[[load]]
+workload = "register"
+level = "majority"
+rate = 5
 [[step]]
 at = "2s"
 for = "2s"

@@ -10,6 +10,7 @@
 #include "base/text_file.h"
 #include "chaos/check/bare_history.h"
 #include "chaos/load/recorder.h"
+#include "chaos/report/words.h"
 #include "cli/chaos/verdict_exit.h"
 #include "cli/commands.h"
 #include "cli/common/json_parts.h"
@@ -30,6 +31,7 @@ using history::Operation;
 using json = nlohmann::ordered_json;
 
 constexpr std::size_t findings_shown = 10;
+constexpr std::size_t line_bytes_max = 4000;
 constexpr int search_budget_max = 100'000;
 
 struct CheckOptions {
@@ -109,13 +111,16 @@ std::string indexes(const std::vector<std::uint64_t>& witness) {
   return text;
 }
 
+// Keys, values and names come from the history, so they may hold control characters.
+void print_line(const std::string& text) { write_out("  {}\n", chaos::report::printable(text, line_bytes_max)); }
+
 void print(const KeyspaceVerdict& one) {
-  write_out("{} ({}): {}\n", one.keyspace.empty() ? "unnamed keyspace" : one.keyspace,
+  write_out("{} ({}): {}\n", one.keyspace.empty() ? "unnamed keyspace" : chaos::report::printable(one.keyspace),
             one.mode == Mode::cp ? "must be linearizable; for an ap keyspace, use --mode ap"
                                  : "ap: need not be linearizable; to demand it, use --mode cp",
             check::to_string(one.verdict));
-  for (const std::string& sentence : one.sufficiency.missing) write_out("  {}\n", sentence);
-  for (const std::string& error : one.sufficiency.errors) write_out("  {}\n", error);
+  for (const std::string& sentence : one.sufficiency.missing) print_line(sentence);
+  for (const std::string& error : one.sufficiency.errors) print_line(error);
   for (const auto& [model, count] : one.models)
     write_out("  {:<10} {:>9} operations on {} keys\n", check::to_string(model), count.operations, count.keys);
   if (one.staleness.stale > 0)
@@ -128,8 +133,9 @@ void print(const KeyspaceVerdict& one) {
         one.staleness.phantoms.size(), one.staleness.phantoms.front());
   for (std::size_t i = 0; i < std::min(one.findings.size(), findings_shown); ++i) {
     const auto& [model, finding] = one.findings[i];
-    write_out("  {}{}{}: {}{}\n", check::to_string(model), finding.key.empty() ? "" : " ", finding.key, finding.reason,
-              finding.witness.empty() ? "" : " (operations " + indexes(finding.witness) + ")");
+    print_line(fmt::format("{}{}{}: {}{}", check::to_string(model), finding.key.empty() ? "" : " ", finding.key,
+                           finding.reason,
+                           finding.witness.empty() ? "" : " (operations " + indexes(finding.witness) + ")"));
   }
   if (one.findings.size() > findings_shown) write_out("  and {} more keys\n", one.findings.size() - findings_shown);
 }
@@ -178,7 +184,7 @@ Exit judge_all(const Context& context, const CheckOptions& options, const Histor
   } else {
     for (const KeyspaceVerdict& one : judged.keyspaces) print(one);
     write_out("not checked:\n");
-    for (const std::string& line : judged.not_checked) write_out("  {}\n", line);
+    for (const std::string& line : judged.not_checked) print_line(line);
   }
   std::vector<check::Verdict> verdicts;
   for (const KeyspaceVerdict& one : judged.keyspaces) verdicts.push_back(one.verdict);

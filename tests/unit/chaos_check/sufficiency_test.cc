@@ -8,6 +8,7 @@
 namespace rift::chaos::check {
 namespace {
 
+using ::testing::Contains;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
@@ -91,6 +92,33 @@ TEST(Sufficiency, APlainFailureOfACasMayBeAMismatch) {
   std::vector<Operation> ops = reads_after_a_write(1, 1);
   ops.resize(20, not_done(cas("x", "y", {5, 6}), Code::ok));
   EXPECT_THAT(missing_in(ops), IsEmpty());
+}
+
+TEST(Sufficiency, ManyFailuresWithAReasonNeedOneServedRequest) {
+  std::vector<Operation> ops = reads_after_a_write(1, 1);
+  Operation crashed = not_done(cas("x", "y", {5, 6}), Code::ok);
+  crashed.error = "connection refused";
+  ops.resize(2 + 4, crashed);
+  EXPECT_THAT(missing_in(ops), IsEmpty());
+  ops.push_back(crashed);
+  EXPECT_THAT(missing_in(ops), ElementsAre("0 of 5 'cas' requests were served; the check needs 1"));
+}
+
+TEST(Sufficiency, EachLevelMustBeServed) {
+  std::vector<Operation> ops = reads_after_a_write(200, 100);
+  for (Operation& op : ops) op.level = op.outcome == Outcome::done ? Level::one : Level::majority;
+  EXPECT_THAT(missing_in(ops), ElementsAre("0 of 100 reads at level majority were served; the check needs 20"));
+}
+
+TEST(Sufficiency, AnomaliesDoNotExcuseAStoreThatServesNothing) {
+  EXPECT_THAT(missing_in(reads_after_a_write(100, 1), {.claims = {.fresh_reads = false, .objects = false}}),
+              ElementsAre(HasSubstr("1 of 100 reads was served")));
+}
+
+TEST(Sufficiency, AShortFaultLastsOneSecond) {
+  const std::vector faults{cut_during({3002, 3003})};
+  EXPECT_THAT(missing_in(reads_after_a_write(1000, 1000), {.faults = faults}), IsEmpty());
+  EXPECT_THAT(missing_in(reads_after_a_write(300, 300), {.faults = faults}), Contains(HasSubstr("no request met")));
 }
 
 TEST(Sufficiency, RequestsMustMeetEachFault) {

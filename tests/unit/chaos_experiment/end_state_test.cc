@@ -33,7 +33,7 @@ class AtTheEnd : public ::testing::TestWithParam<std::string> {
   }
   EndState read() { return read_end_state(system_, GetParam(), history_, seconds(1)); }
 
-  const Experiment experiment_ = MUST(parse_experiment("nodes = 3", "tea"));
+  const Experiment experiment_ = *parse_experiment("nodes = 3", "tea");
   MemorySystem system_;
   history::History history_;
 };

@@ -53,7 +53,7 @@ class ApAtTheEnd : public testing::Test {
     MUST(system_.start(experiment_, [](Time, const Observation&) {}));
   }
   EndState read() { return read_end_state(system_, "carts", {}, seconds(5)); }
-  const Experiment experiment_ = MUST(parse_experiment("nodes = 3", "mine"));
+  const Experiment experiment_ = *parse_experiment("nodes = 3", "mine");
   MemorySystem system_;
 };
 

@@ -283,6 +283,33 @@ TEST(Run, HoldsNoGapAgainstTheClusterThatAShortStallExplains) {
   EXPECT_THAT(reasons(outcome), HasSubstr("the experiment runner itself stalled for 0.35 s"));
 }
 
+TEST(Run, HoldsNoOutageAgainstTheClusterWhileNoClientSends) {
+  const std::string steps = "\n[[step]]\nat = \"2s\"\nfor = \"8s\"\npause = \"n5\"\n[expect.bank]\ngap = \"3s\"";
+  for (const char* load : {"for = \"3s\"", "at = \"8s\""}) {
+    MemorySystem system;
+    const Outcome outcome = run(experiment(load + steps), system);
+    EXPECT_EQ(verdict(outcome), Verdict::inconclusive) << reasons(outcome);
+    EXPECT_THAT(reasons(outcome), HasSubstr("but no client sent a request for"));
+  }
+}
+
+TEST(Run, ChangesTheClockOfAStoppedNode) {
+  MemorySystem system;
+  const Outcome outcome = run(experiment(R"(
+    [[step]]
+    at = "1s"
+    for = "2s"
+    kill = "n3"
+    [[step]]
+    at = "2s"
+    for = "3s"
+    clock = "n3"
+    by = "+60s"
+  )"),
+                              system);
+  EXPECT_EQ(verdict(outcome), Verdict::pass) << reasons(outcome);
+}
+
 TEST(Run, KnowsWhenEachNodeWasApart) {
   MemorySystem system;
   const Outcome outcome = run(experiment(R"(

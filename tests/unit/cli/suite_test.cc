@@ -43,7 +43,7 @@ class SuiteOfVerdicts : public testing::Test {
     return {std::istreambuf_iterator<char>(file), {}};
   }
 
-  const Scratch scratch_ = MUST(Scratch::make("suite"));
+  const Scratch scratch_ = Scratch::make("suite").value();
   Suite suite_;
   std::vector<std::uint64_t> seeds_;
 };
