@@ -265,12 +265,14 @@ class HttpServer::Impl {
   }
 
   // Reads until the client closes. Closing a socket with unread bytes resets the connection, and
-  // the client could lose the answer.
+  // the client could lose the answer. With a time per step, only the timer ends the reading, so a
+  // client that sends a large body before it reads still gets its 413.
   void read_leftovers(Number number, Connection& connection) {
     const auto [bytes, state] = connection.stream.read(buffer_);
     connection.leftover_bytes += bytes;
-    if (state != State::open || connection.leftover_bytes > leftover_heads_max * options_.limits.head_bytes_max)
-      return finish(number);
+    const bool is_too_much = !options_.limits.is_time_per_step &&
+                             connection.leftover_bytes > leftover_heads_max * options_.limits.head_bytes_max;
+    if (state != State::open || is_too_much) return finish(number);
     wait(number, tcp::socket::wait_read, &Impl::read_leftovers);
   }
 

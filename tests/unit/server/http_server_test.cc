@@ -76,6 +76,23 @@ TEST_F(HttpServerTest, ReadsABodyOfTheAnnouncedLengthAfterTheScreen) {
   EXPECT_THAT(ask("POST /closed HTTP/1.1\r\nContent-Length: 6\r\n\r\n"), StartsWith("HTTP/1.1 403"));
 }
 
+TEST_F(HttpServerTest, AClientCanFinishSendingARefusedBody) {
+  start();
+  const std::string body(16 * limits::mebi, 'x');  // more than the sockets hold
+  Socket socket = send("POST / HTTP/1.1\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n");
+  EXPECT_EQ(::send(socket.fd(), body.data(), body.size(), MSG_NOSIGNAL), std::ssize(body));
+  EXPECT_THAT(socket.receive(1000), StartsWith("HTTP/1.1 413"));
+}
+
+TEST_F(HttpServerTest, TheTimeLimitEndsARefusedBodyThatNeverEnds) {
+  start(std::chrono::milliseconds(200));
+  Socket socket = send("POST / HTTP/1.1\r\nContent-Length: 99999999999999\r\n\r\n");
+  const std::string part(limits::mebi, 'x');
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
+  while (::send(socket.fd(), part.data(), part.size(), MSG_NOSIGNAL) > 0)
+    ASSERT_LT(std::chrono::steady_clock::now(), deadline);
+}
+
 TEST_F(HttpServerTest, LimitsTheHead) {
   start();
   const auto head_of = [](std::size_t bytes) { return "GET /\r\nX: " + std::string(bytes - 14, 'x') + "\r\n\r\n"; };
