@@ -1,5 +1,7 @@
 #include "chaos/lab/loss_logs.h"
 
+#include <algorithm>
+
 namespace rift::chaos::lab {
 
 bool LossLogs::catch_up(const Scene& scene) {
@@ -10,12 +12,22 @@ bool LossLogs::catch_up(const Scene& scene) {
     for (const topology::KeyspaceSpec& keyspace : scene.keyspaces) {
       if (keyspace.mode == Mode::cp) continue;
       Log& log = logs_[{keyspace.name, node}];
-      if (log.read != wanted && !std::exchange(log.is_reading, true))
+      if (log.read != wanted && !std::exchange(log.is_reading, true)) {
+        if (std::exchange(log.began, scene.now) <= unordered_until_) log.cursor.clear();
         read_from({keyspace.name, node}, std::string(log.cursor), wanted);
+      }
       is_complete = is_complete && log.read == wanted;
     }
   }
   return is_complete;
+}
+
+// The rows of a clock that was ahead stay last until the true time has passed their dates.
+void LossLogs::note_clocks(const Situation& ended, Time now) {
+  for (const Trouble& trouble : ended.troubles) {
+    if (const auto* clock = std::get_if<fault::StepClock>(&trouble.fault))
+      unordered_until_ = std::max(unordered_until_, now + std::max<Duration>(clock->by, Duration::zero()));
+  }
 }
 
 void LossLogs::read_from(const Lanes::Row& row, const std::string& cursor, Progress wanted) {

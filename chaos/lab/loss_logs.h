@@ -21,6 +21,9 @@ class LossLogs {
   // The scene must have the statuses of all nodes. Returns whether every log has been read as far
   // as its status counts.
   bool catch_up(const Scene& scene);
+  // Call it when a situation ends. A log is sorted by the wall clock of its node, so a wrong clock
+  // lets new rows sort before old ones. Until that is over, the logs are read from the start.
+  void note_clocks(const Situation& ended, Time now);
 
  private:
   // The losses that a node has counted, and the last heal: a restarted node counts from zero.
@@ -28,6 +31,7 @@ class LossLogs {
   struct Log {
     Progress read{};
     std::string cursor;  // of the last page with rows, where a new row may sort before an old one
+    Time began{};        // the last reading
     bool is_reading = false;
   };
   void read_from(const Lanes::Row& row, const std::string& cursor, Progress wanted);
@@ -35,6 +39,7 @@ class LossLogs {
   Read read_;
   OnLoss on_loss_;
   std::map<Lanes::Row, Log> logs_;
+  Time unordered_until_ = Time::min();  // a reading that began by then leaves no valid cursor
 };
 
 }  // namespace rift::chaos::lab

@@ -83,6 +83,13 @@ void Observer::note_elections(Time now) {
   }
 }
 
+// The scene keeps the statuses of the last look, because the next look compares its own with them.
+void Observer::look_for_elections(std::map<NodeId, NodeStatus> statuses, Time now) {
+  scene_.statuses.swap(statuses);
+  note_elections(now);
+  scene_.statuses.swap(statuses);
+}
+
 void Observer::finish_lesson() {
   scene_.finished = scene_.desk.playing;
   scene_.measured = measures_.sentences(scene_.finished, scene_);
@@ -101,6 +108,7 @@ void Observer::take(Desk desk, Time now) {
         before.situation.is_whole() && (!scene_.healed || (scene_.agreed_after && before.playing.empty()));
     if (was_calm) begin_counting();
     before_heal_ = before.situation;
+    loss_logs_.note_clocks(before.situation, now);
     scene_.healed = situation.is_whole() ? std::optional(now) : std::nullopt;
     scene_.agreed_after.reset();
     if (!scene_.bands.empty() && !scene_.bands.back().to) scene_.bands.back().to = now;

@@ -31,6 +31,9 @@ class Observer {
   void take(Desk desk, Time now);
   // Call it a few times a second.
   void look(std::map<NodeId, NodeStatus> statuses, Time now);
+  // For a caller that has the statuses at once when the situation changes. Those of the last look
+  // lack the nodes that were stopped then, and so hide an election among them.
+  void look_for_elections(std::map<NodeId, NodeStatus> statuses, Time now);
   const Scene& scene() const { return scene_; }
 
  private:

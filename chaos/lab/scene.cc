@@ -82,6 +82,8 @@ std::string election_words(const Scene& scene, const std::string& keyspace) {
 // What the keyspace does at present instead of serving: "refuses the clients of n1 (30 requests)".
 std::vector<std::string> failures_now(const Scene& scene, const std::string& keyspace) {
   const Situation& situation = scene.desk.situation;
+  if (std::ranges::all_of(situation.nodes, [&](NodeId node) { return holds(situation.stopped(), node); }))
+    return {"serves no clients, because no node is running"};
   std::vector<std::string> failures;
   if (std::string election = election_words(scene, keyspace); !election.empty())
     failures.push_back(std::move(election));

@@ -38,7 +38,9 @@ class RaftEvents {
   void look(Time now);
   // If the situation is new, `words` announce it; empty words add no event.
   void note_situation(const Situation& situation, std::string words, Time now);
-  void note_response(const caller::Operation& request, Outcome outcome) { entries_.note_response(request, outcome); }
+  void note_response(const caller::Operation& request, Time invoke, const Response& response) {
+    entries_.note_response(request, invoke, response);
+  }
 
   const std::deque<Event>& latest() const { return latest_; }  // the newest last
   std::uint64_t count() const { return count_; }               // of all events so far

@@ -85,11 +85,11 @@ Simulation::RaftParts::RaftParts(Simulation& simulation, const topology::Keyspac
       split_vote(group, simulation.injector_, events, [&simulation] { return simulation.now(); }) {}
 
 void Simulation::Clients::submit(const load::Ask& ask, Done done) {
-  simulation_.system_->store().submit(
-      ask, [this, request = ask.request, done = std::move(done)](const Response& response, Time now) {
-        if (simulation_.raft_) simulation_.raft_->events.note_response(request, response.outcome);
-        done(response, now);
-      });
+  simulation_.system_->store().submit(ask, [this, request = ask.request, invoke = simulation_.now(),
+                                            done = std::move(done)](const Response& response, Time now) {
+    if (simulation_.raft_) simulation_.raft_->events.note_response(request, invoke, response);
+    done(response, now);
+  });
 }
 
 void Simulation::run_until(Time time) {
@@ -152,15 +152,17 @@ void Simulation::look() {
 void Simulation::take_desk() {
   const Desk& before = observer_.scene().desk;
   const Desk& desk = operator_.desk();
-  if (raft_ && desk.situation != before.situation) {
+  const bool is_new_situation = desk.situation != before.situation;
+  if (raft_ && is_new_situation) {
     const Situation& situation = injector_.situation();
     raft_->events.note_situation(
         situation, situation.is_whole() ? "All faults are healed." : report::capitalized(in_words(situation)) + ".",
         now());
   }
-  if (desk.settings != before.settings || desk.situation != before.situation) next_instant();
+  if (desk.settings != before.settings || is_new_situation) next_instant();
   journal_.note(desk.settings, now());
   observer_.take(desk, now());
+  if (is_new_situation) observer_.look_for_elections(statuses(), now());
 }
 
 // The judge looks four times a second. In slow motion, roles must change at the very moment.

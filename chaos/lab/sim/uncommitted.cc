@@ -63,13 +63,18 @@ UncommittedEntries::Changes UncommittedEntries::follow(NodeId node, Time now) {
   return changes;
 }
 
-// The lab's clients never retry, and do not write the same value to a key at the same time.
-void UncommittedEntries::note_response(const caller::Operation& request, Outcome outcome) {
+// The lab's clients never retry, and do not write the same value to a key at the same time. But
+// a paused leader may append a write after it has timed out. That entry gets no response, and must
+// not take the one of a later write of the same value.
+void UncommittedEntries::note_response(const caller::Operation& request, Time invoke, const Response& response) {
   if (request.keyspace != group_.keyspace() || !is_write(request.verb)) return;
   for (auto& [position, entry] : entries_) {
+    if (entry.appended < invoke) continue;
+    if (response.outcome == Outcome::done && position != Position(response.receipt.term, response.receipt.index))
+      continue;
     for (Write& write : entry.writes) {
       if (write.told || write.key != request.key || write.value != request.value) continue;
-      write.told = outcome;
+      write.told = response.outcome;
       return;
     }
   }

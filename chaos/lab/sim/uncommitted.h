@@ -36,7 +36,8 @@ class UncommittedEntries {
 
   // Call it when the log or the commit index of a running node has changed.
   Changes follow(NodeId node, Time now);
-  void note_response(const caller::Operation& request, Outcome outcome);
+  // `invoke` is the time at which the client sent the request.
+  void note_response(const caller::Operation& request, Time invoke, const Response& response);
   Entries held_by(NodeId node) const;
   // The first entry of this term, if it is uncommitted.
   const Entry* first_of(Term term) const;

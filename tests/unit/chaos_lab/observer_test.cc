@@ -176,6 +176,47 @@ TEST_F(LabObserver, SlowResponsesWithoutAFaultLowerTheLoadForAWhile) {
   EXPECT_EQ(busy_in_words(scene()), "");
 }
 
+// A lost-write log is sorted by the wall clock of its node.
+TEST_F(LabObserver, AWrongClockHidesNoRowOfALostWriteLog) {
+  std::set<Time> log, seen;
+  std::size_t rows_read = 0;
+  Observer::Options with_log = options(desk);
+  with_log.read_losses = [&](const Lanes::Row& row, const std::string& cursor, const LossLogs::Done& done) {
+    LossPage page;
+    auto it = cursor.empty() ? log.begin() : log.upper_bound(Time(Duration(std::stoll(cursor))));
+    for (; row.second == n1 && it != log.end() && page.losses.size() < 10; ++it, ++rows_read) {
+      seen.insert(*it);
+      page.losses.emplace_back();
+      page.next = std::to_string(it->time_since_epoch().count());
+    }
+    done(page);
+  };
+  Observer reader(with_log, store);
+  std::map<NodeId, NodeStatus> statuses;
+  for (const NodeId node : desk.situation.nodes) statuses[node].reachable = desk.situation.nodes;
+  ReplicaStatus& replica = statuses[n1].replicas.emplace_back();
+  replica.mode = Mode::ap, replica.role = ReplicaRole::owner;
+  const auto lose = [&](int rows, Duration clock_error) {
+    for (int i = 0; i < rows; ++i) log.insert((store.now += 1001us) + clock_error);
+    replica.counters["concurrent_losses"] = log.size();
+    rows_read = 0;
+    reader.look(statuses, store.now);
+  };
+  for (const std::chrono::seconds by : {60s, -60s}) {
+    desk.situation.troubles = {{"clock", fault::StepClock{{n1}, by}}};
+    reader.take(desk, store.now);
+    lose(35, by);
+    desk.situation.troubles.clear();
+    reader.take(desk, store.now);
+    for (const Duration pause : {1s, 1s, 60s, 1s}) {
+      store.now += pause;
+      lose(1, {});
+      EXPECT_EQ(seen.size(), log.size());
+    }
+    EXPECT_LE(rows_read, 11U) << "the log is in order again, so its last page is enough";
+  }
+}
+
 TEST(LabJudge, ItsMemoryDoesNotGrowWithTheTime) {
   TwoSides store;
   Judge judge;
@@ -294,6 +335,13 @@ TEST(LabWords, ACutOffNodeKeepsClientsWaitingOnlyIfItNeedsOtherNodes) {
   EXPECT_EQ(headline(scene), "n1 is cut off. carts serves all clients. 1 request is waiting.");
   scene.desk.settings.levels["carts"].write = Level::majority;
   EXPECT_EQ(headline(scene), "n1 is cut off. carts keeps the clients of n1 waiting (2 requests).");
+}
+
+TEST(LabWords, NobodyIsServedWhileNoNodeRuns) {
+  const Scene scene{.keyspaces = {{.name = "bank", .mode = Mode::cp}},
+                    .desk = {.situation = {{n1, n2}, {{"", fault::Kill{{n1}}}, {"", fault::Pause{{n2}}}}},
+                             .settings = {.levels = {{"bank", {}}}}}};
+  EXPECT_EQ(headline(scene), "n1 is down, n2 is paused. bank serves no clients, because no node is running.");
 }
 
 TEST(LabScene, CopiesDoNotAgreeWhileAFollowerLags) {

@@ -186,6 +186,31 @@ TEST(LabRaft, EntriesThatAreCommittedLateAreNotCalledOverwritten) {
   EXPECT_EQ(leader_in(tab.pass(0)), leader);
 }
 
+// The first put times out at the paused leader, which appends it after the heal.
+TEST(LabRaft, ALaterWriteOfTheSameValueDoesNotAcknowledgeAnOverwrittenEntry) {
+  RaftTab tab(json::parse(R"({"seed": 14, "nodes": 3, "at": 13068968, "actions": [
+      {"at": 600000, "strike": {"action": "delay", "by": "300ms", "where": "leader / rest"}},
+      {"at": 2600004, "strike": {"action": "pause", "where": "n2"}},
+      {"at": 2900007,
+       "key": {"key": "my-cart", "keyspace": "bank", "level": "majority", "node": "n1", "value": "milk"}},
+      {"at": 4868959, "heal": {}},
+      {"at": 5868964, "follow": {"node": "n2"}}]})"));
+  const std::string words = joined(tab.pass(0), "words");
+  EXPECT_THAT(words, HasSubstr("deletes its uncommitted"));
+  EXPECT_THAT(words, Not(HasSubstr("has lost an acknowledged write")));
+}
+
+TEST(LabRaft, RequestsFailInAnElectionDuringASplitVote) {
+  RaftTab tab(json{{"seed", 3}, {"nodes", 5}, {"at", 1'000'000}});
+  tab.call("split-vote");
+  for (int look = 0; look < 10; ++look) {
+    tab.pass(250);
+    const json bank = tab.call("advance", {{"by", 0}})["lanes"][0];
+    EXPECT_EQ(bank["totals"]["refused"], 0) << bank["service"];
+  }
+  EXPECT_GT(tab.call("advance", {{"by", 0}})["lanes"][0]["totals"]["election"], 0);
+}
+
 TEST(LabRaftSeeds, ASnapshotOverwritesEntriesInFreePlay) {
   RaftTab tab(json{{"seed", 1}});
   tab.call("settings", {{"rate", 1000}});

@@ -188,7 +188,7 @@ TEST(LabSession, AFileRepeatsFaultsThatBeganWhileAllNodesWereDown) {
   EXPECT_THAT(tab.call("follow", {{"node", "n1"}}).value("failed", ""), HasSubstr("n1 is down"));
   const auto saved = MUST(experiment::parse_experiment(tab.call("experiment")["text"], "saved"));
   run::SimSystem system(saved.seed);
-  EXPECT_EQ(MUST(experiment::run_experiment(saved, system, {})).struck.size(), 6U);
+  EXPECT_EQ(MUST(experiment::run_experiment(saved, system, {})).injected.size(), 6U);
 }
 
 TEST(LabSession, GoingBackKeepsTheFutureUntilSomethingElseIsDone) {
