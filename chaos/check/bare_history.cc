@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <set>
 
 #include "chaos/check/ap_version.h"
@@ -36,6 +37,24 @@ Ordered promise_in(const History& history, std::string_view keyspace) {
       history.operations, [&](const Operation& op) { return op.keyspace == keyspace && !op.version.empty(); });
   is_ap = is_ap || (versioned != history.operations.end() && parse_ap_version(versioned->version));
   return is_ap ? Ordered::none : Ordered::above_one;
+}
+
+// Even without an order, a counter stays between the sum of its negative and of its positive adds.
+void find_impossible_counts(const Evidence& evidence, std::vector<std::uint64_t>& phantoms) {
+  for (const auto& [key, operations] : by_key(evidence.operations, evidence.keyspace, Model::counter)) {
+    long double least = 0, most = 0;  // the sums may exceed 64 bits
+    bool is_overwritten = false;
+    for (const Operation* op : operations) {
+      if (!is_write(*op) || op->outcome == Outcome::not_done) continue;
+      is_overwritten |= op->kind != Kind::increment;
+      (op->amount < 0 ? least : most) += static_cast<long double>(op->amount);
+    }
+    for (const Operation* op : operations) {
+      if (is_overwritten || op->kind != Kind::read || !is_answered(*op) || !op->value) continue;
+      const long double count = std::strtold(op->value->str().c_str(), nullptr);
+      if (count < least || count > most) phantoms.push_back(op->index);
+    }
+  }
 }
 
 Measured measure_answers(const Evidence& evidence, const SearchBudget& budget) {
@@ -84,6 +103,7 @@ KeyspaceVerdict judge_keyspace(const History& history, std::string_view keyspace
   Row row;
   Measured& measured = row.measured = measure_answers(evidence, options.budget);
   if (judged.weak_reads > 0) measured.staleness.phantoms = find_stale_reads(history.operations, keyspace).phantoms;
+  if (judged.mode == Mode::ap) find_impossible_counts(evidence, measured.staleness.phantoms);
   // PASS vouches for everything, EXPECTED only for what a history without an order can show.
   const bool has_broken = measured.order() == Linearizable::no || measured.staleness.stale > 0;
   const Claims claims{.fresh_reads = !has_broken, .objects = !has_broken};

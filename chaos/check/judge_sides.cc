@@ -71,6 +71,12 @@ void judge_side(Judgement& judgement, Row& run, const Evidence& evidence, Side s
     judgement.need(demanded.reads != Service::none && demanded.writes != Service::none,
                    "the experiment expects refusals on the {} side, but the faults created no such side",
                    to_string(side));
+    const auto is_too_short = [](const FaultSpan& fault) {
+      return !fault.minority.empty() && fault.end - fault.begin <= AvailabilityOptions{}.grace;
+    };
+    const bool must_serve = demanded.reads == Service::high || demanded.writes == Service::high;
+    judgement.need(side != Side::minority || !must_serve || std::ranges::none_of(evidence.faults, is_too_short),
+                   "the experiment expects service on the minority side, but the fault ended within the grace period");
     return;
   }
   const SideAvailability& measured = side == Side::majority ? run.measured.majority : run.measured.minority;

@@ -43,8 +43,7 @@ void Judgement::conclude(Row& run, Verdict without_findings) const {
       if ((verdict == run.verdict) == is_decisive) run.reasons.push_back(text);
     }
   }
-  // People compare the figures, even if no expectation depends on them.
-  if (!why_inconclusive_.empty()) run.reasons.push_back(why_inconclusive_);
+  if (missed_ > 0 && !why_inconclusive_.empty()) run.reasons.push_back(why_inconclusive_);
   if (missed_ > 0 && why_inconclusive_.empty() && missed_ == count(Verdict::fail) &&
       run.measured.sufficiency.is_enough())
     run.reasons.emplace_back("only availability or timing expectations failed; consistency expectations held");

@@ -99,7 +99,8 @@ class Figures {
     add_if_any("  longest wait", [](const Row& row) {
       return row.measured.waits.count == 0 ? "-" : in_seconds(row.measured.waits.longest);
     });
-    add_if_any(story_.was_split() ? "first success after the cut" : "first success after the fault",
+    add_if_any(story_.was_split() && is_cut(story_.injected.front()) ? "first success after the cut"
+                                                                     : "first success after the fault",
                [](const Row& row) { return first_success_figure(row.measured); });
     if (story_.is_of_other_store())
       add_if_any("longest write outage, majority", [](const Row& row) { return write_outage_figure(row.measured); });
@@ -168,6 +169,8 @@ std::string lost_figure(const Row& row, const Costs& costs) {
 std::string write_outage_figure(const Measured& m) {
   const check::SideAvailability& writes = m.majority_writes;
   if (writes.outcomes.total() == 0) return "-";
+  // A gap in a sparse load is no outage, so it needs a write that failed or a request that waited.
+  if (writes.outcomes.ok == writes.outcomes.total() && m.waits.count == 0) return "none";
   return (writes.first_success ? "" : "all ") + in_seconds(writes.longest_gap);
 }
 

@@ -16,6 +16,7 @@ constexpr std::size_t latency_label_width = 34;
 constexpr std::size_t latency_cell_width = 11;
 constexpr std::size_t latency_width = latency_label_width + 4 * latency_cell_width;
 constexpr std::size_t faults_in_terminal_max = 20;
+constexpr std::uint64_t few_one_in = 20;
 constexpr std::string_view latency_note =
     "Only served requests count. Before: those that ended before the first fault. During: those that were open at "
     "any moment of the fault.";
@@ -81,7 +82,9 @@ std::string block_text(const LatencyBlock& block) {
   std::string text = block.title.empty() ? "" : ended_line(fitted(block.title, latency_width));
   for (const LatencyLine& line : block.lines) {
     Cells cells;
-    for (const check::Latency& latency : line.cells) cells.push_back(latency_figure(latency));
+    // The terminal has no room for counts, and a few lucky requests must not look like service.
+    for (const check::Latency& one : line.cells)
+      cells.push_back(one.served > 0 && one.served * few_one_in < one.requests ? "few" : latency_figure(one));
     const std::string rest = fmt::format(", {}{}{}", line.side, line.level.empty() ? "" : ", ", line.level);
     // A long name must not push out the side and the level.
     const std::string name = on_one_line(fitted(line.keyspace, latency_label_width - 2 - rest.size()));

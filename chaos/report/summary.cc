@@ -177,7 +177,17 @@ std::vector<std::string> tell_row(const Story& story, const check::Row& row, con
     if (row.verdict != check::Verdict::skipped) return {"nothing was checked"};
     return {row.store.empty() ? "no client used it" : "it did not run"};
   }
+  const auto is_unmet = [](const check::FaultLatency& one) {
+    const auto has_requests = [](const auto& side) {
+      return side.during.reads.requests + side.during.writes.requests > 0;
+    };
+    return one.fault && std::ranges::none_of(one.sides, has_requests);
+  };
+  // The figures of the service cover all faults, so they would credit the store with the others.
+  const auto unmet = static_cast<std::size_t>(std::ranges::count_if(row.latencies, is_unmet));
   std::vector<std::string> sentences = tell_service(story, row.measured, pace, detail);
+  if (unmet > 0 && unmet < row.latencies.size() && !row.measured.sufficiency.is_enough())
+    sentences = {fmt::format("no request met {} of the {} faults", unmet, row.latencies.size())};
   sentences.push_back(tell_answers(story, row, detail));
   return sentences;
 }

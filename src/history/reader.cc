@@ -139,7 +139,9 @@ class HistoryReader::Impl {
     if (has_keys_ == false) return take_value(value, line.op);
     const Datum& key = value.items.empty() ? value : value.items.front();
     if (!key.value || value.items.size() > 2 || value.shape == Shape::number)
-      return refuse("expected [key, value] as the \"value\", with a string or an integer as the key");
+      return refuse(
+          "expected [key, value] as the \"value\", with a string or an integer as the key; fractions, Booleans and "
+          "objects are no keys and no values");
     TRY(take_key(key, line.op));
     return value.items.size() == 2 ? take_value(value.items[1], line.op) : take_value({.shape = Shape::null}, line.op);
   }

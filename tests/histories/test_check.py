@@ -94,6 +94,12 @@ def test_a_register_may_pass_although_no_cas_matched(tmp_path: Path) -> None:
     assert check(save(tmp_path / "history", bare)).returncode == PASS
 
 
+@pytest.mark.parametrize("count, status", [(-2, FAIL), (-1, PASS), (0, PASS), (3, PASS), (4, FAIL)])
+def test_a_counter_without_an_order_stays_within_its_adds(count: int, status: int, tmp_path: Path) -> None:
+    events = sequence(f"add 1; info add 2; add -1; fail add 50; read {count}")
+    assert check(save(tmp_path / "history", events), "--mode", "ap").returncode == status
+
+
 def test_a_start_ends_a_kill(tmp_path: Path) -> None:
     events = sequence("nemesis kill; nemesis start; write 1; read 1")
     slow = ({**event, "time": event["time"] * 10**6} for event in events)

@@ -207,6 +207,7 @@ TEST(Check, LeavesOutReadsAtLevelOneUnlessToldOtherwise) {
   const std::string path =
       write_file(folder, "x.jsonl", R"({"f":"write","value":["a","1"],"type":"ok","start":1,"time":2,"process":1}
 {"f":"read","value":["a",null],"type":"ok","start":5,"time":6,"process":1,"level":"one"}
+{"f":"read","value":["a","1"],"type":"ok","start":7,"time":8,"process":1}
 )");
   const Finished finished = Program(folder).run({"check", path});
   EXPECT_EQ(finished.exit, 0) << finished.out;

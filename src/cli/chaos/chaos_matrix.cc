@@ -61,6 +61,7 @@ Series series_of(const BuiltIn& row, const MatrixOptions& options) {
   return {.plans = {{.experiment = std::move(experiment)}},
           .on = options.on == "sim" ? On::sim : On::processes,
           .out = options.out + "/" + id_of(row),
+          .name = row.name,
           .replay = [&](std::uint64_t seed) { return replay_line(row.name, options.on, seed); }};
 }
 

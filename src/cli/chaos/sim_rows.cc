@@ -198,7 +198,7 @@ Exit list_rows(Format format) {
   for (const BuiltIn* row : all_rows()) {
     const chaos::experiment::Experiment experiment = parse(*row);
     const std::string mode(to_string(experiment.keyspaces.front().mode));
-    if (format == Format::text) write_out("{:<24} {}  {}\n", row->name, mode, experiment.title);
+    if (format == Format::text) write_out("{:<24} {}  {} ({})\n", row->name, mode, experiment.title, id_of(*row));
     rows.push_back({{"row", id_of(*row)}, {"experiment", row->name}, {"mode", mode}, {"title", experiment.title}});
   }
   const json value = {{"schema", "rift.sim_list/1"}, {"rows", std::move(rows)}};

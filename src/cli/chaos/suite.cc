@@ -123,6 +123,7 @@ class SuiteRunner {
         const std::string keyspace = series.plans.size() > 1 ? store + ' ' + test.name : test.name;
         seen_[result.series][keyspace].insert(test.verdict);
         test.name = fmt::format("{} {} ({}, seed {})", store, test.name, to_string(series.on), result.seed);
+        if (!series.name.empty()) test.experiment = series.name;
         if (!suite_.junit.empty()) cases_.push_back({result.series, keyspace, std::move(test)});
       }
     }

@@ -89,7 +89,7 @@ TEST(Run, BeginsAndEndsStepsAtTheirTimes) {
   EXPECT_THAT(outcome.timeline.changes, ElementsAre(Time(milliseconds(4500)), Time(seconds(6))));
   std::vector<std::string> names;
   for (const auto& fault : outcome.history.faults) names.push_back(fault.name);
-  EXPECT_THAT(names, ElementsAre("leader", "cut", "end_of_cut", "pause", "end_of_pause"));
+  EXPECT_THAT(names, ElementsAre("leader", "cut", "end_of_cut", "pause", "end_of_pause", "promises_order"));
 }
 
 TEST(Run, MarksOperationsWithTheirSideWhileACutLasts) {
@@ -291,6 +291,15 @@ TEST(Run, HoldsNoOutageAgainstTheClusterWhileNoClientSends) {
     EXPECT_EQ(verdict(outcome), Verdict::inconclusive) << reasons(outcome);
     EXPECT_THAT(reasons(outcome), HasSubstr("but no client sent a request for"));
   }
+}
+
+TEST(Run, CannotShowServiceDuringACutWithinTheGracePeriod) {
+  MemorySystem system;
+  const Outcome outcome =
+      run(experiment("[[step]]\nat = \"2s\"\nfor = \"2s\"\ncut = \"n1 / rest\"\n[expect.bank]\nminority = \"served\""),
+          system);
+  EXPECT_EQ(verdict(outcome), Verdict::inconclusive);
+  EXPECT_THAT(reasons(outcome), HasSubstr("the fault ended within the grace period"));
 }
 
 TEST(Run, ChangesTheClockOfAStoppedNode) {
