@@ -88,7 +88,7 @@ std::string block_text(const LatencyBlock& block) {
     const std::string rest = fmt::format(", {}{}{}", line.side, line.level.empty() ? "" : ", ", line.level);
     // A long name must not push out the side and the level.
     const std::string name = on_one_line(fitted(line.keyspace, latency_label_width - 2 - rest.size()));
-    text += latency_line("  " + name + rest, cells);
+    text += latency_line(fmt::format("  {}{}", name, rest), cells);
   }
   return text;
 }

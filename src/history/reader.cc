@@ -13,7 +13,7 @@ namespace {
 
 using Shape = Datum::Shape;
 
-constexpr std::size_t line_bytes_max = 8 * 1024 * 1024;
+constexpr std::size_t line_bytes_max = std::size_t{8} * 1024 * 1024;
 
 tl::unexpected<Error> refuse(std::string why) { return rift::fail(Code::invalid, std::move(why)); }
 

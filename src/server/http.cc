@@ -67,7 +67,7 @@ Result<std::unique_ptr<Http>> Http::create(const Options& options) {
 void Http::ask_admin(const HttpServer::Respond& respond) {
   post_admin_([this, respond](Admin& admin) {
     admin.catalog([this, respond, &admin](Result<topology::Catalog> catalog) {
-      admin.status([this, respond, catalog = std::move(catalog)](Result<NodeStatus> status) {
+      admin.status([this, respond, catalog = std::move(catalog)](const Result<NodeStatus>& status) {
         respond([=, this](const HttpRequest& request) { return answer(request, catalog, status); });
       });
     });

@@ -84,7 +84,7 @@ TEST_F(LockTerminal, CtrlZStopsTheJobWhichKeepsItsLockUntilItGoesOn) {
   const test::ScriptGate gate(cluster_.file("gate"));
   const std::string after = "; read go < " + gate.path() + "; echo \"on\"$((1+1)); exec sleep 1000";
   for (const std::string before : {"", "read word; "}) {
-    shell_.press("$lock stop --lease 9s -- sh -c '" + before + "echo \"up\"$((1+1))" + after + "'\n");
+    shell_.press(fmt::format("$lock stop --lease 9s -- sh -c '{}echo \"up\"$((1+1)){}'\n", before, after));
     if (!before.empty()) shell_.press("word\n");
     ASSERT_TRUE(shell_.shows_next("up2")) << shell_.said();
     shell_.press(ctrl_z);

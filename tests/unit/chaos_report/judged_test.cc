@@ -120,14 +120,17 @@ TEST_F(JudgedRun, NamesTheLossOfAnotherStoreWithoutRiftsTerms) {
   demands_.objects = check::Violation::ignored;
   EXPECT_EQ(judged("tea.1", "Mongo").results.rows[0].verdict, check::Verdict::fail);
   demands_.lost = check::Violation::ignored;
-  const std::vector<Story> stories{judged("tea.1", "Mongo"), example_story()};
+  std::vector<Story> stories{judged("tea.1", "Mongo"), example_story()};
   const std::string page = html(stories[0]);
   EXPECT_THAT(page, HasSubstr("(1 to the network partition): milk from k"));
   for (const char* word : {"RiftKV", "CP", "keyspace", "Raft", ">guaranteed", "&#10003; EXPECTED"})
     EXPECT_EQ((page + table(stories[0])).find(word), std::string::npos) << word;
   EXPECT_THAT(comparison_markdown(stories),
-              HasSubstr("| Mongo, shop | EXPECTED | 100 % | 12.0 s | - | 100 % | - | 1 | broken (not guaranteed) | "
+              HasSubstr("| Mongo, shop | EXPECTED | 100 % | none | - | 100 % | - | 1 | broken (not guaranteed) | "
                         "broken (not guaranteed) |\n| RiftKV, bank (cp) | PASS |"));
+  // The pause between two writes is an outage only if a write has failed.
+  ++stories[0].results.rows[0].measured.majority_writes.outcomes.unknown;
+  EXPECT_THAT(comparison_markdown(stories), HasSubstr("| 100 % | 12.0 s |"));
 }
 
 }  // namespace

@@ -165,7 +165,7 @@ TEST(FaultWords, TellAFewFaultsOneByOneAndManyByKind) {
   EXPECT_EQ(tell_all(two, at_ms(9000)), "for 4.0 s n1 was paused; meanwhile, for 5.0 s the network was split 2|1");
   std::vector<experiment::InjectedFault> many;
   for (std::uint32_t i = 0; i < 4; ++i)
-    many.push_back(injected(fault::Pause{{NodeId(i + 1)}}, i * 1000, i * 1000 + 500));
+    many.push_back(injected(fault::Pause{{NodeId(i + 1)}}, std::int64_t{1000} * i, std::int64_t{1000} * i + 500));
   many.push_back(injected(fault::Kill{{NodeId(1)}}, 5000, 6000));
   EXPECT_THAT(tell_all(many, at_ms(9000)), HasSubstr("within 6.0 s the cluster went through "));
   EXPECT_THAT(tell_all(many, at_ms(9000)), HasSubstr("4 pauses"));

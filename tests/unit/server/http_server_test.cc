@@ -121,6 +121,7 @@ TEST_F(HttpServerTest, IdleConnectionsDisplaceNeitherStreamsNorRequestsInProgres
   Socket second = open_stream();
   Socket held = hold();
   std::vector<Socket> idle;
+  idle.reserve(10);
   for (int i = 0; i < 10; ++i) idle.push_back(send("GET"));
   EXPECT_THAT(ask("GET /events\r\n\r\n"), StartsWith("HTTP/1.1 503"));
   server_->publish("1");
