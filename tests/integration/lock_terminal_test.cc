@@ -1,6 +1,8 @@
 // `rift lock -- COMMAND` typed into an interactive shell on a terminal of its own. The keyboard
 // must reach the job, and the terminal must belong to the shell or the job in turn, as with any
 // command.
+#include <fmt/core.h>
+
 #include "tests/e2e/terminal.h"
 #include "tests/integration/locked_cluster.h"
 

@@ -137,7 +137,7 @@ test("a teacher's own lesson: choose, cut, compare", async (t) => {
   assert.ok(titles.length >= 9, "the built-in lessons follow");
   await page.locator("#choices").getByRole("button", { name: "bank" }).click();
   await shows(page, "#title", /^n3 is cut off/);
-  await shows(page, "#outcome", /You chose “bank”. The answer is: carts, from its own copy\.Measured: .*bank (refused|left)/);
+  await shows(page, "#outcome", /You chose “bank”. The answer is: carts, from its own copy\.Measured: .*bank (failed \d+ requests? during an election(,| and) )?(refused|left)/);
   await inspect(page, "lesson-1366");
   await press(page, "Next lesson");
   await shows(page, "#lesson-name :checked", /^2\. /);

@@ -19,7 +19,7 @@ struct Series {
   std::vector<chaos::stores::Plan> plans;  // one for each store
   On on = On::processes;
   std::string out{};                                      // folder for the reports; empty: none
-  std::string name{};                                     // in the JUnit file; empty: the experiment's
+  std::string name{};                                     // for JUnit; empty: the experiment's
   std::function<std::string(std::uint64_t seed)> replay;  // the command that repeats a run
 };
 
