@@ -146,6 +146,10 @@ std::string_view to_string(Service service) {
   return "A~";
 }
 
+std::string_view to_string(NetworkKind kind) {
+  return kind == NetworkKind::packets ? "packets" : kind == NetworkKind::proxies ? "proxies" : "simulated";
+}
+
 bool wants_a_violation(const Demands& demands) {
   const auto rules = {demands.not_linearizable, demands.stale,           demands.lost,
                       demands.sessions,         demands.sequential_lost, demands.elements_lost,
@@ -198,11 +202,11 @@ Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& asked)
 
 int exit_code(const Results& results) {
   const auto has = [&](Verdict verdict) {
-    return std::any_of(results.rows.begin(), results.rows.end(),
-                       [&](const Row& row) { return row.verdict == verdict; });
+    return std::ranges::count(results.rows, verdict, &Row::verdict) > 0 ||
+           (results.application && results.application->verdict == verdict);
   };
   if (has(Verdict::fail)) return 4;
-  if (has(Verdict::error) || results.rows.empty()) return 1;
+  if (has(Verdict::error) || (results.rows.empty() && !results.application)) return 1;
   return has(Verdict::inconclusive) || has(Verdict::not_shown) ? 2 : 0;
 }
 

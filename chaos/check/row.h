@@ -33,6 +33,7 @@ struct Demands {
   // Keys that are more than registers (objects.h): a counter that lost additions, an item that was
   // sold twice.
   Violation objects = Violation::forbidden;
+  bool are_locks_exclusive = true;  // false: `objects` does not cover locks
   // Monotonic reads, and in ap also read your writes, by versions.
   Violation sessions = Violation::ignored;
   Violation sequential_lost = Violation::ignored;  // ap, where the clocks of the nodes agree
@@ -128,6 +129,8 @@ struct Row {
   // EXPECTED if something broke that the keyspace does not promise.
   Verdict verdict = Verdict::error;
   std::vector<std::string> reasons;  // one sentence each
+  // For FAIL: the rules that broke, without the figures of this run. They compare two failures.
+  std::vector<std::string> failed_rules;
   Measured measured;
   // Of the run that was measured. A report may join the rows of two runs.
   std::optional<Timeline> timeline;
@@ -158,12 +161,37 @@ struct Row {
 // may be empty only if the experiment has no fault.
 Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& asked);
 
+// What carried the traffic between the nodes.
+enum class NetworkKind : std::uint8_t { simulated, proxies, packets };
+std::string_view to_string(NetworkKind kind);
+
+// What a run has tested, for the report. The texts may come from a recipe.
+struct Subject {
+  std::string store{};    // its title; empty for RiftKV
+  std::string variant{};  // the parameters that the user has set: "down_after=30s"
+  std::string version{};
+  std::string failure_timeout{};
+  std::string settings{};
+  NetworkKind network = NetworkKind::simulated;
+  std::string why_not_packets{};  // if packets were wanted, and proxies took their place
+};
+
+// The verdict on the user's application: its `check` command, and the exit of its programs.
+struct ApplicationVerdict {
+  Verdict verdict = Verdict::error;
+  std::vector<std::string> reasons{};  // one sentence each; at least one
+  std::string command{};               // the check; empty if there is none
+  std::string output{};                // the end of what it or a failed program printed; any bytes
+};
+
 struct Results {
   std::uint64_t seed = 0;
-  std::string replay;  // the command line that repeats the run
-  std::vector<Row> rows;
+  std::string replay;     // the command line that repeats the run
+  std::vector<Row> rows;  // may be empty if there is an `application`
+  Subject subject{};
+  std::optional<ApplicationVerdict> application{};
 };
-// The exit code of a command that ran checks: 4 for FAIL, 1 for ERROR or no rows, 2 for
+// The exit code of a command that ran checks: 4 for FAIL, 1 for ERROR or no verdict, 2 for
 // INCONCLUSIVE or NOT SHOWN, else 0.
 int exit_code(const Results& results);
 

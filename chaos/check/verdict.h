@@ -53,9 +53,10 @@ struct Evidence {
   std::vector<LinkProof> links;  // every directed link that was cut
   // Nothing if an owner could not be asked, or if no majority of the copies agreed.
   std::optional<FinalState> final_state;
-  std::vector<VersionSample> samples;  // from the heal on
-  std::size_t owners = 0;              // of each key
-  std::vector<std::string> digests;    // at the end, one per full copy of the keyspace
+  std::vector<std::string> unread_keys;  // sorted; `final_state` says nothing about them
+  std::vector<VersionSample> samples;    // from the heal on
+  std::size_t owners = 0;                // of each key
+  std::vector<std::string> digests;      // at the end, one per full copy of the keyspace
   // ap: the rows of all ledgers, each lost write once. Nothing if a ledger could not be read.
   std::optional<std::vector<LedgerRow>> ledger;
   NewerBy newer_by = NewerBy::time;  // what makes a read stale

@@ -383,6 +383,7 @@ std::vector<check::LinkProof> FaultSchedule::links() const {
       sum.to = proof.to;
       sum.bytes_held += proof.bytes_held;
       sum.connections += proof.connections;
+      sum.packets += proof.packets;
     }
   }
   std::vector<check::LinkProof> all;

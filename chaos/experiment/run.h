@@ -68,11 +68,21 @@ struct Leader {
   friend bool operator==(const Leader&, const Leader&) = default;
 };
 
+// A period in which a node said that it leads. Those of two nodes may overlap.
+struct LeaderClaim {
+  std::string keyspace;
+  NodeId node;
+  Time from{};
+  Time to{};  // the last observation in which it said so
+  friend bool operator==(const LeaderClaim&, const LeaderClaim&) = default;
+};
+
 struct Outcome {
   check::Results results;
   check::Timeline timeline;
   std::vector<InjectedFault> injected;
   std::vector<Leader> leaders;
+  std::vector<LeaderClaim> claims;  // ordered by their start
   std::vector<Moment> moments;
   history::History history;
   std::string why_inconclusive;  // as in check::Evidence

@@ -41,6 +41,7 @@ struct Observation {
   struct Group {
     std::optional<NodeId> leader;
     fault::Nodes voters;
+    fault::Nodes claimants{};  // all nodes that say that they lead
   };
   std::map<std::string, Group> groups;  // of the keyspaces that elect a leader
   Moment counts{};                      // the driver sets its time

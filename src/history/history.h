@@ -100,6 +100,7 @@ struct LinkProof {
   NodeId to{};
   std::uint64_t bytes_held = 0;
   std::uint64_t connections = 0;  // held or refused; in the simulator, held frames too
+  std::uint64_t packets = 0;      // dropped by a packet network; `bytes_held` has their size
   std::uint64_t proof() const { return bytes_held + connections; }
   friend bool operator==(const LinkProof&, const LinkProof&) = default;
 };

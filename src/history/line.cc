@@ -220,6 +220,7 @@ class LineReader {
                            : *key == "to"          ? node(out.to)
                            : *key == "bytes_held"  ? natural_text(out.bytes_held)
                            : *key == "connections" ? natural_text(out.connections)
+                           : *key == "packets"     ? natural_text(out.packets)
                                                    : json_.skip_value();
       if (!is_good) return false;
     } while (json_.take(','));

@@ -61,7 +61,9 @@ void put_links(JsonWriter& json, const std::vector<LinkProof>& links) {
   json.key("links").begin_array();
   for (const LinkProof& link : links) {
     json.begin_object().key("from").string(to_string(link.from)).key("to").string(to_string(link.to));
-    json.key("bytes_held").number_text(link.bytes_held).key("connections").number_text(link.connections).end_object();
+    json.key("bytes_held").number_text(link.bytes_held).key("connections").number_text(link.connections);
+    if (link.packets > 0) json.key("packets").number_text(link.packets);
+    json.end_object();
   }
   json.end_array();
 }
