@@ -71,6 +71,7 @@ rift_module(chaos_experiment COLD DIR chaos/experiment
 rift_module(chaos_report COLD DIR chaos/report
                          DEPS history chaos_check chaos_fault chaos_experiment
                          PRIVATE nlohmann_json::nlohmann_json)
+rift_module(chaos_search COLD DIR chaos/search DEPS chaos_check chaos_experiment)
 rift_module(chaos_sim    DIR chaos/sim DEPS env topology causal wire node caller)
 rift_module(chaos_run    DIR chaos/run
                          DEPS topology causal kv wire cp caller history chaos_sim chaos_load chaos_check chaos_fault
@@ -88,7 +89,8 @@ rift_module(chaos_live   DIR chaos/live
 rift_module(bench DEPS topology kv client admin cluster history chaos_check chaos_experiment chaos_live
                   PRIVATE rift_proto_stubs)
 rift_module(chaos_stores COLD DIR chaos/stores
-                         DEPS history caller cluster chaos_experiment chaos_live chaos_report PRIVATE nlohmann_json::nlohmann_json)
+                         DEPS history caller cluster chaos_check chaos_experiment chaos_live chaos_report
+                         PRIVATE nlohmann_json::nlohmann_json)
 rift_module(chaos_lab    COLD DIR chaos/lab
                          DEPS topology raft kv wire cp ap caller history chaos_load chaos_check chaos_fault chaos_experiment
                               chaos_sim chaos_run chaos_report
@@ -100,7 +102,7 @@ rift_module(cli COLD HOT import_export/csv_row import_export/json_pair import_ex
                          common/read_text
                 DEPS rows env topology kv access health caller client transport server admin cluster backup bench history
                      chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_storm
-                     chaos_lab_host chaos_stores
+                     chaos_lab_host chaos_search chaos_stores
                 PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json rift_edit)
 
 include(experiments)  # the files of chaos/experiment, inside the program

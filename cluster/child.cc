@@ -36,7 +36,8 @@ Result<Child> Child::start(const Options& options) {
                                   .descriptors = std::move(descriptors),
                                   .isolation = Isolation::own_group,
                                   .dies_with_thread = true,
-                                  .waits_for_exec = false});
+                                  .waits_for_exec = false,
+                                  .network = options.network});
   if (!pid) return rift::fail(Code::io, "cannot fork: " + pid.error().detail);
   return Child(*pid, LineReader(std::move(output.reader)));
 }
@@ -56,8 +57,7 @@ Child::~Child() {
 
 void Child::note_end(const std::optional<ProcessStatus>& status) {
   if (status) {
-    const bool is_killed = status->kind == ProcessStatus::Kind::killed;
-    exit_text_ = fmt::format("{} {}", is_killed ? "killed by signal" : "exit status", status->number);
+    exit_text_ = status->text();
   } else if (!has_child(pid_)) {
     exit_text_ = "ended";
   }

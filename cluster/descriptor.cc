@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -41,6 +42,12 @@ bool Descriptor::wait_until_readable(Time deadline) const {
     ready = ::poll(&entry, 1, static_cast<int>(left.count()));
   } while (ready < 0 && errno == EINTR);
   return ready > 0;
+}
+
+Result<SocketPair> SocketPair::create() {
+  int ends[2];
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return io_error("cannot create a socket pair");
+  return SocketPair{.ours = Descriptor(ends[0]), .theirs = Descriptor(ends[1])};
 }
 
 Result<Pipe> Pipe::create() {

@@ -38,6 +38,12 @@ struct Pipe {
   Descriptor writer;
 };
 
+struct SocketPair {
+  static Result<SocketPair> create();
+  Descriptor ours;
+  Descriptor theirs;
+};
+
 class LineReader {
  public:
   explicit LineReader(Descriptor input = Descriptor()) : input_(std::move(input)) {}

@@ -1,8 +1,12 @@
 #include "cluster/process_control.h"
 
 #include <fcntl.h>
+#include <grp.h>
+#include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/signalfd.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -38,12 +42,16 @@ class ForkedChild {
   // `failure` is a pipe, or -1. exec closes it, or the child writes its errno there.
   ForkedChild(ProcessOptions& options, int failure) : options_(options), failure_(failure) {}
 
-  [[noreturn]] void execute() {
+  [[noreturn]] void execute(pid_t parent) {
+    if (options_.network >= 0 && ::setns(options_.network, CLONE_NEWNET) != 0) give_up();
+    if (const auto& account = options_.account) {
+      if (::setgroups(0, nullptr) != 0 || ::setgid(account->group) != 0 || ::setuid(account->user) != 0) give_up();
+    }
     if (options_.isolation == Isolation::own_group) ::setpgid(0, 0);
     if (options_.isolation == Isolation::own_session) ::setsid();
     if (options_.dies_with_thread) {
       ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-      if (::getppid() != parent_) ::_exit(127);  // the parent died before prctl()
+      if (::getppid() != parent) ::_exit(127);  // the parent died before prctl()
     }
     if (!options_.descriptors.empty()) {
       arrange_descriptors();
@@ -83,7 +91,6 @@ class ForkedChild {
   int failure_;
   const std::vector<char*> words_ = pointers_to(options_.command);
   const std::vector<char*> variables_ = pointers_to(options_.environment);
-  const pid_t parent_ = ::getpid();
 };
 
 // Returns false if there is no such child. The target 0 means any child.
@@ -104,7 +111,45 @@ std::optional<ProcessStatus> status_of_child(pid_t target, int flags) {
   return ProcessStatus{.pid = info.si_pid, .kind = kind, .number = info.si_status};
 }
 
+// Reaps until no descendant is left, or until the socket at descriptor 0 closes.
+void reap_descendants(pid_t command, const sigset_t& blocked) {
+  pollfd inputs[] = {{.fd = 0, .events = POLLIN, .revents = 0},
+                     {.fd = ::signalfd(-1, &blocked, SFD_NONBLOCK), .events = POLLIN, .revents = 0}};
+  while (inputs[0].revents == 0) {
+    for (signalfd_siginfo ignored{}; ::read(inputs[1].fd, &ignored, sizeof ignored) > 0;) continue;
+    while (const auto status = try_reap(0)) {
+      if (status->pid == command && ::write(0, &*status, sizeof *status) > 0) command = 0;
+    }
+    if (!has_child(0)) return;
+    ::poll(inputs, std::size(inputs), -1);
+  }
+}
+
+// A copy of this process that executes no program. Beyond system calls it needs only the
+// allocator, which glibc and jemalloc keep usable after a fork.
+[[noreturn]] void keep(ForkedChild& child, int socket) {
+  sigset_t all;
+  ::sigfillset(&all);
+  ::sigprocmask(SIG_SETMASK, &all, nullptr);
+  ::signal(SIGCHLD, SIG_DFL);
+  ::setpgid(0, 0);
+  ::prctl(PR_SET_NAME, "keeper");  // so that it outlives `pkill -9 rift`
+  set_adopts_orphans(true);
+  const pid_t keeper = ::getpid();
+  const pid_t command = ::fork();
+  if (command == 0) child.execute(keeper);
+  ::dup2(socket, 0);
+  ::close_range(1, ~0U, 0);
+  reap_descendants(command, all);
+  if (has_child(0)) kill_children([](pid_t) { return true; });
+  ::_exit(0);
+}
+
 }  // namespace
+
+std::string ProcessStatus::text() const {
+  return (kind == Kind::killed ? "killed by signal " : "exit status ") + std::to_string(number);
+}
 
 std::vector<std::string> environment_with(const std::vector<std::string>& changes) {
   std::vector<std::string> variables;
@@ -121,8 +166,9 @@ Result<pid_t> start_process(ProcessOptions options) {
   Pipe failure;
   if (options.waits_for_exec) failure = TRY(Pipe::create());
   ForkedChild child(options, failure.writer.get());
+  const pid_t parent = ::getpid();
   const pid_t pid = TRY(fork_process());
-  if (pid == 0) child.execute();
+  if (pid == 0) child.execute(parent);
   // The child does this too, because either may run first.
   if (options.isolation == Isolation::own_group) ::setpgid(pid, pid);
   if (!options.waits_for_exec) return pid;
@@ -132,6 +178,19 @@ Result<pid_t> start_process(ProcessOptions options) {
   if (why == 0) return pid;
   wait_and_reap(pid);
   return system_failure(why);
+}
+
+Result<pid_t> start_with_keeper(ProcessOptions options, int socket) {
+  options.isolation = Isolation::own_group;
+  options.dies_with_thread = true;
+  Pipe started = TRY(Pipe::create());
+  ForkedChild child(options, started.writer.get());
+  const pid_t pid = TRY(fork_process());
+  if (pid == 0) keep(child, socket);
+  // Until the pipe closes, the new processes hold copies of all our descriptors.
+  started.writer = Descriptor();
+  for (int why = 0; ::read(started.reader.get(), &why, sizeof why) < 0 && errno == EINTR;) continue;
+  return pid;
 }
 
 Result<pid_t> fork_process() {

@@ -21,6 +21,11 @@ std::vector<std::string> environment_with(const std::vector<std::string>& change
 
 enum class Isolation : std::uint8_t { none, own_group, own_session };
 
+struct Account {
+  uid_t user = 0;
+  gid_t group = 0;
+};
+
 struct ProcessOptions {
   std::vector<std::string> command;
   std::string program{};  // empty: command[0]. A name without a slash is looked up in PATH.
@@ -32,9 +37,15 @@ struct ProcessOptions {
   bool dies_with_thread = false;  // the kernel kills it when the calling thread ends
   // If false, a program that cannot be executed is no error: its process exits with status 127.
   bool waits_for_exec = true;
+  int network = -1;                  // the descriptor of its network namespace; -1: ours
+  std::optional<Account> account{};  // needs root
 };
 // The process starts with no signal blocked. The detail of an error is only the system's reason.
 Result<pid_t> start_process(ProcessOptions options);
+// Starts the process below a keeper, and returns the keeper's id; see process_tree.h. The keeper
+// adopts and reaps orphans, writes the ProcessStatus of the process to `socket`, and exits after
+// its last descendant. If the other end of `socket` closes, it kills them all.
+Result<pid_t> start_with_keeper(ProcessOptions options, int socket);
 // Returns 0 in the copy of this process. Call it before starting any thread.
 Result<pid_t> fork_process();
 
@@ -51,6 +62,7 @@ struct ProcessStatus {
   int number = 0;  // the exit status, or the signal
 
   int shell_code() const { return kind == Kind::exited ? number : 128 + number; }
+  std::string text() const;  // "exit status 1", "killed by signal 9"
   friend bool operator==(const ProcessStatus&, const ProcessStatus&) = default;
 };
 // These return nothing if there is no such child, or if it runs and they do not wait.

@@ -195,7 +195,8 @@ class Supervisor::Impl {
                       .hidden_variables = "RIFT_",
                       .kept_fd = options_.lock != nullptr ? options_.lock->fd() : -1,
                       .passed_variables = {"RIFT_NODE_COMPARE_EVERY", "RIFT_NODE_PURGE_AFTER", "RIFT_NODE_REPAIR_RATE",
-                                           "RIFT_NODE_SCRUB_EVERY", "RIFT_NODE_MEMORY", "RIFT_NODE_SHARDS"}}));
+                                           "RIFT_NODE_SCRUB_EVERY", "RIFT_NODE_MEMORY", "RIFT_NODE_SHARDS"},
+                      .network = options_.networks.contains(id) ? options_.networks.at(id) : -1}));
     node.paused = false;
     return {};
   }

@@ -44,6 +44,7 @@ struct SupervisorOptions {
   const FolderLock* lock = nullptr;
   // For experiments: the clocks, disks and power supplies of the nodes can fail.
   bool node_faults = false;
+  std::map<NodeId, int> networks{};  // the descriptors of the nodes' network namespaces, if any
 };
 
 class Supervisor {

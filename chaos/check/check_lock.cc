@@ -107,4 +107,24 @@ KeyFinding check_lock(const ObjectKey& object) {
   return {};
 }
 
+KeyFinding check_fencing_tokens(const std::string& key, std::span<const Operation* const> operations) {
+  std::vector<const Operation*> grants;
+  std::ranges::copy_if(operations, std::back_inserter(grants), [](const Operation* op) {
+    return op->kind == Kind::lock && op->outcome == Outcome::done && op->revision != 0;
+  });
+  std::ranges::stable_sort(grants, {}, &Operation::revision);
+  const Operation* latest = nullptr;  // of those with a smaller token
+  for (std::size_t i = 1; i < grants.size(); ++i) {
+    const Operation *lock = grants[i], *previous = grants[i - 1];
+    if (latest == nullptr || previous->invoke > latest->invoke) latest = previous;
+    const bool is_shared = lock->revision == previous->revision && holder_of(*lock) != holder_of(*previous);
+    if (!is_shared && lock->complete >= latest->invoke) continue;
+    const Operation* other = is_shared ? previous : latest;
+    return violated(key,
+                    fmt::format("the fencing token did not grow between {} and {}", describe(*lock), describe(*other)),
+                    {lock, other});
+  }
+  return {};
+}
+
 }  // namespace rift::chaos::check

@@ -48,6 +48,19 @@ void judge_healthy_losses(Judgement& judgement, const LostReport& lost, const Ev
                 "acknowledged writes lost while the cluster was healthy: {}", count);
 }
 
+// A lease may end before its holder expects it. Then only the fencing tokens protect anything.
+std::vector<ObjectFinding> promised_objects(const Measured& measured, const Evidence& evidence,
+                                            const Demands& demands) {
+  std::vector<ObjectFinding> findings = measured.objects.findings;
+  if (demands.are_locks_exclusive) return findings;
+  std::erase_if(findings, [](const ObjectFinding& one) { return one.model == Model::lock; });
+  for (const auto& [key, operations] : by_key(evidence.operations, evidence.keyspace, Model::lock)) {
+    KeyFinding finding = check_fencing_tokens(std::string(key), operations);
+    if (finding.answer == Linearizable::no) findings.insert(findings.begin(), {Model::lock, std::move(finding)});
+  }
+  return findings;
+}
+
 void judge_ap_answers(Judgement& judgement, const Row& run, const Demands& demands) {
   const SessionReport& sessions = run.sessions;
   judgement.need(demands.sessions == Violation::ignored || sessions.judged > 0,
@@ -76,7 +89,7 @@ void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidenc
   const bool is_decided = order.answer != Linearizable::inconclusive;
   judgement.need(is_decided || demands.not_linearizable == Violation::ignored, "linearizability could not be decided{}",
                  why);
-  const std::vector<ObjectFinding>& objects = measured.objects.findings;
+  const std::vector<ObjectFinding> objects = promised_objects(measured, evidence, demands);
   const auto broken = static_cast<std::uint64_t>(std::count_if(
       objects.begin(), objects.end(), [](const ObjectFinding& f) { return f.finding.answer == Linearizable::no; }));
   judgement.violation(

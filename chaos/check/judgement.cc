@@ -2,11 +2,23 @@
 
 #include <algorithm>
 
+#include "base/text.h"
+
 namespace rift::chaos::check {
 namespace {
 
 // A steady load has shorter pauses, which excuse nothing.
 constexpr Duration idle_min = std::chrono::milliseconds(250);
+
+// A finding names its rule first. The details of the run are numbers, or follow a mark.
+std::string rule_of(const std::string& finding) {
+  std::string rule = finding.substr(0, std::min(finding.find_first_of(":("), finding.find(", such as")));
+  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+  rule.erase(std::unique(rule.begin(), rule.end(), [&](char a, char b) { return is_digit(a) && is_digit(b); }),
+             rule.end());
+  std::ranges::replace_if(rule, is_digit, 'N');
+  return std::string(trimmed(rule));
+}
 
 }  // namespace
 
@@ -41,6 +53,7 @@ void Judgement::conclude(Row& run, Verdict without_findings) const {
   for (const bool is_decisive : {true, false}) {
     for (const auto& [verdict, text] : notes_) {
       if ((verdict == run.verdict) == is_decisive) run.reasons.push_back(text);
+      if (verdict == Verdict::fail && is_decisive) run.failed_rules.push_back(rule_of(text));
     }
   }
   if (missed_ > 0 && !why_inconclusive_.empty()) run.reasons.push_back(why_inconclusive_);

@@ -52,6 +52,8 @@ KeyFinding check_elements(const ObjectKey& object, bool is_list);
 KeyFinding check_counter(const ObjectKey& object);
 KeyFinding check_stock(const ObjectKey& object);
 KeyFinding check_lock(const ObjectKey& object);
+// The part of that which needs no clock: a later holder gets a greater token.
+KeyFinding check_fencing_tokens(const std::string& key, std::span<const Operation* const> operations);
 KeyFinding check_wallet(const ObjectKey& object);
 KeyFinding check_expiry(const ObjectKey& object);
 

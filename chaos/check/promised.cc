@@ -44,7 +44,7 @@ void judge_without_weak_reads(Judgement& judgement, const Evidence& evidence, co
   std::vector<Operation> others;
   std::copy_if(evidence.operations.begin(), evidence.operations.end(), std::back_inserter(others),
                [&](const Operation& op) { return op.keyspace == evidence.keyspace && !is_weak_read(op, evidence); });
-  const FinalState* end = evidence.final_state ? &*evidence.final_state : nullptr;
+  const FinalState* end = evidence.final_state && evidence.unread_keys.empty() ? &*evidence.final_state : nullptr;
   std::vector<KeyFinding> findings = end == nullptr ? check_linearizable(others, evidence.keyspace).findings
                                                     : check_linearizable(others, evidence.keyspace, *end).findings;
   if (evidence.mode == Mode::cp) {

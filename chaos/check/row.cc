@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "chaos/check/judgement.h"
 
 namespace rift::chaos::check {
@@ -11,12 +12,13 @@ constexpr std::size_t rules_told_max = 10;
 
 void judge_adequacy(Judgement& judgement, const Evidence& evidence, const RowFacts& facts, const Demands& demands,
                     const Measured& measured) {
-  for (const LinkProof& link : evidence.links) {
-    judgement.need(link.proof() > 0, "the cut from {} to {} blocked no traffic, so it may have had no effect",
-                   to_string(link.from), to_string(link.to));
-  }
-  for (const FaultProof& proof : facts.proofs)
-    judgement.need(proof.count > 0, "a fault had no measurable effect ({}: 0)", proof.what);
+  for (const std::string& sentence : unproven_faults(evidence.links, facts.proofs))
+    judgement.need(false, "{}", sentence);
+  if (const auto& unread = evidence.unread_keys; !unread.empty())
+    judgement.need(false,
+                   "losses were not checked on {}, such as '{}': the program must print a read of each key after the "
+                   "last write and the last fault",
+                   counted(unread.size(), "key"), unread.front());
   const bool has_sides = !evidence.timeline.majority.empty() && !evidence.timeline.minority.empty();
   judgement.need(!has_sides || measured.contended_keys >= demands.contended_keys_min,
                  "only {} keys were contended across the sides; the check needs {}", measured.contended_keys,
@@ -148,6 +150,19 @@ std::string_view to_string(Service service) {
 
 std::string_view to_string(NetworkKind kind) {
   return kind == NetworkKind::packets ? "packets" : kind == NetworkKind::proxies ? "proxies" : "simulated";
+}
+
+std::vector<std::string> unproven_faults(std::span<const LinkProof> links, std::span<const FaultProof> proofs) {
+  std::vector<std::string> sentences;
+  for (const LinkProof& link : links) {
+    if (link.proof() == 0)
+      sentences.push_back(fmt::format("the cut from {} to {} blocked no traffic, so it may have had no effect",
+                                      to_string(link.from), to_string(link.to)));
+  }
+  for (const FaultProof& proof : proofs) {
+    if (proof.count == 0) sentences.push_back(fmt::format("a fault had no measurable effect ({}: 0)", proof.what));
+  }
+  return sentences;
 }
 
 bool wants_a_violation(const Demands& demands) {

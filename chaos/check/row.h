@@ -33,7 +33,7 @@ struct Demands {
   // Keys that are more than registers (objects.h): a counter that lost additions, an item that was
   // sold twice.
   Violation objects = Violation::forbidden;
-  bool are_locks_exclusive = true;  // false: `objects` does not cover locks
+  bool are_locks_exclusive = true;  // false: `objects` covers only their fencing tokens
   // Monotonic reads, and in ap also read your writes, by versions.
   Violation sessions = Violation::ignored;
   Violation sequential_lost = Violation::ignored;  // ap, where the clocks of the nodes agree
@@ -81,6 +81,9 @@ struct FaultProof {
   std::string what;
   std::uint64_t count = 0;
 };
+
+// One sentence for each link and fault that shows no effect.
+std::vector<std::string> unproven_faults(std::span<const LinkProof> links, std::span<const FaultProof> proofs);
 
 // What the driver observed in the cluster, beside the history.
 struct RowFacts {

@@ -90,7 +90,7 @@ void measure_row(Row& run, const Evidence& evidence, const Demands& demands) {
   run.sessions =
       find_broken_sessions(evidence.operations, evidence.keyspace,
                            evidence.wall_clock ? NewerBy::time : NewerBy::time_and_version, evidence.by_tokens);
-  if (run.measured.has_final_state)
+  if (run.measured.has_final_state && evidence.unread_keys.empty())
     run.sequentially_lost =
         find_sequentially_lost_writes(evidence.operations, evidence.keyspace, *evidence.final_state);
 }

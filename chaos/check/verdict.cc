@@ -68,6 +68,17 @@ void measure_end(const Evidence& evidence, const FinalState& end, Measured& m) {
   m.foreign = find_foreign_values(operations, evidence.keyspace, end);
 }
 
+void measure_known_end(const Evidence& evidence, Measured& m) {
+  if (evidence.unread_keys.empty()) return measure_end(evidence, *evidence.final_state, m);
+  std::vector<Operation> known;
+  std::ranges::copy_if(evidence.operations, std::back_inserter(known), [&](const Operation& op) {
+    return !std::ranges::binary_search(evidence.unread_keys, op.key.view());
+  });
+  Evidence part = evidence;
+  part.operations = known;
+  measure_end(part, *evidence.final_state, m);
+}
+
 }  // namespace
 
 std::string_view to_string(Verdict verdict) {
@@ -105,7 +116,7 @@ Measured measure(const Evidence& evidence) {
   m.has_digests = evidence.owners > 0 && evidence.digests.size() == evidence.owners;
   m.digests_equal = m.has_digests && digests_agree(evidence.digests);
   m.has_final_state = evidence.final_state.has_value();
-  const FinalState* final_state = m.has_final_state ? &*evidence.final_state : nullptr;
+  const FinalState* final_state = m.has_final_state && evidence.unread_keys.empty() ? &*evidence.final_state : nullptr;
   // The writes of an atomic ap keyspace have one order, as in a cp keyspace.
   const bool is_ordered = evidence.mode == Mode::cp || evidence.atomic;
   m.linearizability = is_ordered && final_state != nullptr
@@ -127,7 +138,7 @@ Measured measure(const Evidence& evidence) {
   for (const Loss& loss : m.losses) {
     if (loss.is_acknowledged) m.lost.lost.push_back(*loss.loser);
   }
-  if (final_state != nullptr) measure_end(evidence, *final_state, m);
+  if (m.has_final_state) measure_known_end(evidence, m);
   m.jobs = find_jobs(operations, evidence.keyspace);
   m.lost.lost.insert(m.lost.lost.end(), m.jobs.lost_enqueues.begin(), m.jobs.lost_enqueues.end());
   if (!m.jobs.lost.empty()) std::ranges::sort(m.lost.lost);

@@ -33,6 +33,11 @@ std::map<std::string, check::Demands> default_demands(const std::vector<topology
 
 std::string_view to_string(Action action) { return action_names.at(static_cast<std::size_t>(action)); }
 
+std::optional<check::NetworkKind> parse_network(const std::string& text) {
+  if (text == "packets") return check::NetworkKind::packets;
+  return text == "proxies" ? std::optional(check::NetworkKind::proxies) : std::nullopt;
+}
+
 bool is_on_links(Action action) {
   return action == Action::cut || action == Action::delay || action == Action::loss || action == Action::limit ||
          action == Action::reset;
@@ -52,6 +57,15 @@ std::vector<const topology::KeyspaceSpec*> Experiment::keyspaces_of(const LoadPl
     if (is_meant) result.push_back(&spec);
   }
   return result;
+}
+
+bool Experiment::has_commands() const {
+  return !hooks.setup.empty() || !hooks.check.empty() ||
+         std::ranges::any_of(loads, [](const LoadPlan& load) { return !load.command.empty(); });
+}
+
+bool Experiment::has_unrecorded_writes() const {
+  return std::ranges::any_of(loads, &LoadPlan::on_stores) || (protocol == Protocol::recipe && !hooks.setup.empty());
 }
 
 std::uint32_t Experiment::joining() const {

@@ -90,6 +90,18 @@ struct Lesson {
 // How the workloads reach the nodes. recipe: through the client of another store (chaos/stores).
 enum class Protocol : std::uint8_t { grpc, redis, recipe };
 
+// The user's commands around the load. An empty one does not run.
+struct Hooks {
+  std::string setup;                          // before the load
+  std::string check;                          // after the heal; it must exit with 0
+  Duration limit = std::chrono::seconds(60);  // of each
+};
+
+// Values for the parameters of recipes, by name. Each combination of them is a variant.
+using Settings = std::map<std::string, std::vector<std::string>>;
+
+std::optional<check::NetworkKind> parse_network(const std::string& text);
+
 struct Experiment {
   std::string name = "experiment";  // of the file, without its folder and ending
   std::string title;
@@ -101,6 +113,9 @@ struct Experiment {
   std::vector<topology::KeyspaceSpec> keyspaces;
   // Where it runs: "rift", built-in recipes, paths of recipes. Empty: on RiftKV.
   std::vector<std::string> stores;
+  Settings settings;
+  std::optional<check::NetworkKind> network;  // nothing: the store's default
+  Hooks hooks;
   // Names the entry of `keyspaces` with mode = "redis", which chaos/stores runs; empty: none.
   std::string redis_keyspace;
   // Simulator: the wall clocks differ by at most this, in either direction.
@@ -120,6 +135,9 @@ struct Experiment {
   std::vector<const topology::KeyspaceSpec*> keyspaces_of(const LoadPlan& load) const;
   const topology::KeyspaceSpec* find(const std::string& keyspace) const;
   bool has_traffic() const { return !traffic.empty() || !requests.empty(); }
+  bool has_commands() const;  // programs or hooks
+  // Whether the user's commands may write what no history shows.
+  bool has_unrecorded_writes() const;
   std::uint32_t founders() const { return nodes + spares; }
   // How many nodes the steps add. They get the numbers after those of the founders.
   std::uint32_t joining() const;

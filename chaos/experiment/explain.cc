@@ -211,6 +211,9 @@ std::string explain(const Experiment& experiment) {
       fmt::format("{} nodes{}; {}", experiment.nodes,
                   experiment.spares == 0 ? "" : fmt::format(" and {} without clients", experiment.spares), keyspaces));
   if (experiment.protocol == Protocol::redis) text += labelled("protocol   ", "all clients use the Redis protocol");
+  if (experiment.network) text += labelled("network    ", std::string(to_string(*experiment.network)));
+  if (!experiment.hooks.setup.empty()) text += labelled("setup      ", experiment.hooks.setup);
+  if (!experiment.hooks.check.empty()) text += labelled("check      ", experiment.hooks.check);
   for (const LoadPlan& load : experiment.loads) text += labelled("clients    ", tell(load, experiment));
   if (!experiment.traffic.empty())
     text += labelled("clients    ",

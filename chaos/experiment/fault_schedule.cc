@@ -89,7 +89,10 @@ fault::Facts FaultSchedule::facts(Action action) {
   for (const InjectedFault& injected : injected_) {
     if (injected.end == Time() && !injected.minority.empty()) facts.cut_off = injected.minority;
   }
-  facts.leader = [this](const std::string& keyspace) { return leader(keyspace); };
+  facts.leader = [this](const std::string& keyspace) {
+    const fault::Nodes equals = system_.is_leaderless() ? system_.running() : fault::Nodes();
+    return equals.empty() ? leader(keyspace) : equals.front();
+  };
   facts.owners = [this](const std::string& keyspace, const std::string& key) {
     return system_.replicas_of(keyspace, key);
   };

@@ -232,19 +232,6 @@ Result<void> read_expectations(Table& table, Experiment& experiment) {
   return experiment.stores.empty() ? expect.end() : Result<void>();  // see read_level_demands()
 }
 
-// The path of a recipe starts at the directory of the file.
-Result<void> read_stores(Table& table, std::vector<std::string>& stores) {
-  std::string list;
-  TRY(table.text("store", list));
-  if (!table.has("store") || !stores.empty()) return {};
-  if (trimmed(list).empty()) return table.wrong(*table.find("store"), "'store' must name a store, such as \"etcd\"");
-  for (const std::string_view name : split_list(list, ',')) {
-    const bool is_path = name.find_first_of("./") != std::string_view::npos;
-    stores.push_back(is_path ? (std::filesystem::path(table.file()).parent_path() / name).string() : std::string(name));
-  }
-  return {};
-}
-
 void add_defaults(Experiment& experiment) {
   if (experiment.keyspaces.empty()) {
     experiment.keyspaces = {{.name = "bank", .mode = Mode::cp, .copies = experiment.nodes, .partitions = 1},
@@ -303,6 +290,8 @@ std::uint32_t joining_nodes(Table& table) {
 
 // What must hold between the steps, the loads and the length.
 Result<void> check_whole(Table& table, const Experiment& experiment) {
+  if (!experiment.redis_keyspace.empty() && experiment.stores.empty() && !experiment.hooks.check.empty())
+    return table.wrong(R"(a 'check' judges one store at a time; set store = "rift,redis")");
   if (!experiment.steps.empty() && experiment.fault_ends() + std::chrono::seconds(1) > experiment.length)
     return table.wrong("the run must continue for at least 1s after the last fault: raise 'length'");
   for (const Step& step : experiment.steps) {
@@ -325,7 +314,7 @@ Result<void> check_whole(Table& table, const Experiment& experiment) {
 Result<void> read_all(Table& table, Experiment& experiment) {
   TRY(table.text("title", experiment.title));
   TRY(read_lesson(table, experiment.lesson));
-  TRY(read_stores(table, experiment.stores));
+  TRY(read_subject(table, experiment));
   TRY(table.number("seed", experiment.seed, 0, UINT32_MAX));
   TRY(table.number("nodes", experiment.nodes, 1, nodes_max));
   TRY(table.number("spares", experiment.spares, 0, nodes_max - experiment.nodes));

@@ -30,11 +30,13 @@ void GroupWatch::observe(Time now, const Statuses& statuses, const std::optional
   std::optional<NodeId> leads;
   Term term;
   LogIndex committed;
+  claimants_.clear();
   for (const auto& [node, status] : statuses) {
     const ReplicaStatus* replica = replica_of(statuses, node);
     if (replica == nullptr) continue;
     highest_ = std::max(highest_, replica->term);
     committed = std::max(committed, replica->commit);
+    if (replica->role == ReplicaRole::leader) claimants_.push_back(node);
     if (replica->role == ReplicaRole::leader && replica->term >= term) leads = node, term = replica->term;
   }
   leader_ = leads;

@@ -25,6 +25,7 @@ class GroupWatch {
 
   // Of the nodes that claim to lead, the one with the highest term.
   std::optional<NodeId> leader() const { return leader_; }
+  const std::vector<NodeId>& claimants() const { return claimants_; }
   const std::vector<NodeId>& owners() const { return owners_; }
   // Adds what the group tells: terms, leader, times.
   void add_to(check::RowFacts& facts) const;
@@ -37,6 +38,7 @@ class GroupWatch {
   PartitionId partition_;
   std::vector<NodeId> owners_;
   std::optional<NodeId> leader_;
+  std::vector<NodeId> claimants_;
   Term highest_;
   std::optional<Time> fault_began_;
   std::optional<NodeId> first_leader_;  // when the fault began

@@ -54,7 +54,7 @@ void RiftSystem::observe(const Statuses& statuses) {
   for (auto& [name, group] : groups_) {
     group.observe(now(), statuses, keyspace(name));
     if (first_fault_) group.begin_fault(*first_fault_);
-    seen.groups[name] = {.leader = group.leader(), .voters = group.owners()};
+    seen.groups[name] = {.leader = group.leader(), .voters = group.owners(), .claimants = group.claimants()};
   }
   first_fault_.reset();
   watch_(now(), seen);

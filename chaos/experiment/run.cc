@@ -6,7 +6,10 @@
 #include <fmt/core.h>
 
 #include "chaos/check/bare_history.h"
+#include "chaos/check/own_reads.h"
+#include "chaos/experiment/application.h"
 #include "chaos/experiment/fault_schedule.h"
+#include "chaos/experiment/leader_log.h"
 #include "chaos/experiment/traffic_player.h"
 #include "chaos/load/load.h"
 #include "history/ranges.h"
@@ -32,15 +35,17 @@ class Driver {
         system_(system),
         options_(options),
         recorder_(options.history, options.first_index),
-        rng_(options.seed) {}
+        rng_(options.seed),
+        application_(experiment_, system, [this](const std::string& phase) { return show_wait(phase); }) {}
 
   Result<Outcome> run() {
     TRY(check_not_stopped());
     TRY(system_.start(experiment_, [this](Time at, const Observation& seen) { observe(at, seen); }));
     TRY(check_not_stopped());
+    TRY(application_.set_up());
     TRY(make_loads());
     TRY(await_programs());
-    schedule_.emplace(experiment_, system_, recorder_, seen_, rng_.fork());
+    schedule_.emplace(experiment_, system_, recorder_, leader_log_.latest(), rng_.fork());
     system_.zero_clock();
     for (const auto& spec : experiment_.keyspaces) {
       if (!system_.is_ordered(spec))
@@ -54,7 +59,9 @@ class Driver {
     note_trouble(schedule_->trouble());
     take_programs();
     report_progress("checking");
-    return conclude();
+    Outcome outcome = conclude();
+    if (outcome.results.application) TRY(check_not_stopped());
+    return outcome;
   }
 
  private:
@@ -63,15 +70,24 @@ class Driver {
     return {};
   }
 
+  // For the waits before and after the load.
+  Result<void> show_wait(const std::string& phase) const {
+    if (options_.progress)
+      options_.progress({.at = schedule_ ? experiment_.length : Duration(),
+                         .length = experiment_.length,
+                         .phase = phase,
+                         .operations = recorder_.history().operations.size(),
+                         .history = &recorder_.history()});
+    return check_not_stopped();
+  }
+
   // The system limits this wait. Operations before its end get negative times.
   Result<void> await_programs() {
     for (bool is_first = true;; is_first = false) {
       TRY(check_not_stopped());
       const bool have_begun = TRY(system_.check_programs());
       if (have_begun) return {};
-      if (is_first && options_.progress)
-        options_.progress(
-            {.length = experiment_.length, .phase = "waiting for the programs", .history = &recorder_.history()});
+      if (is_first) TRY(show_wait("waiting for the programs"));
       system_.run_until(system_.now() + std::chrono::milliseconds(10));
     }
   }
@@ -130,6 +146,7 @@ class Driver {
       TRY(check_not_stopped());
       TRY(system_.check_programs());
       if (now() >= Time(experiment_.fault_ends()) && !is_still_) hold_still();
+      application_.note_exits(now());
       const Time awake = now();
       schedule_->run_due();
       longest_stall_ = std::max(longest_stall_, now() - awake);
@@ -186,13 +203,8 @@ class Driver {
 
   // Until the load begins, all times are zero.
   void observe(Time at, const Observation& seen) {
-    const Time since = schedule_ ? at : Time();
-    for (const auto& [keyspace, group] : seen.groups) {
-      if (!group.leader || group.leader == seen_.groups[keyspace].leader) continue;
-      leaders_.push_back({since, keyspace, *group.leader});
-      recorder_.fault({.at = since, .name = "leader", .keyspace = keyspace, .node = *group.leader});
-    }
-    seen_ = seen;
+    for (const Leader& leader : leader_log_.observe(schedule_ ? at : Time(), seen))
+      recorder_.fault({.at = leader.at, .name = "leader", .keyspace = leader.keyspace, .node = leader.node});
     if (schedule_) moments_.emplace_back(seen.counts).at = at;
   }
 
@@ -227,7 +239,12 @@ class Driver {
     const std::string why_not = recorded ? why_of_no_keyspace(*recorded) : recorded.error().detail;
     lacks_writes_ = !why_not.empty();
     if (lacks_writes_) return note_trouble(why_not);
-    for (const ProgramHistory& one : *recorded) recorder_.add(one.history, one.zero);
+    for (const ProgramHistory& one : *recorded) {
+      recorder_.add(one.history, one.zero);
+      if (!one.is_self_reported) continue;
+      for (const history::Operation& op : one.history.operations)
+        self_reported_[op.keyspace.str()].insert(op.key.str());
+    }
     auto deletes = history::deletes_of_ranges(recorder_.history());
     if (!deletes) return note_trouble(deletes.error().detail);
     history::History ranges;
@@ -255,11 +272,16 @@ class Driver {
     return system_.why_inconclusive();
   }
 
+  // The checks of an ap keyspace need RiftKV's versions. A level's mode selects only its requests.
+  Mode mode_of(const topology::KeyspaceSpec& spec) const {
+    return experiment_.protocol == Protocol::recipe ? Mode::cp : spec.mode;
+  }
+
   check::Row unjudged(const topology::KeyspaceSpec& spec, check::Verdict verdict, const std::string& why) const {
     check::Row row;
     row.id = experiment_.name;
     row.keyspace = spec.name;
-    row.mode = spec.mode;
+    row.mode = mode_of(spec);
     row.verdict = verdict;
     row.reasons = {why};
     note_skipped(row);
@@ -270,6 +292,9 @@ class Driver {
     const history::History& history = recorder_.history();
     const bool is_used = std::any_of(history.operations.begin(), history.operations.end(),
                                      [&](const auto& op) { return op.keyspace == spec.name; });
+    const bool is_silent = history.operations.empty() && skipped_.empty() && experiment_.has_unrecorded_writes();
+    if (is_silent && trouble_.empty())
+      return unjudged(spec, check::Verdict::inconclusive, "nothing was checked: add a 'check', or print a history");
     if (!is_used && trouble_.empty()) return unjudged(spec, check::Verdict::skipped, "no client used this keyspace");
     // Without all writes, a right answer looks like one from nowhere.
     if (lacks_writes_) return unjudged(spec, check::Verdict::error, trouble_);
@@ -277,19 +302,25 @@ class Driver {
     check::Evidence evidence;
     check::RowFacts facts;
     const Duration limit = trouble_.empty() ? settled_by - now() : Duration();
-    system_.add_evidence({.keyspace = spec, .history = history, .settle_limit = limit}, evidence, facts);
+    system_.add_evidence(
+        {.keyspace = spec, .history = history, .settle_limit = limit, .self_reported = self_reported_[spec.name]},
+        evidence, facts);
     evidence.id = experiment_.name;
     evidence.keyspace = spec.name;
-    evidence.mode = spec.mode;
+    evidence.mode = mode_of(spec);
     evidence.operations = history.operations;
     evidence.timeline = schedule_->timeline(spec.mode);
     evidence.links = schedule_->links();
     evidence.faults = schedule_->fault_spans();
+    evidence.has_plain_additions =
+        std::ranges::any_of(loads_, [&](const auto& load) { return load->options().has_plain_additions(spec.name); });
     evidence.by_tokens = experiment_.tokens;
     if (!trouble_.empty()) evidence.trouble = trouble_;
     evidence.why_inconclusive = doubt;
     evidence.stall = longest_stall_;
+    if (experiment_.has_unrecorded_writes()) check::end_with_own_reads(self_reported_[spec.name], evidence);
     schedule_->add_to(facts, spec);
+    facts.bypass = system_.why_bypassed();
     facts.timeout = timeout_;
     facts.healthy_until = healthy_until();
     if (demands.owned_keys_only) facts.homes = homes_of(spec.name);
@@ -308,8 +339,8 @@ class Driver {
       if (one.as<fault::Kill>() != nullptr || one.as<fault::Restart>() != nullptr) return Time();
       if (one.fault) until = std::min(until, one.begin);
     }
-    for (const Leader& leader : leaders_) {
-      if (leader.node != leaders_.front().node) until = std::min(until, leader.at);
+    for (const Leader& leader : leader_log_.leaders()) {
+      if (leader.node != leader_log_.leaders().front().node) until = std::min(until, leader.at);
     }
     return until;
   }
@@ -348,17 +379,29 @@ class Driver {
     return homes;
   }
 
+  // With a `check`, a keyspace gets a verdict only if the load sent what a checker understands.
+  bool is_left_to_check(const topology::KeyspaceSpec& spec) const {
+    if (experiment_.hooks.check.empty()) return false;
+    const auto is_of_load = [](const history::Operation* op) { return op->complete >= Time(); };
+    return std::ranges::none_of(check::by_key(recorder_.history().operations, spec.name), [&](const check::OfKey& key) {
+      return check::model_of(key.operations) != check::Model::none && std::ranges::any_of(key.operations, is_of_load);
+    });
+  }
+
   Outcome conclude() {
     Outcome outcome;
     outcome.results.seed = options_.seed;
     outcome.why_inconclusive = why_inconclusive();
     const Time settled_by = now() + settle_limit;  // all keyspaces settle at the same time
-    for (const auto& spec : experiment_.keyspaces)
-      outcome.results.rows.push_back(judge(spec, outcome.why_inconclusive, settled_by));
+    for (const auto& spec : experiment_.keyspaces) {
+      if (!is_left_to_check(spec)) outcome.results.rows.push_back(judge(spec, outcome.why_inconclusive, settled_by));
+    }
+    outcome.results.application = application_.judge(*schedule_, trouble_);
     outcome.timeline = schedule_->timeline(Mode::cp);
     outcome.injected = schedule_->injected();
     outcome.injected.insert(outcome.injected.end(), skipped_.begin(), skipped_.end());
-    outcome.leaders = std::move(leaders_);
+    outcome.leaders = leader_log_.leaders();
+    outcome.claims = leader_log_.claims();
     outcome.moments = std::move(moments_);
     outcome.history = recorder_.take();
     return outcome;
@@ -369,7 +412,8 @@ class Driver {
   const RunOptions& options_;
   load::Recorder recorder_;
   Rng rng_;
-  Observation seen_;  // the latest
+  Application application_;
+  LeaderLog leader_log_;
   std::vector<std::unique_ptr<load::Load>> loads_;
   std::optional<TrafficPlayer> traffic_;
   std::optional<FaultSchedule> schedule_;  // from the start of the load on
@@ -380,7 +424,7 @@ class Driver {
   bool lacks_writes_ = false;  // what programs did is not known
   Time next_progress_{};
   std::vector<InjectedFault> skipped_;
-  std::vector<Leader> leaders_;
+  std::map<std::string, std::set<std::string>> self_reported_;  // keys, by keyspace
   std::vector<Moment> moments_;
   std::string trouble_;
 };

@@ -50,14 +50,27 @@ struct Observation {
 // The history of one program, and the moment of its clock at which the run began.
 struct ProgramHistory {
   history::History history;
-  Time zero;
+  Time zero{};
+  // Nothing has recorded its requests, so its keys need not be those of the store.
+  bool is_self_reported = false;
+};
+
+enum class CommandRole : std::uint8_t { setup, program, check };
+
+// How a command of the user's has ended.
+struct CommandExit {
+  CommandRole role = CommandRole::program;
+  NodeId node{};
+  int status = 0;        // as a shell reports it
+  std::string output{};  // the end of what it printed
 };
 
 // What the driver asks of a system when the load has ended.
 struct Inquiry {
   const topology::KeyspaceSpec& keyspace;
   const history::History& history;
-  Duration settle_limit;  // how long replicas that promise to converge may still take
+  Duration settle_limit;                  // how long replicas that promise to converge may still take
+  std::set<std::string> self_reported{};  // keys that the store may not know; see ProgramHistory
 };
 
 class System {
@@ -73,6 +86,7 @@ class System {
   virtual Result<void> start(const Experiment& experiment, Watch watch) = 0;
   virtual fault::Nodes members() = 0;  // the nodes that belong to the cluster now
   virtual fault::Nodes running() = 0;  // neither dead nor paused
+  virtual bool is_leaderless() const { return false; }
   // The nodes that store a key, and the groups of which a request needs a majority.
   virtual fault::Nodes replicas_of(const std::string& /*keyspace*/, const std::string& /*key*/) { return members(); }
   virtual std::set<fault::Nodes> quorum_groups(const std::string& /*keyspace*/) { return {members()}; }
@@ -97,12 +111,20 @@ class System {
   virtual Result<bool> check_programs() { return true; }
   virtual std::uint64_t count_program_operations() { return 0; }  // so far, to show progress
   virtual Result<std::vector<ProgramHistory>> stop_programs() { return std::vector<ProgramHistory>(); }
+  // Runs `setup` or `check` once, as a client of the first node.
+  virtual Result<void> start_hook(CommandRole /*role*/) { return {}; }
+  // The commands that have ended since the last call, unless the harness's signal ended them.
+  virtual std::vector<CommandExit> take_exits() { return {}; }
+  // Waits until the nodes serve again after the faults. The error says which does not.
+  virtual Result<void> await_recovery() { return {}; }
 
   // Whether the keyspace means to give its operations one order. The history notes those that do
   // not, for `rift check`.
   virtual bool is_ordered(const topology::KeyspaceSpec& keyspace) const = 0;
   // Adds what the history cannot show, at least the final state. It lets time pass.
   virtual void add_evidence(const Inquiry& inquiry, check::Evidence& evidence, check::RowFacts& facts) = 0;
+  // Why link faults may have missed traffic; empty if there is no sign of that.
+  virtual std::string why_bypassed() { return {}; }
   // Why missing and late responses prove nothing; empty if they do.
   virtual std::string why_inconclusive() { return {}; }
 };

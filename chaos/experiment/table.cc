@@ -1,5 +1,7 @@
 #include "chaos/experiment/table.h"
 
+#include <sstream>
+
 #include <toml++/toml.h>
 
 #include "base/text.h"
@@ -26,7 +28,37 @@ Node copy_of(const toml::node& from) {
   return node;
 }
 
+void append_to(toml::array& array, const Node& node) {
+  if (const auto* text = std::get_if<std::string>(&node.value)) {
+    array.push_back(*text);
+  } else if (const auto* flag = std::get_if<bool>(&node.value)) {
+    array.push_back(*flag);
+  } else if (const auto* number = std::get_if<double>(&node.value)) {
+    const bool is_whole = std::floor(*number) == *number && std::abs(*number) < 1e18;
+    is_whole ? array.push_back(static_cast<std::int64_t>(*number)) : array.push_back(*number);
+  } else if (const auto* list = std::get_if<Node::List>(&node.value)) {
+    auto& inner = array.emplace_back<toml::array>();
+    for (const Node& one : *list) append_to(inner, one);
+  } else if (const auto* members = std::get_if<Node::Members>(&node.value)) {
+    auto& table = array.emplace_back<toml::table>();
+    for (const Member& member : *members) {
+      toml::array value;
+      append_to(value, member.node);
+      if (!value.empty()) table.insert(member.key, value.front());
+    }
+  }
+}
+
 }  // namespace
+
+std::string to_toml(const Node& table) {
+  toml::array top;
+  append_to(top, table);
+  using enum toml::format_flags;
+  std::ostringstream text;
+  text << toml::toml_formatter(top.front(), allow_unicode_strings | relaxed_float_precision) << '\n';
+  return text.str();
+}
 
 Result<Node> parse_toml(const std::string& text, const std::string& file) {
   try {
@@ -57,6 +89,19 @@ Result<void> Table::text(const std::string& key, std::string& out) {
   const std::string* value = std::get_if<std::string>(&node->value);
   if (value == nullptr) return wrong(*node, "'" + key + "' must be a string in quotes");
   out = *value;
+  return {};
+}
+
+Result<void> Table::texts(const std::string& key, std::map<std::string, std::string>& out) {
+  const Node* node = find(key);
+  if (node == nullptr) return {};
+  if (!node->is_table()) return wrong(*node, fmt::format("'{0}' must be a table: [{0}]", key));
+  for (const Member& member : std::get<Node::Members>(node->value)) {
+    std::string& value = out[member.key];
+    if (const double* number = std::get_if<double>(&member.node.value)) value = fmt::format("{}", *number);
+    if (const bool* is_on = std::get_if<bool>(&member.node.value)) value = fmt::format("{}", *is_on);
+    if (value.empty()) TRY(Table(*node, file_).text(member.key, value));
+  }
   return {};
 }
 

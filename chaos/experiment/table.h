@@ -40,6 +40,7 @@ struct Member {
 
 // Returns the table that is the whole file.
 Result<Node> parse_toml(const std::string& text, const std::string& file);
+std::string to_toml(const Node& table);  // the reverse, with the keys in alphabetical order
 
 class Table {
  public:
@@ -51,6 +52,8 @@ class Table {
 
   // Each leaves `out` as it is if the key is missing.
   Result<void> text(const std::string& key, std::string& out);
+  // A table of strings. A number or a boolean counts as its text.
+  Result<void> texts(const std::string& key, std::map<std::string, std::string>& out);
   Result<void> flag(const std::string& key, bool& out);
   Result<void> duration(const std::string& key, Duration& out);
   Result<void> duration(const std::string& key, std::optional<Duration>& out);
@@ -113,6 +116,8 @@ Result<void> for_each_table(Table& table, const std::string& key, Read read) {
 
 // Defined in file_expect.cc.
 Result<void> read_demands(Table& table, Mode mode, check::Demands& demands);
+// Defined in file_subject.cc. `table` is the whole file.
+Result<void> read_subject(Table& table, Experiment& experiment);
 // Defined in file_traffic.cc. `table` is the whole file.
 Result<void> read_traffic(Table& table, Experiment& experiment);
 // Defined in file_step.cc. Adds one step, or each repetition of it. `nodes` is how many there will

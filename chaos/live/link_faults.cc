@@ -46,7 +46,8 @@ Result<std::vector<check::LinkProof>> LinkFaults::heal(const Begun& begun) {
     links.push_back({.from = link.from,
                      .to = link.to,
                      .bytes_held = now.bytes_held - before.bytes_held,
-                     .connections = now.connections_held - before.connections_held});
+                     .connections = now.connections_held - before.connections_held,
+                     .packets = now.packets_cut - before.packets_cut});
   }
   const auto is_idle = [](const check::LinkProof& link) { return link.proof() == 0; };
   if (!std::ranges::all_of(links, is_idle)) std::erase_if(links, is_idle);
@@ -60,10 +61,13 @@ Result<experiment::Effect> LinkFaults::end(experiment::FaultId id) {
   if (std::holds_alternative<fault::Reset>(begun.fault))
     return experiment::Effect{.proofs = {{.what = "connections reset", .count = begun.resets}}};
   const bool is_limit = std::holds_alternative<fault::Limit>(begun.fault);
-  const auto count = [is_limit](const LinkCounters& link) {
-    return is_limit ? link.bytes_forward + link.bytes_back : link.pieces_slowed;
+  const bool is_drop = std::holds_alternative<fault::Loss>(begun.fault) && network_.drops_packets();
+  const auto count = [&](const LinkCounters& link) {
+    return is_limit ? link.bytes_forward + link.bytes_back : is_drop ? link.packets_lost : link.pieces_slowed;
   };
-  check::FaultProof proof{.what = is_limit ? "bytes on limited links" : "delayed messages"};
+  check::FaultProof proof{.what = is_limit  ? "bytes on limited links"
+                                  : is_drop ? "dropped packets"
+                                            : "delayed messages"};
   for (const auto& [link, now] : counters(begun.fault)) proof.count += count(now) - count(begun.before.at(link));
   TRY(set_quality(begun.fault));
   return experiment::Effect{.proofs = {proof}};

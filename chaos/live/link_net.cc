@@ -43,19 +43,7 @@ void raise_descriptor_limit() {
   ::setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-void add_to(LinkCounters& sum, const LinkCounters& more) {
-  using C = LinkCounters;
-  for (const auto field : {&C::open, &C::accepted, &C::bytes_forward, &C::bytes_back, &C::bytes_held,
-                           &C::connections_held, &C::connections_reset, &C::connections_refused, &C::pieces_slowed})
-    sum.*field += more.*field;
-}
-
 }  // namespace
-
-std::string to_string(LinkId link) {
-  const auto name_of = [](NodeId node) { return node == NodeId() ? "c" : to_string(node); };
-  return fmt::format("{}>{}", name_of(link.from), name_of(link.to));
-}
 
 class LinkNet::Impl {
  public:

@@ -6,12 +6,23 @@
 
 #include <fmt/core.h>
 
+#include "chaos/live/packet_net.h"
 #include "chaos/live/requests.h"
 
 namespace rift::chaos::live {
 namespace {
 
-// Puts a proxy into every link.
+// Gives each node an address and a namespace of its own.
+Result<std::unique_ptr<LinkLayer>> move_to_packet_net(cluster::Plan& plan, std::map<NodeId, int>& networks) {
+  auto net = TRY(PacketNet::create(static_cast<std::uint32_t>(plan.nodes.size()), PacketNet::Clients::with_harness));
+  for (auto& node : plan.nodes) {
+    networks[node.node] = net->namespace_of(node_host(node.node));
+    for (std::string* address : {&node.listen, &node.peer_listen, &node.http, &node.redis})
+      address->replace(0, address->rfind(':'), address_of(node_host(node.node)));
+  }
+  return std::unique_ptr<LinkLayer>(std::move(net));
+}
+
 Result<void> add_links(cluster::Plan& plan, Network& network) {
   for (auto& node : plan.nodes) {
     node.client_proxy = TRY(network.add_link({NodeId(), node.node}, node.listen));
@@ -46,17 +57,23 @@ Result<std::unique_ptr<LocalCluster>> LocalCluster::up(LocalClusterOptions optio
   result->on_down_ = options.on_down;
   result->lock_.emplace(TRY(cluster::FolderLock::take(result->dir_)));
 
-  result->network_ = std::make_unique<Network>(TRY(LinkNet::create()));
   const bool exists = std::filesystem::exists(result->dir_ + "/cluster.json");
   cluster::Plan plan = exists ? TRY(cluster::read_plan(result->dir_))
                               : TRY(cluster::make_plan(options.name, result->dir_, options.nodes));
   if (exists) result->moved_ports_ = TRY(cluster::replace_taken_ports(plan, options.client_ports));
+  std::map<NodeId, int> networks;
+  if (options.uses_packets) {
+    result->network_ = std::make_unique<Network>(TRY(move_to_packet_net(plan, networks)));
+  } else {
+    result->network_ = std::make_unique<Network>(TRY(LinkNet::create()));
+  }
   TRY(add_links(plan, *result->network_));
   result->supervisor_ = TRY(cluster::Supervisor::create({.plan = std::move(plan),
                                                          .binary = options.binary,
                                                          .log_level = options.log_level,
                                                          .lock = &*result->lock_,
-                                                         .node_faults = options.node_faults}));
+                                                         .node_faults = options.node_faults,
+                                                         .networks = std::move(networks)}));
   TRY(result->supervisor_->start_all());
   // Save the plan only after a successful start. An interrupted start leaves none, so the next one
   // can make another.

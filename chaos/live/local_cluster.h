@@ -25,7 +25,8 @@ struct LocalClusterOptions {
   std::uint32_t nodes = 5;  // for a new cluster; an existing one keeps its number
   std::string binary{};     // empty: this program
   std::string log_level = "info";
-  bool node_faults = false;  // see cluster::SupervisorOptions
+  bool node_faults = false;   // see cluster::SupervisorOptions
+  bool uses_packets = false;  // a PacketNet replaces the proxies; only for a new cluster
   // What to do about client ports that another program has taken.
   cluster::ClientPorts client_ports = cluster::ClientPorts::stay;
   // Called when all nodes listen, before the control socket answers. So a cluster that answers

@@ -20,8 +20,6 @@ Value value_of(const std::map<LinkId, Value>& values, LinkId link) {
   return found == values.end() ? Value{} : found->second;
 }
 
-LinkId reverse(LinkId link) { return {.from = link.to, .to = link.from}; }
-
 // Returns the link whose proxy carries the bytes. Nodes never dial clients, so what they send to
 // them travels on the connections of the clients.
 LinkId carrier_of(LinkId link) { return link.to == NodeId() ? reverse(link) : link; }
@@ -243,7 +241,8 @@ std::vector<check::LinkProof> Network::proof_of(const ActiveCut& active) const {
     result.push_back({.from = link.from,
                       .to = link.to,
                       .bytes_held = now->bytes_held - before.bytes_held,
-                      .connections = connections(*now) - connections(before)});
+                      .connections = connections(*now) - connections(before),
+                      .packets = now->packets_cut - before.packets_cut});
   }
   return result;
 }

@@ -1,5 +1,5 @@
-// Named cuts, delays, losses and limits for the link proxies of one local cluster. This class
-// decides which links a cut affects and how overlapping cuts combine; link_net.h moves the bytes.
+// Named cuts, delays, losses and limits for the links of one local cluster. This class
+// decides which links a cut affects and how overlapping cuts combine; a LinkLayer moves the bytes.
 // The thread that drives the experiment and the thread of the control socket both call it,
 // and a cut changes many links at once, hence the mutex.
 #pragma once
@@ -44,11 +44,12 @@ struct LinkState {
 
 class Network {
  public:
-  explicit Network(std::unique_ptr<LinkNet> links) : links_(std::move(links)) {}
+  explicit Network(std::unique_ptr<LinkLayer> links) : links_(std::move(links)) {}
 
   Result<std::string> add_link(LinkId link, const std::string& target) { return links_->add(link, target); }
   Result<std::string> add_beside(LinkId link, const std::string& target) { return links_->add_beside(link, target); }
   Result<std::string> add_front(const Front& front) { return links_->add_front(front); }
+  bool drops_packets() const { return links_->drops_packets(); }
 
   // Takes at least two disjoint groups of known nodes. Nodes in no group keep all their links.
   Result<Cut> cut(const Groups& groups, CutKind kind);
@@ -85,7 +86,7 @@ class Network {
   LinkState state_of(LinkId link) const REQUIRES_LOCK(mutex_);
   std::vector<check::LinkProof> proof_of(const ActiveCut& active) const REQUIRES_LOCK(mutex_);
 
-  std::unique_ptr<LinkNet> links_;
+  std::unique_ptr<LinkLayer> links_;
   mutable Mutex mutex_;
   std::map<std::string, ActiveCut> cuts_ GUARDED_BY(mutex_);
   std::map<LinkId, LinkQuality> qualities_ GUARDED_BY(mutex_);

@@ -8,6 +8,7 @@
 #include "admin/bootstrap.h"
 #include "admin/members.h"
 #include "base/limits.h"
+#include "chaos/experiment/end_state.h"
 #include "chaos/experiment/resting_keys.h"
 #include "chaos/live/redis_store.h"
 #include "chaos/load/workload.h"
@@ -18,6 +19,7 @@ namespace {
 constexpr auto look_period = std::chrono::milliseconds(100);
 constexpr auto call_limit = std::chrono::seconds(3);
 constexpr auto leader_limit = std::chrono::seconds(20);
+constexpr auto converge_limit = std::chrono::seconds(15);
 constexpr std::size_t pages_max = 10'000;
 
 bool needs_node_faults(const experiment::Experiment& experiment) {
@@ -65,6 +67,7 @@ Result<void> ProcessSystem::set_up(const experiment::Experiment& experiment) {
                                    .nodes = founders + experiment.joining(),
                                    .binary = options_.binary,
                                    .node_faults = needs_node_faults(experiment),
+                                   .uses_packets = options_.uses_packets,
                                    .on_down = options_.on_down}));
   link_faults_.emplace(cluster_->network(), active_, LinkFaults::Traffic::full_mesh);
   endpoints_ = direct_endpoints(cluster_->plan());
@@ -77,9 +80,7 @@ Result<void> ProcessSystem::set_up(const experiment::Experiment& experiment) {
   TRY(admin::wait_until_ready(values_of(founding)));
   AdminClient admin(founding.begin()->second);
   std::vector<topology::KeyspaceSpec> specs = experiment.keyspaces;
-  const bool has_programs =
-      std::ranges::any_of(experiment.loads, [](const auto& load) { return !load.command.empty(); });
-  for (std::uint32_t i = 0; has_programs && i < specs.size(); ++i) specs[i].redis_db = i;
+  for (std::uint32_t i = 0; experiment.has_commands() && i < specs.size(); ++i) specs[i].redis_db = i;
   specs.insert(specs.end(), options_.playground.begin(), options_.playground.end());
   for (const topology::KeyspaceSpec& spec : specs) {
     auto made = admin.create_keyspace(spec);
@@ -99,7 +100,9 @@ Result<void> ProcessSystem::set_up(const experiment::Experiment& experiment) {
     store_ = TRY(LiveStore::connect(
         proxies, {.retries = experiment.retries, .tokens = experiment.tokens, .unpinned = unpinned}, mailbox_, clock_));
   }
-  programs_ = std::make_unique<Programs>(options_.programs_dir);
+  programs_ = std::make_unique<Programs>(Programs::Options{.folder = options_.programs_dir,
+                                                           .shared_dir = cluster_->dir() + "/shared",
+                                                           .has_check = !experiment.hooks.check.empty()});
   if (options_.on_ready) options_.on_ready(cluster_->plan());
   return {};
 }
@@ -342,23 +345,43 @@ Result<std::vector<ConcurrentLoss>> ProcessSystem::read_lost_write_log(NodeId no
   return losses;
 }
 
-Result<void> ProcessSystem::start_programs(const experiment::LoadPlan& load) {
+Result<void> ProcessSystem::start_command(const experiment::LoadPlan& load, experiment::CommandRole role) {
   std::map<NodeId, std::string> proxies = client_endpoints(cluster_->plan());
   std::erase_if(proxies, [this](const auto& entry) { return entry.first.value() > experiment_.nodes; });
+  std::erase_if(proxies, [this](const auto& entry) { return !catalog_->members.contains(entry.first); });
   const auto keyspaces = experiment_.keyspaces_of(load);
-  Programs::Load programs{
-      .command = load.command, .endpoints = proxies, .databases = experiment_.keyspaces, .only_prints = load.on_stores};
+  Programs::Load programs{.command = load.command,
+                          .endpoints = proxies,
+                          .databases = experiment_.keyspaces,
+                          .only_prints = load.on_stores,
+                          .role = role};
   if (keyspaces.size() == 1) programs.keyspace = keyspaces.front()->name;
   for (const cluster::NodePlan& node : cluster_->plan().nodes)
     programs.redis[node.node] = TRY(cluster_->network().add_beside({NodeId(), node.node}, node.redis));
   return programs_->start(programs);
 }
 
-Result<std::vector<experiment::ProgramHistory>> ProcessSystem::stop_programs() {
-  std::vector<experiment::ProgramHistory> recorded;
-  for (history::History& history : TRY(programs_->stop()))
-    recorded.push_back({.history = std::move(history), .zero = clock_.start()});
-  return recorded;
+// A hook uses the keyspace of the first program, and is recorded if the programs are.
+Result<void> ProcessSystem::start_hook(experiment::CommandRole role) {
+  const auto program = std::ranges::find_if(experiment_.loads, [](const auto& load) { return !load.command.empty(); });
+  experiment::LoadPlan hook = program == experiment_.loads.end() ? experiment::LoadPlan() : *program;
+  hook.command = role == experiment::CommandRole::setup ? experiment_.hooks.setup : experiment_.hooks.check;
+  hook.on_stores = experiment_.has_unrecorded_writes();
+  return start_command(hook, role);
+}
+
+// A check of an ap keyspace must not see replicas that have yet to converge.
+Result<void> ProcessSystem::await_recovery() {
+  std::vector<std::string> endpoints;
+  for (const NodeId node : members()) endpoints.push_back(endpoints_.at(node));
+  TRY(admin::wait_until_ready(endpoints));
+  for (const auto& spec : experiment_.keyspaces) {
+    const experiment::EndState end = experiment::read_end_state(*this, spec.name, {}, converge_limit);
+    if (!end.trouble.empty()) return rift::fail(Code::not_ready, end.trouble);
+    if (!check::digests_agree(end.digests))
+      return rift::fail(Code::not_ready, fmt::format("the replicas of {} still differ", spec.name));
+  }
+  return {};
 }
 
 }  // namespace rift::chaos::live

@@ -1,5 +1,5 @@
 // A local cluster of real processes as a system under test, in real time. Faults of links go
-// through the proxies, the rest through the supervisor. What takes long, such as a restart or a
+// through its Network, the rest through the supervisor. What takes long, such as a restart or a
 // change of members, happens on a thread of its own, so that the load goes on.
 #pragma once
 
@@ -26,6 +26,7 @@ class ProcessSystem final : public experiment::RiftSystem {
     std::string dir{};                        // of the cluster; must be new
     std::string programs_dir{};               // for what the user's programs print and record
     std::string binary{};                     // empty: this program
+    bool uses_packets = false;                // see LocalClusterOptions
     std::function<void()> on_down = nullptr;  // see LocalClusterOptions
     // Keyspaces for a person to try things in. They get no load and no verdict.
     std::vector<topology::KeyspaceSpec> playground{};
@@ -49,10 +50,15 @@ class ProcessSystem final : public experiment::RiftSystem {
   Result<std::vector<InspectedKey>> dump_replicas(NodeId node, const std::string& keyspace) override;
   Result<std::vector<ConcurrentLoss>> read_lost_write_log(NodeId node, const std::string& keyspace) override;
   std::string why_inconclusive() override { return cpu_wait_.why_inconclusive(); }
-  Result<void> start_programs(const experiment::LoadPlan& load) override;
+  Result<void> start_programs(const experiment::LoadPlan& load) override {
+    return start_command(load, experiment::CommandRole::program);
+  }
   Result<bool> check_programs() override { return programs_->check(); }
   std::uint64_t count_program_operations() override { return programs_->count_operations(); }
-  Result<std::vector<experiment::ProgramHistory>> stop_programs() override;
+  Result<std::vector<experiment::ProgramHistory>> stop_programs() override { return programs_->stop(clock_.start()); }
+  Result<void> start_hook(experiment::CommandRole role) override;
+  std::vector<experiment::CommandExit> take_exits() override { return programs_->take_exits(); }
+  Result<void> await_recovery() override;
 
   LocalCluster& cluster() { return *cluster_; }
 
@@ -68,6 +74,7 @@ class ProcessSystem final : public experiment::RiftSystem {
   std::vector<check::VersionSample> samples(const std::string& keyspace) override { return watch_->samples(keyspace); }
   Result<void> lead_from_first_owners(const std::vector<std::string>& endpoints);
   Result<void> connect_by_redis();
+  Result<void> start_command(const experiment::LoadPlan& load, experiment::CommandRole role);
   Result<void> set_clock_and_disk(const fault::Fault& fault);
   Result<void> run_again(const fault::Fault& ended, NodeId node);
   std::shared_ptr<Job> run_job(std::function<Result<void>()> work);

@@ -1,7 +1,6 @@
 #include "chaos/live/programs.h"
 
 #include <signal.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -11,7 +10,7 @@
 
 #include <fmt/core.h>
 
-#include "cluster/processes.h"
+#include "chaos/live/placeholders.h"
 #include "history/adds.h"
 #include "history/lines.h"
 
@@ -19,7 +18,9 @@ namespace rift::chaos::live {
 namespace {
 
 constexpr auto stop_limit = std::chrono::seconds(5);
-constexpr std::streamoff stderr_bytes_max = 1500;  // in an error message
+constexpr std::streamoff tail_bytes_max = 1500;  // of a file, in a message or a report
+// With a check, a program may stay silent. It gets this long to start.
+constexpr Duration silent_start_time = std::chrono::seconds(2);
 
 constexpr const char* sdk_ending = ".jsonl";
 constexpr const char* redis_ending = ".redis.jsonl";
@@ -27,38 +28,21 @@ constexpr const char* grpc_ending = ".grpc.jsonl";
 constexpr const char* printed_ending = ".out";
 constexpr std::array history_endings = {sdk_ending, redis_ending, grpc_ending, printed_ending};
 
-// The kernel ends the shell when this process dies (cluster::Child). The loop then ends what the
-// shell has started. All that the command starts inherits descriptor 3, so the child's output
-// closes when the last of them has ended.
-constexpr std::string_view script =
-    R"sh(export RIFT_HISTORY={} RIFT_HISTORY_NODE={} RIFT_ENDPOINTS={} RIFT_PROGRAM=$PPID-$$ PYTHONUNBUFFERED=1
-(trap '' TERM; while kill -0 $$; do sleep 1; done; mark=$RIFT_PROGRAM; unset RIFT_PROGRAM
-kill -KILL $(grep -lzx "RIFT_PROGRAM=$mark" /proc/[0-9]*/environ | cut -d/ -f3) 0) >/dev/null 2>&1 &
-({}
-) 3>&1 >{})sh";
+// The shell waits for the program after SIGTERM, and passes on its status.
+constexpr std::string_view script_opening = "trap 'exit $?' TERM; ";
 
-// Signals the shell's process group, and the descendants that have left it, as `timeout` does. They
-// are recognized by a variable that they have inherited.
-void signal_all(const cluster::Child& shell, int number) {
-  cluster::send_signal(-shell.pid(), number);
-  const std::string mark = fmt::format("RIFT_PROGRAM={}-{}", ::getpid(), shell.pid());
-  for (const pid_t pid : cluster::process_ids()) {
-    if (::getpgid(pid) == shell.pid()) continue;
-    std::ifstream variables(fmt::format("/proc/{}/environ", pid));
-    for (std::string variable; std::getline(variables, variable, '\0');) {
-      if (variable == mark) cluster::send_signal(pid, number);
-    }
-  }
+std::string tail_of(const std::string& path) {
+  std::ifstream file(path, std::ios::binary | std::ios::ate);
+  const std::streamoff size = std::clamp<std::streamoff>(file.tellg(), 0, tail_bytes_max);
+  std::string tail(static_cast<std::size_t>(size), '\0');
+  file.seekg(-size, std::ios::end).read(tail.data(), size);
+  tail.erase(tail.find_last_not_of('\n') + 1);
+  return size == tail_bytes_max ? "..." + tail : tail;
 }
 
 // Names the program's files, and quotes the end of its stderr without control characters.
 std::string describe_output(const std::string& path) {
-  std::ifstream file(path + ".err", std::ios::binary | std::ios::ate);
-  const std::streamoff size = std::clamp<std::streamoff>(file.tellg(), 0, stderr_bytes_max);
-  std::string tail(static_cast<std::size_t>(size), '\0');
-  file.seekg(-size, std::ios::end).read(tail.data(), size);
-  tail.erase(tail.find_last_not_of('\n') + 1);
-  if (size == stderr_bytes_max) tail.replace(0, 0, "...");
+  std::string tail = tail_of(path + ".err");
   std::ranges::replace(tail, '\t', ' ');
   std::ranges::replace_if(
       tail, [](char c) { return c != '\n' && (c < ' ' || c > '~'); }, '?');
@@ -78,19 +62,6 @@ void drop_what_was_printed(std::vector<history::History>& recorded, const std::v
   }
   const auto is_printed = [&keys](const history::Operation& op) { return keys.contains({op.keyspace, op.key}); };
   for (history::History& history : recorded) std::erase_if(history.operations, is_printed);
-}
-
-}  // namespace
-
-std::string shell_quoted(const std::string& text) {
-  std::string out = "'";
-  for (const char symbol : text) out += symbol == '\'' ? "'\\''" : std::string(1, symbol);
-  return out + '\'';
-}
-
-void replace_all(std::string& text, std::string_view what, const std::string& with) {
-  for (std::size_t at = text.find(what); at != std::string::npos; at = text.find(what, at + with.size()))
-    text.replace(at, what.size(), with);
 }
 
 // A printed line that is cut off shows that the program has buffered its output. The operations in
@@ -122,13 +93,13 @@ std::uint64_t count_completions(const std::string& path, std::streamoff& counted
   return count;
 }
 
-Programs::~Programs() {
-  for (Running& one : running_) signal_all(one.child, SIGKILL);
-}
+}  // namespace
 
 // Fills in the placeholders, and opens the ports that they need.
 Result<std::string> Programs::command_for(const Load& load, NodeId node, const std::string& path) {
   std::string words = load.command;
+  replace_all(words, "{node}", to_string(node));
+  if (load.endpoints.at(node).empty()) return words;
   const auto has = [&words](const char* placeholder) { return words.find(placeholder) != std::string::npos; };
   if (has("{redis}") || has("{redis_port}")) {
     const auto named = std::ranges::find(load.databases, load.keyspace, &topology::KeyspaceSpec::name);
@@ -143,60 +114,103 @@ Result<std::string> Programs::command_for(const Load& load, NodeId node, const s
     replace_all(words, "{grpc}", fmt::format("127.0.0.1:{}", ports_.back()->number()));
   }
   replace_all(words, "{endpoint}", load.endpoints.at(node));
-  replace_all(words, "{node}", to_string(node));
   return words;
+}
+
+Result<cluster::ProcessTree> Programs::launch(const Load& load, NodeId node, const std::string& path) {
+  // An earlier run may have left these, and they are appended to.
+  std::error_code error;
+  for (const char* ending : history_endings) std::filesystem::remove(path + ending, error);
+  std::filesystem::remove(path + ".err", error);
+  const std::string words = TRY(command_for(load, node, path));
+  const auto input = TRY(cluster::Descriptor::empty_input());
+  const auto output = TRY(cluster::Descriptor::append_to(path + printed_ending));
+  const auto errors = TRY(cluster::Descriptor::append_to(path + ".err"));
+  cluster::ProcessOptions process{
+      .command = {"/bin/sh", "-c", std::string(script_opening) + words},
+      .environment = cluster::environment_with(
+          {"RIFT_HISTORY=" + path + sdk_ending, "RIFT_HISTORY_NODE=" + to_string(node),
+           "RIFT_ENDPOINTS=" + load.endpoints.at(node), "SHARED_DIR=" + options_.shared_dir, "PYTHONUNBUFFERED=1"}),
+      .descriptors = {input.get(), output.get(), errors.get()}};
+  return options_.launch ? options_.launch(node, process) : cluster::ProcessTree::start(process);
 }
 
 Result<void> Programs::start(const Load& load) {
   started_ = std::chrono::steady_clock::now();
-  std::error_code error;
-  std::filesystem::create_directories(folder_, error);
-  if (error) return rift::fail(Code::io, fmt::format("cannot create {}: {}", folder_, error.message()));
+  if (load.role == Role::program) has_begun_ = false;
+  for (const std::string& folder : {options_.folder, options_.shared_dir}) {
+    std::error_code error;
+    std::filesystem::create_directories(folder, error);
+    if (error) return rift::fail(Code::io, fmt::format("cannot create {}: {}", folder, error.message()));
+  }
   for (const auto& [node, endpoint] : load.endpoints) {
-    const std::string path = fmt::format("{}/program-{}-{}", folder_, running_.size() + 1, to_string(node));
-    // An earlier run may have left these, and they are appended to.
-    for (const char* ending : history_endings) std::filesystem::remove(path + ending, error);
-    std::filesystem::remove(path + ".err", error);
-    const std::string words = TRY(command_for(load, node, path));
-    // A child has its own process group, so what it starts can be ended with it.
-    auto child = cluster::Child::start(
-        {.command = {"/bin/sh", "-c",
-                     fmt::format(script, shell_quoted(path + sdk_ending), to_string(node), shell_quoted(endpoint),
-                                 words, shell_quoted(path + printed_ending))},
-         .stderr_path = path + ".err"});
-    if (!child) return tl::unexpected(child.error());
+    const auto number = std::ranges::count(running_, Role::program, &Running::role) + 1;
+    const std::string hook = load.role == Role::setup ? "setup" : "check";
+    const std::string path =
+        options_.folder + '/' +
+        (load.role == Role::program ? fmt::format("program-{}-{}", number, to_string(node)) : hook);
+    cluster::ProcessTree tree = TRY(launch(load, node, path));
     running_.push_back({.node = node,
                         .keyspace = load.keyspace,
                         .path = path,
-                        .child = std::move(*child),
-                        .only_prints = load.only_prints});
+                        .tree = std::move(tree),
+                        .only_prints = load.only_prints,
+                        .role = load.role});
+    if (load.role != Role::program) break;
   }
   return {};
 }
 
+bool Programs::needs_operations() const {
+  return std::ranges::any_of(running_,
+                             [this](const Running& one) { return one.role == Role::program && !is_under_test(one); });
+}
+
 Result<bool> Programs::check() {
-  const bool has_operations = has_begun_ || running_.empty() || count_operations() > 0;
+  const bool has_operations = has_begun_ || count_operations() > 0 || !needs_operations();
   bool is_any_starting = false;
-  for (const Running& one : running_) {
-    // The id must stay reserved for the group, in which background jobs may still run.
-    const auto status = cluster::peek_exit(one.child.pid());
-    if (status && status->shell_code() != 0)
+  for (Running& one : running_) {
+    const auto status = one.tree.exit();
+    const bool is_judged = one.role != Role::setup && has_begun_ && is_under_test(one);
+    if (status && status->shell_code() != 0 && !is_judged)
       return rift::fail(Code::invalid,
-                        fmt::format("the program for {} exited with status {}; its {}", to_string(one.node),
+                        fmt::format("the {} exited with status {}; its {}",
+                                    one.role == Role::setup ? "setup" : "program for " + to_string(one.node),
                                     status->shell_code(), describe_output(one.path)));
-    is_any_starting |= !status && one.printed + one.recorded == 0;
+    is_any_starting |= one.role == Role::program && !status && one.printed + one.recorded == 0;
   }
-  const bool is_late = std::chrono::steady_clock::now() - started_ >= start_limit_;
-  if (is_late && !has_operations) return nothing_recorded(fmt::format(" within {:.0f} s", to_seconds(start_limit_)));
-  has_begun_ = has_operations && (is_late || !is_any_starting);
+  const Duration limit = options_.has_check ? silent_start_time : options_.start_limit;
+  const bool is_late = std::chrono::steady_clock::now() - started_ >= limit;
+  if (is_late && !has_operations) return nothing_recorded(fmt::format(" within {:.0f} s", to_seconds(limit)));
+  has_begun_ |= has_operations && (is_late || !is_any_starting);
   return has_begun_;
 }
 
+// A program runs until its background jobs have ended too.
+std::vector<experiment::CommandExit> Programs::take_exits() {
+  std::vector<experiment::CommandExit> exits;
+  for (Running& one : running_) {
+    const bool is_program = one.role == Role::program;
+    if (one.is_exit_taken || (is_program && !is_under_test(one))) continue;
+    const auto status = one.tree.exit();
+    if (!status || (is_program && status->shell_code() == 0 && !one.tree.wait(Duration::zero()))) continue;
+    one.is_exit_taken = true;
+    const std::string output = one.printed > 0 ? "" : tail_of(one.path + printed_ending);
+    const std::string errors = tail_of(one.path + ".err");
+    exits.push_back({.role = one.role,
+                     .node = one.node,
+                     .status = status->shell_code(),
+                     .output = fmt::format("{}{}{}", output, output.empty() || errors.empty() ? "" : "\n", errors)});
+  }
+  return exits;
+}
+
 tl::unexpected<Error> Programs::nothing_recorded(const std::string& when) const {
-  return rift::fail(Code::invalid,
-                    fmt::format("the programs recorded no operations{}; their {}\nA Redis client must connect to "
-                                "{{redis}}, a plain gRPC client to {{grpc}}, and an SDK to {{endpoint}}.",
-                                when, describe_output(running_.front().path)));
+  return rift::fail(
+      Code::invalid,
+      fmt::format("the programs recorded no operations{}; their {}\nA Redis client must connect to "
+                  "{{redis}}, a plain gRPC client to {{grpc}}, and an SDK to {{endpoint}}.",
+                  when, describe_output(std::ranges::find(running_, Role::program, &Running::role)->path)));
 }
 
 std::uint64_t Programs::count_operations() {
@@ -207,21 +221,31 @@ std::uint64_t Programs::count_operations() {
       (ending == printed_ending ? one.printed : one.recorded) +=
           count_completions(one.path + ending, one.counted_to[ending]);
     }
-    all += std::max(one.printed, one.recorded);  // they may be the same operations
+    // They may be the same operations.
+    if (one.role == Role::program) all += std::max(one.printed, one.recorded);
   }
   return all;
 }
 
-Result<std::vector<history::History>> Programs::stop() {
-  for (Running& one : running_) signal_all(one.child, SIGTERM);
-  std::vector<history::History> histories;
-  std::vector<history::History> printed;
-  const auto deadline = std::chrono::steady_clock::now() + stop_limit;
-  const auto time_left = [deadline] { return std::max<Duration>(deadline - std::chrono::steady_clock::now(), {}); };
+// What the setup has left in the background runs on, because the check may need it.
+void Programs::terminate() {
   for (Running& one : running_) {
-    (void)one.child.read_line(time_left());  // waits for the end of the output
-    signal_all(one.child, SIGKILL);          // what the program has left behind
+    if (one.role == Role::program) one.tree.signal(SIGTERM);
   }
+  const auto deadline = std::chrono::steady_clock::now() + stop_limit;
+  for (Running& one : running_) {
+    if (one.role != Role::program) continue;
+    one.tree.wait(deadline - std::chrono::steady_clock::now());
+    const auto status = one.tree.exit();
+    one.is_exit_taken |= !status || status->shell_code() == 128 + SIGTERM;
+    one.tree.kill();
+  }
+}
+
+Result<std::vector<experiment::ProgramHistory>> Programs::stop(Time zero) {
+  terminate();
+  std::vector<history::History> histories;
+  std::vector<history::History> printed;  // one for each command
   for (const auto& port : ports_) TRY(port->close());
   for (const Running& one : running_) {
     for (const std::string ending : history_endings) {
@@ -239,13 +263,19 @@ Result<std::vector<history::History>> Programs::stop() {
     }
   }
   drop_what_was_printed(histories, printed);
+  const std::size_t first_printed = histories.size();
   std::move(printed.begin(), printed.end(), std::back_inserter(histories));
-  std::erase_if(histories, [](const history::History& history) { return history.operations.empty(); });
-  if (histories.empty() && !running_.empty()) return nothing_recorded("");
   TRY(history::resolve_adds(histories));
+  std::vector<experiment::ProgramHistory> all;
+  for (std::size_t i = 0; i < histories.size(); ++i) {
+    if (histories[i].operations.empty()) continue;
+    all.push_back({.history = std::move(histories[i]),
+                   .zero = zero,
+                   .is_self_reported = i >= first_printed && running_[i - first_printed].only_prints});
+  }
+  if (all.empty() && needs_operations()) return nothing_recorded("");
   ports_.clear();
-  running_.clear();
-  return histories;
+  return all;
 }
 
 }  // namespace rift::chaos::live

@@ -10,6 +10,7 @@
 #include "chaos/experiment/file.h"
 #include "chaos/report/words.h"
 #include "chaos/stores/recipe_system.h"
+#include "chaos/stores/variants.h"
 
 namespace rift::chaos::stores {
 namespace {
@@ -22,6 +23,7 @@ void demand_promises(const StoreLevel& level, check::Demands& demands) {
     return std::ranges::count(level.promises, promise) > 0 ? check::Violation::forbidden : check::Violation::ignored;
   };
   demands.not_linearizable = demands.stale = demands.objects = rule("linearizable");
+  demands.are_locks_exclusive = level.has_exclusive_locks;
   demands.lost = rule("durable");
   demands.lost_while_healthy = check::Violation::forbidden;
   demands.sessions = check::Violation::ignored;
@@ -40,12 +42,14 @@ Plan plan_levels(Experiment adapted, const Recipe& recipe, const std::vector<std
   adapted.retries = adapted.tokens = false;
   adapted.redis_keyspace.clear();
   adapted.keyspaces.clear();
-  for (const std::string& name : names)
-    adapted.keyspaces.push_back({.name = name, .mode = Mode::cp, .copies = adapted.founders(), .partitions = 1});
+  for (std::size_t i = 0; i < names.size(); ++i)
+    adapted.keyspaces.push_back(
+        {.name = names[i], .mode = recipe.levels[i].mode, .copies = adapted.founders(), .partitions = 1});
   adapted.demands = experiment::default_demands(adapted.keyspaces);
   for (std::size_t i = 0; i < names.size(); ++i) demand_promises(recipe.levels[i], adapted.demands.at(names[i]));
   for (experiment::LoadPlan& load : adapted.loads) {
     load.keyspace.clear();
+    load.on_stores |= !load.has_workload && !adapted.hooks.check.empty();
     load.shape.level = load.shape.read_level = Level::unspecified;
   }
   for (experiment::Step& step : adapted.steps) aim_at(names.front(), step.where);
@@ -60,34 +64,59 @@ std::vector<std::string> level_names(const std::vector<Recipe>& recipes) {
   return names;
 }
 
-Result<Plan> plan_store(const Experiment& experiment, const std::string& store) {
+Result<std::vector<Plan>> plan_store(const Experiment& experiment, const std::string& store) {
   if (ascii_lower(store) == "rift") {
     Plan plan{.experiment = without_redis_keyspace(experiment)};
     if (plan.experiment.keyspaces.empty())
       return rift::fail(Code::invalid, "the store 'rift' needs a cp or ap keyspace");
-    return plan;
+    return std::vector{plan};
   }
   const Recipe recipe = TRY(find_recipe(store));
-  Plan plan = plan_levels(experiment, recipe, level_names({recipe}));
-  if (plan.experiment.operations() <= experiment::operations_max) return plan;
+  std::vector<Plan> plans;
+  for (const Recipe& variant : TRY(variants_of(recipe, experiment.settings)))
+    plans.push_back(plan_levels(experiment, variant, level_names({recipe})));
+  if (plans.front().experiment.operations() <= experiment::operations_max) return plans;
   return rift::fail(
       Code::invalid,
       fmt::format("the loads generate too many operations for all levels of {}: lower 'rate', 'clients' or 'length'",
                   store));
 }
 
+// A setting that no store has would change nothing, and its author would not notice.
+Result<void> check_settings(const experiment::Settings& settings, const std::vector<Plan>& plans) {
+  std::set<std::string> known;
+  for (const Plan& plan : plans) {
+    if (!plan.recipe) continue;
+    for (const auto& [name, value] : plan.recipe->parameters) known.insert(name);
+  }
+  for (const auto& [name, values] : settings) {
+    if (known.contains(name)) continue;
+    return rift::fail(Code::invalid,
+                      fmt::format("there is no parameter '{}'; the chosen stores have {}{}", report::printable(name),
+                                  fmt::join(known, ", "), known.empty() ? "none" : ""));
+  }
+  return {};
+}
+
 }  // namespace
 
+std::string Plan::name() const {
+  if (!recipe) return "rift";
+  return recipe->variant.empty() ? recipe->name : recipe->name + '@' + recipe->variant;
+}
+
 Result<std::vector<Plan>> make_plans(const Experiment& experiment) {
-  if (experiment.stores.empty()) return std::vector{Plan{.experiment = experiment}};
   std::vector<Plan> plans;
-  std::vector<Recipe> known = built_in_recipes();  // a file may have expectations for more stores
   for (const std::string& store : experiment.stores) {
-    plans.push_back(TRY(plan_store(experiment, store)));
-    if (plans.back().recipe) known.push_back(*plans.back().recipe);
-    if (std::ranges::count(plans, plans.back().name(), &Plan::name) > 1)
-      return rift::fail(Code::invalid,
-                        fmt::format("two stores are called '{}'; remove or rename one", plans.back().name()));
+    for (Plan& plan : TRY(plan_store(experiment, store))) plans.push_back(std::move(plan));
+  }
+  TRY(check_settings(experiment.settings, plans));
+  if (plans.empty()) return std::vector{Plan{.experiment = experiment}};
+  std::vector<Recipe> known = built_in_recipes();  // a file may have expectations for more stores
+  for (const Plan& plan : plans) {
+    if (plan.recipe) known.push_back(*plan.recipe);
+    if (std::ranges::count(plans, plan.name(), &Plan::name) > 1)
+      return rift::fail(Code::invalid, fmt::format("two stores are called '{}'; remove or rename one", plan.name()));
   }
   for (Plan& plan : plans) TRY(experiment::read_level_demands(experiment, level_names(known), plan.experiment.demands));
   return plans;
@@ -97,6 +126,7 @@ std::string explain(const Plan& plan) {
   if (!plan.recipe) return experiment::explain(plan.experiment);
   std::string text =
       fmt::format("{}\nstore      {}\n", experiment::explain(plan.experiment), report::printable(plan.recipe->title));
+  for (const auto& [name, value] : plan.recipe->parameters) text += fmt::format("parameter  {}={}\n", name, value);
   for (const StoreLevel& level : plan.recipe->levels) {
     text +=
         fmt::format("level      {}: {}\n           promises: {}{}\n", level.name, report::printable(level.description),
@@ -124,7 +154,8 @@ Result<Plan> plan_redis_keyspace(const Experiment& experiment, const experiment:
   for (const experiment::InjectedFault& injected : first.injected) {
     if (injected.fault) part.steps.at(injected.step).repeated.push_back(*injected.fault);
   }
-  Plan plan = plan_levels(part, TRY(find_recipe("redis")), {name});
+  const Recipe redis = TRY(find_recipe("redis"));
+  Plan plan = plan_levels(part, TRY(variants_of(redis, {})).front(), {name});
   TRY(experiment::read_level_demands(experiment, {}, plan.experiment.demands));
   const auto cp = std::ranges::find(first.results.rows, Mode::cp, &check::Row::mode);
   for (const experiment::Leader& leader : first.leaders) {
@@ -148,6 +179,9 @@ experiment::Outcome join_runs(const Experiment& experiment, experiment::Outcome 
     if (!record.keyspace.empty()) first.history.faults.push_back(std::move(record));
   }
   std::ranges::move(second.leaders, std::back_inserter(first.leaders));
+  std::ranges::move(second.claims, std::back_inserter(first.claims));
+  std::ranges::stable_sort(first.claims, {}, &experiment::LeaderClaim::from);
+  if (!first.results.application) first.results.application = std::move(second.results.application);
   std::ranges::stable_sort(first.leaders, {}, &experiment::Leader::at);
   return first;
 }

@@ -1,4 +1,4 @@
-// Turns an experiment into one plan for each of its stores. Reads recipes, and runs nothing.
+// Turns an experiment into one plan for each store and variant. Reads recipes, and runs nothing.
 #pragma once
 
 #include <optional>
@@ -10,12 +10,18 @@
 
 namespace rift::chaos::stores {
 
+struct NetworkChoice {
+  check::NetworkKind kind = check::NetworkKind::proxies;
+  std::string why_not_packets{};  // if they were wanted
+};
+
 struct Plan {
   // With a recipe, keyspace i stands for its level i.
   experiment::Experiment experiment;
   std::optional<Recipe> recipe{};  // nothing: RiftKV
   NodeId first{1};                 // the node with NODE=1
-  std::string name() const { return recipe ? recipe->name : "rift"; }
+  NetworkChoice network{};         // see network_choice.h
+  std::string name() const;        // "rift", "redis", "redis@down_after=30s"
 };
 
 // An experiment without stores becomes one plan, unchanged.

@@ -30,6 +30,25 @@ class Probe {
     return missing_;
   }
 
+  Result<std::string> find_disagreement(std::uint64_t round) {
+    StoreCluster::Calls calls;
+    for (const NodeId node : cluster_.nodes()) {
+      missing_.push_back(fmt::format("{}{}.end{}", probe_prefix, to_string(node), round));
+      calls.emplace_back(node, *call_for(request(Verb::put, missing_.back())));
+    }
+    for (const Reply& reply : TRY(cluster_.ask(calls))) {
+      if (reply.response.code == Code::unsupported) return std::string();
+      if (!reply.is_ok()) return "writes failed: " + reply.response.why;
+    }
+    const auto has_all = [this](const Reply& reply) {
+      return std::ranges::all_of(missing_, [&](const std::string& key) { return reply.dump.contains(key); });
+    };
+    const auto have_arrived = [&]() -> Result<bool> {
+      return std::ranges::all_of(TRY(cluster_.dumps(level_, missing_)), has_all);
+    };
+    return std::string(TRY(cluster_.await(arrival_limit, have_arrived)) ? "" : "new writes did not reach every node");
+  }
+
  private:
   tl::unexpected<Error> failed(std::string_view what) const {
     return rift::fail(Code::not_ready,
@@ -72,7 +91,7 @@ class Probe {
 
   Result<bool> look() {
     error_.reset();
-    for (const Reply& reply : TRY(cluster_.dumps(level_))) {
+    for (const Reply& reply : TRY(cluster_.dumps(level_, missing_))) {
       if (!reply.is_ok()) error_ = reply.response.why;
       std::erase_if(missing_,
                     [&](const std::string& key) { return reply.dump.contains(key) && reply.dump.at(key) == "1"; });
@@ -114,6 +133,10 @@ class Probe {
 
 Result<std::vector<std::string>> probe_writes(StoreCluster& cluster, const std::string& level) {
   return Probe(cluster, level).run();
+}
+
+Result<std::string> probe_agreement(StoreCluster& cluster, const std::string& level, std::uint64_t round) {
+  return Probe(cluster, level).find_disagreement(round);
 }
 
 }  // namespace rift::chaos::stores

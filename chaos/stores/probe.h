@@ -16,4 +16,8 @@ constexpr std::string_view probe_prefix = "probe:";
 // error if a client cannot write, or cannot read back what it wrote.
 Result<std::vector<std::string>> probe_writes(StoreCluster& cluster, const std::string& level);
 
+// Writes one key through each client, and waits briefly until every node has them all. Returns what
+// stands in the way; empty if nothing does. Each call needs another `round`.
+Result<std::string> probe_agreement(StoreCluster& cluster, const std::string& level, std::uint64_t round);
+
 }  // namespace rift::chaos::stores

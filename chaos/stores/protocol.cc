@@ -68,6 +68,7 @@ std::optional<Call> call_for(const caller::Operation& request) {
 std::string request_line(std::uint64_t id, const Call& call) {
   json line{{"id", id}, {"type", "invoke"}, {"f", call.f}, {"timeout_ms", in_ms(call.timeout)}};
   if (!call.level.empty()) line["level"] = call.level;
+  if (call.is_final) line["final"] = true;
   if (const auto& request = call.request) {
     line["key"] = request->key.to_string();
     if (!request->value.empty()) line["value"] = request->value.to_string();
@@ -91,6 +92,10 @@ Result<Reply> parse_reply(std::string_view line, const std::function<std::string
   const std::string error = message["error"].is_string() ? report::printable(message["error"].get<std::string>()) : "";
   if (type != "ok") reply.response = refuse({}, type == "fail" ? code_of_failure(error) : Code::timeout, error);
   TRY(read_value(function_of(reply.id), message["value"], reply));
+  if (const json& token = message["token"]; function_of(reply.id) == "lock" && !token.is_null()) {
+    if (!token.is_number_unsigned()) return rift::fail(Code::invalid, R"("token" must be a positive integer)");
+    reply.response.version.create_revision = Revision(token.get<std::uint64_t>());
+  }
   return reply;
 }
 

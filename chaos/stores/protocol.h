@@ -16,6 +16,7 @@ struct Call {
   Duration timeout{};
   std::string level{};
   std::optional<caller::Operation> request{};  // if it has a key
+  bool is_final = false;                       // a read that takes the place of a dump
 };
 // Nothing if the protocol lacks the operation.
 std::optional<Call> call_for(const caller::Operation& request);

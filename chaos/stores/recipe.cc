@@ -43,6 +43,8 @@ Result<void> read_level(Table& table, std::vector<StoreLevel>& levels) {
   TRY(table.text("name", level.name));
   TRY(table.text("description", level.description));
   TRY(read_list(table, "promises", level.promises));
+  TRY(table.word("mode", level.mode, parse_mode, {"cp", "ap"}));
+  TRY(table.flag("exclusive_locks", level.has_exclusive_locks));
   TRY(table.end());
   if (!is_name(level.name, "_-"))
     return table.wrong(fmt::format("a level needs a name of 1 to {} letters, digits, '_' and '-'", name_bytes_max));
@@ -52,15 +54,56 @@ Result<void> read_level(Table& table, std::vector<StoreLevel>& levels) {
   const auto is_known = [](const std::string& promise) { return promise == "linearizable" || promise == "durable"; };
   if (!table.has("promises") || !std::ranges::all_of(level.promises, is_known))
     return table.wrong(R"(a level needs 'promises': ["linearizable", "durable"], one of the two, or [])");
+  if (level.mode == Mode::ap && std::ranges::count(level.promises, "linearizable") > 0)
+    return table.wrong(R"(with mode = "ap", clients overwrite each other; remove it, or the promise "linearizable")");
   levels.push_back(std::move(level));
   return {};
+}
+
+Result<void> read_networks(Table& table, Recipe& recipe) {
+  std::vector<std::string> names;
+  TRY(read_list(table, "networks", names));
+  if (names.empty()) names = {recipe.ports.empty() ? "packets" : "proxies"};
+  for (const std::string& name : names) {
+    const auto network = experiment::parse_network(name);
+    if (!network) return table.wrong(*table.find("networks"), R"('networks' may list "packets" and "proxies")");
+    recipe.networks.push_back(*network);
+  }
+  return {};
+}
+
+// Their names become those of shell variables.
+Result<void> read_variables(Table& table, const std::string& key, std::map<std::string, std::string>& out) {
+  TRY(table.texts(key, out));
+  for (const auto& [name, value] : out) {
+    if (!is_name(name, "_") || std::isdigit(name.front()) != 0)
+      return table.wrong(
+          *table.find(key),
+          fmt::format("a name in [{}] needs 1 to {} letters, digits and '_', and no digit first", key, name_bytes_max));
+  }
+  return {};
+}
+
+Result<void> read_parameters(Table& table, Recipe& recipe) {
+  TRY(read_variables(table, "parameters", recipe.parameters));
+  for (const auto& [name, value] : recipe.parameters) {
+    if (!is_parameter_value(value))
+      return table.wrong(*table.find("parameters"),
+                         fmt::format("the default of {} needs {}", name, parameter_value_form));
+  }
+  return {};
+}
+
+std::optional<bool> parse_final_state(const std::string& text) {
+  return text == "reads" || text == "dumps" ? std::optional(text == "reads") : std::nullopt;
 }
 
 Result<void> check_complete(Table& table, const Recipe& recipe) {
   const std::pair<bool, std::string> needs[] = {
       {recipe.title.empty(), "'title', the name of the store"},
       {recipe.version.empty(), "'version', a command that prints the store's version"},
-      {recipe.ports.empty(), "'ports', the names of a node's TCP ports"},
+      {recipe.ports.empty() && std::ranges::count(recipe.networks, check::NetworkKind::proxies) > 0,
+       "'ports', the names of a node's TCP ports, to run behind proxies"},
       {recipe.start.empty(), "'start', the commands that run a node"},
       {recipe.client.empty(), "'client', the command that runs the client"},
       {recipe.levels.empty(), "at least one [[level]]"}};
@@ -74,6 +117,8 @@ Result<void> check_complete(Table& table, const Recipe& recipe) {
 
 }  // namespace
 
+bool is_parameter_value(const std::string& text) { return is_name(text, "_-+.:"); }
+
 Result<Recipe> parse_recipe(const std::string& text, const std::string& file) {
   const experiment::Node parsed = TRY(experiment::parse_toml(text, file));
   Table table(parsed, file);
@@ -85,6 +130,13 @@ Result<Recipe> parse_recipe(const std::string& text, const std::string& file) {
   TRY(table.text("client", recipe.client));
   TRY(read_list(table, "ports", recipe.ports));
   TRY(read_list(table, "start", recipe.start));
+  TRY(read_networks(table, recipe));
+  TRY(table.text("failure_timeout", recipe.failure_timeout));
+  TRY(table.text("user", recipe.user));
+  TRY(table.duration("start_limit", recipe.start_limit));
+  TRY(table.word("final_state", recipe.ends_with_reads, parse_final_state, {"dumps", "reads"}));
+  TRY(read_parameters(table, recipe));
+  TRY(read_variables(table, "environment", recipe.environment));
   TRY(for_each_table(table, "level", [&](Table& level) { return read_level(level, recipe.levels); }));
   TRY(table.end());
   TRY(check_complete(table, recipe));

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "chaos/check/row.h"
 
 namespace rift::chaos::stores {
 
@@ -15,6 +16,8 @@ struct StoreLevel {
   std::string name;
   std::string description;
   std::vector<std::string> promises;
+  Mode mode = Mode::cp;  // ap: the workloads use plain reads and writes
+  bool has_exclusive_locks = true;
 };
 
 struct Recipe {
@@ -23,13 +26,24 @@ struct Recipe {
   std::string title;
   std::string install;  // advice, if `version` fails
   std::string settings;
+  std::string failure_timeout;
+  std::map<std::string, std::string> parameters;
+  std::string variant;                       // the parameters that the user has set; see variants.h
+  std::vector<check::NetworkKind> networks;  // the first is its default
   std::vector<std::string> ports;
+  std::string user;  // of the nodes, if this program runs as root
+  Duration start_limit = std::chrono::seconds(120);
+  bool ends_with_reads = false;                    // the final state comes from reads, not from dumps
+  std::map<std::string, std::string> environment;  // for the user's commands; a shell expands it
   std::vector<StoreLevel> levels;
   // Shell commands.
   std::string version;
   std::vector<std::string> start;
   std::string client;
 };
+
+constexpr std::string_view parameter_value_form = "1 to 32 letters, digits and the marks _ - + . :";
+bool is_parameter_value(const std::string& text);
 
 // Errors name `file`, the line and the column. Leaves `name` and `dir` empty.
 Result<Recipe> parse_recipe(const std::string& text, const std::string& file);

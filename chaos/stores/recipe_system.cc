@@ -38,9 +38,22 @@ Result<void> RecipeSystem::start(const experiment::Experiment& experiment, Watch
   for (std::uint32_t n = 1; n <= experiment.founders(); ++n) members_.emplace_back(n);
   std::vector<NodeId> nodes = members_;
   std::rotate(nodes.begin(), std::ranges::find(nodes, options_.first), nodes.end());
-  cluster_ = TRY(StoreCluster::up(
-      {.recipe = options_.recipe, .shell = options_.shell, .clock = clock_, .nodes = nodes, .logs = options_.logs}));
-  link_faults_.emplace(cluster_->network(), active_, live::LinkFaults::Traffic::unknown);
+  cluster_ = TRY(StoreCluster::up({.recipe = options_.recipe,
+                                   .shell = options_.shell,
+                                   .clock = clock_,
+                                   .nodes = nodes,
+                                   .logs = options_.out + "/logs",
+                                   .uses_packets = options_.uses_packets}));
+  hooks_ = experiment.hooks;
+  programs_.emplace(live::Programs::Options{.folder = options_.out + "/programs",
+                                            .shared_dir = options_.shell.dir() + "/shared",
+                                            .has_check = !hooks_.check.empty(),
+                                            .launch = [this](NodeId node, cluster::ProcessOptions process) {
+                                              return options_.shell.launch(
+                                                  cluster_->network().place_of({.node = node, .is_client = true}),
+                                                  std::move(process));
+                                            }});
+  link_faults_.emplace(cluster_->network().links(), active_, live::LinkFaults::Traffic::unknown);
   cluster_->clients().set_levels(options_.levels);
   for (const auto& [keyspace, level] : options_.levels) {
     if (experiment.demands.at(keyspace).not_linearizable == check::Violation::forbidden) ordered_.insert(keyspace);
@@ -59,6 +72,7 @@ void RecipeSystem::observe() {
   experiment::Observation::Group group{.leader = std::nullopt, .voters = members_};
   for (const NodeId node : members_) {
     const NodeState state = cluster_->state_of(node);
+    if (state.is_leader) group.claimants.push_back(node);
     if (state.is_leader && (!group.leader || state.term >= cluster_->state_of(*group.leader).term)) group.leader = node;
   }
   experiment::Observation seen;
@@ -78,19 +92,48 @@ void RecipeSystem::run_until(Time time) {
 
 Result<bool> RecipeSystem::check_programs() {
   TRY(cluster_->serve(Duration::zero()));
-  return programs_.have_begun();
+  return programs_->check();
 }
 
-Result<void> RecipeSystem::start_programs(const experiment::LoadPlan& load) {
-  return programs_.start(load.command, options_.logs, *cluster_);
+// The stores' directory has a python3 of its own, which must not hide the user's.
+Result<void> RecipeSystem::start_command(const std::string& command, experiment::CommandRole role) {
+  live::Programs::Load load{.command = R"(PATH="${VIRTUAL_ENV:+$VIRTUAL_ENV/bin:}$PATH"; )",
+                            .endpoints = {},
+                            .only_prints = true,
+                            .role = role};
+  for (const auto& [name, value] : options_.recipe.environment)
+    load.command += fmt::format("export {}=\"{}\"; ", name, value);
+  load.command += command;
+  for (const NodeId node : members_) load.endpoints[node];
+  return programs_->start(load);
 }
 
+// An operation belongs to the first level, unless it names another.
 Result<std::vector<experiment::ProgramHistory>> RecipeSystem::stop_programs() {
   const auto is_first = [this](const auto& it) { return it.second == options_.recipe.levels.front().name; };
-  std::vector<experiment::ProgramHistory> recorded;
-  for (history::History& history : TRY(programs_.read(std::ranges::find_if(options_.levels, is_first)->first)))
-    recorded.push_back({.history = std::move(history), .zero = clock_.start()});
-  return recorded;
+  const std::string& first = std::ranges::find_if(options_.levels, is_first)->first;
+  std::vector<experiment::ProgramHistory> printed = TRY(programs_->stop(clock_.start()));
+  for (experiment::ProgramHistory& one : printed) {
+    for (history::Operation& op : one.history.operations) {
+      if (!options_.levels.contains(op.keyspace.str())) op.keyspace = first;
+    }
+  }
+  return printed;
+}
+
+// A node's own status proves little: an old primary is ready too, and will drop its writes. So a
+// write through each client must also have reached every node.
+Result<void> RecipeSystem::await_recovery() {
+  std::string obstacle;
+  std::uint64_t round = 0;
+  const auto has_recovered = [&]() -> Result<bool> {
+    obstacle = cluster_->why_not_ready();
+    if (obstacle.empty()) obstacle = TRY(probe_agreement(*cluster_, options_.recipe.levels.front().name, ++round));
+    return obstacle.empty();
+  };
+  const Duration limit = std::max(settle_limit, options_.recipe.start_limit);
+  if (TRY(cluster_->await(limit, has_recovered))) return {};
+  return rift::fail(Code::not_ready, fmt::format("after {:.0f} s, {}", to_seconds(limit), obstacle));
 }
 
 // A node restarts when the one before it is ready again.
@@ -143,22 +186,26 @@ std::vector<NodeId> RecipeSystem::running() {
 // The store has promised no time for its replicas to agree, so this waits longer than it is asked.
 void RecipeSystem::add_evidence(const experiment::Inquiry& inquiry, check::Evidence& evidence, check::RowFacts& facts) {
   const std::string& keyspace = inquiry.keyspace.name;
+  std::vector<std::string> keys;
+  for (const auto& [key, operations] : check::by_key(inquiry.history.operations, keyspace)) {
+    const bool is_lock = check::model_of(operations) == check::Model::lock;
+    if (!is_lock && !inquiry.self_reported.contains(std::string(key))) keys.emplace_back(key);
+  }
   std::vector<Reply> dumps;
   std::string obstacle;
   const auto is_settled = cluster_->await(settle_limit, [&]() -> Result<bool> {
-    dumps = TRY(cluster_->dumps(options_.levels.at(keyspace)));
+    dumps = TRY(cluster_->dumps(options_.levels.at(keyspace), keys));
     obstacle = find_unsettled(*cluster_, dumps);
     return obstacle.empty();
   });
   evidence.has_versions = false;
   evidence.expiry = check::Expiry::eventual;
   facts.broken = broken_[keyspace];
-  facts.bypass = cluster_->traffic().doubt(members_);
   if (is_settled && !*is_settled)
     facts.notes.push_back(fmt::format("{:.0f} s after the load, {}", to_seconds(settle_limit), obstacle));
-  if (facts.bypass.empty())
+  if (!options_.uses_packets && why_bypassed().empty())
     facts.notes.push_back(
-        fmt::format("no TCP connection went around the proxies in {} samples", cluster_->traffic().samples()));
+        fmt::format("no TCP connection went around the proxies in {} samples", cluster_->network().samples()));
   if (!is_settled) evidence.trouble = is_settled.error().detail;
   if (!is_settled || !*is_settled) return;
   evidence.owners = dumps.size();

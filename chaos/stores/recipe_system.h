@@ -5,20 +5,23 @@
 #include <map>
 
 #include "chaos/live/link_faults.h"
-#include "chaos/stores/store_programs.h"
+#include "chaos/live/programs.h"
+#include "chaos/stores/store_cluster.h"
 
 namespace rift::chaos::stores {
 
 // Why other stores cannot suffer this step; empty if they can.
 std::string why_not_on_stores(const experiment::Step& step);
-constexpr const char* no_programs_on_stores = "programs run only on RiftKV; add a 'workload' for other stores";
+constexpr const char* no_programs_on_stores =
+    "programs run only on RiftKV, unless they have on_stores = true or the experiment has a 'check'";
 
 class RecipeSystem final : public experiment::System {
  public:
   struct Options {
     const Recipe& recipe;
     Shell& shell;
-    std::string logs;
+    std::string out;  // the directory of the report
+    bool uses_packets = false;
     NodeId first;                               // the node with NODE=1
     std::map<std::string, std::string> levels;  // by keyspace
   };
@@ -37,10 +40,19 @@ class RecipeSystem final : public experiment::System {
   Result<experiment::Effect> end(experiment::FaultId id) override;
   std::vector<NodeId> members() override { return members_; }
   std::vector<NodeId> running() override;
-  Result<void> start_programs(const experiment::LoadPlan& load) override;
+  bool is_leaderless() const override { return !cluster_->has_had_leader(); }
+  Result<void> start_programs(const experiment::LoadPlan& load) override {
+    return start_command(load.command, experiment::CommandRole::program);
+  }
   Result<bool> check_programs() override;  // also the nodes and their clients
-  std::uint64_t count_program_operations() override { return programs_.count_operations(); }
+  std::uint64_t count_program_operations() override { return programs_->count_operations(); }
   Result<std::vector<experiment::ProgramHistory>> stop_programs() override;
+  Result<void> start_hook(experiment::CommandRole role) override {
+    return start_command(role == experiment::CommandRole::setup ? hooks_.setup : hooks_.check, role);
+  }
+  std::vector<experiment::CommandExit> take_exits() override { return programs_->take_exits(); }
+  Result<void> await_recovery() override;
+  std::string why_bypassed() override { return cluster_->network().doubt(); }
   bool is_ordered(const topology::KeyspaceSpec& level) const override { return ordered_.contains(level.name); }
   void add_evidence(const experiment::Inquiry& inquiry, check::Evidence& evidence, check::RowFacts& facts) override;
   std::string why_inconclusive() override { return cluster_->cpu_wait().why_inconclusive(); }
@@ -50,6 +62,7 @@ class RecipeSystem final : public experiment::System {
     fault::Nodes waiting;
     std::optional<NodeId> last{};  // the node that was restarted last
   };
+  Result<void> start_command(const std::string& command, experiment::CommandRole role);
   Result<void> apply_node_faults();
   void continue_restarts();
   void observe();
@@ -59,7 +72,8 @@ class RecipeSystem final : public experiment::System {
   std::vector<NodeId> members_;
   std::set<std::string> ordered_;  // the keyspaces that must be linearizable
   std::unique_ptr<StoreCluster> cluster_;
-  StorePrograms programs_;
+  std::optional<live::Programs> programs_;
+  experiment::Hooks hooks_;
   fault::ActiveFaults active_;
   std::optional<live::LinkFaults> link_faults_;
   std::map<experiment::FaultId, Restart> restarts_;

@@ -1,18 +1,19 @@
 #include "chaos/stores/shell.h"
 
+#include <pwd.h>
 #include <signal.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <thread>
 
 #include "base/text.h"
 #include "chaos/report/words.h"
+#include "chaos/stores/variants.h"
 #include "cluster/io_error.h"
-#include "cluster/processes.h"
 
 namespace rift::chaos::stores {
 namespace {
@@ -23,29 +24,16 @@ constexpr auto command_limit = std::chrono::seconds(60);
 constexpr auto exit_look_again = std::chrono::milliseconds(10);
 constexpr std::streamoff quoted_bytes_max = 400;
 
-// Each line of its input lists all process groups. The input ends with this program at the latest.
-// The kernel then kills the shell, but not its subshell.
+// Removes the directory when its input ends, which is with this program at the latest. The kernel
+// then kills the shell, but not its subshell. In that case the nodes may need a moment to end.
 constexpr const char* janitor_script = R"sh(
 trap '' HUP INT TERM
 (
-  PATH=$PATH:/usr/bin:/bin groups=
-  while read -r line; do groups=$line; done <&3
-  for group in $groups; do kill -s KILL -- "-$group"; done
+  PATH=$PATH:/usr/bin:/bin
+  read -r line <&3 || sleep 1
   [ -z "$1" ] || rm -rf -- "$1" || { sleep 1; rm -rf -- "$1"; }
 ) &
 wait)sh";
-
-Result<std::pair<Descriptor, Descriptor>> socket_pair() {
-  int ends[2];
-  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
-    return cluster::io_error("cannot create a socket pair");
-  return std::pair(Descriptor(ends[0]), Descriptor(ends[1]));
-}
-
-// The number of an empty group may belong to another program by now.
-void signal_group(int group, int number) {
-  if (cluster::has_child(-group)) cluster::send_signal(-group, number);
-}
 
 std::string prepended(const char* variable, const fs::path& dir) {
   const char* rest = std::getenv(variable);
@@ -64,6 +52,8 @@ Result<void> unpack_recipes(const fs::path& dir) {
     std::error_code error;
     fs::create_directories((dir / name).parent_path(), error);
     if (!(std::ofstream(dir / name) << text).flush()) return cluster::io_error("cannot write to " + dir.string());
+    // The nodes may run as another user, whatever the umask is.
+    for (const fs::path& path : {dir, (dir / name).parent_path(), dir / name}) ::chmod(path.c_str(), 0755);
   }
   return {};
 }
@@ -77,12 +67,20 @@ std::string last_line_of(const std::string& path) {
   return text.empty() ? "no output" : report::printable(text.substr(text.rfind('\n') + 1));
 }
 
+// The directory on the way to `path` that other users cannot enter; empty if there is none.
+std::string closed_to_others(fs::path path) {
+  for (std::error_code error; path.has_relative_path(); path = path.parent_path()) {
+    if ((fs::status(path, error).permissions() & fs::perms::others_exec) == fs::perms::none) return path;
+  }
+  return {};
+}
+
 }  // namespace
 
 std::string describe(Owner owner) { return (owner.is_client ? "the client of " : "") + to_string(owner.node); }
 
 Result<std::unique_ptr<Shell>> Shell::create(const Recipe& recipe, Options options) {
-  auto [ours, theirs] = TRY(socket_pair());
+  auto [ours, theirs] = TRY(cluster::SocketPair::create());
   cluster::Child janitor = TRY(cluster::Child::start(
       {.command = {"/bin/sh", "-c", janitor_script, "rift-janitor", options.keeps_dir ? "" : options.dir},
        .stderr_path = "/dev/null",
@@ -91,38 +89,37 @@ Result<std::unique_ptr<Shell>> Shell::create(const Recipe& recipe, Options optio
   const fs::path recipes = shell->dir() + "/recipes";
   TRY(unpack_recipes(recipes));
   shell->variables_ = {"RECIPE=" + (recipe.dir.empty() ? (recipes / recipe.name).string() : recipe.dir),
-                       "TMPDIR=" + shell->dir(), prepended("PATH", stores_dir() / "bin"),
-                       prepended("PYTHONPATH", recipes), "PYTHONDONTWRITEBYTECODE=1"};
+                       "STORES=" + stores_dir().string(),
+                       "TMPDIR=" + shell->dir(),
+                       prepended("PATH", stores_dir() / "bin"),
+                       prepended("PYTHONPATH", recipes),
+                       "PYTHONDONTWRITEBYTECODE=1"};
+  std::ranges::move(parameter_variables(recipe), std::back_inserter(shell->variables_));
   return shell;
 }
 
-// As a subreaper, this program adopts the orphans of the commands, so it can wait for them.
-Shell::Shell(Options options, cluster::Child janitor, Descriptor to_janitor)
-    : options_(std::move(options)),
-      janitor_(std::move(janitor)),
-      to_janitor_(std::move(to_janitor)),
-      earlier_children_(cluster::child_ids([](pid_t) { return true; })) {
-  cluster::set_adopts_orphans(true);
-}
-
 Shell::~Shell() {
-  const Lock lock(mutex_);
-  for (const auto& [id, group] : groups_) signal_group(id, SIGKILL);
-  groups_.clear();
-  // This also ends the processes that have left their group.
-  cluster::kill_children(
-      [this](pid_t pid) { return ::getpgid(pid) != ::getpgrp() && std::ranges::count(earlier_children_, pid) == 0; });
-  cluster::set_adopts_orphans(false);
-  update_janitor();
-  to_janitor_ = Descriptor();
+  for (Started& one : started_) one.tree.signal(SIGKILL);
+  started_.clear();
+  ::send(to_janitor_.get(), "\n", 1, MSG_NOSIGNAL);
   janitor_.wait(command_limit);
 }
 
-void Shell::update_janitor() {
-  std::string line;
-  for (const auto& [id, group] : groups_) line += fmt::format("{} ", id);
-  line += '\n';
-  ::send(to_janitor_.get(), line.data(), line.size(), MSG_NOSIGNAL);
+Result<void> Shell::use_account(const Recipe& recipe) {
+  if (recipe.user.empty() || ::geteuid() != 0) return {};
+  const std::string user = report::printable(recipe.user);
+  const passwd* entry = ::getpwnam(recipe.user.c_str());
+  if (entry == nullptr) return rift::fail(Code::invalid, fmt::format("the recipe's user '{}' does not exist", user));
+  account_ = {.user = entry->pw_uid, .group = entry->pw_gid};
+  if (::chown(dir().c_str(), 0, account_->group) != 0 || ::chmod(dir().c_str(), 0750) != 0)
+    return cluster::io_error(fmt::format("cannot give the user {} access to {}", user, dir()));
+  for (const fs::path& needed : {stores_dir(), fs::path(recipe.dir), fs::path(dir()).parent_path()}) {
+    if (const std::string closed = closed_to_others(needed); !closed.empty())
+      account_advice_ =
+          fmt::format("; the node runs as {}, who cannot enter {}: move {} elsewhere, or run rift as an ordinary user",
+                      user, closed, needed.string());
+  }
+  return {};
 }
 
 Result<void> Shell::check_not_stopped() const {
@@ -130,91 +127,86 @@ Result<void> Shell::check_not_stopped() const {
   return {};
 }
 
-Result<Descriptor> Shell::start(const Command& command) {
-  auto [ours, theirs] = TRY(socket_pair());
-  std::vector<std::string> words{"/usr/bin/env", "DIR=" + command.dir};
+Result<cluster::ProcessTree> Shell::launch(const Place& place, cluster::ProcessOptions process) {
+  const std::string own_dir = dir() + '/' + to_string(place.owner.node);
+  if (::mkdir(own_dir.c_str(), 0700) != 0 && errno != EEXIST) return cluster::io_error("cannot create " + own_dir);
+  std::vector<std::string> words{"/usr/bin/env", "DIR=" + own_dir};
   words.insert(words.end(), variables_.begin(), variables_.end());
-  words.insert(words.end(), command.variables.begin(), command.variables.end());
-  const char* streams = command.owner.is_client ? "<&3 >&3" : ">&2";
-  words.insert(words.end(),
-               {"/bin/sh", "-c", fmt::format("exec {} 3>&-; cd \"$DIR\" || exit; {}", streams, command.text)});
+  words.insert(words.end(), place.variables.begin(), place.variables.end());
+  if (account_ && !place.owner.is_client) {
+    if (::chown(own_dir.c_str(), account_->user, account_->group) != 0)
+      return cluster::io_error("cannot change the owner of " + own_dir);
+    words.insert(words.end(), {"HOME=" + own_dir, "TMPDIR=" + own_dir});
+    process.account = account_;
+  }
+  process.command.insert(process.command.begin(), words.begin(), words.end());
+  process.network = place.network;
   const Lock lock(mutex_);
-  cluster::Child child =
-      TRY(cluster::Child::start({.command = words, .stderr_path = command.log, .kept_fd = theirs.get()}));
-  const int pid = child.pid();
-  // The shell closes this pipe first. Until then the child may still hold the proxies' sockets.
-  child.read_line(command_limit);
-  groups_.emplace(pid, Group{.leader = std::move(child), .owner = command.owner, .log = command.log});
-  update_janitor();
-  return std::move(ours);
+  cluster::ProcessTree tree = TRY(cluster::ProcessTree::start(std::move(process)));
+  keepers_[tree.keeper()] = place.owner;
+  return tree;
 }
 
-Result<std::string> Shell::first_line(const std::string& text) {
+Result<Descriptor> Shell::start(const Place& place, const std::string& command, const std::string& log) {
+  cluster::SocketPair sockets = TRY(cluster::SocketPair::create());
+  const Descriptor nothing = TRY(Descriptor::empty_input());
+  const Descriptor errors = TRY(Descriptor::append_to(log));
+  std::vector streams{nothing.get(), errors.get(), errors.get()};
+  if (place.owner.is_client) streams[0] = streams[1] = sockets.theirs.get();
+  auto tree =
+      TRY(launch(place, {.command = {"/bin/sh", "-c", "cd \"$DIR\" || exit; " + command}, .descriptors = streams}));
+  started_.push_back({.tree = std::move(tree), .owner = place.owner, .log = log});
+  return std::move(sockets.ours);
+}
+
+Result<std::string> Shell::first_line(const std::string& command) {
   const Owner owner{.is_client = true};
-  const Descriptor output = TRY(start({.text = text, .owner = owner, .dir = dir(), .log = dir() + "/command.log"}));
+  const Descriptor output = TRY(start({.owner = owner}, command, dir() + "/command.log"));
   ::shutdown(output.get(), SHUT_WR);
   const auto deadline = std::chrono::steady_clock::now() + command_limit;
   while (why_exited(owner).empty() && !options_.is_stopped() && std::chrono::steady_clock::now() < deadline)
-    std::this_thread::sleep_for(exit_look_again);
-  const std::string exit = why_exited(owner);
+    started_.back().tree.wait(exit_look_again);
+  const auto status = started_.back().tree.exit();
+  const std::string why = why_exited(owner);
   kill(owner);
-  if (exit.empty()) return rift::fail(Code::timeout, "the command did not finish");
-  if (!exit.starts_with("exit status 0")) return rift::fail(Code::io, exit);
+  if (!status) return rift::fail(Code::timeout, "the command did not finish");
+  if (status->shell_code() != 0) return rift::fail(Code::io, why);
   std::string line(quoted_bytes_max, '\n');
   ::recv(output.get(), line.data(), line.size(), MSG_DONTWAIT);
   return report::printable(trimmed(line.substr(0, line.find('\n'))));
 }
 
 void Shell::signal(Owner owner, int number) {
-  const Lock lock(mutex_);
-  for (const auto& [id, group] : groups_) {
-    if (group.owner == owner) signal_group(id, number);
+  for (Started& one : started_) {
+    if (one.owner == owner) one.tree.signal(number);
   }
 }
 
+// All commands stop first, so that none sees the end of another.
 void Shell::kill(Owner owner) {
-  signal(owner, SIGKILL);
-  std::vector<cluster::Child> leaders;
-  {
-    const Lock lock(mutex_);
-    for (auto& [id, group] : groups_) {
-      if (group.owner == owner) leaders.push_back(std::move(group.leader));
-    }
-    for (const cluster::Child& leader : leaders) groups_.erase(leader.pid());
-    update_janitor();
-  }
-  for (cluster::Child& leader : leaders) {
-    leader.kill();
-    while (cluster::wait_and_reap(-leader.pid())) continue;
-  }
+  signal(owner, SIGSTOP);
+  started_.remove_if([owner](const Started& one) { return one.owner == owner; });
 }
 
 bool Shell::has_processes(Owner owner) {
-  const Lock lock(mutex_);
-  for (auto& [id, group] : groups_) {
-    if (group.owner != owner) continue;
-    while (!group.leader.is_running() && cluster::try_reap(-id)) continue;
-    if (cluster::has_child(-id)) return true;
-  }
-  return false;
+  return std::ranges::any_of(started_, [owner](Started& one) { return one.owner == owner && !one.tree.wait({}); });
 }
 
 std::string Shell::why_exited(Owner owner) {
-  const Lock lock(mutex_);
-  for (auto& [id, group] : groups_) {
-    if (group.owner == owner && !group.leader.is_running())
-      return fmt::format("{}: {}", group.leader.exit_text(), last_line_of(group.log));
+  for (Started& one : started_) {
+    if (const auto status = one.owner == owner ? one.tree.exit() : std::nullopt)
+      return fmt::format("{}: {}{}", status->text(), last_line_of(one.log), owner.is_client ? "" : account_advice_);
   }
   return {};
 }
 
 std::vector<std::pair<int, Owner>> Shell::processes() const {
-  const std::vector<int> pids = cluster::process_ids();
+  const auto table = cluster::ProcessTable::read();
   std::vector<std::pair<int, Owner>> found;
   const Lock lock(mutex_);
-  for (const int pid : pids) {
-    if (const auto group = groups_.find(::getpgid(pid)); group != groups_.end())
-      found.emplace_back(pid, group->second.owner);
+  for (const auto& [keeper, owner] : keepers_) {
+    if (!cluster::has_child(keeper)) continue;  // its number may belong to another program by now
+    for (const pid_t pid : table.descendants(keeper)) found.emplace_back(pid, owner);
   }
   return found;
 }

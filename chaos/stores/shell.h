@@ -1,10 +1,10 @@
-// Shell: runs the commands of a recipe, each in a process group of its own, and knows the node to
-// which each process belongs. Its processes and its directory end with it, even if this program is
-// killed. While it exists, this program must start no other processes: it takes them for daemons
-// of the recipe. processes() is for any thread, the rest for the driver's.
+// Shell: runs the commands of a recipe, each as a process tree, and knows the node to which each
+// process belongs. Its processes and its directory end with it, even if this program is killed.
+// processes() is for any thread, the rest for the driver's.
 #pragma once
 
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <string>
@@ -14,6 +14,7 @@
 #include "base/mutex.h"
 #include "chaos/stores/recipe.h"
 #include "cluster/child.h"
+#include "cluster/process_tree.h"
 
 namespace rift::chaos::stores {
 
@@ -36,17 +37,22 @@ class Shell {
   static Result<std::unique_ptr<Shell>> create(const Recipe& recipe, Options options);
   ~Shell();
 
-  struct Command {
-    std::string text;
+  // If this program runs as root, the nodes will run as the recipe's user.
+  Result<void> use_account(const Recipe& recipe);
+
+  // Where a process runs.
+  struct Place {
     Owner owner{};
-    std::string dir;
-    std::string log;
     std::vector<std::string> variables{};  // NAME=value
+    int network = -1;                      // see cluster::ProcessOptions
   };
-  // For a client, returns the socket that is its standard input and output.
-  Result<Descriptor> start(const Command& command);
+  // Runs the command in its node's directory. For a client, returns the socket that is its standard
+  // input and output.
+  Result<Descriptor> start(const Place& place, const std::string& command, const std::string& log);
+  // Starts a process with the recipe's variables. The caller watches and ends it.
+  Result<cluster::ProcessTree> launch(const Place& place, cluster::ProcessOptions process);
   // Runs the command to its end, and returns the first line that it prints.
-  Result<std::string> first_line(const std::string& text);
+  Result<std::string> first_line(const std::string& command);
 
   void signal(Owner owner, int number);
   void kill(Owner owner);  // returns when its processes have ended
@@ -59,22 +65,24 @@ class Shell {
   Result<void> check_not_stopped() const;
 
  private:
-  struct Group {
-    cluster::Child leader;
+  struct Started {
+    cluster::ProcessTree tree;
     Owner owner;
     std::string log;
   };
-  Shell(Options options, cluster::Child janitor, Descriptor to_janitor);
-  void update_janitor() REQUIRES_LOCK(mutex_);
+  Shell(Options options, cluster::Child janitor, Descriptor to_janitor)
+      : options_(std::move(options)), janitor_(std::move(janitor)), to_janitor_(std::move(to_janitor)) {}
 
   const Options options_;
   cluster::Child janitor_;
   Descriptor to_janitor_;
-  std::vector<int> earlier_children_;
   std::vector<std::string> variables_;
-  // Held during a fork, so that the proxies' thread never sees a caller before its group.
+  std::optional<cluster::Account> account_;  // of the nodes
+  std::string account_advice_;               // for a node that exits
+  std::list<Started> started_;
+  // Held during a fork, so that the proxies' thread never sees a caller before its owner.
   mutable Mutex mutex_;
-  std::map<int, Group> groups_ GUARDED_BY(mutex_);
+  std::map<pid_t, Owner> keepers_ GUARDED_BY(mutex_);  // some may have ended
 };
 
 }  // namespace rift::chaos::stores

@@ -7,8 +7,6 @@
 
 #include <fmt/core.h>
 
-#include "cluster/ports.h"
-
 namespace rift::chaos::stores {
 namespace {
 
@@ -17,48 +15,29 @@ using std::chrono::steady_clock;
 constexpr Duration look_period = std::chrono::milliseconds(200);
 constexpr int pause_per_sample = 20;  // times its duration
 constexpr Duration sample_pause_max = std::chrono::seconds(2);
-constexpr Duration start_limit = std::chrono::seconds(120);
+constexpr std::size_t final_reads_open_max = 16;
 constexpr Duration stop_limit = std::chrono::seconds(20);  // MongoDB drains for 15 s
 constexpr Duration status_timeout = std::chrono::seconds(1);
 constexpr Duration slow_call_timeout = std::chrono::seconds(10);
 
 }  // namespace
 
-StoreCluster::StoreCluster(Options options, std::unique_ptr<live::LinkNet> links)
-    : options_(std::move(options)), traffic_(options_.shell), network_(std::move(links)), clients_(options_.clock) {
-  for (std::size_t i = 0; i < nodes().size(); ++i)
-    nodes_[nodes()[i]].variables = {fmt::format("NODE={}", i + 1), fmt::format("NODES={}", nodes().size())};
+StoreCluster::StoreCluster(Options options, std::unique_ptr<StoreNetwork> network)
+    : options_(std::move(options)), network_(std::move(network)), clients_(options_.clock) {
+  for (const NodeId node : nodes()) nodes_[node];
 }
 
 Result<std::unique_ptr<StoreCluster>> StoreCluster::up(Options options) {
-  auto links = TRY(live::LinkNet::create());
-  auto result = std::unique_ptr<StoreCluster>(new StoreCluster(std::move(options), std::move(links)));
+  TRY(options.shell.use_account(options.recipe));
+  auto network = TRY(StoreNetwork::create({.shell = options.shell,
+                                           .nodes = options.nodes,
+                                           .ports = options.recipe.ports,
+                                           .uses_packets = options.uses_packets}));
+  auto result = std::unique_ptr<StoreCluster>(new StoreCluster(std::move(options), std::move(network)));
   TRY(result->launch());
   TRY(result->await_ready());
   result->cpu_wait_ = {};  // all processes compete for the cores while they start
   return result;
-}
-
-Result<void> StoreCluster::add_port(const std::string& name) {
-  const std::vector<unsigned> ports = cluster::free_ports(nodes().size());
-  if (ports.size() < nodes().size()) return rift::fail(Code::io, "too few free ports on 127.0.0.1");
-  std::string all;
-  for (std::size_t i = 0; i < nodes().size(); ++i) {
-    const NodeId node = nodes()[i];
-    live::Front front{
-        .node = node,
-        .target = fmt::format("127.0.0.1:{}", ports[i]),
-        .callers = nodes(),
-        .identify = [this, node](const live::IncomingCall& call) { return traffic_.identify(node, call); }};
-    front.callers[i] = NodeId();
-    const std::string address = TRY(network_.add_front(front));
-    const std::string advertised = address.substr(address.rfind(':') + 1);
-    nodes_.at(node).variables.push_back(fmt::format("LISTEN_{}={}", name, ports[i]));
-    nodes_.at(node).variables.push_back(fmt::format("ADVERTISE_{}={}", name, advertised));
-    all += (all.empty() ? "" : " ") + advertised;
-  }
-  for (auto& [id, node] : nodes_) node.variables.push_back(fmt::format("ALL_{}={}", name, all));
-  return {};
 }
 
 std::string StoreCluster::log_of(Owner owner) const {
@@ -66,21 +45,13 @@ std::string StoreCluster::log_of(Owner owner) const {
 }
 
 Result<Descriptor> StoreCluster::start(Owner owner, const std::string& command) {
-  const std::string dir = options_.shell.dir() + '/' + to_string(owner.node);
-  for (const std::string& needed : {dir, options_.logs}) {
-    std::error_code error;
-    std::filesystem::create_directories(needed, error);
-    if (error) return rift::fail(Code::io, fmt::format("cannot create {}: {}", needed, error.message()));
-  }
-  return options_.shell.start({.text = command,
-                               .owner = owner,
-                               .dir = dir,
-                               .log = log_of(owner),
-                               .variables = nodes_.at(owner.node).variables});
+  return options_.shell.start(network_->place_of(owner), command, log_of(owner));
 }
 
 Result<void> StoreCluster::launch() {
-  for (const std::string& port : options_.recipe.ports) TRY(add_port(port));
+  std::error_code error;
+  std::filesystem::create_directories(options_.logs, error);
+  if (error) return rift::fail(Code::io, fmt::format("cannot create {}: {}", options_.logs, error.message()));
   for (const NodeId node : nodes()) {
     // The logs of an earlier run may still be there.
     for (const bool is_client : {false, true}) ::unlink(log_of({node, is_client}).c_str());
@@ -100,14 +71,21 @@ Result<void> StoreCluster::await_ready() {
       obstacle = "setup failed: " + replies.front().response.why;
       return false;
     }
-    const auto late = std::ranges::find_if(nodes_, [](const auto& node) { return !node.second.state.is_ready; });
-    if (late != nodes_.end())
-      obstacle = fmt::format("the status of {}: {}", to_string(late->first), late->second.status_error);
-    return late == nodes_.end();
+    obstacle = why_not_ready();
+    return obstacle.empty();
   };
-  if (TRY(await(start_limit, attempt))) return {};
-  return rift::fail(Code::not_ready, fmt::format("the store was not ready after {:.0f} s ({}); see {}",
-                                                 to_seconds(start_limit), obstacle, options_.logs));
+  if (TRY(await(options_.recipe.start_limit, attempt))) return {};
+  return rift::fail(
+      Code::not_ready,
+      fmt::format("the store was not ready after {:g} s ({}); see {}, or raise the recipe's 'start_limit'",
+                  to_seconds(options_.recipe.start_limit), obstacle, options_.logs));
+}
+
+std::string StoreCluster::why_not_ready() const {
+  for (const auto& [id, node] : nodes_) {
+    if (!state_of(id).is_ready) return fmt::format("the status of {}: {}", to_string(id), node.status_error);
+  }
+  return {};
 }
 
 Result<void> StoreCluster::set(NodeId node, Wish wish) {
@@ -150,9 +128,10 @@ Result<void> StoreCluster::tend(NodeId id, Node& node) {
                         fmt::format("{} exited unexpectedly ({}); see {}", describe(owner), why, log_of(owner)));
   }
   if (!is_running(id) || std::exchange(node.is_asked, true)) return {};
-  clients_.call(id, {.f = "status", .timeout = status_timeout}, [&node](const Reply& reply) {
+  clients_.call(id, {.f = "status", .timeout = status_timeout}, [this, &node](const Reply& reply) {
     node.is_asked = false;
     node.state = reply.state;
+    has_had_leader_ |= reply.state.is_leader;
     node.status_error = reply.is_ok() ? "not ready" : reply.response.why;
   });
   return {};
@@ -173,7 +152,7 @@ Result<void> StoreCluster::sample() {
   for (const auto& [pid, owner] : options_.shell.processes()) {
     if (!owner.is_client) cpu_wait_.observe({pid});
   }
-  TRY(traffic_.sample());
+  TRY(network_->sample());
   const Instant end = steady_clock::now();
   next_sample_ = end + std::min<Duration>((end - begin) * pause_per_sample, sample_pause_max);
   return {};
@@ -199,7 +178,32 @@ Result<std::vector<Reply>> StoreCluster::ask(const Calls& calls) {
   return replies;
 }
 
-Result<std::vector<Reply>> StoreCluster::dumps(const std::string& level) {
+// Returns the first reply that is not ok, or else one with all values.
+Result<Reply> StoreCluster::read_all(NodeId node, const std::string& level, std::span<const std::string> keys) {
+  Reply all;
+  all.response.outcome = Outcome::done;
+  while (!keys.empty()) {
+    Calls calls;
+    for (const std::string& key : keys.first(std::min(keys.size(), final_reads_open_max))) {
+      Call call{.f = "read", .timeout = slow_call_timeout, .level = level, .is_final = true};
+      call.request.emplace().key = Bytes(key);
+      calls.emplace_back(node, std::move(call));
+    }
+    for (const Reply& reply : TRY(ask(calls))) {
+      if (!reply.is_ok()) return reply;
+      if (reply.response.found) all.dump[keys.front()] = reply.response.value.to_string();
+      keys = keys.subspan(1);
+    }
+  }
+  return all;
+}
+
+Result<std::vector<Reply>> StoreCluster::dumps(const std::string& level, std::span<const std::string> keys) {
+  if (options_.recipe.ends_with_reads) {
+    std::vector<Reply> replies;
+    for (const NodeId node : nodes()) replies.push_back(TRY(read_all(node, level, keys)));
+    return replies;
+  }
   Calls calls;
   for (const NodeId node : nodes())
     calls.emplace_back(node, Call{.f = "dump", .timeout = slow_call_timeout, .level = level});

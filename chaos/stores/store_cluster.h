@@ -1,5 +1,5 @@
-// StoreCluster: the nodes and clients of another store as local processes, with a proxy in front of
-// each port. Only the driver's thread uses it, and must call serve() to let anything happen.
+// StoreCluster: the nodes and clients of another store as local processes. Only the driver's
+// thread uses it, and must call serve() to let anything happen.
 #pragma once
 
 #include <map>
@@ -8,9 +8,8 @@
 #include <vector>
 
 #include "chaos/live/cpu_wait.h"
-#include "chaos/live/network.h"
 #include "chaos/stores/store_clients.h"
-#include "chaos/stores/traffic_watch.h"
+#include "chaos/stores/store_network.h"
 
 namespace rift::chaos::stores {
 
@@ -22,6 +21,7 @@ class StoreCluster {
     const live::RunClock& clock;
     std::vector<NodeId> nodes;  // the first one gets NODE=1
     std::string logs;           // a directory
+    bool uses_packets = false;
   };
   // Returns when all nodes are ready.
   static Result<std::unique_ptr<StoreCluster>> up(Options options);
@@ -32,11 +32,13 @@ class StoreCluster {
   // Makes the calls concurrently, and returns their replies in the same order.
   using Calls = std::vector<std::pair<NodeId, Call>>;
   Result<std::vector<Reply>> ask(const Calls& calls);
-  Result<std::vector<Reply>> dumps(const std::string& level);  // one for each node
+  // One for each node. If the recipe ends with reads, they hold what each client reads of `keys`.
+  Result<std::vector<Reply>> dumps(const std::string& level, std::span<const std::string> keys);
   // Repeats `attempt` until it returns true. Returns false if `limit` has passed first.
   Result<bool> await(Duration limit, const std::function<Result<bool>()>& attempt);
 
-  Result<Descriptor> start(Owner owner, const std::string& command);  // with the node's variables
+  std::string why_not_ready() const;  // empty if all nodes are
+  bool has_had_leader() const { return has_had_leader_; }
 
   enum class Wish : std::uint8_t { running, paused, dead };
   Result<void> set(NodeId node, Wish wish);
@@ -46,23 +48,22 @@ class StoreCluster {
   NodeState state_of(NodeId node) const { return is_running(node) ? nodes_.at(node).state : NodeState(); }
 
   const std::vector<NodeId>& nodes() const { return options_.nodes; }
-  live::Network& network() { return network_; }
+  StoreNetwork& network() { return *network_; }
   StoreClients& clients() { return clients_; }
-  const TrafficWatch& traffic() const { return traffic_; }
   const live::CpuWait& cpu_wait() const { return cpu_wait_; }
 
  private:
   using Instant = std::chrono::steady_clock::time_point;
   struct Node {
-    std::vector<std::string> variables;
     Wish wish = Wish::dead;
     std::optional<Instant> stops_by;  // during a restart
     NodeState state;
     std::string status_error;
     bool is_asked = false;
   };
-  StoreCluster(Options options, std::unique_ptr<live::LinkNet> links);
-  Result<void> add_port(const std::string& name);
+  StoreCluster(Options options, std::unique_ptr<StoreNetwork> network);
+  Result<Descriptor> start(Owner owner, const std::string& command);
+  Result<Reply> read_all(NodeId node, const std::string& level, std::span<const std::string> keys);
   Result<void> launch();
   Result<void> await_ready();
   Result<void> tend(NodeId id, Node& node);
@@ -71,13 +72,13 @@ class StoreCluster {
   std::string log_of(Owner owner) const;
 
   const Options options_;
-  TrafficWatch traffic_;
-  live::Network network_;  // its thread uses traffic_
+  const std::unique_ptr<StoreNetwork> network_;
   StoreClients clients_;
   live::CpuWait cpu_wait_;
   std::map<NodeId, Node> nodes_;
   Instant next_look_{};
   Instant next_sample_{};
+  bool has_had_leader_ = false;
   Result<void> health_;
 };
 

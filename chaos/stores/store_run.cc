@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "chaos/report/words.h"
+#include "chaos/stores/network_choice.h"
 #include "chaos/stores/recipe_system.h"
 
 namespace rift::chaos::stores {
@@ -15,6 +16,14 @@ using check::Verdict;
 experiment::Outcome unjudged(const experiment::Experiment& experiment, Verdict verdict, const std::string& why) {
   experiment::Outcome outcome;
   outcome.timeline.end = Time(experiment.length);
+  if (!experiment.hooks.check.empty()) {
+    const std::size_t line_end = std::min(why.find('\n'), why.size());  // a command's stderr follows
+    outcome.results.application = {.verdict = verdict,
+                                   .reasons = {why.substr(0, line_end)},
+                                   .command = experiment.hooks.check,
+                                   .output = why.substr(std::min(line_end + 1, why.size()))};
+    return outcome;
+  }
   for (const auto& spec : experiment.keyspaces) {
     check::Row& row = outcome.results.rows.emplace_back();
     row.id = experiment.name;
@@ -31,11 +40,17 @@ experiment::Outcome run_installed(const StoreRun& run, const experiment::RunOpti
   if (std::ranges::none_of(wanted.loads, [](const auto& load) { return load.has_workload || load.on_stores; }))
     return unjudged(wanted, Verdict::skipped,
                     wanted.loads.empty() ? "no client used this keyspace" : no_programs_on_stores);
+  if (const std::string why = why_not_on(run.plan.network, *run.plan.recipe); !why.empty())
+    return unjudged(wanted, Verdict::skipped, why);
   std::map<std::string, std::string> levels;
   for (std::size_t i = 0; i < wanted.keyspaces.size(); ++i)
     levels[wanted.keyspaces[i].name] = run.plan.recipe->levels[i].name;
-  RecipeSystem system(
-      {.recipe = *run.plan.recipe, .shell = run.shell, .logs = run.logs, .first = run.plan.first, .levels = levels});
+  RecipeSystem system({.recipe = *run.plan.recipe,
+                       .shell = run.shell,
+                       .out = run.out,
+                       .uses_packets = run.plan.network.kind == check::NetworkKind::packets,
+                       .first = run.plan.first,
+                       .levels = levels});
   auto outcome = experiment::run_experiment(wanted, system, options);
   if (!outcome) return unjudged(wanted, Verdict::error, outcome.error().detail);
   // People compare the figures, even if no expectation depends on them.
@@ -67,8 +82,14 @@ Result<experiment::Outcome> run_on_store(const StoreRun& run, const experiment::
                          version.error().detail);
   TRY(run.shell.check_not_stopped());
   outcome.results.seed = options.seed;
-  for (std::size_t i = 0; i < outcome.results.rows.size(); ++i) {
-    check::Row& row = outcome.results.rows[i];
+  outcome.results.subject = {.store = report::printable(recipe.title),
+                             .variant = recipe.variant,
+                             .version = version.value_or(""),
+                             .failure_timeout = recipe.failure_timeout,
+                             .settings = recipe.settings};
+  for (check::Row& row : outcome.results.rows) {
+    const auto i =
+        static_cast<std::size_t>(run.plan.experiment.find(row.keyspace) - run.plan.experiment.keyspaces.data());
     row.store = report::printable(recipe.title);
     row.store_version = version.value_or("");
     row.store_settings = recipe.settings;

@@ -14,7 +14,7 @@ Result<std::string> installed_version(const Recipe& recipe, Shell& shell);
 struct StoreRun {
   const Plan& plan;  // must have a recipe
   Shell& shell;
-  std::string logs;  // a directory
+  std::string out;  // the directory of the report
 };
 // A store that is not installed gets SKIPPED, and one that does not work gets ERROR. The only error
 // is that the run was stopped.

@@ -1,5 +1,5 @@
-// `rift chaos`: experiments from files. Here are the verbs that run nothing; chaos_run.h, matrix.h
-// and doctor.h have the others.
+// `rift chaos`: experiments from files. Here are the verbs that run nothing; the files chaos_*.cc
+// have the others.
 #include <unistd.h>
 
 #include <fstream>
@@ -13,6 +13,7 @@
 #include "cli/chaos/chaos_doctor.h"
 #include "cli/chaos/chaos_matrix.h"
 #include "cli/chaos/chaos_run.h"
+#include "cli/chaos/search_runs.h"
 #include "cli/common/empty_word.h"
 #include "cli/common/progress.h"
 
@@ -53,8 +54,8 @@ Exit show_experiment(const Context& context, const std::string& name) {
   return Exit::done;
 }
 
-Exit explain(const Context& context, const std::string& name, const std::vector<std::string>& stores) {
-  const auto found = experiment::find_experiment(name, stores);
+Exit explain(const Context& context, const ExperimentChoice& choice) {
+  const auto found = choice.read();
   if (!found) return refuse(context, found.error());
   const auto plans = chaos::stores::make_plans(*found);
   if (!plans) return refuse(context, plans.error());
@@ -79,12 +80,6 @@ Exit make_new(const Context& context, const std::string& path, const std::string
   return Exit::done;
 }
 
-void add_stores(CLI::App& verb, std::vector<std::string>& stores) {
-  verb.add_option("--store", stores, "Stores, separated by commas: rift, etcd, mongodb, redis, or the path of a recipe")
-      ->delimiter(',')
-      ->allow_extra_args(false);
-}
-
 void add_strict(CLI::App& verb, bool& strict) {
   verb.add_flag("--strict", strict, "For CI: INCONCLUSIVE and SKIPPED fail, with exit code 2 and in junit.xml");
 }
@@ -92,12 +87,11 @@ void add_strict(CLI::App& verb, bool& strict) {
 void add_run(CLI::App& chaos, Context& context) {
   auto options = std::make_shared<ChaosRunOptions>();
   CLI::App* verb = chaos.add_subcommand("run", "Run an experiment, check its history and write a report");
-  verb->add_option("experiment", options->experiment, "A file, or a name from `rift chaos list`")->required();
+  add_experiment_choice(*verb, options->experiment);
   verb->add_option("--on", options->on,
                    "processes: real nodes on this machine; sim: the simulator; both: compare the two")
       ->check(CLI::IsMember({"processes", "sim", "both"}))
       ->capture_default_str();
-  add_stores(*verb, options->stores);
   CLI::Option* seed =
       add_number(*verb, "--seed", options->seed, "Seed of all random choices (default: that of the file, or 1)");
   verb->add_option("--repeat", options->repeat, "Run it with this many seeds")
@@ -137,15 +131,12 @@ void add_matrix(CLI::App& chaos, Context& context) {
   verb->callback([&context, options] { context.exit = run_matrix(context, *options); });
 }
 
-// Adds a verb with one argument that names an experiment.
-CLI::App& add_reader(CLI::App& chaos, Context& context, const char* name, const char* help,
-                     const std::function<Exit(const Context&, const std::string&)>& read) {
-  auto text = std::make_shared<std::string>();
-  CLI::App* verb = chaos.add_subcommand(name, help);
-  verb->add_option("experiment", *text, "A file, or a name from `rift chaos list`")->required();
-  verb->callback([&context, text, read] { context.exit = read(context, *text); });
-  verb->footer(std::string("Example:  rift chaos ") + name + " last-tea");
-  return *verb;
+void add_show(CLI::App& chaos, Context& context) {
+  auto name = std::make_shared<std::string>();
+  CLI::App* verb = chaos.add_subcommand("show", "Print the file of an experiment");
+  verb->add_option("experiment", *name, "A file, or a name from `rift chaos list`")->required();
+  verb->callback([&context, name] { context.exit = show_experiment(context, *name); });
+  verb->footer("Example:  rift chaos show last-tea");
 }
 
 }  // namespace
@@ -157,16 +148,19 @@ void add_chaos(CLI::App& app, Context& context) {
       "Start with:  rift chaos new mine.toml && rift chaos explain mine.toml && rift chaos run mine.toml\n"
       "File format: docs/reference/experiments.md");
   add_run(*chaos, context);
+  add_explore(*chaos, context);
+  add_shrink(*chaos, context);
   CLI::App* names = chaos->add_subcommand("list", "List the built-in experiments");
   names->footer("Example:  rift chaos list");
   add_format(*names, context);
   names->callback([&context] { context.exit = list_experiments(context); });
-  add_reader(*chaos, context, "show", "Print the file of an experiment", show_experiment);
-  auto stores = std::make_shared<std::vector<std::string>>();
-  CLI::App& describe =
-      add_reader(*chaos, context, "explain", "Describe an experiment and draw its timeline, without running it",
-                 [stores](const Context& given, const std::string& name) { return explain(given, name, *stores); });
-  add_stores(describe, *stores);
+  add_show(*chaos, context);
+  auto choice = std::make_shared<ExperimentChoice>();
+  CLI::App* describe =
+      chaos->add_subcommand("explain", "Describe an experiment and draw its timeline, without running it");
+  add_experiment_choice(*describe, *choice);
+  describe->footer("Example:  rift chaos explain last-tea");
+  describe->callback([&context, choice] { context.exit = explain(context, *choice); });
 
   auto path = std::make_shared<std::string>();
   auto from = std::make_shared<std::string>(start_of_a_file);
@@ -179,6 +173,7 @@ void add_chaos(CLI::App& app, Context& context) {
   CLI::App* examine = chaos->add_subcommand("doctor", "Check which faults and stores are available on this machine");
   examine->footer("Example:  rift chaos doctor");
   add_format(*examine, context);
+  auto stores = std::make_shared<std::vector<std::string>>();
   add_stores(*examine, *stores);
   examine->callback([&context, stores] { context.exit = doctor(context, *stores); });
   add_matrix(*chaos, context);

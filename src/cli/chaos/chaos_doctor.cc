@@ -10,8 +10,10 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "chaos/live/namespaces.h"
 #include "chaos/live/process_system.h"
 #include "chaos/run/sim_system.h"
+#include "chaos/stores/network_choice.h"
 #include "chaos/stores/recipe_system.h"
 #include "chaos/stores/store_run.h"
 #include "cli/local/scratch.h"
@@ -94,7 +96,7 @@ Result<std::string> version_of(const chaos::stores::Recipe& recipe) {
   return chaos::stores::installed_version(recipe, *shell);
 }
 
-Result<std::vector<Need>> examine_stores(const std::vector<std::string>& names) {
+Result<std::vector<Need>> examine_stores(const std::vector<std::string>& names, const std::string& why_not_packets) {
   auto recipes = names.empty() ? chaos::stores::built_in_recipes() : std::vector<chaos::stores::Recipe>();
   for (const std::string& name : names) {
     if (name != "rift") recipes.push_back(TRY(chaos::stores::find_recipe(name)));
@@ -102,15 +104,27 @@ Result<std::vector<Need>> examine_stores(const std::vector<std::string>& names) 
   std::vector<Need> stores;
   for (const auto& recipe : recipes) {
     const auto version = version_of(recipe);
-    stores.push_back({recipe.name, version.value_or(""), version ? "" : version.error().detail});
+    const std::string obstacle =
+        why_not_packets.empty() ? "" : chaos::stores::why_not_on({.why_not_packets = why_not_packets}, recipe);
+    stores.push_back({recipe.name, version.value_or(""), version ? obstacle : version.error().detail});
   }
   return stores;
+}
+
+void print_networks(const std::string& why_not_packets) {
+  write_out("\nnetworks (--network)\npackets      {}\n",
+            why_not_packets.empty() ? "yes. A cut drops packets: connects time out, keepalives fire, and UDP is cut too"
+                                    : "no: " + why_not_packets + ". Proxies take their place");
+  write_out(
+      "proxies      yes. A cut holds the bytes of TCP: connects succeed, keepalives do not fire, and UDP passes\n");
 }
 
 }  // namespace
 
 Exit doctor(const Context& context, const std::vector<std::string>& stores) {
-  const auto examined = examine_stores(stores);
+  const auto namespaces = chaos::live::check_namespaces(chaos::live::Accounts::own);
+  const std::string why_not_packets = namespaces ? "" : namespaces.error().detail;
+  const auto examined = examine_stores(stores, why_not_packets);
   if (!examined) return show_error(context.format, examined.error()), Exit::usage;
   const chaos::live::ProcessSystem live({});
   const chaos::run::SimSystem sim(1);
@@ -139,13 +153,16 @@ Exit doctor(const Context& context, const std::vector<std::string>& stores) {
     if (is_text) write_out("{:<12} {}{}\n", need.name, need.found, need.advice.empty() ? "" : ". " + need.advice);
     machine.push_back({{"need", need.name}, {"found", need.found}, {"advice", need.advice}});
   }
+  if (is_text) print_networks(why_not_packets);
   json installed = json::array();
   if (is_text) write_out("\nother stores (network faults, kill, pause, restart)\n");
   for (const Need& store : *examined) {
     is_fit &= stores.empty() || store.advice.empty();
-    if (is_text) write_out("{:<12} {}{}\n", store.name, store.found, store.advice);
+    if (is_text)
+      write_out("{:<12} {}{}{}\n", store.name, store.found, store.found.empty() || store.advice.empty() ? "" : "; ",
+                store.advice);
     installed.push_back({{"store", store.name},
-                         {"is_installed", store.advice.empty()},
+                         {"is_installed", store.advice.empty() || !store.found.empty()},
                          {"version", store.found},
                          {"advice", store.advice}});
   }
@@ -153,6 +170,7 @@ Exit doctor(const Context& context, const std::vector<std::string>& stores) {
     const json value = {{"schema", "rift.chaos_doctor/1"},
                         {"faults", faults},
                         {"machine", machine},
+                        {"packets", {{"is_available", why_not_packets.empty()}, {"why", why_not_packets}}},
                         {"stores", installed},
                         {"is_fit", is_fit}};
     write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));

@@ -8,7 +8,13 @@ namespace rift::cli {
 namespace {
 
 // Says what all seeds gave together, and whether the simulator and real processes agree.
-void compare(const Suite& suite, const SuiteResult& result, Format format) {
+void compare(const Suite& suite, SuiteResult result, Format format) {
+  // A keyspace that only a program uses may have no verdict in the simulator.
+  for (auto& verdicts : result.verdicts) {
+    for (const auto& other : result.verdicts) {
+      for (const auto& [keyspace, verdict] : other) verdicts.try_emplace(keyspace, chaos::check::Verdict::skipped);
+    }
+  }
   for (const auto& [keyspace, first] : result.verdicts.front()) {
     std::vector<std::string> parts;
     for (std::size_t i = suite.series.size(); i-- > 0;) {
@@ -42,10 +48,8 @@ Result<void> print_seed(SeedResult& result, Format format) {
 }
 
 Result<Exit> run_all(const Context& context, const ChaosRunOptions& options, Stop& stop) {
-  const auto experiment = TRY(chaos::experiment::find_experiment(options.experiment, options.stores));
-  const auto plans = TRY(chaos::stores::make_plans(experiment));
-  if (options.on != "processes" && (plans.size() > 1 || plans.front().recipe))
-    return rift::fail(Code::invalid, "the simulator runs only RiftKV; use --on processes, or --store rift");
+  const auto experiment = TRY(options.experiment.read());
+  const auto plans = TRY(prepare_plans(experiment, options.on));
   Suite suite{.title = experiment.title,
               .first_seed = options.has_seed ? options.seed : experiment.seed,
               .seeds = options.repeat,
@@ -54,13 +58,11 @@ Result<Exit> run_all(const Context& context, const ChaosRunOptions& options, Sto
                            .strict = options.strict,
                            .shows_progress = context.format == Format::text || is_terminal(2)},
               .on_result = [&](SeedResult& result) { return print_seed(result, context.format); }};
-  const std::string stores =
-      options.stores.empty() ? "" : " --store " + shell_word(fmt::format("{}", fmt::join(options.stores, ",")));
   const bool is_both = options.on == "both";
   for (const On on : {On::sim, On::processes}) {  // the quick one first
     if (!is_both && options.on != to_string(on)) continue;
     const auto replay = [&, on](std::uint64_t seed) {
-      return replay_line(options.experiment, to_string(on), seed) + stores;
+      return replay_line(options.experiment.name, to_string(on), seed) + options.experiment.flags();
     };
     const std::string out = is_both ? fmt::format("{}/{}", options.out, to_string(on)) : options.out;
     suite.series.push_back({.plans = plans, .on = on, .out = out, .replay = replay});

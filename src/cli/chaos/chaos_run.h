@@ -6,14 +6,13 @@
 #include <string>
 #include <vector>
 
-#include "cli/commands.h"
+#include "cli/chaos/experiment_choice.h"
 
 namespace rift::cli {
 
 struct ChaosRunOptions {
-  std::string experiment;           // a file, or the name of a built-in experiment
-  std::string on = "processes";     // or "sim", "both"
-  std::vector<std::string> stores;  // empty: those of the experiment
+  ExperimentChoice experiment;
+  std::string on = "processes";  // or "sim", "both"
   std::uint64_t seed = 1;
   bool has_seed = false;     // false: the file names it
   std::uint64_t repeat = 1;  // runs, with this many seeds from `seed` on

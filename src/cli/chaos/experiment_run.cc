@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "base/address.h"
+#include "base/limits.h"
 #include "chaos/live/process_system.h"
 #include "chaos/report/comparison.h"
 #include "chaos/report/junit.h"
@@ -47,13 +48,15 @@ class ProgressLine {
   std::string phase_;
 };
 
-Result<void> write_report(const ExperimentRun& wanted, const chaos::report::Story& story) {
-  TRY(write_report_file(wanted.out + "/results.json", chaos::report::results_json(story)));
-  std::vector<chaos::report::TestCase> cases = chaos::report::test_cases(story);
-  for (chaos::report::TestCase& one : cases) one.is_strict = wanted.strict;
-  TRY(write_report_file(wanted.out + "/junit.xml", chaos::report::junit(story.title, cases)));
-  TRY(write_report_file(wanted.out + "/report.html", chaos::report::html(story)));
-  return write_report_file(wanted.out + "/experiment.toml", wanted.experiment.source);
+chaos::check::Subject rift_subject() {
+  return {.version = RIFT_VERSION,
+          .failure_timeout = fmt::format("{:g} to {:g} s (election timeout)", to_seconds(limits::election_timeout_min),
+                                         to_seconds(limits::election_timeout_max)),
+          .settings = fmt::format(
+              "Defaults: heartbeat {:g} ms, pre-vote, hinted handoff. The experiment sets the keyspaces; by default, "
+              "every node has a replica, "
+              "cp reads and writes at MAJORITY, ap at ONE, and a write is synced before its acknowledgement.",
+              to_seconds(limits::heartbeat_interval) * 1000)};
 }
 
 // The checkers would take a person's writes for values from nowhere, so these go to keyspaces of
@@ -79,18 +82,21 @@ Result<experiment::Outcome> run_on_rift(const ExperimentRun& wanted, const exper
   const experiment::Experiment ours = chaos::stores::without_redis_keyspace(wanted.experiment);
   if (ours.keyspaces.empty()) return experiment::Outcome();
   const Scratch scratch = TRY(Scratch::make(wanted.scratch));
-  if (wanted.shows_progress) tell("starting {} nodes in {}\n", ours.founders(), scratch.path());
+  if (wanted.shows_progress && wanted.announces_start)
+    tell("starting {} nodes in {}\n", ours.founders(), scratch.path());
   // A program may change its working directory.
   std::error_code error;
   const std::string programs_dir = std::filesystem::absolute(wanted.out + "/programs", error);
-  chaos::live::ProcessSystem::Options live{
-      .dir = scratch.path(), .programs_dir = programs_dir, .on_down = [] { StopSignal::request(); }};
-  if (wanted.invites_redis_cli) invite_redis_cli(ours.nodes, live);
+  chaos::live::ProcessSystem::Options live{.dir = scratch.path(),
+                                           .programs_dir = programs_dir,
+                                           .uses_packets = wanted.network.kind == chaos::check::NetworkKind::packets,
+                                           .on_down = [] { StopSignal::request(); }};
+  if (wanted.invites_redis_cli && !live.uses_packets) invite_redis_cli(ours.nodes, live);
   auto system = std::make_unique<chaos::live::ProcessSystem>(std::move(live));
   auto finished = experiment::run_experiment(ours, *system, options);
   system.reset();  // ends the nodes
   const bool is_good = finished && chaos::check::exit_code(finished->results) == 0;
-  const bool stays = wanted.keep || (!is_good && !options.is_stopped());
+  const bool stays = wanted.keep || (wanted.keeps_failures && !is_good && !options.is_stopped());
   if (stays && scratch.remains_unless_empty()) kept = scratch.path();
   if (!stays) scratch.remove();
   if (finished || kept.empty()) return finished;
@@ -100,14 +106,15 @@ Result<experiment::Outcome> run_on_rift(const ExperimentRun& wanted, const exper
 }
 
 Result<experiment::Outcome> run_by_recipe(const ExperimentRun& wanted, const experiment::RunOptions& options,
-                                          const chaos::stores::Plan& plan) {
+                                          chaos::stores::Plan plan) {
+  plan.network = wanted.network;
   const Scratch scratch = TRY(Scratch::make(wanted.scratch));
   const auto shell = TRY(chaos::stores::Shell::create(
       *plan.recipe, {.dir = scratch.path(), .keeps_dir = wanted.keep, .is_stopped = options.is_stopped}));
   if (wanted.shows_progress) ProgressLine().end();
-  if (wanted.shows_progress || wanted.keep)
+  if ((wanted.shows_progress && wanted.announces_start) || wanted.keep)
     tell("starting {} nodes of {} in {}\n", plan.experiment.founders(), shell_word(plan.name()), scratch.path());
-  return chaos::stores::run_on_store({.plan = plan, .shell = *shell, .logs = wanted.out + "/logs"}, options);
+  return chaos::stores::run_on_store({.plan = plan, .shell = *shell, .out = wanted.out}, options);
 }
 
 Result<experiment::Outcome> run_on_system(const ExperimentRun& wanted, experiment::RunOptions options,
@@ -150,6 +157,15 @@ Result<void> write_report_file(const std::string& path, const std::string& text)
   return {};
 }
 
+Result<void> write_report(const ExperimentRun& wanted, const chaos::report::Story& story) {
+  TRY(write_report_file(wanted.out + "/results.json", chaos::report::results_json(story)));
+  std::vector<chaos::report::TestCase> cases = chaos::report::test_cases(story);
+  for (chaos::report::TestCase& one : cases) one.is_strict = wanted.strict;
+  TRY(write_report_file(wanted.out + "/junit.xml", chaos::report::junit(story.title, cases)));
+  TRY(write_report_file(wanted.out + "/report.html", chaos::report::html(story)));
+  return write_report_file(wanted.out + "/experiment.toml", wanted.experiment.source);
+}
+
 Result<ExperimentRan> run_and_report(const ExperimentRun& wanted, Stop& stop) {
   const auto start = std::chrono::steady_clock::now();
   const bool has_files = !wanted.out.empty();
@@ -170,6 +186,10 @@ Result<ExperimentRan> run_and_report(const ExperimentRun& wanted, Stop& stop) {
   if (!wanted.watch && wanted.shows_progress) progress.end();
   chaos::experiment::Outcome outcome = TRY(std::move(finished));
   outcome.results.replay = wanted.replay;
+  chaos::check::Subject& subject = outcome.results.subject;
+  if (subject.store.empty()) subject = rift_subject();
+  if (wanted.on == On::processes)
+    subject.network = wanted.network.kind, subject.why_not_packets = wanted.network.why_not_packets;
   ran.story = chaos::report::make_story(wanted.experiment, outcome);
   ran.operations = outcome.history.operations.size();
   ran.took = std::chrono::steady_clock::now() - start;
@@ -184,6 +204,7 @@ Result<void> report_comparison(std::span<const chaos::report::Story> stories, co
   TRY(write_report_file(out + "/results.json", results));
   TRY(write_report_file(out + "/report.html", chaos::report::comparison_html(stories)));
   TRY(write_report_file(out + "/comparison.md", chaos::report::comparison_markdown(stories)));
+  TRY(write_report_file(out + "/comparison.svg", chaos::report::comparison_svg(stories)));
   if (format == Format::json) {
     write_out("{}", results);
   } else {

@@ -9,7 +9,7 @@
 
 #include "chaos/experiment/run.h"
 #include "chaos/report/story.h"
-#include "chaos/stores/recipe.h"
+#include "chaos/stores/plan.h"
 #include "cli/common/output.h"
 
 namespace rift::cli {
@@ -30,14 +30,17 @@ class Stop {
 struct ExperimentRun {
   chaos::experiment::Experiment experiment{};
   std::optional<chaos::stores::Recipe> recipe{};  // of another store: see chaos::stores::Plan
+  chaos::stores::NetworkChoice network{};
   On on = On::processes;
   std::uint64_t seed = 1;
   std::string replay{};           // the command that repeats the run
   std::string out{};              // folder for the report; empty: no files
   std::string scratch = "chaos";  // the name of the cluster's folder: rift-NAME-XXXXXX
   bool keep = false;              // keep the cluster's folder in any case
+  bool keeps_failures = true;     // keep it unless the verdict is good
   bool strict = false;            // junit.xml fails unless the verdict is PASS or EXPECTED
   bool shows_progress = true;
+  bool announces_start = true;     // a part of the progress
   bool invites_redis_cli = false;  // adds keyspaces to play in, and prints how to reach them
   // For a run that is controlled by keys: see chaos::experiment::RunOptions.
   std::function<void(const chaos::experiment::Controls&)> interact = nullptr;
@@ -60,10 +63,13 @@ struct ExperimentRan {
 // go to logs/ in the report.
 Result<ExperimentRan> run_and_report(const ExperimentRun& wanted, Stop& stop);
 
+// Writes those files but the history.
+Result<void> write_report(const ExperimentRun& wanted, const chaos::report::Story& story);
 // Creates the folder too.
 Result<void> write_report_file(const std::string& path, const std::string& text);
 
-// Writes report.html, results.json and comparison.md for runs on several stores, and prints them.
+// Writes report.html, results.json, comparison.md and comparison.svg for runs on several stores,
+// and prints the table.
 Result<void> report_comparison(std::span<const chaos::report::Story> stories, const std::string& out, Format format);
 
 // Prints the table of verdicts, what it cost in words, and where the report is.

@@ -95,6 +95,7 @@ class SuiteRunner {
     for (const chaos::stores::Plan& plan : series.plans) {
       wanted.experiment = plan.experiment;
       wanted.recipe = plan.recipe;
+      wanted.network = plan.network;
       wanted.out = series.plans.size() > 1 ? result.out + '/' + plan.name() : result.out;
       auto ran = run_checked(wanted);
       if (!ran && (!suite_.survives_errors || stop_.is_asked())) return tl::unexpected(ran.error());

@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 
 #include "chaos/experiment/built_in.h"
+#include "cli/chaos/experiment_choice.h"
 #include "cli/chaos/experiment_run.h"
 #include "cli/common/empty_word.h"
 #include "cli/common/progress.h"
@@ -25,6 +26,7 @@ struct DemoOptions {
   std::string out;
   std::uint64_t seed = 0;
   std::uint32_t nodes = 5;
+  std::string network = "proxies";
   std::string calm = "5s";
   std::string split = "20s";
   std::string healed = "10s";
@@ -37,6 +39,7 @@ Result<experiment::Experiment> story_of(const DemoOptions& options) {
   const Duration split = TRY(parse_duration(options.split));
   story.calm = TRY(parse_duration(options.healed));
   story.nodes = options.nodes;
+  story.network = experiment::parse_network(options.network);
   for (auto& spec : story.keyspaces) spec.copies = options.nodes;
   experiment::Step& cut = story.steps.front();
   cut.at = calm;
@@ -52,6 +55,7 @@ std::string replay_line(const DemoOptions& options, std::uint64_t seed) {
   const DemoOptions defaults;
   std::string line = fmt::format("rift demo --story {} --auto --seed {}", options.story, seed);
   if (options.nodes != defaults.nodes) line += fmt::format(" --nodes {}", options.nodes);
+  if (options.network != defaults.network) line += " --network " + options.network;
   if (options.calm != defaults.calm) line += " --calm " + options.calm;
   if (options.split != defaults.split) line += " --split " + options.split;
   if (options.healed != defaults.healed) line += " --healed " + options.healed;
@@ -67,6 +71,7 @@ Result<Exit> demo(const Context& context, const DemoOptions& options, Stop& stop
                        .scratch = "demo",
                        .keep = options.keep,
                        .invites_redis_cli = true};
+  wanted.network = TRY(prepare_plans(wanted.experiment, to_string(On::processes))).front().network;
   wanted.replay = replay_line(options, wanted.seed);
   std::optional<Play> play;
   if (!options.is_auto) {
@@ -131,6 +136,11 @@ void add_demo(CLI::App& app, Context& context) {
   verb->add_option("--seed", options->seed,
                    "Seed for the load and for choosing the nodes cut off with the leader (default: random)");
   verb->add_option("--nodes", options->nodes, "Number of nodes")->check(CLI::Range(3, 9))->capture_default_str();
+  // The lab, which the interactive demo can open, would be out of the browser's reach.
+  verb->add_option("--network", options->network, "packets: the cut drops packets between network namespaces")
+      ->check(CLI::IsMember({"packets", "proxies"}))
+      ->needs("--auto")
+      ->capture_default_str();
   verb->add_option("--calm", options->calm, "Time before the network partition")->capture_default_str();
   verb->add_option("--split", options->split, "Duration of the network partition")->capture_default_str();
   verb->add_option("--healed", options->healed, "Time after the heal")->capture_default_str();

@@ -1,0 +1,134 @@
+#include "chaos/search/schedules.h"
+
+#include "base/rng.h"
+
+namespace rift::chaos::search {
+namespace {
+
+using std::chrono::seconds;
+
+constexpr std::uint64_t drawn_steps_max = 4;
+constexpr int draws_max = 200;  // for one schedule
+constexpr Duration time_grain = std::chrono::milliseconds(500);
+constexpr Duration fault_min = seconds(1);
+constexpr Duration restart_time = seconds(2);  // before a stopped node can be stopped again
+
+// `{0}` and `{1}` stand for two nodes. A form that occurs twice is twice as likely.
+struct Form {
+  std::string_view action;
+  std::string_view where;
+  std::uint32_t nodes_min = 2;
+  std::vector<std::string_view> details = {""};
+};
+const Form forms[] = {
+    {"cut", "{0} / rest"},
+    {"cut", "{0} / rest"},
+    {"cut", "{0} / rest"},
+    {"cut", "{0}, {1} / rest", 4},
+    {"cut", "{0} / {1}", 3},
+    {"cut", "{0} > rest"},
+    {"cut", "rest > {0}"},
+    {"cut", "each", 3},
+    {"cut", "all > c", 1},
+    {"delay", "{0} / rest", 2, {"by = '50ms'", "by = '300ms'\njitter = '100ms'", "by = '1s'"}},
+    {"loss", "{0} / rest", 2, {"share = 0.1", "share = 0.4"}},
+    {"reset", "c / {0} / rest"},
+    {"kill", "{0}", 1},
+    {"kill", "{0}, {1}", 3},
+    {"kill", "all"},
+    {"pause", "{0}", 1},
+    {"pause", "{0}", 1},
+    {"clock", "{0}", 1, {"by = '+60s'", "by = '-60s'"}},
+    {"disk", "{0}", 1, {"trouble = 'power loss'", "trouble = 'slow'"}},
+    {"disk", "all", 2, {"trouble = 'power loss'"}},
+};
+
+Duration draw_time(Rng& rng, Duration least, Duration most) {
+  const auto grains = static_cast<std::uint64_t>(std::max(most - least, Duration()) / time_grain);
+  return least + time_grain * static_cast<Duration::rep>(rng.below(grains + 1));
+}
+
+bool stops_nodes(const experiment::Step& step) {
+  using enum experiment::Action;
+  return step.action == kill || step.action == pause || step.action == power_loss;
+}
+
+// A step cannot stop a node that is stopped already.
+bool is_clashing(const experiment::Experiment& drawn) {
+  Duration free_at{};
+  for (const experiment::Step& step : drawn.steps) {
+    if (!stops_nodes(step)) continue;
+    if (step.at < free_at) return true;
+    free_at = drawn.end_of(step) + restart_time;
+  }
+  return false;
+}
+
+// Only the first step names the leader: after a fault, a store may have none for a long time.
+std::string draw_step(const Form& form, const experiment::Experiment& so_far, Rng& rng) {
+  const bool is_first = so_far.steps.empty();
+  const Duration calm_from = so_far.length - std::min(so_far.length / 4, so_far.calm);
+  const Duration earliest = is_first ? fault_min : so_far.fault_begins() + time_grain;
+  const Duration at = draw_time(rng, earliest, is_first ? calm_from / 3 : calm_from - fault_min);
+  const Duration lasts = draw_time(rng, fault_min, form.action == "reset" ? fault_min : calm_from - at);
+  const std::uint64_t one = rng.below(so_far.nodes);
+  const std::uint64_t other = (one + 1 + rng.below(std::max(so_far.nodes - 1, 1U))) % so_far.nodes;
+  const bool hits_leader = is_first && rng.chance(0.7);
+  const std::string where = fmt::format(fmt::runtime(form.where), hits_leader ? "leader" : fmt::format("n{}", one + 1),
+                                        hits_leader ? "any" : fmt::format("n{}", other + 1));
+  return fmt::format("at = '{}'\nfor = '{}'\n{} = '{}'\n{}", duration_text(at), duration_text(lasts), form.action,
+                     where, form.details[rng.below(form.details.size())]);
+}
+
+}  // namespace
+
+std::vector<std::string> fault_names() {
+  std::vector<std::string> names;
+  for (const Form& form : forms) {
+    if (names.empty() || names.back() != form.action) names.emplace_back(form.action);
+  }
+  return names;
+}
+
+Draft without_faults(Draft draft) {
+  for (const char* key : {"step", "title"}) erase(draft.top(), key);
+  Node* expect = find(draft.top(), "expect");
+  if (expect == nullptr) return draft;
+  for (experiment::Member& keyspace : std::get<Node::Members>(expect->value)) {
+    auto* rules = std::get_if<Node::Members>(&keyspace.node.value);
+    if (rules == nullptr) continue;
+    for (const experiment::Member& rule : std::exchange(*rules, {})) {
+      const std::string value = rule.node.is_text() ? ascii_lower(std::get<std::string>(rule.node.value)) : "";
+      if (value == "never" || value == "any") rules->push_back(rule);
+      if (value == "some") rules->push_back({.key = rule.key, .node = {.value = std::string("any")}});
+    }
+  }
+  return draft;
+}
+
+Result<Draft> with_drawn_faults(Draft draft, const ScheduleOptions& options) {
+  draft.set_seed(options.seed);
+  experiment::Experiment so_far = TRY(draft.parse());
+  if (so_far.length < explored_length_min)
+    return rift::fail(Code::invalid, "the run is too short for faults; set 'length' to at least " +
+                                         duration_text(explored_length_min));
+  Rng rng(options.seed);
+  const std::uint64_t wanted = 1 + rng.below(drawn_steps_max);
+  for (int draw = 0; draw < draws_max && so_far.steps.size() < wanted; ++draw) {
+    const Form& form = forms[rng.below(std::size(forms))];
+    if (so_far.nodes < form.nodes_min || std::ranges::count(options.faults, form.action) == 0) continue;
+    draft.tables("step").push_back(TRY(experiment::parse_toml(draw_step(form, so_far, rng), "step")));
+    auto longer = draft.parse();
+    if (longer && !is_clashing(*longer) && std::ranges::all_of(longer->steps, options.is_possible)) {
+      so_far = std::move(*longer);
+    } else {
+      draft.tables("step").pop_back();
+    }
+  }
+  if (so_far.steps.empty())
+    return rift::fail(Code::invalid, "none of these faults is possible on this cluster; see rift chaos doctor");
+  std::ranges::stable_sort(draft.tables("step"), {}, [](Node step) { return *duration_at(step, "at"); });
+  return draft;
+}
+
+}  // namespace rift::chaos::search

@@ -1,0 +1,63 @@
+#include "cli/chaos/experiment_choice.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <CLI/CLI.hpp>
+
+#include "base/text.h"
+#include "chaos/experiment/built_in.h"
+#include "chaos/stores/network_choice.h"
+
+namespace rift::cli {
+
+Result<chaos::experiment::Experiment> ExperimentChoice::read() const {
+  auto found = TRY(chaos::experiment::find_experiment(name, stores));
+  if (!network.empty()) found.network = chaos::experiment::parse_network(network);
+  chaos::experiment::Settings given;
+  for (const std::string& setting : settings) {
+    const std::size_t equals = setting.find('=');
+    if (equals == std::string::npos)
+      return rift::fail(Code::invalid, "--set needs NAME=VALUE, such as --set down_after=30s");
+    for (const std::string_view value : split_list(std::string_view(setting).substr(equals + 1), ','))
+      given[setting.substr(0, equals)].emplace_back(value);
+  }
+  given.merge(found.settings);
+  found.settings = std::move(given);
+  return found;
+}
+
+std::string ExperimentChoice::flags() const {
+  std::string text = stores.empty() ? "" : " --store " + shell_word(fmt::format("{}", fmt::join(stores, ",")));
+  for (const std::string& setting : settings) text += " --set " + shell_word(setting);
+  return network.empty() ? text : text + " --network " + network;
+}
+
+void add_stores(CLI::App& verb, std::vector<std::string>& stores) {
+  verb.add_option("--store", stores,
+                  "Stores, separated by commas: rift, cassandra, consul, etcd, mongodb, postgres, redis, or the path "
+                  "of a recipe")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+}
+
+void add_experiment_choice(CLI::App& verb, ExperimentChoice& choice) {
+  verb.add_option("experiment", choice.name, "A file, or a name from `rift chaos list`")->required();
+  add_stores(verb, choice.stores);
+  verb.add_option("--set", choice.settings,
+                  "A parameter of the store, as NAME=VALUE. With down_after=2s,30s, `run` compares two variants")
+      ->allow_extra_args(false);
+  verb.add_option("--network", choice.network,
+                  "packets: a cut drops packets between network namespaces; proxies: it holds the bytes of TCP")
+      ->check(CLI::IsMember({"packets", "proxies"}));
+}
+
+Result<std::vector<chaos::stores::Plan>> prepare_plans(const chaos::experiment::Experiment& experiment,
+                                                       std::string_view on) {
+  auto plans = TRY(chaos::stores::make_plans(experiment));
+  if (on != "processes" && (plans.size() > 1 || plans.front().recipe))
+    return rift::fail(Code::invalid, "the simulator runs only RiftKV; use --on processes, or --store rift");
+  if (on != "sim") chaos::stores::choose_networks(plans);
+  return plans;
+}
+
+}  // namespace rift::cli
