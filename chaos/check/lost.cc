@@ -177,6 +177,17 @@ std::optional<std::uint64_t> find_overwriter(const Operation& added, std::span<c
   return first ? std::optional(first->second) : std::nullopt;
 }
 
+// Takes two additions to one set. A write whose outcome is unknown may take effect at any time.
+bool certainly_precedes(const Operation& first, const Operation& second) {
+  if (first.outcome == Outcome::done && first.complete < second.invoke) return true;
+  return first.value && second.expected && has_element(*second.expected, *first.value);
+}
+
+bool is_surviving_addition(const Operation& op, const std::vector<Held>& held) {
+  const auto has_it = [&op](const Held& one) { return one.value && has_element(*one.value, *op.value); };
+  return op.expected && op.value && op.outcome != Outcome::not_done && std::ranges::any_of(held, has_it);
+}
+
 }  // namespace
 
 std::vector<Loss> find_losses(std::span<const Operation> operations, std::string_view keyspace,
@@ -332,6 +343,23 @@ LostElements find_lost_elements(std::span<const Operation> operations, std::stri
   std::sort(report.lost.begin(), report.lost.end(),
             [](const LostElement& a, const LostElement& b) { return a.added < b.added; });
   return report;
+}
+
+void mark_overwritten(std::span<const Operation> operations, std::string_view keyspace, const FinalState& final_state,
+                      LostElements& elements) {
+  if (elements.lost.empty()) return;
+  for (const OfKey& set : by_key(operations, keyspace)) {
+    const std::vector<Held>& held = held_of(set.key, final_state);
+    for (const Operation* added : set.operations) {
+      const auto lost = std::ranges::lower_bound(elements.lost, added->index, {}, &LostElement::added);
+      if (lost == elements.lost.end() || lost->added != added->index) continue;
+      const auto over = std::ranges::find_if(set.operations, [&](const Operation* op) {
+        return !certainly_precedes(*op, *added) && is_surviving_addition(*op, held);
+      });
+      lost->is_overwritten = over != set.operations.end();
+      if (lost->is_overwritten && added->version.empty()) lost->overwritten_by = (*over)->index;
+    }
+  }
 }
 
 }  // namespace rift::chaos::check

@@ -85,6 +85,7 @@ struct LostElement {
   std::string key;
   std::string element;
   std::optional<std::uint64_t> overwritten_by{};  // operation index of the first write without it
+  bool is_overwritten = false;                    // see mark_overwritten()
 };
 struct LostElements {
   std::uint64_t judged = 0;
@@ -92,6 +93,12 @@ struct LostElements {
 };
 LostElements find_lost_elements(std::span<const Operation> operations, std::string_view keyspace,
                                 const FinalState& final_state);
+
+// For clients that write a set back without a condition. Marks each lost element that a surviving
+// write may have replaced: its client had read the set without the element. A durable store allows
+// that, if its reads are stale or clients race. The store itself has dropped the other elements.
+void mark_overwritten(std::span<const Operation> operations, std::string_view keyspace, const FinalState& final_state,
+                      LostElements& elements);
 
 // Compares what the counters hold at the end with the additions. Each counter must lie between its
 // acknowledged additions and these together with the unknown ones. The figures are sums of amounts.

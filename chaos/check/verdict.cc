@@ -53,10 +53,13 @@ void measure_end(const Evidence& evidence, const FinalState& end, Measured& m) {
     m.foreign = find_foreign_elements(operations, evidence.keyspace, end);
     return;
   }
+  if (evidence.has_plain_additions) mark_overwritten(operations, evidence.keyspace, end, m.elements);
   const bool is_ordered = evidence.mode == Mode::cp || evidence.atomic;
   if (!evidence.has_versions) {
     m.lost = find_undone_writes(operations, evidence.keyspace, end);
-    for (const LostElement& lost : m.elements.lost) m.lost.lost.push_back(lost.added);
+    for (const LostElement& lost : m.elements.lost) {
+      if (!lost.is_overwritten) m.lost.lost.push_back(lost.added);
+    }
     std::ranges::sort(m.lost.lost);
   } else if (is_ordered) {
     m.lost = find_lost_writes(operations, evidence.keyspace, end);

@@ -38,6 +38,8 @@ struct Evidence {
   Mode mode = Mode::cp;
   // If false, only the values in the final state can show that a write was lost.
   bool has_versions = true;
+  // Clients add to sets or lists by a read and a write without a condition.
+  bool has_plain_additions = false;
   Expiry expiry = Expiry::prompt;
   // ap: each key is a linearizable register, as in a cp keyspace.
   bool atomic = false;

@@ -1,6 +1,7 @@
 // Carts and lists: one value that clients read, extend and write back. In a cp keyspace they write
 // on the condition that nobody has changed it, and try again with what they then find. With
-// siblings they unite all values and hand the context back. To a set they only add.
+// siblings they unite all values and hand the context back. To a set they only add. Shoppers
+// write without a condition in every keyspace.
 #include <array>
 
 #include <fmt/core.h>
@@ -16,6 +17,8 @@ constexpr std::array goods = {"milk",   "tea",    "bread", "apples", "rice",  "e
 constexpr double elements_per_document = 8;
 constexpr int tries_max = 5;
 constexpr std::uint64_t closed_carts_max = 8;
+// Few, because only the last writes of a cart can prove that the store has dropped them.
+constexpr std::uint64_t shopper_additions_max = 3;
 
 std::uint64_t first_open_document(const Clients& clients, Time time) {
   const double additions = to_seconds(time.time_since_epoch()) * clients.rate * clients.write_share;
@@ -33,16 +36,31 @@ struct Addition {
   Clients clients;
   std::string key;
   std::string element;
+  bool is_conditional = false;
   int tries = 0;
+
+  // An Action::Next.
+  std::optional<caller::Operation> operator()(const Response& response, history::Operation& record) {
+    history::note_outcome(record, response);
+    const bool has_read = tries == 0;
+    if (has_read && record.outcome != Outcome::done) {  // nothing was written
+      record.outcome = Outcome::not_done;
+      return std::nullopt;
+    }
+    const bool has_lost_race = !has_read && record.code == Code::condition_failed && tries < tries_max;
+    if (!has_read && !has_lost_race) return std::nullopt;
+    // A sibling replaces nothing that its writer had not seen.
+    if (clients.merge == topology::Merge::lww) record.expected = history::value_in(response).value_or(history::Text());
+    return write(response);
+  }
 
   caller::Operation write(const Response& read) {
     ++tries;
     const history::Value document = history::value_in(read);
-    const bool is_ordered = clients.mode == Mode::cp;
-    caller::Operation request = request_of(clients, is_ordered ? Verb::cas : Verb::put, key);
+    caller::Operation request = request_of(clients, is_conditional ? Verb::cas : Verb::put, key);
     request.value = Bytes(document && !document->empty() ? document->str() + ' ' + element : element);
     if (read.collection) request.operands.ensure().context = read.collection->context;
-    if (is_ordered) {
+    if (is_conditional) {
       request.condition.kind = document ? Condition::Kind::value : Condition::Kind::absent;
       if (document) request.condition.value = Bytes(document->str());
     }
@@ -78,20 +96,34 @@ Action draw_element(const Clients& clients, Client& client, Time scheduled, bool
     action.request.operands.ensure().elements = {Bytes(element)};
     return action;
   }
-  const auto addition = std::make_shared<Addition>(Addition{.clients = clients, .key = key, .element = element});
-  action.next = [addition](const Response& response, history::Operation& record) -> std::optional<caller::Operation> {
-    history::note_outcome(record, response);
-    const bool has_read = addition->tries == 0;
-    if (has_read && record.outcome != Outcome::done) {  // nothing was written
-      record.outcome = Outcome::not_done;
-      return std::nullopt;
-    }
-    const bool has_lost_race = !has_read && record.code == Code::condition_failed && addition->tries < tries_max;
-    if (!has_read && !has_lost_race) return std::nullopt;
-    // A sibling replaces nothing that its writer had not seen.
-    if (addition->clients.merge == topology::Merge::lww)
-      record.expected = history::value_in(response).value_or(history::Text());
-    return addition->write(response);
+  action.next =
+      Addition{.clients = clients, .key = key, .element = element, .is_conditional = clients.mode == Mode::cp};
+  return action;
+}
+
+// The additions to one cart never overlap, so a linearizable store loses none of them. A shopper
+// does not wait for a slow or unknown write, but takes a new cart: every store gets the same load.
+Action draw_shopper(const Clients& clients, Client& client) {
+  Client::Cart& cart = client.cart;
+  const bool is_read = !client.rng.chance(clients.write_share);
+  if (!is_read && (!cart.is_settled || cart.additions == shopper_additions_max)) cart = {.number = cart.number + 1};
+  const std::string key = fmt::format("cart:{}-{}", client.id, cart.number);
+  Action action = single(clients, client, request_of(clients, Verb::get, key));
+  if (is_read) return action;
+  const std::string good = good_of((cart.number * shopper_additions_max + cart.additions++) % goods.size());
+  Addition addition{
+      .clients = clients, .key = key, .element = fmt::format("{}.{}.{}", good, client.id, client.sequence)};
+  cart.is_settled = false;
+  action.record.kind = history::Kind::add;
+  action.record.value = addition.element;
+  action.record.level = clients.level;
+  // The writes of a cp keyspace must be linearizable even if its other reads are at level one.
+  if (clients.mode == Mode::cp) action.request.level = Level::majority;
+  action.next = [&cart, number = cart.number, addition = std::move(addition)](const Response& response,
+                                                                              history::Operation& record) mutable {
+    auto next = addition(response, record);
+    if (!next && cart.number == number) cart.is_settled = record.outcome != Outcome::unknown;
+    return next;
   };
   return action;
 }

@@ -1,5 +1,7 @@
 #include "chaos/load/load.h"
 
+#include <algorithm>
+
 #include "base/assert.h"
 #include "history/record.h"
 
@@ -38,6 +40,13 @@ std::uint64_t LoadOptions::client_count() const {
   return keyspaces.size() * (nodes.size() * clients_per_node + roaming_clients);
 }
 
+bool LoadOptions::has_plain_additions(std::string_view keyspace) const {
+  const auto clients = std::ranges::find(keyspaces, keyspace, &Clients::keyspace);
+  if (clients == keyspaces.end()) return false;
+  const bool is_shared = workload == Workload::cart || workload == Workload::append;
+  return workload == Workload::shopper || (is_shared && clients->mode == Mode::ap);
+}
+
 Result<std::unique_ptr<Load>> Load::create(const LoadOptions& options, Recorder& recorder, Store& store) {
   TRY(options.validate());
   return std::unique_ptr<Load>(new Load(options, recorder, store));
@@ -63,7 +72,7 @@ Load::Load(const LoadOptions& options, Recorder& recorder, Store& store)
       workers_.push_back(std::move(worker));
     };
     for (const NodeId node : options_.nodes) {
-      for (std::uint32_t i = 0; i < options_.clients_per_node; ++i) add(node, false);
+      for (std::uint32_t i = 0; i < options_.clients_per_node; ++i) add(node, options_.workload == Workload::shopper);
     }
     for (std::uint32_t i = 0; i < options_.roaming_clients; ++i) add(options_.nodes.front(), true);
   }

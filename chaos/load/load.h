@@ -32,7 +32,8 @@ struct LoadOptions {
   Duration length = std::chrono::seconds(35);  // counted from time 0
   std::uint64_t first_client = 1;              // unique among the loads of a run
   Result<void> validate() const;
-  std::uint64_t client_count() const;  // in all keyspaces
+  std::uint64_t client_count() const;                         // in all keyspaces
+  bool has_plain_additions(std::string_view keyspace) const;  // as in check::Evidence
 };
 
 class Load {

@@ -26,6 +26,7 @@ constexpr Entry entries[] = {
     {Workload::lock, "lock", "clients acquire a lock, hold it briefly and release it"},
     {Workload::session, "session", "clients write keys with a TTL and read them back"},
     {Workload::deletion, "delete", "clients write keys, delete them and check whether they reappear"},
+    {Workload::shopper, "shopper", "each client fills its own carts through random nodes, with plain reads and writes"},
 };
 
 }  // namespace
@@ -109,6 +110,8 @@ Action next_action(Workload workload, const Clients& clients, Client& client, Ti
       return draw_session(clients, client);
     case Workload::deletion:
       return draw_deletion(clients, client);
+    case Workload::shopper:
+      return draw_shopper(clients, client);
   }
   return {};
 }

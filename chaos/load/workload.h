@@ -33,6 +33,7 @@ enum class Workload : std::uint8_t {
   lock,      // hold a lock for a moment, with its fence
   session,   // write keys with a time to live, and look whether they are there
   deletion,  // write keys, delete them, and look whether they return
+  shopper,   // fill a cart of one's own through random nodes, with plain reads and writes
 };
 std::string_view to_string(Workload workload);  // "register", "cas", "cart", ...
 std::optional<Workload> parse_workload(std::string_view text);
@@ -83,6 +84,13 @@ struct Client {
   std::map<std::string, history::Value> seen{};  // the last value of each key that it saw
   // Keys that it works on: sessions, deletions, locks.
   std::vector<std::string> own{};
+  // The current cart of a shopper.
+  struct Cart {
+    std::uint64_t number = 0;
+    std::uint64_t additions = 0;
+    bool is_settled = false;  // no addition can still take effect
+  };
+  Cart cart{};
 };
 
 struct Action {
@@ -110,6 +118,7 @@ Action single(const Clients& clients, const Client& client, caller::Operation re
 
 Action draw_register(const Clients& clients, Client& client, Time scheduled, bool is_still);
 Action draw_element(const Clients& clients, Client& client, Time scheduled, bool is_list);
+Action draw_shopper(const Clients& clients, Client& client);
 Action draw_counter(const Clients& clients, Client& client);
 Action draw_stock(const Clients& clients, Client& client, Time scheduled);
 Action draw_wallet(const Clients& clients, Client& client);

@@ -15,5 +15,7 @@ std::string comparison_html(std::span<const Story> stories);
 // Schema: docs/schemas/results.json. `rows` has the rows of all runs, and `runs` their faults.
 std::string comparison_json(std::span<const Story> stories);
 std::string comparison_markdown(std::span<const Story> stories);
+// One self-contained picture: who led when, and the service and the lost writes of each entry.
+std::string comparison_svg(std::span<const Story> stories);
 
 }  // namespace rift::chaos::report

@@ -26,8 +26,9 @@ struct Deed {
 };
 
 enum class Cause : std::uint8_t {
-  partition,  // a cut separated the two writers, or the only known writer from the majority
-  race,       // no fault came between the two writers
+  partition,    // a cut separated the two writers, or the only known writer from the majority
+  race,         // no fault came between the two writers
+  two_leaders,  // no cut explains it, but two nodes were leading when it was acknowledged
   unknown,
 };
 
@@ -49,6 +50,7 @@ struct Loss {
   std::string excerpt{};
   std::string winner_excerpt{};
   Cause cause = Cause::unknown;
+  bool is_overwritten = false;  // as in check::LostElement
 };
 
 struct OldRead {
@@ -71,8 +73,10 @@ struct Toll {
   std::uint64_t values = 0;
   std::uint64_t to_partition = 0;
   std::uint64_t to_races = 0;
+  std::uint64_t to_two_leaders = 0;
+  std::uint64_t overwritten = 0;  // among the items, whatever the cause
   std::uint64_t total() const { return items + values; }
-  std::uint64_t unexplained() const { return total() - to_partition - to_races; }
+  std::uint64_t unexplained() const { return total() - to_partition - to_races - to_two_leaders; }
 };
 
 struct Costs {

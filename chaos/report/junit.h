@@ -18,9 +18,10 @@ struct TestCase {
   Duration length{};
   // INCONCLUSIVE, SKIPPED and NOT SHOWN are failures. Otherwise they are skipped tests.
   bool is_strict = false;
+  std::string output{};  // of the application
 };
 
-// One for each row, named after its keyspace.
+// One for each row, named after its keyspace, and "application" if that has a verdict.
 std::vector<TestCase> test_cases(const Story& story);
 std::string junit(const std::string& title, std::span<const TestCase> cases);
 

@@ -38,15 +38,17 @@ struct Story {
   std::vector<experiment::Leader> leaders;          // ordered by time; may be empty
   std::vector<experiment::InjectedFault> injected;  // the faults, in order
   std::vector<experiment::Moment> moments;          // thinned out: the most hints in each time step
+  std::vector<experiment::LeaderClaim> claims;
+  std::string why_inconclusive;  // as in check::Evidence
 
   // False if no fault left a part of the nodes without service, or the run broke off before that.
   bool has_sides() const { return !timeline.majority.empty() && !timeline.minority.empty(); }
   // Whether the sides are those of one cut of the network. Else they are the nodes that some fault
   // has hit, and the others.
   bool was_split() const;
-  // Whether all rows are levels of a store other than RiftKV.
+  // Whether the run has tested only a store other than RiftKV.
   bool is_of_other_store() const;
-  std::string store() const;  // "RiftKV", "etcd"; fit for a terminal
+  std::string store() const;  // "RiftKV", "etcd", "Redis (down_after=30s)"; fit for a terminal
   std::string row_noun() const { return is_of_other_store() ? "level" : "keyspace"; }
   // `row` must be an element of results.rows.
   const Costs& costs_of(const check::Row& row) const;
