@@ -26,6 +26,14 @@ class Request:
     expected: str | None = None
     delta: int = 0
     ttl_ms: int | None = None
+    final: bool = False  # a read of the final state, which must be the store's strongest
+
+
+@dataclasses.dataclass(frozen=True)
+class Granted:
+    """`lock` may return this, with a fencing token that grows with each grant."""
+
+    token: int
 
 
 class NotDone(Exception):
@@ -40,13 +48,26 @@ def ports(variable: str) -> list[int]:
     return [int(port) for port in os.environ[variable].split()]
 
 
+def endpoints(variable: str) -> list[tuple[str, int]]:
+    """Returns the host and the port of each node, from a variable ENDPOINTS_p."""
+    pairs = (endpoint.rsplit(":", 1) for endpoint in os.environ[variable].split())
+    return [(host, int(port)) for host, port in pairs]
+
+
+def own_endpoint(variable: str) -> tuple[str, int]:
+    return endpoints(variable)[int(os.environ["NODE"]) - 1]
+
+
 def outcome(client: object, message: dict[str, Any], had_no_effect: Callable[[Exception], bool]) -> dict[str, Any]:
     try:
         if not hasattr(client, message["f"]):
             raise NotDone("unsupported")
         names = {field.name for field in dataclasses.fields(Request)}
         request = Request(**{name: value for name, value in message.items() if name in names})
-        return {"type": "ok", "value": getattr(client, message["f"])(request)}
+        value = getattr(client, message["f"])(request)
+        if isinstance(value, Granted):
+            return {"type": "ok", "value": None, "token": value.token}
+        return {"type": "ok", "value": value}
     except Mismatch as mismatch:
         return {"type": "fail", "error": "condition", **({"value": mismatch.args[0]} if mismatch.args else {})}
     except NotDone as refusal:
