@@ -69,7 +69,8 @@ struct CommandExit {
 struct Inquiry {
   const topology::KeyspaceSpec& keyspace;
   const history::History& history;
-  Duration settle_limit;                  // how long replicas that promise to converge may still take
+  // How long replicas that promise to converge may still take.
+  Duration settle_limit;
   std::set<std::string> self_reported{};  // keys that the store may not know; see ProgramHistory
 };
 

@@ -1,5 +1,5 @@
-// Network namespaces for a packet network (packet_net.h), made by system calls alone. Each host is a
-// namespace with one veth device, whose other end only this program reads and writes.
+// Network namespaces for a packet network (packet_net.h), made by system calls alone. Each host is
+// a namespace with one veth device, whose other end only this program reads and writes.
 //
 // The addresses are from the loopback range, and the devices route them (route_localnet). So an
 // address that outlives its run, in a log or a kept cluster, never leads to another machine.

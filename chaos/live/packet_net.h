@@ -1,5 +1,5 @@
-// PacketNet: a link layer of real packets. Each node has a network namespace (namespaces.h), and one
-// thread carries the packets between them through a PacketSwitch. A cut drops packets of every
+// PacketNet: a link layer of real packets. Each node has a network namespace (namespaces.h), and
+// one thread carries the packets between them through a PacketSwitch. A cut drops packets of every
 // protocol, and the heal resets nothing. Any thread.
 #pragma once
 

@@ -1,5 +1,5 @@
-// PacketSwitch: decides which packets of a packet network pass, and when. It has no clock, thread or
-// I/O; packet_net.h supplies them. The packets of one directed link keep their order.
+// PacketSwitch: decides which packets of a packet network pass, and when. It has no clock, thread
+// or I/O; packet_net.h supplies them. The packets of one directed link keep their order.
 #pragma once
 
 #include <deque>

@@ -31,7 +31,8 @@ class Programs {
   explicit Programs(Options options) : options_(std::move(options)) {}
 
   struct Load {
-    std::string command;                      // with the placeholders of docs/guides/test-your-program.md
+    // With the placeholders of docs/guides/test-your-program.md.
+    std::string command;
     std::map<NodeId, std::string> endpoints;  // empty strings on another store
     std::string keyspace{};                   // of operations that name none; may be empty
     // Needed for {redis}: the nodes' Redis ports, and the keyspaces by database number.

@@ -33,7 +33,8 @@ struct Recipe {
   std::vector<std::string> ports;
   std::string user;  // of the nodes, if this program runs as root
   Duration start_limit = std::chrono::seconds(120);
-  bool ends_with_reads = false;                    // the final state comes from reads, not from dumps
+  // The final state comes from reads, not from dumps.
+  bool ends_with_reads = false;
   std::map<std::string, std::string> environment;  // for the user's commands; a shell expands it
   std::vector<StoreLevel> levels;
   // Shell commands.

@@ -17,7 +17,8 @@ experiment::Outcome unjudged(const experiment::Experiment& experiment, Verdict v
   experiment::Outcome outcome;
   outcome.timeline.end = Time(experiment.length);
   if (!experiment.hooks.check.empty()) {
-    const std::size_t line_end = std::min(why.find('\n'), why.size());  // a command's stderr follows
+    // A command's stderr follows.
+    const std::size_t line_end = std::min(why.find('\n'), why.size());
     outcome.results.application = {.verdict = verdict,
                                    .reasons = {why.substr(0, line_end)},
                                    .command = experiment.hooks.check,
