@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "chaos/lab/sim/scenario.h"
 #include "chaos/lab_host/gate.h"
+#include "chaos/live/packet.h"
 #include "chaos/record/redis_dialogue.h"
 #include "chaos/stores/protocol.h"
 #include "chaos/stores/recipe.h"
@@ -26,6 +27,17 @@ Seeds recipe_seeds() {
   }
   return seeds;
 }
+
+bool packets(ByteView bytes) {
+  std::string packet(bytes);
+  if (!chaos::live::destination_of(packet)) return false;
+  chaos::live::translate_alias(packet);
+  const auto segment = chaos::live::tcp_segment_of(packet);
+  if (segment) ASSERT(chaos::live::tcp_segment_of(chaos::live::reset_for(*segment))->to_port == segment->from_port);
+  return true;
+}
+
+Seeds packet_seeds() { return {chaos::live::reset_for({.from_address = 0x7f4d0001, .to_address = 0x7f4d0002})}; }
 
 // The id of the reply chooses the request.
 bool store_replies(ByteView line) {
@@ -158,6 +170,7 @@ Seeds pair_file_seeds() {
 
 std::vector<Target> tool_targets() {
   return {{"recipes", recipes, recipe_seeds, slow_target_runs},
+          {"packets", packets, packet_seeds},
           {"store_replies", store_replies, store_reply_seeds},
           {"lab_links", lab_links, lab_link_seeds},
           {"lab_requests", lab_requests, lab_request_seeds},

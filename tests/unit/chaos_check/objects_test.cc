@@ -165,5 +165,16 @@ TEST(TimesToLive, ExcuseNoOldValue) {
   expect_yes(object_finding({expiring(write("a", {0, 10}), 50), cas({}, "b", {100, 110}), read("b", {120, 130})}));
 }
 
+TEST(FencingTokens, MustGrowEvenIfLeasesOverlap) {
+  const Operation first = lock("a", 5, {0, 10}, 2000);
+  const auto after_first = [&](const Operation& second) {
+    return check_fencing_tokens("k", std::vector{&first, &second}).answer;
+  };
+  EXPECT_EQ(after_first(lock("b", 6, {20, 30}, 2000)), Linearizable::yes);
+  EXPECT_EQ(after_first(lock("b", 4, {5, 30}, 2000)), Linearizable::yes);
+  EXPECT_EQ(after_first(lock("b", 4, {20, 30}, 2000)), Linearizable::no);
+  EXPECT_EQ(after_first(lock("b", 5, {20, 30}, 2000)), Linearizable::no);
+}
+
 }  // namespace
 }  // namespace rift::chaos::check

@@ -71,7 +71,7 @@ class MemorySystem final : public RiftSystem {
     Effect effect;
     if (const auto* cut = std::get_if<fault::Cut>(&one->fault)) {
       for (const fault::Link& link : cut->links())
-        effect.links.push_back({.from = link.from, .to = link.to, .bytes_held = 1, .connections = 0});
+        effect.links.push_back({.from = link.from, .to = link.to, .bytes_held = bytes_held, .connections = 0});
     } else {
       effect.proofs.push_back({.what = std::string(fault::name_of(one->fault)), .count = 1});
     }
@@ -107,6 +107,13 @@ class MemorySystem final : public RiftSystem {
     return {};
   }
   Result<std::vector<ProgramHistory>> stop_programs() override { return recorded; }
+  Result<void> start_hook(CommandRole role) override {
+    commands.emplace_back(role == CommandRole::setup ? "setup" : "check");
+    if (const auto status = role == CommandRole::setup ? 0 : check_status)
+      exits.push_back({.role = role, .status = *status});
+    return {};
+  }
+  std::vector<CommandExit> take_exits() override { return std::exchange(exits, {}); }
 
   // The leader of every cp keyspace.
   std::optional<NodeId> leader = NodeId(1);
@@ -124,6 +131,9 @@ class MemorySystem final : public RiftSystem {
   bool runs_programs = false;
   std::vector<std::string> commands;
   std::vector<ProgramHistory> recorded;
+  std::optional<int> check_status = 0;  // nothing: the check never ends
+  std::vector<CommandExit> exits;
+  std::uint64_t bytes_held = 1;  // by each link of a cut
   std::vector<Begun> begun;
   std::optional<Time> sampling_since;
 

@@ -47,18 +47,18 @@ class ProgramsTest : public ::testing::Test {
   }
 
   cluster::test::Folder folder_;
-  Programs programs_{folder_.path()};
+  Programs programs_{{.folder = folder_.path(), .shared_dir = folder_.path() + "/shared"}};
 };
 
 TEST_F(ProgramsTest, RunOnceForEachNodeAndMayPrintTheirHistory) {
   start(R"(echo I begin; echo '{"level":"info"}'; echo )" + put("{node}.{endpoint}") + "; echo and go on");
   EXPECT_EQ(programs_.count_operations(), 2U);
   EXPECT_EQ(programs_.count_operations(), 2U) << "no line counts twice";
-  const auto histories = programs_.stop();
+  const auto histories = programs_.stop(Time());
   ASSERT_TRUE(histories.has_value()) << histories.error().detail;
   ASSERT_EQ(histories->size(), 2U);
   for (std::size_t i = 0; i < 2; ++i) {
-    const history::Operation& op = (*histories)[i].operations.at(0);
+    const history::Operation& op = (*histories)[i].history.operations.at(0);
     const NodeId node(static_cast<std::uint32_t>(i) + 1);
     EXPECT_EQ(op.value, to_string(node) + ".host:" + std::to_string(i + 1));
     EXPECT_EQ(op.node, node);
@@ -68,21 +68,21 @@ TEST_F(ProgramsTest, RunOnceForEachNodeAndMayPrintTheirHistory) {
 
 TEST_F(ProgramsTest, MayWriteTheirHistoryWhereTheSdkDoes) {
   start("echo " + put("tea") + " > \"$RIFT_HISTORY\"; test \"$RIFT_ENDPOINTS\" = {endpoint}");
-  const auto histories = programs_.stop();
+  const auto histories = programs_.stop(Time());
   ASSERT_TRUE(histories.has_value()) << histories.error().detail;
   EXPECT_EQ(histories->size(), 2U);
 }
 
 TEST_F(ProgramsTest, CountOnlyWhatTheyPrintOfAKeyThatTheSdkHasRecordedToo) {
   start("echo " + put("recorded") + " > \"$RIFT_HISTORY\"; echo " + put("printed"));
-  const auto histories = MUST(programs_.stop());
+  const auto histories = MUST(programs_.stop(Time()));
   ASSERT_EQ(histories.size(), 2U);
-  for (const history::History& history : histories) EXPECT_EQ(history.operations.at(0).value, "printed");
+  for (const auto& one : histories) EXPECT_EQ(one.history.operations.at(0).value, "printed");
 }
 
 TEST_F(ProgramsTest, AreAnErrorIfTheirOutputWasBuffered) {
   start("echo " + put("tea") + R"(; printf '{"process":1,"ty')");
-  const auto histories = programs_.stop();
+  const auto histories = programs_.stop(Time());
   ASSERT_FALSE(histories.has_value());
   EXPECT_THAT(histories.error().detail, HasSubstr("flush after each line"));
 }
@@ -93,28 +93,28 @@ TEST_F(ProgramsTest, GetTimeToPrintTheirLastLines) {
   std::ofstream(script) << "last() { sleep 0.3; echo " << put("tea") << "; exit; }\ntrap last TERM\ntouch "
                         << folder_.path() << "/$1.done\nwhile :; do sleep 0.05; done\n";
   start("sh " + script + " {node}");
-  const auto histories = programs_.stop();
+  const auto histories = programs_.stop(Time());
   ASSERT_TRUE(histories.has_value()) << histories.error().detail;
   EXPECT_EQ(histories->size(), 2U);
 }
 
 TEST_F(ProgramsTest, MayBeEndedInTheMiddleOfALineOfTheSdk) {
   start("(echo " + put("tea") + R"(; printf '{"process":1,"ty') > "$RIFT_HISTORY")");
-  const auto histories = programs_.stop();
+  const auto histories = programs_.stop(Time());
   ASSERT_TRUE(histories.has_value()) << histories.error().detail;
-  EXPECT_EQ(histories->at(0).operations.size(), 1U);
+  EXPECT_EQ(histories->at(0).history.operations.size(), 1U);
 }
 
 TEST_F(ProgramsTest, AreNamedWithTheLineThatIsWrong) {
   start("echo " + put("tea") + R"(; echo '{"process":1,"f":"write"}')");
-  const auto histories = programs_.stop();
+  const auto histories = programs_.stop(Time());
   ASSERT_FALSE(histories.has_value());
   EXPECT_THAT(histories.error().detail, HasSubstr("program-1-n1.out: line 2: "));
 }
 
 TEST_F(ProgramsTest, AreAnErrorIfNoneRecordsAnything) {
   start("echo I do nothing");
-  const auto histories = programs_.stop();
+  const auto histories = programs_.stop(Time());
   ASSERT_FALSE(histories.has_value());
   EXPECT_THAT(histories.error().detail, HasSubstr("the programs recorded no operations; their output is in "));
 }
@@ -129,7 +129,7 @@ TEST_F(ProgramsTest, HaveBegunWhenEachHasAnOperation) {
 }
 
 TEST_F(ProgramsTest, NeedOneOperationByTheStartLimit) {
-  Programs late(folder_.path(), Duration::zero());
+  Programs late({.folder = folder_.path(), .shared_dir = folder_.path() + "/shared", .start_limit = {}});
   MUST(late.start(load_of("sleep 1000")));
   const auto silent = late.check();
   ASSERT_FALSE(silent.has_value());
@@ -151,7 +151,7 @@ TEST_F(ProgramsTest, EndWithAllThatTheyHaveStarted) {
   // That of n2 leaves its process group.
   start("$([ {node} = n1 ] || echo setsid) sleep 1000 & echo $! > " + folder_.path() + "/{node}.pid; echo " +
         put("tea"));
-  ASSERT_TRUE(programs_.stop().has_value());
+  ASSERT_TRUE(programs_.stop(Time()).has_value());
   for (const char* node : {"n1.pid", "n2.pid"}) {
     const std::string stat = "/proc/" + std::to_string(std::stoi(folder_.read(node))) + "/stat";
     // Gone, or a zombie that nobody has waited for.

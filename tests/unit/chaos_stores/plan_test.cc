@@ -37,6 +37,22 @@ TEST(StorePlan, LevelsHaveExpectationsOfTheirOwn) {
   EXPECT_THAT(plans_of("store = 'etcd, etcd'").error().detail, HasSubstr("two stores"));
 }
 
+TEST(StorePlan, EachCombinationOfSettingsIsAVariant) {
+  const std::string both = "store = 'rift,redis'\n[set]\n";
+  const auto plans = MUST(plans_of(both + "down_after = '2s, 30s'\nmin_replicas = 1"));
+  ASSERT_EQ(plans.size(), 3U);
+  EXPECT_EQ(plans[2].name(), "redis@down_after=30s,min_replicas=1");
+  EXPECT_THAT(plans[2].recipe->failure_timeout, HasSubstr("30s"));
+  const std::pair<std::string, std::string> refused[] = {
+      {"down = '2s'", "the chosen stores have down_after"},
+      {"down_after = 30", "use a duration"},
+      {"min_replicas = 'x'", "use a whole number"},
+      {"down_after = '../x'", "letters, digits"},
+      {"down_after = ''", "letters, digits"},
+      {"down_after = '1s,2s,3s,4s,5s,6s'\nmin_replicas = '0,1,2'", "more than 16 variants"}};
+  for (const auto& [line, cause] : refused) EXPECT_THAT(plans_of(both + line).error().detail, HasSubstr(cause));
+}
+
 TEST(StorePlan, ARedisKeyspaceRepeatsTheFaultsOfTheFirstRun) {
   const fault::Fault cut = fault::Cut{.groups = {{NodeId(3)}, {NodeId(1), NodeId(2)}}};
   experiment::Outcome first;

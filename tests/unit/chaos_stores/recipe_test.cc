@@ -22,6 +22,11 @@ level = [{name = "one", promises = []}])";
       {R"(["s"])", "[]", "needs 'start'"},
       {R"("a")", R"("a", "a")", "empty or repeated"},
       {R"("a")", R"("a-b")", "a port needs a name"},
+      {R"(ports = ["a"])", "networks = ['proxies']", "needs 'ports'"},
+      {"title", "networks = ['udp']\ntitle", "'networks' may list"},
+      {"title", "parameters.a = '$(x)'\ntitle", "the default of a needs"},
+      {"title", "environment.'a;b' = ''\ntitle", "a name in [environment]"},
+      {"[]", "['linearizable'], mode = 'ap'", "clients overwrite each other"},
       {"one", "../x", "a level needs a name"},
       {"[]", R"(["fast"])", "a level needs 'promises'"},
       {", promises = []", "", "a level needs 'promises'"},
@@ -35,7 +40,7 @@ level = [{name = "one", promises = []}])";
 
 TEST(Recipe, AnUnknownNameListsTheBuiltInOnes) {
   EXPECT_EQ(MUST(find_recipe("MongoDB")).name, "mongodb");
-  EXPECT_THAT(find_recipe("ectd").error().detail, HasSubstr("etcd, mongodb, redis"));
+  EXPECT_THAT(find_recipe("ectd").error().detail, HasSubstr("etcd, mongodb, postgres, redis"));
 }
 
 }  // namespace
