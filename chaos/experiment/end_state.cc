@@ -169,7 +169,7 @@ class ValueReader {
     system_.store().submit({.client = reader_client, .node = node, .request = std::move(request)},
                            [this, key](const Response& response, Time) {
                              --open_;
-                             if (response.outcome != Outcome::done) {
+                             if (response.outcome != rift::Outcome::done) {
                                trouble_ = "final read of " + key + ": " + response.why;
                                to_read_.push_back(key);
                              }
