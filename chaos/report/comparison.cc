@@ -2,15 +2,20 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text.h"
+#include "chaos/report/application.h"
 #include "chaos/report/columns.h"
+#include "chaos/report/conditions.h"
 #include "chaos/report/figures.h"
 #include "chaos/report/html_parts.h"
 #include "chaos/report/latency_table.h"
+#include "chaos/report/leadership.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::report {
@@ -49,8 +54,8 @@ Cells compared_heads() {
 std::string comparison_note() {
   return fmt::format(
       "Write outage: the longest time in which the majority side served no write. Minority reads and writes: the share "
-      "served. {} {}",
-      figures_note, lower_bound_note);
+      "served. {} {} {}",
+      figures_note, lower_bound_note, overwritten_note);
 }
 
 std::string level_of(const check::Row& row) {
@@ -66,18 +71,71 @@ std::string promise_text(const Promise& promise) {
   return fmt::format("{} ({})", to_string(promise.seen), promise.is_made ? "guaranteed" : "not guaranteed");
 }
 
+// " (12 overwritten)", or nothing.
+std::string overwritten_remark(const Costs& costs) {
+  return costs.toll && costs.toll->overwritten > 0 ? fmt::format(" ({} overwritten)", grouped(costs.toll->overwritten))
+                                                   : "";
+}
+
+Cells condition_heads() { return {"store", "version", "failure timeout", "network", "measured faults", "warning"}; }
+
+// In the order of condition_heads(). `quote` makes text of any bytes.
+Cells condition_cells(const Story& story, std::string (*quote)(const std::string&)) {
+  const check::Subject& subject = story.results.subject;
+  Cells cells{story.store(),           subject.version,
+              subject.failure_timeout, std::string(tell_network(subject).empty() ? "" : to_string(subject.network)),
+              tell_fault_time(story),  story.why_inconclusive};
+  for (std::string& cell : cells) cell = cell.empty() ? "-" : quote(on_one_line(cell));
+  return cells;
+}
+
+// An application has a verdict, but no figures.
+Cells application_cells(Cells name_and_verdict) {
+  name_and_verdict.resize(compared_heads().size(), "-");
+  return name_and_verdict;
+}
+
+// The line above the levels of a store, for a terminal.
+std::string store_line(const Story& story) {
+  std::string line = story.store() + ": " + tell_fault_time(story);
+  if (!tell_network(story.results.subject).empty())
+    line += fmt::format(" ({})", to_string(story.results.subject.network));
+  if (!story.why_inconclusive.empty()) line += "; see the warning below";
+  return wrapped(line, comparison_width, 4) + '\n';
+}
+
+// Tells each network once.
+std::set<std::string> tell_networks(std::span<const Story> stories) {
+  std::set<std::string> told;
+  for (const Story& story : stories) told.insert(tell_network(story.results.subject));
+  told.erase("");
+  return told;
+}
+
+// The other conditions, and the leaders.
+std::vector<std::string> tell_run(const Story& story) {
+  std::vector<std::string> told = tell_conditions(story);
+  std::erase(told, tell_network(story.results.subject));
+  for (std::string& sentence : tell_leadership(story)) told.push_back(std::move(sentence));
+  return told;
+}
+
 // The sentences about one run, for a terminal.
-std::string run_text(const Story& story) {
+std::string run_text(const Story& story, const TableOptions& options) {
   const Summary summary = summarize(story);
   std::string text = '\n' + wrapped(story.store() + ": " + summary.opening, comparison_width, 2) + '\n';
+  for (const std::string& told : tell_run(story)) text += "  " + wrapped(told, comparison_width - 2, 2) + '\n';
   for (std::size_t i = 0; i < summary.parts.size(); ++i) {
     const check::Row& row = story.results.rows[i];
     std::string told = fmt::format("- {}: {}", level_of(row), summary.parts[i].text);
     for (const Guarantee guarantee : compared_guarantees)
       told += fmt::format(" {}: {}.", name_of(guarantee), promise_text(promise_of(story, i, guarantee)));
-    for (const std::string& reason : row.reasons) told += fmt::format(" {}.", capitalized(printable(reason)));
+    for (const std::string& reason : row.reasons) {
+      if (reason != story.why_inconclusive) told += fmt::format(" {}.", capitalized(printable(reason)));
+    }
     text += wrapped(told, comparison_width, 2) + '\n';
   }
+  text += application_text(story, options);
   const std::string latencies = latency_table(story);
   return latencies.empty() ? text : text + '\n' + latencies;
 }
@@ -87,6 +145,7 @@ std::string compared_rows_html(const Story& story) {
   for (std::size_t i = 0; i < story.results.rows.size(); ++i) {
     const check::Row& row = story.results.rows[i];
     Cells cells = compared_cells(story, row);
+    cells.back() += overwritten_remark(story.costs_of(row));
     if (const Loss* loss = story.costs_of(row).example())
       cells.back() += fmt::format("<small>{}: {}</small>", escaped(thing(loss->key), 24), escaped(name_of(*loss), 24));
     cells.insert(cells.begin(),
@@ -97,13 +156,16 @@ std::string compared_rows_html(const Story& story) {
     }
     rows += row_html(cells);
   }
+  if (const auto& application = story.results.application)
+    rows += row_html(
+        application_cells({escaped(story.store()) + "<small>application</small>", chip_html(application->verdict)}));
   return rows;
 }
 
 std::string markdown_text(const std::string& text) {
   std::string out;
-  for (const char c : printable(on_one_line(text), settings_bytes_max)) {
-    if (std::string_view("\\`*_[]|").find(c) != std::string_view::npos) out += '\\';
+  for (const char c : printable(on_one_line(text), 2 * settings_bytes_max)) {
+    if (std::string_view("\\`*_[]|~{").find(c) != std::string_view::npos) out += '\\';
     out += c == '<' ? "&lt;" : c == '&' ? "&amp;" : std::string(1, c);
   }
   return out;
@@ -111,14 +173,45 @@ std::string markdown_text(const std::string& text) {
 
 std::string markdown_row(const Cells& cells) { return fmt::format("| {} |\n", fmt::join(cells, " | ")); }
 
+std::string markdown_table(const Cells& heads, const std::string& rows) {
+  return markdown_row(heads) + markdown_row(Cells(heads.size(), "---")) + rows;
+}
+
+std::string compared_rows_markdown(const Story& story) {
+  std::string rows;
+  for (std::size_t i = 0; i < story.results.rows.size(); ++i) {
+    const check::Row& row = story.results.rows[i];
+    Cells cells = compared_cells(story, row);
+    cells.back() += overwritten_remark(story.costs_of(row));
+    cells.insert(cells.begin(),
+                 {markdown_text(story.store() + ", " + level_of(row)), std::string(to_string(row.verdict))});
+    for (const Guarantee guarantee : compared_guarantees)
+      cells.push_back(promise_text(promise_of(story, i, guarantee)));
+    rows += markdown_row(cells);
+  }
+  if (const auto& application = story.results.application)
+    rows += markdown_row(application_cells(
+        {markdown_text(story.store() + ", application"), std::string(to_string(application->verdict))}));
+  return rows;
+}
+
 std::string settings_markdown(const Story& story) {
-  if (!story.is_of_other_store()) return "";
-  const check::Row& first = story.results.rows.front();
-  std::string text = fmt::format("- **{}** ({}): {}\n", markdown_text(story.store()),
-                                 markdown_text(first.store_version), markdown_text(first.store_settings));
-  for (const check::Row& row : story.results.rows)
-    text += fmt::format("    - {}: {}\n", markdown_text(level_of(row)), markdown_text(row.level_description));
+  std::string text = ended_line(
+      fmt::format("- **{}**: {}", markdown_text(story.store()), markdown_text(story.results.subject.settings)));
+  for (const check::Row& row : story.results.rows) {
+    if (!row.level_description.empty())
+      text += fmt::format("    - {}: {}\n", markdown_text(level_of(row)), markdown_text(row.level_description));
+  }
+  for (const std::string& told : tell_leadership(story)) text += "    - " + markdown_text(told) + '\n';
   return text;
+}
+
+// No line can end an indented code block, unlike a fenced one.
+std::string application_markdown(const Story& story) {
+  if (!story.results.application) return "";
+  const check::ApplicationVerdict& application = *story.results.application;
+  const std::string told = fmt::format("Application on {}: {}.", story.store(), fmt::join(application.reasons, "; "));
+  return fmt::format("\n{}\n\n{}", markdown_text(told), transcript_of(application));
 }
 
 }  // namespace
@@ -132,7 +225,7 @@ std::string comparison_table(std::span<const Story> stories, const TableOptions&
   }
   std::string text = ended_line(upper) + ended_line(lower) + std::string(comparison_width, '-') + '\n';
   for (const Story& story : stories) {
-    text += story.store() + '\n';
+    text += store_line(story);
     for (const check::Row& row : story.results.rows) {
       std::string level = "  " + level_of(row);
       if (level.size() >= level_width) text += std::exchange(level, "") + '\n';
@@ -141,17 +234,22 @@ std::string comparison_table(std::span<const Story> stories, const TableOptions&
       for (std::size_t i = 0; i < cells.size(); ++i) line += fmt::format("{:{}} ", cells[i], compared.at(i).width - 1);
       text += ended_line(std::move(line));
     }
+    if (const auto& application = story.results.application)
+      text +=
+          ended_line(fitted("  application", level_width) + verdict_cell(application->verdict, verdict_width, options));
   }
-  for (const Story& story : stories) text += run_text(story);
+  for (const std::string& network : tell_networks(stories)) text += '\n' + wrapped(network, comparison_width, 0) + '\n';
+  for (const Story& story : stories) text += run_text(story, options);
   return text;
 }
 
 std::string comparison_html(std::span<const Story> stories) {
   std::vector<std::string> stores;
-  std::string rows, runs;
+  std::string rows, conditions, runs;
   for (const Story& story : stories) {
     stores.push_back(story.store());
     rows += compared_rows_html(story);
+    conditions += row_html(condition_cells(story, [](const std::string& text) { return escaped(text); }));
     runs += fmt::format(
         "<h2>{}<small>{}</small></h2>{}{}", escaped(story.store()), escaped(summarize(story).opening, 1000),
         overview_html(story),
@@ -160,29 +258,29 @@ std::string comparison_html(std::span<const Story> stories) {
   return page_html(
       "Comparison", stories.front(),
       fmt::format("<h1>One experiment on {}</h1><p class='more on-narrow'>Scroll the table sideways.</p><section "
-                  "class='card compare'>{}<p class='more'>{}</p></section>{}",
-                  escaped(listed(stores)), table_html("Comparison", compared_heads(), rows), comparison_note(), runs));
+                  "class='card compare'>{}<p class='more'>{}</p></section>{}{}{}",
+                  escaped(listed(stores), 2000), table_html("Comparison", compared_heads(), rows), comparison_note(),
+                  section_html("Conditions", "<div class='promises'>" +
+                                                 table_html("Conditions", condition_heads(), conditions) + "</div>"),
+                  section_html("Leaders, service and lost writes", picture_html("Timelines", comparison_svg(stories))),
+                  runs));
 }
 
 std::string comparison_markdown(std::span<const Story> stories) {
-  const Cells heads = compared_heads();
-  std::string text = markdown_row(heads) + markdown_row(Cells(heads.size(), "---")), settings;
+  std::string rows, conditions, networks, settings, applications;
   std::vector<std::string> commands;
   for (const Story& story : stories) {
-    for (std::size_t i = 0; i < story.results.rows.size(); ++i) {
-      const check::Row& row = story.results.rows[i];
-      Cells cells = compared_cells(story, row);
-      cells.insert(cells.begin(),
-                   {markdown_text(story.store() + ", " + level_of(row)), std::string(to_string(row.verdict))});
-      for (const Guarantee guarantee : compared_guarantees)
-        cells.push_back(promise_text(promise_of(story, i, guarantee)));
-      text += markdown_row(cells);
-    }
+    rows += compared_rows_markdown(story);
+    conditions += markdown_row(condition_cells(story, markdown_text));
     settings += settings_markdown(story);
+    applications += application_markdown(story);
     std::string command = printable(story.results.replay, 2000);
     if (std::ranges::count(commands, command) == 0) commands.push_back(std::move(command));
   }
-  return fmt::format("{}\n{}\n\n{}\n```sh\n{}\n```\n", text, comparison_note(), settings, fmt::join(commands, "\n"));
+  for (const std::string& network : tell_networks(stories)) networks += markdown_text(network) + "\n\n";
+  return fmt::format("{}\n{}\n\n{}\n{}{}{}\n```sh\n{}\n```\n", markdown_table(compared_heads(), rows),
+                     comparison_note(), markdown_table(condition_heads(), conditions), networks, settings, applications,
+                     fmt::join(commands, "\n"));
 }
 
 }  // namespace rift::chaos::report

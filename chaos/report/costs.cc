@@ -10,6 +10,7 @@
 #include "base/node_list.h"
 #include "chaos/check/elements.h"
 #include "chaos/report/fault_words.h"
+#include "chaos/report/leadership.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::report {
@@ -51,7 +52,10 @@ Cause cause_of(const Loss& loss, std::span<const experiment::InjectedFault> inje
 class Finder {
  public:
   Finder(const check::Row& row, const experiment::Outcome& outcome)
-      : row_(row), operations_(outcome.history.operations), injected_(outcome.injected) {}
+      : row_(row),
+        operations_(outcome.history.operations),
+        injected_(outcome.injected),
+        two_leaders_(find_two_leaders(outcome.claims, row.keyspace)) {}
 
   Costs find() {
     for (const check::LostElement& lost : row_.measured.elements.lost) add_element(lost);
@@ -59,8 +63,8 @@ class Finder {
     add_others(row_.measured.lost.lost);
     add_others(row_.measured.vanished.lost);
     for (const check::StaleRead& stale : row_.measured.staleness.offenders) add_old_read(stale);
-    for (Loss& loss : costs_.elements) loss.cause = cause_of(loss, injected_);
-    for (Loss& loss : costs_.writes) loss.cause = cause_of(loss, injected_);
+    for (Loss& loss : costs_.elements) loss.cause = find_cause(loss);
+    for (Loss& loss : costs_.writes) loss.cause = find_cause(loss);
     add_toll();
     add_refusal();
     return std::move(costs_);
@@ -85,6 +89,15 @@ class Finder {
                 .is_absent = !op->value};
   }
 
+  // Two leaders explain nothing unless the store has dropped writes: the deposed one may have
+  // acknowledged none.
+  Cause find_cause(const Loss& loss) const {
+    const Cause cause = cause_of(loss, injected_);
+    if (cause == Cause::partition || !loss.by || row_.measured.lost.lost.empty()) return cause;
+    const auto covers = [at = loss.by->ended](const TwoLeaders& period) { return period.covers(at); };
+    return std::ranges::any_of(two_leaders_, covers) ? Cause::two_leaders : cause;
+  }
+
   void add_element(const check::LostElement& lost) {
     const check::Operation* added = find(lost.added);
     costs_.elements.push_back({.key = lost.key,
@@ -92,7 +105,8 @@ class Finder {
                                .value_bytes = lost.element.size(),
                                .version = added == nullptr ? "" : added->version.str(),
                                .by = deed(lost.added),
-                               .over = deed(lost.overwritten_by)});
+                               .over = deed(lost.overwritten_by),
+                               .is_overwritten = lost.is_overwritten});
     const check::Operation* over = lost.overwritten_by ? find(*lost.overwritten_by) : nullptr;
     if (over != nullptr) costs_.elements.back().winner_version = over->version.str();
   }
@@ -147,6 +161,8 @@ class Finder {
       ++kind;
       toll.to_partition += loss.cause == Cause::partition ? 1 : 0;
       toll.to_races += loss.cause == Cause::race ? 1 : 0;
+      toll.to_two_leaders += loss.cause == Cause::two_leaders ? 1 : 0;
+      toll.overwritten += loss.is_overwritten ? 1 : 0;
     };
     for (const Loss& loss : costs_.elements) count(loss, toll.items);
     for (const Loss* loss : costs_.values()) count(*loss, toll.values);
@@ -178,6 +194,7 @@ class Finder {
   const check::Row& row_;
   const std::vector<check::Operation>& operations_;
   std::span<const experiment::InjectedFault> injected_;
+  std::vector<TwoLeaders> two_leaders_;
   std::set<std::uint64_t> named_;  // operations that `writes` has
   Costs costs_;
 };

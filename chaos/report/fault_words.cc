@@ -175,13 +175,21 @@ std::string tell(const InjectedFault& injected) {
   return was_injected(injected) ? words_of(injected).sentence : printable(injected.text);
 }
 
+std::uint64_t dropped_packets(std::span<const check::LinkProof> links) {
+  std::uint64_t packets = 0;
+  for (const check::LinkProof& link : links) packets += link.packets;
+  return packets;
+}
+
 std::string proof_of(const InjectedFault& injected) {
   std::vector<std::string> parts;
   if (!injected.effect.links.empty()) {
     std::uint64_t bytes = 0, proven = 0;
     for (const check::LinkProof& link : injected.effect.links)
       bytes += link.bytes_held, proven += link.proof() > 0 ? 1 : 0;
-    parts.push_back(fmt::format("{} of {} links blocked traffic{}", proven, injected.effect.links.size(),
+    const std::uint64_t packets = dropped_packets(injected.effect.links);
+    parts.push_back(fmt::format("{} of {} links {}{}", proven, injected.effect.links.size(),
+                                packets == 0 ? "blocked traffic" : "dropped " + counted(packets, "packet", "packets"),
                                 bytes == 0 ? "" : fmt::format(" ({} bytes)", grouped(bytes))));
   }
   for (const check::FaultProof& proof : injected.effect.proofs)

@@ -72,6 +72,7 @@ class Figures {
     if (has_fault) add("converged after the last fault", [](const Row& row) { return agreement(row.measured); });
     add_if_any("cut links that blocked traffic",
                [](const Row& row) { return row.links.empty() ? "-" : blocking_links(row); });
+    add_if_any("  packets dropped", [](const Row& row) { return grouped(dropped_packets(row.links)); });
     return std::move(figures_);
   }
 
@@ -133,8 +134,10 @@ class Figures {
       };
     };
     add_if_any("  to the network partition", part(&Toll::to_partition));
+    add_if_any("  to a second leader", part(&Toll::to_two_leaders));
     add_if_any("  to ordinary races", part(&Toll::to_races));
     add_if_any("  cause not determined", part(&Toll::unexplained));
+    if (story_.is_of_other_store()) add_if_any("  of all, overwritten by clients", part(&Toll::overwritten));
     add_if_any("acknowledged increments lost", [](const Row& row) {
       return row.measured.counters.judged == 0 ? "-" : grouped(row.measured.counters.lost);
     });
@@ -176,6 +179,7 @@ std::string write_outage_figure(const Measured& m) {
 
 std::string_view anomaly_of(const Row& row) {
   const Measured& m = row.measured;
+  if (!m.has_versions && row.must_keep_writes && !m.elements.lost.empty()) return "lost updates";
   if (m.lost.lost.size() + m.vanished.lost.size() + m.elements.lost.size() + m.counters.lost > 0) return "data loss";
   return m.staleness.stale > 0 ? "stale reads" : "anomalies";
 }

@@ -19,6 +19,9 @@ constexpr std::string_view figures_note =
     "measured.";
 constexpr std::string_view lower_bound_note =
     "Losses that are derived from the final state are a lower bound, because a later write can hide one.";
+constexpr std::string_view overwritten_note =
+    "Overwritten: a client read a cart without the item, and wrote it back. Stale reads suffice for that, so a level "
+    "that guarantees durability answers only for the other losses.";
 
 struct Figure {
   std::string label;               // indented if it is a part of the figure above

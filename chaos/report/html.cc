@@ -4,9 +4,12 @@
 #include <fmt/core.h>
 
 #include "base/text.h"
+#include "chaos/report/application.h"
+#include "chaos/report/conditions.h"
 #include "chaos/report/fault_words.h"
 #include "chaos/report/html_parts.h"
 #include "chaos/report/latency_table.h"
+#include "chaos/report/leadership.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::report {
@@ -34,7 +37,7 @@ std::string reason_of(const check::Row& row) {
 
 std::string sentences(const Story& story) {
   const Summary summary = summarize(story);
-  std::string out = "<div class='pair'>";
+  std::string out = "<div class='pair'>" + application_html(story);
   for (std::size_t i = 0; i < summary.parts.size(); ++i) {
     const Summary::Part& part = summary.parts[i];
     const check::Row& row = story.results.rows[i];
@@ -46,19 +49,22 @@ std::string sentences(const Story& story) {
 }
 
 std::string links_html(const Story& story) {
+  const bool has_packets = story.results.subject.network == check::NetworkKind::packets;
   std::string rows;
   std::size_t all = 0;
   for (const experiment::InjectedFault& injected : story.injected) {
     for (const check::LinkProof& link : injected.effect.links) {
       if (++all <= rows_max)
         rows += row_html({fmt::format("{} to {}", to_string(link.from), to_string(link.to)), moment(injected.begin),
-                          grouped(link.bytes_held), grouped(link.connections)});
+                          grouped(link.bytes_held), grouped(has_packets ? link.packets : link.connections)});
     }
   }
   if (all == 0) return "";
-  return details_html("Cut links",
-                      table_html("Cut links", {"from", "cut at", "bytes blocked", "connections blocked"}, rows) +
-                          more_html(rows_max, all));
+  return details_html(
+      "Cut links",
+      table_html("Cut links",
+                 {"from", "cut at", "bytes blocked", has_packets ? "packets dropped" : "connections blocked"}, rows) +
+          more_html(rows_max, all));
 }
 
 std::string topology(const Story& story) {
@@ -131,11 +137,28 @@ std::string strips(const Story& story) {
       strips_svg(story, Screen::wide), strips_svg(story, Screen::narrow), keys, strips_table(story));
 }
 
+// For rows that come from the run of another store than the subject.
 std::string store_html(const Story& story) {
+  if (!story.results.subject.store.empty()) return "";
   const auto row = std::ranges::find_if(story.results.rows, [](const check::Row& one) { return !one.store.empty(); });
   if (row == story.results.rows.end() || row->store_version.empty()) return "";
   return fmt::format("<p class='more'><b>{}</b> &middot; {}</p>", escaped(row->store_version),
                      escaped(on_one_line(row->store_settings), settings_bytes_max));
+}
+
+std::string conditions_html(const Story& story) {
+  std::string text;
+  for (const std::string& told : tell_conditions(story))
+    text += told == tell_doubt(story) ? "<b class='warn'>" + escaped(told) + "</b> " : escaped(told, told.size()) + ' ';
+  return text.empty() ? "" : "<p class='more'>" + text + "</p>";
+}
+
+std::string leadership_html(const Story& story) {
+  std::string text;
+  for (const std::string& told : tell_leadership(story)) text += escaped(told) + ' ';
+  if (text.empty()) return "";
+  return section_html(story.claims.empty() ? "When writes were lost" : "Who led when",
+                      "<p>" + text + "</p>" + picture_html("Timeline", leaders_svg(story)));
 }
 
 bool has_nodes(const Story& story) { return !story.timeline.majority.empty() || !story.timeline.minority.empty(); }
@@ -143,8 +166,11 @@ bool has_nodes(const Story& story) { return !story.timeline.majority.empty() || 
 }  // namespace
 
 std::string overview_html(const Story& story) {
-  const std::string view = has_nodes(story) ? "<div class='view'>" + topology(story) + strips(story) + "</div>" : "";
-  return sentences(story) + store_html(story) + view;
+  const std::string cards = sentences(story) + conditions_html(story) + store_html(story);
+  if (!has_nodes(story)) return cards + leadership_html(story);
+  const std::string view = cards + "<div class='view'>" + topology(story);
+  if (story.strips.empty()) return view + leadership_html(story) + "</div>";
+  return view + strips(story) + "</div>" + leadership_html(story);
 }
 
 std::string appendix_html(const Story& story) {

@@ -78,6 +78,7 @@ std::string promises_html(const Story& story) {
 }
 
 std::string verdicts_html(const Story& story) {
+  if (story.results.rows.empty()) return "";
   Cells heads{story.row_noun()}, verdicts{"verdict"};
   std::string notes;
   for (const check::Row& row : story.results.rows) {
@@ -92,9 +93,10 @@ std::string verdicts_html(const Story& story) {
     figure.cells.insert(figure.cells.begin(), is_part ? "&emsp;<small>" + figure.label + "</small>" : figure.label);
     rows += row_html(figure.cells);
   }
-  return folded_html("Verdicts and measurements",
-                     fmt::format("{}<p class='more'>{} {}</p>{}", table_html("Verdicts", heads, rows), figures_note,
-                                 story.is_of_other_store() ? lower_bound_note : "", notes));
+  return folded_html(
+      "Verdicts and measurements",
+      fmt::format("{}<p class='more'>{} {}</p>{}", table_html("Verdicts", heads, rows), figures_note,
+                  story.is_of_other_store() ? fmt::format("{} {}", lower_bound_note, overwritten_note) : "", notes));
 }
 
 }  // namespace rift::chaos::report

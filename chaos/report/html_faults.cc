@@ -23,8 +23,10 @@ std::string faults_html(const Story& story) {
                               : row_html({moment(one.begin), fmt::format("<code>{}</code>", escaped(one.text)),
                                           "SKIPPED", escaped(one.skipped)});
   }
-  return folded_html("Injected faults", table_html("Faults", {"at", "fault", "duration", "measured effect"}, rows) +
-                                            more_html(rows_max, story.injected.size()));
+  const std::string content = table_html("Faults", {"at", "fault", "duration", "measured effect"}, rows) +
+                              more_html(rows_max, story.injected.size());
+  return story.results.rows.empty() ? section_html("Injected faults", content)
+                                    : folded_html("Injected faults", content);
 }
 
 std::string source_html(const Story& story) {

@@ -33,6 +33,7 @@ std::string deed_html(const std::optional<Deed>& deed) {
 }
 
 std::string cause_html(Cause cause) {
+  if (cause == Cause::two_leaders) return "two leaders";
   return cause == Cause::partition ? "network partition" : cause == Cause::race ? "race" : "not determined";
 }
 

@@ -50,6 +50,10 @@ std::string table_html(std::string_view label, const Cells& heads, const std::st
   return out + "</tr></thead><tbody>" + rows + "</tbody></table></div>";
 }
 
+std::string picture_html(std::string_view label, const std::string& svg) {
+  return fmt::format("<div class='wide' role='group' tabindex='0' aria-label='{}'>{}</div>", escaped(label), svg);
+}
+
 std::string details_html(std::string_view summary, const std::string& content) {
   return fmt::format("<details><summary>{}</summary>{}</details>", summary, content);
 }

@@ -16,6 +16,7 @@ using Cells = std::vector<std::string>;
 std::string row_html(const Cells& cells);  // the first cell is the head of its row
 // A table that scrolls sideways where it does not fit. `label` names it for screen readers.
 std::string table_html(std::string_view label, const Cells& heads, const std::string& rows);
+std::string picture_html(std::string_view label, const std::string& svg);  // it scrolls likewise
 std::string details_html(std::string_view summary, const std::string& content);
 std::string section_html(std::string_view headline, const std::string& content);
 std::string folded_html(std::string_view headline, const std::string& content);  // a closed section

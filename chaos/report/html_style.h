@@ -49,7 +49,8 @@ small{color:var(--soft);font-weight:400}
 .view svg{display:block;width:100%;height:auto}
 .key{font-size:13px;color:var(--soft);margin:6px 0 0;display:flex;flex-wrap:wrap;gap:2px 14px;line-height:1.55}
 .key svg{display:inline-block;width:auto;vertical-align:-2px;margin-right:5px}
-.wide{overflow-x:auto}
+.wide{overflow-x:auto}.wide>svg{display:block;width:100%;min-width:680px;height:auto}
+.application{grid-column:1/-1}
 table{border-collapse:collapse;width:100%;font-size:14.5px}
 thead th{font-weight:500;color:var(--soft);font-size:13px;vertical-align:bottom;line-height:1.3}
 th{text-align:left;white-space:nowrap}tbody th{font-weight:600}

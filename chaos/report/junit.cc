@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "chaos/report/application.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::report {
@@ -31,11 +32,14 @@ std::string xml_of(const TestCase& test) {
   std::string text = fmt::format("  <testcase classname='{}' name='{}' time='{:.3f}'>\n", escaped(test.experiment),
                                  escaped(test.name), to_seconds(test.length));
   const std::string_view element = element_of(test);
+  const std::string output = escaped_lines(test.output, test.output.size());
   if (!element.empty()) {
     std::string why;
     for (const std::string& reason : test.reasons) why += escaped(reason) + '\n';
+    why += output;  // many viewers show nothing else
     text += fmt::format("    <{} message='{}'>{}</{}>\n", element, to_string(test.verdict), why, element);
   }
+  if (!output.empty()) text += "    <system-out>" + output + "</system-out>\n";
   return text + "  </testcase>\n";
 }
 
@@ -49,6 +53,14 @@ std::vector<TestCase> test_cases(const Story& story) {
                      .verdict = row.verdict,
                      .reasons = row.reasons,
                      .length = story.timeline.end.time_since_epoch()});
+  }
+  if (const auto& application = story.results.application) {
+    cases.push_back({.experiment = story.name,
+                     .name = "application",
+                     .verdict = application->verdict,
+                     .reasons = application->reasons,
+                     .length = story.timeline.end.time_since_epoch(),
+                     .output = transcript_of(*application)});
   }
   return cases;
 }

@@ -20,7 +20,7 @@ bool all_say(const Findings& findings, std::string_view words) {
                      [words](const check::KeyFinding* one) { return one->reason.find(words) != std::string::npos; });
 }
 
-std::string tell(Model model, const Findings& findings) {
+std::string tell_anomaly(Model model, const Findings& findings) {
   const auto say = [&](std::string_view one, std::string_view more, std::string_view what) {
     return fmt::format("{} {}", counted(findings.size(), one, more), what);
   };
@@ -69,8 +69,9 @@ std::vector<BrokenKind> broken_kinds(const check::Measured& measured) {
   for (auto& [model, findings] : by_model) {
     // Puts cart:9 before cart:10.
     std::ranges::stable_sort(findings, {}, [](const check::KeyFinding* one) { return one->key.size(); });
-    kinds.push_back({.model = model,
-                     .text = measured.merge.empty() ? tell(model, findings) : tell_lagging(model, findings.size())});
+    kinds.push_back(
+        {.model = model,
+         .text = measured.merge.empty() ? tell_anomaly(model, findings) : tell_lagging(model, findings.size())});
     kinds.back().findings = std::move(findings);
   }
   return kinds;

@@ -41,13 +41,17 @@ Promise judge_session(std::uint64_t broken, std::uint64_t judged) {
                              : fmt::format("{} of {}", grouped(broken), counted(judged, "read", "reads"))};
 }
 
-Promise judge_durability(const check::Measured& m, const Costs& costs) {
+Promise judge_durability(const check::Row& row, const Costs& costs) {
+  const check::Measured& m = row.measured;
   if (!costs.toll) return {.seen = Seen::not_shown, .why = "not checked"};
-  if (costs.toll->total() > 0)
-    return {.seen = Seen::broken, .why = counted(costs.toll->total(), "write", "writes") + " lost"};
+  // A level that promises durability answers only for what it has dropped itself.
+  const std::uint64_t excused = std::ranges::count(row.promises, "durable") > 0 ? costs.toll->overwritten : 0;
+  if (costs.toll->total() > excused)
+    return {.seen = Seen::broken, .why = counted(costs.toll->total() - excused, "write", "writes") + " lost"};
   if (m.counters.lost > 0)
     return {.seen = Seen::broken, .why = counted(m.counters.lost, "increment", "increments") + " lost"};
-  return {.seen = Seen::held, .why = "no loss found"};
+  return {.seen = Seen::held,
+          .why = excused == 0 ? "no loss found" : "clients overwrote " + counted(excused, "item", "items")};
 }
 
 Promise judge_agreement(const check::Measured& m, bool has_faults) {
@@ -128,7 +132,7 @@ Promises judge_promises(const check::Row& row, const Costs& costs, const experim
     own = judge_session(row.sessions.unread_writes, row.sessions.judged);
   }
   Promises promises{order, back, own, judge_agreement(row.measured, !experiment.steps.empty()),
-                    judge_durability(row.measured, costs)};
+                    judge_durability(row, costs)};
   for (Promise& promise : promises) {
     if (promise.seen == Seen::held && !row.measured.sufficiency.is_enough()) promise = {.why = "too little evidence"};
   }

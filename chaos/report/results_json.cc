@@ -5,7 +5,9 @@
 #include "chaos/check/ap_version.h"
 #include "chaos/check/elements.h"
 #include "chaos/report/comparison.h"
+#include "chaos/report/conditions.h"
 #include "chaos/report/fault_words.h"
+#include "chaos/report/leadership.h"
 #include "chaos/report/story.h"
 
 namespace rift::chaos::report {
@@ -57,6 +59,7 @@ Json links(const std::vector<check::LinkProof>& proofs) {
                    {"to", to_string(link.to)},
                    {"bytes_held", number(link.bytes_held)},
                    {"connections", number(link.connections)}});
+    if (link.packets > 0) out.back()["packets"] = number(link.packets);
   }
   return out;
 }
@@ -94,7 +97,10 @@ Json loss_json(const Loss& loss) {
   out["deleted"] = loss.is_delete;
   out["acknowledged"] = loss.is_acknowledged;
   out["version"] = version_json(loss.version);
-  if (loss.cause != Cause::unknown) out["cause"] = loss.cause == Cause::partition ? "partition" : "race";
+  if (loss.cause == Cause::partition) out["cause"] = "partition";
+  if (loss.cause == Cause::race) out["cause"] = "race";
+  if (loss.cause == Cause::two_leaders) out["cause"] = "two_leaders";
+  if (loss.is_overwritten) out["overwritten"] = true;
   put_deed(out, loss.by);
   const bool is_confirmed = loss.by && loss.is_acknowledged;
   out["confirmed_ms"] = is_confirmed ? Json(milliseconds(loss.by->ended.time_since_epoch())) : Json();
@@ -132,13 +138,21 @@ Json fault_json(const experiment::InjectedFault& injected) {
   return out;
 }
 
+Json period_json(Time from, Time to) {
+  return {{"begin_ms", milliseconds(from.time_since_epoch())}, {"end_ms", milliseconds(to.time_since_epoch())}};
+}
+
 void put_costs(Json& row, const Costs& costs) {
   if (const auto& toll = costs.toll) {
     row["losses"] = {{"total", number(toll->total())},
                      {"items", number(toll->items)},
                      {"to_partition", number(toll->to_partition)},
-                     {"to_races", number(toll->to_races)}};
+                     {"to_races", number(toll->to_races)},
+                     {"to_two_leaders", number(toll->to_two_leaders)},
+                     {"overwritten", number(toll->overwritten)}};
   }
+  if (const std::vector<Time> times = loss_times(costs); !times.empty())
+    row["loss_window"] = period_json(times.front(), times.back());
   row["lost"] = row["lost_elements"] = Json::array();
   for (const Loss& loss : costs.writes) row["lost"].push_back(loss_json(loss));
   for (const Loss& loss : costs.elements) {
@@ -242,7 +256,65 @@ Json row_json(const check::Row& row) {
   return out;
 }
 
-Json story_json(const Story& story) {
+Json subject_json(const check::Subject& subject) {
+  Json out = {{"store", subject.store.empty() ? "RiftKV" : subject.store},
+              {"variant", subject.variant},
+              {"version", subject.version},
+              {"failure_timeout", subject.failure_timeout},
+              {"settings", subject.settings}};
+  if (!tell_network(subject).empty()) {
+    out["network"] = to_string(subject.network);
+    out["network_meaning"] = meaning_of(subject.network);
+  }
+  if (!subject.why_not_packets.empty()) out["why_not_packets"] = subject.why_not_packets;
+  return out;
+}
+
+void put_leaders(Json& run, const Story& story) {
+  Json leaders = Json::array(), two_leaders = Json::array();
+  for (const std::string& keyspace : led_keyspaces(story)) {
+    const auto add = [&](Json& list, Time from, Time to) -> Json& {
+      list.push_back(period_json(from, to));
+      if (!story.is_of_other_store()) list.back()["keyspace"] = keyspace;
+      return list.back();
+    };
+    for (const experiment::LeaderClaim& claim : story.claims) {
+      if (claim.keyspace == keyspace) add(leaders, claim.from, claim.to)["node"] = to_string(claim.node);
+    }
+    for (const TwoLeaders& two : find_two_leaders(story.claims, keyspace))
+      add(two_leaders, two.from, two.to)["nodes"] = Json::array({to_string(two.earlier), to_string(two.later)});
+  }
+  run["leaders"] = std::move(leaders);
+  run["two_leaders"] = std::move(two_leaders);
+}
+
+// What a comparison has once for each store.
+void put_run(Json& run, const Story& story) {
+  run["subject"] = subject_json(story.results.subject);
+  if (!story.why_inconclusive.empty()) run["warning"] = story.why_inconclusive;
+  if (const auto& application = story.results.application) {
+    run["application"] = {{"verdict", to_string(application->verdict)},
+                          {"reasons", application->reasons},
+                          {"command", application->command},
+                          {"output", application->output}};
+  }
+  if (story.name.empty()) return;
+  run["faults"] = Json::array();
+  for (const experiment::InjectedFault& injected : story.injected) run["faults"].push_back(fault_json(injected));
+  run["fault_time_ms"] = milliseconds(fault_time(story));
+  put_leaders(run, story);
+}
+
+void append_rows(Json& rows, const Story& story) {
+  const check::Results& results = story.results;
+  for (std::size_t i = 0; i < results.rows.size(); ++i) {
+    rows.push_back(row_json(results.rows[i]));
+    if (!results.subject.variant.empty()) rows.back()["variant"] = results.subject.variant;
+    if (i < story.costs.size()) put_costs(rows.back(), story.costs[i]);
+  }
+}
+
+Json head_json(const Story& story) {
   const check::Results& results = story.results;
   Json out = {{"schema", "rift.results/1"}};
   if (!story.name.empty()) {
@@ -251,15 +323,6 @@ Json story_json(const Story& story) {
   }
   out["seed"] = number(results.seed);
   out["replay"] = results.replay;
-  if (!story.name.empty()) {
-    out["faults"] = Json::array();
-    for (const experiment::InjectedFault& injected : story.injected) out["faults"].push_back(fault_json(injected));
-  }
-  out["rows"] = Json::array();
-  for (std::size_t i = 0; i < results.rows.size(); ++i) {
-    out["rows"].push_back(row_json(results.rows[i]));
-    if (i < story.costs.size()) put_costs(out["rows"].back(), story.costs[i]);
-  }
   return out;
 }
 
@@ -274,18 +337,21 @@ std::string results_json(const check::Results& results) {
   return results_json(story);
 }
 
-std::string results_json(const Story& story) { return dumped(story_json(story)); }
+std::string results_json(const Story& story) {
+  Json out = head_json(story);
+  put_run(out, story);
+  out["rows"] = Json::array();
+  append_rows(out["rows"], story);
+  return dumped(out);
+}
 
 std::string comparison_json(std::span<const Story> stories) {
-  Json out, runs = Json::array(), rows = Json::array();
+  Json out = head_json(stories.front()), runs = Json::array(), rows = Json::array();
   for (const Story& story : stories) {
-    Json one = story_json(story);
-    runs.push_back(
-        {{"store", story.store()}, {"replay", one["replay"]}, {"faults", one.value("faults", Json::array())}});
-    for (Json& row : one["rows"]) rows.push_back(std::move(row));
-    if (out.is_null()) out = std::move(one);
+    runs.push_back({{"store", story.store()}, {"replay", story.results.replay}, {"faults", Json::array()}});
+    put_run(runs.back(), story);
+    append_rows(rows, story);
   }
-  out.erase("faults");
   out["rows"] = std::move(rows);
   out["runs"] = std::move(runs);
   return dumped(out);

@@ -34,11 +34,16 @@ bool Story::was_split() const {
 }
 
 bool Story::is_of_other_store() const {
-  return !results.rows.empty() &&
-         std::ranges::none_of(results.rows, [](const check::Row& row) { return row.store.empty(); });
+  if (results.rows.empty()) return !results.subject.store.empty();
+  return std::ranges::none_of(results.rows, [](const check::Row& row) { return row.store.empty(); });
 }
 
-std::string Story::store() const { return is_of_other_store() ? mode_label(results.rows.front()) : "RiftKV"; }
+std::string Story::store() const {
+  const check::Subject& subject = results.subject;
+  if (!is_of_other_store()) return "RiftKV";
+  const std::string label = subject.store.empty() ? mode_label(results.rows.front()) : printable(subject.store, 64);
+  return subject.variant.empty() ? label : label + " (" + printable(subject.variant, 300) + ")";
+}
 
 const Costs& Story::costs_of(const check::Row& row) const {
   static const Costs unknown{};
@@ -54,6 +59,8 @@ Story make_story(const experiment::Experiment& experiment, const experiment::Out
   story.results = outcome.results;
   story.timeline = outcome.timeline;
   story.leaders = outcome.leaders;
+  story.claims = outcome.claims;
+  story.why_inconclusive = outcome.why_inconclusive;
   story.injected = outcome.injected;
   story.moments = thin_out(outcome.moments);
   const auto& operations = outcome.history.operations;

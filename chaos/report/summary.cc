@@ -36,6 +36,7 @@ std::string tell_toll(const Toll& toll, const Loss* example, Detail detail) {
     if (count > 0) causes.push_back(fmt::format("{} {}", grouped(count), cause));
   };
   add(toll.to_partition, "to the network partition");
+  add(toll.to_two_leaders, "to a second leader");
   add(toll.to_races, "to ordinary races");
   if (!causes.empty()) {
     add(toll.unexplained(), "of undetermined cause");
@@ -50,6 +51,9 @@ std::string tell_toll(const Toll& toll, const Loss* example, Detail detail) {
 std::vector<std::string> tell_lost(const check::Measured& m, const Costs& costs, Detail detail) {
   std::vector<std::string> parts;
   if (costs.toll && costs.toll->total() > 0) parts.push_back(tell_toll(*costs.toll, costs.example(), detail));
+  if (costs.toll && costs.toll->overwritten > 0 && !m.has_versions)
+    parts.push_back(counted(costs.toll->overwritten, "was overwritten by a client that had not seen it",
+                            "were overwritten by clients that had not seen them"));
   if (m.counters.lost > 0)
     parts.push_back(counted(m.counters.lost, "acknowledged increment is", "acknowledged increments are") +
                     " missing from the counters");
@@ -214,12 +218,13 @@ std::string tell_opening(const Story& story) {
   const std::size_t skipped = story.injected.size() - done.size();
   const std::string left_out =
       skipped == 0 ? "" : fmt::format(" The run skipped {}.", counted(skipped, "step", "steps"));
-  const auto is_skipped = [](const check::Row& row) { return row.verdict == check::Verdict::skipped; };
-  if (story.injected.empty() && story.is_of_other_store() && std::ranges::all_of(story.results.rows, is_skipped))
-    return "The experiment did not run.";
-  const auto is_error = [](const check::Row& row) { return row.verdict == check::Verdict::error; };
+  std::vector<check::Verdict> verdicts;
+  if (story.results.application) verdicts.push_back(story.results.application->verdict);
+  for (const check::Row& row : story.results.rows) verdicts.push_back(row.verdict);
+  const bool is_skipped = std::ranges::count(verdicts, check::Verdict::skipped) == std::ssize(verdicts);
+  if (story.injected.empty() && story.is_of_other_store() && is_skipped) return "The experiment did not run.";
   // An aborted run may have lost its record of the faults, so their absence proves nothing.
-  if (done.empty() && std::ranges::any_of(story.results.rows, is_error)) return "The run was aborted." + left_out;
+  if (done.empty() && std::ranges::count(verdicts, check::Verdict::error) > 0) return "The run was aborted." + left_out;
   if (done.empty())
     return fmt::format("The cluster ran for {} without faults.{}",
                        in_seconds(story.timeline.end - story.timeline.start), left_out);

@@ -49,6 +49,10 @@ std::string strips_svg(const Story& story, Screen screen);
 // The fill patterns of the strips, once for each page.
 std::string patterns_svg();
 
+// Draws a lane for each node with the periods in which it led, below the faults, and marks when the
+// lost writes were acknowledged.
+std::string leaders_svg(const Story& story);
+
 // Draws a crown with its lower left corner at (x, y). `is_past` makes it hollow, for a leader that
 // was replaced during the cut.
 std::string crown_svg(double x, double y, double width, bool is_past, const std::string& title);

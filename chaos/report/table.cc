@@ -2,10 +2,13 @@
 
 #include <fmt/core.h>
 
+#include "chaos/report/application.h"
 #include "chaos/report/columns.h"
+#include "chaos/report/conditions.h"
 #include "chaos/report/fault_words.h"
 #include "chaos/report/figures.h"
 #include "chaos/report/latency_table.h"
+#include "chaos/report/leadership.h"
 #include "chaos/report/story.h"
 #include "chaos/report/words.h"
 
@@ -60,9 +63,39 @@ std::string tables(const Story& story, const TableOptions& options) {
   return text;
 }
 
-}  // namespace
+// A run without rows has no table that could show the effect of its faults.
+std::vector<std::string> tell_proofs(const Story& story) {
+  constexpr std::size_t told_max = 10;
+  std::vector<std::string> told;
+  for (const experiment::InjectedFault& one : story.injected) {
+    if (told.size() == told_max) {
+      told.push_back(fmt::format("The report has {} more.", story.injected.size() - told_max));
+      break;
+    }
+    told.push_back(was_injected(one) ? fmt::format("At {}, {}: {}.", moment(one.begin), tell(one), proof_of(one))
+                                     : fmt::format("Skipped {}: {}.", tell(one), printable(one.skipped)));
+  }
+  return told;
+}
 
-std::string table(const Story& story, const TableOptions& options) {
+std::string circumstances_text(const Story& story) {
+  const check::Results& results = story.results;
+  std::string text;
+  const auto add = [&text](const std::string& sentence) {
+    if (!sentence.empty()) text += wrapped(sentence, table_width, 0) + '\n';
+  };
+  if (story.is_of_other_store() && !tell_version(story).empty()) add(story.store() + ". " + tell_version(story));
+  if (results.subject.network != check::NetworkKind::simulated) add(tell_network(results.subject));
+  if (results.rows.empty()) std::ranges::for_each(tell_proofs(story), add);
+  if (results.rows.empty() || story.is_of_other_store()) std::ranges::for_each(tell_leadership(story), add);
+  const auto has_warned = [&story](const check::Row& row) {
+    return std::ranges::count(row.reasons, story.why_inconclusive) > 0;
+  };
+  if (std::ranges::none_of(results.rows, has_warned)) add(tell_doubt(story));
+  return text;
+}
+
+std::string rows_text(const Story& story, const TableOptions& options) {
   std::string text = tables(story, options);
   const auto has_shares = [](const check::Row& row) {
     const check::Measured& m = row.measured;
@@ -77,6 +110,15 @@ std::string table(const Story& story, const TableOptions& options) {
     for (const std::string& reason : row.reasons)
       text += wrapped(fmt::format("{}: {}", row_name(row), printable(reason)), table_width, indent) + '\n';
   }
+  return text;
+}
+
+}  // namespace
+
+std::string table(const Story& story, const TableOptions& options) {
+  std::string text = rows_text(story, options);
+  for (const std::string& part : {circumstances_text(story), application_text(story, options)})
+    text += (text.empty() || part.empty() ? "" : "\n") + part;
   return text;
 }
 

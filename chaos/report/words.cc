@@ -14,11 +14,13 @@ namespace {
 constexpr std::string_view ellipsis = "\xE2\x80\xA6";
 
 // Control characters (U+0000 to U+001F, U+007F to U+009F), and the marks that change the direction
-// of the text behind them (U+202A to U+202E, U+2066 to U+2069). `symbol` is one UTF-8 character.
+// of the text behind them (U+202A to U+202E, U+2066 to U+2069), and U+FFFE and U+FFFF, which XML
+// forbids. `symbol` is one UTF-8 character.
 bool is_hidden(std::string_view symbol) {
   const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(symbol[i]); };
   if (symbol.size() == 1) return byte(0) < 0x20 || byte(0) == 0x7F;
   if (symbol.size() == 2) return byte(0) == 0xC2 && byte(1) < 0xA0;
+  if (symbol == "\xEF\xBF\xBE" || symbol == "\xEF\xBF\xBF") return true;
   if (symbol.size() != 3 || byte(0) != 0xE2) return false;
   return (byte(1) == 0x80 && byte(2) >= 0xAA && byte(2) <= 0xAE) ||
          (byte(1) == 0x81 && byte(2) >= 0xA6 && byte(2) <= 0xA9);
@@ -115,7 +117,7 @@ std::string_view mode_label(Mode mode) {
 std::string thing(std::string_view key) {
   const std::size_t colon = key.find(':');
   const bool is_numbered = colon != std::string_view::npos && colon > 0 && colon + 1 < key.size() &&
-                           key.find_first_not_of("0123456789", colon + 1) == std::string_view::npos;
+                           key.find_first_not_of("0123456789-", colon + 1) == std::string_view::npos;
   std::string name(key);
   if (is_numbered) name[colon] = ' ';
   return name;

@@ -51,6 +51,8 @@ Story hostile_story(std::size_t bytes = 1'000'000) {
     if (op.index >= milk_index) op.key = long_bad, op.value = long_bad;
   }
   for (auto& change : outcome.leaders) change.keyspace = bad;
+  outcome.claims = {{bad, NodeId(1), at_ms(0), at_ms(9000)}, {bad, NodeId(3), at_ms(6000), at_ms(35000)}};
+  outcome.why_inconclusive = long_bad;
   experiment::InjectedFault skipped{.text = bad, .skipped = long_bad};
   experiment::InjectedFault odd{
       .text = "pause " + bad, .fault = fault::Pause{{NodeId(3)}}, .begin = at_ms(6000), .end = at_ms(7000)};
@@ -234,7 +236,7 @@ TEST(HistorySchema, FitsEveryLine) {
   cas.revision = 9;
   history.operations.push_back(cas);
   history.faults[1].groups = {{NodeId(1)}, {NodeId(2)}};
-  history.faults[1].links = {{NodeId(1), NodeId(2), 5, 6}};
+  history.faults[1].links = {{NodeId(1), NodeId(2), 5, 6, 7}};
   const rift::test::JsonSchema expected(schema("history.json"));
   std::istringstream lines(history::write_history(history));
   std::string line;
@@ -318,12 +320,72 @@ TEST(Html, DoesNotGrowWithTheRun) {
   EXPECT_LT(html(make_story(example_experiment(), outcome)).size(), 1'000'000U);
 }
 
+// A program that printed no history, and whose check failed.
+Story application_story(const std::string& output) {
+  experiment::Outcome outcome = example_outcome();
+  outcome.results.rows.clear();
+  outcome.history = {};
+  outcome.results.subject = {
+      .store = "PostgreSQL", .version = "15.8", .failure_timeout = "20 s", .network = check::NetworkKind::packets};
+  outcome.results.application = {
+      .verdict = check::Verdict::fail, .reasons = {"the check exited with 1"}, .command = "./audit", .output = output};
+  for (check::LinkProof& link : outcome.injected[0].effect.links) link.packets = 2;
+  outcome.claims = {{"sync", NodeId(1), at_ms(0), at_ms(9000)}, {"sync", NodeId(3), at_ms(12000), at_ms(35000)}};
+  return make_story(example_experiment(), outcome);
+}
+
+TEST(Application, IsInEveryReportOfARunWithoutRows) {
+  const std::vector<Story> stories{application_story("order 7 was charged twice\n")};
+  const Story& story = stories[0];
+  for (const std::string& text :
+       {table(story), html(story), results_json(story), junit("", test_cases(story)), comparison_table(stories),
+        comparison_html(stories), comparison_markdown(stories), comparison_json(stories)}) {
+    for (const char* part : {"FAIL", "check exited with 1", "./audit", "order 7 was charged twice"})
+      EXPECT_THAT(text, HasSubstr(part));
+  }
+  for (const std::string& text : {table(story), html(story)}) {
+    for (const char* part :
+         {"PostgreSQL", "15.8", "Network: packets", "dropped 24 packets", "n3 from 12.0 s to the end"})
+      EXPECT_THAT(text, HasSubstr(part));
+    EXPECT_THAT(text, Not(HasSubstr("RiftKV")));
+  }
+  const rift::test::JsonSchema expected(schema("results.json"));
+  for (const std::string& text : {results_json(story), comparison_json(stories)})
+    EXPECT_EQ(expected.check(nlohmann::json::parse(text)), "");
+  if (const char* path = std::getenv("RIFT_APPLICATION_OUT")) std::ofstream(path) << html(story);
+}
+
+TEST(Application, HasRunEvenWithoutRowsAndFaults) {
+  Story story = application_story("");
+  story.injected.clear();
+  EXPECT_EQ(summarize(story).opening, "The cluster ran for 35.0 s without faults.");
+}
+
+TEST(Application, KeepsTheEndOfItsOutputAsText) {
+  const std::vector<Story> stories{
+      application_story("first" + std::string(50, '\n') + "```\n" + bad + "\xEF\xBF\xBF\nlast")};
+  for (const std::string& text : {html(stories[0]), junit("", test_cases(stories[0]))}) {
+    for (const char* wrong : {"<script", "\x01", "\xFF", "\xEF\xBF\xBF"}) EXPECT_THAT(text, Not(HasSubstr(wrong)));
+  }
+  EXPECT_THAT(table(stories[0]), AllOf(HasSubstr("    last\n"), Not(HasSubstr("first")), Not(HasSubstr("\x01"))));
+  EXPECT_THAT(comparison_markdown(stories), HasSubstr("\n    ```\n    </text>"));
+}
+
+TEST(Table, ExplainsEveryNetworkButTheSimulated) {
+  Story story = example_story();
+  EXPECT_THAT(table(story), Not(HasSubstr("Network")));
+  story.results.subject = {.network = check::NetworkKind::proxies, .why_not_packets = "forbidden"};
+  EXPECT_THAT(table(story), AllOf(HasSubstr("TCP_USER_TIMEOUT"), HasSubstr("forbidden")));
+}
+
 TEST(Comparison, TreatsARecipeAsText) {
   std::vector<Story> stories{example_story(), hostile_story(10'000), broken_off_story()};
   for (check::Row& row : stories[1].results.rows)
     row.store = row.store_version = row.store_settings = row.level_description = bad + "|";
   stories[1].results.replay = "rift";
-  for (const std::string& text : {comparison_html(stories), html(stories[1]), comparison_markdown(stories)}) {
+  stories[1].results.subject = {bad, bad, bad, bad, bad, check::NetworkKind::proxies, bad};
+  for (const std::string& text :
+       {comparison_html(stories), html(stories[1]), comparison_svg(stories), comparison_markdown(stories)}) {
     for (const char* wrong : {"<script", "\x01", "\xFF"}) EXPECT_THAT(text, Not(HasSubstr(wrong)));
   }
   EXPECT_THAT(comparison_markdown(stories), HasSubstr("\\|"));
