@@ -38,11 +38,13 @@ Cause cause_of(const Loss& loss, std::span<const experiment::InjectedFault> inje
   if (!loss.by) return Cause::unknown;
   const Deed &by = *loss.by, &over = loss.over ? *loss.over : by;
   Cause cause = loss.over ? Cause::race : Cause::unknown;
+  // A client that misses its own earlier write has no rival: its node may have been cut off.
+  const bool is_alone = !loss.over || (loss.is_overwritten && by.client == over.client && by.ended < over.began);
   for (const experiment::InjectedFault& fault : injected) {
     if (!is_during(by, fault) && !is_during(over, fault)) continue;
     if (!is_cut(fault) || by.node == check::any_node || over.node == check::any_node) {
       cause = Cause::unknown;
-    } else if (loss.over ? separates(fault, by.node, over.node) : holds(fault.minority, by.node)) {
+    } else if (separates(fault, by.node, over.node) || (is_alone && holds(fault.minority, by.node))) {
       return Cause::partition;
     }
   }

@@ -110,7 +110,7 @@ std::vector<std::string> tell_leadership(const Story& story) {
     const std::vector<TwoLeaders> periods = find_two_leaders(story.claims, keyspace);
     if (periods.empty()) continue;
     told.push_back(tell_two_leaders(periods));
-    if (has_dropped_nothing(story, keyspace)) told.back() += " That cost no acknowledged write.";
+    if (has_dropped_nothing(story, keyspace)) told.back() += " No lost write was found.";
   }
   for (const check::Row& row : story.results.rows) told.push_back(tell_loss_window(story, row));
   std::erase(told, "");

@@ -96,7 +96,9 @@ class Timelines {
     }
     add_faults(story, top);
     add_axis();
-    add_legend({leader_ink, rival_ink, lost_ink});
+    std::vector<Ink> inks{leader_ink, rival_ink};
+    if (!story.results.rows.empty()) inks.push_back(lost_ink);
+    add_legend(inks);
     return fmt::format("<svg viewBox='0 0 {} {}' role='img' aria-label='Who led when'>{}{}</svg>", sheet_width, y_,
                        back_, front_);
   }
@@ -257,7 +259,7 @@ class Timelines {
     y_ += 20;
   }
 
-  void add_legend(std::initializer_list<Ink> inks) {
+  void add_legend(const std::vector<Ink>& inks) {
     double x = sheet_margin;
     for (const Ink& ink : inks) {
       paint(ink, fmt::format("M{:.0f} {}h14v{}h-14z", x, y_, thin_height));

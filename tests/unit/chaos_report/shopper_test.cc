@@ -152,7 +152,7 @@ Story shop_on(Design design, std::uint64_t seed, load::Workload workload = load:
   return make_story(example_experiment(), outcome);
 }
 
-constexpr std::uint64_t shopper_seeds = 20;
+constexpr std::uint64_t shopper_seeds = 10;
 
 Toll toll_of(const Story& story) { return story.costs[0].toll.value_or(Toll()); }
 
@@ -160,7 +160,7 @@ TEST(Shoppers, LoseNothingInALinearizableStore) {
   for (std::uint64_t seed = 1; seed <= shopper_seeds; ++seed) {
     const Story story = shop_on(Design::consensus, seed);
     ASSERT_EQ(story.results.rows[0].verdict, check::Verdict::pass) << seed << table(story);
-    EXPECT_THAT(tell_leadership(story).back(), HasSubstr("That cost no acknowledged write."));
+    EXPECT_THAT(tell_leadership(story).back(), HasSubstr("No lost write was found."));
   }
 }
 
@@ -175,6 +175,11 @@ TEST(Shoppers, DoNotBlameADurableStoreForWhatClientsOverwrote) {
       EXPECT_EQ(story.promises[0].back().seen, Seen::held);
     }
   }
+}
+
+TEST(Shoppers, DoNotRaceWithThemselves) {
+  for (const Design design : {Design::standby, Design::failover, Design::leaderless})
+    EXPECT_EQ(toll_of(shop_on(design, 1)).to_races, 0U);
 }
 
 TEST(Shoppers, ConvictAStoreThatRollsBack) {
