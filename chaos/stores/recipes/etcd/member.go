@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"strconv"
 	"strings"
 	"time"
 
@@ -14,6 +13,8 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+
+	"recipes/riftclient"
 )
 
 // A member is a connection to one etcd server. clientv3 repeats a write only if it was never sent.
@@ -28,15 +29,20 @@ func dial(address string) (member, error) {
 	client, err := clientv3.New(clientv3.Config{
 		Endpoints: []string{address}, DialOptions: []grpc.DialOption{reconnect}, Logger: zap.NewNop(),
 	})
-	return member{client}, err
+	if err != nil {
+		return member{}, err
+	}
+	// The default KV repeats a refused read up to 100 times, which turns a refusal into a timeout.
+	client.KV = clientv3.NewKVFromKVClient(etcdserverpb.NewKVClient(client.ActiveConnection()), client)
+	return member{client}, nil
 }
 
 // The server returns these errors before it proposes the request to Raft.
-func hadNoEffect(err error) bool {
+func (member) HadNoEffect(err error) bool {
 	return errors.Is(err, rpctypes.ErrNoLeader) || errors.Is(err, rpctypes.ErrTooManyRequests)
 }
 
-func (m member) invoke(local context.Context, r request) (any, error) {
+func (m member) Invoke(local context.Context, r riftclient.Request) (any, error) {
 	ctx := clientv3.WithRequireLeader(local)
 	key := r.Level + "/" + r.Key
 	switch r.F {
@@ -58,7 +64,11 @@ func (m member) invoke(local context.Context, r request) (any, error) {
 		}
 		put := clientv3.OpPut(key, r.Value, clientv3.WithLease(lease))
 		if r.F == "lock" {
-			return m.doIf(ctx, nil, put)
+			holder, revision, err := m.doIf(ctx, nil, put)
+			if err != nil {
+				return holder, err
+			}
+			return riftclient.Token(revision), nil
 		}
 		_, err = m.Do(ctx, put)
 		return nil, err
@@ -66,13 +76,15 @@ func (m member) invoke(local context.Context, r request) (any, error) {
 		_, err := m.Delete(ctx, key)
 		return nil, err
 	case "cas":
-		return m.doIf(ctx, r.Expected, clientv3.OpPut(key, r.Value))
+		found, _, err := m.doIf(ctx, r.Expected, clientv3.OpPut(key, r.Value))
+		return found, err
 	case "unlock":
-		return m.doIf(ctx, &r.Value, clientv3.OpDelete(key))
+		holder, _, err := m.doIf(ctx, &r.Value, clientv3.OpDelete(key))
+		return holder, err
 	case "incr":
 		return m.increment(ctx, key, r.Delta)
 	}
-	return nil, errUnsupported
+	return nil, riftclient.ErrUnsupported
 }
 
 func valueOf(pairs []*mvccpb.KeyValue) *string {
@@ -104,31 +116,31 @@ func (m member) lease(ctx context.Context, milliseconds int64) (clientv3.LeaseID
 }
 
 // doIf applies op if its key has the expected value. Otherwise it returns the value found.
-func (m member) doIf(ctx context.Context, expected *string, op clientv3.Op) (*string, error) {
+func (m member) doIf(ctx context.Context, expected *string, op clientv3.Op) (found *string, revision int64, err error) {
 	key := string(op.KeyBytes())
 	condition := clientv3.Compare(clientv3.CreateRevision(key), "=", 0)
 	if expected != nil {
 		condition = clientv3.Compare(clientv3.Value(key), "=", *expected)
 	}
 	response, err := m.Txn(ctx).If(condition).Then(op).Else(clientv3.OpGet(key)).Commit()
-	if err != nil || response.Succeeded {
-		return nil, err
+	if err != nil {
+		return nil, 0, err
 	}
-	return valueOf(response.Responses[0].GetResponseRange().Kvs), errCondition
+	if response.Succeeded {
+		return nil, response.Header.Revision, nil
+	}
+	return valueOf(response.Responses[0].GetResponseRange().Kvs), 0, riftclient.ErrCondition
 }
 
 // etcd has no increment. This repeats a compare-and-set while its condition fails.
 func (m member) increment(ctx context.Context, key string, delta int64) (string, error) {
 	found, err := m.read(ctx, key, clientv3.WithSerializable())
-	for err == nil || err == errCondition {
-		var number int64
-		if found != nil {
-			if number, err = strconv.ParseInt(*found, 10, 64); err != nil {
-				break
-			}
+	for err == nil || err == riftclient.ErrCondition {
+		var sum string
+		if sum, err = riftclient.Sum(found, delta); err != nil {
+			break
 		}
-		sum := strconv.FormatInt(number+delta, 10)
-		if found, err = m.doIf(ctx, found, clientv3.OpPut(key, sum)); err == nil {
+		if found, _, err = m.doIf(ctx, found, clientv3.OpPut(key, sum)); err == nil {
 			return sum, nil
 		}
 	}

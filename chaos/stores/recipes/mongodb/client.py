@@ -8,19 +8,21 @@ from __future__ import annotations
 
 import contextlib
 import math
+import os
 import time
 from typing import Any, Callable
 
 from pymongo import MongoClient, ReturnDocument, WriteConcern, timeout
 from pymongo.errors import DuplicateKeyError, NotPrimaryError, ServerSelectionTimeoutError
 from pymongo.read_concern import ReadConcern
-from rift_client import Mismatch, NotDone, Request, ports, serve
+from rift_client import Mismatch, NotDone, Request, own_endpoint, serve
 
 LEVELS: dict[str, dict[str, Any]] = {
     "majority": {"write_concern": WriteConcern("majority"), "read_concern": ReadConcern("linearizable")},
     "w1": {"write_concern": WriteConcern(1), "read_concern": ReadConcern("local")},
 }
-MEMBERS = [f"127.0.0.1:{port}" for port in ports("ALL_mongo")]
+MEMBERS = os.environ["ENDPOINTS_mongo"].split()
+SETTINGS = {"electionTimeoutMillis": int(os.environ["SET_election_timeout_ms"])}
 PRIMARY, SECONDARY = 1, 2
 # NotWritablePrimary, NotPrimaryNoSecondaryOk, NotPrimaryOrSecondary. The other codes of
 # NotPrimaryError interrupt an operation that has begun.
@@ -54,7 +56,7 @@ def live(**fields: str) -> dict[str, Any]:
 
 class Client:
     def __init__(self) -> None:
-        self.own: Any = MongoClient("127.0.0.1", ports("ADVERTISE_mongo")[0], directConnection=True)
+        self.own: Any = MongoClient(*own_endpoint("ENDPOINTS_mongo"), directConnection=True)
         self.levels = {level: connect(level) for level in LEVELS}
         self.has_connected = False
 
@@ -63,7 +65,7 @@ class Client:
             hello = self.own.admin.command("hello")
             if "setName" not in hello:
                 members = [{"_id": number, "host": host} for number, host in enumerate(MEMBERS)]
-                self.own.admin.command("replSetInitiate", {"_id": "rift", "members": members})
+                self.own.admin.command("replSetInitiate", {"_id": "rift", "members": members, "settings": SETTINGS})
             if "primary" not in hello:
                 self.own.admin.command("replSetStepUp")  # saves the first election timeout
             for keys in self.levels.values():

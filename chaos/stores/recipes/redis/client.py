@@ -8,15 +8,15 @@ import threading
 import time
 from typing import Any
 
-from redis import BusyLoadingError, ReadOnlyError, Redis
+from redis import BusyLoadingError, ReadOnlyError, Redis, ResponseError
 from redis.backoff import NoBackoff
 from redis.retry import Retry
 from redis.sentinel import MasterNotFoundError, Sentinel, SentinelConnectionPool
-from rift_client import Mismatch, Request, ports, serve
+from rift_client import Mismatch, Request, endpoints, own_endpoint, serve
 
 SERVICE = "rift"
-[OWN_SERVER], [OWN_SENTINEL] = ports("ADVERTISE_redis"), ports("ADVERTISE_sentinel")
-SENTINELS = sorted(ports("ALL_sentinel"), key=lambda port: port != OWN_SENTINEL)
+OWN_SERVER, OWN_SENTINEL = own_endpoint("ENDPOINTS_redis"), own_endpoint("ENDPOINTS_sentinel")
+SENTINELS = sorted(endpoints("ENDPOINTS_sentinel"), key=lambda endpoint: endpoint != OWN_SENTINEL)
 DISCOVERY_TIMEOUT_MS = 300  # Sentinel's client specification asks for a few hundred milliseconds
 
 # Both scripts return the value that they found. Without ARGV[2], SWAP expects an absent key.
@@ -37,7 +37,7 @@ class Discovery:
     """Concurrent connections share one search, so that a failover does not flood the Sentinels."""
 
     def __init__(self) -> None:
-        self.sentinels = Sentinel([("127.0.0.1", port) for port in SENTINELS], sentinel_kwargs=options(DISCOVERY_TIMEOUT_MS))
+        self.sentinels = Sentinel(SENTINELS, sentinel_kwargs=options(DISCOVERY_TIMEOUT_MS))
         self.lock = threading.Lock()
         self.address: tuple[str, int] | None = None
         self.finished = 0.0
@@ -61,8 +61,8 @@ def primary(timeout_ms: int) -> Any:
 
 
 @functools.lru_cache
-def direct(port: int, timeout_ms: int) -> Any:
-    return Redis("127.0.0.1", port, **options(timeout_ms))
+def direct(endpoint: tuple[str, int], timeout_ms: int) -> Any:
+    return Redis(*endpoint, **options(timeout_ms))
 
 
 def key_of(request: Request) -> str:
@@ -70,11 +70,15 @@ def key_of(request: Request) -> str:
 
 
 def had_no_effect(error: Exception) -> bool:
+    if isinstance(error, ResponseError) and "NOREPLICAS" in str(error):  # has no class of its own
+        return True
     # redis-py turns a demoted primary's READONLY into a ConnectionError.
     return isinstance(error, (MasterNotFoundError, BusyLoadingError)) or isinstance(error.__context__, ReadOnlyError)
 
 
 class Client:
+    epoch = 0
+
     def setup(self, request: Request) -> None:
         primary(request.timeout_ms).ping()
 
@@ -82,10 +86,13 @@ class Client:
         """A node is ready when its server has the role that its Sentinel expects."""
         view = direct(OWN_SENTINEL, request.timeout_ms).sentinel_masters()[SERVICE]
         server = direct(OWN_SERVER, request.timeout_ms).info("replication")
-        leads = server["role"] == "master" and view["port"] == OWN_SERVER
-        follows = server.get("master_link_status") == "up" and server["master_port"] == view["port"]
+        elected, is_primary = (view["ip"], view["port"]), server["role"] == "master"
+        leads = is_primary and elected == OWN_SERVER
+        follows = server.get("master_link_status") == "up" and (server["master_host"], server["master_port"]) == elected
         knows_all = view["num-other-sentinels"] >= len(SENTINELS) - 1
-        return {"ready": (leads or follows) and knows_all, "leader": leads, "term": int(view["config-epoch"])}
+        if leads or not is_primary:  # a deposed primary keeps its epoch until it is demoted
+            self.epoch = int(view["config-epoch"])
+        return {"ready": (leads or follows) and knows_all, "leader": is_primary, "term": self.epoch}
 
     def dump(self, request: Request) -> dict[str, str]:
         server = direct(OWN_SERVER, request.timeout_ms)
