@@ -13,11 +13,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from runs import PATIENCE, RECIPES, TOP, Run, eventually, processes_of, running
+from runs import PATIENCE, RECIPES, TOP, Run, assert_promises_kept, eventually, items_lost_to_the_cut, processes_of, running
 
 HERE = Path(__file__).resolve().parent
 CARTS = 'nodes = 3\nlength = "{}s"\n[[load]]\nworkload = "cart"\nclients = 1\nrate = 3\ntimeout = "5s"\n'
-each_store = pytest.mark.parametrize("store", ["etcd", "redis", "mongodb"])
+each_store = pytest.mark.parametrize("store", ["etcd", "redis", "mongodb", "postgres", "cassandra", "consul"])
 each_seed = pytest.mark.parametrize("seed", range(1, 6), ids="seed{}".format)
 
 
@@ -29,26 +29,11 @@ def changed_recipe(directory: Path, store: str, old: str, new: str) -> str:
     return str(recipe)
 
 
-def assert_promises_kept(run: Run) -> None:
-    for row in run.rows.values():
-        assert row["verdict"] in ("PASS", "EXPECTED"), row["reasons"]
-        assert any("no TCP connection went around" in reason for reason in row["reasons"])
-        if "linearizable" in row["promises"]:
-            assert (row["linearizable"], row["stale_reads"], row["broken_objects"]) == (True, "0", [])
-        if "durable" in row["promises"]:
-            assert row["losses"]["total"] == "0"
-    assert run.status == 0
-
-
 def split(directory: Path, store: str, seed: int) -> dict[str, Any]:
     run = Run(directory, "stores", store, seed)
     assert_promises_kept(run)
     assert all(int(row["sides"]["majority"]["ok"]) > 0 for row in run.rows.values())
     return run.rows
-
-
-def items_lost_to_the_cut(row: dict[str, Any]) -> list[str]:
-    return [item["name"] for item in row["lost_elements"] if item["acknowledged"] and item.get("cause") == "partition"]
 
 
 @each_seed
@@ -74,7 +59,7 @@ def test_redis_loses_writes_and_grants_a_lock_twice(tmp_path: Path, seed: int) -
     assert "lock" in [broken["model"] for broken in row["broken_objects"]]
 
 
-@each_store
+@pytest.mark.parametrize("store", ["etcd", "redis", "mongodb"])
 def test_every_fault_takes_effect(tmp_path: Path, store: str) -> None:
     run = Run(tmp_path, str(HERE / "faults.toml"), store)
     assert_promises_kept(run)
@@ -84,7 +69,7 @@ def test_every_fault_takes_effect(tmp_path: Path, store: str) -> None:
         assert any(int(count) > 0 for count in evidence), fault
 
 
-@each_store
+@pytest.mark.parametrize("store", ["etcd", "redis", "mongodb", "postgres", "consul"])
 def test_a_lying_client_is_caught(tmp_path: Path, store: str) -> None:
     """The liar spares the probes before the load, so the checkers must catch it."""
     honest = tomllib.loads((RECIPES / store / "recipe.toml").read_text())["client"]
@@ -106,7 +91,7 @@ def test_redis_that_announces_its_real_port_is_inconclusive(tmp_path: Path) -> N
 def test_nothing_outlives_ctrl_c(tmp_path: Path, store: str) -> None:
     (tmp_path / "long.toml").write_text(CARTS.format(600) + '[[step]]\nat = "1s"\npause = "n2"\n')
     with running(tmp_path, "long.toml", "--store", store) as (rift, scratch):
-        eventually(lambda: any("(stopped)" in status for status in processes_of(scratch)))
+        eventually(lambda: any("(stopped)" in status for status in processes_of(scratch).values()))
         os.killpg(rift.pid, signal.SIGINT)
         rift.communicate(timeout=PATIENCE)
         assert rift.returncode == -signal.SIGINT
