@@ -54,11 +54,6 @@ experiment::Outcome run_installed(const StoreRun& run, const experiment::RunOpti
                        .levels = levels});
   auto outcome = experiment::run_experiment(wanted, system, options);
   if (!outcome) return unjudged(wanted, Verdict::error, outcome.error().detail);
-  // People compare the figures, even if no expectation depends on them.
-  const std::string& doubt = outcome->why_inconclusive;
-  for (check::Row& row : outcome->results.rows) {
-    if (!doubt.empty() && std::ranges::count(row.reasons, doubt) == 0) row.reasons.push_back(doubt);
-  }
   return std::move(*outcome);
 }
 
