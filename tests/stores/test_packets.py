@@ -27,7 +27,7 @@ def home():
         if subprocess.run(["unshare", "-Urn", sys.executable, "-c", ""], cwd=top, **NOBODY).returncode != 0:
             pytest.skip("an ordinary user cannot create namespaces here")
         yield Path(top)
-        assert processes_of(top) == []
+        assert not processes_of(top)
 
 
 def rift(home, *words, wrapper=(), account=NOBODY):
