@@ -31,6 +31,7 @@ nav:
       - Redis clients: guides/redis.md
       - Testing your program: guides/test-your-program.md
       - Comparing other stores: guides/other-stores.md
+      - Your application on your database: guides/your-database.md
       - Running a cluster: guides/operate.md
       - Containers: guides/containers.md
       - Sizing: guides/sizing.md
@@ -56,6 +57,8 @@ nav:
   - Fault injection:
       - The lab: reference/lab.md
       - Experiments: reference/experiments.md
+      - Explore and shrink: reference/search.md
+      - Packets and proxies: reference/networks.md
       - Verdicts: reference/verdicts.md
       - Histories: reference/history.md
       - Recipes: reference/recipes.md
