@@ -15,6 +15,7 @@ import secrets
 import sys
 import threading
 import time
+import weakref
 from pathlib import Path
 from typing import Any, Callable, Iterator
 
@@ -24,6 +25,7 @@ from riftkv._values import to_level
 from riftkv.v1 import kv_pb2 as kv
 
 VALUE_BYTES_MAX = 1024
+IDLE_FILES_MAX = 4  # a test suite has a history for each test
 LEVELS = ["default", "one", "majority", "all", "any"]
 KINDS = {"get": "read", "put": "write", "delete": "delete", "increment": "incr", "lock": "lock", "unlock": "unlock"}
 OTHERS = {"scan": "scan", "delete_range": "delete of a range", "add": "add to a set", "remove": "remove from a set"}
@@ -145,6 +147,8 @@ class _File:
             self._fd: int | None = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o644)
         except OSError as error:
             raise NotDone("io", f"RIFT_HISTORY: cannot write {path}: {error.strerror}") from None
+        # Daemon threads may still record while the program exits.
+        setattr(weakref.finalize(self, os.close, self._fd), "atexit", False)
         self._lock = threading.Lock()
         self._numbers = itertools.count(secrets.randbits(29) << 24)  # no other process uses them
         self.idle: list[int] = []  # numbers of processes without an operation
@@ -169,7 +173,7 @@ class _File:
                 print(f"riftkv: cannot write to RIFT_HISTORY, so recording has stopped: {error}", file=sys.stderr)
 
 
-@functools.lru_cache(maxsize=None)
+@functools.lru_cache(maxsize=IDLE_FILES_MAX)
 def _file(path: str, process: int) -> _File:
     return _File(path)
 
