@@ -1,4 +1,4 @@
-# For a tag such as v1.0.0: builds the archive, the Debian packages and the wheel, and attaches them
+# For a tag such as v1.0.0: builds the archive, the Debian packages and the wheels, and attaches them
 # to a draft release.
 name: release
 on:
@@ -32,6 +32,11 @@ jobs:
         run: |
           tar -xzf riftkv-*.tar.gz -C "$RUNNER_TEMP" --strip-components=1
           "$RUNNER_TEMP/bin/rift" sim --seeds 1..3
+      - name: The platform wheel must run there too
+        run: |
+          python3 -m venv "$RUNNER_TEMP/venv"
+          "$RUNNER_TEMP/venv/bin/pip" install ./riftkv-*-manylinux_*.whl
+          "$RUNNER_TEMP/venv/bin/rift" sim --seeds 1..3
       - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --repo "$GITHUB_REPOSITORY" ./*
         env:
           GH_TOKEN: ${{ github.token }}
