@@ -30,6 +30,7 @@ nav:
       - Any language: guides/grpc.md
       - Redis clients: guides/redis.md
       - Testing your program: guides/test-your-program.md
+      - Testing with pytest: guides/pytest.md
       - Comparing other stores: guides/other-stores.md
       - Running a cluster: guides/operate.md
       - Containers: guides/containers.md

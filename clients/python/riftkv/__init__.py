@@ -7,6 +7,8 @@
 A call that returns is done. One that had no effect raises NotDone, and a write that may have had
 one raises Unknown. The client retries, but never in a way that could make a write take effect
 twice. Times are in seconds.
+
+PYTEST_DONT_REWRITE: without this word, pytest warns if the package was imported before its plugin.
 """
 from riftkv import aio
 from riftkv._blocking import Client, Keyspace, Lock, Txn, Watch, connect

@@ -1,0 +1,37 @@
+"""Words the report of `rift check -o json` for a failed assertion."""
+from __future__ import annotations
+
+import json
+from typing import Any, Iterator
+
+FINDINGS_MAX = 5
+WITNESSES_MAX = 10
+UNRECORDED = "Only the SDKs and `rift` record their calls, and only with the cluster's RIFT_HISTORY; Redis clients do not."
+
+
+def explain(keyspace: dict[str, Any], history: list[bytes]) -> Iterator[str]:
+    """Says why a keyspace did not pass. `history` has the lines that were checked."""
+    yield f"{keyspace['keyspace']}: {keyspace['verdict']}"
+    for sentence in keyspace["missing"] + keyspace["errors"]:
+        yield f"  {sentence}"
+    if int(keyspace["stale"]):
+        yield f"  stale reads: {keyspace['stale']}"
+    if int(keyspace["phantoms"]):
+        yield f"  reads of a value that no recorded client wrote: {keyspace['phantoms']}. {UNRECORDED}"
+    for finding in keyspace["findings"][:FINDINGS_MAX]:
+        yield f"  {finding['model']} {finding['key']}: {finding['reason']}"
+        for number in sorted(map(int, finding["witness"][:WITNESSES_MAX])):
+            yield f"    operation {number}: {_describe(history[number - 1:])}"
+    if len(keyspace["findings"]) > FINDINGS_MAX:
+        yield f"  and {len(keyspace['findings']) - FINDINGS_MAX} more keys"
+
+
+def _describe(lines: list[bytes]) -> str:
+    """Describes the operation that the first line invokes."""
+    events = map(json.loads, lines)
+    invoked = next(events, None)
+    if invoked is None:  # the checker numbers these after all others
+        return "part of a range delete"
+    ended = next((event for event in events if event["process"] == invoked["process"]), invoked)
+    seen = f", saw {json.dumps(ended['seen'])}" if "seen" in ended else ""
+    return f"{ended['f']} {json.dumps(ended['value'])}: {ended.get('outcome', 'unknown')}{seen}"

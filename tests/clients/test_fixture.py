@@ -1,0 +1,97 @@
+"""The pytest plugin: the examples of its guide, and the evidence that its assertion needs."""
+from __future__ import annotations
+
+import gc
+import os
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Iterator
+
+import pytest
+import redis
+from clusters import RIFT, run
+from conftest import guide
+from user_project import new_project
+
+import riftkv
+from riftkv.testing import Cluster, ClusterError, local_cluster
+
+os.environ["RIFT_BINARY"] = str(RIFT)
+
+
+@pytest.fixture
+def single() -> Iterator[Cluster]:
+    with local_cluster(nodes=1) as cluster:
+        yield cluster
+
+
+def test_the_examples_of_the_guide_pass_and_fail_as_it_says() -> None:
+    with new_project() as project:
+        output = project.run(guide("python", 0, "pytest") + guide("python", 1, "pytest"))
+        assert "1 failed, 1 passed" in output, output
+        assert all(line.removesuffix("...") in output for line in guide("text", 0, "pytest").splitlines()), output
+        assert not project.leftovers()
+
+
+def test_the_plugin_imports_only_pytest() -> None:
+    source = "import pytest, sys; known = set(sys.modules); import pytest_riftkv; print(*set(sys.modules) - known)"
+    assert set(run(sys.executable, "-Bc", source).split()) - {"__future__"} == {"pytest_riftkv"}
+
+
+def test_the_assertion_needs_evidence(single: Cluster) -> None:
+    with pytest.raises(AssertionError, match="no operation was recorded"):
+        single.assert_linearizable()
+    bank = single.create_keyspace("bank")
+    bank.put("ann", "1")
+    with pytest.raises(AssertionError, match="bank: INCONCLUSIVE\n.*after an acknowledged write"):
+        single.assert_linearizable()
+    bank.get("ann")
+    single.assert_linearizable()
+    with pytest.raises(AssertionError, match="bnak: no operation"):
+        single.assert_linearizable("bank", "bnak")
+    single.kill("n1")
+    single.heal()
+    with pytest.raises(AssertionError, match="no request met the fault 'kill'"):
+        single.assert_linearizable()
+    bank.get("ann")
+    single.assert_linearizable()
+
+
+def test_threads_and_subprocesses_are_recorded_but_redis_clients_are_not(single: Cluster) -> None:
+    bank = single.create_keyspace("bank")
+    source = "import riftkv; riftkv.connect(deadline=60).keyspace('bank').add('n', 1)"
+    with subprocess.Popen([sys.executable, "-Bc", source]), ThreadPoolExecutor(4) as pool:
+        list(pool.map(lambda _: single.client().keyspace("bank").add("n", 1), range(8)))
+        single.rift("incr", "--ks", "bank", "n", "--deadline", "60s")
+    assert bank.get("n").number == 10
+    single.assert_linearizable()
+
+    cache = single.create_keyspace("cache", redis_db=2)
+    redis.Redis.from_url(single.redis_url(db=2)).set("ann", "1")
+    with pytest.raises(AssertionError, match="cache: no operation was recorded.*Redis"):
+        single.assert_linearizable()
+    cache.get("ann")
+    with pytest.raises(AssertionError, match="cache: FAIL\n.*no recorded client wrote"):
+        single.assert_linearizable()
+    single.assert_linearizable("bank")
+
+
+def test_a_long_suite_does_not_keep_every_history_open(single: Cluster, tmp_path: Path) -> None:
+    for number in range(20):
+        os.environ["RIFT_HISTORY"] = str(tmp_path / str(number))
+        riftkv.connect(deadline=60).close()
+    gc.collect()
+    assert sum(file.resolve().parent == tmp_path for file in Path("/proc/self/fd").iterdir()) < 15
+    with pytest.raises(ClusterError, match="would not be recorded"):
+        single.client()
+
+
+@pytest.mark.parametrize("named, cause", [("", "`rift` was not found"), ("/no/rift", "RIFT_BINARY is /no/rift")])
+def test_a_missing_program_names_the_remedy(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, named: str, cause: str) -> None:
+    monkeypatch.setenv("RIFT_BINARY", named)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.setattr(sys, "path", [])  # hides an installed wheel
+    with pytest.raises(ClusterError, match=f"{cause}.*manylinux.*PATH.*RIFT_BINARY"), local_cluster():
+        pass
