@@ -6,8 +6,6 @@
 namespace rift::chaos::check {
 namespace {
 
-constexpr Duration replication_lag_max = std::chrono::seconds(2);  // of a healthy cluster
-
 // Whether the only copy of the write may have been on a disk that was replaced.
 bool may_have_died_with_disk(const Operation& op, const Evidence& evidence, const RowFacts& facts) {
   return needs_one_copy(op, evidence) && facts.disk_replaced_by && op.invoke <= *facts.disk_replaced_by;

@@ -12,6 +12,8 @@
 
 namespace rift::chaos::check {
 
+constexpr Duration replication_lag_max = std::chrono::seconds(2);  // of a healthy cluster
+
 std::string show(const std::optional<Duration>& duration);  // "never" for none
 
 // Collects the findings about a run. The gravest one decides the verdict.

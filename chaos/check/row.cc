@@ -17,7 +17,7 @@ void judge_adequacy(Judgement& judgement, const Evidence& evidence, const RowFac
   if (const auto& unread = evidence.unread_keys; !unread.empty())
     judgement.need(false,
                    "losses were not checked on {}, such as '{}': the program must print a read of each key after the "
-                   "last write and the last fault",
+                   "last write and the last fault; 2 s later, if reads may be stale",
                    counted(unread.size(), "key"), unread.front());
   const bool has_sides = !evidence.timeline.majority.empty() && !evidence.timeline.minority.empty();
   judgement.need(!has_sides || measured.contended_keys >= demands.contended_keys_min,

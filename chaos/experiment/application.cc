@@ -9,8 +9,18 @@ namespace {
 
 constexpr Duration hook_look_period = std::chrono::milliseconds(20);
 
+constexpr int sigkill_status = 128 + 9;
+constexpr int sigterm_status = 128 + 15;
+
 // The shell's statuses for a command that it cannot execute or find.
 bool has_not_run(const CommandExit& exit) { return exit.status == 126 || exit.status == 127; }
+
+// On RiftKV without a check, a program may answer SIGTERM with any status.
+bool is_failure(const CommandExit& exit, const Experiment& experiment) {
+  if (exit.status == 0 || exit.after == CommandExit::After::nothing) return exit.status != 0;
+  const bool is_end_judged = !experiment.hooks.check.empty() || experiment.protocol == Protocol::recipe;
+  return is_end_judged && exit.after == CommandExit::After::sigterm && exit.status != sigterm_status;
+}
 
 }  // namespace
 
@@ -76,30 +86,46 @@ check::ApplicationVerdict Application::run_check(const FaultSchedule& schedule) 
     return check::ApplicationVerdict{.verdict = kind, .reasons = std::move(reasons), .output = exit->output};
   };
   if (has_not_run(*exit)) return verdict(Verdict::error, {"the shell could not run the check"});
+  if (exit->status == sigkill_status) return verdict(Verdict::error, {"the check was killed"});
   if (exit->status == undecided_status) return verdict(Verdict::inconclusive, {"the check had too little evidence"});
   if (exit->status != 0) return verdict(Verdict::fail, {fmt::format("the check failed with status {}", exit->status)});
   for (const InjectedFault& one : schedule.injected()) {
     if (!one.skipped.empty()) return verdict(Verdict::skipped, {fmt::format("skipped: {}: {}", one.text, one.skipped)});
   }
   const std::vector<std::string> missing = missing_evidence(schedule);
-  return missing.empty() ? verdict(Verdict::pass, {"the check passed"}) : verdict(Verdict::inconclusive, missing);
+  if (!missing.empty()) return verdict(Verdict::inconclusive, missing);
+  const bool is_unseen = !exits_.empty() && system_.count_program_operations() == 0;
+  return verdict(Verdict::pass,
+                 {is_unseen ? "the check passed; the programs left no history, so only the check knows what they did"
+                            : "the check passed"});
 }
 
 std::optional<check::ApplicationVerdict> Application::judge(const FaultSchedule& schedule, const std::string& trouble) {
   using check::Verdict;
   note_exits(system_.now());
-  const auto failed = std::ranges::find_if(exits_, [](const auto& exit) { return exit.second.status != 0; });
+  const auto failed =
+      std::ranges::find_if(exits_, [this](const auto& exit) { return is_failure(exit.second, experiment_); });
   const bool has_check = !experiment_.hooks.check.empty();
-  if (!has_check && failed == exits_.end()) return std::nullopt;
+  if (!has_check && failed == exits_.end()) {
+    if (exits_.empty() || system_.count_program_operations() > 0) return std::nullopt;
+    return {{Verdict::inconclusive, {"nothing checked the program: add a 'check', or let it print a history"}}};
+  }
   check::ApplicationVerdict result;
   if (!trouble.empty()) result.reasons = {trouble};
   if (trouble.empty() && has_check) result = run_check(schedule);
   result.command = experiment_.hooks.check;
+  if (std::ranges::any_of(exits_, [](const auto& exit) { return exit.second.after == CommandExit::After::sigkill; })) {
+    if (result.verdict == Verdict::pass) result.verdict = Verdict::inconclusive, result.reasons.clear();
+    result.reasons.emplace_back(
+        "a program did not exit in time after SIGTERM and was killed, so its status is unknown");
+  }
   if (failed == exits_.end()) return result;
   const auto& [at, exit] = *failed;
   const bool is_early = at < schedule.began().value_or(Time::max());
-  const std::string reason =
-      fmt::format("a program exited with status {}{}", exit.status, is_early ? " before the first fault" : "");
+  const std::string reason = fmt::format("a program exited with status {}{}", exit.status,
+                                         exit.after == CommandExit::After::sigterm ? " after SIGTERM"
+                                         : is_early                                ? " before the first fault"
+                                                                                   : "");
   result.output +=
       fmt::format("{}the program for {}:\n{}", result.output.empty() ? "" : "\n", to_string(exit.node), exit.output);
   const bool is_decided = result.verdict == Verdict::fail || !trouble.empty();

@@ -18,8 +18,8 @@ class Application {
 
   Result<void> set_up();
   void note_exits(Time now);
-  // Runs the check, unless `trouble` has interrupted the run. Nothing if there is no check, and no
-  // program has failed.
+  // Runs the check, unless `trouble` has interrupted the run. Nothing if there is no check, and the
+  // programs have left a history and not failed.
   std::optional<check::ApplicationVerdict> judge(const FaultSchedule& schedule, const std::string& trouble);
 
  private:

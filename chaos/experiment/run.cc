@@ -292,9 +292,6 @@ class Driver {
     const history::History& history = recorder_.history();
     const bool is_used = std::any_of(history.operations.begin(), history.operations.end(),
                                      [&](const auto& op) { return op.keyspace == spec.name; });
-    const bool is_silent = history.operations.empty() && skipped_.empty() && experiment_.has_unrecorded_writes();
-    if (is_silent && trouble_.empty())
-      return unjudged(spec, check::Verdict::inconclusive, "nothing was checked: add a 'check', or print a history");
     if (!is_used && trouble_.empty()) return unjudged(spec, check::Verdict::skipped, "no client used this keyspace");
     // Without all writes, a right answer looks like one from nowhere.
     if (lacks_writes_) return unjudged(spec, check::Verdict::error, trouble_);
@@ -318,7 +315,8 @@ class Driver {
     if (!trouble_.empty()) evidence.trouble = trouble_;
     evidence.why_inconclusive = doubt;
     evidence.stall = longest_stall_;
-    if (experiment_.has_unrecorded_writes()) check::end_with_own_reads(self_reported_[spec.name], evidence);
+    if (experiment_.has_unrecorded_writes() || !experiment_.hooks.check.empty())
+      check::end_with_own_reads(self_reported_[spec.name], system_.is_ordered(spec), evidence);
     schedule_->add_to(facts, spec);
     facts.bypass = system_.why_bypassed();
     facts.timeout = timeout_;
@@ -327,6 +325,8 @@ class Driver {
     check::Row row = check::judge(evidence, facts, demands);
     recorder_.fault(check::promise_record(evidence, facts, demands));
     if (experiment_.protocol != Protocol::grpc) note_unsupported(row);
+    if (row.verdict == check::Verdict::fail && !experiment_.hooks.setup.empty() && !self_reported_[spec.name].empty())
+      row.reasons.emplace_back("if the setup wrote keys of the printed history, it must print those writes too");
     note_skipped(row);
     return row;
   }

@@ -63,6 +63,8 @@ struct CommandExit {
   NodeId node{};
   int status = 0;        // as a shell reports it
   std::string output{};  // the end of what it printed
+  // At the end of the run, a program gets SIGTERM, and SIGKILL if it does not exit in time.
+  enum class After : std::uint8_t { nothing, sigterm, sigkill } after = After::nothing;
 };
 
 // What the driver asks of a system when the load has ended.
@@ -114,7 +116,7 @@ class System {
   virtual Result<std::vector<ProgramHistory>> stop_programs() { return std::vector<ProgramHistory>(); }
   // Runs `setup` or `check` once, as a client of the first node.
   virtual Result<void> start_hook(CommandRole /*role*/) { return {}; }
-  // The commands that have ended since the last call, unless the harness's signal ended them.
+  // The commands that have ended since the last call.
   virtual std::vector<CommandExit> take_exits() { return {}; }
   // Waits until the nodes serve again after the faults. The error says which does not.
   virtual Result<void> await_recovery() { return {}; }

@@ -10,6 +10,7 @@
 
 #include <fmt/core.h>
 
+#include "base/text.h"
 #include "chaos/live/placeholders.h"
 #include "history/adds.h"
 #include "history/lines.h"
@@ -29,7 +30,8 @@ constexpr const char* printed_ending = ".out";
 constexpr std::array history_endings = {sdk_ending, redis_ending, grpc_ending, printed_ending};
 
 // The shell waits for the program after SIGTERM, and passes on its status.
-constexpr std::string_view script_opening = "trap 'exit $?' TERM; ";
+constexpr std::string_view program_opening = "trap 'exit $?' TERM; ";
+constexpr std::string_view hook_opening = "set -e; ";  // a later line must not hide a failure
 
 std::string tail_of(const std::string& path) {
   std::ifstream file(path, std::ios::binary | std::ios::ate);
@@ -50,8 +52,14 @@ std::string describe_output(const std::string& path) {
   return fmt::format("output is in {}.out and .err{}{}", path, tail.empty() ? "" : ":\n  ", tail);
 }
 
-// A program may print other things too, JSON among them: an operation has "f".
-bool is_operation(const std::string& line) { return line.starts_with('{') && line.find("\"f\"") != std::string::npos; }
+// A program may print other things too, JSON among them: an operation has the key "f".
+bool is_operation(const std::string& line) {
+  if (!line.starts_with('{')) return false;
+  for (std::size_t at = line.find("\"f\""); at != std::string::npos; at = line.find("\"f\"", at + 1)) {
+    if (trimmed(std::string_view(line).substr(at + 3)).starts_with(':')) return true;
+  }
+  return false;
+}
 
 // An operation that a program prints may also have been recorded by the SDK or a port. The printed
 // line counts: it may know that a read and a write were one `add`.
@@ -69,8 +77,10 @@ void drop_what_was_printed(std::vector<history::History>& recorded, const std::v
 // buffers nothing: its last line may be cut off, and no operation is missing.
 Result<void> read_lines(const std::string& path, bool is_printed, history::HistoryReader& reader) {
   std::ifstream file(path, std::ios::binary);
+  bool is_history = !is_printed;
   for (std::string line; std::getline(file, line);) {
-    const bool is_cut = file.eof() && line.starts_with('{');
+    is_history = is_history || is_operation(line);
+    const bool is_cut = is_history && file.eof() && line.starts_with('{');
     if (is_printed && !is_cut && !is_operation(line)) line.clear();
     const auto added = reader.add(line);
     if (added || (is_cut && !is_printed)) continue;
@@ -127,7 +137,7 @@ Result<cluster::ProcessTree> Programs::launch(const Load& load, NodeId node, con
   const auto output = TRY(cluster::Descriptor::append_to(path + printed_ending));
   const auto errors = TRY(cluster::Descriptor::append_to(path + ".err"));
   cluster::ProcessOptions process{
-      .command = {"/bin/sh", "-c", std::string(script_opening) + words},
+      .command = {"/bin/sh", "-c", std::string(load.role == Role::program ? program_opening : hook_opening) + words},
       .environment = cluster::environment_with(
           {"RIFT_HISTORY=" + path + sdk_ending, "RIFT_HISTORY_NODE=" + to_string(node),
            "RIFT_ENDPOINTS=" + load.endpoints.at(node), "SHARED_DIR=" + options_.shared_dir, "PYTHONUNBUFFERED=1"}),
@@ -200,7 +210,8 @@ std::vector<experiment::CommandExit> Programs::take_exits() {
     exits.push_back({.role = one.role,
                      .node = one.node,
                      .status = status->shell_code(),
-                     .output = fmt::format("{}{}{}", output, output.empty() || errors.empty() ? "" : "\n", errors)});
+                     .output = fmt::format("{}{}{}", output, output.empty() || errors.empty() ? "" : "\n", errors),
+                     .after = one.after});
   }
   return exits;
 }
@@ -229,15 +240,17 @@ std::uint64_t Programs::count_operations() {
 
 // What the setup has left in the background runs on, because the check may need it.
 void Programs::terminate() {
+  using After = experiment::CommandExit::After;
   for (Running& one : running_) {
-    if (one.role == Role::program) one.tree.signal(SIGTERM);
+    if (one.role != Role::program) continue;
+    if (!one.tree.exit()) one.after = After::sigterm;
+    one.tree.signal(SIGTERM);
   }
   const auto deadline = std::chrono::steady_clock::now() + stop_limit;
   for (Running& one : running_) {
     if (one.role != Role::program) continue;
     one.tree.wait(deadline - std::chrono::steady_clock::now());
-    const auto status = one.tree.exit();
-    one.is_exit_taken |= !status || status->shell_code() == 128 + SIGTERM;
+    if (!one.tree.exit()) one.after = After::sigkill;
     one.tree.kill();
   }
 }

@@ -63,6 +63,7 @@ class Programs {
     bool only_prints = false;
     Role role = Role::program;
     bool is_exit_taken = false;
+    experiment::CommandExit::After after = experiment::CommandExit::After::nothing;
     std::map<std::string, std::streamoff> counted_to{};  // by the ending of the file
     std::uint64_t printed = 0;                           // operations up to there
     std::uint64_t recorded = 0;

@@ -6,6 +6,7 @@ namespace rift::chaos::search {
 namespace {
 
 constexpr std::uint64_t attempts_max = 3;  // of each candidate
+constexpr std::uint32_t nodes_min = 3;
 // A period between two events keeps this much, and a smaller gain is not worth a run.
 constexpr Duration period_min = std::chrono::seconds(1);
 constexpr Duration last_period_min = std::chrono::seconds(3);  // for the store to recover
@@ -84,6 +85,11 @@ class Shrinker {
         if (size > 1 && size == count()) break;
         Draft candidate = best_.draft;
         Node::List& tables = candidate.tables(key);
+        // A check that misses the files of a program would fail for that reason.
+        const auto is_program = [](Node& table) { return find(table, "command") != nullptr; };
+        if (find(candidate.top(), "check") != nullptr &&
+            std::any_of(tables.begin() + end - size, tables.begin() + end, is_program))
+          continue;
         tables.erase(tables.begin() + end - size, tables.begin() + end);
         const std::string which = size == 1 ? fmt::format(" {}", end) : fmt::format("s {} to {}", end - size + 1, end);
         TRY(attempt(std::move(candidate), fmt::format("without {}{} of {}", key, which, count())));
@@ -93,8 +99,12 @@ class Shrinker {
   }
 
   Result<void> remove_time() {
-    const std::vector<Duration> times = event_times(best_.draft);
-    for (std::size_t i = times.size() - 1; i > 0 && !is_late_; --i) {
+    std::vector<Duration> times = event_times(best_.draft);
+    std::multimap<Duration, std::size_t, std::greater<>> periods;  // the longest first
+    for (std::size_t i = 1; i < times.size(); ++i) periods.emplace(times[i] - times[i - 1], i);
+    for (const auto& [length, i] : periods) {
+      times = event_times(best_.draft);
+      if (is_late_ || i >= times.size()) break;
       const Duration spare = times[i] - times[i - 1] - (i + 1 == times.size() ? last_period_min : period_min);
       for (const Duration gain : {spare, Duration(std::chrono::floor<std::chrono::seconds>(spare / 2))}) {
         if (gain < period_min) break;
@@ -122,6 +132,10 @@ class Shrinker {
         }
       }
     }
+    if (parsed.nodes <= nodes_min) return {};
+    Draft candidate = best_.draft;  // each node has its clients and programs
+    set(candidate.top(), "nodes", {.value = static_cast<double>(nodes_min)});
+    TRY(attempt(std::move(candidate), fmt::format("with {} nodes", nodes_min)));
     return {};
   }
 

@@ -45,6 +45,10 @@ Result<void> RecipeSystem::start(const experiment::Experiment& experiment, Watch
                                    .logs = options_.out + "/logs",
                                    .uses_packets = options_.uses_packets}));
   hooks_ = experiment.hooks;
+  for (const experiment::Step& step : experiment.steps) {
+    for (const auto& group : step.where.groups)
+      aims_at_leader_ |= std::ranges::count(group, fault::Role::leader, &fault::Selector::role) > 0;
+  }
   programs_.emplace(live::Programs::Options{.folder = options_.out + "/programs",
                                             .shared_dir = options_.shell.dir() + "/shared",
                                             .has_check = !hooks_.check.empty(),
@@ -112,6 +116,9 @@ Result<void> RecipeSystem::start_command(const std::string& command, experiment:
 Result<std::vector<experiment::ProgramHistory>> RecipeSystem::stop_programs() {
   const auto is_first = [this](const auto& it) { return it.second == options_.recipe.levels.front().name; };
   const std::string& first = std::ranges::find_if(options_.levels, is_first)->first;
+  // The programs' final reads must not go to an old primary. If the store does not recover, its
+  // dumps differ too, and add_evidence() reports that.
+  if (programs_->count_operations() > 0) (void)await_recovery();
   std::vector<experiment::ProgramHistory> printed = TRY(programs_->stop(clock_.start()));
   for (experiment::ProgramHistory& one : printed) {
     for (history::Operation& op : one.history.operations) {
@@ -125,10 +132,10 @@ Result<std::vector<experiment::ProgramHistory>> RecipeSystem::stop_programs() {
 // write through each client must also have reached every node.
 Result<void> RecipeSystem::await_recovery() {
   std::string obstacle;
-  std::uint64_t round = 0;
   const auto has_recovered = [&]() -> Result<bool> {
     obstacle = cluster_->why_not_ready();
-    if (obstacle.empty()) obstacle = TRY(probe_agreement(*cluster_, options_.recipe.levels.front().name, ++round));
+    if (obstacle.empty())
+      obstacle = TRY(probe_agreement(*cluster_, options_.recipe.levels.front().name, ++recovery_probes_));
     return obstacle.empty();
   };
   const Duration limit = std::max(settle_limit, options_.recipe.start_limit);
@@ -201,6 +208,8 @@ void RecipeSystem::add_evidence(const experiment::Inquiry& inquiry, check::Evide
   evidence.has_versions = false;
   evidence.expiry = check::Expiry::eventual;
   facts.broken = broken_[keyspace];
+  if (aims_at_leader_ && is_leaderless())
+    facts.notes.emplace_back("no node said that it leads, so 'leader' was the first running node");
   if (is_settled && !*is_settled)
     facts.notes.push_back(fmt::format("{:.0f} s after the load, {}", to_seconds(settle_limit), obstacle));
   if (!options_.uses_packets && why_bypassed().empty())

@@ -32,7 +32,10 @@ class RecipeSystem final : public experiment::System {
     return load.on_stores ? "" : no_programs_on_stores;
   }
   Result<void> start(const experiment::Experiment& experiment, Watch watch) override;
-  void zero_clock() override { clock_ = live::RunClock(); }
+  void zero_clock() override {
+    clock_ = live::RunClock();
+    next_report_ = Time();
+  }
   Time now() const override { return clock_.now(); }
   void run_until(Time time) override;
   load::Store& store() override { return cluster_->clients(); }
@@ -74,11 +77,13 @@ class RecipeSystem final : public experiment::System {
   std::unique_ptr<StoreCluster> cluster_;
   std::optional<live::Programs> programs_;
   experiment::Hooks hooks_;
+  bool aims_at_leader_ = false;  // a step does
   fault::ActiveFaults active_;
   std::optional<live::LinkFaults> link_faults_;
   std::map<experiment::FaultId, Restart> restarts_;
   Watch watch_;
   Time next_report_{};
+  std::uint64_t recovery_probes_ = 0;
   std::map<std::string, std::vector<std::string>> broken_;  // what the probe found, by keyspace
 };
 

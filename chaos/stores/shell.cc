@@ -137,6 +137,7 @@ Result<cluster::ProcessTree> Shell::launch(const Place& place, cluster::ProcessO
     if (::chown(own_dir.c_str(), account_->user, account_->group) != 0)
       return cluster::io_error("cannot change the owner of " + own_dir);
     words.insert(words.end(), {"HOME=" + own_dir, "TMPDIR=" + own_dir});
+    words.insert(words.begin() + 1, {"-u", "USER", "-u", "LOGNAME"});
     process.account = account_;
   }
   process.command.insert(process.command.begin(), words.begin(), words.end());
@@ -151,10 +152,11 @@ Result<Descriptor> Shell::start(const Place& place, const std::string& command, 
   cluster::SocketPair sockets = TRY(cluster::SocketPair::create());
   const Descriptor nothing = TRY(Descriptor::empty_input());
   const Descriptor errors = TRY(Descriptor::append_to(log));
+  // A client that runs as root must not find programs in a directory that another user can write.
+  const std::string enter = account_ && place.owner.is_client ? "cd \"$DIR/..\" || exit; " : "cd \"$DIR\" || exit; ";
   std::vector streams{nothing.get(), errors.get(), errors.get()};
   if (place.owner.is_client) streams[0] = streams[1] = sockets.theirs.get();
-  auto tree =
-      TRY(launch(place, {.command = {"/bin/sh", "-c", "cd \"$DIR\" || exit; " + command}, .descriptors = streams}));
+  auto tree = TRY(launch(place, {.command = {"/bin/sh", "-c", enter + command}, .descriptors = streams}));
   started_.push_back({.tree = std::move(tree), .owner = place.owner, .log = log});
   return std::move(sockets.ours);
 }

@@ -31,10 +31,11 @@ def test_a_failed_check_is_fail_with_its_output(chaos, tmp_path):
     status, results = chaos("run", "e.toml", text=f"store = '{TOY}'" + r"""
         nodes = 1
         length = "1s"
-        setup = 'echo setup >$SHARED_DIR/log'
-        check = 'cat $SHARED_DIR/log; printf "\074blink>" >&2; exit 3'
+        setup = 'echo setup >$SHARED_DIR/log; printf "{\"sex\":\"f\"}"'
+        check = 'cat $SHARED_DIR/log; printf "\074blink>" >&2; (exit 3); true'
         load = [{command = 'trap "echo {node} stops >>$SHARED_DIR/log; exit 0" TERM; sleep 600 & wait'}]""")
     assert (status, results["rows"], results["application"]["output"]) == (4, [], "setup\nn1 stops\n<blink>")
+    assert int(results["leaders"][0]["to_ms"]) > 0
     for name in ("report.html", "junit.xml"):
         assert "&lt;blink" in (tmp_path / "rift-chaos" / name).read_text()
 

@@ -1,5 +1,7 @@
 #include "cli/chaos/search_runs.h"
 
+#include <fnmatch.h>
+
 #include <filesystem>
 
 #include <CLI/CLI.hpp>
@@ -13,6 +15,19 @@
 #include "cli/common/progress.h"
 
 namespace rift::cli {
+namespace {
+
+// An earlier run may have had more nodes or programs.
+void remove_node_files(const std::string& report) {
+  std::error_code error;
+  for (const auto& [folder, pattern] : {std::pair("/programs", "program-[1-9]*-n[1-9].*"), {"/logs", "n[1-9].*log"}}) {
+    for (const auto& file : std::filesystem::directory_iterator(report + folder, error)) {
+      if (::fnmatch(pattern, file.path().filename().c_str(), 0) == 0) std::filesystem::remove(file, error);
+    }
+  }
+}
+
+}  // namespace
 
 void add_search_options(CLI::App& verb, SearchOptions& options) {
   add_experiment_choice(verb, options.experiment);
@@ -55,9 +70,14 @@ Result<chaos::search::Trial> SearchRuns::run(const chaos::experiment::Experiment
   wanted_.experiment = TRY(chaos::stores::make_plans(candidate)).front().experiment;
   wanted_.seed = candidate.seed;
   wanted_.replay = command("run", last_run_dir() + "/experiment.toml") + options_.experiment.flags();
+  remove_node_files(last_run_dir());
   auto ran = run_and_report(wanted_, stop_);
   if (stop_.is_asked()) return rift::fail(Code::refused, "the search was stopped");
   auto trial = ran ? chaos::search::trial_of(ran->story.results) : chaos::search::Trial{.reason = ran.error().detail};
+  if (ran && ran->story.results.application && ran->story.results.application->verdict == chaos::check::Verdict::fail) {
+    const std::string& output = ran->story.results.application->output;
+    if (!output.empty()) trial.reason += ": " + output.substr(output.rfind('\n') + 1);
+  }
   if (ran) last_ = std::move(ran->story);
   trial.reason = chaos::report::printable(chaos::report::on_one_line(trial.reason), 2000);
   tell("         {}{}{}\n", to_string(trial.verdict), trial.reason.empty() ? "" : "  ", trial.reason);
@@ -75,6 +95,7 @@ Result<std::string> SearchRuns::save(chaos::search::Draft draft, const std::stri
     chaos::search::set(draft.top(), "store",
                        {.value = "./" + fs::relative(original_.stores.front(), options_.out, error).string()});
   TRY(write_report_file(file, draft.text()));
+  remove_node_files(saved.out);
   fs::copy(last_run_dir(), saved.out, fs::copy_options::recursive | fs::copy_options::overwrite_existing, error);
   if (error) return rift::fail(Code::io, fmt::format("cannot write {}: {}", saved.out, error.message()));
   last_.results.replay = command("run", file);

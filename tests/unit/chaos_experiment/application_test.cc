@@ -51,7 +51,8 @@ TEST_F(ApplicationTest, PassesByItsCheckAlone) {
 }
 
 TEST_F(ApplicationTest, GetsAVerdictForEachEndOfItsCheck) {
-  const std::pair<std::optional<int>, int> exit_codes[] = {{1, 4}, {139, 4}, {77, 2}, {127, 1}, {std::nullopt, 1}};
+  const std::pair<std::optional<int>, int> exit_codes[] = {{1, 4},  {134, 4}, {137, 1},
+                                                           {77, 2}, {127, 1}, {std::nullopt, 1}};
   for (const auto& [status, code] : exit_codes) {
     system_.nodes.clear();
     system_.check_status = status;
@@ -91,7 +92,15 @@ TEST_F(ApplicationTest, IsAnErrorIfAProgramFailsBeforeAnyFault) {
   EXPECT_EQ(results().application->verdict, Verdict::error);
 }
 
-TEST_F(ApplicationTest, NeedsACheckOrAHistory) { EXPECT_EQ(check::exit_code(results("")), 2); }
+TEST_F(ApplicationTest, NeedsACheckOrAHistory) {
+  exit_at(5000, {0, 0});
+  EXPECT_EQ(check::exit_code(results("")), 2);
+}
+
+TEST_F(ApplicationTest, DoesNotPassIfAProgramHadToBeKilled) {
+  system_.exits = {{.status = 137, .after = CommandExit::After::sigkill}};
+  EXPECT_EQ(results("check = 'c'").application->verdict, Verdict::inconclusive);
+}
 
 TEST_F(ApplicationTest, KeepsWhatItsFinalReadShows) {
   const check::Row row = row_after(check::read("tea milk", {5000, 5001}));
