@@ -35,7 +35,7 @@ def test_a_failed_check_is_fail_with_its_output(chaos, tmp_path):
         check = 'cat $SHARED_DIR/log; printf "\074blink>" >&2; (exit 3); true'
         load = [{command = 'trap "echo {node} stops >>$SHARED_DIR/log; exit 0" TERM; sleep 600 & wait'}]""")
     assert (status, results["rows"], results["application"]["output"]) == (4, [], "setup\nn1 stops\n<blink>")
-    assert int(results["leaders"][0]["to_ms"]) > 0
+    assert int(results["leaders"][0]["end_ms"]) > 0
     for name in ("report.html", "junit.xml"):
         assert "&lt;blink" in (tmp_path / "rift-chaos" / name).read_text()
 
