@@ -25,7 +25,16 @@ def test_postgres_loses_only_asynchronous_commits(tmp_path: Path, network: str, 
     rows = cut_off(tmp_path, "postgres", seed, network=network)
     assert items_lost_to_the_cut(rows["async"])
     assert rows["sync"]["losses"]["total"] == "0"
-    assert int(rows["standby"]["stale_reads"]) > 0
+
+
+def test_a_standby_of_postgres_that_is_cut_off_serves_stale_reads(tmp_path: Path) -> None:
+    """A deposed primary would serve none: its shutdown waits 60 s for its standbys."""
+    (tmp_path / "standby.toml").write_text(
+        'nodes = 3\nlength = "14s"\n[[load]]\nworkload = "register"\nclients = 1\nrate = 4\nkeys = 4\n'
+        '[[step]]\nat = "2s"\nfor = "8s"\ncut = "n3 / rest"\n')
+    run = Run(tmp_path, "standby.toml", str(RECIPES / "postgres"))
+    assert_promises_kept(run, "packets")
+    assert int(run.rows["standby"]["stale_reads"]) > 0
 
 
 @each_seed

@@ -30,7 +30,7 @@ def changed_recipe(directory: Path, store: str, old: str, new: str) -> str:
 
 
 def split(directory: Path, store: str, seed: int) -> dict[str, Any]:
-    run = Run(directory, "stores", store, seed)
+    run = Run(directory, str(HERE / "split.toml"), store, seed)
     assert_promises_kept(run)
     assert all(int(row["sides"]["majority"]["ok"]) > 0 for row in run.rows.values())
     return run.rows

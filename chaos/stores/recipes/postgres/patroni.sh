@@ -51,4 +51,17 @@ bootstrap:
     synchronous_node_count: $((NODES / 2))
     postgresql: {use_pg_rewind: true, parameters: {max_connections: 300}}
 END
+
+# Patroni crashes if it asks etcd before the cluster has decided on its version.
+python3 - <<END
+import contextlib, http.client, time
+while True:
+    with contextlib.suppress(OSError, http.client.HTTPException):
+        etcd = http.client.HTTPConnection("$ADDRESS", $ADVERTISE_etcd, timeout=5)
+        etcd.request("GET", "/version")
+        version = etcd.getresponse().read()
+        if b"not_decided" not in version and b'"3.0.0"' not in version:  # 3.0.0 is provisional
+            break
+    time.sleep(0.1)
+END
 exec "$@" python3 -m patroni patroni.yml
