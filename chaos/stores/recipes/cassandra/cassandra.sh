@@ -24,7 +24,7 @@ seed_provider:
     parameters: [{seeds: "$(echo "$ADDRESSES" | tr ' ' ,)"}]
 partitioner: org.apache.cassandra.dht.Murmur3Partitioner
 num_tokens: 1
-initial_token: $((NODE * 1000000000000000000))
+initial_token: $(((2 * NODE - NODES - 1) * (9223372036854775807 / NODES)))
 auto_bootstrap: false
 endpoint_snitch: GossipingPropertyFileSnitch
 dynamic_snitch: false

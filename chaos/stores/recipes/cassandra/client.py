@@ -71,7 +71,9 @@ class Client:
             raise NotDone("some nodes have not joined")
         replication = {"class": "SimpleStrategy", "replication_factor": NODES}
         self.execute(request, ONE, "CREATE KEYSPACE IF NOT EXISTS rift WITH replication = %s", replication)
-        self.execute(request, ONE, "CREATE TABLE IF NOT EXISTS rift.kv (name text PRIMARY KEY, value text, unused int)")
+        # With 99p alone, reads that wait for an unreachable replica raise their own threshold.
+        self.execute(request, ONE, "CREATE TABLE IF NOT EXISTS rift.kv (name text PRIMARY KEY, value text, unused int) "
+                                   "WITH speculative_retry = 'MIN(99p,50ms)'")
 
     def status(self, request: Request) -> dict[str, bool]:
         """A node is ready when it can read from all replicas."""
