@@ -71,6 +71,10 @@ def test_redis_loses_writes_until_it_misses_its_replicas(tmp_path: Path) -> None
 
 @pytest.mark.parametrize("store", ["postgres", "cassandra", "consul"])
 def test_promises_survive_a_pause_a_kill_and_a_restart(tmp_path: Path, store: str) -> None:
-    run = Run(tmp_path, str(HERE / "crashes.toml"), str(RECIPES / store))
+    experiment = (HERE / "crashes.toml").read_text()
+    if store == "cassandra":  # its plain levels have no locks
+        experiment = experiment.replace('"lock"', '"register"')
+    (tmp_path / "crashes.toml").write_text(experiment)
+    run = Run(tmp_path, "crashes.toml", str(RECIPES / store))
     assert_promises_kept(run, "packets")
     assert [any(int(proof["count"]) > 0 for proof in fault["proofs"]) for fault in run.faults] == [True] * 3
