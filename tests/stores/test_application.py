@@ -50,7 +50,8 @@ def test_a_printed_history_is_judged_by_its_own_final_read(chaos):
             import json, signal, sys, time
             def say(f, value):
                 for kind in ("invoke", "ok"):
-                    print(json.dumps({"type": kind, "f": f, "value": ["orders", value], "process": 1, "time": time.monotonic_ns()}))
+                    print(json.dumps({"type": kind, "f": f, "value": ["orders", value], "process": 1,
+                                      "time": time.monotonic_ns()}))
             signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
             say("add", "tea")
             signal.sigwait([signal.SIGTERM])
@@ -61,7 +62,8 @@ def test_a_printed_history_is_judged_by_its_own_final_read(chaos):
 
 
 def test_a_failed_setup_is_an_error(chaos):
-    status, results = chaos("run", "e.toml", text=f"store = '{TOY}'\nnodes = 1\ncheck = 'true'\nsetup = 'echo no table >&2; exit 9'")
+    status, results = chaos("run", "e.toml",
+                            text=f"store = '{TOY}'\nnodes = 1\ncheck = 'true'\nsetup = 'echo no table >&2; exit 9'")
     assert status == 1 and "no table" in results["application"]["output"]
 
 

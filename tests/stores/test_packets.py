@@ -14,7 +14,8 @@ from runs import BUILD, TOP, processes_of
 
 NOBODY = {"user": 65534, "group": 65534, "extra_groups": []} if os.geteuid() == 0 else {}
 # Runs a command as an ordinary user of a machine that allows no further user namespace.
-FORBIDDING = ["unshare", "-Ur", "sh", "-c", 'echo 1 >/proc/sys/user/max_user_namespaces; exec unshare --map-user=7 --map-group=7 "$@"', "-"]
+FORBIDDING = ["unshare", "-Ur", "sh", "-c",
+              'echo 1 >/proc/sys/user/max_user_namespaces; exec unshare --map-user=7 --map-group=7 "$@"', "-"]
 GOSSIP = "store = './gossip'\nnodes = 3\n"
 
 
