@@ -29,7 +29,7 @@ class AtTheEnd : public ::testing::TestWithParam<std::string> {
     op.kind = history::Kind::write;
     op.key = "k";
     op.value = value;
-    op.outcome = Outcome::done;
+    op.outcome = rift::Outcome::done;
   }
   EndState read() { return read_end_state(system_, GetParam(), history_, seconds(1)); }
 
