@@ -50,8 +50,9 @@ Promise judge_durability(const check::Row& row, const Costs& costs) {
     return {.seen = Seen::broken, .why = counted(costs.toll->total() - excused, "write", "writes") + " lost"};
   if (m.counters.lost > 0)
     return {.seen = Seen::broken, .why = counted(m.counters.lost, "increment", "increments") + " lost"};
-  return {.seen = Seen::held,
-          .why = excused == 0 ? "no loss found" : "clients overwrote " + counted(excused, "item", "items")};
+  // The read that lacked such an item was stale, or the store had dropped the item.
+  if (excused > 0) return {.seen = Seen::not_shown, .why = "clients overwrote " + counted(excused, "item", "items")};
+  return {.seen = Seen::held, .why = "no loss found"};
 }
 
 Promise judge_agreement(const check::Measured& m, bool has_faults) {

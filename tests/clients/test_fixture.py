@@ -57,6 +57,9 @@ def test_the_assertion_needs_evidence(single: Cluster) -> None:
         single.assert_linearizable()
     bank.get("ann")
     single.assert_linearizable()
+    single.control("clock", node="n1", ms=5)
+    with pytest.raises(AssertionError, match="no read was served since the last fault"):
+        single.assert_linearizable()
 
 
 def test_threads_and_subprocesses_are_recorded_but_redis_clients_are_not(single: Cluster) -> None:

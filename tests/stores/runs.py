@@ -84,7 +84,7 @@ def assert_promises_kept(run: Run, network: str = "proxies") -> None:
         if "linearizable" in row["promises"]:
             assert (row["linearizable"], row["stale_reads"], row["broken_objects"]) == (True, "0", [])
         if "durable" in row["promises"]:
-            assert row["losses"]["total"] == "0"
+            assert row["losses"]["total"] == row["losses"].get("overwritten", "0")
     assert run.status == 0
 
 

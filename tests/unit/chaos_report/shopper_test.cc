@@ -172,7 +172,7 @@ TEST(Shoppers, DoNotBlameADurableStoreForWhatClientsOverwrote) {
       EXPECT_GT(toll_of(story).total(), 0U);
       EXPECT_EQ(toll_of(story).overwritten, toll_of(story).total());
       EXPECT_EQ(toll_of(story).to_two_leaders, 0U);
-      EXPECT_EQ(story.promises[0].back().seen, Seen::held);
+      EXPECT_EQ(story.promises[0].back().seen, Seen::not_shown);
     }
   }
 }

@@ -5,8 +5,9 @@ PATH=$STORES/conda-postgres/bin:$PATH
 
 # Patroni would adjust other values by itself, and the report would name the wrong ones.
 ttl=$((SET_ttl_ms / 1000)) loop_wait=$((SET_loop_wait_ms / 1000)) retry_timeout=$((SET_retry_timeout_ms / 1000))
-if [ $((ttl >= 20 && loop_wait >= 1 && retry_timeout >= 3 && loop_wait + 2 * retry_timeout <= ttl)) = 0 ]; then
-  echo "Patroni needs ttl >= 20s, loop_wait >= 1s, retry_timeout >= 3s, and loop_wait + 2 * retry_timeout <= ttl" >&2
+fractions=$((SET_ttl_ms % 1000 + SET_loop_wait_ms % 1000 + SET_retry_timeout_ms % 1000))
+if [ $((fractions == 0 && ttl >= 20 && loop_wait >= 1 && retry_timeout >= 3 && loop_wait + 2 * retry_timeout <= ttl)) = 0 ]; then
+  echo "Patroni needs whole seconds, ttl >= 20s, loop_wait >= 1s, retry_timeout >= 3s, and loop_wait + 2 * retry_timeout <= ttl" >&2
   exit 1
 fi
 

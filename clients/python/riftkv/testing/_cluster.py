@@ -20,6 +20,9 @@ CALL_DEADLINE = 30.0
 
 class ClusterError(Exception):
     """The cluster did not start, refused a command, or did not reach a state in time."""
+#: These requests are always faults. Others are if they have one of these amounts.
+FAULTS = {"cut", "kill", "pause", "stop", "restart", "power_loss", "reset"}
+AMOUNTS = ("ms", "jitter_ms", "share", "mbit")
 
 
 class Cluster:
@@ -103,15 +106,15 @@ class Cluster:
         groups = [one.split(",") if isinstance(one, str) else list(one) for one in (group, *others)]
         if not others:
             groups.append([node for node in self.nodes if node not in groups[0]])
-        self._inject("cut", groups=" / ".join(map(",".join, groups)), one_way=one_way)
+        self.control("cut", groups=" / ".join(map(",".join, groups)), one_way=one_way)
 
     def delay(self, sender: str, receiver: str, seconds: float, *, jitter: float = 0.0) -> None:
         """Adds latency in one direction."""
-        self._inject("delay", **{"from": sender}, to=receiver, ms=seconds * 1000, jitter_ms=jitter * 1000)
+        self.control("delay", **{"from": sender}, to=receiver, ms=seconds * 1000, jitter_ms=jitter * 1000)
 
     def kill(self, node: str) -> None:
         """Sends SIGKILL."""
-        self._inject("kill", node=node)
+        self.control("kill", node=node)
 
     def start(self, node: str) -> None:
         """Starts a killed node with its data and addresses."""
@@ -119,7 +122,7 @@ class Cluster:
 
     def pause(self, node: str) -> None:
         """Sends SIGSTOP."""
-        self._inject("pause", node=node)
+        self.control("pause", node=node)
 
     def resume(self, node: str) -> None:
         """Sends SIGCONT."""
@@ -150,6 +153,8 @@ class Cluster:
                 problems.append(f"{name}: no operation was recorded. {UNRECORDED}")
             elif judged[name]["verdict"] != "PASS":
                 problems += explain(judged[name], history)
+            elif not self._is_read_since_last_fault(name, history):
+                problems.append(f"{name}: no read was served since the last fault began. End the test with one.")
         if problems:
             raise AssertionError("\n".join(["the history does not show linearizability", *problems]))
 
@@ -172,6 +177,8 @@ class Cluster:
             raise ClusterError(f"{do}: the cluster's supervisor does not respond: {error}") from None
         if not response["ok"]:
             raise ClusterError(f"{do}: {response['why']}")
+        if do in FAULTS or any(map(fields.get, AMOUNTS)) or fields.get("trouble", "none") != "none":
+            self._record("shutdown" if do == "stop" else do)  # in a history, "stop" ends a fault
         return response
 
     def close(self) -> None:
@@ -184,16 +191,25 @@ class Cluster:
             raise ClusterError(f"there is no node {node!r}; the nodes are {', '.join(self.nodes)}")
         return self._addresses[node][kind]
 
-    def _inject(self, fault: str, **fields: object) -> None:
-        """Also records the fault, so that the checker demands evidence from the time after it.
+    def _record(self, fault: str) -> None:
+        """Makes the checker demand evidence from the time after the fault.
 
         Its end is not recorded. Otherwise the verdict on a test that kills a node, starts it and
         then reads would depend on how long the start took.
         """
-        self.control(fault, **fields)
-        event = {"time": time.monotonic_ns(), "process": "nemesis", "type": "info", "f": fault, "value": []}
+        event = {"time": time.monotonic_ns(), "process": "nemesis", "type": "info", "f": fault, "value": [], "injected": True}
         with self.history.open("a", encoding="utf-8") as history:
             history.write(json.dumps(event) + "\n")
+
+    @staticmethod
+    def _is_read_since_last_fault(keyspace: str, history: list[bytes]) -> bool:
+        """The checker takes faults without an end for one fault, so it cannot tell this."""
+        for event in map(json.loads, reversed(history)):
+            if event.get("injected"):
+                return False
+            if event["type"] == "ok" and event.get("ks") == keyspace and event["f"] in ("read", "cas", "incr", "lock"):
+                return True
+        return True
 
     def _run(self, *arguments: str, stdin: bytes = b"") -> subprocess.CompletedProcess[bytes]:
         variables = {**os.environ, **self.environment, "XDG_STATE_HOME": str(self._home), "RIFT_CLUSTER": "default"}
