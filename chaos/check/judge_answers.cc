@@ -108,7 +108,7 @@ void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidenc
                   "the worst read was stale by {}, but the experiment expects at least {}",
                   show(measured.staleness.worst), show(demands.stale_age_min));
   }
-  const std::uint64_t increments = evidence.has_versions ? 0 : measured.counters.lost;
+  const std::uint64_t increments = evidence.has_versions || evidence.has_plain_additions ? 0 : measured.counters.lost;
   judgement.violation(demands.lost, measured.lost.lost.size() + increments, "acknowledged writes lost");
   if (demands.lost_while_healthy == Violation::forbidden)
     judge_healthy_losses(judgement, measured.lost, evidence, facts);

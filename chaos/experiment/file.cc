@@ -120,6 +120,10 @@ Result<void> read_load(Table& table, Experiment& experiment) {
   LoadPlan plan;
   std::vector<std::string> names;
   for (const load::Workload workload : load::all_workloads()) names.emplace_back(to_string(workload));
+  for (const char* key : {"setup", "check"}) {
+    if (const Node* node = Table(table).find(key))
+      return table.wrong(*node, fmt::format("'{}' belongs at the top of the file, before the first table", key));
+  }
   TRY(table.text("command", plan.command));
   TRY(table.flag("on_stores", plan.on_stores));
   if (plan.on_stores && plan.command.empty()) return table.wrong("'on_stores' needs a 'command'");

@@ -43,7 +43,7 @@ std::uint64_t LoadOptions::client_count() const {
 bool LoadOptions::has_plain_additions(std::string_view keyspace) const {
   const auto clients = std::ranges::find(keyspaces, keyspace, &Clients::keyspace);
   if (clients == keyspaces.end()) return false;
-  const bool is_shared = workload == Workload::cart || workload == Workload::append;
+  const bool is_shared = workload == Workload::cart || workload == Workload::append || workload == Workload::counter;
   return workload == Workload::shopper || (is_shared && clients->mode == Mode::ap);
 }
 

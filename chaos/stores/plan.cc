@@ -47,6 +47,13 @@ Plan plan_levels(Experiment adapted, const Recipe& recipe, const std::vector<std
         {.name = names[i], .mode = recipe.levels[i].mode, .copies = adapted.founders(), .partitions = 1});
   adapted.demands = experiment::default_demands(adapted.keyspaces);
   for (std::size_t i = 0; i < names.size(); ++i) demand_promises(recipe.levels[i], adapted.demands.at(names[i]));
+  // Beside plain additions, `lost` leaves out the increments. Those of a cp level are still atomic.
+  const bool has_shoppers =
+      std::ranges::count(adapted.loads, load::Workload::shopper, &experiment::LoadPlan::workload) > 0;
+  for (const auto& spec : adapted.keyspaces) {
+    check::Demands& demands = adapted.demands.at(spec.name);
+    if (has_shoppers && spec.mode == Mode::cp) demands.additions_lost = demands.lost;
+  }
   for (experiment::LoadPlan& load : adapted.loads) {
     load.keyspace.clear();
     load.on_stores |= !load.has_workload && !adapted.hooks.check.empty();

@@ -64,9 +64,11 @@ Result<std::string> installed_version(const Recipe& recipe, Shell& shell) {
   if (version) return version;
   if (version.error().code == Code::timeout)
     return rift::fail(Code::timeout, "the recipe's 'version' command did not finish");
-  return rift::fail(Code::unsupported,
-                    fmt::format("{} is not installed ({}){}{}", report::printable(recipe.title), version.error().detail,
-                                recipe.install.empty() ? "" : "; ", report::printable(recipe.install)));
+  return rift::fail(
+      Code::unsupported,
+      fmt::format("{} is not installed ({}){}{}{}", report::printable(recipe.title), version.error().detail,
+                  recipe.install.empty() ? "" : "; ", report::printable(recipe.install),
+                  recipe.dir.empty() ? ", or set RIFT_STORES to the directory build/stores that has it" : ""));
 }
 
 Result<experiment::Outcome> run_on_store(const StoreRun& run, const experiment::RunOptions& options) {

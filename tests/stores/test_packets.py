@@ -62,11 +62,11 @@ def test_tcp_times_out_during_a_cut_and_sees_a_reset(home):
 
 def test_a_leaderless_udp_store_meets_every_link_fault(home):
     results = run(home, GOSSIP + """length = "8s"
-        load = [{workload = "cart", clients = 1, rate = 10}]
+        load = [{workload = "cart", clients = 1, rate = 10}, {workload = "counter", clients = 1, rate = 5, keys = 1}]
         step = [{at = "1s", for = "3s", cut = "leader / rest"}, {at = "4.5s", for = "2s", cut = "n2 > n3"},
                 {at = "4.5s", for = "2s", delay = "n1", by = "20ms"}, {at = "4.5s", for = "2s", loss = "n1", share = 0.3},
                 {at = "4.5s", for = "2s", limit = "n1", to = "1mbit"}]
-        expect.one = {lost_elements = "some", stale = "some"}""")
+        expect.one = {lost_elements = "some", lost_additions = "some", stale = "some"}""")
     assert results["rows"][0]["verdict"] == "EXPECTED", results["rows"][0]["reasons"]
     dropping = [{link["from"] + link["to"] for link in fault["links"] if int(link["packets"])} for fault in results["faults"][:2]]
     assert dropping == [{"n1n2", "n1n3", "n2n1", "n3n1"}, {"n2n3"}]

@@ -88,7 +88,7 @@ void print_exploration(const Exploration& found, const SearchRuns& runs) {
               found.failures.size(), found.held, found.undecided);
   }
   for (const auto& failure : found.failures) write_out("failure  {}: {}\n", failure.file, failure.reason);
-  if (!found.failures.empty())
+  if (found.baseline.has_held() && !found.failures.empty())
     write_out("next     {}\n", as_typed(runs.command("shrink", found.failures.front().file)));
 }
 

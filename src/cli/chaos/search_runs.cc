@@ -31,6 +31,8 @@ void remove_node_files(const std::string& report) {
 
 void add_search_options(CLI::App& verb, SearchOptions& options) {
   add_experiment_choice(verb, options.experiment);
+  verb.get_option("--store")->description("One store: a name from `rift chaos doctor`, rift, or the path of a recipe");
+  verb.get_option("--set")->description("A parameter of the store, such as down_after=30s");
   verb.add_option("--on", options.on, "processes: real nodes on this machine; sim: the simulator")
       ->check(CLI::IsMember({"processes", "sim"}))
       ->capture_default_str();
@@ -74,9 +76,11 @@ Result<chaos::search::Trial> SearchRuns::run(const chaos::experiment::Experiment
   auto ran = run_and_report(wanted_, stop_);
   if (stop_.is_asked()) return rift::fail(Code::refused, "the search was stopped");
   auto trial = ran ? chaos::search::trial_of(ran->story.results) : chaos::search::Trial{.reason = ran.error().detail};
-  if (ran && ran->story.results.application && ran->story.results.application->verdict == chaos::check::Verdict::fail) {
+  if (ran && ran->story.results.application && !trial.has_held() &&
+      ran->story.results.application->verdict == trial.verdict) {
     const std::string& output = ran->story.results.application->output;
-    if (!output.empty()) trial.reason += ": " + output.substr(output.rfind('\n') + 1);
+    if (!output.empty())
+      trial.reason += (trial.reason.ends_with(':') ? "" : ": ") + output.substr(output.rfind('\n') + 1);
   }
   if (ran) last_ = std::move(ran->story);
   trial.reason = chaos::report::printable(chaos::report::on_one_line(trial.reason), 2000);
