@@ -71,9 +71,10 @@ std::string tell_cut(const fault::Where& where) {
 
 std::string tell_links(const fault::Where& where) {
   if (where.is_one_way) return fmt::format("{} to {}", tell_sent(where.groups[0]), tell(where.groups[1]));
-  if (where.groups.size() > 1)
-    return fmt::format("the links between {} and {}", tell(where.groups[0]), tell(where.groups[1]));
-  return "the links of " + tell(where.groups[0]);
+  std::string text = (where.groups.size() > 1 ? "the links between " : "the links of ") + tell(where.groups[0]);
+  for (std::size_t i = 1; i < where.groups.size(); ++i)
+    text += (i + 1 < where.groups.size() ? ", " : " and ") + tell(where.groups[i]);
+  return text;
 }
 
 std::string tell_action(const Step& step) {

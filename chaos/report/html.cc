@@ -76,7 +76,10 @@ std::string topology(const Story& story) {
   std::string keys;
   if (!timeline.majority.empty())
     keys += key(svg(12, 12, node_svg(6, 6, 5, check::Side::majority, "")),
-                fmt::format("{}, {}", story.was_split() ? "majority" : "unaffected",
+                fmt::format("{}, {}",
+                            story.was_split()   ? "majority"
+                            : story.has_sides() ? "unaffected"
+                                                : "the cluster",
                             counted(timeline.majority.size(), "node", "nodes")));
   if (!timeline.minority.empty())
     keys += key(svg(12, 12, node_svg(6, 6, 5, check::Side::minority, "")),

@@ -109,7 +109,7 @@ class Shrinker {
       for (const Duration gain : {spare, Duration(std::chrono::floor<std::chrono::seconds>(spare / 2))}) {
         if (gain < period_min) break;
         const std::string change =
-            fmt::format("without the {} before {}", duration_text(gain), duration_text(times[i]));
+            fmt::format("without the time from {} to {}", duration_text(times[i] - gain), duration_text(times[i]));
         if (TRY(attempt(without_time_before(times[i], gain, best_.draft), change))) break;
       }
     }

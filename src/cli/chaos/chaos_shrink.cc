@@ -52,7 +52,9 @@ Result<Exit> chaos_shrink(const SearchOptions& options, Format format, Stop& sto
   for (const auto& step : small.steps)
     write_out("         at {:g} s, {}\n", to_seconds(step.at),
               chaos::report::printable(chaos::experiment::tell(step, small)));
-  write_out("replay   {}\nreport   {}/{}/report.html\n", as_typed(runs.command("run", file)), options.out, name);
+  const char* repeat = how.is_deterministic ? "" : " --repeat 3";  // a race need not show each time
+  write_out("replay   {}\nreport   {}/{}/report.html\n", as_typed(runs.command("run", file) + repeat), options.out,
+            name);
   return Exit::done;
 }
 

@@ -27,9 +27,10 @@ class ProgressLine {
  public:
   void show(const experiment::Progress& progress) {
     const double at = to_seconds(progress.at);
-    const std::string line =
-        fmt::format("{:5.1f} s of {:.0f}  {:<30.30} {:>7} operations, {} pending", at, to_seconds(progress.length),
-                    progress.phase, progress.operations, progress.open);
+    std::string line = fmt::format("{:5.1f} s of {:.0f}  {:<30.30}", at, to_seconds(progress.length), progress.phase);
+    // A program without a history has no operations to count.
+    if (progress.operations > 0)
+      line += fmt::format(" {:>7} operations, {} pending", progress.operations, progress.open);
     if (is_terminal_) {
       say(stderr, fmt::format("\r{:<78}", line));
     } else if (at >= next_ || progress.phase != phase_) {
