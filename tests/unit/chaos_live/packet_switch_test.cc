@@ -1,5 +1,7 @@
 #include "chaos/live/packet_switch.h"
 
+#include <algorithm>
+
 #include <gtest/gtest.h>
 
 namespace rift::chaos::live {
