@@ -119,15 +119,20 @@ TEST_F(ProcessLogTest, TheLastLinesComeOutBeforeTheEnd) {
 TEST_F(ProcessLogTest, FilesAreBounded) {
   const std::filesystem::path path = folder_ / "n1.log";
   const std::string line(64 * 1024, 'x');
+  // The file also grows in the middle of a line.
+  const auto size_after_a_line = [&]() -> std::optional<std::streamoff> {
+    std::ifstream file(path);
+    if (file.seekg(-1, std::ios::end).get() != '\n') return std::nullopt;
+    return file.tellg();
+  };
   {
     const auto log = MUST(make_process_log(LogLevel::debug, "n1", path.string()));
     for (std::size_t written = 0; written < (log_files_max + 1) * log_file_bytes_max; written += line.size()) {
-      std::error_code is_rotating;
-      const auto before = std::filesystem::file_size(path, is_rotating);
+      const auto before = size_after_a_line().value_or(0);
       LOG_DEBUG(*log, "test.line", "{}", line);
       // The log drops lines if its thread falls behind.
       const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
-      for (; std::filesystem::file_size(path, is_rotating) == before; std::this_thread::yield())
+      for (; size_after_a_line().value_or(before) == before; std::this_thread::yield())
         ASSERT_TRUE(std::chrono::steady_clock::now() < deadline);
     }
     LOG_INFO(*log, "test.newest", "line");
