@@ -16,13 +16,13 @@ from riftkv.testing._explain import UNRECORDED, explain
 PATIENCE = 60.0  # for what must happen, on a busy machine
 POLL_PERIOD = 0.1
 CALL_DEADLINE = 30.0
+#: These requests are always faults. Others are if they have one of these amounts.
+FAULTS = {"cut", "kill", "pause", "stop", "restart", "power_loss", "reset"}
+AMOUNTS = ("ms", "jitter_ms", "share", "mbit")
 
 
 class ClusterError(Exception):
     """The cluster did not start, refused a command, or did not reach a state in time."""
-#: These requests are always faults. Others are if they have one of these amounts.
-FAULTS = {"cut", "kill", "pause", "stop", "restart", "power_loss", "reset"}
-AMOUNTS = ("ms", "jitter_ms", "share", "mbit")
 
 
 class Cluster:
