@@ -91,3 +91,15 @@ def test_explore_finds_a_loss_and_shrink_reduces_it(chaos):
     status, mended = chaos(*search, "--schedules", str(found["schedules"]), text=unsynced.replace("none", "fsync"))
     assert (status, mended["held"]) == (0, found["schedules"])
     assert chaos("shrink", "e.toml", "--on", "sim")[0] == 2
+
+
+def test_a_store_that_exceeds_its_start_limit_is_an_error(chaos, tmp_path):
+    (tmp_path / "mute.toml").write_text("""title = "Mute"
+        version = "echo 1"
+        ports = ["mute"]
+        start = ["exec sleep 600"]
+        start_limit = "1s"
+        client = 'exec "$PYTHON" -c "import rift_client; rift_client.serve(object())"'
+        level = [{name = "plain", promises = []}]""")
+    status, results = chaos("run", "e.toml", text="store = './mute.toml'\nnodes = 1")
+    assert status == 1 and "not ready after 1 s" in results["rows"][0]["reasons"][0]
