@@ -9,18 +9,26 @@
 
 #include <cerrno>
 #include <cstdint>
+#include <cstdio>
 #include <cstdlib>
 #include <string>
 #include <utility>
 
 namespace rift::chaos::live::test {
 
+inline void must(bool has_succeeded, const char* call) {
+  if (has_succeeded) return;
+  std::perror(call);
+  std::abort();
+}
+
 class Socket {
  public:
   explicit Socket(int fd = -1) : fd_(fd) {}
-  Socket(Socket&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
+  Socket(Socket&& other) noexcept : fd_(std::exchange(other.fd_, -1)), was_reset_(other.was_reset_) {}
   Socket& operator=(Socket&& other) noexcept {
     std::swap(fd_, other.fd_);
+    std::swap(was_reset_, other.was_reset_);
     return *this;
   }
   ~Socket() { close(); }
@@ -30,8 +38,14 @@ class Socket {
     if (fd_ >= 0) ::close(std::exchange(fd_, -1));
   }
 
+  // A server that accepts and resets at once can be faster than the return of connect().
+  void connect(const sockaddr_in& to) {
+    const bool is_connected = ::connect(fd_, reinterpret_cast<const sockaddr*>(&to), sizeof to) == 0;
+    was_reset_ = !is_connected && errno == ECONNRESET;
+    must(is_connected || was_reset_, "connect");
+  }
   void send(const std::string& text) {
-    must(::send(fd_, text.data(), text.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(text.size()));
+    must(::send(fd_, text.data(), text.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(text.size()), "send");
   }
   // Returns `size` bytes, or fewer after an end, a reset or five seconds of silence.
   std::string receive(std::size_t size) {
@@ -50,16 +64,14 @@ class Socket {
     char bytes[4096];
     ssize_t n = 1;
     while (n > 0) n = ::recv(fd_, bytes, sizeof bytes, 0);
-    return n < 0 && errno == ECONNRESET;
+    return was_reset_ || (n < 0 && errno == ECONNRESET);
   }
   int last_error() const { return last_error_; }
 
  private:
-  static void must(bool good) {
-    if (!good) std::abort();
-  }
   int fd_;
   int last_error_ = 0;
+  bool was_reset_ = false;
 };
 
 inline void set_deadline(int fd) {
@@ -74,9 +86,9 @@ class Listener {
     address.sin_family = AF_INET;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     socklen_t size = sizeof address;
-    if (::bind(socket_.fd(), reinterpret_cast<sockaddr*>(&address), size) != 0) std::abort();
-    if (::listen(socket_.fd(), 16) != 0) std::abort();
-    if (::getsockname(socket_.fd(), reinterpret_cast<sockaddr*>(&address), &size) != 0) std::abort();
+    must(::bind(socket_.fd(), reinterpret_cast<sockaddr*>(&address), size) == 0, "bind");
+    must(::listen(socket_.fd(), 16) == 0, "listen");
+    must(::getsockname(socket_.fd(), reinterpret_cast<sockaddr*>(&address), &size) == 0, "getsockname");
     set_deadline(socket_.fd());
     address_ = "127.0.0.1:" + std::to_string(ntohs(address.sin_port));
   }
@@ -97,12 +109,12 @@ class Listener {
   std::string address_;
 };
 
-inline void connect(const Socket& socket, const std::string& address) {
+inline void connect(Socket& socket, const std::string& address) {
   sockaddr_in to{};
   to.sin_family = AF_INET;
   to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   to.sin_port = htons(static_cast<std::uint16_t>(std::stoi(address.substr(address.rfind(':') + 1))));
-  if (::connect(socket.fd(), reinterpret_cast<sockaddr*>(&to), sizeof to) != 0) std::abort();
+  socket.connect(to);
   set_deadline(socket.fd());
 }
 

@@ -142,9 +142,12 @@ TEST(Acceptor, RefusesAtOnceWhileFewDescriptorsAreLeft) {
   const auto acceptor = MUST(Acceptor::create({.address = "127.0.0.1:0", .descriptors_end = next.get() + 8}));
   acceptor->start(taken.take());
   std::vector<Socket> clients;
-  for (int i = 0; i < 8; ++i) clients.push_back(dial("127.0.0.1", acceptor->port()));
+  bool is_connected = false;
+  for (int i = 0; i < 8; ++i)
+    is_connected = connect(clients.emplace_back(new_socket("127.0.0.1")), "127.0.0.1", acceptor->port());
   char byte = 0;
-  EXPECT_EQ(::recv(clients.back().get(), &byte, 1, 0), -1);
+  // The reset may arrive before connect() returns.
+  EXPECT_TRUE(!is_connected || ::recv(clients.back().get(), &byte, 1, 0) == -1);
   EXPECT_EQ(errno, ECONNRESET);
   EXPECT_GT(acceptor->refused(), 0U);
   const std::uint64_t refused = acceptor->refused();
