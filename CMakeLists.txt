@@ -62,8 +62,8 @@ rift_module(admin        COLD DEPS topology kv access health client)
 rift_module(cluster      COLD DIR cluster DEPS env PRIVATE rift_asio nlohmann_json::nlohmann_json)
 rift_module(backup       COLD HOT layer_file records
                          DEPS topology causal rows kv wire ap caller client PRIVATE nlohmann_json::nlohmann_json)
-rift_module(chaos_check  DIR chaos/check DEPS history)
 rift_module(chaos_fault  DIR chaos/fault)
+rift_module(chaos_check  DIR chaos/check DEPS history chaos_fault)
 rift_module(chaos_load   DIR chaos/load DEPS topology kv caller history)
 rift_module(chaos_experiment COLD DIR chaos/experiment
                          DEPS topology kv caller history chaos_check chaos_fault chaos_load
@@ -72,7 +72,7 @@ rift_module(chaos_report COLD DIR chaos/report
                          DEPS history chaos_check chaos_fault chaos_experiment
                          PRIVATE nlohmann_json::nlohmann_json)
 rift_module(chaos_search COLD DIR chaos/search DEPS chaos_check chaos_experiment)
-rift_module(chaos_sim    DIR chaos/sim DEPS env topology causal wire node caller)
+rift_module(chaos_sim    DIR chaos/sim DEPS env topology causal wire node caller chaos_fault)
 rift_module(chaos_run    DIR chaos/run
                          DEPS topology causal kv wire cp caller history chaos_sim chaos_load chaos_check chaos_fault
                               chaos_experiment)

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "chaos/check/latency.h"
+#include "chaos/check/regions.h"
 #include "chaos/check/sessions.h"
 #include "chaos/check/verdict.h"
 
@@ -139,6 +140,7 @@ struct Row {
   std::optional<Timeline> timeline;
   Tally healed;  // attempts after the heal, outside the grace period
   std::vector<FaultLatency> latencies;
+  std::vector<RegionFigures> regions;  // without regions, only the entries for all clients
   std::optional<Duration> write_p50;
   // The longest time during the fault in which no node answered.
   Duration gap{};

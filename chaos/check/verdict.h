@@ -24,6 +24,7 @@
 #include "chaos/check/staleness.h"
 #include "chaos/check/sufficiency.h"
 #include "chaos/check/zone.h"
+#include "chaos/fault/geography.h"
 
 namespace rift::chaos::check {
 
@@ -73,6 +74,7 @@ struct Evidence {
   // The longest time for which the program that measures stood still. A measured time may be too
   // long by this much.
   Duration stall{};
+  fault::Geography geography;
 };
 
 struct Measured {

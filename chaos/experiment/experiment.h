@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "chaos/check/row.h"
+#include "chaos/fault/geography.h"
 #include "chaos/fault/where.h"
 #include "chaos/load/traffic.h"
 #include "topology/catalog.h"
@@ -109,6 +110,7 @@ struct Experiment {
   std::string source;  // the text of the file
   std::uint32_t nodes = 5;
   std::uint32_t spares = 0;  // more members, without pinned clients
+  fault::Geography geography;
   Protocol protocol = Protocol::grpc;
   std::vector<topology::KeyspaceSpec> keyspaces;
   // Where it runs: "rift", built-in recipes, paths of recipes. Empty: on RiftKV.

@@ -74,6 +74,7 @@ struct Clients {
   bool speak_redis = false;
   // Numbers the next item of a cart. Different numbers give different names. Empty: at random.
   std::function<std::uint64_t(std::uint64_t cart)> next_item = nullptr;
+  Duration max_staleness{};  // of reads in a cp keyspace, in place of their level; 0: none
 };
 
 struct Client {

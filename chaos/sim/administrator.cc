@@ -71,7 +71,10 @@ void Administrator::bring_in(MemberChange::Kind kind, NodeId id, Then then) {
   request.member.client_address = SimNetwork::address_of(id);
   request.member.peer_address = SimNetwork::address_of(id);
   // Answers before it returns.
-  node.node().identity([&request](const Result<NodeIdentity>& identity) { request.member.disk = MUST(identity).disk; });
+  node.node().identity([&request](const Result<NodeIdentity>& identity) {
+    request.member.disk = MUST(identity).disk;
+    request.member.region = identity->region;
+  });
   change_members(request, [this, id, then = std::move(then)] {
     ++open_;
     join(id, std::make_shared<Pending>(Pending{.verb = {}, .then = then}));

@@ -74,7 +74,8 @@ Result<void> Cluster::found() {
       members.push_back(topology::Member{.node = id,
                                          .client_address = SimNetwork::address_of(id),
                                          .peer_address = SimNetwork::address_of(id),
-                                         .disk = identity->disk});
+                                         .disk = identity->disk,
+                                         .region = identity->region});
     });
   }
   const topology::Catalog first =

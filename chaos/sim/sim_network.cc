@@ -131,7 +131,8 @@ void SimNetwork::offer(env::ConnectionId id) {
   Port* sender = port(from);
   if (sender == nullptr) return;
   connection->accepted = receiver(*connection)->events_->accept(id, lane, sender->hello_);
-  world_.after(delay(), [this, id, accepted = connection->accepted] { answer(id, accepted); });
+  world_.after(delay() + 2 * geography().one_way(from, peer),
+               [this, id, accepted = connection->accepted] { answer(id, accepted); });
 }
 
 // The receiver's decision reaches the sender, which may send only from here on. A cut of the way
@@ -206,7 +207,7 @@ Time SimNetwork::arrival_of_next(Connection& connection, std::size_t bytes) {
   const bool reordered = world_.random().chance(options_.reorder);
   // Both draw random numbers. In one expression, their order would depend on the compiler.
   const Duration added = slowness(connection, bytes);
-  const Time arrival = world_.now() + delay() + added;
+  const Time arrival = world_.now() + delay() + added + geography().one_way(std::get<0>(connection.key), connection.to);
   if (reordered) {
     ++garbled_;
     MARK(&world_.recorder(), "sim.frame_reordered");
@@ -226,7 +227,8 @@ Duration SimNetwork::slowness(const Connection& connection, std::size_t bytes) {
   if (quality.jitter > Duration(0)) added += world_.random().between(Duration(0), 2 * quality.jitter) - quality.jitter;
   // TCP sends what waits behind a lost packet together with it, so a frame that is held up is not
   // lost a second time.
-  const bool is_held_up = connection.last_arrival > world_.now() + added + options_.delay_max;
+  const bool is_held_up = connection.last_arrival >
+                          world_.now() + added + options_.delay_max + geography().one_way(link.first, link.second);
   for (int i = 0; !is_held_up && i < retransmits_max && world_.random().chance(quality.packet_loss); ++i)
     added += i == 0 ? loss_probe : retransmit_min;
   if (quality.bytes_per_second > 0) {
@@ -264,6 +266,7 @@ void SimNetwork::reset_qualities() {
 // When a bandwidth limit is lifted, everything that has queued up behind it arrives at once.
 void SimNetwork::release_queued(NodeId from, NodeId to, Duration delay) {
   link_free_.erase({from, to});
+  delay += geography().one_way(from, to);
   for (auto& [id, connection] : connections_) {
     if (std::get<0>(connection.key) != from || connection.to != to) continue;
     const Time arrival = world_.now() + delay + this->delay();

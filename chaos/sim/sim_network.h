@@ -15,6 +15,7 @@
 #include <tuple>
 #include <vector>
 
+#include "chaos/fault/geography.h"
 #include "chaos/sim/fuse.h"
 #include "chaos/sim/world.h"
 #include "env/executor.h"
@@ -34,6 +35,7 @@ class SimNetwork {
     Duration repeat_delay_max = std::chrono::milliseconds(6);
     Duration reconnect_min = std::chrono::milliseconds(20);
     Duration reconnect_max = std::chrono::milliseconds(300);
+    fault::Geography geography{};  // its delays add to those above; the nodes get its regions
   };
   // The part of the options that set_faults() replaces during a run.
   struct Faults {
@@ -55,6 +57,7 @@ class SimNetwork {
   SimNetwork(World& world, const Options& options) : world_(world), options_(options) {}
 
   static std::string address_of(NodeId node);
+  const fault::Geography& geography() const { return options_.geography; }
 
   // Opens the port of a node that starts. Its earlier port, if any, must be destroyed already.
   // `fuse`, if given, can end the node before any send().

@@ -82,6 +82,9 @@ constexpr std::uint64_t ledger_bytes_max = 16 * mebi;              // per node
 constexpr Duration heartbeat_interval = milliseconds(75);
 constexpr Duration election_timeout_min = milliseconds(500);
 constexpr Duration election_timeout_max = milliseconds(1000);
+// Timers that wait for another region grow by the round trip to it, up to this.
+constexpr Duration round_trip_max = seconds(1);
+constexpr Duration staleness_max = std::chrono::hours(24);  // of Request::max_staleness
 // ap: an owner that has not acknowledged a write after this time gets a hint.
 constexpr Duration hint_after_max = seconds(1);
 constexpr Duration ledger_age_max = std::chrono::hours(24);

@@ -26,6 +26,10 @@ std::string_view to_string(Level level) {
       return "all";
     case Level::any:
       return "any";
+    case Level::local_majority:
+      return "local_majority";
+    case Level::each_majority:
+      return "each_majority";
   }
   return "invalid_level";
 }
@@ -104,7 +108,12 @@ std::string_view to_string(Code code) {
 
 std::optional<Level> parse_level(std::string_view text) {
   if (text == "one") return Level::one;
-  if (text == "majority") return Level::majority;
+  const auto is_majority = [](std::string_view word) { return word == "majority" || word == "quorum"; };
+  if (is_majority(text)) return Level::majority;
+  if (const auto gap = text.find_first_of("_-"); gap != text.npos && is_majority(text.substr(gap + 1))) {
+    if (text.substr(0, gap) == "local") return Level::local_majority;
+    if (text.substr(0, gap) == "each") return Level::each_majority;
+  }
   if (text == "all") return Level::all;
   if (text == "any") return Level::any;
   return std::nullopt;

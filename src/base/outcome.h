@@ -20,13 +20,32 @@ enum class Outcome : std::uint8_t {
 
 // How many copies must confirm a read or write. unspecified: the keyspace's default. any: only for
 // put and del in ap keyspaces; one durable copy is enough, even on a node that does not own the
-// key.
-enum class Level : std::uint8_t { unspecified = 0, one = 1, majority = 2, all = 3, any = 4 };
+// key. local_majority, each_majority: only for ap keyspaces; a majority of the copies in the
+// coordinator's region, or in every region.
+enum class Level : std::uint8_t {
+  unspecified = 0,
+  one = 1,
+  majority = 2,
+  all = 3,
+  any = 4,
+  local_majority = 5,
+  each_majority = 6
+};
 
-// Orders levels by what they promise: unspecified (nothing), any, one, majority, all.
+constexpr bool is_regional(Level level) { return level == Level::local_majority || level == Level::each_majority; }
+
+// Orders levels for receipts: unspecified (nothing), any, one, local_majority, majority,
+// each_majority, all. Each implies those before it, except that a majority need not include a local
+// majority. So a request at local_majority is never said to have reached majority.
 constexpr bool is_weaker(Level a, Level b) {
   const auto rank = [](Level level) {
-    return level == Level::unspecified ? 0 : level == Level::any ? 1 : static_cast<int>(level) + 1;
+    int position = 0;
+    for (const Level each :
+         {Level::unspecified, Level::any, Level::one, Level::local_majority, Level::majority, Level::each_majority}) {
+      if (each == level) break;
+      ++position;
+    }
+    return position;
   };
   return rank(a) < rank(b);
 }
@@ -76,9 +95,10 @@ std::string_view to_string(Outcome outcome);
 std::string_view to_string(Level level);
 std::string_view to_string(Mode mode);
 std::string_view to_string(Code code);
-std::optional<Level> parse_level(std::string_view text);  // "one", "majority", "all", "any"
-std::optional<Mode> parse_mode(std::string_view text);    // "cp", "ap"
-std::optional<Code> parse_code(std::string_view text);    // as to_string(Code) writes it
+// As to_string(Level) writes it. Takes "quorum" for "majority", as Cassandra does, and '-' for '_'.
+std::optional<Level> parse_level(std::string_view text);
+std::optional<Mode> parse_mode(std::string_view text);  // "cp", "ap"
+std::optional<Code> parse_code(std::string_view text);  // as to_string(Code) writes it
 
 // True if a request that ended with `code` certainly had no effect. Used for retries, for the gRPC
 // status, and for :fail and :info in histories.

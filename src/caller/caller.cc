@@ -37,6 +37,7 @@ Call to_call(Operation operation) {
   request.mints_token = operation.mints_token;
   request.write_back = operation.write_back;
   request.op = operation.about;
+  request.max_staleness = operation.max_staleness;
   request.restores = operation.restores;
   request.tracing = std::move(operation.tracing);
   return {.request = std::move(request), .read_own = operation.read_own};

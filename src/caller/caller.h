@@ -53,6 +53,7 @@ struct Options {
   // Operations beyond either limit end with `overloaded`, not done.
   std::size_t open_max = 64 * limits::kibi;  // operations
   std::size_t open_bytes_max = 256 * limits::mebi;
+  std::string region{};  // whose nodes this client prefers; empty: none
 };
 
 class Caller {

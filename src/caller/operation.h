@@ -51,6 +51,7 @@ struct Operation {
   std::string request_id{};
   bool restores = false;  // see Request
   Boxed<Tracing> tracing{};
+  Duration max_staleness{};  // see Request
 };
 
 // A request to be sent to a node at once. `request.id` identifies the attempt; the answer carries

@@ -78,8 +78,9 @@ struct Operation {
   Time invoke{};
   // Time::max() if the operation was still open when the history ended.
   Time complete = Time::max();
-  std::int64_t amount = 0;  // increment
-  Duration ttl{};           // write, lock: the time to live; 0: for ever
+  std::int64_t amount = 0;   // increment
+  Duration ttl{};            // write, lock: the time to live; 0: for ever
+  Duration max_staleness{};  // read: the bound that it asked for, with `level` ONE; 0: none
   NodeId node;
   Kind kind = Kind::read;
   Side side = Side::none;  // for readers of the history; the checkers use Timeline

@@ -27,6 +27,8 @@ struct NodeIdentity {
   ClusterId cluster;
   DiskId disk;
   std::uint64_t incarnation = 0;
+  // From its configuration, for entering a cluster. Afterwards the cluster map decides.
+  std::string region{};
   friend bool operator==(const NodeIdentity&, const NodeIdentity&) = default;
 };
 

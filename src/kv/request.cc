@@ -166,9 +166,10 @@ Result<void> validate_sizes(const Request& request) {
 
 Result<void> validate_enums(const Request& request) {
   if (request.verb < Verb::get || request.verb > Verb::remove) return fail(Code::invalid, "unknown operation type");
-  if (request.level > Level::any)
+  if (request.level > Level::each_majority)
     return fail(Code::invalid,
-                "unknown consistency level; use ONE, MAJORITY or ALL, or ANY for a single-key write to an ap keyspace");
+                "unknown consistency level; use ONE, MAJORITY or ALL; ap keyspaces also have LOCAL_MAJORITY, "
+                "EACH_MAJORITY and ANY");
   if (request.level == Level::any && request.verb != Verb::put && request.verb != Verb::del && !is_update(request.verb))
     return fail(Code::invalid, "consistency level ANY is only for single-key writes; use ONE, MAJORITY or ALL");
   return validate_condition(request.condition);
@@ -201,6 +202,17 @@ Result<void> validate_seen(const Request& request) {
               "the `seen` version is not from an ap keyspace; pass hlc and dot unchanged from an earlier response");
 }
 
+Result<void> validate_staleness(const Request& request) {
+  if (request.max_staleness == Duration::zero()) return {};
+  if (request.max_staleness < Duration::zero() || request.max_staleness > limits::staleness_max)
+    return fail(Code::invalid, "the maximum staleness must be positive, and at most 24 hours");
+  if (is_write(request.verb) || request.verb == Verb::watch)
+    return fail(Code::invalid, "only a get or a scan accepts a maximum staleness");
+  if (request.level == Level::all || is_regional(request.level))
+    return fail(Code::invalid, "a maximum staleness takes the place of the consistency level; give only one of them");
+  return {};
+}
+
 }  // namespace
 
 Result<void> validate(const Request& request) {
@@ -210,6 +222,7 @@ Result<void> validate(const Request& request) {
   TRY(validate_operands(request));
   TRY(validate_merging(request));
   TRY(validate_seen(request));
+  TRY(validate_staleness(request));
   const bool conditional = request.condition.kind != Condition::Kind::none;
   if (request.verb == Verb::cas && !conditional)
     return fail(Code::invalid, "cas needs a condition: expected value, version or absent");

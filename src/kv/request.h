@@ -202,6 +202,10 @@ struct Request {
   // These two concern the node that takes the request from the client, and are not forwarded.
   bool restores = false;  // a write into a keyspace that is being restored
   Boxed<Tracing> tracing{};
+  // cp get, multi_get, scan: if positive, it takes the place of the level. The answer includes every
+  // write that was acknowledged this long before the request. A replica that can prove that answers
+  // alone, as at ONE. Otherwise the read is linearizable.
+  Duration max_staleness{};
   friend bool operator==(const Request&, const Request&) = default;
 };
 
@@ -249,6 +253,8 @@ struct Receipt {
   // ap: the fallback replicas in acknowledged_by: nodes that are no owners and keep a copy for
   // them.
   std::vector<NodeId> stand_ins{};
+  // That of `served_by`, if the cluster has regions. The node that answers the client adds it.
+  std::string region{};
   friend bool operator==(const Receipt&, const Receipt&) = default;
 };
 

@@ -55,6 +55,7 @@ struct Options {
   std::uint32_t protocol = wire::protocol_newest;
   // See disk_probe.h. Most simulations leave it off, so that reading a status changes no run.
   bool tests_disk = false;
+  std::string region{};  // see NodeIdentity
 };
 
 }  // namespace rift::node

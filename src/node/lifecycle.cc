@@ -33,7 +33,8 @@ Node::Node(Options options, Env env, const StartState& start)
 Result<std::unique_ptr<Node>> Node::create(Options options, Env env) {
   Rng rng(env.seed);
   env::WriteBatch batch;
-  const StartState start = TRY(load_identity(env.storage, options.self, rng, batch));
+  StartState start = TRY(load_identity(env.storage, options.self, rng, batch));
+  start.identity.region = options.region;
   TRY(env.storage.apply(batch));
   std::unique_ptr<Node> node(new Node(std::move(options), std::move(env), start));
   TRY(node->load());

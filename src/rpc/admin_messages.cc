@@ -25,6 +25,7 @@ void fill(const topology::KeyspaceSpec& spec, v1::CreateKeyspaceRequest& message
   message.set_grace(spec.grace);
   message.set_restoring(spec.is_restoring);
   message.set_era_min(spec.era_min);
+  message.set_leader_region(spec.leader_region);
   if (spec.redis_db) message.set_redis_db(*spec.redis_db);
 }
 
@@ -44,6 +45,7 @@ Result<topology::KeyspaceSpec> to_keyspace_spec(const v1::CreateKeyspaceRequest&
   spec.grace = message.grace();
   spec.is_restoring = message.restoring();
   spec.era_min = message.era_min();
+  spec.leader_region = message.leader_region();
   if (message.has_redis_db()) spec.redis_db = message.redis_db();
   return spec;
 }
@@ -57,6 +59,7 @@ void fill(const topology::KeyspaceAlteration& change, v1::AlterKeyspaceRequest& 
   if (change.redis_db) message.set_redis_db(*change.redis_db);
   message.set_drops_redis_db(change.drops_redis_db);
   message.set_ends_restore(change.ends_restore);
+  if (change.leader_region) message.set_leader_region(*change.leader_region);
   message.set_first_partition(change.first_partition.value());
 }
 
@@ -72,6 +75,7 @@ Result<topology::KeyspaceAlteration> to_alteration(const v1::AlterKeyspaceReques
   if (message.has_redis_db()) change.redis_db = message.redis_db();
   change.drops_redis_db = message.drops_redis_db();
   change.ends_restore = message.ends_restore();
+  if (message.has_leader_region()) change.leader_region = message.leader_region();
   change.first_partition = PartitionId(message.first_partition());
   return change;
 }
@@ -81,6 +85,7 @@ void fill(const topology::MemberChange& change, v1::MemberChange& message) {
   fill(change.member, *message.mutable_member());
   message.set_node(change.node.value());
   message.set_instead_of(change.instead_of.value());
+  message.set_region(change.region);
 }
 
 Result<topology::MemberChange> to_change(const v1::MemberChange& message) {
@@ -91,6 +96,7 @@ Result<topology::MemberChange> to_change(const v1::MemberChange& message) {
   change.kind = static_cast<Kind>(message.kind());
   change.node = NodeId(message.node());
   change.instead_of = NodeId(message.instead_of());
+  change.region = message.region();
   if (change.kind == Kind::add || change.kind == Kind::replace) change.member = TRY(to_member(message.member()));
   return change;
 }
@@ -113,13 +119,15 @@ void fill(const NodeIdentity& identity, v1::IdentityResponse& message) {
   fill(identity.cluster, *message.mutable_cluster());
   fill(identity.disk, *message.mutable_disk());
   message.set_incarnation(identity.incarnation);
+  message.set_region(identity.region);
 }
 
 NodeIdentity to_identity(const v1::IdentityResponse& message) {
   return {.node = NodeId(message.node()),
           .cluster = to_uuid(message.cluster()),
           .disk = to_uuid(message.disk()),
-          .incarnation = message.incarnation()};
+          .incarnation = message.incarnation(),
+          .region = message.region()};
 }
 
 namespace {

@@ -49,8 +49,10 @@ Result<topology::Keyspace> to_keyspace(const v1::Keyspace& message) {
   keyspace.name = message.name();
   keyspace.mode = TRY(to_mode(message.mode()));
   keyspace.copies = message.copies();
-  keyspace.read = TRY(to_level(message.read()));
-  keyspace.write = TRY(to_level(message.write()));
+  const auto either = [](v1::Level first, v1::Level other) { return first != v1::LEVEL_UNSPECIFIED ? first : other; };
+  keyspace.read = TRY(to_level(either(message.regional_read(), message.read())));
+  keyspace.write = TRY(to_level(either(message.regional_write(), message.write())));
+  keyspace.leader_region = message.leader_region();
   keyspace.durability = TRY(to_durability(message.durability()));
   keyspace.atomic = message.atomic();
   keyspace.sloppy = message.sloppy();
@@ -84,8 +86,11 @@ void fill_keyspace(const topology::Keyspace& keyspace, v1::Keyspace& message) {
   message.set_name(keyspace.name);
   message.set_mode(static_cast<v1::Mode>(keyspace.mode));
   message.set_copies(keyspace.copies);
-  message.set_read(static_cast<v1::Level>(keyspace.read));
-  message.set_write(static_cast<v1::Level>(keyspace.write));
+  message.set_read(static_cast<v1::Level>(is_regional(keyspace.read) ? Level::majority : keyspace.read));
+  message.set_write(static_cast<v1::Level>(is_regional(keyspace.write) ? Level::majority : keyspace.write));
+  if (is_regional(keyspace.read)) message.set_regional_read(static_cast<v1::Level>(keyspace.read));
+  if (is_regional(keyspace.write)) message.set_regional_write(static_cast<v1::Level>(keyspace.write));
+  message.set_leader_region(keyspace.leader_region);
   message.set_durability(static_cast<v1::Durability>(keyspace.durability));
   message.set_atomic(keyspace.atomic);
   message.set_sloppy(keyspace.sloppy);
@@ -120,7 +125,8 @@ Result<topology::Member> to_member(const v1::Member& message) {
                           .peer_address = message.peer_address(),
                           .disk = to_uuid(message.disk()),
                           .state = static_cast<topology::MemberState>(message.state()),
-                          .first_partition = PartitionId(message.first_partition())};
+                          .first_partition = PartitionId(message.first_partition()),
+                          .region = message.region()};
 }
 
 Result<topology::User> to_user(const v1::User& message) {
@@ -168,6 +174,7 @@ void fill(const topology::Member& member, v1::Member& message) {
   message.set_peer_address(member.peer_address);
   fill(member.disk, *message.mutable_disk());
   message.set_state(static_cast<v1::MemberState>(member.state));
+  message.set_region(member.region);
   message.set_first_partition(member.first_partition.value());
 }
 

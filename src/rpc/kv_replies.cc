@@ -76,6 +76,7 @@ void fill_receipt(const Receipt& receipt, v1::Receipt& message) {
   for (const NodeId node : receipt.hinted) message.add_hinted(node.value());
   message.set_degraded(receipt.degraded);
   for (const NodeId node : receipt.stand_ins) message.add_stand_ins(node.value());
+  if (!receipt.region.empty()) message.set_region(receipt.region);
   if (receipt.teaching == Teaching{}) return;
   v1::Teaching& teaching = *message.mutable_teaching();
   teaching.set_sloppy(receipt.teaching.sloppy);
@@ -108,6 +109,7 @@ Receipt to_receipt(const v1::Receipt& message) {
   for (const std::uint32_t node : message.hinted()) receipt.hinted.emplace_back(node);
   receipt.degraded = message.degraded();
   for (const std::uint32_t node : message.stand_ins()) receipt.stand_ins.emplace_back(node);
+  receipt.region = message.region();
   receipt.teaching = Teaching{.sloppy = message.teaching().sloppy(),
                               .wall_clock = message.teaching().wall_clock(),
                               .no_durability = message.teaching().no_durability(),

@@ -239,6 +239,11 @@ void fill(const Request& request, v1::Operation& operation) {
   operation.set_keyspace(request.keyspace);
   operation.set_key(request.key.data(), request.key.size());
   operation.set_level(static_cast<v1::Level>(request.level));
+  if (request.max_staleness > Duration::zero()) {
+    // Rounded down. A node that gets 0, or ignores the field, reads linearizably.
+    operation.set_max_staleness_ms(static_cast<std::uint64_t>(request.max_staleness / std::chrono::milliseconds(1)));
+    operation.set_level(v1::LEVEL_MAJORITY);
+  }
   // Round up: 0 would select the node's default.
   operation.set_budget_ms(to_ms(request.budget));
   operation.set_map_epoch(request.epoch.value());
@@ -276,6 +281,9 @@ Result<Request> to_request(RequestId id, v1::Operation& operation) {
   if (request.key.empty() && request.operands) request.key = first_key(*request.operands);
   request.epoch = MapEpoch(operation.map_epoch());
   request.budget = std::chrono::milliseconds(operation.budget_ms());
+  // Capped against an overflow; validate() refuses what is too long.
+  request.max_staleness =
+      std::chrono::milliseconds(std::min(operation.max_staleness_ms(), to_ms(limits::staleness_max) + 1));
   request.write_back = !operation.no_write_back();
   request.token = operation.token();
   request.partition = PartitionId(operation.partition());

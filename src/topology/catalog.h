@@ -91,6 +91,7 @@ struct Keyspace {
   std::optional<std::uint32_t> redis_db{};
   // A backup is being written into it. Until that is complete, it refuses all other requests.
   bool is_restoring = false;
+  std::string leader_region{};  // cp: the region of the preferred leaders; empty: any
   friend bool operator==(const Keyspace&, const Keyspace&) = default;
 };
 
@@ -107,6 +108,7 @@ struct Member {
   // Partitions with a lower id are older than this disk, so the member cannot bootstrap their
   // groups.
   PartitionId first_partition{};
+  std::string region{};  // see regions.h; empty: none
   friend bool operator==(const Member&, const Member&) = default;
 };
 
@@ -168,6 +170,7 @@ struct KeyspaceSpec {
   // cp: the first era that the revisions may have. With it, the fences of a restored keyspace lie
   // above those of the original.
   std::uint32_t era_min = 0;
+  std::string leader_region{};
 };
 using KeyspaceWish = KeyspaceSpec;  // an earlier name, for programs that use it
 
@@ -187,7 +190,7 @@ constexpr std::uint32_t system_voters_max = 5;
 
 // Creates the first catalog: the initial members, and `_system` with a copy on each of them and
 // up to five voters. Errors: no members or too many, a zero or duplicate node id, an address that
-// is missing or too long. A single member needs no addresses.
+// is missing or too long, a region for only some members. A single member needs no addresses.
 Result<Catalog> found(ClusterId cluster, std::vector<Member> members, bool allow_teaching = false);
 // Both return the next catalog, with the epoch raised by one. Pure. Preferred leaders and copies go
 // to the active members that have the fewest, round robin among equals. Errors: an invalid name,

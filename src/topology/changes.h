@@ -15,7 +15,7 @@ struct KeyspaceAlteration {
   std::optional<Level> read;
   std::optional<Level> write;
   std::uint32_t copies = 0;  // 0: unchanged
-  // rebalance: spread the copies evenly over the active members, and replace those that were lost.
+  // rebalance: spread the copies evenly over the regions and members, and replace lost ones.
   // abort: ap partitions that are moving stay with their owners. A member that was leaving stays
   // too, if it is one of these.
   enum class Moves : std::uint8_t { none = 0, rebalance = 1, abort = 2 };
@@ -26,12 +26,14 @@ struct KeyspaceAlteration {
   // If set, the change is refused if the keyspace was dropped and created again.
   PartitionId first_partition{};
   bool may_change_members = true;  // false: the caller administers only the keyspace
+  // Absent: unchanged. Empty: none. A change also rebalances the keyspace.
+  std::optional<std::string> leader_region{};
 };
 Result<Catalog> alter_keyspace(const Catalog& catalog, const KeyspaceAlteration& change);
 
 // Adds a member. It becomes a voter of `_system` while that has fewer than five, else a learner,
 // and owns nothing else. A member that is known with this disk only gets its new addresses, or
-// already_exists if they are the same.
+// already_exists if they are the same. In a cluster with regions, it must have one.
 Result<Catalog> add_member(const Catalog& catalog, Member member);
 
 // Gives the member's partitions to other owners and marks it as `leaving` until forget_member().
@@ -47,13 +49,18 @@ Result<Catalog> forget_member(const Catalog& catalog, NodeId node);
 // is required if there are five voters.
 Result<Catalog> promote_member(const Catalog& catalog, NodeId node, NodeId instead_of);
 
+// Sets the member's region; empty: none. Only the voters of `_system` follow at once. Other
+// replicas move when their keyspace is rebalanced.
+Result<Catalog> label_member(const Catalog& catalog, NodeId node, const std::string& region);
+
 // One of the member changes in this file, as an administrator requests it.
 struct MemberChange {
-  enum class Kind : std::uint8_t { add = 1, remove = 2, forget = 3, promote = 4, replace = 5 };
+  enum class Kind : std::uint8_t { add = 1, remove = 2, forget = 3, promote = 4, replace = 5, label = 6 };
   Kind kind = Kind::add;
-  Member member{};      // add, replace
-  NodeId node{};        // remove, forget, promote
-  NodeId instead_of{};  // promote
+  Member member{};       // add, replace
+  NodeId node{};         // remove, forget, promote, label
+  NodeId instead_of{};   // promote
+  std::string region{};  // label
   friend bool operator==(const MemberChange&, const MemberChange&) = default;
 };
 Result<Catalog> change_members(const Catalog& catalog, const MemberChange& change);

@@ -53,6 +53,18 @@ struct View {
   std::optional<StampLead> stamp_lead = std::nullopt;
   // A majority of the members has answered, and this node's clock is not behind theirs.
   bool is_clock_checked = true;
+  // The usual round trips to the members of other regions. Timers that wait for them grow by these.
+  std::map<NodeId, Duration> round_trips = {};
+
+  Duration round_trip(NodeId node) const {
+    const auto found = round_trips.find(node);
+    return found != round_trips.end() ? found->second : Duration();
+  }
+  Duration longest_round_trip(const std::vector<NodeId>& nodes) const {
+    Duration longest{};
+    for (const NodeId node : nodes) longest = std::max(longest, round_trip(node));
+    return longest;
+  }
 
   // The time by which versions of ap keyspaces are stamped (node/peers/stamp_time.h). Stamp no
   // write with it while clock_skew is set, whether or not there is a stamp_lead.

@@ -32,6 +32,7 @@ void fields(auto& io, Is<topology::Member> auto& m) {
   io.message(4, m.disk);
   io.enumeration(5, m.state);
   io.scalar(6, m.first_partition);
+  io.bytes(7, m.region);
 }
 
 void fields(auto& io, Is<topology::Partition> auto& m) {
@@ -64,6 +65,7 @@ void fields(auto& io, Is<topology::Keyspace> auto& m) {
   io.scalar(13, m.grace);
   io.maybe(14, m.redis_db);
   io.scalar(15, m.is_restoring);
+  io.bytes(16, m.leader_region);
 }
 
 void fields(auto& io, Is<topology::Grant> auto& m) {

@@ -108,6 +108,7 @@ void fields(auto& io, Is<Request> auto& m) {
   io.scalar(15, m.token);
   io.message(16, m.seen);
   io.scalar(17, m.mints_token);
+  io.scalar(18, m.max_staleness);
 }
 
 void fields(auto& io, Is<Teaching> auto& m) {
