@@ -173,7 +173,17 @@ Ledger::Moment Core::moment_of_loss(causal::Hlc loser, const Now& now) const {
           .earliest = std::min({clock, stamped, made})};
 }
 
+void Core::observe(const topology::ViewPtr& view, const Now& now) {
+  placement.observe(view, now);
+  if (!placement.serves()) return;
+  const Duration before = std::exchange(distance, placement.distance(*placement.owners()));
+  Timers& timers = options.timers;
+  for (Duration* timer : {&timers.hint_after, &timers.delivery_stall, &timers.read_retry, &timers.token_wait})
+    *timer += distance - before;
+}
+
 std::size_t Core::owners_to_hear(Level level) const {
+  if (is_regional(level)) return placement.regions().needed(level, owners_lost());
   const std::size_t needed = owners_needed(level, placement.copies());
   if (level != Level::majority || copies_relied_on <= placement.copies()) return needed;
   return std::min(owners_needed(level, copies_relied_on), placement.copies());
@@ -183,8 +193,16 @@ std::optional<Response> Core::refuse_out_of_reach(const Request& request, Level 
   const std::size_t reachable = placement.reachable(*placement.counted_nodes());
   // An atomic write first asks the owners for their versions, so it needs as many as a read.
   const bool hears = !is_write(request.verb) || placement.keyspace().atomic;
-  const std::size_t needed = hears ? owners_to_hear(level) : owners_needed(level, placement.copies());
+  const std::size_t needed = hears ? owners_to_hear(level) : placement.needed(level);
   const auto is_reached = [this](NodeId node) { return placement.reaches(node); };
+  if (is_regional(level)) {
+    if (const auto few = placement.regions().shortfall(level, is_reached, hears ? owners_lost() : 0)) {
+      return refuse(request.id, Code::level_unreachable,
+                    fmt::format("level {} needs {} of the replicas of {} in {}, but {} can reach {}", to_string(level),
+                                few->needed, options.name, few->region, to_string(self()), few->counted),
+                    "use another consistency level, or another node");
+    }
+  }
   if (reachable >= needed && placement.owners_meet(level, is_reached)) return std::nullopt;
   if (reachable >= needed) {
     return refuse(request.id, Code::level_unreachable,

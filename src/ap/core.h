@@ -153,6 +153,13 @@ struct Core {
   // The number of owners that a read at `level` must hear. After an accepted loss of owners, a
   // majority of the remaining ones may lack a write that a majority of all had acknowledged.
   std::size_t owners_to_hear(Level level) const;
+  // For a regional level: a region of which a read has heard too few present owners.
+  std::optional<RegionQuorums::Shortfall> unheard_region(Level level, const auto& is_heard) const {
+    return is_regional(level) ? placement.regions().shortfall(level, is_heard, owners_lost()) : std::nullopt;
+  }
+  std::size_t owners_lost() const { return copies_relied_on - std::min(copies_relied_on, placement.copies()); }
+  // Passes the view to `placement`, and lengthens options.timers by the distance to the owners.
+  void observe(const topology::ViewPtr& view, const Now& now);
   // Refuses the request if fewer nodes are reachable than `level` needs.
   std::optional<Response> refuse_out_of_reach(const Request& request, Level level) const;
   // The fields that all receipts have in common. The caller adds the level reached and the nodes
@@ -178,6 +185,7 @@ struct Core {
   WriteCounts write_counts;
   Deadlines deadlines;
   Counters counters;
+  Duration distance{};  // to the farthest owner; options.timers include it
   // The node's clock at the last change of this partition. While it is above the low-water stamp on
   // disk, ApReplica tries to raise that stamp.
   causal::Hlc changed_at;

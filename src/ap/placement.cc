@@ -55,6 +55,8 @@ void Placement::follow_map(const topology::ViewPtr& view) {
   partition_ = found.partition;
   next_owners_ = partition_->is_move_queued ? std::vector<NodeId>() : partition_->next_owners;
   if (!owners_ || *owners_ != holders) owners_ = std::make_shared<const std::vector<NodeId>>(holders);
+  regions_ = RegionQuorums(*view->catalog, partition_->owners, self());
+  next_regions_ = RegionQuorums(*view->catalog, next_owners_, self());
   other_speakers_.clear();
   for (const auto& [node, member] : view->catalog->members) {
     if (node != self() && may_speak(node)) other_speakers_.push_back(node);
@@ -69,8 +71,7 @@ bool Placement::awaits_queued_move() const { return is_fallback_ && holds(partit
 
 Level Placement::level_of(Level asked, Level own) const {
   const Level level = asked == Level::unspecified ? own : asked;
-  // Level::any has the highest number, so max() would keep it. ApReplica has refused it before.
-  return keyspace_->atomic ? std::max(level, Level::majority) : level;
+  return keyspace_->atomic ? std::max(level, Level::majority, is_weaker) : level;
 }
 
 bool Placement::owns(NodeId node) const { return holds(*owners_, node); }

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "ap/region_quorums.h"
 #include "ap/write/quorum.h"
 #include "causal/version.h"
 #include "topology/view.h"
@@ -52,18 +53,38 @@ class Placement {
   const std::vector<NodeId>& next_owners() const { return next_owners_; }
   bool joins(NodeId node) const;  // it is a next owner only
   std::size_t count_present(const auto& is_counted) const { return count(partition_->owners, is_counted); }
+  const RegionQuorums& regions() const { return regions_; }  // of the present owners
+  std::size_t needed(Level level) const {
+    return is_regional(level) ? regions_.needed(level) : owners_needed(level, copies());
+  }
+  // Whether the answer of `node` can count toward the level.
+  bool concerns(Level level, NodeId node) const {
+    return level != Level::local_majority || regions_.is_local(node) || next_regions_.is_local(node);
+  }
+  // The highest level that these owners meet, in the terms of a request at the regional `level`.
+  Level regional_level_reached(Level level, const auto& is_counted) const {
+    for (const Level each :
+         {Level::all, Level::each_majority, level == Level::local_majority ? level : Level::majority}) {
+      if (owners_meet(each, is_counted)) return each;
+    }
+    return Level::one;
+  }
   // During a move, a level above ONE needs its share of the next owners too.
   bool next_owners_meet(Level level, const auto& is_counted) const {
     if (!is_moving() || !needs_overlap(level)) return true;
+    if (is_regional(level)) return !next_regions_.shortfall(level, is_counted);
     return count(next_owners(), is_counted) >= owners_needed(level, next_owners().size());
   }
   bool owners_meet(Level level, const auto& is_counted) const {
     if (!needs_overlap(level)) return true;
+    if (is_regional(level)) return !regions_.shortfall(level, is_counted) && next_owners_meet(level, is_counted);
     return count_present(is_counted) >= owners_needed(level, copies()) && next_owners_meet(level, is_counted);
   }
   // Whether the level promises that reads and writes meet on an owner. Then a coordinator must not
   // rely on its map once a peer has named a higher number().
-  bool needs_overlap(Level level) const { return !sloppy() && (level == Level::majority || level == Level::all); }
+  bool needs_overlap(Level level) const {
+    return !sloppy() && (level == Level::majority || level == Level::all || is_regional(level));
+  }
 
   // The nodes whose acknowledgements a level counts, the owners first. A coordinator that is not
   // an owner (at ANY or in a sloppy keyspace) comes next. A sloppy keyspace then adds reachable
@@ -74,6 +95,9 @@ class Placement {
   std::vector<NodeId> fallbacks_beside(const std::vector<NodeId>& nodes, std::size_t most) const;
   bool reaches(NodeId node) const { return node == self() || view_->reaches(node); }
   std::size_t reachable(const std::vector<NodeId>& nodes) const;
+  // How much longer than in one region these nodes may take to answer.
+  Duration distance(const std::vector<NodeId>& nodes) const { return view_->longest_round_trip(nodes) * 5 / 4; }
+  Duration round_trip(NodeId node) const { return view_->round_trip(node); }
   const std::optional<topology::ClockSkew>& clock_skew() const { return view_->clock_skew; }
   bool is_clock_checked() const { return view_->is_clock_checked; }
   // This node joined, or got its present disk, after the partition was created.
@@ -101,6 +125,8 @@ class Placement {
   const topology::Partition* partition_ = nullptr;  // likewise
   std::vector<NodeId> next_owners_;                 // empty while the move is queued
   Owners owners_;
+  RegionQuorums regions_;
+  RegionQuorums next_regions_;
   std::vector<NodeId> other_speakers_;
   bool owner_ = false;
   bool was_owner_ = false;

@@ -105,7 +105,7 @@ Result<std::unique_ptr<ApReplica>> ApReplica::create(const Options& options, con
   ASSERT(options.stamper && options.handoff && options.repair && options.scrub && options.hedging);
   ASSERT(options.ledger != nullptr && options.hint_targets != nullptr && options.waiting_reads != nullptr);
   auto replica = std::unique_ptr<ApReplica>(new ApReplica(options));
-  replica->core_.placement.observe(view, turn.now());
+  replica->core_.observe(view, turn.now());
   if (!replica->core_.placement.serves()) return fail(Code::wrong_node, "this node is not a replica of the partition");
   ASSERT(options.stamper->node() == view->self);
   TRY(replica->open(turn));
@@ -390,12 +390,12 @@ void ApReplica::observe(const topology::ViewPtr& view, Turn& turn) {
 }
 
 Result<void> ApReplica::follow_view(const topology::ViewPtr& view, Turn& turn) {
-  Placement& placement = core_.placement;
+  const Placement& placement = core_.placement;
   const auto is_present = [&] { return placement.owner() && !placement.joins(core_.self()); };
   const bool was_serving = placement.serves();
   const bool was_present = is_present();
   const std::uint32_t number = placement.number();
-  placement.observe(view, turn.now());
+  core_.observe(view, turn.now());
   if (!placement.serves()) return was_serving ? let_go(turn) : Result<void>();
   core_.horizon.observe(turn);
   hints_.observe(turn);

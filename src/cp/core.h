@@ -68,7 +68,7 @@ struct Core {
   std::optional<NodeId> unreachable_voter() const;
   // True when the peer has answered within an election timeout.
   bool is_active(const raft::PeerStatus& peer, Time now) const {
-    return peer.answers(now, options.raft.election_timeout_min);
+    return peer.answers(now, options.raft.election_timeout_min + raft.round_trip());
   }
 
   Options options;

@@ -74,6 +74,8 @@ void CpReplica::run(Turn& turn, Verb verb) {
   if (stopped_) return;
   StoredLog log(core_.space, turn);
   Round round{.turn = turn, .context = {.now = turn.now().steady, .log = log, .recorder = turn.recorder()}};
+  if (core_.view && core_.has_copy())
+    core_.raft.set_round_trip(core_.view->longest_round_trip(core_.raft.config()->voters));
   Result<void> done = verb(round);
   if (done) done = settle(round);
   if (!done && !become_recovering(done.error(), turn)) return stop(done.error(), turn);
@@ -159,6 +161,7 @@ void CpReplica::tick(Turn& turn) {
   run(turn, [&](Round& round) -> Result<void> {
     if (core_.health != Health::recovering) TRY(core_.raft.tick(round.context));
     reads_.repeat_queries(round);
+    TRY(reads_.keep_fresh(round));
     leadership_.relieve_stalled_disk(round);
     leadership_.relieve_pressure(round);
     incoming_.erase_leftovers(round.turn);

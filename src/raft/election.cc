@@ -230,7 +230,7 @@ Result<void> Raft::on(NodeId from, const TimeoutNow& message, const Context& con
 }
 
 bool Raft::is_silent(const Progress& peer, Time now) const {
-  return now - peer.last_contact() >= options_.election_timeout_min;
+  return now - peer.last_contact() >= options_.election_timeout_min + round_trip();
 }
 
 bool Raft::has_quorum_contact(Time now) const {

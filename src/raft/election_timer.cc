@@ -9,7 +9,7 @@ namespace rift::raft {
 // Pre-votes and heartbeats do not wait for it.
 void ElectionTimer::restart(Role role, NodeId leader, Time now) {
   is_hastened_ = false;
-  deadline_ = now + rng_.between(timeout_min_, timeout_max_);
+  deadline_ = now + rng_.between(timeout_min_ + round_trip_, timeout_max_ + 2 * round_trip_);
   if (leader == NodeId(0) && role != Role::pre_candidate) deadline_ += disk_time_;
   if (role == Role::candidate) {
     deadline_ += vote_delay_;

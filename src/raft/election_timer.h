@@ -23,6 +23,9 @@ class ElectionTimer {
   // Lets most of the remaining time pass at once. Timers of several replicas keep their order.
   // It has an effect only once after each restart().
   void hasten(Time now);
+  // To the most distant voter. It lengthens the timeouts from the next restart() on.
+  void set_round_trip(Duration round_trip) { round_trip_ = round_trip; }
+  Duration round_trip() const { return round_trip_; }
   bool is_due(Time now) const { return now >= deadline_; }
   Time deadline() const { return deadline_; }
 
@@ -52,6 +55,7 @@ class ElectionTimer {
   std::optional<Write> write_;
   Duration disk_time_{};
   Duration vote_delay_{};
+  Duration round_trip_{};
 };
 
 }  // namespace rift::raft

@@ -21,7 +21,7 @@ void Raft::start_transfer(NodeId to, Reason why, Time now) {
   leader.transfer_to = to;
   leader.transfer_why = why;
   leader.transfer_sent = false;
-  leader.transfer_deadline = now + options_.election_timeout_min;
+  leader.transfer_deadline = now + options_.election_timeout_min + 2 * round_trip();
 }
 
 // Tells the target to campaign once it has the whole log. No proposals are accepted meanwhile, so

@@ -65,6 +65,11 @@ class Raft {
   Result<Proposed> propose(std::span<const Proposal> proposals, const Context& context);
   // Joins the open ReadIndex round, or starts one. All calls between two take() get the same round.
   Result<ReadRound> read(const Context& context);
+  // Returns the read index at once if this leader and `asker` are a quorum. `term` is the one that
+  // the asker was in when it sent its query, after its reads had arrived.
+  std::optional<LogIndex> read_with(NodeId asker, Term term) const;
+  // The round trip to the most distant voter, or 0. Timeouts grow by it; safety does not need it.
+  void set_round_trip(Duration round_trip) { election_timer_.set_round_trip(round_trip); }
   // Somebody waits for this peer (0: for every peer), not only for a quorum. So it gets the entries
   // and the read round so far without a standby's delay.
   void hurry(NodeId peer = NodeId(0));
@@ -123,6 +128,9 @@ class Raft {
   NodeId leader() const;                            // 0: unknown
   // How long the last timed write took to become durable.
   Duration disk_time() const { return election_timer_.disk_time(); }
+  Duration round_trip() const { return election_timer_.round_trip(); }
+  // How many more entries or read rounds may be in flight, so that none waits for a distant voter.
+  std::size_t extra_in_flight() const;
   LogIndex commit() const { return commit_; }
   LogIndex durable() const { return durable_; }
   LogIndex applicable() const { return commit_ < durable_ ? commit_ : durable_; }

@@ -28,6 +28,25 @@ Result<ReadRound> Raft::read(const Context& context) {
   return ReadRound{.term = hard_state_.term, .number = leader->read_position};
 }
 
+// The query takes the place of an echo: neither of the two had seen a later term when the reads
+// arrived, so no later leader had been elected.
+std::optional<LogIndex> Raft::read_with(NodeId asker, Term term) const {
+  const auto* leader = std::get_if<Leader>(&state_);
+  if (leader == nullptr) return std::nullopt;
+  if (term != hard_state_.term) return std::nullopt;
+  if (commit_ < leader->term_start) return std::nullopt;
+  if (!config_settled()) return std::nullopt;
+  if (!config()->stays_voter(asker)) return std::nullopt;
+  if (!config()->stays_voter(options_.self)) return std::nullopt;
+  if (config()->quorum() > 2) return std::nullopt;
+  return commit_;
+}
+
+std::size_t Raft::extra_in_flight() const {
+  constexpr Duration spacing = std::chrono::milliseconds(2);
+  return std::min(static_cast<std::size_t>(round_trip() / spacing), reads_pending_max / 2);
+}
+
 Result<void> Raft::on(NodeId from, const HeartbeatAck& message, const Context& context) {
   if (message.term > hard_state_.term) {
     become_follower(message.term, NodeId(0), Reason::higher_term, context.now);
@@ -51,7 +70,7 @@ Result<void> Raft::on(NodeId from, const HeartbeatAck& message, const Context& c
   // Repeat the request on every heartbeat reply: cp may have dropped the first one, or have sent
   // a snapshot that is already stale.
   if (progress.state() == Progress::State::snapshot) want_snapshot(from);
-  if (progress.suspects_loss(message.verified, context.now, options_.heartbeat_interval)) {
+  if (progress.suspects_loss(message.verified, context.now, options_.heartbeat_interval + round_trip())) {
     MARK(context.recorder, "raft.lost_append_probed");
     TRY(send_append(from, progress, Fill::nothing, context));
   }

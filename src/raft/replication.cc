@@ -49,7 +49,7 @@ Result<void> Raft::send_to_peers(const Context& context) {
   if (!leader.leaving.empty()) forget_leaving(context.now);
   // While enough read rounds are in flight, new reads wait and share the next one. Otherwise each
   // would cost a heartbeat to every peer. `reads` includes the open round, which is not in flight.
-  const bool sends_round = leader.read_open && leader.reads.size() <= read_rounds_in_flight_max;
+  const bool sends_round = leader.read_open && leader.reads.size() <= read_rounds_in_flight_max + extra_in_flight();
   if (leader.heartbeat_due || sends_round) leader.read_open = false;
   leader.standby_due = Time::max();
   for (auto& [node, progress] : leader.peers) {

@@ -8,6 +8,7 @@
 #include "topology/address.h"
 #include "topology/loss.h"
 #include "topology/owners.h"
+#include "topology/regions.h"
 #include "topology/verify.h"
 
 namespace rift::topology {
@@ -172,6 +173,7 @@ Result<Catalog> found(ClusterId cluster, std::vector<Member> members, bool allow
     // A node that is alone needs no address.
     const bool needs_none = members.size() == 1 && member.client_address.empty() && member.peer_address.empty();
     if (!needs_none) TRY(check_addresses(member));
+    if (!member.region.empty()) TRY(check_region_name(member.region));
     const NodeId node = member.node;
     member.state = MemberState::active;
     member.first_partition = PartitionId();
@@ -179,14 +181,20 @@ Result<Catalog> found(ClusterId cluster, std::vector<Member> members, bool allow
       return fail(Code::invalid, "two of the initial nodes have the id " + to_string(node));
     }
   }
-  for (const auto& [node, member] : catalog.members) partition.owners.push_back(node);
+  for (const auto& [node, member] : catalog.members) {
+    if (member.region.empty() && names_regions(catalog))
+      return fail(Code::invalid,
+                  to_string(node) + " has no region, but other nodes do; set node.region on all of them, or on none");
+    partition.owners.push_back(node);
+  }
   Keyspace system;
   system.id = system_keyspace;
   system.name = system_keyspace_name;
   system.copies = std::min(static_cast<std::uint32_t>(catalog.members.size()), system_voters_max);
-  partition.founders.assign(partition.owners.begin(), partition.owners.begin() + system.copies);
   system.partitions.push_back(std::move(partition));
-  catalog.keyspaces.emplace(system.name, std::move(system));
+  Keyspace& made = catalog.keyspaces.emplace(system.name, std::move(system)).first->second;
+  spread_system_voters(catalog);
+  made.partitions.front().founders = group_spec(made, made.partitions.front()).voters;
   return catalog;
 }
 
@@ -212,14 +220,16 @@ Result<Catalog> create_keyspace(const Catalog& catalog, const KeyspaceSpec& spec
                     .merge = spec.merge,
                     .grace = spec.grace,
                     .redis_db = spec.redis_db,
-                    .is_restoring = spec.is_restoring};
+                    .is_restoring = spec.is_restoring,
+                    .leader_region = spec.leader_region};
+  TRY(check_leader_region(catalog, keyspace));
   TRY(check_promises(catalog, keyspace));
   result.next_keyspace = KeyspaceId(keyspace.id.value() + 1);
   Keyspace& made = result.keyspaces.emplace(keyspace.name, std::move(keyspace)).first->second;
   for (std::uint32_t p = 0; p < partitions; ++p) {
     Partition partition;
     partition.id = result.next_partition;
-    partition.owners = choose_owners(result, made.mode, partition.id, copies);
+    partition.owners = choose_owners(result, made, partition.id);
     partition.founders = partition.owners;
     if (made.mode == Mode::cp)
       partition.era = std::max(spec.era_min, era_for_new_groups(catalog, spec.has_older_members));
@@ -256,6 +266,8 @@ Result<void> check_promises(const Catalog& catalog, const Keyspace& keyspace) {
   if (keyspace.read == Level::any || keyspace.write == Level::any)
     return fail(Code::invalid, "consistency level ANY cannot be a keyspace default; set it on individual writes");
   TRY(check_atomic(keyspace));
+  TRY(check_regional_level(keyspace, keyspace.read));
+  TRY(check_regional_level(keyspace, keyspace.write));
   TRY(check_merge(keyspace));
   return check_teaching(catalog, keyspace);
 }

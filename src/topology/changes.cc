@@ -10,6 +10,7 @@
 #include "topology/move.h"
 #include "topology/moves.h"
 #include "topology/owners.h"
+#include "topology/regions.h"
 
 namespace rift::topology {
 namespace {
@@ -32,6 +33,7 @@ Keyspace& system_of(Catalog& catalog) { return catalog.keyspaces.at(std::string(
 Result<void> check_new_member(const Member& member) {
   if (member.node == NodeId()) return fail(Code::invalid, "node id 0 is invalid; ids start at 1");
   TRY(check_addresses(member));
+  if (!member.region.empty()) TRY(check_region_name(member.region));
   if (member.disk.is_zero())
     return fail(Code::invalid, to_string(member.node) + " has not reported the id of its data directory");
   return {};
@@ -64,10 +66,11 @@ Result<void> set_copies(Catalog& catalog, Keyspace& keyspace, std::uint32_t copi
     return fail(Code::invalid,
                 fmt::format("replication factor {} needs {} nodes, but the cluster has {}", copies, copies, nodes));
   for (Partition& partition : keyspace.partitions) {
-    while (partition.owners.size() < copies) partition.owners.push_back(choose_another_owner(catalog, partition));
+    while (partition.owners.size() < copies)
+      partition.owners.push_back(choose_another_owner(catalog, keyspace, partition));
     while (partition.owners.size() > copies) partition.owners.pop_back();
     for (NodeId& owner : partition.owners) {
-      if (!is_active(catalog, owner)) owner = choose_another_owner(catalog, partition);
+      if (!is_active(catalog, owner)) owner = choose_another_owner(catalog, keyspace, partition);
     }
   }
   keyspace.copies = copies;
@@ -81,7 +84,7 @@ Result<void> find_substitutes(Catalog& catalog, Keyspace& keyspace, NodeId leave
     Nodes owners = final_owners(partition);
     const auto at = std::find(owners.begin(), owners.end(), leaver);
     if (at == owners.end()) continue;
-    const NodeId substitute = choose_another_owner(catalog, partition);
+    const NodeId substitute = choose_another_owner(catalog, keyspace, partition);
     if (substitute == NodeId()) {
       return fail(Code::invalid,
                   fmt::format("without {} there are too few nodes for replication factor {} of {}; lower it first: "
@@ -89,6 +92,7 @@ Result<void> find_substitutes(Catalog& catalog, Keyspace& keyspace, NodeId leave
                               to_string(leaver), keyspace.copies, keyspace.name, keyspace.name, keyspace.copies - 1));
     }
     *at = substitute;
+    put_leader_first(catalog, keyspace.leader_region, owners);
     move_to(keyspace, partition, std::move(owners));
   }
   return {};
@@ -141,6 +145,7 @@ Result<void> leave_system(Catalog& catalog, NodeId node) {
   if (partition.owners.size() < 2) return fail(Code::invalid, "the last member of a cluster cannot be removed");
   erase(partition.owners, node);
   system.copies = std::min(system.copies, static_cast<std::uint32_t>(partition.owners.size()));
+  spread_system_voters(catalog);
   return {};
 }
 
@@ -151,6 +156,7 @@ void enter_system(Catalog& catalog, NodeId node) {
   const bool votes = system.copies < system_voters_max;
   owners.insert(owners.begin() + static_cast<std::ptrdiff_t>(votes ? system.copies : owners.size()), node);
   if (votes) ++system.copies;
+  spread_system_voters(catalog);
 }
 
 void stop_moves(Catalog& catalog, Keyspace& keyspace) {
@@ -185,11 +191,14 @@ Result<void> alter_owners(Catalog& catalog, Keyspace& keyspace, const KeyspaceAl
     stop_moves(catalog, keyspace);
     return {};
   }
-  if (change.moves == Moves::none && change.copies == 0) return {};
-  if (change.moves == Moves::none && keyspace.mode == Mode::cp) return set_copies(catalog, keyspace, change.copies);
+  const bool has_new_home = change.leader_region && keyspace.mode == Mode::cp && has_regions(catalog);
+  const bool rebalances = change.moves == Moves::rebalance || has_new_home;
+  if (!rebalances && change.copies == 0) return {};
+  if (!rebalances && keyspace.mode == Mode::cp && !has_regions(catalog))
+    return set_copies(catalog, keyspace, change.copies);
   TRY(check_has_data(catalog, keyspace));
   return place_copies(catalog, keyspace, change.copies != 0 ? change.copies : keyspace.copies,
-                      change.moves == Moves::rebalance ? Spread::even : Spread::as_it_is);
+                      rebalances ? Spread::even : Spread::as_it_is);
 }
 
 }  // namespace
@@ -209,6 +218,10 @@ Result<Catalog> alter_keyspace(const Catalog& catalog, const KeyspaceAlteration&
   if (change.write) keyspace.write = *change.write;
   if (change.redis_db || change.drops_redis_db) keyspace.redis_db = change.redis_db;
   if (change.ends_restore) keyspace.is_restoring = false;
+  if (change.leader_region) {
+    keyspace.leader_region = *change.leader_region;
+    TRY(check_leader_region(result, keyspace));
+  }
   TRY(check_promises(result, keyspace));
   TRY(alter_owners(result, keyspace, change));
   if (!change.may_change_members && result.members != catalog.members)
@@ -239,14 +252,17 @@ Result<Catalog> add_member(const Catalog& catalog, Member member) {
                           to_string(node), to_string(node)));
   }
   TRY(check_other_nodes(catalog, member));
+  if (member.region.empty() && has_regions(catalog))
+    return fail(Code::invalid, fmt::format("this cluster has regions, but {} has none; start it with node.region set",
+                                           to_string(node)));
   if (catalog.members.size() >= limits::members_max)
     return fail(Code::too_large, fmt::format("a cluster can have at most {} nodes", limits::members_max));
   Catalog result = with_next_epoch(catalog);
   member.state = MemberState::active;
   // The disk is empty, so it cannot bootstrap groups that exist already.
   member.first_partition = result.next_partition;
-  enter_system(result, node);
   result.members.emplace(node, std::move(member));
+  enter_system(result, node);
   return result;
 }
 
@@ -280,6 +296,7 @@ Result<Catalog> forget_member(const Catalog& catalog, NodeId node) {
   Catalog result = with_next_epoch(catalog);
   result.members.erase(node);
   evict(result, node);
+  if (!has_regions(catalog)) spread_system_voters(result);  // it may have been the last without one
   return result;
 }
 
@@ -316,13 +333,30 @@ Result<Catalog> replace_member(const Catalog& catalog, const Member& member) {
     return fail(Code::already_exists, to_string(member.node) + " is already registered with this data directory");
   TRY(check_other_nodes(catalog, member));
   TRY(check_other_owners(catalog, member.node));
+  if (!member.region.empty() && member.region != known->region) {
+    return fail(
+        Code::invalid,
+        fmt::format("the new {0} has node.region {1}, but the cluster map says {2}; correct the setting, or first "
+                    "run `rift members label {0} --region {1}`",
+                    to_string(member.node), member.region, known->region.empty() ? "none" : known->region));
+  }
   Catalog result = with_next_epoch(catalog);
   Member& renewed = result.members.at(member.node);
   renewed = member;
+  renewed.region = known->region;
   renewed.state = MemberState::active;
   renewed.first_partition = result.next_partition;
   evict(result, member.node);
   restart_moves_of(result, member.node);
+  return result;
+}
+
+Result<Catalog> label_member(const Catalog& catalog, NodeId node, const std::string& region) {
+  if (!region.empty()) TRY(check_region_name(region));
+  if (TRY(find_member(catalog, node))->region == region) return catalog;
+  Catalog result = with_next_epoch(catalog);
+  result.members.at(node).region = region;
+  spread_system_voters(result);
   return result;
 }
 
@@ -355,6 +389,8 @@ Result<Catalog> change_members(const Catalog& catalog, const MemberChange& chang
       return promote_member(catalog, change.node, change.instead_of);
     case MemberChange::Kind::replace:
       return replace_member(catalog, change.member);
+    case MemberChange::Kind::label:
+      return label_member(catalog, change.node, change.region);
   }
   return fail(Code::invalid, "unknown membership change type");
 }

@@ -8,6 +8,7 @@
 #include "base/node_list.h"
 #include "topology/moves.h"
 #include "topology/owners.h"
+#include "topology/regions.h"
 #include "topology/verify.h"
 
 namespace rift::topology {
@@ -111,10 +112,11 @@ void add_missing_owners(Catalog& catalog, Keyspace& keyspace) {
     // A survivor that was no owner may be one too many.
     while (partition.owners.size() > keyspace.copies) partition.owners.pop_back();
     while (partition.owners.size() < keyspace.copies) {
-      const NodeId another = choose_another_owner(catalog, partition);
+      const NodeId another = choose_another_owner(catalog, keyspace, partition);
       if (another == NodeId()) break;
       partition.owners.push_back(another);
     }
+    put_leader_first(catalog, keyspace.leader_region, partition.owners);
   }
 }
 
@@ -149,6 +151,7 @@ Result<Catalog> accept_loss(const Catalog& catalog, const AcceptedLoss& loss) {
   }
   for (auto& [name, keyspace] : result.keyspaces) add_missing_owners(result, keyspace);
   if (result == catalog) return catalog;
+  spread_system_voters(result);
   result.epoch = MapEpoch(catalog.epoch.value() + 1);
   if (loss.survivors.contains(system_partition)) TRY(skip_used_numbers(result));
   return result;

@@ -31,8 +31,9 @@ void move_to(const Keyspace& keyspace, Partition& partition, std::vector<NodeId>
 void restart_move(Partition& partition);
 
 // Gives each partition `copies` active owners, with as few moves as it takes. With Spread::even,
-// also moves copies until no member has two more of the keyspace than another. `keyspace` is part
-// of `catalog`. Errors: invalid, if there are fewer active members than copies.
+// also spreads them over the regions, and until no member has two more of the keyspace than another
+// of its region. `keyspace` is part of `catalog`.
+// Errors: invalid, if there are fewer active members than copies.
 enum class Spread : std::uint8_t { as_it_is, even };
 Result<void> place_copies(const Catalog& catalog, Keyspace& keyspace, std::uint32_t copies, Spread spread);
 // The partitions that are moving keep their owners. Those that have moved stay where they are.

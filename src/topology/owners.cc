@@ -5,6 +5,7 @@
 
 #include "base/node_list.h"
 #include "topology/moves.h"
+#include "topology/regions.h"
 
 namespace rift::topology {
 namespace {
@@ -34,6 +35,11 @@ std::size_t count(const std::map<NodeId, std::size_t>& counts, NodeId node) {
   return it == counts.end() ? 0 : it->second;
 }
 
+Crowding crowding_with(const Catalog& catalog, const Keyspace& keyspace, std::vector<NodeId> owners, NodeId added) {
+  owners.push_back(added);
+  return crowding_of(catalog, keyspace.leader_region, owners);
+}
+
 }  // namespace
 
 bool is_active(const Catalog& catalog, NodeId node) {
@@ -51,15 +57,18 @@ std::vector<NodeId> active_members(const Catalog& catalog) {
 
 // Among equals, takes the next node in a rotation that starts at the partition's id. Otherwise the
 // same few nodes could share all their partitions.
-std::vector<NodeId> choose_owners(const Catalog& catalog, Mode mode, PartitionId partition, std::uint32_t copies) {
+std::vector<NodeId> choose_owners(const Catalog& catalog, const Keyspace& keyspace, PartitionId partition) {
   std::vector<NodeId> rest = active_members(catalog);
   std::rotate(rest.begin(), rest.begin() + static_cast<std::ptrdiff_t>(partition.value() % rest.size()), rest.end());
-  const Load load = load_of(catalog, mode);
+  const Load load = load_of(catalog, keyspace.mode);
   std::vector<NodeId> owners;
-  while (owners.size() < copies) {
+  while (owners.size() < keyspace.copies) {
     const bool leads = owners.empty();
     const auto least = std::min_element(rest.begin(), rest.end(), [&](NodeId a, NodeId b) {
-      const auto weight = [&](NodeId n) { return std::tuple(leads ? count(load.leads, n) : 0, count(load.owns, n)); };
+      const auto weight = [&](NodeId n) {
+        return std::tuple(crowding_with(catalog, keyspace, owners, n), leads ? count(load.leads, n) : 0,
+                          count(load.owns, n));
+      };
       return weight(a) < weight(b);
     });
     owners.push_back(*least);
@@ -68,12 +77,15 @@ std::vector<NodeId> choose_owners(const Catalog& catalog, Mode mode, PartitionId
   return owners;
 }
 
-NodeId choose_another_owner(const Catalog& catalog, const Partition& partition) {
+NodeId choose_another_owner(const Catalog& catalog, const Keyspace& keyspace, const Partition& partition) {
   const Load load = load_of(catalog, Mode::cp);  // `owns` is the same for either mode
+  const auto weight = [&](NodeId node) {
+    return std::tuple(crowding_with(catalog, keyspace, final_owners(partition), node), count(load.owns, node));
+  };
   NodeId best;
   for (const NodeId node : active_members(catalog)) {
     if (holds(final_owners(partition), node)) continue;
-    if (best == NodeId() || count(load.owns, node) < count(load.owns, best)) best = node;
+    if (best == NodeId() || weight(node) < weight(best)) best = node;
   }
   return best;
 }

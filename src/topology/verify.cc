@@ -5,6 +5,7 @@
 
 #include "base/limits.h"
 #include "topology/moves.h"
+#include "topology/regions.h"
 
 namespace rift::topology {
 namespace {
@@ -20,6 +21,7 @@ Result<void> verify_members(const Catalog& catalog) {
     return fail(Code::invalid, "the number of members is out of range");
   for (const auto& [node, member] : catalog.members) {
     if (node == NodeId() || member.node != node) return fail(Code::invalid, "a member has an invalid node id");
+    if (!member.region.empty()) TRY(check_region_name(member.region));
   }
   return {};
 }
@@ -69,6 +71,7 @@ Result<void> verify(const Catalog& catalog) {
     if (keyspace.copies == 0) return fail(Code::invalid, "a keyspace has replication factor 0");
     if (keyspace.partitions.empty()) return fail(Code::invalid, "a keyspace has no partitions");
     TRY(check_promises(catalog, keyspace));
+    if (!keyspace.leader_region.empty()) TRY(check_region_name(keyspace.leader_region));
     for (const Partition& partition : keyspace.partitions) {
       if (!partitions.insert(partition.id).second) return fail(Code::invalid, "two partitions have the same id");
       TRY(verify_partition(partition, catalog));

@@ -160,6 +160,7 @@ void Horizon::check_filled(Turn& turn) {
   const std::size_t full = placement_.full_copies();
   const std::size_t needed = std::min(full - owners_needed(Level::majority, full) + 1, placement_.copies());
   if (placement_.count_present(is_source) < needed) return;
+  if (!placement_.regions().meets_every_majority(is_source, full - std::min(full, placement_.copies()))) return;
   MARK(turn.recorder(), "ap.filled");
   wire::HorizonRecord next = record_;
   next.filled_at = placement_.number();

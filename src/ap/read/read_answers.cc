@@ -100,7 +100,11 @@ bool Reads::refuse_if_hopeless(const Pending& read, Turn& turn) {
     if (answer.catching_up) behind.push_back(answer.node);
     left += may_count(answer) ? 1 : 0;
   }
-  if (behind.empty() || left >= read.needed) return false;
+  if (behind.empty()) return false;
+  const auto few = core_.unheard_region(read.level, [&](NodeId node) {
+    return std::ranges::any_of(read.answers, [&](const Answer& a) { return a.node == node && may_count(a); });
+  });
+  if (left >= read.needed && !few) return false;
   Response response = refuse(
       read.request, Code::level_unreachable,
       fmt::format(
@@ -108,6 +112,10 @@ bool Reads::refuse_if_hopeless(const Pending& read, Turn& turn) {
           names_of(behind), core_.options.name, left, read.answers.size(), to_string(core_.self()),
           to_string(read.level), read.needed),
       "retry, or use a lower consistency level; `rift status` shows when the replicas have caught up");
+  if (few) {
+    response.why = fmt::format("{} lost data of {} and must catch up first: level {} needs {} of the replicas in {}",
+                               names_of(behind), core_.options.name, to_string(read.level), few->needed, few->region);
+  }
   if (read.is_unreadable || read.is_in_gap) response = core_.refuse_damaged(read.request);
   response.receipt = core_.receipt(read.asked);
   answer(read.part, std::move(response), false, turn);
@@ -176,6 +184,12 @@ void Reads::reply_degraded(const Pending& read, Turn& turn) {
   receipt.reached = level_reached(holders(read), core_.placement.copies());
   const auto holds_it = [&](NodeId node) { return is_true_of(read, node, &Reads::holds_winner); };
   if (!core_.placement.next_owners_meet(receipt.reached, holds_it)) receipt.reached = Level::one;
+  if (is_regional(read.level)) {
+    receipt.reached = Level::one;
+    response.why =
+        fmt::format("too few replicas for level {} have this value; a later read may return an older version",
+                    to_string(read.level));
+  }
   receipt.degraded = true;
   receipt.read_path = ReadPath::quorum;
   for (const Answer& answer : read.answers) {
@@ -197,6 +211,11 @@ void Reads::give_up(const Pending& read, Turn& turn) {
                         : fmt::format("fewer than {} replicas responded in time, too few for level {}", read.needed,
                                       to_string(read.level)),
              unrepaired ? "retry" : "retry, or use a lower consistency level");
+  if (const auto few =
+          core_.unheard_region(read.level, [&](NodeId n) { return is_true_of(read, n, &Reads::counts); })) {
+    response.why = fmt::format("{} of the replicas in {} responded in time, but level {} needs {}", few->counted,
+                               few->region, to_string(read.level), few->needed);
+  }
   response.outcome = Outcome::not_done;  // a read has no effect
   response.receipt = core_.receipt(read.asked);
   answer(read.part, std::move(response), false, turn);

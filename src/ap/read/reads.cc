@@ -117,11 +117,17 @@ Result<void> Reads::read_key(const Request& request, Part part, Turn& turn) {
   const auto entry = pending_.emplace_hint(pending_.end(), call_id,
                                            begin(request, at_one ? Level::one : level, std::move(slot), turn));
   entry->second.part = part;
-  if (has_seen) entry->second.seen = {};
+  if (has_seen) {  // otherwise that version may be in another region only
+    entry->second.seen = {};
+    std::erase_if(entry->second.answers,
+                  [&](const Answer& a) { return a.node != core_.self() && !placement.concerns(level, a.node); });
+  }
   if (is_write(request.verb)) entry->second.write = request;
   follow_disk(call_id, entry->second);
   entry->second.asked_first = whom_to_ask_first(entry->second);
-  if (!entry->second.asked_first.empty()) core_.deadlines.add(turn.now().steady + QuickOwners::patience, call_id);
+  if (!entry->second.asked_first.empty())
+    core_.deadlines.add(turn.now().steady + QuickOwners::patience + placement.distance(entry->second.asked_first),
+                        call_id);
   ask_versions(call_id, entry->second, turn);
   core_.options.hedging->note_read();
   ask_again_later(call_id, entry->second, turn);
@@ -300,6 +306,8 @@ bool Reads::is_true_of(const Pending& read, NodeId node, Test test) const {
 
 // A read at ONE can always return what is known, once no answer is left to wait for.
 bool Reads::meets_level(const Pending& read) const {
+  if (core_.unheard_region(read.level, [&](NodeId node) { return is_true_of(read, node, &Reads::counts); }))
+    return false;
   // The present owners vouch for the writes from before the move, so a next owner need not have
   // them.
   const auto has_answered = [&](NodeId node) { return is_true_of(read, node, &Reads::holds_durably); };
@@ -344,7 +352,7 @@ Result<void> Reads::advance(Entry entry, Turn& turn) {
     read.phase = newer_elsewhere ? Phase::fetch : Phase::repair;
     if (newer_elsewhere) {
       fetch(call_id, read, turn);
-      read.hedge_at = read.fetched_at + core_.options.hedging->delay();
+      read.hedge_at = read.fetched_at + core_.options.hedging->delay() + core_.placement.distance({read.fetched_from});
       core_.deadlines.add(read.hedge_at, call_id);
     }
   }
@@ -356,7 +364,8 @@ Result<void> Reads::advance(Entry entry, Turn& turn) {
   }
   // If the key is absent everywhere, every owner that answered counts as a holder.
   const auto holds_it = [&](NodeId node) { return is_true_of(read, node, &Reads::holds_winner); };
-  const bool held = holders(read) >= read.needed && core_.placement.next_owners_meet(read.level, holds_it);
+  const bool held = holders(read) >= read.needed && core_.placement.next_owners_meet(read.level, holds_it) &&
+                    !core_.unheard_region(read.level, holds_it);
   if (!held) repair(call_id, read, turn);
   if (!held && read.write_back) return {};
   reply(read, turn);
@@ -370,6 +379,7 @@ std::vector<NodeId> Reads::sources_of(const Pending& read) const {
     const bool holds_it = has_news(read, answer);
     if (holds_it && answer.node != core_.self() && core_.placement.reaches(answer.node)) sources.push_back(answer.node);
   }
+  std::ranges::stable_sort(sources, {}, [this](NodeId node) { return core_.placement.round_trip(node); });
   return sources;
 }
 
@@ -462,7 +472,8 @@ Result<void> Reads::on_fetched(NodeId from, const wire::FetchReply& reply, Turn&
   // It has purged the version since, or has handed it over. Its next answer tells what is true now.
   if (!reply.found) return restart_one(entry, turn);
   if (reply.envelope.stamp < (merges() ? source->stamp : read.winner)) return {};
-  if (!read.hedged && from == read.fetched_from) core_.options.hedging->note_fetch(turn.now().steady - read.fetched_at);
+  if (!read.hedged && from == read.fetched_from)
+    core_.options.hedging->note_fetch(turn.now().steady - read.fetched_at - core_.placement.round_trip(from));
   source->stamp = std::max(source->stamp, reply.envelope.stamp);
   source->digest = digest_of(reply.envelope);
   for (Answer& answer : read.answers)
@@ -560,7 +571,7 @@ Result<void> Reads::on_deadline(std::uint64_t call_id, Turn& turn) {
   ask_versions(call_id, read, turn);
   if (read.phase == Phase::fetch && !core_.placement.reaches(read.fetched_from)) {
     fetch(call_id, read, turn);
-  } else {
+  } else if (now >= read.fetched_at + core_.placement.distance({read.fetched_from})) {
     hedge(call_id, read, turn);
   }
   if (read.phase == Phase::repair) repair(call_id, read, turn);  // to nodes that are in reach again

@@ -11,6 +11,8 @@ std::size_t owners_needed(Level level, std::size_t copies) {
     case Level::one:
       return 1;
     case Level::majority:
+    case Level::local_majority:
+    case Level::each_majority:
       return topology::majority(static_cast<std::uint32_t>(copies));
     case Level::all:
       return copies;

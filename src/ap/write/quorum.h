@@ -18,6 +18,7 @@ namespace rift::ap {
 // Never empty. Placement::counted_nodes() returns fallback replicas in it too, after the owners.
 using Owners = std::shared_ptr<const std::vector<NodeId>>;
 
+// Takes all copies for one region; see Placement::needed().
 std::size_t owners_needed(Level level, std::size_t copies);
 // The highest level that `owners` acknowledgements reach; Level::unspecified if there are none.
 Level level_reached(std::size_t owners, std::size_t copies);
@@ -36,6 +37,7 @@ class PutQuorum {
   bool met() const { return count() >= needed_; }
   bool impossible() const;  // too many nodes have refused
   bool has(NodeId node) const { return (acknowledged_ & bit(node)) != 0; }
+  bool may_have(NodeId node) const { return has(node) || (rejected_ & bit(node)) == 0; }
   std::size_t count() const { return static_cast<std::size_t>(std::popcount(acknowledged_)); }
   std::size_t needed() const { return needed_; }
   const std::vector<NodeId>& nodes() const { return *nodes_; }

@@ -206,7 +206,7 @@ Result<void> Writes::submit(const Request& request, const causal::Stamp& newest_
 
 PutQuorum Writes::new_quorum(Level level) const {
   const Placement& placement = core_.placement;
-  return PutQuorum(placement.counted_nodes(), placement.owners()->size(), owners_needed(level, placement.copies()));
+  return PutQuorum(placement.counted_nodes(), placement.owners()->size(), placement.needed(level));
 }
 
 Result<void> Writes::begin(const Request& request, Slot slot, causal::Hlc above, std::optional<Update> update,
@@ -315,6 +315,7 @@ Result<void> Writes::admit(std::uint64_t call_id, Pending pending, Duration budg
   }
   // A write whose client waits is kept even above the bounds; the node limits its open requests.
   if (finished(pending)) return {};
+  pending.hint_at = turn.now().steady + std::min(budget + core_.distance, core_.options.timers.hint_after);
   core_.deadlines.add(turn.now().steady + std::min(budget, core_.options.timers.hint_after), call_id);
   bytes_ += pending.key.size() + pending_overhead_bytes;
   if (pending.own_round != 0) own_disk_.add(pending.own_round, call_id);
@@ -400,14 +401,15 @@ Result<void> Writes::on_deadline(std::uint64_t call_id, Turn& turn) {
   const auto entry = pending_.find(call_id);
   if (entry == pending_.end()) return {};
   Pending& pending = entry->second;
+  // The client has its answer. Its deadline may be shorter than the way to another region.
+  if (!pending.client_waits && turn.now().steady < pending.hint_at) {
+    core_.deadlines.add(pending.hint_at, call_id);
+    return {};
+  }
   TRY(hint_missing(pending, turn));
   if (!std::exchange(pending.is_overdue, true)) TRY(ask_fallbacks(call_id, pending, turn));
   if (pending.client_waits && turn.now().steady >= pending.deadline) {
-    TRY(answer(pending, Code::level_missed,
-               fmt::format(
-                   "{} of {} replicas acknowledged in time, but level {} needs {}; the write may still take effect",
-                   pending.quorum.count(), core_.placement.copies(), to_string(pending.level), pending.quorum.needed()),
-               turn));
+    TRY(answer(pending, Code::level_missed, why_late(pending) + "; the write may still take effect", turn));
   }
   if (finished(pending)) {
     finish(entry);
@@ -417,19 +419,33 @@ Result<void> Writes::on_deadline(std::uint64_t call_id, Turn& turn) {
   return send_lost_copies(call_id, pending, turn);
 }
 
+std::string Writes::why_late(const Pending& pending) const {
+  const auto has = [&](NodeId node) { return pending.quorum.has(node); };
+  if (const auto few = core_.placement.regions().shortfall(pending.level, has); few && is_regional(pending.level)) {
+    return fmt::format("{} of the replicas in {} acknowledged in time, but level {} needs {}", few->counted,
+                       few->region, to_string(pending.level), few->needed);
+  }
+  return fmt::format("{} of {} replicas acknowledged in time, but level {} needs {}", pending.quorum.count(),
+                     core_.placement.copies(), to_string(pending.level), pending.quorum.needed());
+}
+
 // An owner that knows of a later move may have been left out of it. The write then waits for the
 // new map.
 bool Writes::meets_level(const Pending& pending) const {
   const Placement& placement = core_.placement;
   if (!pending.quorum.met()) return false;
   if (pending.highest_placement > placement.number() && placement.needs_overlap(pending.level)) return false;
-  return placement.number() == 0 ||
+  return (placement.number() == 0 && !is_regional(pending.level)) ||
          placement.owners_meet(pending.level, [&](NodeId node) { return pending.quorum.has(node); });
 }
 
 Level Writes::level_reached_by(const Pending& pending) const {
   const Placement& placement = core_.placement;
   const Level plain = pending.quorum.reached(placement.sloppy());
+  if (is_regional(pending.level) && !is_weaker(plain, Level::one)) {
+    if (pending.highest_placement > placement.number()) return Level::one;
+    return placement.regional_level_reached(pending.level, [&](NodeId node) { return pending.quorum.has(node); });
+  }
   const bool has_moved = placement.number() > 0 || pending.highest_placement > 0;
   if (!has_moved || placement.sloppy() || plain == Level::any || plain == Level::unspecified) return plain;
   for (const Level level : {Level::all, Level::majority}) {
@@ -442,7 +458,9 @@ Level Writes::level_reached_by(const Pending& pending) const {
 Result<void> Writes::answer_if_decided(Pending& pending, Turn& turn) {
   if (!pending.client_waits) return {};
   if (meets_level(pending)) return answer(pending, Code::ok, {}, turn);
-  if (!pending.quorum.impossible()) return {};
+  const auto may_have = [&](NodeId node) { return pending.quorum.may_have(node); };
+  const bool lacks_region = is_regional(pending.level) && core_.placement.regions().shortfall(pending.level, may_have);
+  if (!pending.quorum.impossible() && !lacks_region) return {};
   return answer(
       pending, Code::level_missed,
       fmt::format(

@@ -74,6 +74,7 @@ class Writes {
     bool is_overdue = false;           // `hint_after` has passed
     std::vector<NodeId> sent_again{};  // see send_lost_copies()
     std::uint64_t losses = 0;          // Core::losses, when it was written here
+    Time hint_at{};
   };
   using Entry = std::map<std::uint64_t, Pending>::iterator;
 
@@ -91,6 +92,7 @@ class Writes {
                                       Turn& turn);
   PutQuorum new_quorum(Level level) const;
   bool meets_level(const Pending& pending) const;
+  std::string why_late(const Pending& pending) const;
   Level level_reached_by(const Pending& pending) const;
   Result<void> follow_move(std::uint64_t call_id, Pending& pending, Turn& turn);
   void send_copies(std::uint64_t call_id, const Pending& pending, const causal::Envelope& envelope,

@@ -63,7 +63,7 @@ bool GroupMembership::would_take_over_soon(NodeId successor, Time now) {
   const auto peers = core_.raft.peers();
   const auto peer = std::find_if(peers.begin(), peers.end(), [&](const auto& it) { return it.node == successor; });
   const auto line_and_disk = peer == peers.end() ? std::nullopt : peer->ack_time;
-  const Duration longest = core_.options.raft.election_timeout_min / 4;
+  const Duration longest = core_.options.raft.election_timeout_min / 4 + core_.raft.round_trip();
   if (line_and_disk && std::max(*line_and_disk, core_.raft.disk_time()) <= longest) return true;
   if (now < next_timing_) return false;
   next_timing_ = now + timing_interval;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/node_list.h"
+#include "topology/regions.h"
 
 namespace rift::cp {
 namespace {
@@ -52,6 +53,15 @@ Nodes next_learners(const raft::Config& config, const topology::GroupSpec& spec)
   return sorted(std::move(learners));
 }
 
+Nodes eligible_leaders(const topology::Catalog& catalog, const topology::Keyspace& keyspace, Nodes voters) {
+  if (!keyspace.leader_region.empty()) {
+    Nodes at_home = topology::by_region(catalog, voters)[keyspace.leader_region];
+    if (!at_home.empty()) return at_home;
+  }
+  voters.resize(std::min<std::size_t>(voters.size(), 1));
+  return voters;
+}
+
 }  // namespace
 
 bool is_caught_up(const GroupState& state, NodeId node) {
@@ -96,19 +106,23 @@ void MembershipReconciler::observe(const topology::View& view, Time now) {
     epoch_ = view.catalog->epoch;
     spec_.reset();
     owners_.clear();
+    eligible_.clear();
     for (const auto& [name, keyspace] : view.catalog->keyspaces) {
       for (const topology::Partition& partition : keyspace.partitions) {
         if (partition.id != options_.partition) continue;
         spec_ = topology::group_spec(keyspace, partition);
         owners_ = partition.owners;
+        eligible_ = eligible_leaders(*view.catalog, keyspace, spec_->voters);
       }
     }
     next_check_ = now;
     next_ask_ = now;
   }
-  const NodeId preferred = spec_ && !spec_->voters.empty() ? spec_->voters.front() : NodeId();
-  const bool is_able = preferred != NodeId() && view.reaches(preferred) && !view.full.contains(preferred) &&
-                       !view.worse_connected.contains(preferred);
+  const auto able = std::ranges::find_if(eligible_, [&](NodeId node) {
+    return view.reaches(node) && !view.full.contains(node) && !view.worse_connected.contains(node);
+  });
+  const bool is_able = able != eligible_.end();
+  const NodeId preferred = is_able ? *able : NodeId();
   if (preferred != preferred_ || !is_able) preferred_since_ = is_able ? now : Time::max();
   if (is_able && preferred_since_ == Time::max()) preferred_since_ = now;
   preferred_ = preferred;

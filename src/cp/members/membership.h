@@ -88,6 +88,7 @@ class MembershipReconciler {
   std::optional<topology::GroupSpec> spec_;
   std::vector<NodeId> owners_;
   MapEpoch epoch_;
+  std::vector<NodeId> eligible_;  // the voters in the leader region, or else the first voter
   NodeId preferred_;
   // The preferred leader has been able to lead without a break since then.
   Time preferred_since_ = Time::max();

@@ -1,4 +1,4 @@
-// Freshness: bounds the age of a replica's applied state, for the receipts of reads of level ONE.
+// Freshness: bounds the age of a replica's applied state, for reads at ONE or with max_staleness.
 //
 // The proof is a ReadIndex query. When a quorum confirms it, the index that it returns covers
 // every write acknowledged before the query was sent. So a state that has applied this index is
@@ -24,7 +24,14 @@ class Freshness {
   static constexpr Duration probe_interval = std::chrono::milliseconds(100);
   static constexpr Duration probe_patience = std::chrono::seconds(1);
 
-  bool wants_probe(Time now) const;
+  // After a read with max_staleness, queries go on for this long, so that the next finds a proof.
+  static constexpr Duration demand_lifetime = std::chrono::minutes(1);
+
+  bool wants_probe(Time now) const;  // for a read of level ONE
+  void demand(Duration max_staleness, Time now);
+  Time next_refresh() const { return next_refresh_; }
+  // Returns true if a query for demand() is due. It does not wait for the answers to earlier ones.
+  bool take_refresh(LogIndex applied, Time now);
   void sent(raft::ReadRound position, Time now);          // the leader started this read round
   void sent(NodeId to, std::uint64_t call_id, Time now);  // a follower asked the leader
 
@@ -48,9 +55,14 @@ class Freshness {
     Time since{};
     LogIndex index{};  // the proof holds once this is applied
   };
-  void prove(LogIndex index);
+  void open(const Probe& probe);
+  void prove(const std::deque<Probe>::iterator& probe, LogIndex index);
 
-  std::optional<Probe> open_;
+  std::deque<Probe> open_;       // oldest first
+  Duration refresh_interval_{};  // for the strictest demand
+  Time strictest_until_ = Time::min();
+  Time demanded_until_ = Time::min();
+  Time next_refresh_ = Time::max();
   Time last_sent_ = Time::min();
   std::deque<Proof> proofs_;   // not applied yet, oldest first
   std::optional<Time> since_;  // the applied state holds every write acknowledged before this

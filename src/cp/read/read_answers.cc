@@ -58,7 +58,8 @@ Result<void> Reads::answer(const PendingRead& read, ReadPath path, Turn& turn) {
   response.receipt.reached = local ? Level::one : read.level == Level::all ? Level::all : Level::majority;
   if (local) {
     response.receipt.acknowledged_by = {core_.options.self};
-    response.receipt.staleness_bound = freshness_.bound(core_.applier.index(), turn.now().steady);
+    response.receipt.staleness_bound =
+        read.staleness_bound ? read.staleness_bound : freshness_.bound(core_.applier.index(), turn.now().steady);
   }
   if (read.level == Level::all && !local) response.receipt.acknowledged_by = core_.raft.config()->all_voters();
   if (read.verb == Verb::get) {
@@ -149,7 +150,9 @@ void Reads::refuse(const std::vector<PendingRead>& reads, Code code, const std::
   core_.counters.refused += reads.size();
   for (const PendingRead& read : reads) {
     std::string hint;
-    if (read.level == Level::one) {
+    if (read.level == Level::one && code == Code::no_leader) {
+      hint = "this node cannot prove that its replica is fresh enough; allow more staleness, or use another node";
+    } else if (read.level == Level::one) {
       hint = "use another node, or read with MAJORITY";
     } else if (code == Code::no_leader) {
       hint = "use ONE to read this node's replica, which may be stale";

@@ -21,6 +21,7 @@ struct PendingRead {
   Boxed<Operands> operands{};
   Level level = Level::unspecified;
   Time deadline{};
+  std::optional<Duration> staleness_bound{};  // with max_staleness: as proved when it arrived
 };
 
 // A query without an answer is repeated after the minimum, then each time after twice as long, up

@@ -35,7 +35,11 @@ Result<void> Reads::submit(std::vector<Request> reads, Round& round) {
   for (Request& request : reads) {
     const LogIndex min_index(request.token);
     PendingRead read = pending(request, round.context.now);
-    if (read.level == Level::all) {
+    if (request.max_staleness > Duration::zero()) {
+      read.staleness_bound = bound_within(request, round.context.now);
+      MARK(round.turn.recorder(), read.staleness_bound ? "cp.read_fresh_enough" : "cp.read_too_stale");
+      (read.staleness_bound ? local : majority).push_back(std::move(read));
+    } else if (read.level == Level::all) {
       all.push_back(std::move(read));
     } else if (read.level != Level::one) {
       majority.push_back(std::move(read));
@@ -58,8 +62,22 @@ Result<void> Reads::submit(std::vector<Request> reads, Round& round) {
     auto started = start_all(std::move(all), round);
     if (done) done = std::move(started);
   }
-  if (done && wants_freshness) done = probe_freshness(round);
+  if (done) done = keep_fresh(round);
+  if (done && wants_freshness && freshness_.wants_probe(round.context.now)) done = probe_freshness(round);
   return done;
+}
+
+// The age of the applied state, if it is young enough for the request. This clock may be slow.
+std::optional<Duration> Reads::bound_within(const Request& request, Time now) {
+  freshness_.demand(request.max_staleness, now);
+  const auto bound = freshness_.bound(core_.applier.index(), now);
+  if (!bound || !core_.has_copy() || LogIndex(request.token) > core_.applier.index()) return std::nullopt;
+  return *bound + 2 * *bound / limits::clock_drift_one_in <= request.max_staleness ? bound : std::nullopt;
+}
+
+Result<void> Reads::keep_fresh(Round& round) {
+  if (!freshness_.take_refresh(core_.applier.index(), round.context.now) || core_.health != Health::good) return {};
+  return probe_freshness(round);
 }
 
 // Adds reads of level ONE. They are served once `index` is applied: what this replica had applied
@@ -88,11 +106,9 @@ Result<void> Reads::start_all(std::vector<PendingRead> reads, Round& round) {
   return start(std::move(reads), true, round);
 }
 
-// While reads of level ONE arrive, this measures from time to time how old the applied state is,
-// for their receipts (freshness.h).
+// Measures how old the applied state is (freshness.h).
 Result<void> Reads::probe_freshness(Round& round) {
   const Time now = round.context.now;
-  if (!freshness_.wants_probe(now)) return {};
   if (core_.raft.is_leader()) {
     const auto read_round = core_.raft.read(round.context);
     if (read_round) {
@@ -127,7 +143,11 @@ Result<void> Reads::start(std::vector<PendingRead> reads, bool needs_all, Round&
   if (!core_.raft.is_leader()) {
     ++core_.counters.read_rounds;
     const std::uint64_t call_id = next_call_id();
-    queue_.add({.reads = std::move(reads), .call_id = call_id, .queried = leader, .sent_at = round.context.now});
+    queue_.add({.reads = std::move(reads),
+                .call_id = call_id,
+                .queried = leader,
+                .sent_at = round.context.now,
+                .patience = query_patience_min + 2 * core_.raft.round_trip()});
     ask_leader(call_id, round.turn);
     return {};
   }

@@ -5,6 +5,8 @@
 // Refusals go to the clients; an error that is returned means that this replica has failed.
 #pragma once
 
+#include <algorithm>
+
 #include "cp/core.h"
 #include "cp/read/freshness.h"
 #include "cp/read/read_queue.h"
@@ -38,6 +40,7 @@ class Reads {
   Result<bool> restart_queries(Round& round);
   // Repeats queries that have waited too long: the query or its answer may be lost.
   void repeat_queries(Round& round);
+  Result<void> keep_fresh(Round& round);  // for reads with max_staleness; due at next_repeat()
   void state_replaced() { freshness_.forget(); }
 
   void refuse_expired(Turn& turn);
@@ -46,7 +49,7 @@ class Reads {
 
   std::size_t waiting() const { return queue_.waiting(); }
   Time next_deadline() const { return queue_.next_deadline(); }
-  Time next_repeat() const { return queue_.next_repeat(); }
+  Time next_repeat() const { return std::min(queue_.next_repeat(), freshness_.next_refresh()); }
   bool has_more() const { return has_more_; }  // the limit of bytes left some unserved
   // For Turn::note(): `from` has confirmed the read rounds up to this one.
   void note_confirmed(NodeId from, raft::ReadRound read_round, Turn& turn) const;
@@ -57,6 +60,7 @@ class Reads {
   void add_local(std::vector<PendingRead> reads, LogIndex index, Turn& turn);
   Result<void> start_all(std::vector<PendingRead> reads, Round& round);
   Result<void> start(std::vector<PendingRead> reads, bool needs_all, Round& round);
+  std::optional<Duration> bound_within(const Request& request, Time now);
   Result<void> probe_freshness(Round& round);
   std::uint64_t next_call_id();
   void ask_leader(std::uint64_t call_id, Turn& turn);

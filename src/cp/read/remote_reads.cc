@@ -20,6 +20,14 @@ Result<void> RemoteReads::on_query(NodeId from, const wire::ReadIndexRequest& qu
   if (std::any_of(open_.begin(), open_.end(), same)) return {};
   // In a dispute nobody knows which copy is wrong. The follower's may be, so it gets no index.
   if (core_.raft.is_leader() && !hash_check_.is_disputed() && open_.size() < queries_max) {
+    if (const auto index = core_.raft.read_with(from, query.term)) {
+      MARK(round.turn.recorder(), "cp.read_granted_at_once");
+      core_.raft.hurry(from);
+      const wire::ReadIndexReply reply{
+          .term = core_.raft.term(), .token = query.token, .granted = true, .index = *index};
+      core_.send(from, env::Lane::data, reply, round.turn);
+      return {};
+    }
     const auto read_round = core_.raft.read(round.context);
     if (read_round) {
       core_.raft.hurry(from);  // it must apply the committed entries before it answers

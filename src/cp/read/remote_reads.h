@@ -1,5 +1,6 @@
 // RemoteReads: on a leader, the ReadIndex queries of its followers (Reads sends them). Each is
-// answered when a quorum has confirmed its read round. CpReplica owns it, on the shard's thread.
+// answered when a quorum has confirmed its read round, or at once if the leader and that follower
+// are a quorum. CpReplica owns it, on the shard's thread.
 #pragma once
 
 #include <deque>
@@ -13,7 +14,7 @@ class RemoteReads {
  public:
   RemoteReads(Core& core, const HashCheck& hash_check) : core_(core), hash_check_(hash_check) {}
 
-  // Answers now with a refusal, or in confirm(). The follower repeats a query without an answer.
+  // Answers now, or in confirm(). The follower repeats a query without an answer.
   Result<void> on_query(NodeId from, const wire::ReadIndexRequest& query, Round& round);
   void confirm(const raft::ReadReady& ready, Turn& turn);
   void refuse_all(Turn& turn);     // leadership is lost

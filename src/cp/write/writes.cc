@@ -46,7 +46,9 @@ Result<void> Writes::submit(std::vector<Request> writes, Round& round) {
 // Whether writes of this size wait for more. Waiting only serves to make batches larger.
 bool Writes::must_gather(std::size_t bytes, Turn& turn) const {
   if (bytes >= limits::entry_bytes_soft) return false;
-  if (core_.raft.last_index() - core_.raft.commit() >= core_.options.uncommitted_entries_max) return true;
+  if (core_.raft.last_index() - core_.raft.commit() >=
+      core_.options.uncommitted_entries_max + core_.raft.extra_in_flight())
+    return true;
   if (!turn.gate().is_closed || is_slow_ || bytes >= ungated_bytes_min) return false;
   turn.gate_news().waiters.push_back(core_.options.partition);
   return true;

@@ -9,6 +9,7 @@
 #include "kv/map_age.h"
 #include "node/map/replica_factory.h"
 #include "node/node.h"
+#include "topology/regions.h"
 #include "topology/verify.h"
 #include "wire/keys.h"
 #include "wire/records.h"
@@ -184,6 +185,13 @@ void Node::change_catalog(CatalogChange change, Done<topology::Catalog> done) {
 // A member of an earlier release would refuse the whole map, and never hear of a change again.
 Result<topology::Catalog> Node::readable_by_all(Result<topology::Catalog> changed) const {
   if (!changed) return changed;
+  if (topology::names_regions(*changed) && !topology::names_regions(*map_.catalog())) {
+    if (const auto older = peers_.lacking(wire::Feature::regions, *changed); !older.empty())
+      return fail(Code::invalid, names_of(older) + " must be upgraded first: earlier releases do not support regions");
+    if (const auto unheard = peers_.unheard(*map_.catalog()); !unheard.empty())
+      return fail(Code::not_ready,
+                  names_of(unheard) + " must be started first: regions need the current release on every node");
+  }
   if (topology::names_users_or_restores(*changed) && !topology::names_users_or_restores(*map_.catalog())) {
     if (const auto older = peers_.lacking(wire::Feature::users, *changed); !older.empty())
       return fail(Code::invalid,

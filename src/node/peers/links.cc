@@ -32,6 +32,7 @@ bool Node::accept(env::ConnectionId connection, env::Lane lane, ByteView hello) 
   if (peers_.bind(connection, lane, *decoded)) on_disconnect(*verdict.peer, lane);
   replicas_.set_older_members(peers_.lacking(wire::Feature::anti_entropy, *map_.catalog()));
   replicas_.set_batching_members(peers_.having(wire::Feature::copy_batches));
+  router_.set_regional_peers(peers_.having(wire::Feature::regions));
   report_map();
   if (verdict.raised) {
     follow_members();  // the address known from its last start may be out of date

@@ -22,6 +22,7 @@ void Liveness::set_members(const topology::Catalog& map) {
   detector_.set_members(members_);
   clock_watch_.set_members(members_);
   stamp_time_.set_members(members_);
+  round_trips_.set_members(map, self_);
   std::erase_if(unreached_by_, [&map](const auto& entry) { return !map.members.contains(entry.first); });
 }
 
@@ -50,7 +51,8 @@ topology::View Liveness::view(std::shared_ptr<const topology::Catalog> map) cons
           .worse_connected = worse_connected(),
           .clock_skew = clock_watch_.verdict(),
           .stamp_lead = stamp_time_.lead(),
-          .is_clock_checked = clock_watch_.is_checked()};
+          .is_clock_checked = clock_watch_.is_checked(),
+          .round_trips = round_trips_.usual()};
 }
 
 FailureDetector::Ticked Liveness::ping(const Now& now) {
@@ -68,7 +70,8 @@ bool Liveness::on_ack(NodeId from, const wire::PingAck& ack, const Now& now) {
   }
   const bool room_changed = ack.full ? full_.insert(from).second : full_.erase(from) > 0;
   const bool reach_changed = std::exchange(unreached_by_[from], ack.unreached) != ack.unreached;
-  return judge_clocks(now) || heard.changed || room_changed || reach_changed;
+  const bool distance_changed = heard.round_trip && round_trips_.note(from, *heard.round_trip);
+  return judge_clocks(now) || heard.changed || room_changed || reach_changed || distance_changed;
 }
 
 bool Liveness::judge_clocks(const Now& now) {

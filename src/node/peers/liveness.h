@@ -10,6 +10,7 @@
 #include "causal/clock.h"
 #include "node/peers/clock_watch.h"
 #include "node/peers/failure_detector.h"
+#include "node/peers/round_trips.h"
 #include "node/peers/stamp_time.h"
 #include "topology/view.h"
 #include "wire/node_messages.h"
@@ -50,6 +51,7 @@ class Liveness {
   FailureDetector detector_;
   ClockWatch clock_watch_;
   StampTime stamp_time_;
+  RoundTrips round_trips_;
   std::vector<NodeId> members_;
   std::set<NodeId> full_;  // peers without disk space for puts
   // By peer: the members that it did not reach at its last answer.

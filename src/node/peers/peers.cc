@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/limits.h"
+#include "topology/regions.h"
 #include "wire/keys.h"
 #include "wire/records.h"
 
@@ -190,6 +191,9 @@ Peers::Verdict Peers::judge(const wire::Hello& hello, const topology::Catalog* c
         .peer = std::nullopt,
         .why = fmt::format("the peer supports only protocol versions {}-{}", hello.protocol_min, hello.protocol_max)};
   }
+  if (!has_feature(hello.protocol_max, wire::Feature::regions) && topology::names_regions(*catalog))
+    return {.peer = std::nullopt,
+            .why = "this cluster uses regions, which the peer's release does not support; upgrade it"};
   if (hello.node == identity_.node)
     return {.peer = std::nullopt,
             .why = "duplicate node id: the peer and this node are both configured as " + to_string(identity_.node)};

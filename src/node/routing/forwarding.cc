@@ -7,8 +7,10 @@
 #include "base/node_list.h"
 #include "kv/answer_room.h"
 #include "kv/weight.h"
+#include "node/routing/placement.h"
 #include "node/routing/router.h"
 #include "topology/owners.h"
+#include "topology/regions.h"
 #include "wire/node_messages.h"
 
 namespace rift::node {
@@ -50,6 +52,17 @@ NodeId Router::server_of(const topology::Partition& partition, Mode mode) const 
   return owner == partition.owners.end() ? NodeId() : *owner;
 }
 
+// With regions, the nearest replica takes whatever does not need the leader.
+NodeId Router::target_of(const Request& request, Mode mode, const topology::Partition& partition) const {
+  const bool needs_leader =
+      mode == Mode::cp && (is_write(request.verb) || request.verb == Verb::watch || request.level == Level::all);
+  if (needs_leader || !topology::has_regions(*map_.catalog())) return server_of(partition, mode);
+  for (const NodeId owner : nearest_owners(*map_.view(), partition, request.level)) {
+    if (owner != options_.self && map_.view()->reaches(owner)) return owner;
+  }
+  return mode == Mode::cp ? server_of(partition, mode) : NodeId();
+}
+
 // Another owner is asked only after the first has refused, because no second node may coordinate a
 // write that has begun.
 void Router::forward(Origin origin, Request request, const topology::Keyspace& keyspace,
@@ -58,12 +71,20 @@ void Router::forward(Origin origin, Request request, const topology::Keyspace& k
     requests_.answer(origin, refuse(request.id, Code::wrong_node, "this node is not a replica of the key"));
     return;
   }
-  const NodeId target = server_of(partition, keyspace.mode);
+  const NodeId target = target_of(request, keyspace.mode, partition);
   const bool may_be_fallback = loop_.hosts(partition.id) && topology::is_active(*map_.catalog(), options_.self) &&
                                may_use_fallback(request.verb, request.level, keyspace.sloppy);
   if (target == NodeId() && may_be_fallback) {
     MARK(env_.recorder, "node.stands_in");
     return serve(std::move(origin), std::move(request), keyspace);
+  }
+  if (target == NodeId() && request.level == Level::local_majority) {
+    const std::string why =
+        fmt::format("{} can reach no replica of {} in its region {}, which has {}", to_string(options_.self),
+                    topology::partition_name(keyspace, partition), topology::region_of(*map_.catalog(), options_.self),
+                    nearest_owners(*map_.view(), partition, request.level).size());
+    return requests_.answer(origin, refuse(request.id, Code::level_unreachable, why,
+                                           "use another consistency level, or run `rift doctor`"));
   }
   if (target == NodeId()) {
     requests_.answer(origin,
@@ -72,7 +93,9 @@ void Router::forward(Origin origin, Request request, const topology::Keyspace& k
                                         partition.owners.size(), topology::partition_name(keyspace, partition))));
     return;
   }
-  const RequestId id = open_request(std::move(origin), request, keyspace, keyspace.mode == Mode::ap);
+  const bool may_forward_again =
+      keyspace.mode == Mode::ap || (request.verb != Verb::watch && topology::has_regions(*map_.catalog()));
+  const RequestId id = open_request(std::move(origin), request, keyspace, may_forward_again);
   send_forward(id, target, std::move(request));
 }
 
@@ -82,7 +105,12 @@ void Router::send_forward(RequestId id, NodeId to, Request request) {
   if (meter_.takes_notes()) on_note({id, to, "is the target of the forwarded request"});
   request.id = id;
   request.forwarded = true;
-  request.budget = budget_to_pass_on(open->deadline - loop_.now().steady);
+  const Duration left = open->deadline - loop_.now().steady;
+  request.budget = budget_to_pass_on(left - std::min(left / 2, map_.view()->round_trip(to)));
+  if (request.max_staleness > Duration::zero() && !regional_peers_.contains(to)) {
+    request.max_staleness = {};
+    request.level = Level::majority;  // keeps every bound
+  }
   ++counters_["forwarded"];
   loop_.outbox().add_forward(to, id, wire::encode_message(wire::Forward{.request = std::move(request)}));
   arm_forward_timer(open->deadline);
@@ -111,15 +139,32 @@ bool Router::forward_to_leader(OpenRequest& open, const Response& response) {
   return true;
 }
 
+// With regions, a cp request gets a second try at the leader: the nearest replica may be unable to
+// read, or the leader may have changed. Call it after note_leader().
+bool Router::forward_again(OpenRequest& open, const Response& response) {
+  if (open.forwarded_to == NodeId() || !open.copy || open.arrival.kind.mode != Mode::cp) return false;
+  const bool may_pass = response.code == Code::not_leader || response.code == Code::no_leader ||
+                        response.code == Code::not_ready || response.code == Code::wrong_node ||
+                        response.code == Code::disconnected;
+  if (!may_pass || response.outcome != Outcome::not_done || open.deadline <= loop_.now().steady) return false;
+  const topology::Partition* partition = map_.catalog()->partition(open.partition);
+  const NodeId target = partition != nullptr ? server_of(*partition, Mode::cp) : NodeId();
+  if (target == NodeId() || target == open.forwarded_to) return false;
+  MARK(env_.recorder, "node.forwarded_again");
+  send_forward(response.id, target, *std::exchange(open.copy, std::nullopt));
+  return true;
+}
+
 // An owner of an ap partition has done nothing because of its own state: for example, its clock is
 // wrong, its replica is damaged, or it was never reached. Ask the next owner in their order. Each
 // one is asked once.
 bool Router::forward_to_next_owner(OpenRequest& open, const Response& response) {
+  if (open.arrival.kind.mode != Mode::ap) return false;
   if (open.forwarded_to == NodeId() || !open.copy || response.outcome != Outcome::not_done || is_final(response.code))
     return false;
   const topology::Partition* partition = map_.catalog()->partition(open.partition);
   if (partition == nullptr || open.deadline <= loop_.now().steady) return false;
-  const auto& owners = partition->owners;
+  const auto owners = nearest_owners(*map_.view(), *partition, open.copy->level);
   const auto refused = std::find(owners.begin(), owners.end(), open.forwarded_to);
   const auto next =
       std::find_if(refused == owners.end() ? refused : std::next(refused), owners.end(),
@@ -191,8 +236,7 @@ void Router::fail_unsent_forwards(const std::vector<RequestId>& ids) {
   for (const RequestId id : ids) {
     const OpenRequest* open = requests_.find(id);
     if (open == nullptr) continue;
-    // Only a request to an ap keyspace keeps its copy while it is forwarded.
-    fail_forwards({id}, out_of_reach(open->copy ? Mode::ap : Mode::cp),
+    fail_forwards({id}, out_of_reach(open->arrival.kind.mode),
                   fmt::format("{} cannot reach {}, which serves this key; the request was not forwarded",
                               to_string(options_.self), to_string(open->forwarded_to)));
   }
@@ -205,7 +249,7 @@ void Router::fail_forwards(const std::vector<RequestId>& ids, Code code, const s
     Response response = refuse(id, code, why);
     response.receipt.served_by = open->forwarded_to;  // the client avoids that node, not this one
     if (!is_write(open->verb)) response.outcome = Outcome::not_done;
-    if (!forward_to_next_owner(*open, response)) finish(std::move(response));
+    if (!forward_to_next_owner(*open, response) && !forward_again(*open, response)) finish(std::move(response));
   }
 }
 

@@ -13,8 +13,11 @@ namespace {
 
 // What holds for both reads. Leader, term and index belong to one partition, and are left out.
 void weaken(Receipt& whole, const Receipt& part) {
+  // With max_staleness, some parts may be linearizable and others not.
+  const auto has_bound = [](const Receipt& r) { return r.staleness_bound || r.read_path == ReadPath::read_index; };
+  const bool is_bounded = has_bound(whole) && has_bound(part);
   if (is_weaker(part.reached, whole.reached)) whole.reached = part.reached;
-  const bool is_bounded = whole.staleness_bound && part.staleness_bound;
+  if (whole.read_path == ReadPath::read_index) whole.read_path = part.read_path;
   whole.staleness_bound = is_bounded ? std::max(whole.staleness_bound, part.staleness_bound) : std::nullopt;
   whole.degraded = whole.degraded || part.degraded;
   whole.refounded = std::max(whole.refounded, part.refounded);

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "topology/regions.h"
+
 namespace rift::node {
 namespace {
 
@@ -54,6 +56,31 @@ Result<void> check_one_partition(const topology::Keyspace& keyspace, const topol
 Level default_level(const topology::Keyspace& keyspace, Verb verb) {
   if (is_write(verb)) return keyspace.write;
   return keyspace.mode == Mode::ap && verb == Verb::scan ? Level::one : keyspace.read;
+}
+
+// Without regions no regional level leaves this node, so none reaches an earlier release.
+Result<Level> level_of(const topology::Catalog& catalog, const topology::Keyspace& keyspace, const Request& request) {
+  if (request.max_staleness > Duration::zero()) {
+    if (keyspace.mode == Mode::cp) return Level::one;
+    return fail(Code::unsupported,
+                fmt::format("'{}' is an ap keyspace, whose replicas cannot prove how stale they are; "
+                            "read at a consistency level instead of a maximum staleness",
+                            keyspace.name));
+  }
+  const Level level = request.level != Level::unspecified ? request.level : default_level(keyspace, request.verb);
+  if (!is_regional(level)) return level;
+  TRY(topology::check_regional_level(keyspace, level));
+  return topology::has_regions(catalog) ? level : Level::majority;
+}
+
+std::vector<NodeId> nearest_owners(const topology::View& view, const topology::Partition& partition, Level level) {
+  std::vector<NodeId> owners = partition.owners;
+  const topology::Catalog& catalog = *view.catalog;
+  if (!topology::has_regions(catalog)) return owners;
+  const auto is_remote = [&](NodeId node) { return region_of(catalog, node) != region_of(catalog, view.self); };
+  if (level == Level::local_majority) std::erase_if(owners, is_remote);
+  std::ranges::stable_sort(owners, {}, [&](NodeId node) { return std::pair(is_remote(node), view.round_trip(node)); });
+  return owners;
 }
 
 Result<const topology::Partition*> partition_of(const topology::Keyspace& keyspace, const Request& request) {

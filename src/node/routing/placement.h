@@ -3,7 +3,7 @@
 #pragma once
 
 #include "kv/request.h"
-#include "topology/catalog.h"
+#include "topology/view.h"
 
 namespace rift::node {
 
@@ -11,5 +11,11 @@ namespace rift::node {
 // partitions), unknown_keyspace (it names a partition that the map does not have).
 Result<const topology::Partition*> partition_of(const topology::Keyspace& keyspace, const Request& request);
 Level default_level(const topology::Keyspace& keyspace, Verb verb);
+
+// The level at which the request runs. Fails if the keyspace does not offer it.
+Result<Level> level_of(const topology::Catalog& catalog, const topology::Keyspace& keyspace, const Request& request);
+
+// The owners to which this node may forward a request at `level`, the nearest first.
+std::vector<NodeId> nearest_owners(const topology::View& view, const topology::Partition& partition, Level level);
 
 }  // namespace rift::node

@@ -8,6 +8,7 @@
 #include "kv/map_age.h"
 #include "kv/request_id.h"
 #include "node/routing/placement.h"
+#include "topology/regions.h"
 
 namespace rift::node {
 namespace {
@@ -163,7 +164,9 @@ void Router::route(Origin origin, Request request) {
   if (!placed) return requests_.answer(origin, refuse(request.id, placed.error().code, placed.error().detail));
   const topology::Partition& partition = **placed;
   request.partition = partition.id;
-  if (request.level == Level::unspecified) request.level = default_level(keyspace, request.verb);
+  const auto level = level_of(*map_.catalog(), keyspace, request);
+  if (!level) return requests_.answer(origin, refuse(request.id, level.error().code, level.error().detail));
+  request.level = *level;
   if (request.budget == Duration::zero()) request.budget = limits::request_budget_default;
 
   if (requests_.size() >= open_requests_max) {
@@ -225,6 +228,7 @@ void Router::on_reply(Response response, bool last) {
   if (open->forwarded_to != NodeId() && meter_.takes_notes()) on_note({response.id, open->forwarded_to, "responded"});
   if (forward_to_next_owner(*open, response)) return;
   note_leader(*open, response);
+  if (forward_again(*open, response)) return;
   if (response.receipt.served_by == NodeId())
     response.receipt.served_by = open->forwarded_to != NodeId() ? open->forwarded_to : options_.self;
   if (open->forwarded_to == NodeId()) response.receipt.teaching = open->teaching;
@@ -233,6 +237,8 @@ void Router::on_reply(Response response, bool last) {
     if (says_nothing) response.receipt.epoch = map_.catalog()->epoch;
     // Otherwise the receipt has the age that the serving node has reported.
     if (says_nothing || open->forwarded_to == NodeId()) response.receipt.map_age = map_.age();
+    if (topology::has_regions(*map_.catalog()))
+      response.receipt.region = topology::region_of(*map_.catalog(), response.receipt.served_by);
   }
   if (last) {
     finish(std::move(response));

@@ -24,6 +24,7 @@ class Router {
   void start() { has_started_ = true; }
   void stop() { is_stopping_ = true; }
   void allow_bulk() { has_bulk_ = true; }  // see Peers::demands()
+  void set_regional_peers(std::set<NodeId> peers) { regional_peers_ = std::move(peers); }
   // Call it several times a second. A long time without a call means that the process has stood
   // still, and that the requests which it reads next may be just as old.
   void note_awake(Time now);
@@ -84,6 +85,8 @@ class Router {
                const topology::Partition& partition);
   void send_forward(RequestId id, NodeId to, Request request);
   NodeId server_of(const topology::Partition& partition, Mode mode) const;
+  NodeId target_of(const Request& request, Mode mode, const topology::Partition& partition) const;
+  bool forward_again(OpenRequest& open, const Response& response);
   NodeId owner_instead(const OpenRequest& open, const Response& response) const;
   bool forward_to_leader(OpenRequest& open, const Response& response);
   bool forward_to_next_owner(OpenRequest& open, const Response& response);
@@ -98,6 +101,7 @@ class Router {
   const Options& options_;
   ShardLoop& loop_;
   const MapFollower& map_;
+  std::set<NodeId> regional_peers_;  // those with wire::Feature::regions
   bool has_bulk_ = false;
   bool has_started_ = false;
   bool is_stopping_ = false;
