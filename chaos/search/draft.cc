@@ -59,16 +59,21 @@ std::string duration_text(Duration duration) {
   return fmt::format("{}s", to_seconds(std::chrono::round<std::chrono::milliseconds>(duration)));
 }
 
-Result<Draft> Draft::of(const experiment::Experiment& experiment) {
+Result<Draft> Draft::as_written(const experiment::Experiment& experiment) {
   Draft draft(TRY(experiment::parse_toml(experiment.source, experiment.name)), experiment.name + ".toml");
   Node& top = draft.top_;
   for (const char* key : {"question", "choices", "answer"}) erase(top, key);
-  set_duration(top, "length", experiment.length);
   draft.set_seed(experiment.seed);
   if (!experiment.stores.empty()) set(top, "store", joined(experiment.stores));
   if (experiment.network) set(top, "network", {.value = std::string(to_string(*experiment.network))});
   if (!experiment.settings.empty()) set(top, "set", {.value = Node::Members()});
   for (const auto& [name, values] : experiment.settings) set(*find(top, "set"), name, joined(values));
+  return draft;
+}
+
+Result<Draft> Draft::of(const experiment::Experiment& experiment) {
+  Draft draft = TRY(as_written(experiment));
+  set_duration(draft.top_, "length", experiment.length);
   for (Node& step : std::exchange(draft.tables("step"), {}))
     add_alone(std::move(step), experiment, draft.tables("step"));
   return draft;

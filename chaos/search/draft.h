@@ -1,5 +1,5 @@
-// Draft: an experiment file that explore and shrink edit. Each run reads the draft's text, so a
-// saved failure is exactly what has run. Pure.
+// Draft: an experiment file that explore, shrink and sweep edit. Each run reads the draft's text,
+// so a saved failure is exactly what has run. Pure.
 #pragma once
 
 #include "chaos/experiment/table.h"
@@ -19,8 +19,9 @@ std::string duration_text(Duration duration);  // "2.5s"
 
 class Draft {
  public:
-  // The draft names its length, seed, stores, settings and network, even if they came from flags or
-  // defaults. Each step stands alone: it has `for`, and there is no `repeat` and no `heal`.
+  // The draft names its seed, stores, settings and network, even if they came from flags.
+  static Result<Draft> as_written(const experiment::Experiment& experiment);
+  // It also names its length. Each step has `for`, and there is no `repeat` and no `heal`.
   static Result<Draft> of(const experiment::Experiment& experiment);
 
   Node& top() { return top_; }

@@ -43,6 +43,17 @@ const Form forms[] = {
     {"disk", "all", 2, {"trouble = 'power loss'"}},
 };
 
+// Here they stand for two regions.
+const Form region_forms[] = {
+    {"cut", "{0} / rest"},
+    {"cut", "{0} / rest"},
+    {"cut", "{0} / {1}"},
+    {"cut", "{0} > rest"},
+    {"delay", "{0} / rest", 2, {"by = '300ms'\njitter = '100ms'"}},
+    {"kill", "{0}"},
+};
+constexpr double region_fault_share = 0.4;
+
 Duration draw_time(Rng& rng, Duration least, Duration most) {
   const auto grains = static_cast<std::uint64_t>(std::max(most - least, Duration()) / time_grain);
   return least + time_grain * static_cast<Duration::rep>(rng.below(grains + 1));
@@ -65,17 +76,24 @@ bool is_clashing(const experiment::Experiment& drawn) {
 }
 
 // Only the first step names the leader: after a fault, a store may have none for a long time.
-std::string draw_step(const Form& form, const experiment::Experiment& so_far, Rng& rng) {
+std::pair<std::string, std::string> draw_targets(const experiment::Experiment& so_far, bool of_regions, Rng& rng) {
+  const auto& regions = so_far.geography.regions;
+  const std::uint64_t count = of_regions ? regions.size() : so_far.nodes;
+  const std::uint64_t one = rng.below(count);
+  const std::uint64_t other = (one + 1 + rng.below(std::max<std::uint64_t>(count - 1, 1))) % count;
+  if (of_regions) return {regions[one].name, regions[other].name};
+  if (so_far.steps.empty() && rng.chance(0.7)) return {"leader", "any"};
+  return {fmt::format("n{}", one + 1), fmt::format("n{}", other + 1)};
+}
+
+std::string draw_step(const Form& form, bool of_regions, const experiment::Experiment& so_far, Rng& rng) {
   const bool is_first = so_far.steps.empty();
   const Duration calm_from = so_far.length - std::min(so_far.length / 4, so_far.calm);
   const Duration earliest = is_first ? fault_min : so_far.fault_begins() + time_grain;
   const Duration at = draw_time(rng, earliest, is_first ? calm_from / 3 : calm_from - fault_min);
   const Duration lasts = draw_time(rng, fault_min, form.action == "reset" ? fault_min : calm_from - at);
-  const std::uint64_t one = rng.below(so_far.nodes);
-  const std::uint64_t other = (one + 1 + rng.below(std::max(so_far.nodes - 1, 1U))) % so_far.nodes;
-  const bool hits_leader = is_first && rng.chance(0.7);
-  const std::string where = fmt::format(fmt::runtime(form.where), hits_leader ? "leader" : fmt::format("n{}", one + 1),
-                                        hits_leader ? "any" : fmt::format("n{}", other + 1));
+  const auto [one, other] = draw_targets(so_far, of_regions, rng);
+  const std::string where = fmt::format(fmt::runtime(form.where), one, other);
   return fmt::format("at = '{}'\nfor = '{}'\n{} = '{}'\n{}", duration_text(at), duration_text(lasts), form.action,
                      where, form.details[rng.below(form.details.size())]);
 }
@@ -92,6 +110,10 @@ std::vector<std::string> fault_names() {
 
 Draft without_faults(Draft draft) {
   for (const char* key : {"step", "title"}) erase(draft.top(), key);
+  return with_promises_only(std::move(draft));
+}
+
+Draft with_promises_only(Draft draft) {
   Node* expect = find(draft.top(), "expect");
   if (expect == nullptr) return draft;
   for (experiment::Member& keyspace : std::get<Node::Members>(expect->value)) {
@@ -115,9 +137,11 @@ Result<Draft> with_drawn_faults(Draft draft, const ScheduleOptions& options) {
   Rng rng(options.seed);
   const std::uint64_t wanted = 1 + rng.below(drawn_steps_max);
   for (int draw = 0; draw < draws_max && so_far.steps.size() < wanted; ++draw) {
-    const Form& form = forms[rng.below(std::size(forms))];
+    const bool of_regions = so_far.geography.regions.size() > 1 && rng.chance(region_fault_share);
+    const Form& form =
+        of_regions ? region_forms[rng.below(std::size(region_forms))] : forms[rng.below(std::size(forms))];
     if (so_far.nodes < form.nodes_min || std::ranges::count(options.faults, form.action) == 0) continue;
-    draft.tables("step").push_back(TRY(experiment::parse_toml(draw_step(form, so_far, rng), "step")));
+    draft.tables("step").push_back(TRY(experiment::parse_toml(draw_step(form, of_regions, so_far, rng), "step")));
     auto longer = draft.parse();
     if (longer && !is_clashing(*longer) && std::ranges::all_of(longer->steps, options.is_possible)) {
       so_far = std::move(*longer);

@@ -10,9 +10,10 @@ namespace rift::chaos::search {
 constexpr Duration explored_length_min = std::chrono::seconds(5);
 std::vector<std::string> fault_names();  // the actions that can be drawn
 
-// Removes the steps, and the expectations that depend on them: those about service and time, and
-// the anomalies that must occur.
-Draft without_faults(Draft draft);
+// Removes the expectations that depend on the steps: those about service and time, and the
+// anomalies that must occur.
+Draft with_promises_only(Draft draft);
+Draft without_faults(Draft draft);  // also removes the steps
 
 struct ScheduleOptions {
   std::uint64_t seed = 1;

@@ -133,9 +133,19 @@ class Shrinker {
       }
     }
     if (parsed.nodes <= nodes_min) return {};
+    if (!parsed.geography.empty()) return thin_regions();
     Draft candidate = best_.draft;  // each node has its clients and programs
     set(candidate.top(), "nodes", {.value = static_cast<double>(nodes_min)});
     TRY(attempt(std::move(candidate), fmt::format("with {} nodes", nodes_min)));
+    return {};
+  }
+
+  Result<void> thin_regions() {
+    Draft candidate = best_.draft;
+    erase(candidate.top(), "nodes");
+    for (Node& region : candidate.tables("region")) set(region, "nodes", {.value = 1.0});
+    for (Node& keyspace : candidate.tables("keyspace")) erase(keyspace, "copies");
+    TRY(attempt(std::move(candidate), "with one node in each region"));
     return {};
   }
 

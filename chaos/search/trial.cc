@@ -24,4 +24,10 @@ Trial trial_of(const check::Results& results) {
   return trial;
 }
 
+Trial with_missing_anomaly(Trial held, const check::Results& results) {
+  const auto row = std::ranges::find(results.rows, check::Verdict::not_shown, &check::Row::verdict);
+  if (row == results.rows.end()) return held;
+  return trial_of({.replay = {}, .rows = {*row}});
+}
+
 }  // namespace rift::chaos::search

@@ -17,5 +17,7 @@ struct Trial {
   bool has_held() const { return verdict == check::Verdict::pass || verdict == check::Verdict::expected; }
 };
 Trial trial_of(const check::Results& results);
+// NOT SHOWN if a keyspace lacks an anomaly that must occur, even if another one is EXPECTED.
+Trial with_missing_anomaly(Trial held, const check::Results& results);
 
 }  // namespace rift::chaos::search

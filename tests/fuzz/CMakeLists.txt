@@ -1,4 +1,4 @@
-set(fuzzed_modules wire rpc history access rows engine redis chaos_experiment)
+set(fuzzed_modules wire rpc history access rows engine redis chaos_experiment chaos_search)
 file(GLOB targets CONFIGURE_DEPENDS "*targets.cc" support.cc "${CMAKE_SOURCE_DIR}/tests/unit/redis/port_support.cc")
 
 if(NOT RIFT_FUZZ)

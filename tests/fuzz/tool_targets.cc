@@ -2,10 +2,12 @@
 #include <array>
 
 #include "base/assert.h"
+#include "chaos/experiment/built_in.h"
 #include "chaos/lab/sim/scenario.h"
 #include "chaos/lab_host/gate.h"
 #include "chaos/live/packet.h"
 #include "chaos/record/redis_dialogue.h"
+#include "chaos/search/points.h"
 #include "chaos/stores/protocol.h"
 #include "chaos/stores/recipe.h"
 #include "cli/import_export/pair_file.h"
@@ -26,6 +28,20 @@ Seeds recipe_seeds() {
     if (name.ends_with(".toml")) seeds.emplace_back(text);
   }
   return seeds;
+}
+
+bool variations(ByteView bytes) {
+  static const auto draft = MUST(chaos::search::Draft::as_written(*chaos::experiment::find_experiment("slow-links")));
+  auto variation = chaos::search::parse_variation(bytes);
+  if (!variation) return false;
+  ASSERT(!variation->values.empty());
+  variation->values.resize(1);
+  return chaos::search::points_of(draft, {*variation}).has_value();
+}
+
+Seeds variation_seeds() {
+  return {"step.1.by=0ms..0.2s:50ms,1s", "load.all.level=one,all", "keyspace.bank.copies=1..5",
+          "step.1.delay=n1, n2 / rest;all", "expect.bank.strict=false"};
 }
 
 bool packets(ByteView bytes) {
@@ -170,6 +186,7 @@ Seeds pair_file_seeds() {
 
 std::vector<Target> tool_targets() {
   return {{"recipes", recipes, recipe_seeds, slow_target_runs},
+          {"variations", variations, variation_seeds, slow_target_runs},
           {"packets", packets, packet_seeds},
           {"store_replies", store_replies, store_reply_seeds},
           {"lab_links", lab_links, lab_link_seeds},

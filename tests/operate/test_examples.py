@@ -32,7 +32,7 @@ ON_A_CLOSED_CLUSTER = "auth add; auth ls; auth grant; auth revoke; auth rotate; 
 # end. Only the options of their examples are checked.
 NOT_RUN = """
 demo; check; lab; serve; watch; top; sim; init; invite; join; cluster init; chaos run; chaos matrix; chaos doctor
-chaos explore; chaos shrink; members add; members remove; members promote; members replace; members recover
+chaos sweep; chaos explore; chaos shrink; members add; members remove; members promote; members replace; members recover
 bench failover; bench rolling; bench catch-up; bench split; bench heal
 """
 

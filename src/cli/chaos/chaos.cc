@@ -148,6 +148,7 @@ void add_chaos(CLI::App& app, Context& context) {
       "Start with:  rift chaos new mine.toml && rift chaos explain mine.toml && rift chaos run mine.toml\n"
       "File format: docs/reference/experiments.md");
   add_run(*chaos, context);
+  add_sweep(*chaos, context);
   add_explore(*chaos, context);
   add_shrink(*chaos, context);
   CLI::App* names = chaos->add_subcommand("list", "List the built-in experiments");

@@ -69,9 +69,13 @@ bool SearchRuns::has_time() const { return steady_now() < deadline_; }
 
 Result<chaos::search::Trial> SearchRuns::run(const chaos::experiment::Experiment& candidate, const std::string& label) {
   tell("run {:<4} {}\n", ++count_, label);
-  wanted_.experiment = TRY(chaos::stores::make_plans(candidate)).front().experiment;
+  const auto plans = TRY(chaos::stores::make_plans(candidate));
+  wanted_.experiment = plans.front().experiment;
+  wanted_.recipe = plans.front().recipe;
   wanted_.seed = candidate.seed;
-  wanted_.replay = command("run", last_run_dir() + "/experiment.toml") + options_.experiment.flags();
+  ExperimentChoice choice = options_.experiment;
+  choice.settings.clear();  // the candidate's file has them, and a sweep may have changed them
+  wanted_.replay = command("run", last_run_dir() + "/experiment.toml") + choice.flags();
   remove_node_files(last_run_dir());
   auto ran = run_and_report(wanted_, stop_);
   if (stop_.is_asked()) return rift::fail(Code::refused, "the search was stopped");
@@ -82,6 +86,7 @@ Result<chaos::search::Trial> SearchRuns::run(const chaos::experiment::Experiment
     if (!output.empty())
       trial.reason += (trial.reason.ends_with(':') ? "" : ": ") + output.substr(output.rfind('\n') + 1);
   }
+  last_.reset();
   if (ran) last_ = std::move(ran->story);
   trial.reason = chaos::report::printable(chaos::report::on_one_line(trial.reason), 2000);
   tell("         {}{}{}\n", to_string(trial.verdict), trial.reason.empty() ? "" : "  ", trial.reason);
@@ -102,8 +107,8 @@ Result<std::string> SearchRuns::save(chaos::search::Draft draft, const std::stri
   remove_node_files(saved.out);
   fs::copy(last_run_dir(), saved.out, fs::copy_options::recursive | fs::copy_options::overwrite_existing, error);
   if (error) return rift::fail(Code::io, fmt::format("cannot write {}: {}", saved.out, error.message()));
-  last_.results.replay = command("run", file);
-  TRY(write_report(saved, last_));
+  last_->results.replay = command("run", file);
+  TRY(write_report(saved, *last_));
   return file;
 }
 

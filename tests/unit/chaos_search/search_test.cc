@@ -106,6 +106,19 @@ TEST(Shrink, LeavesWhatTheSameFailureNeeds) {
   }
 }
 
+TEST(Shrink, KeepsTheDrawnCutOfARegionAndThinsTheRegions) {
+  const auto cuts_asia = [](const Experiment& one) {
+    return std::vector<std::string>(one.source.find("cut = \"asia / rest") != std::string::npos ? 1 : 0, "bug");
+  };
+  const Draft calm = without_faults(Draft::of(experiment::find_experiment("regions").value()).value());
+  std::uint64_t seed = 0;
+  while (cuts_asia(drawn(calm, seed).parse().value()).empty()) ASSERT_LT(++seed, 100U);
+  const Experiment small = MUST(shrink(drawn(calm, seed), failing_with(cuts_asia)).value().draft.parse());
+  EXPECT_EQ(small.steps.size(), 1U);
+  EXPECT_EQ(small.geography.regions.size(), 3U);
+  EXPECT_EQ(small.nodes, 3U);
+}
+
 constexpr const char* one_pause = "length = '5s'\nstep = [{at = '1s', for = '1s', pause = 'n1'}]";
 
 TEST(Shrink, NeedsTwoRealFailuresOfThree) {
