@@ -58,6 +58,9 @@ struct ClientOptions {
   // For a secured cluster. If empty, they come from RIFT_TLS, and RIFT_TOKEN or RIFT_TOKEN_FILE.
   std::string tls{};  // a directory with ca.crt; with tls.crt and tls.key, no token is needed
   std::string token{};
+  // The client prefers the replicas of this region, and sends requests at local_majority nowhere
+  // else. If empty: RIFT_REGION, or else the region of the first endpoint that answers.
+  std::string region{};
 };
 
 // Here and below, a deadline of 0 means the client's default. A request gets a minute at most.
@@ -65,6 +68,9 @@ struct ReadOptions {
   Level level = Level::unspecified;
   Duration deadline{};
   std::optional<Retry> retry{};
+  // cp, instead of a level: the result may lack the writes of this much time, and no older ones. A
+  // replica that can prove this answers alone. 0: the level decides.
+  Duration max_staleness{};
 };
 
 struct WriteOptions {
@@ -87,6 +93,7 @@ struct ScanOptions {
   std::optional<Retry> retry{};
   bool keys_only = false;
   std::uint32_t page_keys = 0;  // 0: the maximum, 1,000
+  Duration max_staleness{};     // for each page; see ReadOptions
 };
 
 struct WatchOptions {

@@ -33,7 +33,13 @@ enum class Level : std::uint8_t {
   one,
   majority,
   all,
-  any,  // ap writes: one durable write is enough, even on a fallback replica
+  any,             // ap writes: one durable write is enough, even on a fallback replica
+  local_majority,  // ap: a majority of the replicas in the client's region
+  each_majority,   // ap: a majority of the replicas in every region
+  // Cassandra's names.
+  quorum = majority,
+  local_quorum = local_majority,
+  each_quorum = each_majority,
 };
 
 // Why a call was not done, or is unknown. docs/reference/errors.md explains each.
@@ -72,6 +78,8 @@ enum class Code : std::uint8_t {
 
 std::string_view to_string(Outcome outcome);
 std::string_view to_string(Level level);
+// Takes the name of a level in any letter case, such as "one" or "LOCAL_QUORUM".
+std::optional<Level> parse_level(std::string_view name);
 std::string_view to_string(Code code);
 
 // Identifies the write that produced a value. Treat it as opaque.
@@ -142,6 +150,7 @@ struct Receipt {
   bool duplicate = false;                     // an earlier attempt had taken effect
   bool degraded = false;                      // served below the requested level
   std::uint32_t attempts = 0;                 // including the first one
+  std::string region{};                       // of served_by; empty if the cluster has no regions
 };
 
 struct Error {

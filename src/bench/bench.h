@@ -39,6 +39,7 @@ struct BenchOptions {
   Duration duration = std::chrono::seconds(10);
   Duration warmup = std::chrono::seconds(1);
   std::vector<int> server_pids{};  // processes of this machine whose CPU time is measured
+  std::string region{};            // of the clients; see ClientOptions
 };
 
 struct BenchResult {

@@ -10,6 +10,8 @@
 #include "client/admin.h"
 #include "client/client.h"
 #include "etcd/rpc.grpc.pb.h"
+#include "topology/owners.h"
+#include "topology/regions.h"
 
 namespace rift::bench {
 namespace {
@@ -33,6 +35,24 @@ Result<void> await_map_everywhere(const topology::Catalog& catalog) {
   return {};
 }
 
+// The node in the clients' region that takes unary calls, a replica if possible. Empty if the calls
+// belong to the leader, or the cluster has no regions.
+std::string address_in_region(const BenchOptions& options, const topology::Catalog& catalog,
+                              const topology::Partition& partition) {
+  const bool needs_leader = options.mode == Mode::cp && (options.verb == Verb::put || options.level == Level::all);
+  if (needs_leader || !topology::has_regions(catalog)) return {};
+  std::string region = options.region;
+  if (region.empty()) {
+    const auto first = AdminClient(options.endpoints.front()).identity();
+    if (first) region = topology::region_of(catalog, first->identity.node);
+  }
+  for (const auto& nodes : {partition.owners, topology::active_members(catalog)}) {
+    const std::vector<NodeId> own = topology::by_region(catalog, nodes)[region];
+    if (!own.empty() && !region.empty()) return catalog.member(own.front())->client_address;
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<void> prepare_keyspace(const BenchOptions& options) {
@@ -48,7 +68,8 @@ Result<void> prepare_keyspace(const BenchOptions& options) {
                 "keyspace " + options.keyspace + " already exists with mode " + std::string(to_string(keyspace->mode)));
   }
   TRY(await_map_everywhere(*catalog));
-  const auto client = TRY(Client::connect({.endpoints = options.endpoints, .deadline = settle_limit}));
+  const auto client =
+      TRY(Client::connect({.endpoints = options.endpoints, .deadline = settle_limit, .region = options.region}));
   const Answer first = client->put(options.keyspace, "bench/start", "x");
   if (!first.is_done()) return fail(first.code, "the keyspace does not accept writes: " + first.why);
   // Leadership would move to the first owner by itself, in the middle of the run. It still does if
@@ -75,6 +96,7 @@ Result<ClusterState> read_rift_state(const BenchOptions& options) {
     }
   }
   for (const auto& [partition, term] : terms) state.term += term;
+  if (const std::string own = address_in_region(options, catalog, first); !own.empty()) state.leader = own;
   if (state.leader.empty() && !first.owners.empty()) {
     const topology::Member* owner = catalog.member(first.owners.front());
     if (owner != nullptr) state.leader = owner->client_address;

@@ -11,6 +11,7 @@ namespace rift::bench {
 
 struct ClusterState {
   // Address of the node that leads the keyspace's first partition; in an ap keyspace, of an owner.
+  // With regions, of the node that takes the unary calls.
   std::string leader;
   // Summed over the keyspace's partitions, so it grows with every election.
   std::uint64_t term = 0;

@@ -71,7 +71,7 @@ Result<LoadResult> run_pipe_load(const LoadPlan& plan) {
   // Connect all clients first, because each load starts its clock in its constructor.
   std::vector<std::unique_ptr<Client>> clients;
   for (std::uint32_t c = 0; c < options.clients; ++c)
-    clients.push_back(TRY(Client::connect({.endpoints = options.endpoints})));
+    clients.push_back(TRY(Client::connect({.endpoints = options.endpoints, .region = options.region})));
   std::vector<std::unique_ptr<PipeLoad>> loads;
   for (std::uint32_t c = 0; c < options.clients; ++c) {
     // At least 1, by check(): wait() would never return for a client without operations.

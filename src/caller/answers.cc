@@ -18,6 +18,14 @@ bool proves_window(const Response& response) {
   return response.outcome == Outcome::done || response.code == Code::condition_failed || response.receipt.duplicate;
 }
 
+// Rewords the refusal of a release without regional levels. No code or outcome depends on the text.
+void explain_unknown_level(Level level, Response& response) {
+  if (!is_regional(level) || response.code != Code::invalid || !response.why.starts_with("unknown consistency level"))
+    return;
+  response.why = fmt::format("the node runs an earlier release, which has no consistency level {}", to_string(level));
+  response.hint = "upgrade all nodes, or use MAJORITY";
+}
+
 }  // namespace
 
 void Caller::receive(Response response, Time now) {
@@ -57,6 +65,7 @@ void Caller::take(Response response, Time now) {
   const bool is_newer = catalog() != nullptr && response.receipt.epoch > catalog()->epoch;
   if (is_newer || is_absent(response.code)) needs_map_ = true;
 
+  explain_unknown_level(open.request.level, response);
   router_.learn(open.partition, node, response);
   wake(back_off_.hear(open.partition, response), now);
   if (is_absent(response.code)) {
@@ -277,8 +286,11 @@ void Caller::note_unable(Open& open, NodeId node, bool is_unable) {
 Response Caller::last_refusal(const Open& open) const {
   const bool is_cluster_there = !options_.pinned && map_.heard_at() > open.begun;
   if (open.refusal->code != Code::unreachable || !is_cluster_there) return *open.refusal;
+  const topology::Keyspace* keyspace = catalog()->find(open.request.keyspace);
+  const std::string where =
+      keyspace != nullptr && stays_in_region(open, *keyspace) ? " in region " + region_.name() : "";
   return refuse(open.id, open.mode == Mode::cp ? Code::no_leader : Code::level_unreachable,
-                "no replica of the key is reachable: " + open.refusal->why);
+                "no replica of the key" + where + " is reachable: " + open.refusal->why);
 }
 
 void Caller::leave_session(Open& open, Outcome outcome) {

@@ -54,6 +54,13 @@ Nature nature_of(const Request& request, Mode mode, bool deduplicate) {
   return request.verb == Verb::increment && has_request_id(request) ? Nature::counted : Nature::plain;
 }
 
+// The level at which a node with the same map serves the request.
+Level level_in_effect(const Request& request, const topology::Keyspace& keyspace) {
+  if (request.max_staleness > Duration::zero()) return Level::majority;
+  if (request.level != Level::unspecified) return request.level;
+  return is_write(request.verb) ? keyspace.write : keyspace.read;
+}
+
 // Keeps the operation id and the key, and drops what the write would do.
 void turn_into_resolve(Request& request) {
   request.verb = Verb::resolve;
@@ -93,7 +100,8 @@ PartitionId partition_of(const ClientId& client, const std::map<PartitionId, Ses
 
 }  // namespace
 
-Caller::Caller(Options options, Rng rng) : options_(options), rng_(rng), read_own_(options.read_own) {
+Caller::Caller(Options options, Rng rng)
+    : options_(options), rng_(rng), region_(options.region), read_own_(options.read_own) {
   options_.attempt_timeout = std::max(options_.attempt_timeout, attempt_timeout_min);
   if (!options_.retry) options_.retry_policy.attempts_max = 1;
 }
@@ -138,11 +146,13 @@ void Caller::submit(RequestId id, Operation operation, Time now) {
   send_held(now);  // an operation that ended at once has made room
 }
 
-void Caller::observe(std::shared_ptr<const topology::Catalog> catalog, Time now, Duration map_age, Time fetch_begun) {
+void Caller::observe(std::shared_ptr<const topology::Catalog> catalog, Time now, Duration map_age, Time fetch_begun,
+                     NodeId source) {
   ASSERT(catalog != nullptr);
   if (map_.is_of_another_cluster(*catalog)) leave_cluster(now);
   if (map_.get() != nullptr && catalog->epoch > map_.get()->epoch) wake(back_off_.wake_all(), now);
   map_.observe(std::move(catalog), now, map_age);
+  if (!options_.pinned) region_.observe(*map_.get(), source);
   std::vector<std::uint64_t> waiting;
   for (const auto& [arrival, open] : operations_) {
     if (open.state == State::wants_map) waiting.push_back(arrival);
@@ -167,6 +177,7 @@ void Caller::leave_cluster(Time now) {
   sessions_.clear();
   read_own_ = ReadOwn(options_.read_own);
   router_ = Router();
+  region_ = HomeRegion(options_.region);
   back_off_ = BackOff();
   lines_.clear();
 }
@@ -283,6 +294,7 @@ void Caller::send(Open& open, Time now) {
   const topology::Keyspace* keyspace = catalog()->find(open.request.keyspace);
   const topology::Partition* placed = keyspace != nullptr ? partition_of(open.request, *keyspace) : nullptr;
   if (placed == nullptr) return wait_for_map(open, now);  // dropped since the operation was routed
+  if (stays_in_region(open, *keyspace) && region_.members().empty()) return refuse_without_region(open, now);
   const NodeId node = options_.pinned ? NodeId() : node_for(open, *keyspace, *placed, now);
   outflow_.forget(open.arrival);
   const std::size_t bytes = outflow_.weigh(open.request);
@@ -298,6 +310,8 @@ void Caller::send(Open& open, Time now) {
   line.send(open.bytes);
   const Time late_at = now + options_.attempt_timeout + time_on_slow_line(line.request_bytes());
   open.attempts.push_back({.id = request.id.value(), .node = node, .bytes = bytes, .sent_at = now, .late_at = late_at});
+  if (holds(near_readers(open, *keyspace, *placed), node) && !holds(open.asked_nearby, node))
+    open.asked_nearby.push_back(node);
   if (open.sent++ > 0) ++resends_;
   open.state = State::in_flight;
   const bool is_repeatable = may_send_again(open) && open.nature != Nature::plain;
@@ -412,14 +426,49 @@ Session& Caller::session(PartitionId partition) {
 
 bool Caller::may_have_taken_effect(const Open& open) const { return open.unknown_copies > 0 || !open.attempts.empty(); }
 
+// In another region, LOCAL_MAJORITY would mean other replicas, and miss this client's writes.
+bool Caller::stays_in_region(const Open& open, const topology::Keyspace& keyspace) const {
+  return region_.is_in_effect() && open.mode == Mode::ap &&
+         level_in_effect(open.request, keyspace) == Level::local_majority;
+}
+
+void Caller::refuse_without_region(Open& open, Time now) {
+  if (!open.has_new_map) return wait_for_map(open, now);
+  finish(open,
+         refuse(open.id, Code::level_unreachable,
+                fmt::format("the cluster has no node in this client's region '{}'", region_.name()),
+                "connect again with another region, or use MAJORITY"),
+         now);
+}
+
+// Returns the replicas in the client's region that get the first copies of a cp read, one each. The
+// leader comes first, because a follower would have to ask it.
+std::vector<NodeId> Caller::near_readers(const Open& open, const topology::Keyspace& keyspace,
+                                         const topology::Partition& placed) const {
+  if (!region_.is_in_effect() || open.mode != Mode::cp || open.nature != Nature::read) return {};
+  if (level_in_effect(open.request, keyspace) == Level::all) return {};
+  std::vector<NodeId> nodes = region_.among(placed.owners);
+  const auto leader = std::find(nodes.begin(), nodes.end(), router_.leader(placed.id).value_or(NodeId()));
+  std::rotate(nodes.begin(), leader, nodes.end());
+  return nodes;
+}
+
 // Returns the owners, then the possible fallback replicas.
 std::vector<NodeId> Caller::nodes_for(const Open& open, const topology::Keyspace& keyspace,
                                       const topology::Partition& placed) const {
   std::vector<NodeId> nodes = placed.owners;
   if (open.mode == Mode::ap) rank_owners(nodes, options_.preference);
+  if (stays_in_region(open, keyspace)) {
+    nodes = region_.among(nodes);
+    // The other members refuse it, unless a newer map gives the region a replica.
+    return nodes.empty() ? region_.members() : nodes;
+  }
+  if (open.mode == Mode::ap) region_.put_first(nodes);
   const Request& asked = open.request;
   if (open.mode != Mode::ap || !may_use_fallback(asked.verb, asked.level, keyspace.sloppy)) return nodes;
-  for (const NodeId node : topology::active_members(*catalog())) {
+  std::vector<NodeId> members = topology::active_members(*catalog());
+  region_.put_first(members);
+  for (const NodeId node : members) {
     if (!holds(placed.owners, node)) nodes.push_back(node);
   }
   return nodes;
@@ -428,19 +477,25 @@ std::vector<NodeId> Caller::nodes_for(const Open& open, const topology::Keyspace
 // Returns the node for the next copy. Each copy begins its search at another node.
 NodeId Caller::node_for(const Open& open, const topology::Keyspace& keyspace, const topology::Partition& placed,
                         Time now) const {
+  for (const NodeId node : near_readers(open, keyspace, placed)) {
+    if (!holds(open.asked_nearby, node) && !router_.is_suspect(node, now)) return node;
+  }
   std::vector<NodeId> nodes = nodes_for(open, keyspace, placed);
   if (nodes.empty()) return NodeId();
   std::rotate(nodes.begin(), nodes.begin() + static_cast<std::ptrdiff_t>(open.sent % nodes.size()), nodes.end());
-  const auto is_unable = [&open](NodeId node) { return holds(open.unable, node); };
+  // A cp read that the own region has failed goes elsewhere next. Later copies may return.
+  const auto is_unable = [&open](NodeId node) {
+    return holds(open.unable, node) || (open.sent == open.asked_nearby.size() && holds(open.asked_nearby, node));
+  };
   if (!std::all_of(nodes.begin(), nodes.end(), is_unable)) std::erase_if(nodes, is_unable);
   return router_.choose(open.mode, placed.id, nodes, now);
 }
 
 // Returns the nodes that may still serve an operation that others could not serve, the last of them
-// because of `refusal`. In a cp keyspace there are none: no other node can serve what the leader
-// refuses.
+// because of `refusal`. In a cp keyspace, no other node can serve what the leader refuses. So there
+// are some only for a read that has not left the client's region yet.
 std::vector<NodeId> Caller::able_nodes(const Open& open, Code refusal, Time now) const {
-  if (options_.pinned || open.mode == Mode::cp) return {};
+  if (options_.pinned || (open.mode == Mode::cp && open.asked_nearby.size() < open.sent)) return {};
   const topology::Keyspace* keyspace = catalog()->find(open.request.keyspace);
   const topology::Partition* placed = keyspace != nullptr ? partition_of(open.request, *keyspace) : nullptr;
   if (placed == nullptr) return {};

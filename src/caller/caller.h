@@ -19,6 +19,7 @@
 #include "base/limits.h"
 #include "base/rng.h"
 #include "caller/back_off.h"
+#include "caller/home_region.h"
 #include "caller/known_map.h"
 #include "caller/line.h"
 #include "caller/operation.h"
@@ -53,7 +54,9 @@ struct Options {
   // Operations beyond either limit end with `overloaded`, not done.
   std::size_t open_max = 64 * limits::kibi;  // operations
   std::size_t open_bytes_max = 256 * limits::mebi;
-  std::string region{};  // whose nodes this client prefers; empty: none
+  // Whose nodes this client prefers, unless it is pinned. Empty: the region of the first `source` in
+  // observe(), if there is one.
+  std::string region{};
 };
 
 class Caller {
@@ -77,11 +80,12 @@ class Caller {
   // a map continue. `map_age`: the time since that node last knew a leader of `_system`, the group
   // that keeps the map; the refusal of an unknown keyspace names it. An operation that was
   // submitted after `fetch_begun` is not refused by this map, which may be older than its keyspace.
+  // `source` is the node, if known.
   //
   // The map of another cluster replaces the known one and ends all open operations. The caller of
   // this function decides when to accept one (see HomeCluster).
   void observe(std::shared_ptr<const topology::Catalog> catalog, Time now, Duration map_age = {},
-               Time fetch_begun = Time::max());
+               Time fetch_begun = Time::max(), NodeId source = {});
   // Call this when wake_at() is due.
   void tick(Time now);
   // Ends all open operations, each with the strongest outcome that is certain.
@@ -129,6 +133,7 @@ class Caller {
     // ap: the nodes that could not serve it or be reached, since a node last refused it for a
     // passing reason. If they are all that there are, the operation ends.
     std::vector<NodeId> unable;
+    std::vector<NodeId> asked_nearby;  // those of near_readers() that have got a copy
     std::size_t bytes = 0;             // of the request, as counted in open_bytes_ and lines_
     std::uint32_t sent = 0;            // copies
     std::uint32_t unknown_copies = 0;  // answered as unknown, so they may have taken effect
@@ -164,6 +169,10 @@ class Caller {
   Session& session(PartitionId partition);
   // True if a copy is unanswered or was answered as unknown, even if the operation is a read.
   bool may_have_taken_effect(const Open& open) const;
+  bool stays_in_region(const Open& open, const topology::Keyspace& keyspace) const;
+  void refuse_without_region(Open& open, Time now);
+  std::vector<NodeId> near_readers(const Open& open, const topology::Keyspace& keyspace,
+                                   const topology::Partition& placed) const;
   std::vector<NodeId> nodes_for(const Open& open, const topology::Keyspace& keyspace,
                                 const topology::Partition& placed) const;
   NodeId node_for(const Open& open, const topology::Keyspace& keyspace, const topology::Partition& placed,
@@ -194,6 +203,7 @@ class Caller {
   Options options_;
   Rng rng_;
   KnownMap map_;
+  HomeRegion region_;
   Router router_;
   BackOff back_off_;
   Outflow outflow_;

@@ -82,7 +82,8 @@ std::vector<Operation> Scan::wanted() const {
                         .verb = Verb::scan,
                         .level = range_.level,
                         .key = by_hash_ ? range_.first : cursor.next,
-                        .partition = partition};
+                        .partition = partition,
+                        .max_staleness = range_.max_staleness};
     Operands& operands = operation.operands.emplace();
     operands.range_end = range_.end;
     operands.keys_max = range_.keys_max;

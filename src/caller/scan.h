@@ -25,7 +25,8 @@ struct ScanRange {
   std::uint32_t keys_max = limits::scan_page_keys_max;  // per page, and per answer of a partition
   bool keys_only = false;
   Level level = Level::unspecified;
-  std::string cursor{};  // ap: from Scan::cursor() of an earlier scan of the same range
+  std::string cursor{};      // ap: from Scan::cursor() of an earlier scan of the same range
+  Duration max_staleness{};  // cp: of each page; see Request
 };
 
 using ScanWish = ScanRange;  // the name in earlier releases of the SDK

@@ -31,6 +31,18 @@ Response refuse_token(std::size_t partitions) {
       "set ClientOptions::read_own, which keeps a token for each partition");
 }
 
+// Of the answers of several partitions, returns the one whose receipt promises the least. That
+// receipt holds for the whole read.
+Answer& weakest_of(std::vector<Answer>& answers) {
+  return *std::min_element(answers.begin(), answers.end(), [](const Answer& first, const Answer& second) {
+    const Receipt& a = first.receipt;
+    const Receipt& b = second.receipt;
+    if (a.degraded != b.degraded) return a.degraded;
+    if (a.reached != b.reached) return is_weaker(a.reached, b.reached);
+    return a.staleness_bound.value_or(Duration::max()) > b.staleness_bound.value_or(Duration::max());
+  });
+}
+
 // For each partition, the positions of its keys in the request.
 using KeysByPartition = std::map<PartitionId, std::vector<std::size_t>>;
 
@@ -80,7 +92,7 @@ struct MultiGet : std::enable_shared_from_this<MultiGet> {
       for (std::size_t i = 0; i < std::min(positions.size(), found.size()); ++i)
         items[positions[i]] = std::move(found[i]);
     }
-    Answer whole = std::move(answers.front());
+    Answer whole = std::move(weakest_of(answers));
     whole.results->items = std::move(items);
     if (answers.size() > 1) whole.results->revision = Revision();  // each partition has its own
     return whole;
@@ -269,7 +281,7 @@ void next_page(const Batch& batch, caller::Scan& scan, Client::Callback done) {
                 for (std::size_t i = 0; i < answers.size(); ++i)
                   scan.take(partitions[i], std::move(answers[i].results.ensure()));
                 if (batch.on_step) batch.on_step(0);
-                read_on(batch, scan, std::move(answers.front()), done);
+                read_on(batch, scan, std::move(weakest_of(answers)), done);
               });
 }
 

@@ -25,6 +25,7 @@ caller::Operation make(const std::string& keyspace, Verb verb, ByteView key, con
   operation.seen = options.seen;
   operation.mints_token = options.mints_token;
   operation.read_own = options.read_own;
+  operation.max_staleness = options.max_staleness;
   if (options.ttl > Duration::zero()) operation.operands.ensure().ttl = options.ttl;
   return operation;
 }

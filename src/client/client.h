@@ -62,6 +62,9 @@ struct ClientOptions {
   // on the client's thread.
   std::optional<Tracing> tracing{};
   std::function<void(const Response&)> on_trace{};
+  // The client prefers the replicas of this region, and sends requests at LOCAL_MAJORITY nowhere
+  // else. Empty: the region of the first endpoint that answers. A pin overrides it.
+  std::string region{};
 };
 
 struct CallOptions {
@@ -86,6 +89,7 @@ struct CallOptions {
   // ap, with ClientOptions::read_own: set to false to ignore the version that the client remembers
   // for this key. The client then remembers the version of this answer instead.
   bool read_own = true;
+  Duration max_staleness{};  // cp get, multi_get: see Request
 };
 
 // A transaction: if all compares hold, then_steps are executed, otherwise else_steps. All keys must

@@ -147,6 +147,10 @@ Client::Callback Diary::follow(const Writer& writer, const caller::Operation& op
   for (Operation& record : *records) {
     record.client = writer.client;
     record.node = writer.node;
+    if (operation.max_staleness <= Duration::zero()) continue;
+    record.level = Level::one;
+    if (record.kind == Kind::read)
+      record.max_staleness = std::chrono::ceil<std::chrono::milliseconds>(operation.max_staleness);
   }
   const std::size_t then_steps = operation.operands ? operation.operands->then_steps.size() : 0;
   begin(*records);

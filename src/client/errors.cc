@@ -62,7 +62,8 @@ void keep_known_parts(riftkv::v1::Catalog& message) {
   };
   erase_if(*message.mutable_keyspaces(), [](const riftkv::v1::Keyspace& keyspace) {
     return !Mode_IsValid(keyspace.mode()) || !Merge_IsValid(keyspace.merge()) || !Level_IsValid(keyspace.read()) ||
-           !Level_IsValid(keyspace.write()) || !Durability_IsValid(keyspace.durability());
+           !Level_IsValid(keyspace.write()) || !Level_IsValid(keyspace.regional_read()) ||
+           !Level_IsValid(keyspace.regional_write()) || !Durability_IsValid(keyspace.durability());
   });
   for (riftkv::v1::User& user : *message.mutable_users())
     erase_if(*user.mutable_grants(), [](const riftkv::v1::Grant& grant) { return !Role_IsValid(grant.role()); });

@@ -44,9 +44,9 @@ void MapFetch::cancel() {
 void MapFetch::finished(bool) {
   const auto call = std::move(call_);
   v1::CatalogResponse& answer = call->answer;
-  if (!call->status.ok()) return done_(tl::unexpected<Error>(to_read_error(call->status)), map_age_unknown);
+  if (!call->status.ok()) return done_(tl::unexpected<Error>(to_read_error(call->status)), map_age_unknown, NodeId());
   keep_known_parts(*answer.mutable_catalog());
-  done_(to_catalog(answer.catalog()), rpc::to_duration(answer.map_age_ms()));
+  done_(to_catalog(answer.catalog()), rpc::to_duration(answer.map_age_ms()), NodeId(answer.node()));
 }
 
 }  // namespace rift::client

@@ -24,8 +24,8 @@ using rpc::Tag;
 
 class MapFetch {
  public:
-  // The second argument is the age of the map, as reported by the node.
-  using Done = std::function<void(Result<topology::Catalog>, Duration)>;
+  // Also gets what the node has reported: the age of the map, and its id (0 in earlier releases).
+  using Done = std::function<void(Result<topology::Catalog>, Duration, NodeId)>;
 
   MapFetch(Loop& loop, const Dialer& dialer, Done done);
   ~MapFetch();

@@ -62,10 +62,13 @@ Runner::Runner(ClientOptions options, Dialer dialer)
                .retry = options_.retry,
                .retry_policy = options_.retry_policy,
                .read_own = options_.read_own,
-               .preference = options_.prefers_one_node ? random_seed() : 0},
+               .preference = options_.prefers_one_node ? random_seed() : 0,
+               .region = options_.region},
               Rng(random_seed())),
       map_fetch_(loop_, dialer_,
-                 [this](Result<topology::Catalog> map, Duration age) { map_fetched(std::move(map), age); }),
+                 [this](Result<topology::Catalog> map, Duration age, NodeId source) {
+                   map_fetched(std::move(map), age, source);
+                 }),
       peers_(loop_, dialer_, options_.attempt_timeout,
              {.stream = {.deliver = [this](std::vector<Response> responses) { receive(std::move(responses)); },
                          .announce =
@@ -95,6 +98,7 @@ Result<void> Runner::connect() {
   const Time until = steady_now() + options_.connect_deadline;
   const Answer fetched = wait([&](Client::Callback done) { refresh_map(until, std::move(done)); });
   if (!fetched.is_done()) return fail(fetched.code, fetched.why);
+  TRY(caller::check_region(*catalog(), options_.region));
   if (diary_) diary_->note("cluster " + to_string(catalog()->cluster));
   return {};
 }
@@ -278,7 +282,7 @@ void Runner::fetch_map() {
   map_fetch_.start(address, peers_.channel(address), deadline);
 }
 
-void Runner::map_fetched(Result<topology::Catalog> map, Duration map_age) {
+void Runner::map_fetched(Result<topology::Catalog> map, Duration map_age, NodeId source) {
   const Time now = steady_now();
   map = map_source_.check(std::move(map), caller_.catalog().get(), now);
   if (!map) {
@@ -289,7 +293,7 @@ void Runner::map_fetched(Result<topology::Catalog> map, Duration map_age) {
     return;
   }
   peers_.set_cluster(map->cluster);
-  caller_.observe(std::make_shared<const topology::Catalog>(std::move(*map)), now, map_age, fetch_begun_);
+  caller_.observe(std::make_shared<const topology::Catalog>(std::move(*map)), now, map_age, fetch_begun_, source);
   watches_.observe(caller_.catalog(), now, caller_.map_age(now), fetch_begun_);
   map_.set(caller_.catalog(), caller_.map_age(now));
   end(waits_.arrived(fetch_begun_));

@@ -174,6 +174,7 @@ void CpQueue::read(Group& group) {
   // reads are checked against that one, so any replica that has reached it may answer them.
   request.level = group.token != 0 ? Level::one : options_.takes_writes ? Level::majority : options_.level;
   request.token = group.token;
+  if (group.token == 0) request.max_staleness = options_.max_staleness;
   Operands& operands = request.operands.emplace();
   operands.is_bulk = group.is_bulk;
   if (group.is_bulk) {

@@ -29,6 +29,7 @@ class CpQueue {
     Level level = Level::unspecified;
     // Jobs that only read have a queue of their own, so that they do not wait for the disk.
     bool takes_writes = false;
+    Duration max_staleness{};  // only without takes_writes
     friend auto operator<=>(const Options&, const Options&) = default;
   };
   CpQueue(Options options, Shared& shared);

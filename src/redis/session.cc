@@ -232,8 +232,14 @@ Result<CpQueue::Options> Session::queue_for(const Job& job, const topology::Keys
   // A read follows this session's writes through their queue, instead of waiting for them.
   const bool follows_writes =
       !replies_.empty() && queue_ && queue_->takes_writes && job.keys.size() <= limits::txn_operations_max;
-  return CpQueue::Options{
-      .keyspace = chosen.name, .partition = partition, .level = job.level, .takes_writes = needs_log || follows_writes};
+  const bool takes_writes = needs_log || follows_writes;
+  // After WATCH, a stale read would let EXEC overwrite a value that the client has never seen.
+  const bool may_be_stale = !takes_writes && !job.is_exec && transaction_.watched.empty();
+  return CpQueue::Options{.keyspace = chosen.name,
+                          .partition = partition,
+                          .level = settings_.level_in(Mode::cp),
+                          .takes_writes = takes_writes,
+                          .max_staleness = may_be_stale ? settings_.max_staleness : Duration()};
 }
 
 bool Session::begin_plain(const Words& words, const topology::Keyspace& chosen) {

@@ -94,7 +94,12 @@ class Session : public std::enable_shared_from_this<Session> {
     std::uint32_t db = 0;
     std::string user{};  // the name of a keyspace; empty: `db` chooses it
     Level level = Level::unspecified;
+    Duration max_staleness{};  // of cp reads; if set, `level` is MAJORITY
     Bytes name{};
+
+    // One connection may use databases of both modes. cp has no regional levels, and its MAJORITY
+    // reads see every write.
+    Level level_in(Mode mode) const { return mode == Mode::cp && is_regional(level) ? Level::majority : level; }
   };
 
   // session_output.cc

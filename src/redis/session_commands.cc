@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "base/units.h"
 #include "redis/limits.h"
 #include "redis/lua/script.h"
 #include "redis/session.h"
@@ -148,12 +149,21 @@ Session::Answer Session::client(const Words& words) {
 }
 
 Session::Answer Session::level(const Words& words) {
+  if (words.size() == 1 && settings_.max_staleness > Duration::zero())
+    return Reply::bulk(fmt::format("{}ms", settings_.max_staleness / std::chrono::milliseconds(1)));
   if (words.size() == 1)
     return Reply::bulk(Bytes(settings_.level == Level::unspecified ? "default" : to_string(settings_.level)));
-  const auto chosen = is_word(words[1], "default") ? Level::unspecified : parse_level(ascii_lower(words[1]));
+  const Duration bound = parse_duration(ascii_lower(words[1])).value_or(Duration());
+  const bool is_bound = bound >= std::chrono::milliseconds(1) && bound <= limits::staleness_max;
+  const auto chosen = is_bound                       ? Level::majority
+                      : is_word(words[1], "default") ? Level::unspecified
+                                                     : parse_level(ascii_lower(words[1]));
   if (words.size() > 2 || !chosen || chosen == Level::any)
-    return error("RIFT.LEVEL accepts one, majority, all or default");
+    return error(
+        "RIFT.LEVEL accepts one, majority, all, local_majority, each_majority, default, or a maximum staleness from "
+        "1ms to 24h");
   settings_.level = *chosen;
+  settings_.max_staleness = bound;
   return Reply::ok();
 }
 
@@ -271,7 +281,8 @@ Session::Answer Session::script(const Words& words) {
 Session::Answer Session::walk(const Words& words) {
   const topology::Keyspace& chosen =
       *TRY(keyspace(is_word(words[0], "flushdb") ? access::Role::write : access::Role::read));
-  const Walks::Order order{.words = words, .keyspace = chosen, .level = settings_.level, .done = reserve_alone()};
+  const Walks::Order order{
+      .words = words, .keyspace = chosen, .level = settings_.level_in(chosen.mode), .done = reserve_alone()};
   Walks& walks = shared_.walks;
   const auto begun = is_word(words[0], "scan")      ? walks.scan(order)
                      : is_word(words[0], "flushdb") ? walks.flush(order)

@@ -38,6 +38,7 @@ rift::Result<rift::ClientOptions> complete_options(const ClientOptions& options)
     return rift::fail(rift::Code::invalid, "a client that is pinned to one node needs exactly one endpoint");
   // A local cluster has no TLS, so with RIFT_TLS the variables are meant for another cluster.
   const bool uses_environment = !is_local || std::getenv("RIFT_TLS") == nullptr;
+  const char* region = std::getenv("RIFT_REGION");
   return rift::ClientOptions{
       .endpoints = endpoints,
       .pin = options.pinned ? endpoints.front() : "",
@@ -46,7 +47,8 @@ rift::Result<rift::ClientOptions> complete_options(const ClientOptions& options)
       .read_own = options.read_own,
       .retry_policy = detail::policy_of(options.retry),
       .prefers_one_node = options.prefers_one_node,
-      .credentials = {.tls = options.tls, .token = options.token, .uses_environment = uses_environment}};
+      .credentials = {.tls = options.tls, .token = options.token, .uses_environment = uses_environment},
+      .region = options.region.empty() && region != nullptr ? region : options.region};
 }
 
 Answer<Client> not_connected(const rift::Error& error, const char* hint = "") {

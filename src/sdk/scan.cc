@@ -39,7 +39,8 @@ Scan Keyspace::scan(const Range& range, const ScanOptions& options) const {
                   .first = keys.first,
                   .end = keys.end,
                   .keys_only = options.keys_only,
-                  .level = state->pattern.level};
+                  .level = state->pattern.level,
+                  .max_staleness = options.max_staleness};
   if (options.page_keys > 0) state->range.keys_max = std::min(state->range.keys_max, options.page_keys);
   return {core_, state};
 }

@@ -5,6 +5,7 @@
 
 #include "base/coding.h"
 #include "base/limits.h"
+#include "base/text.h"
 #include "client/collection.h"
 #include "sdk/access.h"
 
@@ -18,6 +19,7 @@ constexpr To same(From value) {
 }
 static_assert(same<Outcome>(rift::Outcome::unknown) == Outcome::unknown);
 static_assert(same<Level>(rift::Level::any) == Level::any);
+static_assert(same<Level>(rift::Level::each_majority) == Level::each_majority);
 static_assert(same<Code>(rift::Code::unreachable) == Code::unreachable);
 
 static_assert(std::is_trivially_copyable_v<WriteOptions> && std::is_trivially_copyable_v<WatchOptions> &&
@@ -94,6 +96,11 @@ Range Range::between(std::string_view first, std::string_view end) {
 
 Range Range::prefix(std::string_view prefix) { return {Kind::part, std::string(prefix), rift::end_of_prefix(prefix)}; }
 
+std::optional<Level> parse_level(std::string_view name) {
+  const auto level = rift::parse_level(rift::ascii_lower(name));
+  return level ? std::optional(same<Level>(*level)) : std::nullopt;
+}
+
 namespace detail {
 
 void raise(Error error) { throw Failure(std::move(error)); }
@@ -123,7 +130,8 @@ Receipt receipt_of(const rift::Answer& answer) {
                   .superseded = from.superseded,
                   .duplicate = from.duplicate,
                   .degraded = from.degraded,
-                  .attempts = answer.attempts};
+                  .attempts = answer.attempts,
+                  .region = from.region};
   for (const rift::NodeId node : from.acknowledged_by) receipt.acknowledged_by.push_back(node.value());
   return receipt;
 }
@@ -183,6 +191,7 @@ rift::caller::Operation read_of(const std::string& keyspace, const ReadOptions& 
   rift::caller::Operation operation{.keyspace = keyspace, .level = same<rift::Level>(options.level)};
   // A deadline that has passed must not become the default.
   operation.deadline = options.deadline < Duration::zero() ? Duration(1) : options.deadline;
+  operation.max_staleness = options.max_staleness;
   if (options.retry) operation.retry = policy_of(*options.retry);
   return operation;
 }

@@ -38,6 +38,7 @@ Result<bench::BenchOptions> options_of(const Flags& flags) {
   options.verb = flags.verb == "get" ? Verb::get : Verb::put;
   options.mode = flags.mode == "ap" ? Mode::ap : Mode::cp;
   options.level = flags.level.empty() ? Level::unspecified : parse_level(flags.level).value_or(Level::unspecified);
+  options.region = flags.target.region;
   options.duration = TRY(parse_duration(flags.duration));
   options.warmup = TRY(parse_duration(flags.warmup));
   TRY(check(options));
@@ -186,6 +187,7 @@ void add_bench(CLI::App& app, Context& context) {
                                ->envname("RIFT_ENDPOINTS");
   refuse_empty(endpoints, "the local cluster");
   add_cluster_choice(*verb, flags->target.cluster);
+  add_client_region(*verb, flags->target);
   verb->add_option("--target", flags->system,
                    "Server to measure: rift, etcd, or empty (a gRPC server that does no work)")
       ->check(CLI::IsMember({"rift", "etcd", "empty"}))
@@ -197,8 +199,9 @@ void add_bench(CLI::App& app, Context& context) {
   verb->add_option("--verb", flags->verb, "put or get")->check(CLI::IsMember({"put", "get"}))->capture_default_str();
   verb->add_option("--mode", flags->mode, "cp or ap")->check(CLI::IsMember({"cp", "ap"}))->capture_default_str();
   verb->add_option("--ks", bench_options.keyspace, "Keyspace; created if it does not exist")->capture_default_str();
-  verb->add_option("-c,--level", flags->level, "Consistency level: one, majority or all (default: the keyspace's)")
-      ->check(CLI::IsMember({"one", "majority", "all"}));
+  verb->add_option("-c,--level", flags->level,
+                   "Consistency level: one, majority, all, local_majority or each_majority (default: the keyspace's)")
+      ->check(CLI::IsMember({"one", "majority", "all", "local_majority", "each_majority"}));
   verb->add_option("--clients", bench_options.clients, "Connections")->capture_default_str();
   verb->add_option("--in-flight", bench_options.in_flight, "Operations in flight, over all connections")
       ->capture_default_str();

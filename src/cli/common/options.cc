@@ -63,11 +63,10 @@ CLI::Option* add_whole_number(CLI::App& app, const std::string& name, Number& va
   return app.add_option_function<std::string>(name, take, help)->default_str(std::to_string(value));
 }
 
-// The name that parse_level() knows for MAJORITY or quorum. Any other text stays as it is.
+// The usual name of a level, such as local_majority for LOCAL_QUORUM. Any other text stays as it is.
 std::string real_level_name(const std::string& text) {
-  const std::string lower = ascii_lower(text);
-  if (lower == "quorum") return "majority";
-  return parse_level(lower) ? lower : text;
+  const auto level = parse_level(ascii_lower(text));
+  return level ? std::string(to_string(*level)) : text;
 }
 
 // A transformation runs before the option's own checks.
@@ -126,9 +125,9 @@ Result<Level> level_of(const std::string& text) {
   if (text.empty()) return Level::unspecified;
   const auto level = parse_level(real_level_name(text));
   if (level) return *level;
-  return rift::fail(Code::invalid,
-                    "unknown consistency level '" + text +
-                        "'; use one, majority (or quorum) or all. Single writes to ap keyspaces also accept 'any'");
+  return rift::fail(Code::invalid, "unknown consistency level '" + text +
+                                       "'; use one, majority (or quorum) or all. ap keyspaces also accept "
+                                       "local_majority, each_majority and, for single writes, 'any'");
 }
 
 }  // namespace rift::cli

@@ -155,6 +155,7 @@ json to_json(const Receipt& receipt) {
                 {"refounded", receipt.refounded},
                 {"map_epoch", json_number(receipt.epoch.value())},
                 {"map_age_ms", age_of_map(receipt)}};
+  if (!receipt.region.empty()) value["region"] = receipt.region;
   if (receipt.superseded_by != Version{}) value["superseded_by"] = json_version(receipt.superseded_by);
   if (receipt.read_path == ReadPath::local) value["staleness"] = receipt.staleness_bound ? "bounded" : "unbounded";
   if (receipt.staleness_bound) value["staleness_bound_ms"] = to_milliseconds(*receipt.staleness_bound);
@@ -189,6 +190,7 @@ std::string receipt_line(const Show& show, const Response& response) {
   std::string text = receipt.reached == Level::unspecified ? "" : fmt::format("level {}", to_string(receipt.reached));
   const bool is_raised = receipt.asked != Level::unspecified && is_weaker(receipt.asked, receipt.reached);
   if (is_raised) text += fmt::format(" (requested {})", to_string(receipt.asked));
+  if (!receipt.region.empty()) text += "   region " + for_stdout(std::string_view(receipt.region));
   if (!receipt.acknowledged_by.empty())
     text += fmt::format("   acknowledged by {}", node_list(receipt.acknowledged_by));
   if (!receipt.stand_ins.empty()) text += fmt::format("   fallback replicas: {}", node_list(receipt.stand_ins));
@@ -222,8 +224,11 @@ void show_caveats(const Receipt& receipt) {
 
 // Nodes name levels as the protocol does (MAJORITY). A user of `rift` needs the flag instead.
 std::string with_level_flags(std::string_view hint) {
-  static const std::map<std::string_view, std::string_view> flags = {
-      {"ONE", "--level one"}, {"MAJORITY", "--level majority"}, {"ALL", "--level all"}};
+  static const std::map<std::string_view, std::string_view> flags = {{"ONE", "--level one"},
+                                                                     {"MAJORITY", "--level majority"},
+                                                                     {"ALL", "--level all"},
+                                                                     {"LOCAL_MAJORITY", "--level local_majority"},
+                                                                     {"EACH_MAJORITY", "--level each_majority"}};
   std::string text;
   while (!hint.empty()) {
     const std::size_t end = std::min(hint.find_first_of(" ,.;:()`'"), hint.size());
@@ -326,7 +331,8 @@ void show_text(const Show& show, const Response& response) {
     if (show.is_next_page) return;
     const std::string staleness = staleness_text(response.receipt);
     // Scans of ap keyspaces have no level above ONE.
-    if (!staleness.empty()) tell("{}{}\n", staleness, show.verb == "scan" ? "" : "; use -c majority for a quorum read");
+    const bool has_advice = show.verb != "scan" && !show.has_max_staleness;
+    if (!staleness.empty()) tell("{}{}\n", staleness, has_advice ? "; use -c majority for a quorum read" : "");
     show_caveats(response.receipt);
     return;
   }

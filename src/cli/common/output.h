@@ -39,6 +39,7 @@ struct Show {
   bool keys_only = false;            // of a scan: print no values (text)
   bool is_next_page = false;         // of a scan: do not repeat the note on staleness
   std::string_view value_file = {};  // of a read: the file that has the value (text)
+  bool has_max_staleness = false;    // the user has asked for a read that may be stale
 };
 // Prints the reply on stdout, or a failure in text format on stderr, and returns its exit code.
 Exit show_response(const Show& show, const std::string& key, const Response& response);

@@ -25,11 +25,11 @@ std::string age_text(const Receipt& receipt) {
 
 std::string staleness_text(const Receipt& receipt) {
   if (receipt.read_path != ReadPath::local) return {};
+  const std::string node = to_string(receipt.served_by) + (receipt.region.empty() ? "" : " in " + receipt.region);
   // Nothing suggests that the replica lags, and nothing proves that it does not.
   if (!receipt.staleness_bound && receipt.map_age < map_age_fresh)
-    return fmt::format("{} did not ask the other replicas: any read at ONE may be stale", to_string(receipt.served_by));
-  return fmt::format("may be stale: {} read only its local replica, {}", to_string(receipt.served_by),
-                     age_text(receipt));
+    return fmt::format("{} did not ask the other replicas: any read at ONE may be stale", node);
+  return fmt::format("may be stale: {} read only its local replica, {}", node, age_text(receipt));
 }
 
 std::string seen_text(const Response& response) {

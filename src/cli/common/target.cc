@@ -101,6 +101,13 @@ std::string Target::flag() const {
   return " --endpoints " + shell_word(fmt::format("{}", fmt::join(endpoints, ",")));
 }
 
+void add_client_region(CLI::App& app, Target& target) {
+  CLI::Option* region = app.add_option("--region", target.region,
+                                       "The client's region: its replicas are asked first, and only they count at "
+                                       "local_majority (default: that of the first node that responds)");
+  refuse_empty(region->envname("RIFT_REGION"), "the region of the first node that responds");
+}
+
 void add_target(CLI::App& app, Target& target) {
   CLI::Option* endpoints = app.add_option("--endpoints", target.endpoints,
                                           "Nodes to connect to, as host:port,host:port (default: the local cluster)")
@@ -122,6 +129,7 @@ void add_target(CLI::App& app, Target& target) {
     app.add_flag("--explain", target.explains,
                  "Print a trace of the request on stderr: the steps of each replica, with timings");
     target.keyspace_option = keyspace;
+    add_client_region(app, target);
   }
   add_cluster_choice(app, target.cluster);
 }
@@ -148,6 +156,7 @@ Result<std::unique_ptr<Client>> connect(const Target& target) {
   // The time that deadline_for() adds is for the transfer of large values, not for waiting while
   // nodes refuse.
   if (!is_deadline_set) options.refusal_patience = options.pin.empty() ? deadline : pinned_patience;
+  options.region = target.region;
   options.prefers_one_node = false;  // the next command should ask the same owner
   const char* traceparent = std::getenv("TRACEPARENT");
   if (target.explains || traceparent != nullptr)

@@ -19,7 +19,8 @@ namespace rift::cli {
 struct Target {
   ClusterChoice cluster;
   std::vector<std::string> endpoints;
-  std::string via;  // "n3" or "host:port"; empty: any node
+  std::string via;     // "n3" or "host:port"; empty: any node
+  std::string region;  // empty: that of the first node that answers
   std::string deadline = "5s";
   bool explains = false;
   const CLI::Option* keyspace_option = nullptr;  // set if the verb has --explain
@@ -31,6 +32,8 @@ struct Target {
 };
 
 void add_target(CLI::App& app, Target& target);
+// add_target() calls this for the verbs that read or write keys.
+void add_client_region(CLI::App& app, Target& target);
 // For verbs that ask all members of the cluster. Their --via only chooses whose map names these.
 void add_survey_target(CLI::App& app, Target& target);
 // The help of --deadline for verbs that take the flag and have limits of their own.

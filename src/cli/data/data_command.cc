@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/limits.h"
 #include "cli/data/data_hints.h"
 
 namespace rift::cli {
@@ -15,7 +16,24 @@ CLI::App& add_data_command(CLI::App& app, const CommandHelp& help, DataOptions& 
 
 CLI::Option* add_level_option(CLI::App& command, std::string& level) {
   return command.add_option("-c,--level", level,
-                            "Consistency level: one, majority (or quorum) or all (default: the keyspace's)");
+                            "Consistency level: one, majority (or quorum) or all (default: the keyspace's). ap "
+                            "keyspaces also have local_majority (or local_quorum) and each_majority (or each_quorum)");
+}
+
+void add_staleness_option(CLI::App& command, DataOptions& options) {
+  const auto take = [&options](const std::string& text) {
+    const auto bound = parse_duration(text);
+    if (!bound) throw CLI::ValidationError("--max-staleness", bound.error().detail);
+    if (*bound <= Duration::zero() || *bound > limits::staleness_max)
+      throw CLI::ValidationError(
+          "--max-staleness", "must be above 0 and at most 24h; use --level majority for a read that is never stale");
+    options.max_staleness = *bound;
+  };
+  command
+      .add_option_function<std::string>("--max-staleness", take,
+                                        "Accept a result that lacks the writes of this much time, so that a nearby "
+                                        "replica can respond alone: 500ms, 10s (cp keyspaces)")
+      ->excludes("--level");
 }
 
 Exit refuse_arguments(const Context& context, const Error& error) {

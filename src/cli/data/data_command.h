@@ -12,6 +12,7 @@ struct DataOptions {
   Target target;
   std::string keyspace;
   std::string level;  // empty: the keyspace's default
+  Duration max_staleness{};
 };
 
 struct CommandHelp {
@@ -23,6 +24,8 @@ struct CommandHelp {
 // Adds a command that has --ks. `options` must live as long as `app`.
 CLI::App& add_data_command(CLI::App& app, const CommandHelp& help, DataOptions& options);
 CLI::Option* add_level_option(CLI::App& command, std::string& level);
+// The command must have --level already.
+void add_staleness_option(CLI::App& command, DataOptions& options);
 
 // Shows an error that the parser could not detect, and returns Exit::usage.
 Exit refuse_arguments(const Context& context, const Error& error);

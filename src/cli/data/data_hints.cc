@@ -117,7 +117,9 @@ Exit show_connect_error(const Context& context, const Target& target, const Erro
     return show_error(context.format, error,
                       "set RIFT_TOKEN to a valid token, or RIFT_TOKEN_FILE to a file that contains one; an "
                       "administrator creates tokens with `rift auth add NAME`");
-  const Exit exit = show_error(context.format, error, with_remedy(target, try_cluster(target)));
+  // Starting a cluster does not help against an unknown region.
+  const bool may_be_region = error.code == Code::invalid && !target.region.empty();
+  const Exit exit = show_error(context.format, error, may_be_region ? "" : with_remedy(target, try_cluster(target)));
   return error.code == Code::invalid ? Exit::usage : exit;
 }
 

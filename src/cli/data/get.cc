@@ -20,6 +20,7 @@ Result<caller::Operation> get_operation(const GetOptions& options, Format format
     return rift::fail(Code::invalid, "cannot combine -o json with --value-file -: both write to standard output");
   caller::Operation operation = TRY(key_operation(options, Verb::get));
   operation.deadline = deadline_for(options.target, limits::value_bytes_max);
+  operation.max_staleness = options.max_staleness;
   operation.mints_token = true;  // the answer shows the token
   return operation;
 }
@@ -52,6 +53,7 @@ Exit save_value(Show show, const GetOptions& options, const Answer& reply) {
 Exit show_get(Show show, const GetOptions& options, Answer& reply) {
   const bool is_to_stdout = options.value_file == "-";
   const bool is_to_file = !options.value_file.empty() && !is_to_stdout;
+  show.has_max_staleness = options.max_staleness > Duration::zero();
   if (is_to_stdout) show.format = Format::raw;
   if (is_to_file || show.format == Format::raw) insist_on_one_value(reply);
   if (is_to_file) return save_value(show, options, reply);
@@ -79,6 +81,7 @@ void add_get(CLI::App& app, Context& context) {
                    "--value-file", options->value_file,
                    "Write the exact value to this file; - is standard output. Exits with 2 if the key does not exist"),
                "no file");
+  add_staleness_option(command, *options);
   add_seen_option(command, *options);
   add_target(command, options->target);
   add_format(command, context, /*has_raw=*/true);

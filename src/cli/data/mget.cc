@@ -18,9 +18,13 @@ Exit mget(const Context& context, const MgetOptions& options) {
     const auto start = std::chrono::steady_clock::now();
     const Answer answer = wait_for(context.format, options.keyspace, [&] {
       // In an ap keyspace, the JSON answer has a token for each key.
-      return client.multi_get(options.keyspace, options.keys, {.level = level, .mints_token = true});
+      return client.multi_get(options.keyspace, options.keys,
+                              {.level = level, .mints_token = true, .max_staleness = options.max_staleness});
     });
-    return show_response({.format = context.format, .verb = "mget", .took = std::chrono::steady_clock::now() - start},
+    return show_response({.format = context.format,
+                          .verb = "mget",
+                          .took = std::chrono::steady_clock::now() - start,
+                          .has_max_staleness = options.max_staleness > Duration::zero()},
                          options.keys.front(), answer);
   });
 }
@@ -34,6 +38,7 @@ void add_mget(CLI::App& app, Context& context) {
   CLI::App& command = add_data_command(app, help, *options);
   command.add_option("keys", options->keys, "Keys")->required();
   add_level_option(command, options->level);
+  add_staleness_option(command, *options);
   add_target(command, options->target);
   add_format(command, context);
   command.callback([&context, options] { context.exit = mget(context, *options); });

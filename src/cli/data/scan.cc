@@ -106,7 +106,8 @@ Exit scan(const Context& context, const ScanOptions& options) {
                              .end = Bytes(options.prefix.empty() ? options.end : end_of_prefix(options.prefix)),
                              .keys_only = options.keys_only,
                              .level = level,
-                             .cursor = options.cursor});
+                             .cursor = options.cursor,
+                             .max_staleness = options.max_staleness});
     if (!scan) return show_error(context.format, scan.error(), "rift keyspace ls" + options.target.flag());
     PageReader reader(client, context.format);
     // Ask the scan, not the client's map from before it: that may have lacked the keyspace.
@@ -134,6 +135,7 @@ void add_scan(CLI::App& app, Context& context) {
       ->description(
           "Consistency level: one, majority (or quorum) or all (default: the keyspace's). Scans of ap keyspaces "
           "support only level one");
+  add_staleness_option(command, *options);
   add_target(command, options->target);
   add_format(command, context);
   command.callback([&context, options] { context.exit = scan(context, *options); });

@@ -104,7 +104,8 @@ void add_txn(CLI::App& app, Context& context) {
   command->add_option("statements", options->lines, "Statements (default: from standard input)");
   command->add_flag("--check", options->checks, "Exit with 2, not 0, if a condition is false; 'else' steps still run");
   add_text_options(*command, options->file, "Read the statements from this file; - is standard input");
-  add_level_option(*command, options->level);
+  add_level_option(*command, options->level)
+      ->description("Consistency level: one, majority (or quorum) or all (default: the keyspace's)");
   add_target(*command, options->target);
   add_format(*command, context);
   command->callback([&context, options] { context.exit = txn(context, *options); });

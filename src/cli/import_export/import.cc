@@ -199,9 +199,9 @@ void add_loading_options(CLI::App& command, Context& context, const std::shared_
       ->needs("--file")
       ->excludes("--value");
   command.add_option("--ttl", options->ttl, "Expire the keys after this time: 10s, 5m");
-  command.add_option(
-      "-c,--level", options->level,
-      "Consistency level: one, majority (or quorum), all or, in ap keyspaces, any (default: the keyspace's)");
+  command.add_option("-c,--level", options->level,
+                     "Consistency level: one, majority (or quorum), all or, in ap keyspaces, local_majority, "
+                     "each_majority or any (default: the keyspace's)");
   command.callback([&context, options] { context.exit = mput(context, *options); });
 }
 

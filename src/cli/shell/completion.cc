@@ -10,6 +10,7 @@
 #include "cli/common/command_names.h"
 #include "cli/common/target.h"
 #include "client/admin.h"
+#include "topology/regions.h"
 
 namespace rift::cli {
 namespace {
@@ -69,7 +70,8 @@ std::vector<std::string> values_for(const CLI::Option& option, const Typed& type
     return std::ranges::count(names, name) > 0;
   };
   const bool is_of_auth = typed.verb->get_parent() != nullptr && typed.verb->get_parent()->get_name() == "auth";
-  if (name == "--level" || (!is_of_auth && is_among({"--read", "--write"}))) return {"one", "majority", "all"};
+  if (name == "--level" || (!is_of_auth && is_among({"--read", "--write"})))
+    return {"one", "majority", "all", "local_majority", "each_majority"};
   if (name == "--mode") return {"cp", "ap"};
   if (name == "--output") return {"text", "json"};
   std::vector<std::string> values;
@@ -80,6 +82,11 @@ std::vector<std::string> values_for(const CLI::Option& option, const Typed& type
     }
   } else if (is_among({"--via", "node", "to", "--instead-of", "--lost"})) {
     for (const auto& [node, member] : catalog_for(typed).members) values.push_back(to_string(node));
+  } else if (is_among({"--region", "--leader-region", "region"})) {
+    for (const auto& [node, member] : catalog_for(typed).members) {
+      if (topology::check_region_name(member.region) && std::ranges::count(values, member.region) == 0)
+        values.push_back(member.region);
+    }
   } else if (name == "user") {
     for (const auto& [user, roles] : catalog_for(typed).users) {
       if (topology::check_user_name(user)) values.push_back(user);
@@ -114,7 +121,8 @@ std::vector<std::string> aliases_among(const std::vector<std::string>& names, co
   for (const std::string& name : names) {
     const CLI::App* verb = typed.awaited == nullptr ? find_command(*typed.verb, name) : nullptr;
     if (verb != nullptr && !alias_of(*verb).empty()) aliases.push_back(alias_of(*verb));
-    if (typed.awaited != nullptr && name == "majority") aliases.emplace_back("quorum");
+    if (typed.awaited != nullptr && parse_level(name) && name.ends_with("majority"))
+      aliases.push_back(name.substr(0, name.find("majority")) + "quorum");
   }
   return aliases;
 }
