@@ -46,6 +46,12 @@ Waits find_waits(std::span<const Operation> operations, std::string_view keyspac
   return waits;
 }
 
+bool counts_in_share(const Operation& op, const Timeline& timeline, Duration grace) {
+  const bool was_in_flight =
+      is_answered(op) && op.complete >= timeline.heal && op.complete - op.scheduled <= flight_max(timeline);
+  return timeline.is_cut_at(op.scheduled) && !was_in_flight && !is_in_grace(op.scheduled, timeline, grace);
+}
+
 SideAvailability availability_of(std::span<const Operation> operations, std::string_view keyspace, Side side,
                                  const Timeline& timeline, const AvailabilityOptions& options) {
   SideAvailability found;
@@ -56,8 +62,7 @@ SideAvailability availability_of(std::span<const Operation> operations, std::str
     const bool is_available = is_answered(op) && op.complete < timeline.heal;
     if (timeline.is_cut_at(op.scheduled)) {
       found.outcomes.add(op.outcome);
-      const bool was_in_flight = is_answered(op) && !is_available && op.complete - op.scheduled <= wait_min;
-      if (!was_in_flight && !is_in_grace(op.scheduled, timeline, options.grace)) {
+      if (counts_in_share(op, timeline, options.has_grace ? timeline.grace() : Duration())) {
         count(found.all, is_available);
         count(op.kind == Kind::read ? found.reads : found.writes, is_available);
       }

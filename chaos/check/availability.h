@@ -2,7 +2,7 @@
 // answered before the heal. A condition that did not hold is an answer like any other, because the
 // node has compared it with the current state, which a side that must serve nothing cannot know. An
 // attempt counts at the time at which the open loop scheduled it. An answer after the heal is a
-// success of the healed network and does not count; if it came within `wait_min`, its attempt was
+// success of the healed network and does not count; if it came within flight_max(), its attempt was
 // merely in flight at the heal and is left out. Pure functions, called after a run.
 #pragma once
 
@@ -49,14 +49,16 @@ struct SideAvailability {
 };
 
 struct AvailabilityOptions {
-  // The time after the cut and after each other change in which a missing answer does not count.
-  Duration grace = std::chrono::milliseconds(2500);
+  bool has_grace = true;  // false: attempts within Timeline::grace() count too
   // How long after the cut an operation may still begin and be answered on a side that must serve
   // nothing.
   Duration last_words = std::chrono::milliseconds(100);
   // Which operations count; empty: all.
   std::function<bool(const Operation&)> counts = {};
 };
+
+// Whether the attempt counts in the share that was served during the fault.
+bool counts_in_share(const Operation& op, const Timeline& timeline, Duration grace);
 
 SideAvailability availability_of(std::span<const Operation> operations, std::string_view keyspace, Side side,
                                  const Timeline& timeline, const AvailabilityOptions& options = {});
@@ -68,6 +70,8 @@ struct Waits {
   Duration longest{};
 };
 constexpr Duration wait_min = std::chrono::milliseconds(500);
+// How long an operation may take without a fault. It may be two requests, of two round trips each.
+inline Duration flight_max(const Timeline& timeline) { return wait_min + 4 * timeline.round_trip; }
 Waits find_waits(std::span<const Operation> operations, std::string_view keyspace, const Timeline& timeline);
 
 // Counts the keys that both sides used during the cut, with at least one write.

@@ -8,6 +8,7 @@
 #include "chaos/check/ap_version.h"
 #include "chaos/check/judgement.h"
 #include "chaos/check/nemesis.h"
+#include "chaos/check/overlap_notes.h"
 #include "chaos/check/stale_values.h"
 #include "history/record.h"
 
@@ -69,6 +70,36 @@ bool may_be_stale(const Operation& op, const Evidence& evidence) {
   return op.keyspace == evidence.keyspace && op.kind == Kind::read && needs_one_copy(op, evidence);
 }
 
+// A history of an SDK has no notes. But a keyspace that has served a regional level is not sloppy,
+// and only one that merges takes increments.
+std::optional<OverlapRules> rules_shown_by(const History& history, std::string_view keyspace) {
+  if (auto noted = rules_in(history, keyspace)) return noted;
+  for (const FaultRecord& record : history.faults) {
+    if (record.keyspace == keyspace && record.name == promise_names.back()) return std::nullopt;
+  }
+  bool has_regional = false, merges = false;
+  for (const Operation& op : history.operations) {
+    if (op.keyspace != keyspace || op.outcome != Outcome::done) continue;
+    has_regional |= is_regional(op.level);
+    merges |= op.kind == Kind::increment;
+  }
+  return has_regional ? std::optional(OverlapRules{.merges = merges}) : std::nullopt;
+}
+
+VisibilityReport visibility_in(const History& history, const KeyspaceVerdict& judged) {
+  if (judged.mode == Mode::cp) return check_bounded_reads(history.operations, judged.keyspace);
+  const auto rules = rules_shown_by(history, judged.keyspace);
+  return rules ? check_overlaps(history.operations, judged.keyspace, *rules) : VisibilityReport();
+}
+
+// Reads with a bound are left out of the order, but their own check makes them evidence.
+void add_bounded_reads(const History& history, KeyspaceVerdict& judged, std::vector<Operation>& checked) {
+  const std::size_t before = checked.size();
+  std::ranges::copy_if(history.operations, std::back_inserter(checked),
+                       [&](const Operation& op) { return op.keyspace == judged.keyspace && is_bounded_read(op); });
+  judged.weak_reads -= checked.size() - before;
+}
+
 Verdict verdict_on(Row& row, const Evidence& evidence, const Sufficiency& sufficiency, bool has_broken) {
   Demands demands;
   if (evidence.mode == Mode::ap) demands.not_linearizable = demands.stale = demands.objects = Violation::ignored;
@@ -104,6 +135,11 @@ KeyspaceVerdict judge_keyspace(const History& history, std::string_view keyspace
   Measured& measured = row.measured = measure_answers(evidence, options.budget);
   if (judged.weak_reads > 0) measured.staleness.phantoms = find_stale_reads(history.operations, keyspace).phantoms;
   if (judged.mode == Mode::ap) find_impossible_counts(evidence, measured.staleness.phantoms);
+  row.visibility = judged.visibility = visibility_in(history, judged);
+  if (judged.weak_reads > 0 && judged.visibility.judged > 0) {
+    add_bounded_reads(history, judged, checked);
+    evidence.operations = checked;
+  }
   // PASS vouches for everything, EXPECTED only for what a history without an order can show.
   const bool has_broken = measured.order() == Linearizable::no || measured.staleness.stale > 0;
   const Claims claims{.fresh_reads = !has_broken, .objects = !has_broken};
@@ -125,6 +161,14 @@ KeyspaceVerdict judge_keyspace(const History& history, std::string_view keyspace
   return judged;
 }
 
+bool has_unjudged_local(const History& history, const KeyspaceVerdict& judged) {
+  const auto is_local_read = [&](const Operation& op) {
+    return op.level == Level::local_majority && op.kind == Kind::read && op.keyspace == judged.keyspace;
+  };
+  return judged.mode == Mode::ap && std::ranges::any_of(history.operations, is_local_read) &&
+         rules_in(history, judged.keyspace).value_or(OverlapRules()).local_counts_as == Level::one;
+}
+
 std::vector<std::string> find_unchecked(const History& history, std::span<const KeyspaceVerdict> keyspaces) {
   std::vector<std::string> list = {
       "the cluster's final state: a lost write is detected only if a client reads its key later"};
@@ -142,6 +186,8 @@ std::vector<std::string> find_unchecked(const History& history, std::span<const 
     if (const auto none = one.models.find(Model::none); none != one.models.end())
       list.push_back(fmt::format("{}{} keys of types that no checker supports, such as sets and siblings", where,
                                  none->second.keys));
+    if (has_unjudged_local(history, one))
+      list.push_back(where + "what reads at LOCAL_MAJORITY must see: no note says that each region has two replicas");
     // If every key has an order, no read is stale.
     if (one.staleness.unjudged > 0 && !one.findings.empty())
       list.push_back(
@@ -176,6 +222,21 @@ FaultRecord promise_record(const Evidence& evidence, const RowFacts& facts, cons
   return {.at = evidence.timeline.end,
           .name = std::string(promise_names.at(static_cast<std::size_t>(ordered))),
           .keyspace = evidence.keyspace};
+}
+
+std::vector<FaultRecord> visibility_records(const Evidence& evidence, const RowFacts& facts) {
+  std::vector<FaultRecord> notes = notes_of(regions_by_node(evidence.geography, evidence.operations));
+  const auto is_above_one = [&](const Operation& op) {
+    return op.keyspace == evidence.keyspace && !needs_one_copy(op, evidence);
+  };
+  if (const auto rules = overlap_rules(evidence, facts);
+      rules && std::ranges::any_of(evidence.operations, is_above_one))
+    std::ranges::move(notes_of(*rules), std::back_inserter(notes));
+  for (FaultRecord& note : notes) {
+    note.at = evidence.timeline.end;
+    note.keyspace = evidence.keyspace;
+  }
+  return notes;
 }
 
 }  // namespace rift::chaos::check

@@ -33,6 +33,7 @@ struct KeyspaceVerdict {
   StalenessReport staleness{};
   Sufficiency sufficiency{};
   std::uint64_t weak_reads = 0;  // at ONE; they were only checked for values from nowhere
+  VisibilityReport visibility{};
 };
 
 struct HistoryVerdict {
@@ -44,5 +45,7 @@ HistoryVerdict judge_history(const History& history, const BareOptions& options 
 // What a keyspace has promised in a run depends on its settings and on the faults. An experiment
 // adds this record to its history, so that judge_history() holds the keyspace to the same promise.
 FaultRecord promise_record(const Evidence& evidence, const RowFacts& facts, const Demands& asked);
+// It also adds these: the regions, and which levels of an ap keyspace had to overlap.
+std::vector<FaultRecord> visibility_records(const Evidence& evidence, const RowFacts& facts);
 
 }  // namespace rift::chaos::check

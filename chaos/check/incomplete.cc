@@ -9,11 +9,6 @@
 namespace rift::chaos::check {
 namespace {
 
-bool only_grows(const Operation* op) {
-  if (!is_write(*op) || op->outcome == Outcome::not_done) return true;
-  return op->kind == Kind::add || (op->kind == Kind::increment && op->amount >= 0);
-}
-
 // The acknowledged writes of one set or counter, in the order of their answers.
 class Growth {
  public:
@@ -44,6 +39,11 @@ class Growth {
 
 }  // namespace
 
+bool only_grows(const Operation* op) {
+  if (!is_write(*op) || op->outcome == Outcome::not_done) return true;
+  return op->kind == Kind::add || (op->kind == Kind::increment && op->amount >= 0);
+}
+
 StalenessReport find_incomplete_reads(std::span<const Operation> operations, std::string_view keyspace) {
   StalenessReport report;
   for (const auto& [key, ops] : by_key(operations, keyspace)) {
@@ -55,10 +55,12 @@ StalenessReport find_incomplete_reads(std::span<const Operation> operations, std
       const Operation* missed = growth.first_missing(read->value ? read->value->view() : "");
       if (missed == nullptr || missed->complete >= read->invoke) continue;
       report.indexes.push_back(read->index);
+      report.all.push_back({.read = read->index, .newer = missed->index, .age = read->invoke - missed->complete});
       report.worst = std::max(report.worst, read->invoke - missed->complete);
     }
   }
   std::ranges::sort(report.indexes);
+  std::ranges::sort(report.all, {}, &StaleRead::read);
   report.stale = report.indexes.size();
   return report;
 }

@@ -7,6 +7,9 @@
 
 namespace rift::chaos::check {
 
+// Whether the operation takes nothing away from its set or counter.
+bool only_grows(const Operation* op);
+
 // Names no offenders and no phantoms. Leaves out keys from which anything was taken away.
 StalenessReport find_incomplete_reads(std::span<const Operation> operations, std::string_view keyspace);
 

@@ -8,7 +8,7 @@ namespace {
 
 // Whether the only copy of the write may have been on a disk that was replaced.
 bool may_have_died_with_disk(const Operation& op, const Evidence& evidence, const RowFacts& facts) {
-  return needs_one_copy(op, evidence) && facts.disk_replaced_by && op.invoke <= *facts.disk_replaced_by;
+  return may_have_one_copy(op, evidence, facts) && facts.disk_replaced_by && op.invoke <= *facts.disk_replaced_by;
 }
 
 // Counts the vanished writes whose level and durability had promised that they stay.
@@ -103,6 +103,8 @@ void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidenc
   judgement.violation(demands.zombies, measured.zombies.lost.size(), "deleted keys that reappeared");
   if (!evidence.merge.empty()) judge_counters(judgement, measured.counters, evidence, facts, demands);
   judgement.violation(demands.stale, measured.staleness.stale, "stale reads");
+  judgement.fail_if(!run.visibility.missed.empty(), "reads that missed a write which they had to see: {} ({})",
+                    run.visibility.missed.size(), run.visibility.reason);
   if (demands.stale_age_min) {
     judgement.add(Verdict::not_shown, measured.staleness.worst < *demands.stale_age_min,
                   "the worst read was stale by {}, but the experiment expects at least {}",

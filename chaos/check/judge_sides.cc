@@ -39,7 +39,14 @@ bool was_hindered(const Operation& op, const Evidence& evidence, const RowFacts&
     });
   };
   const bool is_majority = evidence.timeline.side_of(op.node) == Side::majority;
-  return meets(facts.jams) || (is_majority && !needs_one_copy(op, evidence) && meets(facts.without_quorum));
+  const bool needs_quorum = is_bounded_read(op) || (!needs_one_copy(op, evidence) && !is_local(op, evidence));
+  return meets(facts.jams) || (is_majority && needs_quorum && meets(facts.without_quorum));
+}
+
+// A replica that is cut off may answer alone until the bound of the read has passed.
+bool is_within_its_bound(const Operation& op, const Timeline& timeline) {
+  const Duration allowed = op.max_staleness + AvailabilityOptions{}.last_words;
+  return is_bounded_read(op) && !timeline.is_apart(op.node, op.invoke - allowed, op.invoke);
 }
 
 bool has_owner_on(const Operation& op, Side side, const Timeline& timeline, const RowFacts& facts) {
@@ -71,8 +78,8 @@ void judge_side(Judgement& judgement, Row& run, const Evidence& evidence, Side s
     judgement.need(demanded.reads != Service::none && demanded.writes != Service::none,
                    "the experiment expects refusals on the {} side, but the faults created no such side",
                    to_string(side));
-    const auto is_too_short = [](const FaultSpan& fault) {
-      return !fault.minority.empty() && fault.end - fault.begin <= AvailabilityOptions{}.grace;
+    const auto is_too_short = [&](const FaultSpan& fault) {
+      return !fault.minority.empty() && fault.end - fault.begin <= timeline.grace();
     };
     const bool must_serve = demanded.reads == Service::high || demanded.writes == Service::high;
     judgement.need(side != Side::minority || !must_serve || std::ranges::none_of(evidence.faults, is_too_short),
@@ -91,7 +98,7 @@ void judge_side(Judgement& judgement, Row& run, const Evidence& evidence, Side s
     const auto is_judged = [&](const Operation& op) {
       if (is_write(op) != writes) return false;
       if (demands.owned_keys_only && !has_owner_on(op, side, timeline, facts)) return false;
-      // Nothing excuses an answer of a side that must refuse, so all its operations count.
+      if (service == Service::none) return !is_within_its_bound(op, timeline);
       return service != Service::high ||
              (had_its_time(op, timeline, facts.timeout) && !was_hindered(op, evidence, facts));
     };

@@ -62,8 +62,16 @@ class Judgement {
   std::size_t missed_ = 0;  // demands on the service
 };
 
-// Whether the operation needs only one copy: by its own level, or else by that of the keyspace.
+// Its own level, or else that of the keyspace.
+Level level_of(const Operation& op, const Evidence& evidence);
+// Whether the operation needs only replicas in its own region.
+bool is_local(const Operation& op, const Evidence& evidence);
 bool needs_one_copy(const Operation& op, const Evidence& evidence);
+// Whether an acknowledged write may be on a single disk.
+bool may_have_one_copy(const Operation& op, const Evidence& evidence, const RowFacts& facts);
+// Returns nothing unless the keyspace is ap, and its levels had to overlap in this run.
+std::optional<OverlapRules> overlap_rules(const Evidence& evidence, const RowFacts& facts);
+VisibilityReport check_visibility(const Evidence& evidence, const RowFacts& facts, const Demands& demands);
 // Turns each Violation::promised into forbidden or ignored.
 Demands demands_in_force(Demands demands, const Evidence& evidence, const RowFacts& facts);
 // Reads at level one may be stale. All other operations must still have one order.
@@ -71,6 +79,8 @@ void judge_without_weak_reads(Judgement& judgement, const Evidence& evidence, co
 
 // Takes the measures of the row that measure() does not have.
 void measure_row(Row& run, const Evidence& evidence, const Demands& demands);
+// Reads come before writes. Each level lists the regions in their order, and then all clients.
+std::vector<RegionFigures> measure_regions(const Evidence& evidence, const Measured& measured);
 // The longest time within this period in which no request was open.
 Duration longest_idle(const Evidence& evidence, Time from, Time to);
 // After the heal, all nodes as one side.

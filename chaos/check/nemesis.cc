@@ -2,12 +2,15 @@
 
 #include <algorithm>
 
+#include "chaos/check/overlap_notes.h"
+
 namespace rift::chaos::check {
 namespace {
 
 // Experiments and the SDKs also use the nemesis for what is no fault.
 bool is_note(const FaultRecord& record) {
-  return !record.keyspace.empty() || record.name.starts_with("boot ") || record.name.starts_with("cluster ");
+  return !record.keyspace.empty() || record.name.starts_with("boot ") || record.name.starts_with("cluster ") ||
+         record.name.starts_with(region_note);
 }
 
 // A nemesis that kills nodes starts them again. Otherwise "start" begins a fault.

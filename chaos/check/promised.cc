@@ -2,6 +2,7 @@
 // and on the faults.
 #include <algorithm>
 
+#include "base/node_list.h"
 #include "chaos/check/judgement.h"
 
 namespace rift::chaos::check {
@@ -20,13 +21,55 @@ void settle(Violation& rule, bool is_promised) {
   if (rule == Violation::promised) rule = is_promised ? Violation::forbidden : Violation::ignored;
 }
 
+// Replicas spread evenly over the regions, as far as these have nodes.
+Level promise_of_local(const Evidence& evidence, const RowFacts& facts) {
+  const auto& regions = evidence.geography.regions;
+  if (regions.empty()) return Level::majority;
+  const auto keeps_two = [&](const fault::Region& region) {
+    return std::ranges::count_if(region.nodes, [&](NodeId node) { return !holds(facts.removed, node); }) >= 2;
+  };
+  const bool has_two_each = evidence.owners >= 2 * regions.size() && std::ranges::all_of(regions, keeps_two);
+  return has_two_each ? Level::local_majority : Level::one;
+}
+
 }  // namespace
+
+Level level_of(const Operation& op, const Evidence& evidence) {
+  if (op.level != Level::unspecified) return op.level;
+  const Level usual = is_write(op) ? evidence.write_level : evidence.read_level;
+  return usual == Level::unspecified ? Level::majority : usual;
+}
+
+bool is_local(const Operation& op, const Evidence& evidence) {
+  return level_of(op, evidence) == Level::local_majority && !evidence.geography.empty();
+}
 
 bool needs_one_copy(const Operation& op, const Evidence& evidence) {
   if (evidence.mode == Mode::cp && is_write(op)) return false;  // it goes through the log
-  const Level usual = is_write(op) ? evidence.write_level : evidence.read_level;
-  const Level level = op.level == Level::unspecified ? usual : op.level;
+  const Level level = level_of(op, evidence);
   return level == Level::one || level == Level::any;
+}
+
+bool may_have_one_copy(const Operation& op, const Evidence& evidence, const RowFacts& facts) {
+  return needs_one_copy(op, evidence) || (is_local(op, evidence) && promise_of_local(evidence, facts) == Level::one);
+}
+
+std::optional<OverlapRules> overlap_rules(const Evidence& evidence, const RowFacts& facts) {
+  if (evidence.mode != Mode::ap || !evidence.quorums_overlap || evidence.grace || facts.may_have_forgotten)
+    return std::nullopt;
+  return OverlapRules{.read_level = evidence.read_level,
+                      .write_level = evidence.write_level,
+                      .merges = !evidence.merge.empty(),
+                      .are_replicas_fixed = !facts.have_replicas_changed,
+                      .local_counts_as = promise_of_local(evidence, facts),
+                      .regions = regions_by_node(evidence.geography, evidence.operations)};
+}
+
+VisibilityReport check_visibility(const Evidence& evidence, const RowFacts& facts, const Demands& demands) {
+  if (!demands.raft_assumptions_hold) return {};
+  if (evidence.mode == Mode::cp) return check_bounded_reads(evidence.operations, evidence.keyspace);
+  const auto rules = overlap_rules(evidence, facts);
+  return rules ? check_overlaps(evidence.operations, evidence.keyspace, *rules) : VisibilityReport();
 }
 
 Demands demands_in_force(Demands demands, const Evidence& evidence, const RowFacts& facts) {

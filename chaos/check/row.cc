@@ -120,6 +120,8 @@ void choose_witness(Row& row) {
     show({*m.foreign.front().refused}, "this write was reported as not done, but its value is in the final state");
   } else if (!m.vanished.lost.empty()) {
     show(m.vanished.lost, "these acknowledged writes are missing, although no newer write replaced them");
+  } else if (!row.visibility.missed.empty()) {
+    show(row.visibility.witness, row.visibility.reason);
   } else if (!m.zombies.lost.empty()) {
     show(m.zombies.lost, "these deletes were acknowledged, but their keys reappeared");
   } else if (m.linearizability.answer == Linearizable::no) {
@@ -187,6 +189,7 @@ Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& asked)
   run.caught_up_after = facts.caught_up_after;
   run.measured = measure(evidence);
   measure_row(run, evidence, demands);
+  run.visibility = check_visibility(evidence, facts, demands);
   const SideAvailability healed = measure_healed(evidence, facts);
   run.healed = healed.all;
   run.measured.sufficiency = find_sufficiency(

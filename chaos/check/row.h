@@ -6,6 +6,7 @@
 #include "chaos/check/regions.h"
 #include "chaos/check/sessions.h"
 #include "chaos/check/verdict.h"
+#include "chaos/check/visibility.h"
 
 namespace rift::chaos::check {
 
@@ -114,9 +115,10 @@ struct RowFacts {
   std::map<std::string, std::vector<NodeId>, std::less<>> homes{};
   // Violated rules of the protocol: two leaders in a term (cp), a silently lost write (ap).
   std::vector<std::string> broken{};
-  Time healthy_until{};              // no fault explains a loss before this time
-  std::string bypass{};              // why link faults may have missed traffic, if so
-  std::vector<std::string> notes{};  // for the reader; they change no verdict
+  Time healthy_until{};                // no fault explains a loss before this time
+  std::string bypass{};                // why link faults may have missed traffic, if so
+  std::vector<std::string> notes{};    // for the reader; they change no verdict
+  bool have_replicas_changed = false;  // a replica may have moved, or lost data
 };
 
 // The verdict on one keyspace, with its reasons: a row of the report.
@@ -149,6 +151,7 @@ struct Row {
   std::vector<std::uint64_t> reads_back;  // cp: see find_reads_that_go_back()
   SessionReport sessions;                 // ap
   LostReport sequentially_lost;           // ap
+  VisibilityReport visibility;
   std::optional<double> p99_factor;
   std::optional<Duration> slowest_refusal;  // on sides that must serve nothing
   // With owned_keys_only: the share of attempts at keys with an owner on the client's side, for the

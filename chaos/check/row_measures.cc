@@ -18,7 +18,7 @@ std::optional<Duration> slowest_refusal(const Evidence& evidence, const Demands&
   };
   std::optional<Duration> slowest;
   for (const Operation& op : evidence.operations) {
-    const bool is_due = timeline.is_apart(op.node, op.scheduled - AvailabilityOptions{}.grace, op.scheduled);
+    const bool is_due = timeline.is_apart(op.node, op.scheduled - timeline.grace(), op.scheduled);
     if (op.keyspace != evidence.keyspace || !is_due || !is_refused(op)) continue;
     slowest = std::max(slowest.value_or(Duration::zero()), op.complete - op.invoke);
   }
@@ -62,6 +62,7 @@ SideAvailability availability_of_all(const Evidence& evidence, Time from, Time t
   Timeline timeline;
   timeline.cut = from;
   timeline.heal = to;
+  timeline.round_trip = evidence.timeline.round_trip;
   return availability_of(evidence.operations, evidence.keyspace, Side::none, timeline, {.counts = std::move(counts)});
 }
 
@@ -75,6 +76,7 @@ void measure_row(Row& run, const Evidence& evidence, const Demands& demands) {
                                   {.faults = evidence.faults,
                                    .read_level = usual(evidence.read_level),
                                    .write_level = usual(evidence.write_level)});
+  run.regions = measure_regions(evidence, run.measured);
   run.write_p50 = write_p50(evidence);
   run.gap = availability_of_all(evidence, evidence.timeline.cut, evidence.timeline.heal).longest_gap;
   if (demands.p99_factor_max) run.p99_factor = p99_factor(evidence);

@@ -33,22 +33,24 @@ std::vector<Operation> as_register(std::span<const Operation* const> operations)
 }  // namespace
 
 StalenessReport find_stale_values(std::span<const Operation> operations, std::string_view keyspace, NewerBy newer_by) {
-  StalenessReport all = find_stale_reads(operations, keyspace, newer_by);
+  StalenessReport report = find_stale_reads(operations, keyspace, newer_by);
   for (const OfKey& key : by_key(operations, keyspace)) {
     if (!is_written_back(key.operations)) continue;
     const StalenessReport one = find_stale_reads(as_register(key.operations), keyspace, newer_by);
     // A program may order the elements in its own way. objects.h judges where they came from.
     if (!one.phantoms.empty()) continue;
-    all.reads += one.reads;
-    all.stale += one.stale;
-    all.worst = std::max(all.worst, one.worst);
-    all.indexes.insert(all.indexes.end(), one.indexes.begin(), one.indexes.end());
-    all.offenders.insert(all.offenders.end(), one.offenders.begin(), one.offenders.end());
+    report.reads += one.reads;
+    report.stale += one.stale;
+    report.worst = std::max(report.worst, one.worst);
+    report.indexes.insert(report.indexes.end(), one.indexes.begin(), one.indexes.end());
+    report.all.insert(report.all.end(), one.all.begin(), one.all.end());
+    report.offenders.insert(report.offenders.end(), one.offenders.begin(), one.offenders.end());
   }
-  std::ranges::sort(all.indexes);
-  std::ranges::stable_sort(all.offenders, std::greater<>(), &StaleRead::age);
-  if (all.offenders.size() > offenders_max) all.offenders.resize(offenders_max);
-  return all;
+  std::ranges::sort(report.indexes);
+  std::ranges::sort(report.all, {}, &StaleRead::read);
+  std::ranges::stable_sort(report.offenders, std::greater<>(), &StaleRead::age);
+  if (report.offenders.size() > offenders_max) report.offenders.resize(offenders_max);
+  return report;
 }
 
 }  // namespace rift::chaos::check

@@ -137,6 +137,8 @@ StalenessReport find_stale_reads(std::span<const Operation> operations, std::str
   StalenessReport report;
   for (const auto& [key, ops] : by_key(operations, keyspace, Model::reg)) KeyReads(ops, newer_by, report).judge();
   std::sort(report.indexes.begin(), report.indexes.end());
+  report.all = report.offenders;
+  std::ranges::sort(report.all, {}, &StaleRead::read);
   std::stable_sort(report.offenders.begin(), report.offenders.end(),
                    [](const StaleRead& a, const StaleRead& b) { return a.age > b.age; });
   if (!report.offenders.empty()) report.worst = report.offenders.front().age;

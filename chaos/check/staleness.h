@@ -29,6 +29,7 @@ struct StalenessReport {
   Duration worst{};
   std::vector<StaleRead> offenders;    // ordered by age, the oldest first, at most offenders_max
   std::vector<std::uint64_t> indexes;  // all stale reads, ascending
+  std::vector<StaleRead> all;          // in the same order
   // Reads of values that nobody wrote, whose write was reported as not done, or whose write had not
   // begun.
   std::vector<std::uint64_t> phantoms;

@@ -12,6 +12,10 @@
 
 namespace rift::chaos::check {
 
+// The time after the cut and after each other change in which a missing answer does not count. It
+// covers a failover, 1 s and six round trips, and one split vote, 1 s and four more.
+constexpr Duration grace_after(Duration round_trip) { return std::chrono::milliseconds(2500) + 10 * round_trip; }
+
 struct NodeSpan {
   NodeId node{};
   Time from{};
@@ -23,14 +27,16 @@ struct Timeline {
   Time cut{};   // the time at which the last link had been cut
   Time heal{};  // when the first link was restored
   Time end{};   // when the load had stopped
-  // Other disturbances, such as kills and pauses. A grace period follows each (availability.h).
+  // Other disturbances, such as kills and pauses. A grace period follows each.
   std::vector<Time> changes{};
   std::vector<NodeId> majority{};
   std::vector<NodeId> minority{};
   // When each node of the minority was set apart. With several faults, that is not all the time
   // from `cut` to `heal`. Empty: it is.
   std::vector<NodeSpan> apart{};
+  Duration round_trip{};  // the longest between two regions
 
+  Duration grace() const { return grace_after(round_trip); }
   Side side_of(NodeId node) const {
     if (std::find(majority.begin(), majority.end(), node) != majority.end()) return Side::majority;
     return std::find(minority.begin(), minority.end(), node) != minority.end() ? Side::minority : Side::none;

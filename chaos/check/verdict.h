@@ -75,6 +75,8 @@ struct Evidence {
   // long by this much.
   Duration stall{};
   fault::Geography geography;
+  bool quorums_overlap = false;  // ap: only owners count towards a level
+  bool has_levels = true;        // false: another store, which ignores the levels of the operations
 };
 
 struct Measured {

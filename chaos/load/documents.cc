@@ -90,7 +90,6 @@ Action draw_element(const Clients& clients, Client& client, Time scheduled, bool
                                       : fmt::format("{}.{}.{}", good, client.id, client.sequence);
   action.record.kind = is_list ? history::Kind::append : history::Kind::add;
   action.record.value = element;
-  action.record.level = clients.level;
   if (clients.merge == topology::Merge::set) {
     action.request = request_of(clients, Verb::add, key);
     action.request.operands.ensure().elements = {Bytes(element)};
@@ -116,7 +115,6 @@ Action draw_shopper(const Clients& clients, Client& client) {
   cart.is_settled = false;
   action.record.kind = history::Kind::add;
   action.record.value = addition.element;
-  action.record.level = clients.level;
   // The writes of a cp keyspace must be linearizable even if its other reads are at level one.
   if (clients.mode == Mode::cp) action.request.level = Level::majority;
   action.next = [&cart, number = cart.number, addition = std::move(addition)](const Response& response,

@@ -29,6 +29,33 @@ constexpr Entry entries[] = {
     {Workload::shopper, "shopper", "each client fills its own carts through random nodes, with plain reads and writes"},
 };
 
+Action draw_action(Workload workload, const Clients& clients, Client& client, Time scheduled, bool is_still) {
+  switch (workload) {
+    case Workload::reg:
+    case Workload::cas:
+      return draw_register(clients, client, scheduled, is_still);
+    case Workload::cart:
+      return draw_element(clients, client, scheduled, false);
+    case Workload::append:
+      return draw_element(clients, client, scheduled, true);
+    case Workload::counter:
+      return draw_counter(clients, client);
+    case Workload::stock:
+      return draw_stock(clients, client, scheduled);
+    case Workload::wallet:
+      return draw_wallet(clients, client);
+    case Workload::lock:
+      return draw_lock(clients, client);
+    case Workload::session:
+      return draw_session(clients, client);
+    case Workload::deletion:
+      return draw_deletion(clients, client);
+    case Workload::shopper:
+      return draw_shopper(clients, client);
+  }
+  return {};
+}
+
 }  // namespace
 
 std::string_view to_string(Workload workload) {
@@ -80,7 +107,8 @@ Action single(const Clients& clients, const Client& client, caller::Operation re
                                       .key = request.key,
                                       .value = request.value,
                                       .condition = request.condition,
-                                      .operands = request.operands});
+                                      .operands = request.operands,
+                                      .max_staleness = request.max_staleness});
   action.record.client = client.id;
   action.record.sequence = client.sequence;
   action.record.node = client.node;
@@ -90,30 +118,16 @@ Action single(const Clients& clients, const Client& client, caller::Operation re
 
 Action next_action(Workload workload, const Clients& clients, Client& client, Time scheduled, bool is_still) {
   ++client.sequence;
-  switch (workload) {
-    case Workload::reg:
-    case Workload::cas:
-      return draw_register(clients, client, scheduled, is_still);
-    case Workload::cart:
-      return draw_element(clients, client, scheduled, false);
-    case Workload::append:
-      return draw_element(clients, client, scheduled, true);
-    case Workload::counter:
-      return draw_counter(clients, client);
-    case Workload::stock:
-      return draw_stock(clients, client, scheduled);
-    case Workload::wallet:
-      return draw_wallet(clients, client);
-    case Workload::lock:
-      return draw_lock(clients, client);
-    case Workload::session:
-      return draw_session(clients, client);
-    case Workload::deletion:
-      return draw_deletion(clients, client);
-    case Workload::shopper:
-      return draw_shopper(clients, client);
+  Action action = draw_action(workload, clients, client, scheduled, is_still);
+  if (history::is_write(action.record)) action.record.level = clients.level;
+  // A read that prepares a write keeps its level.
+  const bool is_plain_read = action.record.kind == history::Kind::read && action.request.verb == Verb::get;
+  if (is_plain_read && clients.max_staleness > Duration::zero() && clients.mode == Mode::cp && !clients.speak_redis) {
+    action.record.max_staleness = action.request.max_staleness = clients.max_staleness;
+    action.record.level = Level::one;
+    action.request.level = Level::unspecified;
   }
-  return {};
+  return action;
 }
 
 // Registers are called k0, k1, ...

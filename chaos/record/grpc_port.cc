@@ -46,7 +46,8 @@ class CallRecord {
                                 .key = request->key,
                                 .value = request->value,
                                 .condition = request->condition,
-                                .operands = request->operands};
+                                .operands = request->operands,
+                                .max_staleness = request->max_staleness};
     if (may_repeat) operation.request_id = "any";  // makes the diary look out for duplicates
     done = diary_.follow(writer_, operation, [](const Answer&) {});
     return true;

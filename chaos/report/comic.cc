@@ -28,8 +28,8 @@ std::string name_beside(std::string_view element, const Loss& loss) {
 class Artist {
  public:
   Artist(std::span<const check::Row> rows, std::span<const experiment::InjectedFault> injected,
-         const check::History& history)
-      : rows_(rows), injected_(injected), operations_(history.operations) {}
+         const check::History& history, const fault::Geography& geography)
+      : rows_(rows), injected_(injected), geography_(geography), operations_(history.operations) {}
 
   Comic draw(std::size_t row, const Loss& loss) const {
     const bool is_item = loss.excerpt.empty();
@@ -206,24 +206,26 @@ class Artist {
     }
     if (found == nullptr) return;
     Panel panel{.picture = Picture::fault, .at = found->begin, .groups = groups_of(*found)};
-    panel.text = fmt::format("At {}: {}.", moment(found->begin), tell(*found));
+    panel.text = fmt::format("At {}: {}.", moment(found->begin), tell(*found, geography_));
     if (is_cut(*found) && panel.groups.size() == 2 && !is_one_way(*found))
-      panel.text = fmt::format("Starting at {}, {} cannot reach {}.", moment(found->begin), listed(panel.groups[0]),
-                               listed(panel.groups[1]));
+      panel.text = fmt::format("Starting at {}, {} cannot reach {}.", moment(found->begin),
+                               people(panel.groups[0], geography_), people(panel.groups[1], geography_));
     panels.push_back(std::move(panel));
   }
 
   std::span<const check::Row> rows_;
   std::span<const experiment::InjectedFault> injected_;
+  const fault::Geography& geography_;
   const std::vector<check::Operation>& operations_;
 };
 
 }  // namespace
 
 std::vector<Comic> draw_comics(std::span<const check::Row> rows, std::span<const Costs> costs,
-                               std::span<const experiment::InjectedFault> injected, const check::History& history) {
+                               std::span<const experiment::InjectedFault> injected, const check::History& history,
+                               const fault::Geography& geography) {
   std::vector<Comic> comics;
-  const Artist artist(rows, injected, history);
+  const Artist artist(rows, injected, history, geography);
   const auto draw_first = [&](auto pick) {
     for (std::size_t row = 0; row < costs.size(); ++row) {
       const auto* subject = pick(costs[row]);

@@ -32,6 +32,7 @@ struct Comic {
 
 // `costs` has one entry for each row.
 std::vector<Comic> draw_comics(std::span<const check::Row> rows, std::span<const Costs> costs,
-                               std::span<const experiment::InjectedFault> injected, const check::History& history);
+                               std::span<const experiment::InjectedFault> injected, const check::History& history,
+                               const fault::Geography& geography = {});
 
 }  // namespace rift::chaos::report

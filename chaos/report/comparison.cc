@@ -16,6 +16,7 @@
 #include "chaos/report/html_parts.h"
 #include "chaos/report/latency_table.h"
 #include "chaos/report/leadership.h"
+#include "chaos/report/region_table.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::report {
@@ -51,11 +52,14 @@ Cells compared_heads() {
   return heads;
 }
 
-std::string comparison_note() {
+// A store that did not run has the default.
+Duration grace_of(const Story& story) { return story.timeline.grace(); }
+
+std::string comparison_note(const Story& story) {
   return fmt::format(
       "Write outage: the longest time in which the majority side served no write. Minority reads and writes: the share "
       "served. {} {} {}",
-      figures_note, lower_bound_note, overwritten_note);
+      figures_note(story), lower_bound_note, overwritten_note);
 }
 
 std::string level_of(const check::Row& row) {
@@ -137,7 +141,7 @@ std::string run_text(const Story& story, const TableOptions& options) {
   }
   text += application_text(story, options);
   const std::string latencies = latency_table(story);
-  return latencies.empty() ? text : text + '\n' + latencies;
+  return (latencies.empty() ? text : text + '\n' + latencies) + region_table(story);
 }
 
 std::string compared_rows_html(const Story& story) {
@@ -259,7 +263,8 @@ std::string comparison_html(std::span<const Story> stories) {
       "Comparison", stories.front(),
       fmt::format("<h1>One experiment on {}</h1><p class='more on-narrow'>Scroll the table sideways.</p><section "
                   "class='card compare'>{}<p class='more'>{}</p></section>{}{}{}",
-                  escaped(listed(stores), 2000), table_html("Comparison", compared_heads(), rows), comparison_note(),
+                  escaped(listed(stores), 2000), table_html("Comparison", compared_heads(), rows),
+                  comparison_note(*std::ranges::max_element(stories, {}, grace_of)),
                   section_html("Conditions", "<div class='promises'>" +
                                                  table_html("Conditions", condition_heads(), conditions) + "</div>"),
                   section_html("Leaders, service and lost writes", picture_html("Timelines", comparison_svg(stories))),
@@ -279,7 +284,8 @@ std::string comparison_markdown(std::span<const Story> stories) {
   }
   for (const std::string& network : tell_networks(stories)) networks += markdown_text(network) + "\n\n";
   return fmt::format("{}\n{}\n\n{}\n{}{}{}\n```sh\n{}\n```\n", markdown_table(compared_heads(), rows),
-                     comparison_note(), markdown_table(condition_heads(), conditions), networks, settings, applications,
+                     comparison_note(*std::ranges::max_element(stories, {}, grace_of)),
+                     markdown_table(condition_heads(), conditions), networks, settings, applications,
                      fmt::join(commands, "\n"));
 }
 

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/node_list.h"
 #include "base/text.h"
 #include "chaos/report/words.h"
 
@@ -17,13 +18,8 @@ constexpr std::size_t faults_told_max = 3;
 constexpr Duration instant_max = std::chrono::milliseconds(50);
 
 using experiment::InjectedFault;
+using fault::Geography;
 
-// "n1 and n2". In a cut, NodeId() stands for the clients.
-std::string people(const fault::Nodes& nodes) {
-  std::vector<std::string> names;
-  for (const NodeId node : nodes) names.push_back(node == NodeId() ? "the clients" : to_string(node));
-  return listed(names);
-}
 std::string_view was(const fault::Nodes& nodes) { return nodes.size() > 1 ? "were" : "was"; }
 
 fault::Nodes without_clients(fault::Nodes nodes) {
@@ -38,6 +34,20 @@ std::string sizes_of(const fault::Cut& cut) {
   return fmt::format("{}", fmt::join(sizes, "|"));
 }
 
+// "18 links between us and eu".
+std::string links_named(const fault::Links& links, const Geography& geography) {
+  std::vector<std::string> regions;
+  for (const fault::Region& region : geography.regions) {
+    const auto touches = [&](const fault::Link& link) {
+      const auto& [from, to] = link;
+      return holds(region.nodes, from) || holds(region.nodes, to);
+    };
+    if (std::ranges::any_of(links, touches)) regions.push_back(printable(region.name));
+  }
+  if (regions.empty()) return fault::describe(links);
+  return fmt::format("{} {} {}", fault::describe(links), regions.size() == 1 ? "in" : "between", listed(regions));
+}
+
 // How one fault is told, and what its kind is called where faults are only counted.
 struct Words {
   std::string sentence;
@@ -45,70 +55,84 @@ struct Words {
   std::string_view more;
 };
 
-Words words_of(const fault::Cut& cut) {
+Words words_of(const fault::Cut& cut, const Geography& geography) {
   const auto words = [](std::string sentence) { return Words{std::move(sentence), "cut", "cuts"}; };
   const auto& groups = cut.groups;
   if (cut.is_one_way && groups.size() == 2)
-    return words(fmt::format("messages from {} did not reach {}", people(groups[0]), people(groups[1])));
+    return words(
+        fmt::format("messages from {} did not reach {}", people(groups[0], geography), people(groups[1], geography)));
   for (std::size_t i = 0; i < groups.size() && groups.size() == 2; ++i) {
-    if (groups[i] == fault::Nodes{NodeId()}) return words("the clients could not reach " + people(groups[1 - i]));
+    if (groups[i] == fault::Nodes{NodeId()})
+      return words("the clients could not reach " + people(groups[1 - i], geography));
+  }
+  std::vector<std::string> sides;
+  for (const fault::Nodes& group : groups) sides.push_back(regions_named(without_clients(group), geography));
+  if (sides.size() >= 2 && std::ranges::count(sides, "") == 0) {
+    if (sides.size() > 2) return words(fmt::format("the network was split into {}", fmt::join(sides, " | ")));
+    if (groups[0].size() > groups[1].size()) std::swap(sides[0], sides[1]);
+    return words(fmt::format("the network cut {} off from {}", sides[0], sides[1]));
   }
   return words("the network was split " + sizes_of(cut));
 }
-Words words_of(const fault::Delay& f) {
+Words words_of(const fault::Delay& f, const Geography& geography) {
   const bool has_jitter = f.jitter != Duration::zero();
-  return {fmt::format("messages on {} were delayed by {:.0f} ms{}", fault::describe(f.links), to_milliseconds(f.delay),
+  return {fmt::format("messages on {} were delayed by {:.0f} ms{}", links_named(f.links, geography),
+                      to_milliseconds(f.delay),
                       has_jitter ? fmt::format(" with {:.0f} ms of jitter", to_milliseconds(f.jitter)) : ""),
           "slow link", "slow links"};
 }
-Words words_of(const fault::Loss& f) {
-  return {fmt::format("the network dropped {:g} % of the packets on {}", f.share * 100, fault::describe(f.links)),
-          "lossy link", "lossy links"};
+Words words_of(const fault::Loss& f, const Geography& geography) {
+  return {
+      fmt::format("the network dropped {:g} % of the packets on {}", f.share * 100, links_named(f.links, geography)),
+      "lossy link", "lossy links"};
 }
-Words words_of(const fault::Limit& f) {
+Words words_of(const fault::Limit& f, const Geography& geography) {
   const double kilobits = static_cast<double>(f.bytes_per_second) / 125;
-  return {fmt::format("the bandwidth of {} was limited to {:g} kbit/s", fault::describe(f.links), kilobits),
+  return {fmt::format("the bandwidth of {} was limited to {:g} kbit/s", links_named(f.links, geography), kilobits),
           "bandwidth limit", "bandwidth limits"};
 }
-Words words_of(const fault::Garble& f) {
+Words words_of(const fault::Garble& f, const Geography&) {
   return {fmt::format("the network delivered {:g} % of the messages twice and {:g} % out of order", f.repeat * 100,
                       f.reorder * 100),
           "period of duplicated or reordered messages", "periods of duplicated or reordered messages"};
 }
-Words words_of(const fault::Reset& f) {
-  return {fmt::format("the connections of {} were reset", fault::describe(f.links)), "connection reset",
+Words words_of(const fault::Reset& f, const Geography& geography) {
+  return {fmt::format("the connections of {} were reset", links_named(f.links, geography)), "connection reset",
           "connection resets"};
 }
-Words words_of(const fault::Kill& f) {
-  return {fmt::format("{} {} killed", people(f.nodes), was(f.nodes)), "kill", "kills"};
+Words words_of(const fault::Kill& f, const Geography& geography) {
+  return {fmt::format("{} {} killed", people(f.nodes, geography), was(f.nodes)), "kill", "kills"};
 }
-Words words_of(const fault::PowerLoss& f) { return {people(f.nodes) + " lost power", "power loss", "power losses"}; }
-Words words_of(const fault::Pause& f) {
-  return {fmt::format("{} {} paused", people(f.nodes), was(f.nodes)), "pause", "pauses"};
+Words words_of(const fault::PowerLoss& f, const Geography& geography) {
+  return {people(f.nodes, geography) + " lost power", "power loss", "power losses"};
 }
-Words words_of(const fault::Restart& f) {
-  return {fmt::format("{} {} restarted", people(f.nodes), was(f.nodes)), "restart", "restarts"};
+Words words_of(const fault::Pause& f, const Geography& geography) {
+  return {fmt::format("{} {} paused", people(f.nodes, geography), was(f.nodes)), "pause", "pauses"};
 }
-Words words_of(const fault::StepClock& f) {
-  return {fmt::format("the clock{} of {} {} {:g} s {}", f.nodes.size() > 1 ? "s" : "", people(f.nodes), was(f.nodes),
-                      std::abs(to_seconds(f.by)), f.by.count() < 0 ? "behind" : "ahead"),
+Words words_of(const fault::Restart& f, const Geography& geography) {
+  return {fmt::format("{} {} restarted", people(f.nodes, geography), was(f.nodes)), "restart", "restarts"};
+}
+Words words_of(const fault::StepClock& f, const Geography& geography) {
+  return {fmt::format("the clock{} of {} {} {:g} s {}", f.nodes.size() > 1 ? "s" : "", people(f.nodes, geography),
+                      was(f.nodes), std::abs(to_seconds(f.by)), f.by.count() < 0 ? "behind" : "ahead"),
           "clock jump", "clock jumps"};
 }
-Words words_of(const fault::Disk& f) {
+Words words_of(const fault::Disk& f, const Geography& geography) {
   const bool is_state = f.trouble == fault::DiskTrouble::full || f.trouble == fault::DiskTrouble::slow;
-  return {fmt::format("the disk of {} {} {}", people(f.nodes), is_state ? "was" : "had a", to_string(f.trouble)),
-          "disk fault", "disk faults"};
+  return {
+      fmt::format("the disk of {} {} {}", people(f.nodes, geography), is_state ? "was" : "had a", to_string(f.trouble)),
+      "disk fault", "disk faults"};
 }
-Words words_of(const fault::ChangeMembers& f) {
+Words words_of(const fault::ChangeMembers& f, const Geography& geography) {
   if (f.move == fault::MemberMove::add) return {"a new node joined the cluster", "new node", "new nodes"};
   if (f.move == fault::MemberMove::remove)
-    return {to_string(f.node) + " left the cluster", "removed node", "removed nodes"};
-  return {to_string(f.node) + " got a new, empty disk", "replaced disk", "replaced disks"};
+    return {people({f.node}, geography) + " left the cluster", "removed node", "removed nodes"};
+  return {people({f.node}, geography) + " got a new, empty disk", "replaced disk", "replaced disks"};
 }
 
 // The fault was injected.
-Words words_of(const InjectedFault& injected) {
-  return std::visit([](const auto& kind) { return words_of(kind); }, *injected.fault);
+Words words_of(const InjectedFault& injected, const Geography& geography) {
+  return std::visit([&](const auto& kind) { return words_of(kind, geography); }, *injected.fault);
 }
 
 Time end_of(const InjectedFault& injected, Time end_of_run) {
@@ -124,11 +148,11 @@ struct Told {
   std::size_t times = 1;
 };
 
-std::vector<Told> merge(std::span<const InjectedFault> injected, Time end_of_run) {
+std::vector<Told> merge(std::span<const InjectedFault> injected, Time end_of_run, const Geography& geography) {
   std::vector<Told> told;
   for (const InjectedFault& one : injected) {
     if (!was_injected(one)) continue;
-    std::string text = tell(one);
+    std::string text = tell(one, geography);
     if (!told.empty() && told.back().text == text) {
       ++told.back().times;
       told.back().to = end_of(one, end_of_run);
@@ -145,7 +169,7 @@ std::string count_kinds(std::span<const InjectedFault> injected, Time end_of_run
   Time from = Time::max(), to{};
   for (const InjectedFault& one : injected) {
     if (!was_injected(one)) continue;
-    const Words words = words_of(one);
+    const Words words = words_of(one, {});
     ++counts[{words.one, words.more}];
     from = std::min(from, one.begin), to = std::max(to, end_of(one, end_of_run));
   }
@@ -155,6 +179,29 @@ std::string count_kinds(std::span<const InjectedFault> injected, Time end_of_run
 }
 
 }  // namespace
+
+std::string regions_named(const fault::Nodes& nodes, const Geography& geography) {
+  std::vector<std::string> names;
+  std::size_t covered = 0;
+  for (const fault::Region& region : geography.regions) {
+    if (!std::ranges::all_of(region.nodes, [&](NodeId node) { return holds(nodes, node); })) continue;
+    names.push_back(printable(region.name));
+    covered += region.nodes.size();
+  }
+  return covered == nodes.size() && covered > 0 ? listed(names) : "";
+}
+
+std::string people(const fault::Nodes& nodes, const Geography& geography) {
+  const std::string regions = regions_named(nodes, geography);
+  if (nodes.size() > 1 && !regions.empty()) return "the nodes in " + regions;
+  std::vector<std::string> names;
+  for (const NodeId node : nodes) {
+    names.push_back(node == NodeId() ? "the clients" : to_string(node));
+    if (const std::string& region = geography.region_of(node); !region.empty())
+      names.back() += " (" + printable(region) + ')';
+  }
+  return listed(names);
+}
 
 bool is_cut(const InjectedFault& injected) { return injected.as<fault::Cut>() != nullptr; }
 
@@ -171,8 +218,8 @@ std::vector<fault::Nodes> groups_of(const InjectedFault& injected) {
   return groups;
 }
 
-std::string tell(const InjectedFault& injected) {
-  return was_injected(injected) ? words_of(injected).sentence : printable(injected.text);
+std::string tell(const InjectedFault& injected, const Geography& geography) {
+  return was_injected(injected) ? words_of(injected, geography).sentence : printable(injected.text);
 }
 
 std::uint64_t dropped_packets(std::span<const check::LinkProof> links) {
@@ -202,8 +249,8 @@ std::string length_of(const InjectedFault& injected, Time end_of_run) {
   return length < instant_max ? "" : "for " + in_seconds(length);
 }
 
-std::string tell_all(std::span<const InjectedFault> injected, Time end_of_run) {
-  const std::vector<Told> told = merge(injected, end_of_run);
+std::string tell_all(std::span<const InjectedFault> injected, Time end_of_run, const Geography& geography) {
+  const std::vector<Told> told = merge(injected, end_of_run, geography);
   if (told.size() > faults_told_max) return count_kinds(injected, end_of_run);
   std::string text;
   for (std::size_t i = 0; i < told.size(); ++i) {

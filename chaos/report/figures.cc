@@ -152,6 +152,21 @@ class Figures {
 
 }  // namespace
 
+std::string served_note(const Story& story) {
+  return fmt::format(
+      "A share leaves out the first {} after each change; the counts do not. A failed condition is not done, but "
+      "served.",
+      in_seconds(story.timeline.grace()));
+}
+
+std::string figures_note(const Story& story) {
+  return fmt::format(
+      "EXPECTED: anomalies that the settings allow. Served: the share of requests that were sent and served during the "
+      "faults, excluding the first {} after each change. A failed condition is not done, but served. A dash: not "
+      "measured.",
+      in_seconds(story.timeline.grace()));
+}
+
 std::vector<Figure> figures_of(const Story& story) { return Figures(story).collect(); }
 
 std::string order_figure(const Measured& m) {

@@ -9,14 +9,8 @@
 
 namespace rift::chaos::report {
 
-// The text "2.5 s" repeats the default of check::AvailabilityOptions::grace.
-constexpr std::string_view served_note =
-    "A share leaves out the first 2.5 s after each change; the counts do not. A failed condition is not done, but "
-    "served.";
-constexpr std::string_view figures_note =
-    "EXPECTED: anomalies that the settings allow. Served: the share of requests that were sent and served during the "
-    "faults, excluding the first 2.5 s after each change. A failed condition is not done, but served. A dash: not "
-    "measured.";
+std::string served_note(const Story& story);
+std::string figures_note(const Story& story);
 constexpr std::string_view lower_bound_note =
     "Losses that are derived from the final state are a lower bound, because a later write can hide one.";
 constexpr std::string_view overwritten_note =

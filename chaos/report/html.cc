@@ -10,6 +10,7 @@
 #include "chaos/report/html_parts.h"
 #include "chaos/report/latency_table.h"
 #include "chaos/report/leadership.h"
+#include "chaos/report/region_table.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::report {
@@ -131,7 +132,8 @@ std::string strips(const Story& story) {
   add("no", "refused or no response");
   add("lane", "no requests");
   if (std::ranges::any_of(story.injected, was_injected))
-    keys += "<span>%: served during the faults, without the first 2.5 s after each change</span>";
+    keys += "<span>%: served during the faults, without the first " + in_seconds(story.timeline.grace()) +
+            " after each change</span>";
   if (std::ranges::any_of(story.paces, [](const Pace& pace) { return pace.find(check::Side::none) != nullptr; }))
     keys += "<span>any: roaming clients, which choose their nodes themselves</span>";
   return fmt::format(
@@ -172,8 +174,8 @@ std::string overview_html(const Story& story) {
   const std::string cards = sentences(story) + conditions_html(story) + store_html(story);
   if (!has_nodes(story)) return cards + leadership_html(story);
   const std::string view = cards + "<div class='view'>" + topology(story);
-  if (story.strips.empty()) return view + leadership_html(story) + "</div>";
-  return view + strips(story) + "</div>" + leadership_html(story);
+  if (story.strips.empty()) return view + leadership_html(story) + "</div>" + regions_html(story);
+  return view + strips(story) + "</div>" + regions_html(story) + leadership_html(story);
 }
 
 std::string appendix_html(const Story& story) {

@@ -95,7 +95,7 @@ std::string verdicts_html(const Story& story) {
   }
   return folded_html(
       "Verdicts and measurements",
-      fmt::format("{}<p class='more'>{} {}</p>{}", table_html("Verdicts", heads, rows), figures_note,
+      fmt::format("{}<p class='more'>{} {}</p>{}", table_html("Verdicts", heads, rows), figures_note(story),
                   story.is_of_other_store() ? fmt::format("{} {}", lower_bound_note, overwritten_note) : "", notes));
 }
 

@@ -18,7 +18,7 @@ std::string faults_html(const Story& story) {
   for (std::size_t i = 0; i < std::min(story.injected.size(), rows_max); ++i) {
     const experiment::InjectedFault& one = story.injected[i];
     const std::string length = length_of(one, story.timeline.end);
-    rows += was_injected(one) ? row_html({moment(one.begin), escaped(capitalized(tell(one))),
+    rows += was_injected(one) ? row_html({moment(one.begin), escaped(capitalized(tell(one, story.geography))),
                                           length.empty() ? "instant" : length, escaped(proof_of(one))})
                               : row_html({moment(one.begin), fmt::format("<code>{}</code>", escaped(one.text)),
                                           "SKIPPED", escaped(one.skipped)});

@@ -69,6 +69,7 @@ details:not(.card)>.wide{max-height:420px;overflow:auto;margin-top:6px}
 .comic p{margin:4px 0 0;font-size:15px;line-height:1.4}
 .comic p::before{counter-increment:panel;content:counter(panel) ". ";font-weight:650}
 .charts{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,320px),1fr));gap:18px 22px;margin-bottom:18px}
+.regions{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(480px,100%),1fr));gap:18px 36px;margin-top:20px}
 figure{margin:0;min-width:0}figcaption{font-weight:600;font-size:14.5px;overflow-wrap:anywhere}
 figure>svg{display:block;width:100%;height:auto}
 pre{background:var(--lane);border-radius:6px;padding:10px 14px;overflow:auto;max-height:520px;margin:6px 0 0}

@@ -34,12 +34,6 @@ struct LatencyBlock {
   std::vector<LatencyLine> lines;
 };
 
-std::string level_name(const check::Row& row, Level level) {
-  std::string name(row.store.empty() ? to_string(level) : "");
-  for (char& letter : name) letter = static_cast<char>(letter - 'a' + 'A');
-  return name;
-}
-
 std::vector<LatencyBlock> latency_blocks(const Story& story) {
   std::vector<LatencyBlock> blocks;
   for (const check::Row& row : story.results.rows) {
@@ -51,7 +45,7 @@ std::vector<LatencyBlock> latency_blocks(const Story& story) {
         blocks[i].lines.push_back(
             {.keyspace = printable(row.keyspace, 64),
              .side = to_string(one.side),
-             .level = level_name(row, one.level),
+             .level = row.store.empty() ? level_label(one.level) : "",
              .cells = fault ? std::vector{one.before.reads, one.during.reads, one.before.writes, one.during.writes}
                             : std::vector{one.before.reads, one.before.writes}});
       }
@@ -59,12 +53,6 @@ std::vector<LatencyBlock> latency_blocks(const Story& story) {
   }
   std::erase_if(blocks, [](const LatencyBlock& block) { return block.lines.empty(); });
   return blocks;
-}
-
-// Rounds up, so that no latency shows as 0.
-std::string in_milliseconds(Duration latency) {
-  const std::int64_t tenths = (latency.count() + 99'999) / 100'000;
-  return tenths < 100 ? fmt::format("{}.{}", tenths / 10, tenths % 10) : std::to_string((tenths + 9) / 10);
 }
 
 std::string latency_figure(const check::Latency& latency) {
@@ -85,7 +73,8 @@ std::string block_text(const LatencyBlock& block) {
     // The terminal has no room for counts, and a few lucky requests must not look like service.
     for (const check::Latency& one : line.cells)
       cells.push_back(one.served > 0 && one.served * few_one_in < one.requests ? "few" : latency_figure(one));
-    const std::string rest = fmt::format(", {}{}{}", line.side, line.level.empty() ? "" : ", ", line.level);
+    const std::string level = line.level.substr(0, line.level.find('_'));  // LOCAL, EACH
+    const std::string rest = fmt::format(", {}{}{}", line.side, level.empty() ? "" : ", ", level);
     // A long name must not push out the side and the level.
     const std::string name = on_one_line(fitted(line.keyspace, latency_label_width - 2 - rest.size()));
     text += latency_line(fmt::format("  {}{}", name, rest), cells);
@@ -111,6 +100,17 @@ std::string block_html(const Story& story, const LatencyBlock& block) {
 }
 
 }  // namespace
+
+std::string in_milliseconds(Duration latency) {
+  const std::int64_t tenths = (latency.count() + 99'999) / 100'000;
+  return tenths < 100 ? fmt::format("{}.{}", tenths / 10, tenths % 10) : std::to_string((tenths + 9) / 10);
+}
+
+std::string level_label(Level level) {
+  std::string name(to_string(level));
+  for (char& letter : name) letter = letter == '_' ? letter : static_cast<char>(letter - 'a' + 'A');
+  return name;
+}
 
 std::string latency_table(const Story& story) {
   const std::vector<LatencyBlock> blocks = latency_blocks(story);

@@ -39,7 +39,7 @@ Duration step_of(Duration length) {
   return step;
 }
 
-void count_fate(Fates& fates, const check::Operation& op, Time heal) {
+void count_fate(Fates& fates, const check::Operation& op, Time heal, Duration flight_max = {}) {
   const bool is_late = op.complete >= heal;
   if (check::is_write(op)) {
     ++fates.writes.attempts;
@@ -48,7 +48,7 @@ void count_fate(Fates& fates, const check::Operation& op, Time heal) {
   if (check::is_answered(op)) {
     ++fates.answered;
     fates.late += is_late ? 1 : 0;
-    fates.held += is_late && op.complete - op.scheduled > check::wait_min ? 1 : 0;
+    fates.held += is_late && op.complete - op.scheduled > flight_max ? 1 : 0;
   } else {
     ++(op.outcome == Outcome::not_done ? fates.refused : fates.silent);
   }
@@ -94,7 +94,8 @@ Pace measure_pace(std::span<const check::Operation> operations, std::string_view
       PaceStep& step = pace.sides[i].steps[at];
       ++step.attempts;
       step.stale += std::binary_search(stale_reads.begin(), stale_reads.end(), op.index) ? 1 : 0;
-      if (timeline.is_cut_at(op.scheduled)) count_fate(pace.sides[i].during, op, timeline.heal);
+      if (timeline.is_cut_at(op.scheduled))
+        count_fate(pace.sides[i].during, op, timeline.heal, check::flight_max(timeline));
       if (!check::is_answered(op)) continue;
       ++step.answered;
       latencies[i][at].add(op.complete - op.invoke);

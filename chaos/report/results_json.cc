@@ -168,15 +168,16 @@ void put_coverage(Json& row, const check::Coverage& coverage) {
   for (const auto& [name, count] : coverage.unchecked) row["not_checked"][name] = number(count);
 }
 
+std::string microseconds(Duration took) {
+  return std::to_string(std::max<std::int64_t>(std::chrono::ceil<std::chrono::microseconds>(took).count(), 0));
+}
+
 Json latency_json(const check::Latency& latency) {
-  const auto microseconds = [&latency](Duration took) {
-    const auto count = std::max<std::int64_t>(std::chrono::ceil<std::chrono::microseconds>(took).count(), 0);
-    return latency.served == 0 ? Json() : Json(std::to_string(count));
-  };
+  const auto if_served = [&latency](Duration took) { return latency.served == 0 ? Json() : Json(microseconds(took)); };
   return {{"requests", number(latency.requests)},
           {"served", number(latency.served)},
-          {"p50_us", microseconds(latency.p50)},
-          {"p99_us", microseconds(latency.p99)}};
+          {"p50_us", if_served(latency.p50)},
+          {"p99_us", if_served(latency.p99)}};
 }
 
 Json latencies_json(const check::Row& row) {
@@ -196,6 +197,40 @@ Json latencies_json(const check::Row& row) {
     }
   }
   return out;
+}
+
+Json region_json(const check::Row& row, const check::RegionFigures& one) {
+  Json out = {{"region", one.region.empty() ? Json() : Json(one.region)},
+              {"operation", one.is_write ? "write" : "read"},
+              {"level", row.store.empty() ? std::string(to_string(one.level)) : row.keyspace}};
+  if (one.max_staleness > Duration()) out["max_staleness_ms"] = milliseconds(one.max_staleness);
+  out.update(latency_json({.requests = one.attempts,
+                           .served = one.served,
+                           .p50 = one.median.value_or(Duration()),
+                           .p99 = one.p99.value_or(Duration())}));
+  out["requests_in_fault"] = number(one.attempts_in_fault);
+  out["served_in_fault"] = number(one.served_in_fault);
+  if (one.is_write) {
+    out["lost"] = one.lost ? Json(number(*one.lost)) : Json();
+  } else {
+    out["stale"] = row.measured.staleness.reads == 0 ? Json() : Json(number(one.stale));
+    out["worst_staleness_ms"] = milliseconds(one.stale_age_max);
+  }
+  return out;
+}
+
+void put_geography(Json& run, const Story& story) {
+  const fault::Geography& geography = story.geography;
+  for (const fault::Region& region : geography.regions) {
+    Json nodes = Json::array(), round_trips = Json::object();
+    for (const NodeId node : region.nodes) nodes.push_back(to_string(node));
+    for (const fault::Region& other : geography.regions) {
+      if (other.name != region.name)
+        round_trips[other.name] = microseconds(geography.round_trip(region.name, other.name));
+    }
+    run["regions"].push_back({{"name", region.name}, {"nodes", nodes}, {"round_trip_us", round_trips}});
+  }
+  if (!geography.empty()) run["grace_ms"] = milliseconds(story.timeline.grace());
 }
 
 std::string_view mode_json(const check::Row& row) {
@@ -235,6 +270,8 @@ Json row_json(const check::Row& row) {
   if (m.waits.count > 0) out["longest_wait_ms"] = milliseconds(m.waits.longest);
   out["stale_reads"] = m.staleness.reads == 0 ? Json() : Json(number(m.staleness.stale));
   out["worst_staleness_ms"] = milliseconds(m.staleness.worst);
+  if (const check::VisibilityReport& seen = row.visibility; seen.judged > 0)
+    out["visibility"] = {{"judged", number(seen.judged)}, {"missed", number(seen.missed.size())}};
   out["phantom_reads"] = number(m.staleness.phantoms.size());
   out["lost_writes"] = m.has_final_state && m.coverage.checked > 0 ? Json(number(m.lost.lost.size())) : Json();
   out["foreign_values"] = m.has_final_state ? Json(number(m.foreign.size())) : Json();
@@ -298,6 +335,7 @@ void put_run(Json& run, const Story& story) {
                           {"command", application->command},
                           {"output", application->output}};
   }
+  put_geography(run, story);
   if (story.name.empty()) return;
   run["faults"] = Json::array();
   for (const experiment::InjectedFault& injected : story.injected) run["faults"].push_back(fault_json(injected));
@@ -311,6 +349,9 @@ void append_rows(Json& rows, const Story& story) {
     rows.push_back(row_json(results.rows[i]));
     if (!results.subject.variant.empty()) rows.back()["variant"] = results.subject.variant;
     if (i < story.costs.size()) put_costs(rows.back(), story.costs[i]);
+    if (story.geography.empty()) continue;
+    for (const check::RegionFigures& one : results.rows[i].regions)
+      rows.back()["by_region"].push_back(region_json(results.rows[i], one));
   }
 }
 

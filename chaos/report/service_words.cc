@@ -17,9 +17,10 @@ constexpr std::size_t nodes_named_max = 4;
 // Writes are named apart if the share that was served differs by this much from that of all.
 constexpr double write_share_apart = 0.2;
 
-// "the 3-node side" of a split, else the nodes by name.
+// Whole regions by name, else "the 3-node side" of a split, else the nodes by name.
 std::string nodes_named(const Story& story, check::Side side) {
   const auto& nodes = side == check::Side::majority ? story.timeline.majority : story.timeline.minority;
+  if (!regions_named(nodes, story.geography).empty()) return people(nodes, story.geography);
   if (story.was_split()) return fmt::format("the {}-node side", nodes.size());
   return nodes.size() <= nodes_named_max ? listed(nodes) : fmt::format("{} nodes", nodes.size());
 }

@@ -56,6 +56,7 @@ Story make_story(const experiment::Experiment& experiment, const experiment::Out
   story.name = experiment.name;
   story.title = experiment.title;
   story.source = experiment.source;
+  story.geography = experiment.geography;
   story.results = outcome.results;
   story.timeline = outcome.timeline;
   story.leaders = outcome.leaders;
@@ -75,7 +76,7 @@ Story make_story(const experiment::Experiment& experiment, const experiment::Out
     story.paces.push_back(measure_pace(operations, row.keyspace, own, stale));
     story.promises.push_back(judge_promises(row, story.costs.back(), experiment));
   }
-  story.comics = draw_comics(story.results.rows, story.costs, story.injected, outcome.history);
+  story.comics = draw_comics(story.results.rows, story.costs, story.injected, outcome.history, story.geography);
   return story;
 }
 

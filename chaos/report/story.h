@@ -40,6 +40,7 @@ struct Story {
   std::vector<experiment::Moment> moments;          // thinned out: the most hints in each time step
   std::vector<experiment::LeaderClaim> claims;
   std::string why_inconclusive;  // as in check::Evidence
+  fault::Geography geography;
 
   // False if no fault left a part of the nodes without service, or the run broke off before that.
   bool has_sides() const { return !timeline.majority.empty() && !timeline.minority.empty(); }

@@ -166,6 +166,12 @@ std::string tell_answers(const Story& story, const check::Row& row, Detail detai
   std::vector<std::string> parts{m.coverage.checked == 0 ? "nothing was checked"
                                  : row.mode == Mode::cp  ? wrong_answers(row, story.costs_of(row), detail)
                                                          : tell_ap(story, row, detail)};
+  if (const std::size_t missed = row.visibility.missed.size(); missed > 0) {
+    parts.push_back(counted(missed, "read", "reads") +
+                    (row.mode == Mode::cp ? " exceeded max_staleness" : " missed a write at an overlapping level"));
+  } else if (row.mode == Mode::cp && row.visibility.judged > 0) {
+    parts.emplace_back("no read exceeded its max_staleness");
+  }
   if (m.jobs.acknowledged > 0) {
     if (m.jobs.pending > 0) parts.push_back(counted(m.jobs.pending, "job", "jobs") + " had not run by the end");
     if (m.jobs.pending == 0 || !m.jobs.lost.empty()) parts.push_back(tell_jobs(m.jobs.lost, "got lost"));
@@ -206,6 +212,8 @@ std::string tell_leader(const Story& story, const experiment::InjectedFault& fau
   const std::size_t hit = fault.minority.size();
   const std::string_view leader = story.is_of_other_store() ? "the leader" : "the CP leader";
   if (!is_cut(fault) || is_one_way(fault)) return fmt::format("; {} was {}", to_string(last->node), leader);
+  if (!story.geography.empty())
+    return fmt::format(", with {} in {}", leader, printable(story.geography.region_of(last->node)));
   return hit == 1 ? fmt::format(", with {} isolated", leader)
                   : fmt::format(", with {} on the {}-node side", leader, hit);
 }
@@ -229,7 +237,8 @@ std::string tell_opening(const Story& story) {
     return fmt::format("The cluster ran for {} without faults.{}",
                        in_seconds(story.timeline.end - story.timeline.start), left_out);
   const std::string leader = done.size() == 1 ? tell_leader(story, *done.front()) : "";
-  return fmt::format("{}{}.{}", capitalized(tell_all(story.injected, story.timeline.end)), leader, left_out);
+  return fmt::format("{}{}.{}", capitalized(tell_all(story.injected, story.timeline.end, story.geography)), leader,
+                     left_out);
 }
 
 }  // namespace

@@ -96,9 +96,9 @@ FaultLanes draw_faults(const Story& story, const TimeAxis& axis, double right_en
     if (lane == free_from.end() && has_room) lane = free_from.insert(free_from.end(), 0);
     if (!has_room) lane = std::prev(free_from.end());
     const double y = 1 + lane_height * static_cast<double>(lane - free_from.begin());
-    drawn.svg +=
-        bar(from, to, y,
-            fmt::format("{}, {} {}", tell(injected), moment(injected.begin), length_of(injected, story.timeline.end)));
+    drawn.svg += bar(from, to, y,
+                     fmt::format("{}, {} {}", tell(injected, story.geography), moment(injected.begin),
+                                 length_of(injected, story.timeline.end)));
     // Without a free lane the bar has no name; the table of faults has it.
     if (has_room) drawn.svg += text(name_at, y, name);
     *lane = std::max({*lane, to, has_room ? name_at + name_width : 0.0});

@@ -112,7 +112,7 @@ class Strips {
     if (!spans.empty())
       text += fmt::format("<text x='{:.1f}' y='{:.1f}' class='head'>{}</text>",
                           strips_left + axis_.width + strips_right / 2, std::max(from, 10.0),
-                          "after 2.5 s");  // check::AvailabilityOptions::grace
+                          "after " + in_seconds(story_.timeline.grace()));
     return text;
   }
 

@@ -9,6 +9,7 @@
 #include "chaos/report/figures.h"
 #include "chaos/report/latency_table.h"
 #include "chaos/report/leadership.h"
+#include "chaos/report/region_table.h"
 #include "chaos/report/story.h"
 #include "chaos/report/words.h"
 
@@ -72,8 +73,9 @@ std::vector<std::string> tell_proofs(const Story& story) {
       told.push_back(fmt::format("The report has {} more.", story.injected.size() - told_max));
       break;
     }
-    told.push_back(was_injected(one) ? fmt::format("At {}, {}: {}.", moment(one.begin), tell(one), proof_of(one))
-                                     : fmt::format("Skipped {}: {}.", tell(one), printable(one.skipped)));
+    told.push_back(was_injected(one)
+                       ? fmt::format("At {}, {}: {}.", moment(one.begin), tell(one, story.geography), proof_of(one))
+                       : fmt::format("Skipped {}: {}.", tell(one), printable(one.skipped)));
   }
   return told;
 }
@@ -102,8 +104,9 @@ std::string rows_text(const Story& story, const TableOptions& options) {
     return m.majority.outcomes.total() + m.minority.outcomes.total() + m.roaming.outcomes.total() > 0;
   };
   if (std::ranges::any_of(story.injected, was_injected) && std::ranges::any_of(story.results.rows, has_shares))
-    text += wrapped(served_note, table_width, 0) + '\n';
+    text += wrapped(served_note(story), table_width, 0) + '\n';
   if (const std::string latencies = latency_table(story); !latencies.empty()) text += '\n' + latencies;
+  text += region_table(story);
   const auto has_reasons = [](const check::Row& row) { return !row.reasons.empty(); };
   if (std::ranges::any_of(story.results.rows, has_reasons)) text += '\n';
   for (const check::Row& row : story.results.rows) {

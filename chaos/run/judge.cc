@@ -1,5 +1,6 @@
 #include "chaos/run/judge.h"
 
+#include <algorithm>
 #include <set>
 
 #include <fmt/format.h>
@@ -10,6 +11,7 @@
 #include "chaos/check/lost.h"
 #include "chaos/check/sessions.h"
 #include "chaos/check/staleness.h"
+#include "chaos/check/visibility.h"
 #include "chaos/check/zone.h"
 #include "chaos/run/losses.h"
 #include "chaos/run/versions.h"
@@ -118,6 +120,31 @@ std::vector<Answered> only(const std::vector<Answered>& answers, const std::stri
   return result;
 }
 
+void judge_phantoms(const std::string& keyspace, const check::History& history, std::vector<std::string>& failures) {
+  const auto phantoms = check::find_stale_reads(history.operations, keyspace).phantoms;
+  if (phantoms.empty()) return;
+  failures.push_back(fmt::format("{}: operation {} returned a value that no client wrote", keyspace, phantoms.front()));
+}
+
+void judge_visibility(const std::string& keyspace, const check::VisibilityReport& report,
+                      std::vector<std::string>& failures) {
+  if (report.missed.empty()) return;
+  failures.push_back(fmt::format("{}: {} (operations {} and {}; {} such reads)", keyspace, report.reason,
+                                 report.witness.front(), report.witness.back(), report.missed.size()));
+}
+
+// Replicas may have moved or lost their disks, so ONE promises nothing.
+check::OverlapRules overlap_rules_of(sim::Cluster& cluster, const std::string& keyspace, const check::History& history,
+                                     const ApOptions& options) {
+  const fault::Geography& geography = cluster.network().geography();
+  const auto map = cluster.keyspace(keyspace);
+  const Level local = options.has_two_replicas_per_region ? Level::local_majority : Level::one;
+  return {.read_level = map->read,
+          .write_level = map->write,
+          .local_counts_as = geography.empty() ? Level::majority : local,
+          .regions = check::regions_by_node(geography, history.operations)};
+}
+
 }  // namespace
 
 bool has_fallback(sim::Cluster& cluster, const std::string& keyspace) {
@@ -162,7 +189,12 @@ void judge_cp(sim::Cluster& cluster, const std::string& keyspace, const check::H
   // Ask only the owners. A node that was removed while it was unreachable may keep its old copy.
   const Final end = final_of(copies_of_cp_owners(cluster, keyspace), keyspace, history);
   judge_written(history, keyspace, end.values, failures);
-  const auto report = check::check_linearizable(history.operations, keyspace, end.values);
+  judge_visibility(keyspace, check::check_bounded_reads(history.operations, keyspace), failures);
+  std::vector<check::Operation> ordered;
+  std::ranges::copy_if(history.operations, std::back_inserter(ordered), [&](const check::Operation& op) {
+    return op.keyspace == keyspace && !check::is_bounded_read(op);
+  });
+  const auto report = check::check_linearizable(ordered, keyspace, end.values);
   if (report.answer != check::Linearizable::yes) {
     failures.push_back(fmt::format("{} is not linearizable{}: key {}: {}", keyspace,
                                    report.answer == check::Linearizable::no ? "" : " (the check was inconclusive)",
@@ -176,20 +208,23 @@ void judge_cp(sim::Cluster& cluster, const std::string& keyspace, const check::H
     failures.push_back(fmt::format("{}: {} acknowledged writes are lost, the first is operation {}", keyspace,
                                    lost.lost.size(), lost.lost.front()));
   }
-  const auto stale = check::find_stale_reads(history.operations, keyspace);
+  if (std::ranges::any_of(history.operations, check::is_bounded_read)) judge_phantoms(keyspace, history, failures);
+  const auto stale = check::find_stale_reads(ordered, keyspace);
   if (stale.stale > 0) failures.push_back(fmt::format("{}: {} stale reads", keyspace, stale.stale));
   judge_one_version_per_value(only(answers, keyspace), end.held, failures);
 }
 
 void judge_ap(sim::Cluster& cluster, const std::string& keyspace, const check::History& history, const SimStore& store,
-              std::vector<std::string>& failures) {
+              std::vector<std::string>& failures, const ApOptions& options) {
   const auto copies = copies_of(cluster, keyspace);
   const Final end = final_of(copies, keyspace, history);
   judge_written(history, keyspace, end.values, failures);
   auto mine = only(store.answers(), keyspace);
   const auto dead = find_died_with_disks(cluster, mine);
-  std::erase_if(mine,
-                [&](const Answered& answer) { return answer.is_write() && dead.contains(dot_of(answer.version)); });
+  std::erase_if(mine, [&](const Answered& answer) {
+    if (answer.level == Level::local_majority && options.has_two_replicas_per_region) return false;
+    return answer.is_write() && dead.contains(dot_of(answer.version));
+  });
   for (const Answered& write : mine) {
     if (!write.is_write()) continue;
     for (const NodeId owner : cluster.owners(keyspace, write.key)) {
@@ -202,16 +237,14 @@ void judge_ap(sim::Cluster& cluster, const std::string& keyspace, const check::H
       return;
     }
   }
-  const auto stale = check::find_stale_reads(history.operations, keyspace);
-  if (!stale.phantoms.empty()) {
-    failures.push_back(
-        fmt::format("{}: operation {} returned a value that no client wrote", keyspace, stale.phantoms.front()));
-  }
+  judge_phantoms(keyspace, history, failures);
   for (const SilentLoss& loss : find_silent_losses(cluster, keyspace, store)) failures.push_back(describe(loss));
   judge_ledgers(cluster, keyspace, failures);
   judge_one_version_per_value(mine, end.held, failures);
   judge_stamps(mine, failures);
   judge_quorums(mine, failures);
+  const check::OverlapRules rules = overlap_rules_of(cluster, keyspace, history, options);
+  judge_visibility(keyspace, check::check_overlaps(history.operations, keyspace, rules), failures);
 }
 
 void judge_steps(sim::Cluster& cluster, std::vector<std::string>& failures) {

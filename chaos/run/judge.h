@@ -2,7 +2,8 @@
 // `failures`; after the first, others may be left out. A cp keyspace must be linearizable, must
 // have lost no acknowledged write, and its replicas must be equal. In an ap keyspace every owner
 // must hold each acknowledged write or a newer version of its key, and no write may be lost
-// silently (losses.h). The versions of both must obey the rules in versions.h.
+// silently (losses.h). The versions of both must obey the rules in versions.h, and their reads
+// those in chaos/check/visibility.h. Reads with a maximum staleness need not be linearizable.
 #pragma once
 
 #include <string>
@@ -23,12 +24,17 @@ bool has_fallback(sim::Cluster& cluster, const std::string& keyspace);
 std::string find_disagreement(sim::Cluster& cluster, const std::string& keyspace);
 bool has_converged(sim::Cluster& cluster, const std::string& keyspace);
 
+struct ApOptions {
+  // Throughout the run. Otherwise LOCAL_MAJORITY promises only what ONE does.
+  bool has_two_replicas_per_region = false;
+};
+
 // Call these two when the owners have had time to agree: an owner that is still behind counts as a
 // violation. `answers` covers all keyspaces.
 void judge_cp(sim::Cluster& cluster, const std::string& keyspace, const check::History& history,
               const std::vector<Answered>& answers, std::vector<std::string>& failures);
 void judge_ap(sim::Cluster& cluster, const std::string& keyspace, const check::History& history, const SimStore& store,
-              std::vector<std::string>& failures);
+              std::vector<std::string>& failures, const ApOptions& options = {});
 // A round of a shard may step over a bounded number of erased rows only: the work of a round must
 // not grow with the history of the store.
 void judge_steps(sim::Cluster& cluster, std::vector<std::string>& failures);

@@ -90,8 +90,10 @@ causal::Dot dot_of(const Version& version) {
 
 Dots find_died_with_disks(sim::Cluster& cluster, const std::vector<Answered>& answers) {
   Dots dead;
+  const bool has_regions = !cluster.network().geography().empty();
   for (const Answered& answer : answers) {
-    const bool is_weak = answer.level == Level::one || answer.level == Level::any;
+    const bool is_weak = answer.level == Level::one || answer.level == Level::any ||
+                         (has_regions && answer.level == Level::local_majority);
     if (!answer.is_write() || !is_weak || answer.version.hlc == 0) continue;  // 0: cp
     const causal::Dot dot = dot_of(answer.version);
     const auto& nodes = cluster.nodes();

@@ -22,8 +22,8 @@ std::vector<ConcurrentLoss> ledger_of(sim::SimNode& node, const std::string& key
 // The dot (node, incarnation, sequence) identifies a write of an ap keyspace.
 causal::Dot dot_of(const Version& version);
 
-// Returns the writes that may be gone because a disk was replaced: they were acknowledged at ONE or
-// ANY, the replaced disk held them, and no remaining disk ever did.
+// Returns the writes that may be gone because a disk was replaced: they were acknowledged at ONE,
+// LOCAL_MAJORITY or ANY, the replaced disk held them, and no remaining disk ever did.
 std::set<causal::Dot> find_died_with_disks(sim::Cluster& cluster, const std::vector<Answered>& answers);
 
 struct SilentLoss {

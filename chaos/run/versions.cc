@@ -92,8 +92,7 @@ void judge_stamps(const std::vector<Answered>& answers, std::vector<std::string>
 void judge_quorums(const std::vector<Answered>& answers, std::vector<std::string>& failures) {
   std::map<std::pair<std::string, std::string>, std::vector<const Answered*>> by_key;
   for (const Answered& answer : answers) {
-    if (answer.level == Level::majority || answer.level == Level::all)
-      by_key[{answer.keyspace, answer.key}].push_back(&answer);
+    if (!is_weaker(answer.level, Level::majority)) by_key[{answer.keyspace, answer.key}].push_back(&answer);
   }
   for (const auto& [key, operations] : by_key) {
     Seen seen(operations);

@@ -22,8 +22,8 @@ void judge_one_version_per_value(const std::vector<Answered>& answers, const std
 // This function and the next one judge the answers of one ap keyspace. There, a deleted key has a
 // version too, that of the delete.
 void judge_stamps(const std::vector<Answered>& answers, std::vector<std::string>& failures);
-// For reads and writes of one key at MAJORITY or ALL: a read never returns an older version than
-// one that was answered before the read began.
+// For reads and writes of one key at MAJORITY, EACH_MAJORITY or ALL: a read never returns an older
+// version than one that was answered before the read began.
 void judge_quorums(const std::vector<Answered>& answers, std::vector<std::string>& failures);
 
 }  // namespace rift::chaos::run

@@ -39,7 +39,8 @@ Duration p99_latency(const Round& round, Time from, Time to) {
 chaos::check::SideAvailability served(const Round& round, Time from, Time to,
                                       std::function<bool(const Operation&)> counts = history::is_write) {
   return availability_of(round.outcome.history.operations, "bench", history::Side::none,
-                         chaos::check::Timeline{.cut = from, .heal = to}, {.grace = {}, .counts = std::move(counts)});
+                         chaos::check::Timeline{.cut = from, .heal = to},
+                         {.has_grace = false, .counts = std::move(counts)});
 }
 
 // As for the judge, missing responses prove nothing if the machine was too busy.

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "base/limits.h"
 #include "history/json.h"
 
 namespace rift::history {
@@ -20,7 +21,9 @@ std::string_view expected_of(std::string_view member) {
   if (member == "index") return ": expected an integer, without quotes";
   if (member == "process") return ": expected an integer without quotes, or \"nemesis\"";
   if (member == "type") return ": expected invoke, ok, fail or info";
-  if (member == "level") return ": expected one, majority, all or any";
+  if (member == "level") return ": expected one, local_majority, majority, each_majority, all or any";
+  if (member == "max_staleness_ms")
+    return ": expected an integer number of milliseconds, up to 24 hours, without quotes";
   return "; see docs/reference/history.md";
 }
 
@@ -71,9 +74,9 @@ class LineReader {
     if (key == "ks") return shared(op.keyspace);
     if (key == "node") return node(op.node);
     if (key == "side") return one_of(op.side, {Side::none, Side::majority, Side::minority});
-    if (key == "level")
-      return one_of(op.level, {Level::unspecified, Level::one, Level::majority, Level::all, Level::any});
-    if (key == "held") return one_of(op.held, {Level::one, Level::majority, Level::all, Level::any});
+    if (key == "level") return level(op.level);
+    if (key == "held") return level(op.held) && op.held != Level::unspecified;
+    if (key == "max_staleness_ms") return staleness(op.max_staleness);
     if (key == "sess") return prefixed('c', op.client);
     if (key == "seq") return natural(op.sequence);
     if (key == "scheduled") return instant(op.scheduled);
@@ -136,7 +139,7 @@ class LineReader {
     const auto found = json_.string_in(buffer_);
     return found && assign(out, parse_prefixed<std::uint64_t>(*found, prefix));
   }
-  // No verdict depends on the node, so other names than "n1" are left out.
+  // Other names than "n1" are left out: such a node is in no known region.
   bool node(NodeId& out) {
     if (!json_.peek('"')) return json_.skip_value();
     const auto found = json_.string_in(buffer_);
@@ -158,6 +161,17 @@ class LineReader {
       if (*found == to_string(candidate)) return out = candidate, true;
     }
     return false;
+  }
+  bool level(Level& out) {
+    const auto found = json_.string_in(buffer_);
+    return found && assign(out, *found == to_string(Level::unspecified) ? Level::unspecified : parse_level(*found));
+  }
+  bool staleness(Duration& out) {
+    constexpr Duration unit = std::chrono::milliseconds(1);
+    std::int64_t found = 0;
+    if (!integer(found) || found < 0 || found > limits::staleness_max / unit) return false;
+    out = found * unit;
+    return true;
   }
   bool type() {
     const auto found = json_.string_in(buffer_);

@@ -105,6 +105,8 @@ class HistoryReader::Impl {
   Result<void> find_time(Line& line) const {
     if (options_.is_in_order && (line.start || line.op.ttl != Duration::zero()))
       return refuse("\"start\" and \"ttl\" need real times; check this history without --in-order");
+    if (options_.is_in_order && line.op.max_staleness != Duration::zero())
+      return refuse("\"max_staleness_ms\" needs real times; check this history without --in-order");
     if (options_.is_in_order) line.time = Duration(std::chrono::seconds(number_)).count();
     if (line.time) return {};
     return refuse(fmt::format("\"time\" is missing: each line needs a monotonic timestamp in nanoseconds{}",
@@ -191,6 +193,7 @@ class HistoryReader::Impl {
     const bool needs_value = op.kind == Kind::write || op.kind == Kind::cas || op.kind == Kind::add ||
                              op.kind == Kind::append || op.kind == Kind::lock;
     if (needs_value && !op.value) return refuse("the write has no value");
+    if (op.kind == Kind::read && op.max_staleness != Duration::zero()) op.level = Level::one;
     op.invoke = Time(Duration(*line.time));
     op.outcome = Outcome::unknown;
     const auto [at, is_new] = open_.emplace(op.process, history_.operations.size());

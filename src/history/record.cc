@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "base/hash.h"
+#include "base/limits.h"
 #include "base/text.h"
 #include "base/utf8.h"
 
@@ -90,6 +91,10 @@ Operation record_of(const Asked& asked) {
   op.keyspace = asked.keyspace;
   op.key = asked.key.view();
   op.level = asked.level;
+  if (op.kind == Kind::read && asked.max_staleness > Duration::zero()) {
+    op.level = Level::one;
+    op.max_staleness = std::min(asked.max_staleness, limits::staleness_max);  // nodes refuse more
+  }
   if (asked.operands) op.ttl = asked.operands->ttl;
   if (op.kind == Kind::increment) op.amount = asked.operands ? asked.operands->delta : 0;
   if (op.kind == Kind::other) op.value = Text(name_of(asked.verb));

@@ -26,6 +26,7 @@ struct Asked {
   const Bytes& value;
   const Condition& condition;
   const Boxed<Operands>& operands;
+  Duration max_staleness{};
 };
 Operation record_of(const Asked& asked);
 

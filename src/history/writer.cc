@@ -75,6 +75,9 @@ void HistoryWriter::invoked(const Operation& op) {
   begin(json, op, true);
   json.key("side").string(to_string(op.side));
   json.key("level").string(to_string(op.level));
+  if (op.max_staleness != Duration::zero())
+    json.key("max_staleness_ms")
+        .number(std::int64_t{std::chrono::ceil<std::chrono::milliseconds>(op.max_staleness).count()});
   json.key("sess").string("c" + std::to_string(op.client));
   json.key("seq").number(op.sequence);
   json.key("scheduled").number(count(op.scheduled));

@@ -126,6 +126,11 @@ void print(const KeyspaceVerdict& one) {
   if (one.staleness.stale > 0)
     write_out("  {} stale reads; the worst was {:.3f} s behind\n", one.staleness.stale,
               to_seconds(one.staleness.worst));
+  if (const check::VisibilityReport& seen = one.visibility; seen.judged > 0) {
+    write_out("  {} reads had to see a write, by their {}; {} missed one\n", seen.judged,
+              one.mode == Mode::cp ? "maximum staleness" : "level", seen.missed.size());
+    if (!seen.missed.empty()) print_line(fmt::format("{} (operations {})", seen.reason, indexes(seen.witness)));
+  }
   if (!one.staleness.phantoms.empty())
     write_out(
         "  {} reads returned a value that no client had written: operation {}\n"
@@ -138,6 +143,13 @@ void print(const KeyspaceVerdict& one) {
                            finding.witness.empty() ? "" : " (operations " + indexes(finding.witness) + ")"));
   }
   if (one.findings.size() > findings_shown) write_out("  and {} more keys\n", one.findings.size() - findings_shown);
+}
+
+json json_of(const check::VisibilityReport& seen) {
+  json value = {{"judged", std::to_string(seen.judged)}, {"missed", std::to_string(seen.missed.size())}};
+  if (!seen.missed.empty()) value["reason"] = seen.reason;
+  for (const std::uint64_t index : seen.witness) value["witness"].push_back(std::to_string(index));
+  return value;
 }
 
 json json_of(const KeyspaceVerdict& one) {
@@ -156,15 +168,17 @@ json json_of(const KeyspaceVerdict& one) {
                         {"reason", finding.reason},
                         {"witness", std::move(witness)}});
   }
-  return {{"keyspace", one.keyspace},
-          {"mode", to_string(one.mode)},
-          {"verdict", check::to_string(one.verdict)},
-          {"models", std::move(models)},
-          {"stale", std::to_string(one.staleness.stale)},
-          {"phantoms", std::to_string(one.staleness.phantoms.size())},
-          {"findings", std::move(findings)},
-          {"missing", one.sufficiency.missing},
-          {"errors", one.sufficiency.errors}};
+  json value = {{"keyspace", one.keyspace},
+                {"mode", to_string(one.mode)},
+                {"verdict", check::to_string(one.verdict)},
+                {"models", std::move(models)},
+                {"stale", std::to_string(one.staleness.stale)},
+                {"phantoms", std::to_string(one.staleness.phantoms.size())},
+                {"findings", std::move(findings)},
+                {"missing", one.sufficiency.missing},
+                {"errors", one.sufficiency.errors}};
+  if (one.visibility.judged > 0) value["visibility"] = json_of(one.visibility);
+  return value;
 }
 
 Exit judge_all(const Context& context, const CheckOptions& options, const History& history) {

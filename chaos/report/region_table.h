@@ -1,0 +1,15 @@
+// The regions of a run, for the terminal and the page: the round trips between them, and what the
+// clients of each got at each level (chaos/check/regions.h).
+#pragma once
+
+#include <string>
+
+#include "chaos/report/story.h"
+
+namespace rift::chaos::report {
+
+// Both are empty if the run had no regions.
+std::string region_table(const Story& story);  // at most 78 columns wide; begins with an empty line
+std::string regions_html(const Story& story);
+
+}  // namespace rift::chaos::report
