@@ -7,6 +7,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "topology/regions.h"
+
 namespace rift::admin {
 namespace {
 
@@ -81,6 +83,7 @@ void time_reads(Client& client, const std::vector<Read>& reads) {
       continue;
     }
     read.probe->latencies.push_back(steady_clock::now() - begun);
+    read.probe->regions.insert(answer.receipt.region);
     if (answer.receipt.staleness_bound) read.probe->stale_bounds.push_back(*answer.receipt.staleness_bound);
   }
 }
@@ -124,11 +127,14 @@ std::string proved_staleness(const Advice& advice) {
                      advice.one.latencies.size());
 }
 
-std::string majority_staleness(const topology::Keyspace& keyspace) {
+std::string majority_staleness(const Advice& advice) {
+  const topology::Keyspace& keyspace = advice.keyspace;
   if (keyspace.mode == Mode::cp || keyspace.atomic) return "is never stale";
   if (keyspace.sloppy) return "may miss any write during a network partition (sloppy quorum)";
   if (keyspace.write == Level::one)
     return "may return stale data (by default, this keyspace acknowledges a write once a single replica has it)";
+  if (keyspace.write == Level::local_majority && !advice.regional.empty())
+    return "may return stale data (by default, this keyspace acknowledges a write within one region)";
   return "sees every write acknowledged at MAJORITY";
 }
 
@@ -138,7 +144,28 @@ std::string clause_of_one(const Advice& advice) {
   return clause("ONE", advice.one, staleness, advice.margins.one);
 }
 
+std::string regional_clauses(const Advice& advice) {
+  std::string text;
+  for (const Probe& probe : advice.regional) {
+    const bool is_local = probe.level == Level::local_majority;
+    const char* staleness = advice.keyspace.atomic ? "is no fresher"
+                            : is_local             ? "sees its own region's writes at LOCAL_MAJORITY"
+                                                   : "sees every region's writes at LOCAL_MAJORITY";
+    text += "; " + clause(is_local ? "LOCAL_MAJORITY" : "EACH_MAJORITY", probe, staleness, advice.margin_of(probe));
+  }
+  return text;
+}
+
 }  // namespace
+
+std::ptrdiff_t Advice::margin_of(const Probe& probe) const {
+  std::optional<std::ptrdiff_t> least;
+  for (const auto& [region, margin] : regional_margins) {
+    if (probe.level == Level::each_majority || probe.regions.contains(region))
+      least = std::min(least.value_or(margin), margin);
+  }
+  return least.value_or(-1);
+}
 
 std::optional<Duration> Probe::median() const {
   if (latencies.empty()) return std::nullopt;
@@ -154,7 +181,13 @@ Advice measure_advice(Client& client, const Survey& survey, const topology::Keys
                 .margins = margins_of(survey, keyspace),
                 .staleness = upkeep_of(survey, keyspace.name).staleness};
   if (keyspace.atomic) advice.margins.one = advice.margins.majority;
-  const auto probes = {&advice.one, &advice.majority, &advice.all};
+  for (const Level level : {Level::local_majority, Level::each_majority}) {
+    if (topology::has_regions(survey.catalog) && topology::check_regional_level(keyspace, level))
+      advice.regional.push_back({.level = level});
+  }
+  if (!advice.regional.empty()) advice.regional_margins = regional_margins_of(survey, keyspace);
+  std::vector<Probe*> probes = {&advice.one, &advice.majority, &advice.all};
+  for (Probe& probe : advice.regional) probes.push_back(&probe);
   std::vector<Read> reads;
   for (const std::string& key : probe_keys(keyspace)) {
     for (Probe* probe : probes) reads.push_back({.probe = probe, .operation = read_of(keyspace, key, probe->level)});
@@ -170,9 +203,9 @@ std::string sentence_of(const Advice& advice) {
   const std::string all_staleness = is_linearizable   ? "is no fresher"
                                     : keyspace.sloppy ? ""
                                                       : "sees writes acknowledged at ONE too";
-  return fmt::format("A read of {} at {}; {}; {}.", keyspace.name, clause_of_one(advice),
-                     clause("MAJORITY", advice.majority, majority_staleness(keyspace), advice.margins.majority),
-                     clause("ALL", advice.all, all_staleness, advice.margins.all));
+  return fmt::format("A read of {} at {}; {}; {}{}.", keyspace.name, clause_of_one(advice),
+                     clause("MAJORITY", advice.majority, majority_staleness(advice), advice.margins.majority),
+                     clause("ALL", advice.all, all_staleness, advice.margins.all), regional_clauses(advice));
 }
 
 }  // namespace rift::admin

@@ -1,8 +1,9 @@
-// Advice on the levels of a keyspace: what reads at ONE, MAJORITY and ALL cost and risk on this
+// Advice on the levels of a keyspace: what reads at each level cost and risk on this
 // cluster today. Any thread.
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,7 @@ struct Probe {
   std::size_t refused = 0;               // keys without a done answer
   std::vector<Duration> latencies{};     // of further reads of the other keys, in rising order
   std::vector<Duration> stale_bounds{};  // of those whose receipts prove one
+  std::set<std::string> regions{};       // that served them
 
   std::optional<Duration> median() const;
 };
@@ -30,6 +32,12 @@ struct Advice {
   Probe one, majority, all;
   health::Margins margins;
   Staleness staleness;  // ap
+  // For the regional levels that the keyspace offers, if the cluster has regions.
+  std::vector<Probe> regional{};
+  std::map<std::string, std::ptrdiff_t> regional_margins{};
+
+  // The margin of the weakest region that a probe of `regional` depends on.
+  std::ptrdiff_t margin_of(const Probe& probe) const;
 };
 
 // Measures with reads that find no value, so that nothing is written, not even by a read

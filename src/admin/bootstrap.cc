@@ -45,7 +45,8 @@ topology::Member member_of(const IdentityReply& node) {
   return {.node = node.identity.node,
           .client_address = node.client_address,
           .peer_address = node.peer_address,
-          .disk = node.identity.disk};
+          .disk = node.identity.disk,
+          .region = node.identity.region};
 }
 
 // Returns why an unfounded node must not be founded into the cluster of `map`; nothing if it is one

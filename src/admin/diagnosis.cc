@@ -9,6 +9,7 @@
 #include "access/certificates.h"
 #include "admin/damage.h"
 #include "admin/network_findings.h"
+#include "admin/region_findings.h"
 #include "admin/replica_findings.h"
 #include "base/node_list.h"
 #include "base/text.h"
@@ -222,6 +223,7 @@ std::vector<Diagnosis> diagnose(const Survey& survey) {
   examine_versions({survey, "versions", all});
   examine_certificates({survey, "certificates", all});
   examine_data({survey, "data", all});
+  Examination(survey, "regions", all).report(diagnose_regions(survey));
   return all;
 }
 

@@ -10,13 +10,14 @@ namespace rift::admin {
 
 struct Diagnosis {
   enum class Severity : std::uint8_t { ok, warning, problem };
-  std::string topic;  // ports, network, clocks, disks, limits, versions, certificates or data
+  // ports, network, clocks, disks, limits, versions, certificates, data or regions
+  std::string topic;
   Severity severity = Severity::ok;
   std::string cause;
   std::string remedy{};
 };
 
-// At least one for each topic.
+// At least one for each topic, but none about regions in a cluster without them.
 std::vector<Diagnosis> diagnose(const Survey& survey);
 
 }  // namespace rift::admin

@@ -9,11 +9,13 @@
 #include <fmt/format.h>
 
 #include "admin/kept_connections.h"
+#include "admin/labels.h"
 #include "admin/moves.h"
 #include "base/address.h"
 #include "base/node_list.h"
 #include "topology/changes.h"
 #include "topology/owners.h"
+#include "topology/regions.h"
 
 namespace rift::admin {
 namespace {
@@ -57,6 +59,12 @@ void await_contact(const topology::Catalog& map, NodeId newcomer) {
     while (node != newcomer && std::chrono::steady_clock::now() < deadline && !is_reached_by(member))
       std::this_thread::sleep_for(poll_period);
   }
+}
+
+Result<void> check_can_read(const topology::Catalog& map, const std::string& newcomer) {
+  if (!topology::names_regions(map)) return {};
+  const StatusReply reply = TRY(AdminClient(newcomer, call_limit).status());
+  return check_knows_regions(reply.status);
 }
 
 bool is_forgotten(const Result<topology::Catalog>& map, NodeId node) { return map && map->member(node) == nullptr; }
@@ -152,11 +160,13 @@ Result<topology::Catalog> Members::add(const std::string& address) const {
     return rift::fail(Code::invalid,
                       fmt::format("{} at {} belongs to another cluster, {}", to_string(newcomer.identity.node), address,
                                   to_string(newcomer.identity.cluster)));
+  TRY(check_can_read(map, address));
   return admit({.kind = MemberChange::Kind::add,
                 .member = {.node = newcomer.identity.node,
                            .client_address = newcomer.client_address,
                            .peer_address = newcomer.peer_address,
-                           .disk = newcomer.identity.disk}},
+                           .disk = newcomer.identity.disk,
+                           .region = newcomer.identity.region}},
                address);
 }
 
@@ -174,10 +184,12 @@ Result<topology::Catalog> Members::replace(NodeId node, std::string address, OnL
                       to_string(node) + " still runs with the same data directory, so there is nothing to replace");
   if (!newcomer.identity.cluster.is_zero() && newcomer.identity.cluster != map.cluster)
     return rift::fail(Code::invalid, fmt::format("the node at {} belongs to another cluster", address));
+  TRY(check_can_read(map, address));
   const topology::Member renewed{.node = node,
                                  .client_address = newcomer.client_address,
                                  .peer_address = newcomer.peer_address,
-                                 .disk = newcomer.identity.disk};
+                                 .disk = newcomer.identity.disk,
+                                 .region = newcomer.identity.region};
   // If the map has the new disk already, this command continues one that was interrupted.
   if (renewed.disk != known->disk) {
     // No flag passes the rules of the map. So they come first, and nobody accepts a loss in vain.

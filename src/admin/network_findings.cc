@@ -6,8 +6,8 @@
 #include <fmt/ranges.h>
 
 #include "base/node_list.h"
+#include "health/symptoms.h"
 #include "health/wording.h"
-#include "kv/health_limits.h"
 
 namespace rift::admin {
 namespace {
@@ -96,7 +96,7 @@ class NetworkExamination {
         const Duration round_trip = std::min(link(a, b).round_trip, link(b, a).round_trip);
         if (!survey_.are_connected(a, b)) {
           (passes(a, b) ? unanswered : cut).push_back(pair);
-        } else if (round_trip >= limits::round_trip_slow_from) {
+        } else if (round_trip >= health::slow_round_trip(survey_.catalog, a, b)) {
           slow.push_back(pair + " " + health::short_time(round_trip));
         }
       }

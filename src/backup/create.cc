@@ -38,7 +38,8 @@ topology::KeyspaceSpec spec_of(const topology::Keyspace& keyspace) {
           .wall_clock = keyspace.wall_clock,
           .merge = keyspace.merge,
           .grace = keyspace.grace,
-          .redis_db = keyspace.redis_db};
+          .redis_db = keyspace.redis_db,
+          .leader_region = keyspace.leader_region};
 }
 
 Result<std::vector<const topology::Keyspace*>> choose_keyspaces(const topology::Catalog& catalog,

@@ -10,6 +10,7 @@
 
 #include "base/hash.h"
 #include "base/text_file.h"
+#include "topology/regions.h"
 
 namespace rift::backup {
 namespace {
@@ -74,6 +75,7 @@ SavedKeyspace to_keyspace(const json& given) {
                                   .wall_clock = given.at("wall_clock"),
                                   .merge = given.at("merge"),
                                   .grace = given.at("grace")}};
+  keyspace.spec.leader_region = given.value("leader_region", "");
   if (!given.at("redis_db").is_null()) keyspace.spec.redis_db = given.at("redis_db").get<std::uint32_t>();
   for (const json& partition : given.at("partitions")) keyspace.partitions.push_back(to_partition(partition));
   for (const json& node : given.value("unread", json::array())) keyspace.unread.emplace_back(node.get<std::uint32_t>());
@@ -93,6 +95,9 @@ topology::User to_user(const json& given) {
 Result<void> check_names(const Manifest& manifest) {
   for (const SavedKeyspace& keyspace : manifest.keyspaces) {
     if (!topology::is_name(keyspace.spec.name)) return fail(Code::corruption, "it contains an invalid keyspace name");
+    if (const std::string& region = keyspace.spec.leader_region;
+        !region.empty() && !topology::check_region_name(region))
+      return fail(Code::corruption, "it contains an invalid region name");
     for (const SavedPartition& partition : keyspace.partitions) {
       for (const Layer& layer : partition.layers) {
         if (layer.path != fmt::format("{}/{}.layer", layer.path.substr(0, layer.path.find_first_not_of("0123456789")),
@@ -138,6 +143,7 @@ std::string to_text(const Manifest& manifest) {
       {"keyspaces", json::array()},  {"users", json::array()}};
   for (const SavedKeyspace& keyspace : manifest.keyspaces) {
     json one = to_json(keyspace.spec);
+    if (!keyspace.spec.leader_region.empty()) one["leader_region"] = keyspace.spec.leader_region;
     for (const SavedPartition& partition : keyspace.partitions) one["partitions"].push_back(to_json(partition));
     for (const NodeId node : keyspace.unread) one["unread"].push_back(node.value());
     made["keyspaces"].push_back(std::move(one));

@@ -11,6 +11,8 @@
 #include "backup/live_records.h"
 #include "backup/remote_nodes.h"
 #include "base/steady.h"
+#include "topology/owners.h"
+#include "topology/regions.h"
 
 namespace rift::backup {
 namespace {
@@ -116,6 +118,17 @@ Result<Manifest> select(Manifest manifest, const RestoreOptions& options, const 
     }
   }
   return manifest;
+}
+
+// The cluster may have other regions than the one that was backed up, or none.
+void adapt_to_regions(topology::KeyspaceSpec& spec, const topology::Catalog& catalog, const Reporter& reporter) {
+  if ((is_regional(spec.read) || is_regional(spec.write)) && !topology::has_regions(catalog))
+    reporter.warn(spec.name + " keeps its regional default level, which means MAJORITY until this cluster has regions");
+  const auto regions = topology::by_region(catalog, topology::active_members(catalog));
+  if (spec.leader_region.empty() || regions.contains(spec.leader_region)) return;
+  reporter.warn(
+      fmt::format("{} gets no leader region, because this cluster has no region {}", spec.name, spec.leader_region));
+  spec.leader_region.clear();
 }
 
 // Finds what would stop the restore half way, by making its changes on a copy of the map.
@@ -241,6 +254,7 @@ Result<Manifest> restore(Client& client, AdminClient& admin, const RestoreOption
   Manifest manifest = TRY(select(std::move(whole), options, inventory));
   const topology::Catalog before = TRY(admin.catalog());
   TRY(skip_existing(manifest, before, options.skips_existing, reporter));
+  for (SavedKeyspace& saved : manifest.keyspaces) adapt_to_regions(saved.spec, before, reporter);
   TRY(rehearse(before, manifest));
   TRY(verify(options.folder, manifest.keyspaces, reporter));
   for (const topology::User& user : manifest.users) {

@@ -18,14 +18,14 @@ constexpr Duration first_election_time = std::chrono::seconds(2);
 
 using Faults = std::map<std::string_view, std::string>;  // the text for each event
 
-void find_network_faults(const NodeStatus& status, Faults& faults) {
+void find_network_faults(const NodeStatus& status, const topology::Catalog& map, Faults& faults) {
   std::vector<NodeId> silent;
   std::vector<NodeId> one_way;
   std::vector<std::string> slow;
   for (const LinkStatus& link : status.links) {
     if (!holds(status.reachable, link.peer)) {
       (link.is_heard ? one_way : silent).push_back(link.peer);
-    } else if (link.round_trip >= limits::round_trip_slow_from) {
+    } else if (link.round_trip >= slow_round_trip(map, status.identity.node, link.peer)) {
       slow.push_back(fmt::format("{} to {}", short_time(link.round_trip), to_string(link.peer)));
     }
   }
@@ -83,7 +83,7 @@ void find_hints(const NodeStatus& status, Faults& faults) {
 void HealthLog::note(const NodeStatus& status, Time now, Log& log) {
   Faults faults;
   // The members no longer answer a node that was removed.
-  if (status.ready || disk_hangs(status)) find_network_faults(status, faults);
+  if (status.ready || disk_hangs(status)) find_network_faults(status, map_, faults);
   find_machine_faults(status, faults);
   find_replica_faults(status, faults);
   find_hints(status, faults);

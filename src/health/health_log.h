@@ -14,6 +14,8 @@ class HealthLog {
  public:
   // A fault is logged once two statuses in a row show it, and again every minute while it lasts.
   void note(const NodeStatus& status, Time now, Log& log);
+  // The map tells which peers are in other regions.
+  void observe(topology::Catalog map) { map_ = std::move(map); }
 
  private:
   struct Open {
@@ -22,6 +24,7 @@ class HealthLog {
     std::optional<Time> logged{};
   };
   std::map<std::string_view, Open> open_;  // by event
+  topology::Catalog map_;
 };
 
 }  // namespace rift::health

@@ -7,6 +7,8 @@
 
 #include "base/node_list.h"
 #include "base/text.h"
+#include "health/levels.h"
+#include "topology/regions.h"
 
 namespace rift::health {
 namespace {
@@ -43,6 +45,20 @@ std::string why_unreliable(const Survey& survey, const Group& group, const Nodes
   return fmt::format("{}", fmt::join(reasons, "; "));
 }
 
+// Empty if there is no objection. Below three replicas in the region, waiting cannot help.
+std::string why_region_needs(const Survey& survey, const Group& group, NodeId node) {
+  const topology::Catalog& map = survey.catalog;
+  if (!counts_by_region(map, *map.find(group.keyspace))) return {};
+  for (const Nodes& replicas : replica_sets(survey, group)) {
+    Quorum local = quorums_of(map, replicas, Level::local_majority, topology::region_of(map, node)).front();
+    if (local.replicas.size() < 3) continue;
+    std::erase(local.replicas, node);
+    if (!local.is_met_by(reliable_among(survey, group, local.replicas)))
+      return fmt::format("{} would lose its majority: {}", local.region, why_unreliable(survey, group, local.replicas));
+  }
+  return {};
+}
+
 std::optional<Obstacle> obstacle_to_stop(const Survey& survey, const Group& group, NodeId node) {
   const auto obstacle = [&](std::string why, bool is_lasting = false) {
     return Obstacle{
@@ -61,6 +77,7 @@ std::optional<Obstacle> obstacle_to_stop(const Survey& survey, const Group& grou
     const std::string why = why_unreliable(survey, group, sets.back());
     return obstacle(why.empty() ? "its new replicas are still copying the data" : why);
   }
+  if (const std::string why = why_region_needs(survey, group, node); !why.empty()) return obstacle(why);
   if (is_changing_voters(group)) return obstacle("its voters are changing");
   return std::nullopt;
 }

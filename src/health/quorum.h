@@ -1,5 +1,6 @@
 // The rule for stopping a node: without it, each of its partitions keeps a quorum of replicas that
-// are caught up (replica_state.h) and connected to each other.
+// are caught up (replica_state.h) and connected to each other. If a default level is regional, so
+// does the node's region, provided that it has three replicas or more.
 #pragma once
 
 #include "health/replica_state.h"

@@ -2,6 +2,7 @@
 
 #include "health/wording.h"
 #include "kv/health_limits.h"
+#include "topology/regions.h"
 
 namespace rift::health {
 
@@ -22,6 +23,14 @@ bool has_flapping_link(const NodeStatus& status) {
   constexpr std::uint64_t reconnects_min = 3;  // as in cluster/deploy/alerts.yaml
   const auto found = status.counters.find("recent_reconnects");
   return found != status.counters.end() && found->second >= reconnects_min;
+}
+
+bool crosses_regions(const topology::Catalog& map, NodeId a, NodeId b) {
+  return topology::region_of(map, a) != topology::region_of(map, b) && topology::has_regions(map);
+}
+
+Duration slow_round_trip(const topology::Catalog& map, NodeId a, NodeId b) {
+  return crosses_regions(map, a, b) ? limits::round_trip_max : limits::round_trip_slow_from;
 }
 
 }  // namespace rift::health

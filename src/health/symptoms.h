@@ -15,4 +15,8 @@ bool has_unreadable(const ReplicaStatus& replica);
 // A running peer had to reconnect several times in the last minute.
 bool has_flapping_link(const NodeStatus& status);
 
+bool crosses_regions(const topology::Catalog& map, NodeId a, NodeId b);
+// The round trip from which the link is slow. Between regions, timers follow it up to there.
+Duration slow_round_trip(const topology::Catalog& map, NodeId a, NodeId b);
+
 }  // namespace rift::health

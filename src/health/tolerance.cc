@@ -4,10 +4,13 @@
 #include <tuple>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/limits.h"
 #include "base/node_list.h"
+#include "health/levels.h"
 #include "health/quorum.h"
+#include "topology/regions.h"
 
 namespace rift::health {
 namespace {
@@ -80,6 +83,14 @@ std::string describe_tolerance(const topology::Keyspace& keyspace, const Toleran
                      -it.spare, it.spare == -1 ? "replica returns" : "replicas return");
 }
 
+std::string describe_regions(const Survey& survey, const topology::Keyspace& keyspace) {
+  if (!counts_by_region(survey.catalog, keyspace)) return {};
+  std::vector<std::string> each;
+  for (const auto& [region, margin] : regional_margins_of(survey, keyspace))
+    each.push_back(margin < 0 ? "QUORUM LOST in " + region : fmt::format("{} in {}", margin, region));
+  return fmt::format("; at regional levels: {}", fmt::join(each, ", "));
+}
+
 }  // namespace
 
 Margins margins_of(const Survey& survey, const topology::Keyspace& keyspace) {
@@ -93,6 +104,21 @@ Margins margins_of(const Survey& survey, const topology::Keyspace& keyspace) {
   return margins;
 }
 
+std::map<std::string, std::ptrdiff_t> regional_margins_of(const Survey& survey, const topology::Keyspace& keyspace) {
+  std::map<std::string, std::ptrdiff_t> margins;
+  for (const Group& group : survey.groups) {
+    if (group.keyspace != keyspace.name) continue;
+    for (const std::vector<NodeId>& replicas : replica_sets(survey, group)) {
+      for (const auto& [region, nodes] : topology::by_region(survey.catalog, replicas)) {
+        const std::ptrdiff_t spare = tolerance_of(survey, group, nodes).spare;
+        std::ptrdiff_t& least = margins.try_emplace(region, spare).first->second;
+        least = std::min(least, spare);
+      }
+    }
+  }
+  return margins;
+}
+
 std::string what_can_fail(const Survey& survey, const topology::Keyspace& keyspace) {
   const std::vector<Tolerance> all = tolerances_of(survey, keyspace);
   if (all.empty()) return keyspace.name + ": no partition";
@@ -102,7 +128,7 @@ std::string what_can_fail(const Survey& survey, const topology::Keyspace& keyspa
   const bool has_unreliable = worst.is_led && worst.spare >= 0 && worst.reliable < worst.available;
   return fmt::format("{}:{} {} of {} replicas available{}; {}", keyspace.name, where, worst.available, worst.copies,
                      has_unreliable ? fmt::format(", but only {} healthy", worst.reliable) : "",
-                     describe_tolerance(keyspace, worst));
+                     describe_tolerance(keyspace, worst) + describe_regions(survey, keyspace));
 }
 
 }  // namespace rift::health

@@ -13,6 +13,8 @@ struct Margins {
   std::ptrdiff_t all = 0;
 };
 Margins margins_of(const Survey& survey, const topology::Keyspace& keyspace);
+// The same for a majority within each region that has replicas. For ap keyspaces with regions.
+std::map<std::string, std::ptrdiff_t> regional_margins_of(const Survey& survey, const topology::Keyspace& keyspace);
 
 // Returns text such as "bank: 3 of 3 replicas available; tolerates 1 more failure". It describes
 // the weakest partitions, and tells how many these are. If the network is divided, the leader's

@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "base/text_file.h"
 #include "base/units.h"
+#include "topology/regions.h"
 
 namespace rift::server {
 namespace {
@@ -238,6 +239,12 @@ Result<std::string> read_data_path(const std::string& path) {
   return fail(Code::invalid, fmt::format("node.data is '{}'; use the full path, because ~ is not expanded", path));
 }
 
+Result<std::string> read_region(const std::string& text) {
+  const auto checked = topology::check_region_name(text);
+  if (text.empty() || checked) return text;
+  return fail(Code::invalid, fmt::format("node.region is '{}'; {}", text, checked.error().detail));
+}
+
 Result<Config> interpret(const Settings& settings, const std::string& path) {
   Config config;
   for (const auto& [key, value] : settings) {
@@ -247,6 +254,8 @@ Result<Config> interpret(const Settings& settings, const std::string& path) {
       config.node = *node;
     } else if (key == "node.data") {
       config.data = TRY(read_data_path(value));
+    } else if (key == "node.region") {
+      config.region = TRY(read_region(value));
     } else if (key == "node.log") {
       config.log_path = value;
     } else if (key == "node.faults") {

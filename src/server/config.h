@@ -20,6 +20,7 @@ namespace rift::server {
 struct Config {
   NodeId node;
   std::string data;
+  std::string region;                       // with which the node enters a cluster; empty: none
   std::string listen = "127.0.0.1:0";       // for clients (gRPC); port 0 picks a free one
   std::string peer_listen = "127.0.0.1:0";  // for other nodes (gRPC)
   std::string http;                         // for metrics and health; empty: off

@@ -12,6 +12,9 @@ std::span<const ConfigKey> described_keys() {
        "data."},
       {"node.data", R"("/var/lib/riftkv")", false,
        "The data directory. Required. The node creates it if it is missing."},
+      {"node.region", R"("eu-west")", false,
+       "The region with which this node enters a cluster. Set it on all nodes or on none. To change a member's region, "
+       "run `rift members label`."},
       {"node.listen", R"("127.0.0.1:0")", true,
        "The listen address for clients (gRPC). Port 0 picks a free port. A non-loopback address requires node.tls or "
        "node.insecure."},

@@ -37,9 +37,11 @@ std::optional<HttpAnswer> answer_without_status(const HttpRequest& request) {
   return HttpAnswer{.status = 404, .body = "try /livez, /readyz, /metrics or /status\n"};
 }
 
-HttpAnswer answer_from_status(const std::string& path, const Result<NodeStatus>& status) {
+HttpAnswer answer_from_status(const std::string& path, const Result<NodeStatus>& status,
+                              const Result<topology::Catalog>& map) {
   if (!status) return {.status = 503, .body = status.error().detail + "\n"};
-  if (path == "/metrics") return {.type = "text/plain; version=0.0.4", .body = metrics_text(*status)};
+  if (path == "/metrics")
+    return {.type = "text/plain; version=0.0.4", .body = map ? metrics_text(*status, *map) : metrics_text(*status)};
   if (path == "/status") return {.type = "application/json", .body = status_json(*status)};
   if (status->ready) return {.body = "ready\n"};
   return {.status = 503, .body = "not ready: " + status->not_ready_because + "\n"};
@@ -77,7 +79,7 @@ void Http::ask_admin(const HttpServer::Respond& respond) {
 HttpAnswer Http::answer(const HttpRequest& request, const Result<topology::Catalog>& catalog,
                         Result<NodeStatus> status) {
   if (request.path == "/readyz" && status && catalog) require_keyspaces(request.query, *catalog, *status);
-  if (!gate_.is_closed()) return answer_from_status(request.path, status);
+  if (!gate_.is_closed()) return answer_from_status(request.path, status, catalog);
   if (catalog) gate_.on_map(std::make_shared<const topology::Catalog>(*catalog));
   const std::string authorization = request.header("authorization");
   const access::Caller caller =
@@ -85,7 +87,7 @@ HttpAnswer Http::answer(const HttpRequest& request, const Result<topology::Catal
   if (request.path == "/readyz" && !gate_.knows(caller))
     return status && status->ready ? HttpAnswer{.body = "ready\n"} : HttpAnswer{.status = 503, .body = "not ready\n"};
   const auto known = gate_.admit(caller);
-  if (known) return answer_from_status(request.path, status);
+  if (known) return answer_from_status(request.path, status, catalog);
   return {.status = 401, .body = known.error().detail + "\n", .headers = {{"WWW-Authenticate", "Bearer"}}};
 }
 

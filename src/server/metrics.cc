@@ -9,6 +9,7 @@
 
 #include "base/node_list.h"
 #include "health/symptoms.h"
+#include "topology/regions.h"
 
 namespace rift::server {
 namespace {
@@ -38,7 +39,7 @@ void add_total(prometheus::Registry& registry, const std::string& name, const st
 // present.
 bool is_level(std::string_view name) {
   return name == "open_requests" || name == "timers" || name == "shards" || name == "certificate_failures" ||
-         name == "recent_reconnects";
+         name == "recent_reconnects" || name == "protocol";
 }
 
 void add_node_counter(prometheus::Registry& registry, const std::string& name, std::uint64_t value) {
@@ -182,14 +183,15 @@ void add_machine(prometheus::Registry& registry, const NodeStatus& status) {
       status.disk->reserve_bytes);
 }
 
-void add_links(prometheus::Registry& registry, const NodeStatus& status) {
+void add_links(prometheus::Registry& registry, const NodeStatus& status, const topology::Catalog& map) {
   for (const LinkStatus& link : status.links) {
     const Labels labels = {{"from", to_string(link.peer)}, {"to", to_string(status.identity.node)}};
     add_gauge(registry, "rift_link_up", "1 if the messages of a peer (from) reach this node (to).", labels,
               link.is_heard ? 1 : 0);
     if (!holds(status.reachable, link.peer)) continue;
+    const bool is_far = health::crosses_regions(map, link.peer, status.identity.node);
     add_gauge(registry, "rift_link_round_trip_seconds", "Round trip of the last ping that the peer (from) answered.",
-              labels, to_seconds(link.round_trip));
+              is_far ? with(labels, "cross_region", "true") : labels, to_seconds(link.round_trip));
   }
 }
 
@@ -250,7 +252,7 @@ std::string_view name_of(Holdup::Why why) {
   return "unknown";
 }
 
-std::string metrics_text(const NodeStatus& status) {
+std::string metrics_text(const NodeStatus& status, const topology::Catalog& map) {
   prometheus::Registry registry;
   add_gauge(registry, "rift_ready", "1 if this node is ready to serve requests.", {}, status.ready ? 1 : 0);
   add_gauge(registry, "rift_map_epoch", "Version of the latest cluster map stored on this node.", {},
@@ -267,7 +269,10 @@ std::string metrics_text(const NodeStatus& status) {
             "within the allowed limit.",
             {}, status.clock_skew ? to_seconds(status.clock_skew->ahead) : 0);
   add_machine(registry, status);
-  add_links(registry, status);
+  if (const std::string& region = topology::region_of(map, status.identity.node); !region.empty())
+    add_gauge(registry, "rift_region_info", "Always 1. The region label is this node's region in the cluster map.",
+              {{"region", region}}, 1);
+  add_links(registry, status, map);
   add_latencies(registry, status.latencies);
   for (const auto& [name, value] : status.counters) add_node_counter(registry, name, value);
   for (const ReplicaStatus& replica : status.replicas) {

@@ -9,7 +9,7 @@
 
 namespace rift::server {
 
-std::string metrics_text(const NodeStatus& status);
+std::string metrics_text(const NodeStatus& status, const topology::Catalog& map = {});
 // In the schema rift.node_status/1, where 64-bit numbers are strings.
 std::string status_json(const NodeStatus& status);
 // The name of the reason in labels and in JSON.

@@ -37,6 +37,7 @@
 #include "transport/transport.h"
 #include "wire/keys.h"
 #include "wire/node_messages.h"
+#include "wire/protocol.h"
 
 namespace rift::server {
 namespace {
@@ -159,6 +160,7 @@ std::uint64_t resident_bytes() {
 void complete_status(const Process& process, NodeStatus& status) {
   status = with_ports(std::move(status), process.ports);
   status.counters["corrupt_reads"] = process.engine->stats().corrupt_reads;
+  status.counters["protocol"] = wire::protocol_newest;
   status.counters.merge(process.gate.refusals->counters());
   status.counters["refused_slow_reader"] += process.replies->refusals();
   if (process.api_of_shard != nullptr)
@@ -195,7 +197,8 @@ Result<void> make_node(const Config& config, Process& process) {
        .cache_bytes_max = caches_of(config, usable_memory()).records,
        .ap = config.ap,
        .slow_after = config.slow_after,
-       .tests_disk = true},
+       .tests_disk = true,
+       .region = config.region},
       node::Env{.clock = clock_of(process),
                 .executor = process.reactor->executor(),
                 .storage = *process.engine,
@@ -336,6 +339,9 @@ void follow_addresses(Process& process) {
 // Reading the status also makes the node test its disk.
 void log_health(Process& process, const std::shared_ptr<health::HealthLog>& faults) {
   process.reactor->executor().post([&process, faults] {
+    process.node->catalog([faults](Result<topology::Catalog> map) {
+      if (map) faults->observe(std::move(*map));
+    });
     process.node->status([&process, faults](const Result<NodeStatus>& status) {
       if (status) faults->note(*status, process.reactor->clock().now().steady, *process.log);
     });

@@ -36,8 +36,8 @@ Result<void> init_machine(const SetupOptions& options) {
       "n1 serves at {}, with TLS and authentication.\n"
       "To administer it from this shell:   . {}\n"
       "To add another machine:             rift invite n2{} > n2.token\n"
-      "Then, on that machine:              rift join n2.token\n",
-      address, shell_word(machine.folder + "/env"), etc);
+      "Then, on that machine:              rift join n2.token{}\n",
+      address, shell_word(machine.folder + "/env"), etc, machine.region.empty() ? "" : " --region NAME");
   return {};
 }
 

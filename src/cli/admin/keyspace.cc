@@ -1,10 +1,12 @@
 // `rift keyspace create|alter|ls|drop`. The verb `rebalance` is in rebalance.cc.
+#include <algorithm>
 #include <charconv>
 
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "admin/labels.h"
 #include "base/limits.h"
 #include "base/node_list.h"
 #include "cli/admin/rebalance.h"
@@ -17,6 +19,7 @@
 #include "client/admin.h"
 #include "topology/durability.h"
 #include "topology/owners.h"
+#include "topology/regions.h"
 
 namespace rift::cli {
 namespace {
@@ -36,7 +39,8 @@ struct KeyspaceOptions {
   std::string merge = "lww";
   std::string fixed;  // alter: the value of a setting that cannot change
   std::string purge = "horizon";
-  std::string redis_db;  // a number, or "none"; empty: not set
+  std::string redis_db;       // a number, or "none"; empty: not set
+  std::string leader_region;  // a name, or "none"; empty: not set
   // 0: not set. `create` then leaves the number to the cluster, and `alter` does not change it.
   std::uint32_t copies = 0;
   std::uint32_t partitions = 0;
@@ -53,6 +57,7 @@ std::string guarantees_of(const topology::Keyspace& keyspace) {
   if (keyspace.wall_clock) text += ", clock wall";
   if (keyspace.grace) text += ", purge grace";
   if (keyspace.redis_db) text += fmt::format(", redis db {}", *keyspace.redis_db);
+  if (!keyspace.leader_region.empty()) text += ", leaders in " + keyspace.leader_region;
   return text;
 }
 
@@ -63,21 +68,23 @@ json to_json(const topology::Keyspace& keyspace) {
                           {"owners", json_nodes(partition.owners)},
                           {"next_owners", json_nodes(partition.next_owners)}});
   }
-  return {{"name", keyspace.name},
-          {"id", keyspace.id.value()},
-          {"mode", std::string(to_string(keyspace.mode))},
-          {"copies", keyspace.copies},
-          {"read", std::string(to_string(keyspace.read))},
-          {"write", std::string(to_string(keyspace.write))},
-          {"durability", to_string(keyspace.durability)},
-          {"atomic", keyspace.atomic},
-          {"sloppy", keyspace.sloppy},
-          {"clock", keyspace.wall_clock ? "wall" : "hlc"},
-          {"merge", to_string(keyspace.merge)},
-          {"purge", keyspace.grace ? "grace" : "horizon"},
-          {"redis_db", keyspace.redis_db ? json(*keyspace.redis_db) : json()},
-          {"restoring", keyspace.is_restoring},
-          {"partitions", partitions}};
+  json value = {{"name", keyspace.name},
+                {"id", keyspace.id.value()},
+                {"mode", std::string(to_string(keyspace.mode))},
+                {"copies", keyspace.copies},
+                {"read", std::string(to_string(keyspace.read))},
+                {"write", std::string(to_string(keyspace.write))},
+                {"durability", to_string(keyspace.durability)},
+                {"atomic", keyspace.atomic},
+                {"sloppy", keyspace.sloppy},
+                {"clock", keyspace.wall_clock ? "wall" : "hlc"},
+                {"merge", to_string(keyspace.merge)},
+                {"purge", keyspace.grace ? "grace" : "horizon"},
+                {"redis_db", keyspace.redis_db ? json(*keyspace.redis_db) : json()},
+                {"restoring", keyspace.is_restoring},
+                {"partitions", partitions}};
+  if (!keyspace.leader_region.empty()) value["leader_region"] = keyspace.leader_region;
+  return value;
 }
 
 void print_under_way(const topology::Keyspace& keyspace) {
@@ -105,11 +112,15 @@ Exit show(const Context& context, std::string_view schema, const topology::Catal
     const bool is_short = keyspace.mode == Mode::ap && kept < keyspace.copies;
     return is_short ? fmt::format("{} of {}", kept, keyspace.copies) : std::to_string(keyspace.copies);
   };
-  write_out("{:<16} {:<5} {:>8} {:>10}  {:<9} {:<9} {}\n", "keyspace", "mode", "replicas", "partitions", "read",
-            "write", "durability");
+  std::size_t width = 9;
+  for (const auto& [name, keyspace] : catalog.keyspaces)
+    width = std::max({width, to_string(keyspace.read).size() + 1, to_string(keyspace.write).size() + 1});
+  write_out("{:<16} {:<5} {:>8} {:>10}  {:<{}} {:<{}} {}\n", "keyspace", "mode", "replicas", "partitions", "read",
+            width, "write", width, "durability");
   for (const auto& [name, keyspace] : catalog.keyspaces) {
-    write_out("{:<16} {:<5} {:>8} {:>10}  {:<9} {:<9} {}\n", name, to_string(keyspace.mode), copies_of(keyspace),
-              keyspace.partitions.size(), to_string(keyspace.read), to_string(keyspace.write), guarantees_of(keyspace));
+    write_out("{:<16} {:<5} {:>8} {:>10}  {:<{}} {:<{}} {}\n", name, to_string(keyspace.mode), copies_of(keyspace),
+              keyspace.partitions.size(), to_string(keyspace.read), width, to_string(keyspace.write), width,
+              guarantees_of(keyspace));
   }
   for (const auto& [name, keyspace] : catalog.keyspaces) print_under_way(keyspace);
   return Exit::done;
@@ -123,6 +134,10 @@ Result<std::optional<std::uint32_t>> redis_db_named(const std::string& text) {
     return std::optional(number);
   return rift::fail(Code::invalid,
                     fmt::format("--redis-db must be a number from 0 to {}, or none", topology::redis_db_max));
+}
+
+std::string leader_region_of(const KeyspaceOptions& options) {
+  return options.leader_region == "none" ? "" : options.leader_region;
 }
 
 Result<topology::KeyspaceSpec> spec_of(const KeyspaceOptions& options) {
@@ -140,12 +155,34 @@ Result<topology::KeyspaceSpec> spec_of(const KeyspaceOptions& options) {
                                 .wall_clock = options.clock == "wall",
                                 .merge = TRY(topology::parse_merge(options.merge)),
                                 .grace = options.purge == "grace",
-                                .redis_db = TRY(redis_db_named(options.redis_db))};
+                                .redis_db = TRY(redis_db_named(options.redis_db)),
+                                .leader_region = leader_region_of(options)};
 }
 
 Result<AdminClient> admin_of(const Target& target) {
   const Duration deadline = TRY(parse_duration(target.deadline));
   return AdminClient(TRY(admin_endpoint(target)), deadline);
+}
+
+bool names_regional_level(const KeyspaceOptions& options) {
+  return is_regional(level_of(options.read).value_or(Level::unspecified)) ||
+         is_regional(level_of(options.write).value_or(Level::unspecified));
+}
+
+// Makes the change, unless the node would ignore a part of it.
+template <class Change>
+Result<topology::Catalog> change_keyspace(const Context& context, const KeyspaceOptions& options, AdminClient& node,
+                                          Change change) {
+  auto map = wait_for(context.format, "the cluster", [&]() -> Result<topology::Catalog> {
+    if (names_regional_level(options) || !leader_region_of(options).empty()) {
+      const StatusReply reply = TRY(node.status());
+      TRY(admin::check_knows_regions(reply.status));
+    }
+    return change();
+  });
+  if (map && names_regional_level(options) && !topology::has_regions(*map))
+    tell("Regional levels mean MAJORITY until every member has a region; see rift members label --help\n");
+  return map;
 }
 
 Exit create(const Context& context, const KeyspaceOptions& options) {
@@ -156,7 +193,7 @@ Exit create(const Context& context, const KeyspaceOptions& options) {
   }
   auto admin = wait_for(context.format, "any node", [&] { return admin_of(options.target); });
   if (!admin) return show_error(context.format, admin.error(), unreachable_hint(options.target, admin.error()));
-  const auto catalog = wait_for(context.format, "the cluster", [&] { return admin->create_keyspace(*spec); });
+  const auto catalog = change_keyspace(context, options, *admin, [&] { return admin->create_keyspace(*spec); });
   if (!catalog)
     return show_error(context.format, catalog.error(),
                       fmt::format("rift keyspace ls{0}   |   rift status{0}", options.target.flag()));
@@ -175,8 +212,11 @@ Result<topology::KeyspaceAlteration> alteration_of(const KeyspaceOptions& option
   if (write != Level::unspecified) alteration.write = write;
   alteration.redis_db = TRY(redis_db_named(options.redis_db));
   alteration.drops_redis_db = options.redis_db == "none";
-  if (!alteration.read && !alteration.write && alteration.copies == 0 && options.redis_db.empty())
-    return rift::fail(Code::invalid, "nothing to alter: specify --read, --write, --replication-factor or --redis-db");
+  if (!options.leader_region.empty()) alteration.leader_region = leader_region_of(options);
+  if (!alteration.read && !alteration.write && alteration.copies == 0 && options.redis_db.empty() &&
+      !alteration.leader_region)
+    return rift::fail(Code::invalid,
+                      "nothing to alter: specify --read, --write, --replication-factor, --leader-region or --redis-db");
   TRY(parse_duration(options.limit));
   return alteration;
 }
@@ -194,7 +234,7 @@ Exit alter(const Context& context, const KeyspaceOptions& options) {
   }
   auto admin = wait_for(context.format, "any node", [&] { return admin_of(options.target); });
   if (!admin) return show_error(context.format, admin.error(), unreachable_hint(options.target, admin.error()));
-  const auto catalog = wait_for(context.format, "the cluster", [&] { return admin->alter_keyspace(*alteration); });
+  const auto catalog = change_keyspace(context, options, *admin, [&] { return admin->alter_keyspace(*alteration); });
   if (!catalog)
     return show_error(context.format, catalog.error(), fmt::format("rift keyspace ls{0}", options.target.flag()));
   if (!options.wait) return show(context, "rift.keyspace_alter/1", *catalog);
@@ -248,6 +288,8 @@ void add_keyspace(CLI::App& app, Context& context) {
     verb->callback([&context, options, run_verb] { context.exit = run_verb(context, *options); });
     return std::pair(verb, options);
   };
+  constexpr const char* read_help =
+      "Default consistency level for reads: one, majority or all; in ap also local_majority or each_majority";
   const auto [create_verb, created] = add("create", " carts --mode ap --merge set", "Create a keyspace", create);
   create_verb->add_option("keyspace", created->name, "Keyspace name")->required();
   create_verb
@@ -260,7 +302,7 @@ void add_keyspace(CLI::App& app, Context& context) {
                                        limits::members_max)));
   create_verb->add_option("--partitions", created->partitions, "Number of partitions (default: 1 for cp, 16 for ap)")
       ->check(at_least_one("a keyspace needs at least 1 partition"));
-  create_verb->add_option("--read", created->read, "Default consistency level for reads: one, majority or all");
+  create_verb->add_option("--read", created->read, read_help);
   create_verb->add_option("--write", created->write, "Default consistency level for writes");
   create_verb
       ->add_option("--durability", created->durability,
@@ -292,11 +334,14 @@ void add_keyspace(CLI::App& app, Context& context) {
       ->capture_default_str();
   create_verb->add_option("--redis-db", created->redis_db,
                           "Redis database number for SELECT; clients start in database 0");
+  refuse_empty(create_verb->add_option("--leader-region", created->leader_region,
+                                       "cp: region of the preferred leaders (default: any)"),
+               "any region");
   const auto [alter_verb, altered] =
       add("alter", " bank --replication-factor 5",
-          "Change a keyspace's consistency levels, replication factor or Redis database number", alter);
+          "Change a keyspace's consistency levels, replication factor, leader region or Redis database", alter);
   alter_verb->add_option("keyspace", altered->name, "Keyspace name")->required();
-  alter_verb->add_option("--read", altered->read, "Default consistency level for reads: one, majority or all");
+  alter_verb->add_option("--read", altered->read, read_help);
   alter_verb->add_option("--write", altered->write, "Default consistency level for writes");
   alter_verb
       ->add_option("--copies,--replication-factor", altered->copies,
@@ -304,10 +349,13 @@ void add_keyspace(CLI::App& app, Context& context) {
       ->check(at_least_one(fmt::format("the replication factor must be from 1 to {}, and at most the number of nodes",
                                        limits::members_max)));
   alter_verb->add_option("--redis-db", altered->redis_db, "Redis database number for SELECT, or none");
+  refuse_empty(alter_verb->add_option("--leader-region", altered->leader_region,
+                                      "cp: region of the preferred leaders, or none; also rebalances the keyspace"),
+               "no change");
   // Not in the help: they only lead to a better message than "not expected".
   for (const char* fixed : {"--mode", "--merge", "--partitions"})
     alter_verb->add_option(fixed, altered->fixed)->group("");
-  alter_verb->add_flag("--wait", altered->wait, "Wait until every partition has the new number of replicas");
+  alter_verb->add_flag("--wait", altered->wait, "Wait until every partition has its new replicas");
   alter_verb->add_option("--limit", altered->limit, limit_without_progress)->capture_default_str();
   add_rebalance(*keyspace, context);
   add("ls", "", "List keyspaces", ls);

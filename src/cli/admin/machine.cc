@@ -20,6 +20,7 @@
 #include "server/advertise.h"
 #include "server/config_text.h"
 #include "server/endpoints_file.h"
+#include "topology/regions.h"
 
 namespace rift::cli {
 namespace {
@@ -41,6 +42,7 @@ std::map<std::string, std::string> closed_settings(const Machine& machine, NodeI
   auto settings = loopback_settings(machine);
   settings["node.id"] = std::to_string(node.value());
   settings["node.tls"] = server::toml_string(machine.tls().path);
+  if (!machine.region.empty()) settings["node.region"] = server::toml_string(machine.region);
   // A DNS name may stand for an address that this machine does not have itself.
   const std::string bound =
       is_ip_address(machine.host) && is_loopback(address_at(machine.host, 1)) ? machine.host : "0.0.0.0";
@@ -98,10 +100,12 @@ Result<Machine> apply_new_flags(Machine machine, const server::Config& present) 
   const Machine earlier{.folder = machine.folder,
                         .data = present.data,
                         .host = parse_address(present.advertise).value_or(Address()).host,
-                        .port = listen.port};
+                        .port = listen.port,
+                        .region = present.region};
   if (!machine.given.contains("--data")) machine.data = earlier.data;
   if (!machine.given.contains("--host")) machine.host = earlier.host;
   if (!machine.given.contains("--port")) machine.port = earlier.port;
+  if (!machine.given.contains("--region")) machine.region = earlier.region;
   machine.keeps_settings = closed_settings(machine, present.node) == closed_settings(earlier, present.node);
   if (machine.keeps_settings) return machine;
   const auto running = AdminClient(dialled(listen), identity_limit, {.tls = present.tls.path}).identity();
@@ -138,6 +142,7 @@ std::map<std::string, std::string> loopback_settings(const Machine& machine) {
 Result<Machine> prepare_machine(Machine machine, NodeId node) {
   if (machine.port == 0 || machine.port + http_port_offset > UINT16_MAX || machine.port > UINT16_MAX)
     return rift::fail(Code::invalid, fmt::format("--port must be from 1 to {}", UINT16_MAX - http_port_offset));
+  if (!machine.region.empty()) TRY(topology::check_region_name(machine.region));
   machine.folder = std::filesystem::absolute(machine.folder);
   machine.data = std::filesystem::absolute(machine.data);
   const auto present = config_of(machine);

@@ -19,6 +19,7 @@ struct Machine {
   std::string data = "/var/lib/riftkv";
   std::string host{};             // by which others reach it; empty: the node chooses
   std::uint32_t port = 7001;      // for clients; plus 100 for peers, plus 1000 for HTTP
+  std::string region{};           // empty: none
   std::set<std::string> given{};  // the flags that the user has typed
   bool keeps_settings = false;    // prepare_machine() has found node.toml in order
 

@@ -1,4 +1,4 @@
-// `rift members list|add|remove|promote|transfer|replace|recover`: the members of the cluster.
+// `rift members list|add|label|remove|promote|transfer|replace|recover`: the cluster's members.
 #include <algorithm>
 
 #include <fmt/core.h>
@@ -6,8 +6,11 @@
 #include <nlohmann/json.hpp>
 
 #include "admin/damage.h"
+#include "admin/labels.h"
 #include "admin/members.h"
+#include "base/node_list.h"
 #include "chaos/live/network.h"
+#include "cli/admin/node_column.h"
 #include "cli/admin/rebalance.h"
 #include "cli/admin/safe_to_stop.h"
 #include "cli/commands.h"
@@ -16,6 +19,7 @@
 #include "cli/common/target.h"
 #include "cli/common/ticker.h"
 #include "cli/local/supervise.h"
+#include "topology/regions.h"
 
 namespace rift::cli {
 namespace {
@@ -33,6 +37,8 @@ struct MembersOptions {
   std::string instead_of;
   std::vector<std::string> lost;
   std::string from;
+  std::vector<std::string> nodes;
+  std::string region;
   bool damaged = false;
   bool accept_loss = false;
   bool rebalance = false;
@@ -65,12 +71,14 @@ std::size_t copies_of(const topology::Catalog& catalog, NodeId node) {
 }
 
 json to_json(const topology::Catalog& catalog, const topology::Member& member) {
-  return {{"node", member.node.value()},
-          {"role", role_of(catalog, member)},
-          {"client_address", member.client_address},
-          {"peer_address", member.peer_address},
-          {"disk", to_string(member.disk)},
-          {"copies", copies_of(catalog, member.node)}};
+  json value = {{"node", member.node.value()},
+                {"role", role_of(catalog, member)},
+                {"client_address", member.client_address},
+                {"peer_address", member.peer_address},
+                {"disk", to_string(member.disk)},
+                {"copies", copies_of(catalog, member.node)}};
+  if (!member.region.empty()) value["region"] = member.region;
+  return value;
 }
 
 Exit show_members(const Context& context, std::string_view verb, const topology::Catalog& catalog) {
@@ -83,11 +91,12 @@ Exit show_members(const Context& context, std::string_view verb, const topology:
     write_json(value);
     return Exit::done;
   }
-  write_out("{:<6} {:<8} {:<22} {:<22} {:>8}  {}\n", "node", "role", "client address", "peer address", "replicas",
-            "disk ID");
+  const NodeColumn column(catalog);
+  write_out("{} {:<8} {:<22} {:<22} {:>8}  {}\n", column.cell("node", "region"), "role", "client address",
+            "peer address", "replicas", "disk ID");
   for (const auto& [node, member] : catalog.members) {
-    write_out("{:<6} {:<8} {:<22} {:<22} {:>8}  {}\n", to_string(node), role_of(catalog, member), member.client_address,
-              member.peer_address, copies_of(catalog, node), to_string(member.disk));
+    write_out("{} {:<8} {:<22} {:<22} {:>8}  {}\n", column.cell(member), role_of(catalog, member),
+              member.client_address, member.peer_address, copies_of(catalog, node), to_string(member.disk));
   }
   return Exit::done;
 }
@@ -116,6 +125,27 @@ Exit add(const Context& context, const MembersOptions& options) {
     if (moved) return moved;
     return rift::fail(Code::timeout, "the node was added, but " + moved.error().detail +
                                          "; to continue, run `rift keyspace rebalance`");
+  });
+}
+
+void tell_next_step(const topology::Catalog& map, const Target& target) {
+  if (topology::has_regions(map)) {
+    tell("Every member has a region. Next, spread the replicas: rift keyspace rebalance{0}, then rift doctor{0}\n",
+         target.flag());
+  } else if (!admin::labelled_members(map).empty()) {
+    tell("Regions are not in effect until every member has one. Still to label: {}\n",
+         names_of(admin::unlabelled_members(map)));
+  }
+}
+
+Exit label_nodes(const Context& context, const MembersOptions& options) {
+  return run_members(context, options, "label", [&](const Members& members) -> Result<topology::Catalog> {
+    if (options.region != "none") TRY(topology::check_region_name(options.region));
+    std::vector<NodeId> nodes;
+    for (const std::string& name : options.nodes) nodes.push_back(TRY(chaos::live::parse_node(name)));
+    auto map = admin::label_members(members, nodes, options.region == "none" ? "" : options.region);
+    if (map) tell_next_step(*map, options.target);
+    return map;
   });
 }
 
@@ -209,7 +239,8 @@ Exit recover(const Context& context, const MembersOptions& options) {
 }  // namespace
 
 void add_members(CLI::App& app, Context& context) {
-  CLI::App* members = app.add_subcommand("members", "List, add, remove and replace nodes, and transfer leadership");
+  CLI::App* members =
+      app.add_subcommand("members", "List, add, label, remove and replace nodes, and transfer leadership");
   members->require_subcommand(1);
   members->footer("Example:  rift members add 127.0.0.1:7006");
   const auto add_verb = [&](const std::string& name, const char* example, const char* help,
@@ -230,6 +261,10 @@ void add_members(CLI::App& app, Context& context) {
   add_it->add_option("address", added->address, "Client address of the node, host:port")->required();
   add_it->add_flag("--rebalance", added->rebalance, "Also rebalance all keyspaces, and wait until the moves finish");
   add_it->add_option("--limit", added->limit, limit_without_progress)->capture_default_str();
+  const auto [label_it, labelled] =
+      add_verb("label", " n1 n2 --region eu-west", "Set the region of members, online", label_nodes);
+  label_it->add_option("nodes", labelled->nodes, "Nodes, such as n1 n2")->delimiter(',')->required();
+  label_it->add_option("--region", labelled->region, "Name of the region, or none to remove the label")->required();
   const auto [remove_it, removed] =
       add_verb("remove", " n3", "Move a node's replicas to other nodes, then remove it from the cluster", remove);
   remove_it->add_option("node", removed->node, "Node, such as n3")->required();

@@ -13,6 +13,7 @@
 #include "cli/common/target.h"
 #include "cli/common/ticker.h"
 #include "cli/local/supervise.h"
+#include "topology/regions.h"
 
 namespace rift::cli {
 namespace {
@@ -29,12 +30,22 @@ struct RebalanceOptions {
   std::string limit = "60s";
 };
 
+// Such as " (then 2 in eu, 1 in us)". Empty without regions.
+std::string spread_after(const topology::Catalog& map, const admin::Move& move) {
+  if (!topology::has_regions(map)) return {};
+  std::string text;
+  for (const auto& [region, nodes] : topology::by_region(map, move.to))
+    text += fmt::format("{}{} in {}", text.empty() ? "" : ", ", nodes.size(), region);
+  return " (then " + text + ")";
+}
+
 std::string lines_of(const Rebalancing& rebalancing, const RebalanceOptions& options) {
   std::string text;
   for (const admin::Move& move : rebalancing.moves) {
     const std::string what =
         options.abort ? fmt::format("{} on {}", options.dry_run ? "would stay" : "stays", names_of(move.from))
-                      : fmt::format("{} {}", options.dry_run ? "would move" : "moves", route_of(move));
+                      : fmt::format("{} {}", options.dry_run ? "would move" : "moves",
+                                    route_of(move) + spread_after(rebalancing.map, move));
     text += fmt::format("{:<16} {}\n", move.partition, what);
   }
   for (const auto& [name, why] : rebalancing.skipped) text += fmt::format("{:<16} is skipped: {}\n", name, why);
@@ -134,10 +145,11 @@ Result<topology::Catalog> rebalance_all(const admin::Members& members, const top
 
 void add_rebalance(CLI::App& keyspace, Context& context) {
   auto options = std::make_shared<RebalanceOptions>();
-  CLI::App* verb = keyspace.add_subcommand("rebalance", "Spread the replicas evenly across the members, online");
+  CLI::App* verb =
+      keyspace.add_subcommand("rebalance", "Spread the replicas evenly across the regions and members, online");
   verb->footer(
-      "Run this after a node joins, or to restore ap replicas after losing a node. The moves continue\n"
-      "even if this command is interrupted. node.repair_rate limits how fast they copy ap data.\n"
+      "Run this after adding or labelling nodes, or to restore ap replicas after losing one. The moves\n"
+      "continue even if this command is interrupted. node.repair_rate limits how fast they copy ap data.\n"
       "Example:  rift keyspace rebalance carts --dry-run");
   refuse_empty(verb->add_option("keyspace", options->name, "Keyspace (default: all)"), "all keyspaces");
   verb->add_flag("--dry-run", options->dry_run, "Show the planned moves without starting them");

@@ -16,8 +16,10 @@
 #include "cli/common/target.h"
 #include "cli/data/data_hints.h"
 #include "client/admin.h"
+#include "health/levels.h"
 #include "health/quorum.h"
 #include "health/wording.h"
+#include "topology/regions.h"
 
 namespace rift::cli {
 namespace {
@@ -60,6 +62,20 @@ Result<NodeId> member_named(const std::string& name, const topology::Catalog& ma
   return is_member ? Result<NodeId>(identity.node) : stranger;
 }
 
+// Keyspaces with a regional default level, and too few replicas in the node's region to spare it.
+std::vector<std::string> needing_in_region(const topology::Catalog& map, NodeId node) {
+  const auto is_needed = [&](const std::vector<NodeId>& owners) {
+    return holds(owners, node) && topology::by_region(map, owners)[topology::region_of(map, node)].size() < 3;
+  };
+  const auto needs = [&](const topology::Partition& it) { return is_needed(it.owners) || is_needed(it.next_owners); };
+  std::vector<std::string> names;
+  for (const auto& [name, keyspace] : map.keyspaces) {
+    if (health::counts_by_region(map, keyspace) && std::ranges::any_of(keyspace.partitions, needs))
+      names.push_back(name);
+  }
+  return names;
+}
+
 std::vector<std::string> notes_on_stop(const health::Survey& survey, NodeId node) {
   std::vector<std::string> at_all;
   for (const health::Group& group : survey.groups) {
@@ -75,6 +91,10 @@ std::vector<std::string> notes_on_stop(const health::Survey& survey, NodeId node
   std::vector<std::string> notes;
   if (!at_all.empty())
     notes.push_back("requests at ALL will fail meanwhile, and ALL is a default level of " + health::short_list(at_all));
+  if (const auto names = needing_in_region(survey.catalog, node); !names.empty())
+    notes.push_back(fmt::format(
+        "{} has fewer than 3 replicas of {}, so default requests that need a majority there will fail meanwhile",
+        topology::region_of(survey.catalog, node), health::short_list(names)));
   if (!untested.empty())
     notes.push_back(fmt::format("the earlier release on {} does not test its disk", names_of(untested)));
   return notes;

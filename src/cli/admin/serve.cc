@@ -2,6 +2,7 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/commands.h"
+#include "cli/common/empty_word.h"
 #include "server/serve.h"
 
 namespace rift::cli {
@@ -13,6 +14,11 @@ void add_serve(CLI::App& app, Context& context) {
   verb->add_option("--set", options->overrides, "Override a configuration key:  --set node.listen=127.0.0.1:7001")
       ->type_name("KEY=VALUE")
       ->allow_extra_args(false);
+  refuse_empty(
+      verb->add_option_function<std::string>(
+          "--region", [options](const std::string& name) { options->overrides.push_back("node.region=" + name); },
+          "Region with which this node enters a cluster; short for --set node.region=NAME"),
+      "no region");
   verb->add_flag_callback(
       "--insecure", [options] { options->overrides.emplace_back("node.insecure=true"); },
       "Accept remote connections without TLS: anyone who can connect can read and delete all data");

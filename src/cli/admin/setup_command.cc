@@ -21,6 +21,9 @@ std::pair<CLI::App*, std::shared_ptr<SetupOptions>> add_setup_command(CLI::App& 
     verb->add_option("--host", machine.host,
                      "Host name or IP address to advertise (default: this machine's address on its default route)");
     add_number(*verb, "--port", machine.port, "Client port; peers use this port + 100, and metrics this port + 1000");
+    refuse_empty(
+        verb->add_option("--region", machine.region, "Region of this node, such as eu-west; for all nodes or none"),
+        "no region");
   }
   verb->callback([&context, options, run_verb = command.run, verb] {
     for (const CLI::Option* option : verb->parse_order()) options->machine.given.insert(option->get_name());

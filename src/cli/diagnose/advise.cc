@@ -32,13 +32,14 @@ json to_json(const admin::Advice& advice) {
     staleness["beyond_at_least"] = json_number(beyond.least);
     staleness["beyond_at_most"] = json_number(beyond.most);
   }
+  json levels = json::array({to_json(advice.one, advice.margins.one), to_json(advice.majority, advice.margins.majority),
+                             to_json(advice.all, advice.margins.all)});
+  for (const admin::Probe& probe : advice.regional) levels.push_back(to_json(probe, advice.margin_of(probe)));
   return {{"schema", "rift.advise/1"},
           {"keyspace", advice.keyspace.name},
           {"within_ms", to_milliseconds(advice.within)},
           {"advice", sentence_of(advice)},
-          {"levels",
-           json::array({to_json(advice.one, advice.margins.one), to_json(advice.majority, advice.margins.majority),
-                        to_json(advice.all, advice.margins.all)})},
+          {"levels", levels},
           {"staleness", staleness}};
 }
 
@@ -69,7 +70,7 @@ Exit advise(const Context& context, const UpkeepOptions& options) {
 void add_advise(CLI::App& app, Context& context) {
   auto options = std::make_shared<UpkeepOptions>();
   CLI::App* verb =
-      app.add_subcommand("advise", "Compare read latency, staleness and fault tolerance at ONE, MAJORITY and ALL");
+      app.add_subcommand("advise", "Compare read latency, staleness and fault tolerance at each consistency level");
   verb->footer(
       "Measures reads from this machine, and writes nothing. For an ap keyspace, staleness is based on the reads at "
       "ONE\n"

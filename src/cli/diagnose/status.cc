@@ -8,10 +8,12 @@
 #include <nlohmann/json.hpp>
 
 #include "access/certificates.h"
+#include "admin/labels.h"
 #include "admin/members.h"
 #include "admin/moves.h"
 #include "base/text.h"
 #include "base/wall.h"
+#include "cli/admin/node_column.h"
 #include "cli/commands.h"
 #include "cli/common/fresh_view.h"
 #include "cli/common/json_parts.h"
@@ -236,7 +238,7 @@ using ColumnWidths = std::map<std::string, std::size_t>;  // by keyspace
 
 // Divides the keyspaces among tables that fit a terminal.
 std::vector<ColumnWidths> role_tables(const admin::Survey& survey) {
-  constexpr std::size_t cells_width_max = 94;
+  const std::size_t cells_width_max = 100 - NodeColumn(survey.catalog).cell("", "").size();
   std::vector<ColumnWidths> tables;
   std::size_t used = cells_width_max;
   for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
@@ -254,10 +256,11 @@ std::vector<ColumnWidths> role_tables(const admin::Survey& survey) {
 }
 
 void print_roles(const admin::Survey& survey, const ColumnWidths& widths) {
-  write_out("\n{:<6}", "");
+  const NodeColumn column(survey.catalog);
+  write_out("\n{}", column.cell("", "region"));
   for (const auto& [name, width] : widths) write_out(" {:<{}}", name, width);
   for (const auto& [node, member] : survey.catalog.members) {
-    write_out("\n{:<6}", to_string(node));
+    write_out("\n{}", column.cell(member));
     if (survey.status(node) == nullptr) {
       write_out(" unreachable");
       continue;
@@ -275,6 +278,7 @@ void print_table(const admin::Survey& survey) {
   for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
     write_out("{}\n", health::what_can_fail(survey, keyspace));
     if (keyspace.mode == Mode::ap) print_upkeep(survey, name);
+    if (!keyspace.leader_region.empty()) write_out("  prefers leaders in {}\n", keyspace.leader_region);
   }
 }
 
@@ -307,6 +311,7 @@ json to_json(const admin::Survey& survey) {
                          {"tolerated_failures", std::max<std::ptrdiff_t>(margins_of(survey, keyspace).majority, 0)},
                          {"what_can_fail", health::what_can_fail(survey, keyspace)}});
     if (keyspace.mode == Mode::ap) keyspaces.back().update(upkeep_json(survey, name));
+    if (!keyspace.leader_region.empty()) keyspaces.back()["leader_region"] = keyspace.leader_region;
   }
   return keyspaces;
 }
@@ -343,8 +348,12 @@ Exit status(const Context& context, const StatusOptions& options) {
   if (context.format == Format::json) {
     json nodes = json::array();
     for (const NodeRow& row : rows) nodes.push_back(to_json(row.endpoint, row.reply));
-    const json value = {
+    json value = {
         {"schema", "rift.status/1"}, {"nodes", nodes}, {"keyspaces", survey ? to_json(*survey) : json::array()}};
+    if (survey) {
+      for (const auto& [region, members] : admin::labelled_members(survey->catalog))
+        value["regions"][region] = json_nodes(members);
+    }
     write_json(value);
   } else if (survey) {
     print_table(*survey);

@@ -105,15 +105,17 @@ std::vector<std::string> frame_lines(const TopFrame& frame, std::size_t rows) {
         fmt::format(" {} {:>5} {:>5} {:>5} {:>5}B {:>5}B", rate_cells(node.requests), number(node.pending),
                     number(node.leads), number(node.hints), number(node.resident_bytes), number(node.free_bytes));
   }
-  lines.insert(lines.end(), {"", frame.kinds.empty()
-                                     ? "no requests"
-                                     : fmt::format("{:<10} {:<4} {:<9} {}", "operation", "mode", "level", rate_head)});
+  std::size_t width = 9;
+  for (const auto& [kind, rate] : frame.kinds) width = std::max(width, to_string(kind.level).size());
+  lines.insert(lines.end(), {"", frame.kinds.empty() ? "no requests"
+                                                     : fmt::format("{:<10} {:<4} {:<{}} {}", "operation", "mode",
+                                                                   "level", width, rate_head)});
   double busiest = 0;
   for (const auto& [kind, rate] : frame.kinds) {
     busiest = std::max(busiest, rate.per_second);
     const auto bar = static_cast<std::size_t>(std::max(1.0, 20 * rate.per_second / busiest));
-    lines.push_back(fmt::format("{:<10} {:<4} {:<9} {} {}", rift::name_of(kind.verb), to_string(kind.mode),
-                                to_string(kind.level), rate_cells(rate), std::string(bar, '#')));
+    lines.push_back(fmt::format("{:<10} {:<4} {:<{}} {} {}", rift::name_of(kind.verb), to_string(kind.mode),
+                                to_string(kind.level), width, rate_cells(rate), std::string(bar, '#')));
   }
   if (lines.size() <= rows) return lines;
   const std::size_t hidden = lines.size() - rows + 1;

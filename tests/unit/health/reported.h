@@ -45,6 +45,10 @@ struct Reported {
   PeerProgress& progress(NodeId node) { return *std::ranges::find(replica(n1).peers, node, &PeerProgress::node); }
   Survey survey() const { return make_survey(map, reports); }
 
+  // One region for each node, in their order.
+  void label(const std::vector<std::string>& regions) {
+    for (auto& [node, member] : map.members) member.region = regions.at(node.value() - 1);
+  }
   void lag(NodeId node, std::optional<Lag> by) { progress(node) = {.node = node, .match = LogIndex(99), .lag = by}; }
   void cut(NodeId from, NodeId to) {
     std::erase(status(from).reachable, to);
