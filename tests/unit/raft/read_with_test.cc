@@ -1,0 +1,76 @@
+// Raft::read_with() against its definition: no replica has committed beyond the index that it
+// returns. Each seed stops a leader at a random message of a membership change, together with one
+// other node, and lets the rest go on. After every message, every node asks every other.
+#include "cluster.h"
+
+namespace rift::raft::test {
+namespace {
+
+class StaleLeader {
+ public:
+  static constexpr std::uint32_t nodes = 6;
+
+  explicit StaleLeader(std::uint64_t seed) : cluster_(seed % 4 == 0 ? 5 : 3, seed), rng_(seed) {
+    for (auto id = static_cast<std::uint32_t>(cluster_.size()) + 1; id <= nodes; ++id) cluster_.add_node(id);
+  }
+
+  // Returns how many reads were granted.
+  int run() {
+    cluster_.campaign(1);
+    const Config target = any_config();
+    for (std::uint64_t steps = rng_.below(120); steps > 0 && cluster_.raft(1).is_leader(); --steps) {
+      if (!cluster_.network.empty()) {
+        deliver();
+      } else if (cluster_.change(1, target) && cluster_.propose(1, {"x"})) {
+        cluster_.flush(1);
+      }
+    }
+    cluster_.isolate(1);
+    cluster_.isolate(any());
+    for (int tries = 0; tries < 8; ++tries) {
+      const auto id = static_cast<std::uint32_t>(rng_.between(2, nodes));
+      cluster_.now += 2s;
+      cluster_.tick(id);
+      cluster_.flush(id);
+      while (!cluster_.network.empty()) deliver();
+    }
+    return granted_;
+  }
+
+ private:
+  std::uint32_t any() { return static_cast<std::uint32_t>(rng_.between(1, nodes)); }
+
+  Config any_config() {
+    std::set<NodeId> voters;
+    for (const std::uint64_t count = rng_.between(2, 4); voters.size() < count;) voters.emplace(any());
+    return {.voters = {voters.begin(), voters.end()}};
+  }
+
+  void deliver() {
+    cluster_.deliver(0);
+    for (std::uint32_t asked = 1; asked <= nodes; ++asked) {
+      for (std::uint32_t asker = 1; asker <= nodes; ++asker) {
+        const auto index = cluster_.raft(asked).read_with(NodeId(asker), cluster_.raft(asker).term());
+        if (asker == asked || !index) continue;
+        ++granted_;
+        ASSERT_GE(index->value(), cluster_.committed().rbegin()->first.value()) << "n" << asker << " asks n" << asked;
+      }
+    }
+  }
+
+  Cluster cluster_;
+  Rng rng_;
+  int granted_ = 0;
+};
+
+TEST(RaftReadWith, NeverGrantsAStaleIndex) {
+  int granted = 0;
+  for (std::uint64_t seed = 1; seed <= 600 && !HasFailure(); ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    granted += StaleLeader(seed).run();
+  }
+  EXPECT_GT(granted, 1000);
+}
+
+}  // namespace
+}  // namespace rift::raft::test
