@@ -45,14 +45,16 @@ bool is_name_letter(char c) {
 json to_json(const NodePlan& node) {
   json dial = json::object();
   for (const auto& [peer, address] : node.dial) dial[to_string(peer)] = address;
-  return {{"node", node.node.value()},
-          {"listen", node.listen},
-          {"peer_listen", node.peer_listen},
-          {"http", node.http},
-          {"redis", node.redis},
-          {"client_proxy", node.client_proxy},
-          {"dial", dial},
-          {"pid", node.pid}};
+  json value = {{"node", node.node.value()},
+                {"listen", node.listen},
+                {"peer_listen", node.peer_listen},
+                {"http", node.http},
+                {"redis", node.redis},
+                {"client_proxy", node.client_proxy},
+                {"dial", dial},
+                {"pid", node.pid}};
+  if (!node.region.empty()) value["region"] = node.region;
+  return value;
 }
 
 NodePlan node_from_json(const json& value) {
@@ -63,7 +65,8 @@ NodePlan node_from_json(const json& value) {
                 .client_proxy = value.at("client_proxy").get<std::string>(),
                 .dial = {},
                 .pid = value.at("pid").get<int>(),
-                .redis = value.value("redis", "")};
+                .redis = value.value("redis", ""),
+                .region = value.value("region", "")};
   for (const auto& [name, address] : value.at("dial").items()) {
     const auto number = static_cast<std::uint32_t>(std::strtoul(name.c_str() + 1, nullptr, 10));
     node.dial[NodeId(number)] = address.get<std::string>();
@@ -121,6 +124,7 @@ std::string config_text(const Plan& plan, const NodePlan& node, const NodeSettin
                   json_string(node.peer_listen), json_string(node.http), json_string(settings.log_level));
   text += fmt::format("memory = \"{}MiB\"\n", default_cache_memory(usable_memory(), plan.nodes.size()) / limits::mebi);
   if (!node.redis.empty()) text += fmt::format("redis_listen = {}\n", json_string(node.redis));
+  if (!node.region.empty()) text += fmt::format("region = {}\n", json_string(node.region));
   if (settings.has_faults) text += fmt::format("faults = {}\n", json_string(faults_path(plan, node.node)));
   if (node.dial.empty()) return text;
   text += "\n[dial]\n";
@@ -132,6 +136,9 @@ Result<void> write_plan(const Plan& plan, const std::string& files) {
   json document = {{"schema", "rift.cluster/1"}, {"name", plan.name}, {"supervisor_pid", plan.supervisor_pid}};
   document["nodes"] = json::array();
   for (const NodePlan& node : plan.nodes) document["nodes"].push_back(to_json(node));
+  for (const auto& [ends, time] : plan.round_trips)
+    document["round_trips"].push_back(
+        {{"between", json::array({ends.first, ends.second})}, {"ms", to_milliseconds(time)}});
   const std::string path = (files.empty() ? plan.dir : files) + "/cluster.json";
   const std::string fresh = path + ".new";
   {
@@ -162,6 +169,13 @@ Result<Plan> read_plan(const std::string& dir) {
               .supervisor_pid = document.at("supervisor_pid").get<int>(),
               .nodes = {}};
     for (const json& node : document.at("nodes")) plan.nodes.push_back(node_from_json(node));
+    for (const json& trip : document.value("round_trips", json::array())) {
+      const std::chrono::duration<double, std::milli> time(trip.at("ms").get<double>());
+      if (time < Duration::zero() || time > limits::round_trip_max)
+        return rift::fail(Code::invalid, path + " is corrupt: a round trip is out of range");
+      plan.round_trips[trip.at("between").get<std::pair<std::string, std::string>>()] =
+          std::chrono::round<Duration>(time);
+    }
     return plan;
   } catch (const json::exception& error) {
     return rift::fail(Code::invalid, fmt::format("{} is corrupt: {}", path, error.what()));

@@ -10,6 +10,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "base/time.h"
 
 namespace rift::cluster {
 
@@ -22,6 +23,7 @@ struct NodePlan {
   std::map<NodeId, std::string> dial;  // peer to proxy; empty: nodes dial their peers directly
   int pid = 0;                         // 0: not running
   std::string redis{};                 // for Redis clients; empty: off
+  std::string region{};                // empty: none
   friend bool operator==(const NodePlan&, const NodePlan&) = default;
 };
 
@@ -30,6 +32,7 @@ struct Plan {
   std::string dir;
   int supervisor_pid = 0;
   std::vector<NodePlan> nodes;
+  std::map<std::pair<std::string, std::string>, Duration> round_trips{};  // between regions
 
   const NodePlan* find(NodeId node) const;
   friend bool operator==(const Plan&, const Plan&) = default;

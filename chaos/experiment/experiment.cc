@@ -88,6 +88,13 @@ double Experiment::operations() const {
   return sum;
 }
 
+// The slowest request is forwarded, and then needs two rounds. One more round trip is to spare.
+Duration Experiment::default_timeout() const { return load::Clients().timeout + 4 * geography.longest_round_trip(); }
+
+Duration Experiment::failover_allowance() const { return grace() - check::grace_after(Duration::zero()); }
+
+Duration Experiment::grace() const { return check::grace_after(geography.longest_round_trip()); }
+
 Duration Experiment::end_of(const Step& step) const {
   if (step.action == Action::heal) return step.at;
   Duration end = step.lasts ? step.at + *step.lasts : std::max(length - calm, step.at);

@@ -144,6 +144,10 @@ struct Experiment {
   // How many nodes the steps add. They get the numbers after those of the founders.
   std::uint32_t joining() const;
   double operations() const;  // about how many the workloads make
+  // These three grow with the longest round trip between the regions.
+  Duration default_timeout() const;     // of a request
+  Duration failover_allowance() const;  // what the distance adds to a failover
+  Duration grace() const;               // after a fault begins or ends, missing answers do not count
   // When the first fault begins and the last one ends. Without faults: the whole run but the calm.
   Duration fault_begins() const;
   Duration fault_ends() const;

@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "base/overloaded.h"
+#include "chaos/experiment/regions.h"
 #include "topology/durability.h"
 
 namespace rift::chaos::experiment {
@@ -23,6 +24,8 @@ std::string tell(const fault::Selector& selector) {
   switch (selector.role) {
     case fault::Role::node:
       return to_string(selector.node);
+    case fault::Role::region:
+      return "the region " + selector.region.name;
     case fault::Role::clients:
       return "the clients";
     case fault::Role::leader:
@@ -142,16 +145,24 @@ std::string axis(const Experiment& experiment) {
   return "0 s" + std::string(plot_columns - 3 - std::min(end.size(), plot_columns - 3), ' ') + end;
 }
 
+std::string tell_regional(Level read, Level write) {
+  if (is_regional(read) && read == write) return fmt::format(", at {}", to_string(read));
+  return (is_regional(read) ? fmt::format(", reads at {}", to_string(read)) : "") +
+         (is_regional(write) ? fmt::format(", writes at {}", to_string(write)) : "");
+}
+
 // The partitions matter where not every node has a copy.
 std::string tell(const topology::KeyspaceSpec& spec, std::uint32_t nodes) {
   return fmt::format(
-      "{} ({}, {} replica{}{}{}{}{}{}{})", spec.name, to_string(spec.mode), spec.copies, spec.copies == 1 ? "" : "s",
+      "{} ({}, {} replica{}{}{}{}{}{}{}{}{})", spec.name, to_string(spec.mode), spec.copies,
+      spec.copies == 1 ? "" : "s",
       spec.copies == nodes   ? ""
       : spec.partitions == 1 ? " of one partition"
                              : fmt::format(" of {} partitions", spec.partitions),
       spec.atomic ? ", atomic" : "", spec.sloppy ? ", sloppy" : "", spec.wall_clock ? ", wall clock" : "",
       spec.merge == topology::Merge::lww ? "" : fmt::format(", merge {}", to_string(spec.merge)),
-      spec.grace ? ", purge after a grace period" : "");
+      spec.grace ? ", purge after a grace period" : "",
+      spec.leader_region.empty() ? "" : ", leaders in " + spec.leader_region, tell_regional(spec.read, spec.write));
 }
 
 std::string tell(const LoadPlan& load, const Experiment& experiment) {
@@ -165,6 +176,10 @@ std::string tell(const LoadPlan& load, const Experiment& experiment) {
         load.has_workload ? fmt::format("; in the simulator instead: {}", summary_of(load.workload)) : "");
   std::string span = load.at > Duration::zero() ? fmt::format(", starting at {:g} s", to_seconds(load.at)) : "";
   if (load.lasts) span += fmt::format(", for {:g} s", to_seconds(*load.lasts));
+  const load::Clients& shape = load.shape;
+  span += tell_regional(shape.read_level == Level::unspecified ? shape.level : shape.read_level, shape.level);
+  if (shape.max_staleness > Duration::zero())
+    span += ", cp reads at most " + in_seconds(shape.max_staleness) + " stale";
   return fmt::format("{}: {}, in {}; {} on each node{}, {:g} operations per second each{}", to_string(load.workload),
                      summary_of(load.workload), where, load.clients,
                      load.roaming == 0 ? "" : fmt::format(" and {} that go to any node", load.roaming), load.rate,
@@ -185,6 +200,15 @@ std::string labelled(const std::string& first, const std::string& text) {
     from = space + 1;
   }
   return out + '\n';
+}
+
+std::string tell_geography(const Experiment& experiment) {
+  if (experiment.geography.empty()) return {};
+  std::string text = labelled("regions    ", describe_regions(experiment.geography));
+  if (experiment.geography.regions.size() == 1) return text;
+  return text + labelled("round trip ", describe_round_trips(experiment.geography)) +
+         labelled("limits     ", fmt::format("default timeout {}, grace period {}",
+                                             in_seconds(experiment.default_timeout()), in_seconds(experiment.grace())));
 }
 
 }  // namespace
@@ -211,6 +235,7 @@ std::string explain(const Experiment& experiment) {
       "cluster    ",
       fmt::format("{} nodes{}; {}", experiment.nodes,
                   experiment.spares == 0 ? "" : fmt::format(" and {} without clients", experiment.spares), keyspaces));
+  text += tell_geography(experiment);
   if (experiment.protocol == Protocol::redis) text += labelled("protocol   ", "all clients use the Redis protocol");
   if (experiment.network) text += labelled("network    ", std::string(to_string(*experiment.network)));
   if (!experiment.hooks.setup.empty()) text += labelled("setup      ", experiment.hooks.setup);

@@ -16,7 +16,7 @@ constexpr Duration step_look_again = std::chrono::milliseconds(50);
 
 // A node that is away for a shorter time is excused by the grace after each change.
 bool makes_sides(const Step& step, const Experiment& experiment) {
-  return experiment.end_of(step) - step.at > check::AvailabilityOptions{}.grace;
+  return experiment.end_of(step) - step.at > experiment.grace();
 }
 
 bool holds(const fault::Nodes& nodes, NodeId node) {
@@ -323,6 +323,7 @@ check::Timeline FaultSchedule::timeline(Mode mode) const {
   timeline.cut = Time(experiment_.fault_begins());
   timeline.heal = Time(experiment_.fault_ends());
   timeline.end = Time(experiment_.length);
+  timeline.round_trip = experiment_.geography.longest_round_trip();
   // What has really happened counts, not the plan.
   if (!injected_.empty()) {
     timeline.cut = injected_.front().begin;
@@ -406,6 +407,7 @@ void FaultSchedule::add_to(check::RowFacts& facts, const topology::KeyspaceSpec&
   for (const InjectedFault& injected : injected_) {
     facts.may_have_forgotten |= takes_unsynced(injected, keyspace.durability);
     const auto* change = injected.as<fault::ChangeMembers>();
+    facts.have_replicas_changed |= change != nullptr || injected.as<fault::Disk>() != nullptr;
     if (change != nullptr && change->move == fault::MemberMove::remove) facts.removed.push_back(change->node);
     if (change != nullptr && change->move == fault::MemberMove::replace) facts.disk_replaced_by = injected.end;
   }

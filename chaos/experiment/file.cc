@@ -8,16 +8,14 @@
 #include "base/text_file.h"
 #include "chaos/experiment/table.h"
 #include "topology/durability.h"
+#include "topology/regions.h"
 
 namespace rift::chaos::experiment {
 namespace {
 
 constexpr std::size_t file_bytes_max = 1 * limits::mebi;
-constexpr double nodes_max = 9;
 constexpr Duration length_min = std::chrono::seconds(1);
 constexpr Duration length_max = std::chrono::hours(24);
-
-const std::vector<std::string> level_names = {"one", "majority", "all", "any"};
 
 std::optional<bool> parse_clock(const std::string& text) {
   if (text == "wall") return true;
@@ -34,11 +32,15 @@ std::optional<Protocol> parse_protocol(const std::string& text) {
 }
 
 // A cluster refuses a keyspace whose promises contradict each other. This says so before it starts.
-Result<void> try_to_create(const topology::KeyspaceSpec& spec, std::uint32_t nodes) {
+Result<void> try_to_create(const topology::KeyspaceSpec& spec, const Experiment& experiment) {
   std::vector<topology::Member> members;
-  for (std::uint32_t n = 1; n <= nodes; ++n) {
+  for (std::uint32_t n = 1; n <= experiment.founders(); ++n) {
     const std::string address = to_string(NodeId(n));
-    members.push_back({.node = NodeId(n), .client_address = address, .peer_address = address, .disk = {}});
+    members.push_back({.node = NodeId(n),
+                       .client_address = address,
+                       .peer_address = address,
+                       .disk = {},
+                       .region = experiment.geography.region_of(NodeId(n))});
   }
   const auto catalog = TRY(topology::found({}, std::move(members), /*allow_teaching=*/true));
   TRY(topology::create_keyspace(catalog, spec));
@@ -70,8 +72,8 @@ Result<void> read_keyspace(Table& table, std::uint32_t nodes, Experiment& experi
   if (spec.mode == Mode::ap) spec.read = spec.write = Level::one;
   TRY(table.flag("atomic", spec.atomic));
   if (spec.atomic) spec.read = spec.write = Level::majority;
-  TRY(table.word("read", spec.read, parse_level, level_names));
-  TRY(table.word("write", spec.write, parse_level, level_names));
+  TRY(table.word("read", spec.read, parse_level, level_words));
+  TRY(table.word("write", spec.write, parse_level, level_words));
   TRY(table.number("copies", spec.copies, 1, nodes));
   TRY(table.number("partitions", spec.partitions, 1, 4096));
   if (spec.partitions == 0) spec.partitions = 1;
@@ -80,12 +82,15 @@ Result<void> read_keyspace(Table& table, std::uint32_t nodes, Experiment& experi
   TRY(table.word("clock", spec.wall_clock, parse_clock, {"hlc", "wall"}));
   TRY(table.word("merge", spec.merge, topology::parse_merge, {"lww", "siblings", "set", "counter"}));
   TRY(table.word("purge", spec.grace, parse_purge, {"grace"}));
+  TRY(table.text("leader_region", spec.leader_region));
+  if (!spec.leader_region.empty() && experiment.geography.empty())
+    return table.wrong(*table.find("leader_region"), "'leader_region' needs regions; add a [[region]] for each");
   if (experiment.protocol == Protocol::redis && spec.merge == topology::Merge::siblings)
     return table.wrong("the Redis protocol cannot return siblings; set merge = \"set\" or remove 'protocol'");
   if (experiment.protocol == Protocol::redis && spec.name == "default")
     return table.wrong(
         "Redis clients select the keyspace by user name, and Redis reserves 'default'; rename the keyspace");
-  if (const auto created = try_to_create(spec, nodes); !created) return table.wrong(created.error().detail);
+  if (const auto created = try_to_create(spec, experiment); !created) return table.wrong(created.error().detail);
   experiment.keyspaces.push_back(std::move(spec));
   return {};
 }
@@ -110,10 +115,25 @@ std::string misfit(load::Workload workload, const topology::KeyspaceSpec& spec) 
 std::string why_not_by_redis(const LoadPlan& plan) {
   if (plan.shape.level == Level::any)
     return "the Redis port does not support consistency level ANY; use \"one\" or remove 'protocol'";
+  if (plan.shape.max_staleness > Duration::zero())
+    return "the Redis clients of an experiment do not send 'max_staleness'; remove it or 'protocol'";
   if (plan.workload != load::Workload::wallet && plan.workload != load::Workload::deletion) return {};
   return fmt::format(
       "'{}' needs key versions, which the Redis port does not return; use another workload or remove 'protocol'",
       to_string(plan.workload));
+}
+
+Result<void> read_max_staleness(Table& table, const Experiment& experiment, LoadPlan& plan) {
+  TRY(table.duration("max_staleness", plan.shape.max_staleness));
+  if (plan.shape.max_staleness == Duration::zero()) return {};
+  const Node& node = *table.find("max_staleness");
+  if (plan.shape.max_staleness > limits::staleness_max) return table.wrong(node, "'max_staleness' must be at most 24h");
+  if (plan.workload == load::Workload::wallet)
+    return table.wrong(node, "'wallet' needs current reads; remove 'max_staleness'");
+  if (table.has("read_level")) return table.wrong(node, "'max_staleness' replaces 'read_level'; remove one of them");
+  if (std::ranges::count(experiment.keyspaces_of(plan), Mode::cp, &topology::KeyspaceSpec::mode) == 0)
+    return table.wrong(node, "'max_staleness' needs a cp keyspace; in ap, read at \"one\" or \"local_majority\"");
+  return {};
 }
 
 Result<void> read_load(Table& table, Experiment& experiment) {
@@ -155,16 +175,21 @@ Result<void> read_load(Table& table, Experiment& experiment) {
   load::Clients& shape = plan.shape;
   shape.keys = keys_of(plan.workload);
   shape.cas_share = plan.workload == load::Workload::cas ? 0.5 : 0;
-  TRY(table.word("level", shape.level, parse_level, level_names));
-  TRY(table.word("read_level", shape.read_level, parse_level, level_names));
+  TRY(table.word("level", shape.level, parse_level, level_words));
+  TRY(table.word("read_level", shape.read_level, parse_level, level_words));
   if (shape.read_level == Level::any) return table.wrong("consistency level ANY is valid only for writes");
   if (shape.level == Level::any && shape.read_level == Level::unspecified) shape.read_level = Level::one;
+  for (const topology::KeyspaceSpec* spec : experiment.keyspaces_of(plan)) {
+    for (const Level level : {shape.level, shape.read_level}) TRY(check_level(table, *spec, level));
+  }
+  TRY(read_max_staleness(table, experiment, plan));
   TRY(table.number("keys", shape.keys, 1, 1'000'000));
   TRY(table.number("writes", shape.write_share, 0, 1));
   TRY(table.number("cas", shape.cas_share, 0, 1));
   TRY(table.number("new_keys", shape.new_key_share, 0, 1));
   TRY(table.duration("new_key_every", shape.new_key_period));
   TRY(table.number("value_size", shape.value_size, 0, 100'000));
+  shape.timeout = experiment.default_timeout();
   TRY(table.duration("timeout", shape.timeout));
   if (shape.timeout <= Duration::zero()) return table.wrong("'timeout' must be greater than 0");
   TRY(table.duration("at", plan.at));
@@ -219,6 +244,7 @@ Result<void> check_unversioned_demands(Table& table, bool is_other_store) {
 
 Result<void> read_expectations(Table& table, Experiment& experiment) {
   experiment.demands = default_demands(experiment.keyspaces);
+  for (auto& [name, demands] : experiment.demands) demands.answered_within += experiment.failover_allowance();
   const Node* node = table.find("expect");
   if (node == nullptr) return {};
   if (!node->is_table()) return table.wrong(*node, "'expect' must contain one table per keyspace: [expect.KEYSPACE]");
@@ -230,7 +256,7 @@ Result<void> read_expectations(Table& table, Experiment& experiment) {
     Table demands(*of_one, table.file());
     if (experiment.protocol == Protocol::redis)
       TRY(check_unversioned_demands(demands, spec.name == experiment.redis_keyspace));
-    TRY(read_demands(demands, spec.mode, experiment.demands[spec.name]));
+    TRY(read_demands(demands, spec.mode, experiment.failover_allowance(), experiment.demands[spec.name]));
     TRY(demands.end());
   }
   return experiment.stores.empty() ? expect.end() : Result<void>();  // see read_level_demands()
@@ -256,6 +282,7 @@ void add_default_loads(Experiment& experiment) {
     plan.workload = workload;
     plan.keyspace = keyspace;
     plan.shape.keys = keys_of(workload);
+    plan.shape.timeout = experiment.default_timeout();
     if (!experiment.keyspaces_of(plan).empty()) experiment.loads.push_back(plan);
   };
   add(load::Workload::reg, "");
@@ -320,8 +347,7 @@ Result<void> read_all(Table& table, Experiment& experiment) {
   TRY(read_lesson(table, experiment.lesson));
   TRY(read_subject(table, experiment));
   TRY(table.number("seed", experiment.seed, 0, UINT32_MAX));
-  TRY(table.number("nodes", experiment.nodes, 1, nodes_max));
-  TRY(table.number("spares", experiment.spares, 0, nodes_max - experiment.nodes));
+  TRY(read_cluster(table, experiment));
   TRY(table.duration("clocks_apart", experiment.clocks_apart));
   TRY(table.flag("retries", experiment.retries));
   TRY(table.flag("tokens", experiment.tokens));
@@ -360,6 +386,17 @@ Result<void> read_all(Table& table, Experiment& experiment) {
 
 }  // namespace
 
+Result<void> check_level(Table& table, const topology::KeyspaceSpec& spec, Level level) {
+  topology::Keyspace keyspace;
+  keyspace.name = spec.name;
+  keyspace.mode = spec.mode;
+  keyspace.atomic = spec.atomic;
+  keyspace.sloppy = spec.sloppy;
+  if (const auto offered = topology::check_regional_level(keyspace, level); !offered)
+    return table.wrong(offered.error().detail);
+  return {};
+}
+
 Result<Experiment> parse_experiment(const std::string& text, const std::string& name,
                                     const std::vector<std::string>& stores) {
   Experiment experiment;
@@ -396,7 +433,7 @@ Result<void> read_level_demands(const Experiment& experiment, const std::vector<
     if (!node->is_table()) return expect.wrong(*node, "expectations must be in a table: [expect." + name + "]");
     Table table(*node, file);
     TRY(check_unversioned_demands(table, /*is_other_store=*/true));
-    TRY(read_demands(table, Mode::cp, demands));
+    TRY(read_demands(table, Mode::cp, experiment.failover_allowance(), demands));
     TRY(table.end());
   }
   return expect.end();

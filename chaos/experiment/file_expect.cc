@@ -54,7 +54,7 @@ std::optional<Service> parse_healed(const std::string& text) {
 
 }  // namespace
 
-Result<void> read_demands(Table& table, Mode mode, check::Demands& demands) {
+Result<void> read_demands(Table& table, Mode mode, Duration failover_allowance, check::Demands& demands) {
   TRY(check_mode(table, mode));
   bool is_strict = false;
   TRY(table.flag("strict", is_strict));
@@ -64,7 +64,7 @@ Result<void> read_demands(Table& table, Mode mode, check::Demands& demands) {
     demands.healed = strict.healed;
     demands.attempts_per_side_min = strict.attempts_per_side_min;
     demands.contended_keys_min = strict.contended_keys_min;
-    demands.answered_within = strict.answered_within;
+    demands.answered_within = strict.answered_within + failover_allowance;
   }
   const std::vector<std::string> violations = {"never", "some", "any"};
   const std::pair<const char*, Violation*> rules[] = {{"wrong_order", &demands.not_linearizable},

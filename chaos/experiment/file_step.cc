@@ -139,7 +139,7 @@ std::string why_not_there(const Step& step, std::uint32_t nodes, const Experimen
   }
   const bool is_one_node = groups.size() == 1 && groups[0].size() == 1 && groups[0][0].role != Role::minority &&
                            groups[0][0].role != Role::majority && groups[0][0].role != Role::rest &&
-                           groups[0][0].role != Role::all;
+                           groups[0][0].role != Role::all && groups[0][0].role != Role::region;
   if (step.action == Action::members && !is_one_node)
     return "a step can change only one member; use one step per member";
   const bool has_shape = groups.size() == 1 && groups[0].size() == 1 &&
@@ -204,7 +204,7 @@ Result<void> read_step(Table& table, std::uint32_t nodes, Experiment& experiment
   if (const std::string_view missing = missing_detail(step); !missing.empty()) return table.wrong(std::string(missing));
   if (step.action == Action::disk) TRY(read_disk(table, step));
   if (step.action == Action::members) target.text = TRY(read_members(table, target.text, step));
-  const auto parsed = fault::parse_where(target.text);
+  const auto parsed = fault::parse_where(target.text, experiment.geography);
   if (!parsed) return table.wrong(*target.node, parsed.error().detail);
   step.where = *parsed;
   if (const std::string why = why_not_there(step, nodes, experiment); !why.empty())

@@ -5,12 +5,12 @@ namespace rift::chaos::experiment {
 namespace {
 
 Result<void> read_level_of(Table& table, const std::string& key, bool is_write, Level& level) {
-  TRY(table.word(key, level, parse_level, {"one", "majority", "all", "any"}));
+  TRY(table.word(key, level, parse_level, level_words));
   if (level == Level::any && !is_write) return table.wrong("consistency level ANY is valid only for writes");
   return {};
 }
 
-Result<void> read_traffic_levels(Table& table, load::TrafficSettings& settings) {
+Result<void> read_traffic_levels(Table& table, const Experiment& experiment, load::TrafficSettings& settings) {
   constexpr const char* form = "'levels' must have the form levels.KEYSPACE = {read = \"one\", write = \"all\"}";
   const Node* node = table.find("levels");
   if (node == nullptr) return {};
@@ -23,6 +23,7 @@ Result<void> read_traffic_levels(Table& table, load::TrafficSettings& settings) 
     Table part(*of_one, table.file());
     TRY(read_level_of(part, "read", /*is_write=*/false, levels.read));
     TRY(read_level_of(part, "write", /*is_write=*/true, levels.write));
+    for (const Level level : {levels.read, levels.write}) TRY(check_level(part, *experiment.find(name), level));
     TRY(part.end());
   }
   return keyspaces.end();
@@ -38,7 +39,7 @@ Result<void> read_phase(Table& table, Experiment& experiment) {
   TRY(table.number("rate", phase.settings.rate, 0, load::traffic_rate_max));
   if (phase.settings.rate > 0 && phase.settings.rate < 0.1) return table.wrong("'rate' must be 0, or at least 0.1");
   TRY(table.flag("shared_carts", phase.settings.shares_carts));
-  TRY(read_traffic_levels(table, phase.settings));
+  TRY(read_traffic_levels(table, experiment, phase.settings));
   experiment.traffic.push_back(std::move(phase));
   return {};
 }

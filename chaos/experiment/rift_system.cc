@@ -13,6 +13,7 @@ void add_settings(const topology::KeyspaceSpec& spec, check::Evidence& evidence)
   evidence.atomic = spec.atomic;
   if (spec.merge != topology::Merge::lww) evidence.merge = to_string(spec.merge);
   evidence.grace = spec.grace;
+  evidence.quorums_overlap = !spec.sloppy;
   evidence.partitions = spec.partitions;
   evidence.read_level = spec.read;
   evidence.write_level = spec.write;

@@ -315,6 +315,8 @@ class Driver {
     if (!trouble_.empty()) evidence.trouble = trouble_;
     evidence.why_inconclusive = doubt;
     evidence.stall = longest_stall_;
+    evidence.geography = experiment_.geography;
+    evidence.has_levels = experiment_.protocol != Protocol::recipe;
     if (experiment_.has_unrecorded_writes() || !experiment_.hooks.check.empty())
       check::end_with_own_reads(self_reported_[spec.name], system_.is_ordered(spec), evidence);
     schedule_->add_to(facts, spec);
@@ -324,6 +326,7 @@ class Driver {
     if (demands.owned_keys_only) facts.homes = homes_of(spec.name);
     check::Row row = check::judge(evidence, facts, demands);
     recorder_.fault(check::promise_record(evidence, facts, demands));
+    for (auto& note : check::visibility_records(evidence, facts)) recorder_.fault(std::move(note));
     if (experiment_.protocol != Protocol::grpc) note_unsupported(row);
     if (row.verdict == check::Verdict::fail && !experiment_.hooks.setup.empty() && !self_reported_[spec.name].empty())
       row.reasons.emplace_back("if the setup wrote keys of the printed history, it must print those writes too");
@@ -392,7 +395,7 @@ class Driver {
     Outcome outcome;
     outcome.results.seed = options_.seed;
     outcome.why_inconclusive = why_inconclusive();
-    const Time settled_by = now() + settle_limit;  // all keyspaces settle at the same time
+    const Time settled_by = now() + settle_limit + experiment_.failover_allowance();  // for all keyspaces
     for (const auto& spec : experiment_.keyspaces) {
       if (!is_left_to_check(spec)) outcome.results.rows.push_back(judge(spec, outcome.why_inconclusive, settled_by));
     }

@@ -115,7 +115,11 @@ Result<void> for_each_table(Table& table, const std::string& key, Read read) {
 }
 
 // Defined in file_expect.cc.
-Result<void> read_demands(Table& table, Mode mode, check::Demands& demands);
+Result<void> read_demands(Table& table, Mode mode, Duration failover_allowance, check::Demands& demands);
+// Defined in file_regions.cc. `table` is the whole file.
+Result<void> read_cluster(Table& table, Experiment& experiment);
+// Defined in file.cc. Refuses a regional level that the keyspace does not offer.
+Result<void> check_level(Table& table, const topology::KeyspaceSpec& spec, Level level);
 // Defined in file_subject.cc. `table` is the whole file.
 Result<void> read_subject(Table& table, Experiment& experiment);
 // Defined in file_traffic.cc. `table` is the whole file.
@@ -125,5 +129,8 @@ Result<void> read_traffic(Table& table, Experiment& experiment);
 Result<void> read_step(Table& table, std::uint32_t nodes, Experiment& experiment);
 
 constexpr std::size_t steps_max = 1000;
+constexpr double nodes_max = 9;
+inline const std::vector<std::string> level_words = {"one", "majority",       "all",
+                                                     "any", "local_majority", "each_majority"};
 
 }  // namespace rift::chaos::experiment

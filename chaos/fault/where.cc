@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include "base/limits.h"
 #include "base/nearest.h"
 #include "base/text.h"
 
@@ -21,34 +22,39 @@ constexpr Word words[] = {{"c", Role::clients},         {"leader", Role::leader}
                           {"minority", Role::minority}, {"majority", Role::majority}, {"rest", Role::rest},
                           {"all", Role::all},           {"each", Role::each},         {"ring", Role::ring}};
 
-std::optional<NodeId> parse_node(std::string_view text) {
-  std::uint32_t number = 0;
-  if (!text.starts_with('n') && !text.starts_with('N')) return std::nullopt;
-  const auto [end, error] = std::from_chars(text.data() + 1, text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size() || number == 0) return std::nullopt;
-  return NodeId(number);
+Selector select_region(const std::string& name, const Geography& geography) {
+  Selector selector;
+  selector.role = Role::region;
+  selector.region.name = name;
+  for (std::uint32_t n = 1; n <= limits::members_max; ++n) {
+    if (geography.region_of(NodeId(n)) == name) selector.region.nodes.emplace_back(n);
+  }
+  return selector;
 }
 
 std::string no_leader_text(const Selector& selector) {
   return "there is currently no leader" + (selector.keyspace.empty() ? "" : " of " + selector.keyspace);
 }
 
-Result<Selector> parse_selector(std::string_view text) {
+Result<Selector> parse_selector(std::string_view text, const Geography& geography) {
   if (text.empty()) return fail(Code::invalid, "a group of nodes is empty");
   Selector selector;
-  if (const auto node = parse_node(text)) {
+  if (const auto node = parse_node_name(text)) {
     selector.role = Role::node;
     selector.node = *node;
     return selector;
   }
+  if (std::ranges::count(geography.regions, ascii_lower(text), &Region::name) > 0)
+    return select_region(ascii_lower(text), geography);
   const auto open = text.find('(');
   const std::string name = ascii_lower(trimmed(text.substr(0, open)));
   const auto* word = std::find_if(std::begin(words), std::end(words), [&](const Word& w) { return w.name == name; });
   if (word == std::end(words)) {
     std::vector<std::string> known = {"n1"};
     for (const Word& w : words) known.emplace_back(w.name);
-    return fail(Code::invalid,
-                fmt::format("'{}' is neither a node nor a role; did you mean '{}'?", text, nearest(name, known)));
+    for (const Region& region : geography.regions) known.push_back(region.name);
+    return fail(Code::invalid, fmt::format("'{}' is neither a node nor a role{}; did you mean '{}'?", text,
+                                           geography.empty() ? "" : " nor a region", nearest(name, known)));
   }
   selector.role = word->role;
   const bool takes_keyspace = word->role == Role::leader || word->role == Role::follower || word->role == Role::owner;
@@ -76,8 +82,8 @@ class Resolver {
 
   Result<std::vector<Nodes>> run(const std::vector<std::vector<Selector>>& groups) {
     std::vector<Nodes> resolved(groups.size());
-    // Names and leaders first, so that a random pick does not take them, and `rest` last.
-    for (const int pass : {0, 1, 2}) {
+    // Names and leaders first, then regions, so that a random pick does not take them; `rest` last.
+    for (const int pass : {0, 1, 2, 3}) {
       for (std::size_t i = 0; i < groups.size(); ++i) {
         for (const Selector& selector : groups[i]) {
           if (pass_of(selector.role) == pass) TRY(add(selector, resolved[i]));
@@ -96,13 +102,19 @@ class Resolver {
  private:
   static int pass_of(Role role) {
     if (role == Role::node || role == Role::leader || role == Role::clients || role == Role::all) return 0;
-    return role == Role::rest ? 2 : 1;
+    if (role == Role::region) return 1;
+    return role == Role::rest ? 3 : 2;
   }
 
   Result<void> add(const Selector& selector, Nodes& group) {
     switch (selector.role) {
       case Role::node:
         return take(selector.node, group);
+      case Role::region:
+        for (const NodeId node : selector.region.nodes) {
+          if (is_free(node)) TRY(take(node, group));
+        }
+        return {};
       case Role::clients:
         group.push_back(NodeId());
         return {};
@@ -199,16 +211,28 @@ std::vector<Cut> ring(Nodes nodes, Rng& rng) {
 
 }  // namespace
 
-Result<Where> parse_where(std::string_view text) {
+std::optional<NodeId> parse_node_name(std::string_view text) {
+  std::uint32_t number = 0;
+  if (!text.starts_with('n') && !text.starts_with('N')) return std::nullopt;
+  const auto [end, error] = std::from_chars(text.data() + 1, text.data() + text.size(), number);
+  if (error != std::errc() || end != text.data() + text.size() || number == 0) return std::nullopt;
+  return NodeId(number);
+}
+
+bool is_selector_word(std::string_view word) {
+  return parse_node_name(word) || std::ranges::count(words, word, &Word::name) > 0;
+}
+
+Result<Where> parse_where(std::string_view text, const Geography& geography) {
   Where where;
   where.is_one_way = split_list(text, '>').size() > 1;
-  std::set<NodeId> named;
+  std::set<std::string> named;
   for (const std::string_view group : split_list(text, where.is_one_way ? '>' : '/')) {
     auto& selectors = where.groups.emplace_back();
     for (const std::string_view word : split_list(group, ',')) {
-      const Selector selector = selectors.emplace_back(TRY(parse_selector(word)));
-      if (selector.role == Role::node && !named.insert(selector.node).second)
-        return fail(Code::invalid, to_string(selector.node) + " is named twice");
+      const Selector selector = selectors.emplace_back(TRY(parse_selector(word, geography)));
+      const std::string name = selector.role == Role::node ? to_string(selector.node) : selector.region.name;
+      if (!name.empty() && !named.insert(name).second) return fail(Code::invalid, name + " is named twice");
     }
   }
   if (where.is_one_way && where.groups.size() != 2)

@@ -2,6 +2,7 @@
 // checks the text when the file is read; resolve() replaces roles by nodes when the fault is due.
 //
 //   n1, n2 ...            these nodes; c: the clients that are pinned to the others
+//   us, eu ...            the nodes of this region, except those named by number or as the leader
 //   leader, follower      of the cp keyspace, or leader(NAME)
 //   owner(NAME,KEY)       the first owner of a key that is not named yet
 //   any                   a random node that is not named yet
@@ -23,6 +24,7 @@
 #include "base/result.h"
 #include "base/rng.h"
 #include "chaos/fault/fault.h"
+#include "chaos/fault/geography.h"
 
 namespace rift::chaos::fault {
 
@@ -39,7 +41,8 @@ enum class Role : std::uint8_t {
   rest,
   all,
   each,
-  ring
+  ring,
+  region
 };
 
 struct Selector {
@@ -47,6 +50,7 @@ struct Selector {
   NodeId node{};         // Role::node
   std::string keyspace;  // empty: the first cp keyspace
   std::string key;       // Role::owner
+  Region region{};       // Role::region; it includes the nodes that may join later
   friend bool operator==(const Selector&, const Selector&) = default;
 };
 
@@ -57,7 +61,9 @@ struct Where {
 };
 
 // Errors: invalid, with the nearest known word.
-Result<Where> parse_where(std::string_view text);
+Result<Where> parse_where(std::string_view text, const Geography& geography = {});
+std::optional<NodeId> parse_node_name(std::string_view text);  // "n3"
+bool is_selector_word(std::string_view word);                  // a node or a role, in small letters
 
 // The state of the cluster when a fault is due.
 struct Facts {

@@ -197,8 +197,11 @@ bool TcpConnection::blocked(const Direction& way) const {
 LinkQuality TcpConnection::quality(const Direction& way) const {
   const LinkShape& shape = link_.shape();
   if (&way == &forward_)
-    return {.delay = shape.delay_forward, .jitter = shape.jitter_forward, .loss = shape.loss_forward};
-  return {.delay = shape.delay_back, .jitter = shape.jitter_back, .loss = shape.loss_back};
+    return {.delay = shape.delay_forward,
+            .jitter = shape.jitter_forward,
+            .loss = shape.loss_forward,
+            .baseline = shape.baseline};
+  return {.delay = shape.delay_back, .jitter = shape.jitter_back, .loss = shape.loss_back, .baseline = shape.baseline};
 }
 
 std::uint64_t TcpConnection::rate(const Direction& way) const {

@@ -32,8 +32,9 @@ inline LinkId reverse(LinkId link) { return {.from = link.to, .to = link.from}; 
 // What happens to the bytes that go one way.
 struct LinkQuality {
   Duration delay{};
-  Duration jitter{};  // the most by which a delay is shorter or longer
-  double loss = 0;    // probability that a piece of 1,400 bytes is lost and has to be sent again
+  Duration jitter{};    // the most by which a delay is shorter or longer
+  double loss = 0;      // probability that a piece of 1,400 bytes is lost and has to be sent again
+  Duration baseline{};  // see LinkShape
   friend bool operator==(const LinkQuality&, const LinkQuality&) = default;
 };
 
@@ -53,6 +54,9 @@ struct LinkShape {
   std::uint64_t rate_forward = 0;
   std::uint64_t rate_back = 0;
   bool is_fair = false;  // connections take turns, so a small message waits only briefly
+  // The part of both delays that is the distance between regions. Jitter does not undercut it, and
+  // it slows no piece in LinkCounters, because it must not prove a fault.
+  Duration baseline{};
   friend bool operator==(const LinkShape&, const LinkShape&) = default;
 };
 

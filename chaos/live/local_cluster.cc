@@ -35,7 +35,34 @@ Result<void> add_links(cluster::Plan& plan, Network& network) {
   return {};
 }
 
+Result<void> place_nodes(cluster::Plan& plan, const fault::Geography& geography, bool exists) {
+  if (geography.empty()) return {};
+  for (auto& node : plan.nodes) {
+    if (exists && node.region != geography.region_of(node.node))
+      return rift::fail(
+          Code::invalid,
+          fmt::format(
+              "the cluster in {} was created {} regions; omit --regions, or start a new cluster with another --name",
+              plan.dir, node.region.empty() ? "without" : "with other"));
+    node.region = geography.region_of(node.node);
+  }
+  plan.round_trips = geography.round_trips;
+  return {};
+}
+
 }  // namespace
+
+fault::Geography geography_of(const cluster::Plan& plan) {
+  fault::Geography geography{.round_trips = plan.round_trips};
+  for (const auto& node : plan.nodes) {
+    if (node.region.empty()) return {};
+    auto region = std::ranges::find(geography.regions, node.region, &fault::Region::name);
+    if (region == geography.regions.end())
+      region = geography.regions.insert(region, {.name = node.region, .nodes = {}});
+    region->nodes.push_back(node.node);
+  }
+  return geography;
+}
 
 std::map<NodeId, std::string> direct_endpoints(const cluster::Plan& plan) {
   std::map<NodeId, std::string> endpoints;
@@ -60,6 +87,8 @@ Result<std::unique_ptr<LocalCluster>> LocalCluster::up(LocalClusterOptions optio
   const bool exists = std::filesystem::exists(result->dir_ + "/cluster.json");
   cluster::Plan plan = exists ? TRY(cluster::read_plan(result->dir_))
                               : TRY(cluster::make_plan(options.name, result->dir_, options.nodes));
+  TRY(place_nodes(plan, options.geography, exists));
+  const fault::Geography geography = geography_of(plan);
   if (exists) result->moved_ports_ = TRY(cluster::replace_taken_ports(plan, options.client_ports));
   std::map<NodeId, int> networks;
   if (options.uses_packets) {
@@ -82,6 +111,7 @@ Result<std::unique_ptr<LocalCluster>> LocalCluster::up(LocalClusterOptions optio
   // addresses.
   if (!saved && (!exists || !result->moved_ports_.empty())) return tl::unexpected(saved.error());
   if (options.on_listening) TRY(options.on_listening(result->plan()));
+  if (!geography.empty() && !options.defers_delays) TRY(result->network_->set_geography(geography));
   result->control_ = TRY(cluster::ControlServer::create(
       cluster::control_path(result->lock_->files()),
       [cluster = result.get()](const std::string& line) { return cluster->handle(line); },

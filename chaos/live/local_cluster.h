@@ -35,6 +35,10 @@ struct LocalClusterOptions {
   // Called when a request on the control socket asks the cluster to end, or when its folder is
   // lost. Runs on another thread. It must not block, nor destroy the cluster itself.
   std::function<void()> on_down = nullptr;
+  // Empty: an existing cluster keeps its own. Only its round trips can change.
+  fault::Geography geography{};
+  // The delays begin after `on_listening`, unless the caller wants to call Network::set_geography.
+  bool defers_delays = false;
 };
 
 class LocalCluster {
@@ -73,5 +77,6 @@ class LocalCluster {
 // pinned to it.
 std::map<NodeId, std::string> direct_endpoints(const cluster::Plan& plan);
 std::map<NodeId, std::string> client_endpoints(const cluster::Plan& plan);
+fault::Geography geography_of(const cluster::Plan& plan);
 
 }  // namespace rift::chaos::live

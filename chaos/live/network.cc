@@ -53,6 +53,17 @@ std::vector<LinkId> links_of(const Groups& groups, CutKind kind) {
 
 }  // namespace
 
+Result<void> Network::set_geography(fault::Geography geography) {
+  const Lock lock(mutex_);
+  geography_ = std::move(geography);
+  return reshape();
+}
+
+fault::Geography Network::geography() const {
+  const Lock lock(mutex_);
+  return geography_;
+}
+
 Result<Cut> Network::cut(const Groups& groups, CutKind kind) {
   if (groups.size() < 2) return rift::fail(Code::invalid, "a cut needs two groups, as in: n1,n2 / n3,n4,n5");
   std::set<NodeId> seen;
@@ -179,17 +190,19 @@ Result<void> Network::reshape() {
     const bool is_from_clients = link.from == NodeId();
     const LinkQuality there = value_of(qualities_, link);
     const LinkQuality back = value_of(qualities_, reverse(link));
+    const Duration baseline = geography_.one_way(link.from, link.to);
     TRY(links_->shape(link, {.cut_forward = forward,
                              .cut_back = (forward || is_from_clients) && is_cut(reverse(link)),
-                             .delay_forward = there.delay,
-                             .delay_back = back.delay,
+                             .delay_forward = baseline + there.delay,
+                             .delay_back = baseline + back.delay,
                              .jitter_forward = there.jitter,
                              .jitter_back = back.jitter,
                              .loss_forward = there.loss,
                              .loss_back = back.loss,
                              .rate_forward = value_of(rates_, link),
                              .rate_back = value_of(rates_, reverse(link)),
-                             .is_fair = is_from_clients}));
+                             .is_fair = is_from_clients,
+                             .baseline = baseline}));
   }
   return {};
 }

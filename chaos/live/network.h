@@ -11,6 +11,7 @@
 
 #include "base/mutex.h"
 #include "chaos/check/history.h"
+#include "chaos/fault/geography.h"
 #include "chaos/live/link_net.h"
 
 namespace rift::chaos::live {
@@ -35,7 +36,7 @@ struct HealedCut {
 struct LinkState {
   LinkId id;
   bool cut = false;
-  Duration delay{};
+  Duration delay{};  // without that of the geography
   Duration jitter{};
   double loss = 0;         // see LinkQuality
   std::uint64_t rate = 0;  // in bytes per second; 0: no limit
@@ -50,6 +51,10 @@ class Network {
   Result<std::string> add_beside(LinkId link, const std::string& target) { return links_->add_beside(link, target); }
   Result<std::string> add_front(const Front& front) { return links_->add_front(front); }
   bool drops_packets() const { return links_->drops_packets(); }
+
+  // From now on, the existing links between regions have their delay. delay() adds to it.
+  Result<void> set_geography(fault::Geography geography);
+  fault::Geography geography() const;
 
   // Takes at least two disjoint groups of known nodes. Nodes in no group keep all their links.
   Result<Cut> cut(const Groups& groups, CutKind kind);
@@ -91,11 +96,15 @@ class Network {
   std::map<std::string, ActiveCut> cuts_ GUARDED_BY(mutex_);
   std::map<LinkId, LinkQuality> qualities_ GUARDED_BY(mutex_);
   std::map<LinkId, std::uint64_t> rates_ GUARDED_BY(mutex_);
+  fault::Geography geography_ GUARDED_BY(mutex_);
   unsigned next_cut_ GUARDED_BY(mutex_) = 1;
 };
 
-// Parses "n1,n2 / n3,n4,n5". "c" stands for the clients.
-Result<Groups> parse_groups(const std::string& text);
+// Parses "n1,n2 / n3,n4,n5". "c" stands for the clients. With regions, a group may name
+// those, and "rest" for all other nodes.
+Result<Groups> parse_groups(const std::string& text, const fault::Geography& geography = {});
+// A region, or what parse_end() accepts.
+Result<std::vector<NodeId>> parse_place(const std::string& text, const fault::Geography& geography);
 Result<NodeId> parse_node(const std::string& text);  // "n3" or "3"
 Result<NodeId> parse_end(const std::string& text);   // one end of a link: a node, or "c"
 std::string to_string(const Groups& groups);         // "{n1 n2} {n3 n4 n5}"

@@ -1,4 +1,5 @@
 // Reads the names of nodes and groups in network commands.
+#include <algorithm>
 #include <charconv>
 
 #include <fmt/format.h>
@@ -20,15 +21,39 @@ Result<NodeId> parse_node(const std::string& text) {
 
 Result<NodeId> parse_end(const std::string& text) { return text == "c" ? NodeId() : parse_node(text); }
 
-Result<Groups> parse_groups(const std::string& text) {
-  Groups groups;
-  for (const std::string_view part : split_list(text, '/')) {
-    std::vector<NodeId> group;
-    for (const std::string_view name : split_list(part, ',')) {
-      group.push_back(TRY(parse_end(std::string(name))));
-    }
-    groups.push_back(std::move(group));
+Result<std::vector<NodeId>> parse_place(const std::string& text, const fault::Geography& geography) {
+  std::string names;
+  for (const fault::Region& region : geography.regions) {
+    if (region.name == text) return region.nodes;
+    names += ", " + region.name;
   }
+  if (!geography.empty() && !parse_end(text))
+    return rift::fail(Code::invalid,
+                      fmt::format("'{}' is neither a node nor a region; use n1, n2, ...{}", text, names));
+  return std::vector{TRY(parse_end(text))};
+}
+
+Result<Groups> parse_groups(const std::string& text, const fault::Geography& geography) {
+  Groups groups;
+  std::optional<std::size_t> with_rest;
+  std::vector<NodeId> rest;
+  for (const fault::Region& region : geography.regions)
+    rest.insert(rest.end(), region.nodes.begin(), region.nodes.end());
+  for (const std::string_view part : split_list(text, '/')) {
+    groups.emplace_back();
+    for (const std::string_view name : split_list(part, ',')) {
+      if (name == "rest" && !geography.empty()) {
+        if (with_rest) return rift::fail(Code::invalid, "'rest' is named twice");
+        with_rest = groups.size() - 1;
+        continue;
+      }
+      for (const NodeId node : TRY(parse_place(std::string(name), geography))) {
+        groups.back().push_back(node);
+        std::erase(rest, node);
+      }
+    }
+  }
+  if (with_rest) std::ranges::copy(rest, std::back_inserter(groups[*with_rest]));
   return groups;
 }
 

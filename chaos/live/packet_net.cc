@@ -83,7 +83,8 @@ Result<std::string> PacketNet::add(LinkId link, const std::string& target) {
 Result<void> PacketNet::shape(LinkId link, const LinkShape& shape) {
   const Lock lock(mutex_);
   switch_.set(link,
-              {shape.cut_forward, shape.delay_forward, shape.jitter_forward, shape.loss_forward, shape.rate_forward},
+              {shape.cut_forward, shape.delay_forward, shape.jitter_forward, shape.loss_forward, shape.rate_forward,
+               shape.baseline},
               steady_now());
   if (link.from == NodeId())
     switch_.set(reverse(link), {shape.cut_back, shape.delay_back, shape.jitter_back, shape.loss_back, shape.rate_back},

@@ -46,7 +46,7 @@ void PacketSwitch::enqueue(Way& way, Packet packet) {
     if (free_at - packet.sent > queue_time_max && way.transit.size() >= queue_packets_min) return;
     packet.sent = free_at + Duration(std::chrono::seconds(packet.bytes.size())) / static_cast<Duration::rep>(rate);
   }
-  if (way.condition.delay + way.condition.jitter > Duration::zero()) ++way.counters.pieces_slowed;
+  if (way.condition.delay + way.condition.jitter > way.condition.baseline) ++way.counters.pieces_slowed;
   way.transit.push_back(std::move(packet));
 }
 
@@ -56,7 +56,7 @@ std::optional<Time> PacketSwitch::advance(Time now) {
     for (; !way.transit.empty(); way.transit.pop_front()) {
       const Packet& packet = way.transit.front();
       const auto jitter = std::chrono::duration_cast<Duration>(way.condition.jitter * packet.jitter);
-      const Time due = packet.sent + std::max(way.condition.delay + jitter, Duration::zero());
+      const Time due = packet.sent + std::max(way.condition.delay + jitter, way.condition.baseline);
       if (due > now) {
         next = std::min(due, next.value_or(due));
         break;

@@ -20,6 +20,9 @@ constexpr auto look_period = std::chrono::milliseconds(100);
 constexpr auto call_limit = std::chrono::seconds(3);
 constexpr auto leader_limit = std::chrono::seconds(20);
 constexpr auto converge_limit = std::chrono::seconds(15);
+constexpr auto measure_limit = std::chrono::seconds(20);
+// The timers of a node follow the median of its pings in this time.
+constexpr auto ping_window = std::chrono::seconds(1);
 constexpr std::size_t pages_max = 10'000;
 
 bool needs_node_faults(const experiment::Experiment& experiment) {
@@ -38,6 +41,25 @@ std::vector<std::string> values_of(const std::map<NodeId, std::string>& endpoint
 cluster::NodeState state_of(const cluster::Supervisor& nodes, NodeId node) {
   const std::vector<cluster::NodeReport> reports = nodes.report();
   return std::ranges::find(reports, node, &cluster::NodeReport::node)->state;
+}
+
+// Waits until the pings of every node show the distance to every other.
+Result<void> await_round_trips(const std::map<NodeId, std::string>& endpoints, const fault::Geography& geography) {
+  const auto deadline = std::chrono::steady_clock::now() + measure_limit;
+  for (const auto& [node, endpoint] : endpoints) {
+    const auto is_measured = [&, self = node](const LinkStatus& link) {
+      // A node reads its clock once per round, so it may measure a little less.
+      return link.is_heard && link.round_trip >= geography.one_way(self, link.peer);
+    };
+    for (AdminClient admin(endpoint, call_limit);; std::this_thread::sleep_for(look_period)) {
+      const auto reply = admin.status();
+      if (reply && std::ranges::all_of(reply->status.links, is_measured)) break;
+      if (std::chrono::steady_clock::now() > deadline)
+        return rift::fail(Code::not_ready, to_string(node) + " did not measure the round trips to the other regions");
+    }
+  }
+  std::this_thread::sleep_for(ping_window);
+  return {};
 }
 
 }  // namespace
@@ -68,7 +90,9 @@ Result<void> ProcessSystem::set_up(const experiment::Experiment& experiment) {
                                    .binary = options_.binary,
                                    .node_faults = needs_node_faults(experiment),
                                    .uses_packets = options_.uses_packets,
-                                   .on_down = options_.on_down}));
+                                   .on_down = options_.on_down,
+                                   .geography = experiment.geography,
+                                   .defers_delays = true}));
   link_faults_.emplace(cluster_->network(), active_, LinkFaults::Traffic::full_mesh);
   endpoints_ = direct_endpoints(cluster_->plan());
   std::map<NodeId, std::string> founding = endpoints_;
@@ -91,6 +115,11 @@ Result<void> ProcessSystem::set_up(const experiment::Experiment& experiment) {
   TRY(admin::wait_until_ready(values_of(founding)));
   (void)admin::wait_until_connected(values_of(founding));
   TRY(lead_from_first_owners(values_of(founding)));
+  if (!experiment.geography.empty()) {
+    TRY(cluster_->network().set_geography(geography_of(cluster_->plan())));
+    TRY(await_round_trips(founding, experiment.geography));
+    TRY(lead_from_first_owners(values_of(founding)));  // the sudden delay may have caused elections
+  }
   std::map<NodeId, std::string> proxies = client_endpoints(cluster_->plan());
   std::erase_if(proxies, [founders](const auto& entry) { return entry.first.value() > founders; });
   if (experiment.protocol == experiment::Protocol::redis) {

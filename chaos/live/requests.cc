@@ -67,6 +67,19 @@ json failure(const Error& error) {
 
 json outcome(const Result<void>& result) { return result ? json{{"ok", true}} : failure(result.error()); }
 
+void add_geography(const fault::Geography& geography, json& answer) {
+  if (geography.empty()) return;
+  for (const fault::Region& region : geography.regions) {
+    json nodes = json::array();
+    for (const NodeId node : region.nodes) nodes.push_back(name_of(node));
+    answer["regions"].push_back({{"name", region.name}, {"nodes", nodes}});
+  }
+  answer["round_trips"] = json::array();
+  for (const auto& [ends, time] : geography.round_trips)
+    answer["round_trips"].push_back(
+        {{"between", json::array({ends.first, ends.second})}, {"ms", to_milliseconds(time)}});
+}
+
 json status(const cluster::Supervisor& supervisor, const Network& network) {
   const cluster::Plan plan = supervisor.plan();
   json answer = {{"ok", true}, {"schema", "rift.cluster_status/1"}, {"name", plan.name}, {"dir", plan.dir}};
@@ -84,13 +97,14 @@ json status(const cluster::Supervisor& supervisor, const Network& network) {
                                {"redis", node->redis},
                                {"client_proxy", node->client_proxy}});
   }
+  add_geography(network.geography(), answer);
   answer["cuts"] = json::array();
   for (const Cut& cut : network.cuts()) answer["cuts"].push_back(to_json(cut));
   return answer;
 }
 
 json do_cut(Network& network, const json& request) {
-  const auto groups = parse_groups(request.value("groups", ""));
+  const auto groups = parse_groups(request.value("groups", ""), network.geography());
   if (!groups) return failure(groups.error());
   const auto cut = network.cut(*groups, request.value("one_way", false) ? CutKind::one_way : CutKind::both_ways);
   if (!cut) return failure(cut.error());
@@ -107,8 +121,18 @@ json do_heal(Network& network, const json& request) {
   return answer;
 }
 
-Result<LinkId> link_of(const json& request) {
-  return LinkId{.from = TRY(parse_end(request.value("from", ""))), .to = TRY(parse_end(request.value("to", "")))};
+// Either end of the request's link may be a region.
+Result<void> for_each_link(const Network& network, const json& request,
+                           const std::function<Result<void>(LinkId)>& act) {
+  const auto senders = TRY(parse_place(request.value("from", ""), network.geography()));
+  const auto receivers = TRY(parse_place(request.value("to", ""), network.geography()));
+  const bool is_one_link = senders.size() == 1 && receivers.size() == 1;
+  for (const NodeId from : senders) {
+    for (const NodeId to : receivers) {
+      if (from != to || is_one_link) TRY(act({.from = from, .to = to}));
+    }
+  }
+  return {};
 }
 
 // Keeps the conversion in range. Who gets the duration checks the exact limit.
@@ -119,42 +143,41 @@ std::optional<Duration> milliseconds_in(const json& request, const char* field, 
 }
 
 json do_delay(Network& network, const json& request) {
-  const auto link = link_of(request);
-  if (!link) return failure(link.error());
   const auto delay = milliseconds_in(request, "ms", -1);
   const auto jitter = milliseconds_in(request, "jitter_ms", 0);
   if (!delay || !jitter) return failure({Code::invalid, "the delay must be between 0 and 60 s"});
-  return outcome(network.delay(*link, *delay, *jitter));
+  return outcome(for_each_link(network, request, [&](LinkId link) { return network.delay(link, *delay, *jitter); }));
 }
 
 json do_lose(Network& network, const json& request) {
-  const auto link = link_of(request);
-  return link ? outcome(network.lose(*link, request.value("share", -1.0))) : failure(link.error());
+  const double share = request.value("share", -1.0);
+  return outcome(for_each_link(network, request, [&](LinkId link) { return network.lose(link, share); }));
 }
 
 json do_reset(Network& network, const json& request) {
-  const auto link = link_of(request);
-  if (!link) return failure(link.error());
-  const auto connections = network.reset(*link);
-  return connections ? json{{"ok", true}, {"connections", text(*connections)}} : failure(connections.error());
+  std::size_t connections = 0;
+  const auto done = for_each_link(network, request, [&](LinkId link) -> Result<void> {
+    connections += TRY(network.reset(link));
+    return {};
+  });
+  return done ? json{{"ok", true}, {"connections", text(connections)}} : failure(done.error());
 }
 
 json do_limit(Network& network, const json& request) {
-  const auto link = link_of(request);
-  if (!link) return failure(link.error());
   const double mbit = request.value("mbit", -1.0);
   if (!(mbit >= 0 && mbit <= mbit_max)) {
     return failure({Code::invalid, fmt::format("the limit must be between 0 and {:.0f} Mbit/s", mbit_max)});
   }
   // Rounds a tiny limit up to 1, because 0 means that there is no limit.
-  const auto rate = static_cast<std::uint64_t>(mbit * bytes_per_mbit);
-  return outcome(network.limit(*link, mbit > 0 ? std::max<std::uint64_t>(rate, 1) : 0));
+  const auto rate = std::max<std::uint64_t>(static_cast<std::uint64_t>(mbit * bytes_per_mbit), mbit > 0 ? 1 : 0);
+  return outcome(for_each_link(network, request, [&](LinkId link) { return network.limit(link, rate); }));
 }
 
 json do_show(const Network& network) {
   json answer = {{"ok", true}, {"schema", "rift.net/1"}, {"cuts", json::array()}, {"links", json::array()}};
   for (const Cut& cut : network.cuts()) answer["cuts"].push_back(to_json(cut));
   for (const LinkState& link : network.show()) answer["links"].push_back(to_json(link));
+  add_geography(network.geography(), answer);
   return answer;
 }
 
@@ -185,13 +208,22 @@ const std::map<std::string, Action> actions = {
     {"pause", &cluster::Supervisor::pause}, {"resume", &cluster::Supervisor::resume},
     {"start", &cluster::Supervisor::start}, {"restart", &cluster::Supervisor::restart}};
 
-json answer_for_node(const std::string& verb, const json& request, cluster::Supervisor& supervisor) {
-  const auto node = parse_node(request.value("node", ""));
-  if (!node) return failure(node.error());
-  if (verb == "clock") return do_clock(supervisor, *node, request);
-  if (verb == "disk") return do_disk(supervisor, *node, request);
-  if (verb == "power_loss") return outcome(supervisor.lose_power({*node}));
-  return outcome((supervisor.*actions.at(verb))(*node));
+// Acts on all nodes of a region, even if one fails. Returns the first failure.
+json answer_for_nodes(const json& request, cluster::Supervisor& supervisor, const fault::Geography& geography) {
+  const std::string verb = request.value("do", ""), place = request.value("node", "");
+  const auto nodes = parse_place(place, geography);
+  if (!nodes) return failure(nodes.error());
+  if (nodes->front() == NodeId()) return failure(parse_node(place).error());
+  if (verb == "power_loss") return outcome(supervisor.lose_power(*nodes));
+  const auto act = [&](NodeId node) {
+    if (verb == "clock") return do_clock(supervisor, node, request);
+    return verb == "disk" ? do_disk(supervisor, node, request) : outcome((supervisor.*actions.at(verb))(node));
+  };
+  json answer = outcome({});
+  for (const NodeId node : *nodes) {
+    if (json of_one = act(node); answer.at("ok").get<bool>()) answer = std::move(of_one);
+  }
+  return answer;
 }
 
 }  // namespace
@@ -214,8 +246,8 @@ Answered answer_request(const std::string& line, cluster::Supervisor& supervisor
     const bool is_action = actions.contains(verb) || verb == "power_loss";
     if (!is_action && verb != "clock" && verb != "disk")
       return {.line = line_of(failure({Code::invalid, fmt::format("unknown request '{}'", verb)}))};
-    const json answer = answer_for_node(verb, request, supervisor);
-    return {.line = line_of(answer), .has_changed_nodes = is_action && answer.at("ok").get<bool>()};
+    return {.line = line_of(answer_for_nodes(request, supervisor, network.geography())),
+            .has_changed_nodes = is_action};
   } catch (const json::exception& error) {  // a field has the wrong type
     return {.line = line_of(failure({Code::invalid, error.what()}))};
   }

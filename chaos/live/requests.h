@@ -11,7 +11,7 @@ namespace rift::chaos::live {
 
 struct Answered {
   std::string line;
-  bool has_changed_nodes = false;  // processes were started or ended
+  bool has_changed_nodes = false;  // processes may have started or ended
   bool must_end = false;           // the request asked for the end of the cluster
 };
 Answered answer_request(const std::string& line, cluster::Supervisor& supervisor, Network& network);

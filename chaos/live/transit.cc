@@ -51,7 +51,7 @@ std::uint64_t Transit::add(std::string_view bytes, Clock::time_point carried, co
   std::uint64_t late = 0;
   if (intact > 0) {
     parts_.push_back({.carried = carried, .jitter = jitter, .bytes = std::string(bytes.substr(0, intact))});
-    if (is_held_up || lateness(parts_.back(), quality) > Duration::zero()) late += pieces(intact);
+    if (is_held_up || lateness(parts_.back(), quality) > quality.baseline) late += pieces(intact);
   }
   if (loss) {
     parts_.push_back({.carried = carried,
@@ -69,7 +69,7 @@ Clock::time_point Transit::carried() const { return parts_.empty() ? Clock::time
 
 Duration Transit::lateness(const Part& part, const LinkQuality& quality) {
   const auto jitter = static_cast<Duration::rep>(part.jitter * static_cast<double>(quality.jitter.count()));
-  return part.resent_after + std::max(Duration::zero(), quality.delay + Duration(jitter));
+  return part.resent_after + std::max(quality.baseline, quality.delay + Duration(jitter));
 }
 
 Clock::time_point Transit::due(const LinkQuality& quality) const {

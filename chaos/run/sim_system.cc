@@ -15,6 +15,30 @@ namespace {
 constexpr Duration settle_limit = std::chrono::seconds(10);
 constexpr Duration observe_every = std::chrono::milliseconds(20);
 constexpr Duration restart_time = std::chrono::milliseconds(500);  // of a clean restart
+constexpr Duration preferred_leaders_limit = std::chrono::seconds(60);
+
+bool is_led_by_first_owners(sim::Cluster& cluster, const topology::KeyspaceSpec& spec) {
+  if (spec.mode == Mode::ap) return true;
+  std::map<PartitionId, NodeId> preferred;
+  const topology::Keyspace keyspace = cluster.keyspace(spec.name).value();
+  for (const topology::Partition& partition : keyspace.partitions) preferred[partition.id] = partition.owners.front();
+  return std::ranges::all_of(cluster.ids(), [&](NodeId node) {
+    return std::ranges::all_of(cluster.status(node).replicas, [&](const ReplicaStatus& replica) {
+      return !preferred.contains(replica.partition) || replica.leader == preferred.at(replica.partition);
+    });
+  });
+}
+
+Result<void> await_preferred_leaders(sim::Cluster& cluster, const experiment::Experiment& experiment) {
+  sim::World& world = cluster.world();
+  const auto is_settled = [&](const auto& spec) { return is_led_by_first_owners(cluster, spec); };
+  for (const Time deadline = world.now() + preferred_leaders_limit; world.now() < deadline;) {
+    const bool are_settled = std::ranges::all_of(experiment.keyspaces, is_settled);
+    world.run_until(world.now() + std::chrono::seconds(1));  // a new leader must also commit an entry
+    if (are_settled) return {};
+  }
+  return fail(Code::timeout, "the leaders did not move to their preferred nodes");
+}
 
 // The keys whose past an owner may have purged: those that were deleted, and those that it lacks.
 // Nothing on its disk accounts for their writes any more, so only the history judges them.
@@ -65,8 +89,10 @@ Result<void> SimSystem::set_up(const experiment::Experiment& experiment) {
                 "from its file");
   sim::Cluster::Options shape;
   shape.nodes = experiment.founders();
-  // Prevents leadership transfers that the experiment does not ask for.
-  shape.cp.spread_after = std::chrono::hours(1);
+  shape.network.geography = experiment.geography;
+  // Prevents leadership transfers that the experiment does not ask for. With regions, the place of
+  // a leader decides the latency, so it must return as on real nodes.
+  if (experiment.geography.empty()) shape.cp.spread_after = std::chrono::hours(1);
   shape.wall_offset_max = std::chrono::duration_cast<std::chrono::milliseconds>(experiment.clocks_apart);
   // The lab keeps the disks of an hour in the memory of a page, and its files must run the same.
   if (!experiment.traffic.empty()) {
@@ -85,8 +111,10 @@ Result<void> SimSystem::set_up(const experiment::Experiment& experiment) {
   for (const topology::KeyspaceSpec& spec : keyspaces_) {
     TRY(cluster_->create_keyspace(spec));
     const auto has_leader = [&] { return spec.mode == Mode::ap || cluster_->leader_of(spec.name).has_value(); };
-    if (!cluster_->wait(has_leader, settle_limit)) return fail(Code::timeout, spec.name + " elected no leader");
+    if (!cluster_->wait(has_leader, settle_limit + experiment.failover_allowance()))
+      return fail(Code::timeout, spec.name + " elected no leader");
   }
+  if (!experiment.geography.empty()) TRY(await_preferred_leaders(*cluster_, experiment));
   store_ = std::make_unique<SimStore>(
       *cluster_,
       SimStore::Options{

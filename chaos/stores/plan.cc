@@ -58,6 +58,7 @@ Plan plan_levels(Experiment adapted, const Recipe& recipe, const std::vector<std
     load.keyspace.clear();
     load.on_stores |= !load.has_workload && !adapted.hooks.check.empty();
     load.shape.level = load.shape.read_level = Level::unspecified;
+    load.shape.max_staleness = {};
   }
   for (experiment::Step& step : adapted.steps) aim_at(names.front(), step.where);
   return {.experiment = std::move(adapted), .recipe = recipe};
@@ -78,7 +79,11 @@ Result<std::vector<Plan>> plan_store(const Experiment& experiment, const std::st
       return rift::fail(Code::invalid, "the store 'rift' needs a cp or ap keyspace");
     return std::vector{plan};
   }
-  const Recipe recipe = TRY(find_recipe(store));
+  Recipe recipe = TRY(find_recipe(store));
+  if (experiment.geography.empty())
+    std::erase_if(recipe.levels, [](const StoreLevel& level) { return level.needs_regions; });
+  if (recipe.levels.empty())
+    return rift::fail(Code::invalid, fmt::format("every level of {} needs regions; add [[region]] tables", store));
   std::vector<Plan> plans;
   for (const Recipe& variant : TRY(variants_of(recipe, experiment.settings)))
     plans.push_back(plan_levels(experiment, variant, level_names({recipe})));

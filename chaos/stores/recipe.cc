@@ -45,6 +45,7 @@ Result<void> read_level(Table& table, std::vector<StoreLevel>& levels) {
   TRY(read_list(table, "promises", level.promises));
   TRY(table.word("mode", level.mode, parse_mode, {"cp", "ap"}));
   TRY(table.flag("exclusive_locks", level.has_exclusive_locks));
+  TRY(table.flag("needs_regions", level.needs_regions));
   TRY(table.end());
   if (!is_name(level.name, "_-"))
     return table.wrong(fmt::format("a level needs a name of 1 to {} letters, digits, '_' and '-'", name_bytes_max));

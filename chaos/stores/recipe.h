@@ -18,6 +18,7 @@ struct StoreLevel {
   std::vector<std::string> promises;
   Mode mode = Mode::cp;  // ap: the workloads use plain reads and writes
   bool has_exclusive_locks = true;
+  bool needs_regions = false;  // an experiment without regions leaves it out
 };
 
 struct Recipe {

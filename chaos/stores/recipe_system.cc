@@ -43,7 +43,8 @@ Result<void> RecipeSystem::start(const experiment::Experiment& experiment, Watch
                                    .clock = clock_,
                                    .nodes = nodes,
                                    .logs = options_.out + "/logs",
-                                   .uses_packets = options_.uses_packets}));
+                                   .uses_packets = options_.uses_packets,
+                                   .geography = experiment.geography}));
   hooks_ = experiment.hooks;
   for (const experiment::Step& step : experiment.steps) {
     for (const auto& group : step.where.groups)
@@ -65,6 +66,11 @@ Result<void> RecipeSystem::start(const experiment::Experiment& experiment, Watch
     if (missing.empty()) continue;
     broken_[keyspace] = {fmt::format("acknowledged writes that reached no replica, before any fault: {} (such as {})",
                                      missing.size(), missing.front())};
+  }
+  if (!experiment.geography.empty()) {
+    TRY(cluster_->network().links().set_geography(experiment.geography));
+    if (const auto ready = await_recovery(); !ready)
+      return rift::fail(ready.error().code, "the store does not work with these round trips: " + ready.error().detail);
   }
   watch_ = std::move(watch);
   observe();

@@ -32,7 +32,8 @@ Result<std::unique_ptr<StoreCluster>> StoreCluster::up(Options options) {
   auto network = TRY(StoreNetwork::create({.shell = options.shell,
                                            .nodes = options.nodes,
                                            .ports = options.recipe.ports,
-                                           .uses_packets = options.uses_packets}));
+                                           .uses_packets = options.uses_packets,
+                                           .geography = options.geography}));
   auto result = std::unique_ptr<StoreCluster>(new StoreCluster(std::move(options), std::move(network)));
   TRY(result->launch());
   TRY(result->await_ready());
@@ -128,7 +129,8 @@ Result<void> StoreCluster::tend(NodeId id, Node& node) {
                         fmt::format("{} exited unexpectedly ({}); see {}", describe(owner), why, log_of(owner)));
   }
   if (!is_running(id) || std::exchange(node.is_asked, true)) return {};
-  clients_.call(id, {.f = "status", .timeout = status_timeout}, [this, &node](const Reply& reply) {
+  const Duration timeout = status_timeout + 4 * options_.geography.longest_round_trip();
+  clients_.call(id, {.f = "status", .timeout = timeout}, [this, &node](const Reply& reply) {
     node.is_asked = false;
     node.state = reply.state;
     has_had_leader_ |= reply.state.is_leader;

@@ -22,6 +22,7 @@ class StoreCluster {
     std::vector<NodeId> nodes;  // the first one gets NODE=1
     std::string logs;           // a directory
     bool uses_packets = false;
+    fault::Geography geography{};  // for the variables; the caller starts its delays
   };
   // Returns when all nodes are ready.
   static Result<std::unique_ptr<StoreCluster>> up(Options options);

@@ -29,9 +29,18 @@ StoreNetwork::StoreNetwork(const Options& options, std::unique_ptr<live::LinkLay
       network_(std::move(layer)) {
   std::vector<std::string> addresses(nodes_.size());
   std::ranges::transform(nodes_, addresses.begin(), [this](NodeId node) { return address_of(node); });
+  const fault::Geography& geography = options.geography;
+  std::string regions;
+  for (const NodeId node : nodes_) regions += (regions.empty() ? "" : " ") + geography.region_of(node);
+  const auto round_trip = std::chrono::ceil<std::chrono::milliseconds>(geography.longest_round_trip());
   for (std::size_t i = 0; i < nodes_.size(); ++i)
-    variables_[nodes_[i]] = {fmt::format("NODE={}", i + 1), fmt::format("NODES={}", nodes_.size()),
-                             "ADDRESS=" + addresses[i], fmt::format("ADDRESSES={}", fmt::join(addresses, " "))};
+    variables_[nodes_[i]] = {fmt::format("NODE={}", i + 1),
+                             fmt::format("NODES={}", nodes_.size()),
+                             "ADDRESS=" + addresses[i],
+                             fmt::format("ADDRESSES={}", fmt::join(addresses, " ")),
+                             "NODE_REGION=" + geography.region_of(nodes_[i]),
+                             "NODE_REGIONS=" + regions,
+                             fmt::format("ROUND_TRIP_MS={}", round_trip.count())};
 }
 
 std::string StoreNetwork::address_of(NodeId node) const {

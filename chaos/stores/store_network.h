@@ -15,6 +15,7 @@ class StoreNetwork {
     std::vector<NodeId> nodes;  // the first one gets NODE=1
     std::vector<std::string> ports;
     bool uses_packets = false;
+    fault::Geography geography{};  // for the variables; the caller starts its delays
   };
   static Result<std::unique_ptr<StoreNetwork>> create(const Options& options);
 

@@ -17,6 +17,7 @@
 #include "caller/scan.h"
 #include "chaos/check/ap_version.h"
 #include "chaos/experiment/file.h"
+#include "chaos/experiment/regions.h"
 #include "chaos/fault/where.h"
 #include "chaos/live/network.h"
 #include "cli/admin/invitation.h"
@@ -244,6 +245,7 @@ Seeds history_seeds() {
 bool expressions(ByteView bytes) {
   static const topology::Catalog catalog = some_catalog();
   const std::string text(bytes);
+  static const chaos::fault::Geography world = chaos::fault::three_continents(9);
   std::vector<cli::Statement> statements;
   for (const std::string& line : lines_in(text)) statements.push_back({.text = line});
   std::set<std::string> ignored;
@@ -254,8 +256,12 @@ bool expressions(ByteView bytes) {
               cli::parse_context(text).has_value(), cli::parse_invitation(text).has_value(),
               parse_token(text).has_value(), parse_watch_position(text).has_value(), parse_duration(text).has_value(),
               parse_rate(text).has_value(), address.has_value(), chaos::fault::parse_where(text).has_value(),
-              chaos::live::parse_groups(text).has_value(), chaos::check::parse_ap_version(text).has_value(),
-              topology::parse_durability(text).has_value(), topology::parse_merge(text).has_value(),
+              chaos::live::parse_groups(text).has_value(), chaos::live::parse_groups(text, world).has_value(),
+              chaos::fault::parse_where(text, world).has_value(),
+              chaos::experiment::parse_regions({.regions = text, .round_trips = {"1ms"}}).has_value(),
+              chaos::experiment::parse_regions({.regions = "us,eu", .round_trips = lines_in(text)}).has_value(),
+              chaos::check::parse_ap_version(text).has_value(), topology::parse_durability(text).has_value(),
+              topology::parse_merge(text).has_value(),
               caller::Scan::create({.cursor = text}, catalog.keyspaces.at("carts")).has_value()});
 }
 

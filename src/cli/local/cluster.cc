@@ -16,6 +16,7 @@
 #include "cli/common/json_parts.h"
 #include "cli/local/cluster_faults.h"
 #include "cli/local/cluster_folders.h"
+#include "cli/local/cluster_regions.h"
 #include "cli/local/lab.h"
 #include "cli/local/supervise.h"
 #include "cluster/ownership.h"
@@ -39,6 +40,8 @@ struct ClusterOptions {
   bool new_ports = false;
   bool has_faults = false;
   bool has_lab = false;
+  chaos::experiment::RegionOptions regions;
+  chaos::fault::Geography geography;  // what `regions` asks for
 };
 
 std::vector<std::string> listen_addresses(const cluster::Plan& plan) {
@@ -65,6 +68,7 @@ json ready_line(const chaos::live::LocalCluster& cluster, const admin::Founded& 
                               {"http", node.http},
                               {"redis", node.redis},
                               {"pid", node.pid}});
+    if (!node.region.empty()) value["nodes"].back()["region"] = node.region;
   }
   return value;
 }
@@ -81,6 +85,7 @@ void print_ready(const Context& context, const ClusterChoice& cluster, const jso
               node.at("listen").get<std::string>(), node.at("http").get<std::string>(), node.value("redis", "-"),
               node.at("pid").get<int>());
   }
+  print_geography(value.at("dir").get<std::string>());
   for (const json& why : value.value("left_out", json::array())) write_out("  excluded: {}\n", why.get<std::string>());
   for (const json& port : value.value("moved_ports", json::array())) write_out("  {}\n", port.get<std::string>());
   const std::string others = flags_of_other_clusters(value.at("dir").get<std::string>());
@@ -118,6 +123,7 @@ Exit run_foreground(const Context& context, const ClusterOptions& options) {
   StopSignal::block();
   auto starting = std::make_optional<StopDuringStart>();
   admin::Founded founded;
+  const bool is_new = !cluster::read_plan(options.cluster.folder());
   // While `starting` exists, a stop signal ends this process at once. Nobody has been told yet that
   // the cluster is up.
   const auto found_or_resume_cluster = [&](const cluster::Plan& plan) -> Result<void> {
@@ -125,6 +131,10 @@ Exit run_foreground(const Context& context, const ClusterOptions& options) {
     // other nodes to run.
     founded = TRY(admin::found_or_resume(listen_addresses(plan), {.allow_teaching = options.allow_teaching}));
     TRY(admin::wait_until_ready(founded.endpoints));
+    if (is_new && !options.geography.empty()) {
+      TRY(create_regional_keyspaces(founded.endpoints.front(), options.geography));
+      TRY(admin::wait_until_ready(founded.endpoints));
+    }
     for (const NodeId node : admin::wait_until_connected(founded.endpoints)) {
       founded.left_out.push_back(
           fmt::format("{0} is running, but the other nodes cannot reach it; see their logs in {1}/n*/log",
@@ -141,7 +151,8 @@ Exit run_foreground(const Context& context, const ClusterOptions& options) {
        .node_faults = options.has_faults || options.has_lab,
        .client_ports = options.new_ports ? cluster::ClientPorts::move : cluster::ClientPorts::stay,
        .on_listening = found_or_resume_cluster,
-       .on_down = [] { StopSignal::request(); }});
+       .on_down = [] { StopSignal::request(); },
+       .geography = options.geography});
   if (!up) return show_start_error(context, up.error(), options.cluster);
   print_ready(context, options.cluster, ready_line(**up, founded));
   std::fflush(stdout);
@@ -150,8 +161,12 @@ Exit run_foreground(const Context& context, const ClusterOptions& options) {
   return Exit::done;
 }
 
-Exit up(const Context& context, const ClusterOptions& options) {
+Exit up(const Context& context, ClusterOptions options) {
   const std::string dir = options.cluster.folder();
+  const auto geography = wanted_geography(options.regions, dir);
+  if (!geography) return show_cluster_error(context, geography.error());
+  options.geography = *geography;
+  if (!geography->empty()) options.nodes = chaos::experiment::count_nodes(*geography);
   const auto is_shared = make_outer_folder(dir);
   if (!is_shared) return show_start_error(context, is_shared.error(), options.cluster);
   // If the folder is not shared, only its owner may read the cluster's files. The nodes inherit
@@ -175,6 +190,8 @@ Exit up(const Context& context, const ClusterOptions& options) {
   if (options.allow_teaching) words.emplace_back("--allow-teaching");
   if (options.new_ports) words.emplace_back("--new-ports");
   if (options.has_faults || options.has_lab) words.emplace_back("--faults");
+  if (!geography->empty()) words.push_back("--regions=" + options.regions.regions);
+  for (const std::string& time : options.regions.round_trips) words.push_back("--round-trip=" + time);
   const auto line = start_detached(words, log, up_limit);
   if (!line && cluster::why_foreign(dir)) return show_start_error(context, line.error(), options.cluster);
   if (!line) return show_cluster_error(context, line.error(), log);
@@ -223,6 +240,7 @@ Exit show_processes(const Context& context, const ClusterOptions& options) {
               node.at("pid").get<int>() != 0 ? fmt::format("pid {}", node.at("pid").get<int>())
                                              : node.at("exit").get<std::string>());
   }
+  print_geography(options.cluster.folder());
   for (const json& cut : value.at("cuts")) {
     write_out("  {}   {}\n", cut.at("cut").get<std::string>(), cut.at("groups").get<std::string>());
   }
@@ -260,6 +278,25 @@ Exit init(const Context& context, const ClusterOptions& options) {
   return Exit::done;
 }
 
+void add_size_options(CLI::App& verb, ClusterOptions& options) {
+  const auto set_nodes = [&options](std::uint32_t count) { options.regions.nodes = options.nodes = count; };
+  verb.add_option_function<std::uint32_t>(
+          "--nodes", set_nodes, "Number of nodes in a new cluster; with --regions, the default is three in each")
+      ->check(CLI::Range(1, 64))
+      ->default_str(std::to_string(options.nodes));
+  const auto set_regions = [&options](const std::string& text) {
+    options.regions.regions = text.empty() ? "us,eu,asia" : text;
+  };
+  CLI::Option* regions = verb.add_option_function<std::string>(
+      "--regions", set_regions,
+      "Spread the nodes over distant regions: us, eu and asia, or a list such as home=3,far=2");
+  regions->expected(0, 1);
+  verb.add_option("--round-trip", options.regions.round_trips,
+                  "Round trip between two regions, such as home.far=80ms; a time alone applies to all other pairs")
+      ->delimiter(',')
+      ->needs(regions);
+}
+
 bool takes_node(std::string_view verb) { return verb != "up" && verb != "down" && verb != "status"; }
 
 }  // namespace
@@ -286,9 +323,7 @@ void add_cluster(CLI::App& app, Context& context) {
   };
   const auto [up_verb, up_options] =
       add_local("up", "Start a local cluster in the background, and bootstrap it if it is new", up);
-  up_verb->add_option("--nodes", up_options->nodes, "Number of nodes in a new cluster")
-      ->check(CLI::Range(1, 64))
-      ->capture_default_str();
+  add_size_options(*up_verb, *up_options);
   const auto add_teaching = [](CLI::App& verb, ClusterOptions& of) {
     verb.add_flag(
         "--allow-teaching", of.allow_teaching,
@@ -315,7 +350,7 @@ void add_cluster(CLI::App& app, Context& context) {
     const auto [verb, options] = add_local(
         name, help,
         [name = std::string(name)](const Context& c, const ClusterOptions& o) { return act_on_node(c, o, name); });
-    verb->add_option("node", options->node, "n1, n2, ...")->required();
+    verb->add_option("node", options->node, "n1, n2, ..., or a region")->required();
   }
   add_cluster_faults(*cluster, context);
   const auto [init_verb, init_options] =

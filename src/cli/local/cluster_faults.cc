@@ -71,7 +71,7 @@ void add_cluster_faults(CLI::App& cluster, Context& context) {
     add_cluster_choice(*verb, options->cluster);
     add_format(*verb, context);
     verb->footer(fmt::format("Needs:    rift cluster up --faults\nExample:  rift cluster {} {}", name, example));
-    verb->add_option("node", options->node, "n1, n2, ...")->required();
+    verb->add_option("node", options->node, "n1, n2, ..., or a region")->required();
     verb->callback([&context, options, run_verb] { context.exit = run_verb(context, *options); });
     return std::pair(verb, options);
   };

@@ -8,6 +8,7 @@
 #include "cli/commands.h"
 #include "cli/common/empty_word.h"
 #include "cli/common/json_parts.h"
+#include "cli/local/cluster_regions.h"
 #include "cli/local/supervise.h"
 
 namespace rift::cli {
@@ -210,6 +211,7 @@ Exit show(const Context& context, const NetOptions& options) {
     print_answer("rift.net/1", value);
     return Exit::done;
   }
+  print_geography(options.cluster.folder());
   for (const json& cut_value : value.at("cuts")) {
     write_out("{}   {}{}\n", cut_value.at("cut").get<std::string>(), cut_value.at("groups").get<std::string>(),
               cut_value.at("one_way").get<bool>() ? "   one way" : "");
@@ -251,7 +253,8 @@ void add_net(CLI::App& app, Context& context) {
       add("cut", " n1,n2 / n3,n4,n5", "Create a network partition by cutting the links between groups of nodes", cut);
   cut_verb
       ->add_option("groups", cut_options->words,
-                   "Groups of nodes separated by /; the name c stands for clients that use a client_proxy address from "
+                   "Groups of nodes or regions, separated by /; the name c stands for clients that use a client_proxy "
+                   "address from "
                    "`rift cluster status -o json`")
       ->required();
   cut_verb->add_flag("--one-way", cut_options->one_way, "Block only the traffic that the first group sends");
@@ -261,33 +264,37 @@ void add_net(CLI::App& app, Context& context) {
       heal_verb->add_option("cut", heal_options->cut, "Name printed by `rift net cut` (default: all)");
   const auto [delay_verb, delay_options] = add("delay", " 'n1>n3' 50ms", "Add latency from one node to another", delay);
   delay_verb
-      ->add_option("link", delay_options->link,
-                   "Link, such as 'n1>n3'; the name c stands for clients that use a client_proxy address from `rift "
-                   "cluster status -o json`")
+      ->add_option(
+          "link", delay_options->link,
+          "Link, such as 'n1>n3' or 'us>eu'; the name c stands for clients that use a client_proxy address from `rift "
+          "cluster status -o json`")
       ->required();
   delay_verb->add_option("delay", delay_options->delay, "Delay, such as 50ms; 0s removes it")->required();
   delay_verb->add_option("--jitter", delay_options->jitter, "Maximum random variation of the delay");
   const auto [loss_verb, loss_options] =
       add("loss", " 'n1>n3' 5%", "Simulate packet loss from one node to another", lose);
   loss_verb
-      ->add_option("link", loss_options->link,
-                   "Link, such as 'n1>n3'; the name c stands for clients that use a client_proxy address from `rift "
-                   "cluster status -o json`")
+      ->add_option(
+          "link", loss_options->link,
+          "Link, such as 'n1>n3' or 'us>eu'; the name c stands for clients that use a client_proxy address from `rift "
+          "cluster status -o json`")
       ->required();
   loss_verb->add_option("share", loss_options->loss, "Loss rate, such as 5%; 0 removes it")->required();
   const auto [reset_verb, reset_options] =
       add("reset", " 'n1>n3'", "Reset the connections from one node to another", reset);
   reset_verb
-      ->add_option("link", reset_options->link,
-                   "Link, such as 'n1>n3'; the name c stands for clients that use a client_proxy address from `rift "
-                   "cluster status -o json`")
+      ->add_option(
+          "link", reset_options->link,
+          "Link, such as 'n1>n3' or 'us>eu'; the name c stands for clients that use a client_proxy address from `rift "
+          "cluster status -o json`")
       ->required();
   const auto [limit_verb, limit_options] =
       add("limit", " 'n1>n3' 2mbit", "Limit the bandwidth from one node to another", limit);
   limit_verb
-      ->add_option("link", limit_options->link,
-                   "Link, such as 'n1>n3'; the name c stands for clients that use a client_proxy address from `rift "
-                   "cluster status -o json`")
+      ->add_option(
+          "link", limit_options->link,
+          "Link, such as 'n1>n3' or 'us>eu'; the name c stands for clients that use a client_proxy address from `rift "
+          "cluster status -o json`")
       ->required();
   limit_verb
       ->add_option("limit", limit_options->limit, "Bandwidth per second, such as 2mbit or 500kbit; 0 removes the limit")

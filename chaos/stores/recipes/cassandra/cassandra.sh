@@ -3,7 +3,7 @@
 set -eu
 lib=$STORES/cassandra/lib
 mkdir -p conf/triggers
-printf 'dc=dc1\nrack=r1\n' >conf/cassandra-rackdc.properties
+printf 'dc=%s\nrack=r1\n' "${NODE_REGION:-dc1}" >conf/cassandra-rackdc.properties
 echo "$ADDRESS $(uname -n)" >conf/hosts  # Java looks up its own name, and there is no DNS
 
 cat >conf/logback.xml <<'END'

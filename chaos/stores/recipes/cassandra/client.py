@@ -6,6 +6,7 @@ a condition, and the other levels have no conditional operations.
 
 from __future__ import annotations
 
+import collections
 import contextlib
 import dataclasses
 import math
@@ -22,9 +23,12 @@ from rift_client import Mismatch, NotDone, Request, serve
 
 ADDRESS, NODES = os.environ["ADDRESS"], int(os.environ["NODES"])
 ONE, QUORUM, ALL, SERIAL = ConsistencyLevel.ONE, ConsistencyLevel.QUORUM, ConsistencyLevel.ALL, ConsistencyLevel.SERIAL
-READS = {"one": ONE, "quorum": QUORUM, "lwt": SERIAL}
-FINAL_READS = {"one": ALL, "quorum": ALL, "lwt": SERIAL}
-WRITES = {"one": ONE, "quorum": QUORUM, "lwt": QUORUM}
+DATA_CENTRES = collections.Counter(os.environ.get("NODE_REGIONS", "").split())  # with their numbers of nodes
+PLAIN = {"one": ONE, "quorum": QUORUM,
+         "local_quorum": ConsistencyLevel.LOCAL_QUORUM, "each_quorum": ConsistencyLevel.EACH_QUORUM}
+READS = {**PLAIN, "lwt": SERIAL}
+FINAL_READS = {**dict.fromkeys(PLAIN, ALL), "lwt": SERIAL}
+WRITES = {**PLAIN, "lwt": QUORUM}
 SELECT = "SELECT value FROM rift.kv WHERE name = %s"
 UPDATE = "UPDATE rift.kv USING TTL %s SET value = %s WHERE name = %s"
 
@@ -70,6 +74,8 @@ class Client:
         if not self.knows_all_nodes(request):
             raise NotDone("some nodes have not joined")
         replication = {"class": "SimpleStrategy", "replication_factor": NODES}
+        if DATA_CENTRES:
+            replication = {"class": "NetworkTopologyStrategy", **DATA_CENTRES}
         self.execute(request, ONE, "CREATE KEYSPACE IF NOT EXISTS rift WITH replication = %s", replication)
         # With 99p alone, reads that wait for an unreachable replica raise their own threshold.
         self.execute(request, ONE, "CREATE TABLE IF NOT EXISTS rift.kv (name text PRIMARY KEY, value text, unused int) "

@@ -1,0 +1,44 @@
+#include "cli/local/cluster_regions.h"
+
+#include <algorithm>
+
+#include "chaos/live/local_cluster.h"
+#include "cli/common/output.h"
+#include "client/admin.h"
+
+namespace rift::cli {
+
+Result<chaos::fault::Geography> wanted_geography(chaos::experiment::RegionOptions options, const std::string& dir) {
+  if (options.regions.empty()) return chaos::fault::Geography();
+  if (const auto plan = cluster::read_plan(dir)) options.nodes = static_cast<std::uint32_t>(plan->nodes.size());
+  return chaos::experiment::parse_regions(options);
+}
+
+Result<void> create_regional_keyspaces(const std::string& endpoint, const chaos::fault::Geography& geography) {
+  std::uint32_t three_in_each = 0;
+  for (const auto& region : geography.regions)
+    three_in_each += std::min(static_cast<std::uint32_t>(region.nodes.size()), 3U);
+  AdminClient admin(endpoint);
+  TRY(admin.create_keyspace({.name = "bank",
+                             .mode = Mode::cp,
+                             .copies = std::min(three_in_each, 3U),
+                             .redis_db = 0,
+                             .leader_region = geography.regions.front().name}));
+  TRY(admin.create_keyspace({.name = "carts",
+                             .mode = Mode::ap,
+                             .copies = three_in_each,
+                             .read = Level::local_majority,
+                             .write = Level::local_majority,
+                             .redis_db = 1}));
+  return {};
+}
+
+void print_geography(const std::string& dir) {
+  const auto geography = chaos::live::geography_of(cluster::read_plan(dir).value_or(cluster::Plan()));
+  if (geography.empty()) return;
+  write_out("regions  {}\n", chaos::experiment::describe_regions(geography));
+  if (geography.regions.size() > 1)
+    write_out("         round trips: {}\n", chaos::experiment::describe_round_trips(geography));
+}
+
+}  // namespace rift::cli
