@@ -273,6 +273,8 @@ Seeds expression_seeds() {
           "2mbit",
           "[fe80::1%eth0]:7001",
           "n1,n2 / rest",
+          "us=3,eu",
+          "us.eu=90ms\n1s",
           "a,\"b\"\"\"",
           "2:17",
           "1.2.6b",

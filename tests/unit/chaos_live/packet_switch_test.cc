@@ -25,6 +25,16 @@ struct Wire {
   PacketSwitch net{[this](Host to, std::string_view packet) { arrived.emplace_back(to, packet); }, 1};
 };
 
+TEST(PacketSwitch, TheDistanceBetweenRegionsDelaysAndProvesNoFault) {
+  for (const unsigned added : {0U, 1U}) {
+    Wire wire;
+    wire.net.set(one_to_two, {.delay = milliseconds(45 + added), .baseline = milliseconds(45)}, Time());
+    wire.net.receive(1, packet_of(1, {2}, "x"), Time());
+    EXPECT_EQ(wire.net.advance(Time()), Time(milliseconds(45 + added)));
+    EXPECT_EQ(wire.net.counters(one_to_two).pieces_slowed, added);
+  }
+}
+
 TEST(PacketSwitch, AgreesWithAModelOfCutsAndDelays) {
   struct Route {
     Host from;

@@ -30,6 +30,15 @@ struct TransitTest : testing::Test {
   Transit transit;
 };
 
+TEST_F(TransitTest, TheDistanceBetweenRegionsIsAFloorAndProvesNoFault) {
+  LinkQuality far{.delay = milliseconds(45), .jitter = milliseconds(40), .baseline = milliseconds(45)};
+  for (int i = 0; i < 50; ++i) EXPECT_GE(lateness_of_one(start, far), milliseconds(45));
+  far.jitter = {};
+  EXPECT_EQ(transit.add("x", start, far, random), 0U);
+  far.delay += milliseconds(1);
+  EXPECT_EQ(transit.add("x", start, far, random), 1U);
+}
+
 TEST_F(TransitTest, AGoodLineMakesNothingLate) {
   EXPECT_EQ(transit.add("one", start, {}, random), 0U);
   EXPECT_EQ(transit.add("two", start + seconds(1), {}, random), 0U);
